@@ -1,5 +1,5 @@
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-cloud serve examples test test-faults soak bench bench-fleet bench-http build clean
+.PHONY: help demo demo-cloud serve examples test test-faults test-pages soak bench bench-fleet bench-http build clean
 
 help: ## List the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 13
@@ -30,6 +30,10 @@ test: ## Run all checks: format, lints, generated code, documentation, licences,
 test-faults: ## Run all tests of faults on real servers, and print how long each recovery took
 	scripts/servers.sh versitygw nats-server toxiproxy
 	cargo test --locked -p hollowcast-integration --test faults -- --include-ignored --show-output
+
+test-pages: ## Open every view of 5 million records in Chromium, and print how long each took
+	scripts/servers.sh axe
+	RECORDS=$(or $(RECORDS),5000000) cargo test --profile examples --locked -p hollowcast-integration --test page many_records -- --nocapture
 
 soak: ## Kill producers, readers, bus and store for ten minutes while records are published and looked up; OPTIONS=--help lists the options
 	scripts/servers.sh versitygw nats-server

@@ -4,6 +4,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context, ensure};
+use base64::prelude::{BASE64_STANDARD, Engine};
 use serde_json::{Value, json};
 
 use crate::installation::folder_of;
@@ -33,11 +34,12 @@ impl Browser {
             "--remote-debugging-pipe",
             "--disable-gpu",
             "--disable-quic",
+            "--hide-scrollbars",
             "--no-first-run",
         ];
         arguments.extend(["--disable-background-networking", "--disable-component-update", "--disable-sync"]);
         // Containers run tests as root, which the sandbox does not support.
-        arguments.push("--no-sandbox");
+        arguments.extend(rustix::process::geteuid().is_root().then_some("--no-sandbox"));
         let profile = format!("--user-data-dir={}", driver.folder().join("profile").display());
         arguments.push(&profile);
         let capabilities = json!({ "capabilities": { "alwaysMatch": {
@@ -72,6 +74,12 @@ impl Browser {
         let features = json!({ "features": [{ "name": "prefers-color-scheme", "value": scheme }] });
         self.devtools("Emulation.setEmulatedMedia", features).await?;
         Ok(())
+    }
+
+    /// Returns a picture of the screen as PNG.
+    pub async fn screenshot(&self) -> anyhow::Result<Vec<u8>> {
+        let picture = self.devtools("Page.captureScreenshot", json!({})).await?;
+        Ok(BASE64_STANDARD.decode(picture["data"].as_str().context("the screenshot has no data")?)?)
     }
 
     /// Runs a script as the body of a function, and returns its result.

@@ -40,7 +40,7 @@ pub use gcs_fake::GcsFake;
 pub use installation::{NotInstalled, folder_of, with_servers};
 pub use kafka::KafkaServer;
 pub use nats::{NatsCluster, NatsServer};
-pub use process::Process;
+pub use process::{Process, output_of};
 pub use prometheus::Prometheus;
 pub use s3::S3Server;
 pub use services::{Service, Services};

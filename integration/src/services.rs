@@ -1,7 +1,7 @@
 //! The services of Hollowcast as plain processes, with the configuration files that Compose uses.
 
 use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
 
 use anyhow::{Result, ensure};
@@ -65,12 +65,12 @@ impl Services {
 
     /// Starts `hollowcast serve`, and waits until it has a version.
     pub async fn reader(&self, variables: &[(&str, String)]) -> Result<Service> {
-        self.start("serve", "readyz", variables).await
+        self.start(&as_in_compose("serve", "serve.toml"), "/readyz", variables).await
     }
 
     /// Starts `hollowcast produce`, and waits until it runs.
     pub async fn producer(&self, variables: &[(&str, String)]) -> Result<Service> {
-        self.start("produce", "healthz", variables).await
+        self.start(&as_in_compose("produce", "producer.toml"), "/healthz", variables).await
     }
 
     /// Runs a command to its end.
@@ -92,16 +92,25 @@ impl Services {
         Ok(())
     }
 
-    async fn start(&self, verb: &'static str, ready: &str, variables: &[(&str, String)]) -> Result<Service> {
+    /// Starts `hollowcast` with `arguments`, and waits until it answers at the path `ready`.
+    pub async fn start(
+        &self,
+        arguments: &[String],
+        ready: &str,
+        variables: &[(&str, String)],
+    ) -> Result<Service> {
         let (address, folder) = (free_address(), tempfile::tempdir()?);
-        let file = if verb == "serve" { "serve.toml" } else { "producer.toml" };
-        let configuration = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy").join(file);
         let mut command = Command::new(&self.program);
-        command.arg(verb).arg("--config").arg(configuration).envs(self.variables.iter().cloned());
+        command.args(arguments).envs(self.variables.iter().cloned());
         command.env("HOLLOWCAST_HTTP_LISTEN", address.to_string());
         command.env("HOLLOWCAST_STATE_DIR", folder.path().join("state"));
         command.envs(variables.iter().map(|(name, value)| (name, value)));
-        let ready = Ready::Answers(format!("http://{address}/{ready}"));
-        Ok(Service { process: Process::start(verb, folder, command, ready).await?, address })
+        let ready = Ready::Answers(format!("http://{address}{ready}"));
+        Ok(Service { process: Process::start("hollowcast", folder, command, ready).await?, address })
     }
+}
+
+/// Returns the arguments that start a service with its file in `deploy`.
+fn as_in_compose(verb: &str, file: &str) -> [String; 3] {
+    [verb.to_owned(), "--config".to_owned(), format!("{}/../deploy/{file}", env!("CARGO_MANIFEST_DIR"))]
 }

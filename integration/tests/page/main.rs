@@ -25,6 +25,25 @@ const PAGES: [&str; 12] = [
     "/airports/schema",
     "/attacks/Attack",
 ];
+/// All views of the generated movies.
+const MOVIE_PAGES: &[&str] = &[
+    "/",
+    "/movies",
+    "/movies/Movie",
+    "/movies/Movie?q=western",
+    "/movies/Movie?q=no%20such%20movie",
+    "/movies/Movie/7",
+    "/movies/Movie/7?version=1",
+    "/movies/diff/2/3",
+    "/movies/schema",
+];
+/// The pages in `docs/images`, with the names of their files.
+const PICTURES: [(&str, &str); 4] = [
+    ("/airports", "dataset"),
+    ("/airports/Airport?q=frankfurt", "search"),
+    ("/airports/Airport/EDDF", "record"),
+    ("/airports/diff/1/2", "difference"),
+];
 /// Pages of errors, with their status.
 const ERRORS: [(&str, u16); 6] = [
     ("/nowhere", 404),
@@ -45,9 +64,35 @@ fn all_pages_work_on_all_screens_and_for_all_people() {
             for path in PAGES.into_iter().chain(ERRORS.map(|(path, _)| path)) {
                 check(&browser, &site, path, width).await?;
             }
+            if std::env::var_os("UPDATE_DOCS").is_some() {
+                take_pictures(&browser, &site, width).await?;
+            }
         }
         for (path, status) in ERRORS {
             assert_eq!(reqwest::get(site.url(path)).await?.status(), status, "{path}");
+        }
+        Ok(())
+    });
+}
+
+/// `make test-pages` runs this with 5 million records, and shows the times.
+#[test]
+fn all_views_work_for_many_records() {
+    with_servers(async {
+        let movies = std::env::var("RECORDS").map_or(Ok(20_000), |count| count.parse())?;
+        let (browser, site) = tokio::try_join!(Browser::start(), Site::with_movies(movies))?;
+        wait_for_datasets(&browser, &site).await?;
+        browser.set_screen(1280, false).await?;
+        println!(
+            "{movies} movies; milliseconds until the first visit is answered, and until its page is loaded"
+        );
+        for path in MOVIE_PAGES {
+            check(&browser, &site, path, 1280).await?;
+            let visit = "const [visit] = performance.getEntriesByType('navigation');
+                return [visit.responseStatus, visit.responseEnd, visit.loadEventEnd].map(Math.round)";
+            let [status, answered, loaded]: [u32; 3] = serde_json::from_value(browser.run(visit).await?)?;
+            assert_eq!(status, 200, "{path}");
+            println!("{answered:>6} {loaded:>6}  {path}");
         }
         Ok(())
     });
@@ -120,11 +165,11 @@ impl Site {
     }
 }
 
-/// Opens the front page when both datasets are loaded.
+/// Opens the front page when all datasets are loaded.
 async fn wait_for_datasets(browser: &Browser, site: &Site) -> Result<()> {
     for _ in 0..200 {
         browser.open(&site.url("/")).await?;
-        if browser.run("return document.querySelectorAll('td:nth-child(2):not(:empty)').length >= 2").await?
+        if browser.run("return document.querySelectorAll('td:nth-child(2):not(:empty)').length >= 3").await?
             == true
         {
             browser.complaints().await?;
@@ -148,6 +193,16 @@ async fn check(browser: &Browser, site: &Site, path: &str, width: u32) -> Result
     ensure!(complaints.is_empty(), "{path}: the browser complains: {complaints:#?}");
     let obstacles = browser.obstacles().await?;
     ensure!(obstacles.is_empty(), "{path}, {width} pixels wide: {obstacles:#?}");
+    Ok(())
+}
+
+/// Writes the screenshots of the documentation.
+async fn take_pictures(browser: &Browser, site: &Site, width: u32) -> Result<()> {
+    for (path, name) in PICTURES {
+        browser.open(&site.url(path)).await?;
+        let file = format!("{}/../docs/images/{name}-{width}.png", env!("CARGO_MANIFEST_DIR"));
+        std::fs::write(file, browser.screenshot().await?)?;
+    }
     Ok(())
 }
 

@@ -1,4 +1,4 @@
-//! A read service with two datasets: airports with a past, and records that attack the browser.
+//! A read service with three datasets: airports with a past, generated movies, and records that attack the browser.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::Path;
@@ -9,6 +9,8 @@ use hollowcast::producer::{CountChange, CycleOptions, Limit};
 use hollowcast::schema::Schema;
 use hollowcast::schema::infer::{Observed, infer};
 use hollowcast::{Dataset, Producer, Store, Version};
+use hollowcast_measure::dataset::{CHANGED, Setup};
+use hollowcast_measure::generator::Movie;
 use hollowcast_records::ingest::{Order, Source, encode, observe};
 use hollowcast_service::configuration::Configuration;
 use hollowcast_service::http::Server;
@@ -34,10 +36,15 @@ pub(crate) struct Site {
 
 impl Site {
     pub(crate) async fn start() -> Result<Self> {
+        Self::with_movies(1000).await
+    }
+
+    pub(crate) async fn with_movies(movies: u32) -> Result<Self> {
         let folder = tempfile::tempdir()?;
         let store = Store::open(folder.path().join("data"), &[])?;
         let airports = Airports::publish(&store.dataset("airports")?).await?;
         publish_attacks(&store.dataset("attacks")?, folder.path()).await?;
+        publish_movies(store.dataset("movies")?, movies, folder.path()).await?;
         let datasets = Datasets::start(Options {
             sources: vec![Followed::All(store)],
             state_directory: Some(folder.path().join("state")),
@@ -107,6 +114,19 @@ impl Airports {
 fn schema_of(type_name: &str, key: &str, files: &[Source]) -> Result<Schema> {
     let (records, key) = (observe(files, &|_| ())?, [key.to_owned()]);
     Ok(infer(&Observed { type_name, key: &key, records: &records, files: &[] }, None)?.schema)
+}
+
+/// Publishes `count` movies, and two versions that each change 1 % of them.
+async fn publish_movies(dataset: Dataset, count: u32, folder: &Path) -> Result<()> {
+    let mut movies =
+        Setup::<Movie>::at(dataset, count, folder, |producer| producer.writer("catalogue@jobs-1")).await?;
+    movies.full().await?;
+    for _ in 0..2 {
+        let change = movies.live.change(CHANGED);
+        movies.incremental(&change).await?;
+    }
+    movies.producer.stop().await;
+    Ok(())
 }
 
 async fn publish_attacks(dataset: &Dataset, folder: &Path) -> Result<()> {

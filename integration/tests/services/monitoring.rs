@@ -2,10 +2,13 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use hollowcast_integration::{NatsServer, Prometheus, S3Server, Service, Services, with_servers};
+use hollowcast_integration::{
+    NatsServer, Prometheus, S3Server, Service, Services, folder_of, output_of, with_servers,
+};
 use serde_json::Value;
 use tokio::time::{Instant, sleep};
 
@@ -78,9 +81,19 @@ fn alerts_fire_and_resolve_and_the_dashboard_has_data() {
             ensure!(begun.elapsed() < PATIENCE, "a query of the dashboard finds nothing: {query}");
             sleep(Duration::from_millis(250)).await;
         }
+        for service in [&producer, &standby, &reader] {
+            check_metrics(service).await?;
+        }
         services.run(&["unpin", "s3://reference/airports"]).await?;
         fires(&prometheus, "HollowcastReadersHeld", false).await
     });
+}
+
+/// Lets `promtool` judge the names, units and descriptions of the metrics of a service.
+async fn check_metrics(service: &Service) -> Result<()> {
+    let metrics = reqwest::get(format!("{}/metrics", service.url())).await?.bytes().await?;
+    let mut promtool = Command::new(folder_of("prometheus")?.join("promtool"));
+    output_of(promtool.args(["check", "metrics"]), &metrics).map(drop)
 }
 
 /// Waits until an alert fires, or until it does not.

@@ -4,8 +4,8 @@ use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use anyhow::{Context, Result, ensure};
-use hollowcast_integration::{NatsServer, S3Server, Services, folder_of, with_servers};
+use anyhow::{Result, ensure};
+use hollowcast_integration::{NatsServer, S3Server, Services, folder_of, output_of, with_servers};
 
 #[test]
 fn programs_in_python_and_go_and_a_generated_client_read_records() {
@@ -34,7 +34,7 @@ fn programs_in_python_and_go_and_a_generated_client_read_records() {
         let folder = tempfile::tempdir()?;
         let description = folder.path().join("openapi.json");
         std::fs::write(&description, reqwest::get(format!("{url}/api/openapi.json")).await?.bytes().await?)?;
-        let script = repository.join("integration/tests/generated_client.py");
+        let script = repository.join("integration/tests/services/generated_client.py");
         let generated =
             run("python3", [script, generator, description, folder.path().join("client")], &[&url])?;
         ensure!(generated.contains("Frankfurt am Main"), "{generated}");
@@ -48,9 +48,5 @@ fn run(
     files: impl IntoIterator<Item = impl AsRef<OsStr>>,
     arguments: &[&str],
 ) -> Result<String> {
-    let output = Command::new(program).args(files).args(arguments).output();
-    let output = output.with_context(|| format!("cannot run {program}"))?;
-    let errors = String::from_utf8_lossy(&output.stderr);
-    ensure!(output.status.success(), "{program} ended with {}: {errors}", output.status);
-    Ok(String::from_utf8(output.stdout)?)
+    Ok(String::from_utf8(output_of(Command::new(program).args(files).args(arguments), &[])?)?)
 }
