@@ -25,14 +25,15 @@ pub(super) struct Site {
 impl Site {
     /// Kills parts in turn until `end`. Fails if the releases do not recover in time.
     pub(super) async fn suffer(&mut self, releases: &Releases, end: Instant) -> Result<()> {
-        self.recovers("the start", releases).await?;
+        self.recovers("the start", Instant::now(), releases).await?;
         for round in 0.. {
             for fault in 0..5 {
-                if Instant::now() > end {
+                let struck = Instant::now();
+                if struck > end {
                     return Ok(());
                 }
                 let name = self.strike(fault, round).await?;
-                self.recovers(&name, releases).await?;
+                self.recovers(&name, struck, releases).await?;
             }
         }
         Ok(())
@@ -67,11 +68,12 @@ impl Site {
         Ok(format!("{} was killed", names[fault]))
     }
 
-    /// Waits until all readers serve a release that was written after now.
-    async fn recovers(&self, fault: &str, releases: &Releases) -> Result<()> {
-        let (begun, next) = (Instant::now(), releases.latest() + 1);
+    /// Waits until all readers serve a release that was written after now. The time counts from `begun`, so it includes the time that the part was down.
+    async fn recovers(&self, fault: &str, begun: Instant, releases: &Releases) -> Result<()> {
+        let next = releases.latest() + 1;
         let reached = self.readers.all().iter().map(|reader| serves(reader, releases, next));
-        let reached = tokio::time::timeout(RECOVERY, futures::future::try_join_all(reached)).await;
+        let reached =
+            tokio::time::timeout_at((begun + RECOVERY).into(), futures::future::try_join_all(reached)).await;
         reached.with_context(|| {
             format!("after {fault}, release {next} is not served by all readers within {RECOVERY:?}")
         })??;
