@@ -1,7 +1,7 @@
 //! The arguments of the command line.
 
 use std::ffi::OsString;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use std::time::Duration;
 
@@ -72,6 +72,12 @@ impl From<OsString> for DatasetUrl {
 }
 
 impl DatasetUrl {
+    /// Returns the URL as a path if it names a file or standard input, which cannot be a dataset.
+    #[must_use]
+    pub fn as_file(&self) -> Option<&Path> {
+        Some(Path::new(&self.0)).filter(|path| path.is_file() || self.0 == "-")
+    }
+
     /// Opens the dataset with the options for its store.
     pub fn open(&self, common: &Common) -> hollowcast::Result<Dataset> {
         let options: Vec<_> =

@@ -1,10 +1,11 @@
 //! Records as people have them.
 //!
-//! [`ingest`] turns files and keys into records. The other functions turn records, keys and changed fields into JSON and text, in the form that `ingest`
+//! [`ingest`] turns files and keys into records, and [`export`] turns records into files. The other functions turn records, keys and changed fields into JSON and text, in the form that `ingest`
 //! accepts.
 
 #![forbid(unsafe_code)]
 
+pub mod export;
 mod fields;
 pub mod ingest;
 mod order;

@@ -1,31 +1,28 @@
-//! `export` prints a whole version as JSON lines.
+//! `export` writes a whole version for other programs.
 
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
-use clap::Args;
+use clap::{Args, ValueEnum};
 use hollowcast::state::{Row, State, Table};
-use hollowcast::tools::json::JsonPrinter;
+use hollowcast_records::export::{CsvOptions, ExportError, Exporter};
+use hollowcast_records::ingest::Delimiter;
+use hollowcast_records::sort_key;
 use rayon::prelude::*;
 
 use crate::arguments::{Common, DatasetUrl};
 use crate::exit::{self, Usage};
 use crate::output::{NOT_WRITTEN, stdout};
 use crate::session::{Session, table_of};
-use hollowcast_records::sort_key;
 
-/// Number of records that a task prints.
-const BATCH: usize = 1024;
-/// Number of batches in memory.
-const BATCHES: usize = 64;
-
-/// Print all records of a version as JSON lines, in any order
+/// Print all records of a version as JSON lines or CSV, in any order
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast export ./data/airports > airports.jsonl
   hollowcast export ./data/airports --version 3 --sorted
+  hollowcast export ./data/airports --format csv --delimiter ';' --bom > for-excel.csv
   hollowcast export ./data/shop --out ./shop-export")]
 pub struct Export {
     /// The dataset
@@ -40,46 +37,95 @@ pub struct Export {
     /// Sort by key; needs memory for all keys
     #[arg(long)]
     sorted: bool,
-    /// Write a file TYPE.jsonl for each type to this folder, which is created if it does not exist
-    #[arg(long, value_name = "DIR", conflicts_with = "type_name")]
+    /// The format [default: the extension of --out, or jsonl]
+    #[arg(long, value_enum)]
+    format: Option<Format>,
+    /// Character between the cells of CSV, or `tab` [default: ,]
+    #[arg(long, value_name = "CHARACTER")]
+    delimiter: Option<Delimiter>,
+    /// Begin CSV with a byte order mark, by which Excel recognises UTF-8
+    #[arg(long)]
+    bom: bool,
+    /// Write to a file NAME.FORMAT, or a file TYPE.FORMAT for each type to a folder, which is created if it does not exist
+    #[arg(long, value_name = "FILE|DIR")]
     out: Option<PathBuf>,
     /// Replace existing files
     #[arg(long, requires = "out")]
     force: bool,
 }
 
+/// The format of an export. Its name is the extension of its files.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Format {
+    /// A JSON object on each line
+    Jsonl,
+    /// A header and a row for each record; lists and structs are cells with JSON
+    Csv,
+}
+
 impl Export {
     /// Prints the records.
     pub async fn run(&self, common: &Common) -> Result<u8> {
+        if let Some(conflict) = self.conflict(common) {
+            return Err(Usage(conflict.to_owned()).into());
+        }
         let session = Session::open(&self.dataset.open(common)?, common)?.of_type(self.type_name.as_deref());
         let loaded = session.load(self.version).await?;
         let state = &loaded.state;
+        let table = || table_of(state, self.type_name.as_deref());
         match &self.out {
-            None => {
-                let table = table_of(state, self.type_name.as_deref())?;
-                let mut out = stdout();
-                match self.print(state, table, &mut out) {
-                    Err(error) if is_broken_pipe(&error) => {}
-                    other => other.map_err(|error| with_target(error, NOT_WRITTEN.to_owned()))?,
-                }
+            None => match self.print(state, table()?, &mut stdout()) {
+                Err(ExportError::Write(error)) if error.kind() == io::ErrorKind::BrokenPipe => {}
+                other => other.map_err(|error| with_target(error, NOT_WRITTEN.to_owned()))?,
+            },
+            Some(file) if self.format_of_out().is_some() => {
+                let folder = file.parent().expect("a path with an extension has a parent");
+                self.write(state, folder, vec![(table()?, file.clone())])?;
             }
-            Some(folder) => self.write(state, folder)?,
+            Some(folder) => {
+                let format = self.format().to_possible_value().expect("no format is hidden");
+                let path_of = |table: &Table| folder.join(table.name()).with_extension(format.get_name());
+                let files = state.tables().iter().map(|table| (&**table, path_of(table)));
+                self.write(state, folder, files.collect())?;
+            }
         }
         Ok(exit::DONE)
     }
 
-    /// Writes a file for each type. The files get their names after all of them are complete.
-    fn write(&self, state: &State, folder: &Path) -> Result<()> {
+    fn format(&self) -> Format {
+        self.format.or(self.format_of_out()).unwrap_or(Format::Jsonl)
+    }
+
+    /// Returns the format that the extension of `--out` names; `None` for a folder.
+    fn format_of_out(&self) -> Option<Format> {
+        Format::from_str(self.out.as_ref()?.extension()?.to_str()?, true).ok()
+    }
+
+    /// Describes a conflict between the options.
+    fn conflict(&self, common: &Common) -> Option<&'static str> {
+        Some(match (self.format(), self.format_of_out()) {
+            (format, Some(named)) if format != named => "--format differs from the extension of --out",
+            (_, None) if self.out.is_some() && self.type_name.is_some() => {
+                "--type cannot be used with a folder, which gets all types: pass a file to --out, such as a.csv"
+            }
+            (format, _) if format != Format::Csv && (self.bom || self.delimiter.is_some()) => {
+                "--delimiter and --bom need --format csv"
+            }
+            (format, _) if format != Format::Jsonl && common.json => "--json needs --format jsonl",
+            _ => return None,
+        })
+    }
+
+    /// Writes tables to files of a folder. The files get their names after all of them are complete.
+    fn write(&self, state: &State, folder: &Path, files: Vec<(&Table, PathBuf)>) -> Result<()> {
         fs::create_dir_all(folder).with_context(|| format!("cannot create {}", folder.display()))?;
-        let path_of = |table: &Table| folder.join(format!("{}.jsonl", table.name()));
-        for path in state.tables().iter().map(|table| path_of(table)).filter(|_| !self.force) {
-            if path.try_exists().with_context(|| not_written(&path))? {
-                return Err(already_exists(&path));
+        for (_, path) in files.iter().filter(|_| !self.force) {
+            if path.try_exists().with_context(|| not_written(path))? {
+                return Err(already_exists(path));
             }
         }
         let mut written = Vec::new();
-        for table in state.tables() {
-            let path = path_of(table);
+        for (table, path) in files {
             // The file has the usual permissions. A temporary file would be readable by its owner only.
             let file =
                 tempfile::Builder::new().prefix(table.name()).make_in(folder, |path| File::create_new(path));
@@ -100,47 +146,26 @@ impl Export {
         Ok(())
     }
 
-    fn print(&self, state: &State, table: &Table, out: &mut impl Write) -> Result<()> {
-        if self.sorted {
-            let mut rows =
-                table.rows().map(|row| Ok((sort_key(table, row)?, row))).collect::<Result<Vec<_>>>()?;
-            rows.par_sort_by(|(left, _), (right, _)| left.cmp(right));
-            print_rows(state, table, rows.into_iter().map(|(_, row)| row), out)?;
-        } else {
-            print_rows(state, table, table.rows(), out)?;
+    fn print(&self, state: &State, table: &Table, out: &mut impl Write) -> Result<(), ExportError> {
+        let rows: &mut dyn Iterator<Item = _> =
+            if self.sorted { &mut sorted(table)? } else { &mut table.rows() };
+        let exporter = Exporter::new(state.schema(), table);
+        match self.format() {
+            Format::Jsonl => exporter.json_lines(rows, out)?,
+            Format::Csv => {
+                let delimiter = self.delimiter.unwrap_or(Delimiter::COMMA);
+                exporter.csv(rows, CsvOptions { delimiter, byte_order_mark: self.bom }, out)?;
+            }
         }
         Ok(out.flush()?)
     }
 }
 
-/// Prints rows in order. Batches are formatted in parallel, in bounded memory.
-fn print_rows<'s>(
-    state: &State,
-    table: &Table,
-    mut rows: impl Iterator<Item = Row<'s>>,
-    out: &mut impl Write,
-) -> Result<()> {
-    let schema = state.schema();
-    let index = schema.find_type(table.name()).expect("a table is of a type of its schema");
-    let structure = schema.record_type(index).structure;
-    let printer = JsonPrinter::new(schema);
-    loop {
-        let round: Vec<Row<'_>> = rows.by_ref().take(BATCH * BATCHES).collect();
-        if round.is_empty() {
-            return Ok(());
-        }
-        let texts = round.par_chunks(BATCH).map(|batch| {
-            let mut text = Vec::with_capacity(batch.len() * 256);
-            for row in batch {
-                printer.print(structure, row.reader(), &mut text)?;
-                text.push(b'\n');
-            }
-            Ok::<_, hollowcast::Error>(text)
-        });
-        for text in texts.collect::<Result<Vec<_>, _>>()? {
-            out.write_all(&text)?;
-        }
-    }
+fn sorted(table: &Table) -> hollowcast::Result<impl Iterator<Item = Row<'_>>> {
+    let rows = table.rows().map(|row| Ok((sort_key(table, row)?, row)));
+    let mut rows = rows.collect::<hollowcast::Result<Vec<_>>>()?;
+    rows.par_sort_by(|(left, _), (right, _)| left.cmp(right));
+    Ok(rows.into_iter().map(|(_, row)| row))
 }
 
 fn not_written(path: &Path) -> String {
@@ -148,14 +173,13 @@ fn not_written(path: &Path) -> String {
 }
 
 fn already_exists(path: &Path) -> anyhow::Error {
-    Usage(format!("{} already exists: choose another folder, or pass --force", path.display())).into()
+    Usage(format!("{} already exists: choose another name, or pass --force", path.display())).into()
 }
 
 /// Adds `what` to an error of a write.
-fn with_target(error: anyhow::Error, what: String) -> anyhow::Error {
-    if error.is::<io::Error>() { error.context(what) } else { error }
-}
-
-fn is_broken_pipe(error: &anyhow::Error) -> bool {
-    error.downcast_ref::<io::Error>().is_some_and(|error| error.kind() == io::ErrorKind::BrokenPipe)
+fn with_target(error: ExportError, what: String) -> anyhow::Error {
+    match error {
+        ExportError::Write(error) => anyhow::Error::from(error).context(what),
+        other => other.into(),
+    }
 }

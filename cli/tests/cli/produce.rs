@@ -181,10 +181,11 @@ fn the_output_of_a_command_is_published_unless_the_command_fails() {
     let sandbox = Sandbox::new();
     let flag = sandbox.folder().join("flag");
     let command = format!(
-        "echo '{{\"icao\":\"EDDF\"}}'; test -e {} || {{ echo no flag >&2; exit 7; }}",
+        "echo icao:city; echo EDDF:Frankfurt; test -e {} || {{ echo no flag >&2; exit 7; }}",
         flag.display()
     );
-    let source = format!("command = {command:?}\ntype = 'Airport'\nkey = ['icao']\nevery = '1h'");
+    let source =
+        format!("command = {command:?}\ntype = 'Airport'\nkey = ['icao']\nevery = '1h'\ndelimiter = ':'");
     let service = Service::start(&sandbox, "producer", &source);
     service.logs("failed with exit status: 7: no flag; the next attempt follows in");
     sandbox.file("flag", "");
@@ -246,7 +247,7 @@ fn the_first_version_needs_type_key_and_records() {
     service.logs("source.type");
     drop(service);
     let service = Service::start(&sandbox, "empty", &airports(&sandbox));
-    service.logs("the key column `icao` has no value");
+    service.logs("no records, so the types of the columns cannot be inferred");
     sandbox.file("airports.csv", "icao,name\nEDDF,Frankfurt\n");
     service.logs("published version 1");
     drop(service);

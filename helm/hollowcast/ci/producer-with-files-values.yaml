@@ -10,6 +10,7 @@ producer:
     source:
       files: ["Airport=/data/*.csv", "Runway=/data/runways.jsonl.gz"]
       key: ["Airport=icao", "Runway=airport,name"]
+      delimiter: ";"
       on_change: true
     checks: { min_count: ["Airport=20000"], max_shrink: ["10%"], no_dangling: true }
     retention: { versions: 100, max_age: 30d }

@@ -1,4 +1,4 @@
-//! Processes a source in parallel, in chunks of whole lines. The results are returned in order.
+//! Processes a source in parallel, in chunks of whole records. The results are returned in order.
 //!
 //! A chunk has about one megabyte, or more for a long line. Each thread has one chunk in memory.
 
@@ -9,16 +9,20 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::BytesRead;
 use super::csv_rows::RowCutter;
-use super::error::{Fault, InputError};
+use super::error::InputError;
+use super::format::Format;
 use super::json_lines::MAX_LINE;
-use super::source::{BYTE_ORDER_MARK, Format, Source};
+use super::json_objects::{Object, ObjectCutter};
+use super::source::{BYTE_ORDER_MARK, Source};
 
-/// Whole lines of a source.
+/// Whole records of a source.
 #[derive(Debug, Default)]
 pub(super) struct Chunk {
     /// Number of its first line, from 1.
     pub(super) first_line: u64,
     pub(super) bytes: Vec<u8>,
+    /// The records of [`Format::Json`].
+    pub(super) objects: Vec<Object>,
 }
 
 /// Runs `work` on all chunks of a source, on all threads of the pool, and `fold` on the results, in the order of the chunks. Each thread has its own `W`.
@@ -136,6 +140,7 @@ pub(super) struct ChunkReader<'a> {
 enum Cutter {
     Lines,
     Rows(RowCutter),
+    Objects(ObjectCutter),
 }
 
 impl<'a> ChunkReader<'a> {
@@ -145,9 +150,6 @@ impl<'a> ChunkReader<'a> {
         let mut beginning = Vec::new();
         let read = (&mut reader).take(BYTE_ORDER_MARK.len() as u64).read_to_end(&mut beginning);
         read.map_err(|error| source.read_error(0, error))?;
-        if beginning.starts_with(b"\xff\xfe") || beginning.starts_with(b"\xfe\xff") {
-            return Err(source.error(1, Fault::syntax(0, "UTF-8", "the byte order mark of UTF-16")));
-        }
         if beginning == BYTE_ORDER_MARK {
             beginning.clear();
         }
@@ -156,7 +158,8 @@ impl<'a> ChunkReader<'a> {
             reader: Box::new(Cursor::new(beginning).chain(reader)),
             cutter: match source.format() {
                 Format::JsonLines => Cutter::Lines,
-                Format::Csv => Cutter::Rows(RowCutter::default()),
+                Format::Json => Cutter::Objects(ObjectCutter::default()),
+                Format::Csv | Format::Tsv => Cutter::Rows(RowCutter::new(source.delimiter()?)),
             },
             number: 0,
             line: 1,
@@ -169,12 +172,13 @@ impl<'a> ChunkReader<'a> {
     /// Reads the next lines into `chunk`. Returns `false` at the end.
     pub(super) fn next(&mut self, chunk: &mut Chunk) -> Result<bool, InputError> {
         chunk.bytes.clear();
+        chunk.objects.clear();
         chunk.bytes.append(&mut self.rest);
         chunk.first_line = self.line;
         while !self.has_ended {
             let seen = chunk.bytes.len();
             self.fill(&mut chunk.bytes);
-            if let Some(end) = self.cut(&chunk.bytes[seen..]) {
+            if let Some(end) = self.cut(&chunk.bytes[seen..], &mut chunk.objects) {
                 self.rest.extend_from_slice(&chunk.bytes[seen + end..]);
                 chunk.bytes.truncate(seen + end);
                 return Ok(self.hand_out(chunk));
@@ -186,13 +190,13 @@ impl<'a> ChunkReader<'a> {
         if let Some(failure) = self.failure.take() {
             return Err(failure);
         }
-        if chunk.bytes.is_empty() {
-            return Ok(false);
-        }
-        if let Cutter::Rows(rows) = &self.cutter {
-            rows.finish().map_err(|(line, fault)| self.source.error(line, fault))?;
-        }
-        Ok(self.hand_out(chunk))
+        let finished = match &mut self.cutter {
+            Cutter::Lines => Ok(()),
+            Cutter::Rows(rows) => rows.finish(),
+            Cutter::Objects(cutter) => cutter.finish(&mut chunk.objects),
+        };
+        finished.map_err(|(line, fault)| self.source.error(line, fault))?;
+        Ok(!chunk.bytes.is_empty() && self.hand_out(chunk))
     }
 
     fn hand_out(&mut self, chunk: &mut Chunk) -> bool {
@@ -213,17 +217,16 @@ impl<'a> ChunkReader<'a> {
     }
 
     /// Returns the end of the last complete record in `bytes`, which follow the bytes of the previous call.
-    fn cut(&mut self, bytes: &[u8]) -> Option<usize> {
-        match &mut self.cutter {
-            Cutter::Lines => memchr::memrchr(b'\n', bytes).map(|at| at + 1),
-            Cutter::Rows(rows) => {
-                let (end, fault) = rows.scan(bytes);
-                if let Some((line, fault)) = fault {
-                    self.fail(self.source.error(line, fault));
-                }
-                end
-            }
+    fn cut(&mut self, bytes: &[u8], objects: &mut Vec<Object>) -> Option<usize> {
+        let (end, fault) = match &mut self.cutter {
+            Cutter::Lines => (memchr::memrchr(b'\n', bytes).map(|at| at + 1), None),
+            Cutter::Rows(rows) => rows.scan(bytes),
+            Cutter::Objects(cutter) => cutter.scan(bytes, objects),
+        };
+        if let Some((line, fault)) = fault {
+            self.fail(self.source.error(line, fault));
         }
+        end
     }
 
     /// Keeps the first error and stops reading.
@@ -236,6 +239,7 @@ impl<'a> ChunkReader<'a> {
         let advice = match &self.cutter {
             Cutter::Lines => ": write one record per line",
             Cutter::Rows(_) => ": look for a double quote that is never closed",
+            Cutter::Objects(_) => ": write an array of records, and look for a brace that is never closed",
         };
         InputError::TooLong { file: self.source.name().to_owned(), line: self.line, limit: MAX_LINE, advice }
     }

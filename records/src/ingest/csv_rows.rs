@@ -1,6 +1,6 @@
 //! Reads CSV.
 //!
-//! The syntax is that of RFC 4180; rows end with `\n` or `\r\n`. Errors that the `csv` crate ignores are refused here: rows that are shorter or longer than
+//! The syntax is that of RFC 4180 with any delimiter; rows end with `\n` or `\r\n`. Errors that the `csv` crate ignores are refused here: rows that are shorter or longer than
 //! the header, text after a closing quote, an unclosed quote, and rows that end with a carriage return alone. An empty cell is null, quoted or not.
 
 use std::io::Read;
@@ -8,6 +8,7 @@ use std::io::Read;
 use csv::ByteRecord;
 
 use super::chunks::{Chunk, ChunkReader};
+use super::delimiter::Delimiter;
 use super::error::{Fault, InputError, shown};
 use super::json_lines::Number;
 use super::source::Source;
@@ -27,7 +28,7 @@ impl Header {
         let mut reader = ChunkReader::new(source, &|_| {})?;
         let mut chunk = Chunk::default();
         while reader.next(&mut chunk)? {
-            let mut rows = Rows::new(&chunk);
+            let mut rows = Rows::new(&chunk, source.delimiter()?);
             if let Some((line, row)) = rows.next(source)? {
                 return Self::from_row(line, row).map_err(|fault| source.error(line, fault));
             }
@@ -82,7 +83,7 @@ pub(super) fn for_each_row(
     chunk: &Chunk,
     mut each: impl FnMut(u64, &ByteRecord) -> Result<(), Fault>,
 ) -> Result<(), InputError> {
-    let mut rows = Rows::new(chunk);
+    let mut rows = Rows::new(chunk, source.delimiter()?);
     while let Some((line, row)) = rows.next(source)? {
         each(line, row).map_err(|fault| source.error(line, fault))?;
     }
@@ -100,9 +101,13 @@ struct Rows<'a> {
 }
 
 impl<'a> Rows<'a> {
-    fn new(chunk: &'a Chunk) -> Self {
+    fn new(chunk: &'a Chunk, delimiter: Delimiter) -> Self {
         let input = PREFIX.chain(chunk.bytes.as_slice());
-        let reader = csv::ReaderBuilder::new().has_headers(false).flexible(true).from_reader(input);
+        let reader = csv::ReaderBuilder::new()
+            .delimiter(delimiter.byte())
+            .has_headers(false)
+            .flexible(true)
+            .from_reader(input);
         Self { chunk, reader, row: ByteRecord::new() }
     }
 
@@ -138,7 +143,7 @@ impl CellKind {
     pub(super) fn of(cell: &str) -> Self {
         match cell.as_bytes() {
             [] => Self::Null,
-            b"true" | b"false" => Self::Bool,
+            b"true" | b"True" | b"TRUE" | b"false" | b"False" | b"FALSE" => Self::Bool,
             [b'-' | b'0'..=b'9', ..] => Number::parse(cell).map_or(Self::Text, Self::of_number),
             _ => Self::Text,
         }
@@ -158,13 +163,14 @@ pub(super) fn utf8(cell: &[u8]) -> Result<&str, Fault> {
     std::str::from_utf8(cell).map_err(|error| {
         let valid = String::from_utf8_lossy(&cell[..error.valid_up_to()]);
         let found = format!("byte 0x{:02x} after {}", cell[error.valid_up_to()], shown(&valid));
-        Fault::value("UTF-8", found)
+        Fault::value("UTF-8", found + ": save the file as \"CSV UTF-8\", or convert it with `iconv`")
     })
 }
 
 /// Finds the ends of rows: line breaks outside quotes.
 #[derive(Debug)]
 pub(super) struct RowCutter {
+    delimiter: Delimiter,
     state: State,
     /// Current line, from 1.
     line: u64,
@@ -185,16 +191,14 @@ enum State {
     Return,
 }
 
-impl Default for RowCutter {
-    fn default() -> Self {
-        Self { state: State::CellStart, line: 1, column: 0, quote_line: 1 }
-    }
-}
-
 impl RowCutter {
+    pub(super) fn new(delimiter: Delimiter) -> Self {
+        Self { delimiter, state: State::CellStart, line: 1, column: 0, quote_line: 1 }
+    }
+
     /// Scans the next bytes. Returns the end of the last complete row in them, and the line of a syntax error after it.
     pub(super) fn scan(&mut self, bytes: &[u8]) -> (Option<usize>, Option<(u64, Fault)>) {
-        let mut row_end = None;
+        let (mut row_end, delimiter) = (None, self.delimiter.byte());
         for (at, byte) in bytes.iter().enumerate() {
             self.state = match (self.state, byte) {
                 (State::Quoted, b'"') => State::Closed,
@@ -213,7 +217,9 @@ impl RowCutter {
                     State::CellStart
                 }
                 (_, b'\r') => State::Return,
-                (State::CellStart | State::Plain | State::Closed, b',') => State::CellStart,
+                (State::CellStart | State::Plain | State::Closed, _) if *byte == delimiter => {
+                    State::CellStart
+                }
                 (State::CellStart | State::Plain, _) => State::Plain,
                 (State::Closed | State::Return, other) => {
                     return (row_end, Some((self.line, self.stray(&bytes[..at], *other))));
@@ -246,8 +252,11 @@ impl RowCutter {
     #[cold]
     fn stray(&self, before: &[u8], found: u8) -> Fault {
         let (expected, place) = match self.state {
-            State::Return => ("a line feed", "after a carriage return"),
-            _ => ("`,`, the end of the row, or a double quote written twice", "after a closing quote"),
+            State::Return => ("a line feed".to_owned(), "after a carriage return"),
+            _ => (
+                format!("{}, the end of the row, or a double quote written twice", self.delimiter),
+                "after a closing quote",
+            ),
         };
         let found = format!("{:?} {place}", char::from(found));
         Fault::syntax(self.column_after(before), expected, found)

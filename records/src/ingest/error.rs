@@ -5,6 +5,8 @@ use std::io;
 
 use hollowcast::error::{Classify, ErrorKind};
 
+use super::Delimiter;
+
 /// An error in an input file. Nothing is published.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
@@ -16,6 +18,32 @@ pub enum InputError {
         file: String,
         /// The cause.
         source: io::Error,
+    },
+    /// The file has a format that cannot be read.
+    #[error("{file} is {found}: {advice}")]
+    Foreign {
+        /// The file.
+        file: String,
+        /// The format.
+        found: &'static str,
+        /// The way to a readable file.
+        advice: &'static str,
+    },
+    /// Two delimiters fit a CSV file equally well.
+    #[error("{file}: the delimiter may be {} or {}: pass --delimiter", candidates[0], candidates[1])]
+    Ambiguous {
+        /// The file.
+        file: String,
+        /// The delimiters.
+        candidates: [Delimiter; 2],
+    },
+    /// The files of a new type are empty or have only a header.
+    #[error(
+        "{files}: no records, so the types of the columns cannot be inferred: add a record, or pass --schema"
+    )]
+    NoRecords {
+        /// The files.
+        files: String,
     },
     /// The file was written to while it was read.
     #[error("{file}: changed while it was read; publish it when it is complete")]

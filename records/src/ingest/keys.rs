@@ -10,11 +10,13 @@ use hollowcast::wire::KeyPlan;
 
 use super::chunks::{Chunk, ChunkReader};
 use super::csv_rows::{RowCutter, for_each_row, utf8};
+use super::delimiter::Delimiter;
 use super::encode::{bytes_of_base64, cell_value, misfit, plain_bits};
 use super::error::{Fault, InputError};
+use super::format::Format;
 use super::json_lines::Value;
 use super::observe::for_each_line;
-use super::source::{Format, Source};
+use super::source::Source;
 
 /// Converts the text of keys to key bytes.
 #[derive(Debug)]
@@ -62,7 +64,7 @@ impl KeyParser {
     }
 
     fn row(&self, text: &str) -> Result<Vec<u8>, Fault> {
-        let mut cutter = RowCutter::default();
+        let mut cutter = RowCutter::new(Delimiter::COMMA);
         let (end, fault) = cutter.scan(text.as_bytes());
         fault.map_or(Ok(()), |(_, fault)| Err(fault))?;
         cutter.finish().map_err(|(_, fault)| fault)?;
@@ -132,7 +134,8 @@ impl KeyField {
 /// Passes the bytes of all keys in a file, or in standard input for `-`, to `sink`, in order. Empty lines are skipped.
 pub fn read_keys(path: &Path, parser: &KeyParser, mut sink: impl FnMut(Vec<u8>)) -> Result<(), InputError> {
     let is_single = parser.fields.len() == 1;
-    let source = Source::open(path, Some(if is_single { Format::JsonLines } else { Format::Csv }))?;
+    let source = Source::open(path, Some(if is_single { Format::JsonLines } else { Format::Csv }))?
+        .delimited_by(Some(Delimiter::COMMA));
     let mut reader = ChunkReader::new(&source, &|_| {})?;
     let mut chunk = Chunk::default();
     while reader.next(&mut chunk)? {

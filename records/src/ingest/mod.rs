@@ -1,7 +1,7 @@
-//! Reads records from CSV and JSON lines files.
+//! Reads records from files of each [`Format`].
 //!
 //! A [`Source`] is a file or a stream, optionally compressed. It is read in at most two passes, in parallel and in bounded memory: the reader splits it into
-//! *chunks* of whole lines, threads process the chunks, and the results are combined in the order of the file.
+//! *chunks* of whole records, threads process the chunks, and the results are combined in the order of the file.
 //!
 //! 1. [`observe`] collects the names and types of all values. `hollowcast::schema::infer` infers, extends or checks a schema with them.
 //! 2. [`encode`] converts each line to a record and passes it to a sink.
@@ -12,20 +12,26 @@
 
 mod chunks;
 mod csv_rows;
+mod delimiter;
 mod encode;
 mod error;
+mod format;
 pub mod json_lines;
+mod json_objects;
 mod keys;
 mod observe;
 mod source;
 #[cfg(test)]
 mod tests;
 
+pub use delimiter::Delimiter;
 pub use encode::{Order, encode};
 pub use error::{Fault, InputError};
+pub use format::Format;
 pub use keys::{KeyParser, read_keys};
 pub use observe::observe;
-pub use source::{Format, Source};
+pub(crate) use source::BYTE_ORDER_MARK;
+pub use source::Source;
 
 /// Receives the number of bytes that were read from a file since the last call. Compressed files count in their compressed size.
 pub type BytesRead<'a> = dyn Fn(u64) + Sync + 'a;

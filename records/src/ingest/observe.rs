@@ -6,8 +6,9 @@ use super::BytesRead;
 use super::chunks::{Chunk, process};
 use super::csv_rows::{CellKind, Header, utf8};
 use super::error::{Fault, InputError};
+use super::format::Format;
 use super::json_lines::{JsonParser, MAX_LINE, Members, Number, Value};
-use super::source::{Format, Source};
+use super::source::Source;
 
 /// Returns the shape of the records in these files.
 ///
@@ -16,8 +17,8 @@ pub fn observe(sources: &[Source], bytes_read: &BytesRead<'_>) -> Result<ObjectS
     let mut records = ObjectShape::default();
     for (source, file) in sources.iter().zip(0..) {
         match source.format() {
-            Format::JsonLines => observe_lines(source, file, bytes_read, &mut records)?,
-            Format::Csv => observe_rows(source, file, bytes_read, &mut records)?,
+            Format::JsonLines | Format::Json => observe_lines(source, file, bytes_read, &mut records)?,
+            Format::Csv | Format::Tsv => observe_rows(source, file, bytes_read, &mut records)?,
         }
     }
     Ok(records)
@@ -46,30 +47,39 @@ fn observe_lines(
     process(source, bytes_read, JsonParser::default, work, merge)
 }
 
-/// Runs `each` on all lines of a chunk, with their numbers.
+/// Runs `each` on all lines of a chunk, with their numbers. An object of [`Format::Json`] counts as a line.
 pub(super) fn for_each_line(
     source: &Source,
     chunk: &Chunk,
     mut each: impl FnMut(u64, &[u8]) -> Result<(), Fault>,
 ) -> Result<(), InputError> {
+    if source.format() == Format::Json {
+        return chunk.objects.iter().try_for_each(|object| {
+            let text = &chunk.bytes[object.bytes.clone()];
+            refuse_too_long(source, object.number, text.len())?;
+            let done = each(object.number, text).map_err(|fault| object.locate(text, fault));
+            done.map_err(|(line, fault)| source.error(line, fault))
+        });
+    }
     let mut rest = chunk.bytes.as_slice();
     let mut number = chunk.first_line;
     while !rest.is_empty() {
         let end = memchr::memchr(b'\n', rest).unwrap_or(rest.len());
-        if end > MAX_LINE {
-            let file = source.name().to_owned();
-            return Err(InputError::TooLong {
-                file,
-                line: number,
-                limit: MAX_LINE,
-                advice: ": split the record",
-            });
-        }
+        refuse_too_long(source, number, end)?;
         each(number, &rest[..end]).map_err(|fault| source.error(number, fault))?;
         rest = rest.get(end + 1..).unwrap_or_default();
         number += 1;
     }
     Ok(())
+}
+
+#[inline]
+fn refuse_too_long(source: &Source, line: u64, bytes: usize) -> Result<(), InputError> {
+    if bytes <= MAX_LINE {
+        return Ok(());
+    }
+    let file = source.name().to_owned();
+    Err(InputError::TooLong { file, line, limit: MAX_LINE, advice: ": split the record" })
 }
 
 fn observe_members(object: &mut ObjectShape, members: Members<'_>, place: Place) -> Result<(), Fault> {

@@ -1,6 +1,5 @@
 //! Opens files, compressed files and streams.
 
-use std::ffi::OsStr;
 use std::fs::File;
 use std::io::{self, BufReader, Read, Seek, SeekFrom};
 use std::path::Path;
@@ -8,10 +7,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::SystemTime;
 
-use serde::Deserialize;
-
 use super::error::InputError;
-use super::{BytesRead, Fault};
+use super::{BytesRead, Delimiter, Fault, Format};
 
 /// Size of a read buffer.
 const READ_BYTES: usize = 256 << 10;
@@ -21,19 +18,6 @@ const CHUNK_BYTES: usize = 1 << 20;
 
 /// Number of bytes that are read to detect a format.
 const DETECTION_BYTES: u64 = 64 << 10;
-
-/// The format of a file.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "lowercase")]
-#[cfg_attr(feature = "clap", derive(clap::ValueEnum))]
-pub enum Format {
-    /// Comma-separated values as in RFC 4180. The first row contains the names of the columns.
-    Csv,
-    /// Each line is a JSON object.
-    #[serde(rename = "jsonl")]
-    #[cfg_attr(feature = "clap", value(name = "jsonl"))]
-    JsonLines,
-}
 
 /// The compression of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,6 +34,8 @@ pub struct Source {
     file: File,
     compression: Compression,
     format: Format,
+    /// The delimiter of CSV, or two that fit equally well.
+    delimiter: Result<Delimiter, [Delimiter; 2]>,
     chunk_bytes: usize,
     /// Modification time and size when the source was opened.
     written: (Option<SystemTime>, u64),
@@ -59,13 +45,11 @@ pub struct Source {
 impl Source {
     /// Opens a file, or standard input for `-`.
     ///
-    /// The compression is detected from the first bytes. Without `format`, the extension of the name defines the format (`.csv`; `.jsonl`, `.ndjson`,
-    /// `.json`). Without a known extension, standard input and content that begins with `{` are JSON lines, and other content is CSV. Streams are copied to
-    /// a temporary file first, because they can be read only once.
+    /// The compression is detected from the first bytes. Without `format`, the first bytes and the extension of the name define the format. Streams are
+    /// copied to a temporary file first, because they can be read only once.
     pub fn open(path: &Path, format: Option<Format>) -> Result<Self, InputError> {
         if path == Path::new("-") {
-            let file = spool("standard input", &mut io::stdin().lock())?;
-            return Self::new("standard input".to_owned(), file, format.or(Some(Format::JsonLines)));
+            return Self::spooled("standard input", &mut io::stdin().lock(), format);
         }
         let name = path.display().to_string();
         let mut file = File::open(path).map_err(|source| unreadable(&name, source))?;
@@ -76,7 +60,7 @@ impl Source {
         if !metadata.is_file() {
             file = spool(&name, &mut file)?;
         }
-        Self::new(name, file, format.or_else(|| format_of_name(path)))
+        Self::new(name, file, format)
     }
 
     /// Copies the content of `reader` to a temporary file. `name` appears in errors.
@@ -84,17 +68,38 @@ impl Source {
         Self::new(name.to_owned(), spool(name, reader)?, format)
     }
 
-    /// Reads an open file from its beginning. `name` appears in errors. Without `format`, the content defines the format.
+    /// Reads an open file from its beginning. `name` appears in errors. Without `format`, the content and the name define the format.
     pub fn new(name: String, file: File, format: Option<Format>) -> Result<Self, InputError> {
         let compression = compression_of(&file).map_err(|source| unreadable(&name, source))?;
         let written = written(&file).map_err(|source| unreadable(&name, source))?;
-        let (chunk_bytes, stops) = (CHUNK_BYTES, Arc::default());
-        let mut source = Self { name, file, compression, format: Format::Csv, chunk_bytes, written, stops };
-        source.format = match format {
-            Some(format) => format,
-            None => source.format_of_content()?,
-        };
-        Ok(source)
+        let (delimiter, chunk_bytes, stops) = (Ok(Delimiter::TAB), CHUNK_BYTES, Arc::default());
+        Self { name, file, compression, format: Format::Csv, delimiter, chunk_bytes, written, stops }
+            .recognise(format)
+    }
+
+    /// Sets the format and the delimiter by the first bytes.
+    fn recognise(mut self, given: Option<Format>) -> Result<Self, InputError> {
+        let mut beginning = Vec::new();
+        // The first pass meets the same error, and knows its line.
+        let _ = self.read(&|_| {})?.take(DETECTION_BYTES).read_to_end(&mut beginning);
+        let beginning = beginning.strip_prefix(BYTE_ORDER_MARK).unwrap_or(&beginning);
+        self.format = Format::recognise(&self.name, beginning, given)
+            .map_err(|(found, advice)| InputError::Foreign { file: self.name.clone(), found, advice })?;
+        if self.format == Format::Csv {
+            self.delimiter = Delimiter::recognise(beginning);
+        }
+        Ok(self)
+    }
+
+    /// Sets the delimiter of CSV. `None` keeps the recognised one.
+    #[must_use]
+    pub fn delimited_by(self, delimiter: Option<Delimiter>) -> Self {
+        Self { delimiter: delimiter.map_or(self.delimiter, Ok), ..self }
+    }
+
+    /// Returns the delimiter of CSV. Fails if it is ambiguous.
+    pub(super) fn delimiter(&self) -> Result<Delimiter, InputError> {
+        self.delimiter.map_err(|candidates| InputError::Ambiguous { file: self.name.clone(), candidates })
     }
 
     /// Returns the name for messages.
@@ -174,29 +179,10 @@ impl Source {
     pub(super) fn error(&self, line: u64, fault: Fault) -> InputError {
         fault.at(&self.name, line)
     }
-
-    fn format_of_content(&self) -> Result<Format, InputError> {
-        let mut beginning = Vec::new();
-        let read = self.read(&|_| {})?.take(DETECTION_BYTES).read_to_end(&mut beginning);
-        read.map_err(|source| self.read_error(0, source))?;
-        let content = beginning.strip_prefix(BYTE_ORDER_MARK).unwrap_or(&beginning);
-        let first = content.iter().find(|byte| !byte.is_ascii_whitespace());
-        Ok(if first == Some(&b'{') { Format::JsonLines } else { Format::Csv })
-    }
 }
 
 /// The byte order mark of UTF-8, which some editors write.
-pub(super) const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
-
-fn format_of_name(path: &Path) -> Option<Format> {
-    let is_compressed = path.extension().is_some_and(|extension| extension == "gz" || extension == "zst");
-    let plain = if is_compressed { Path::new(path.file_stem()?) } else { path };
-    match plain.extension().and_then(OsStr::to_str)?.to_ascii_lowercase().as_str() {
-        "csv" => Some(Format::Csv),
-        "jsonl" | "ndjson" | "json" => Some(Format::JsonLines),
-        _ => None,
-    }
-}
+pub(crate) const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 
 fn compression_of(mut file: &File) -> io::Result<Compression> {
     let mut beginning = Vec::new();

@@ -9,7 +9,7 @@ use super::error::{MissingColumns, SchemaBreak};
 use super::summary::summary;
 use super::types::TypeInput;
 use super::{InputOptions, OptionsError, reading};
-use crate::ingest::observe;
+use crate::ingest::{InputError, observe};
 
 /// Combines the schema of the dataset with a given one. An incompatible schema replaces the stored one if `accept_break` is set.
 ///
@@ -64,6 +64,8 @@ impl SchemaSearch<'_> {
             let is_new = schema.as_ref().is_none_or(|known| known.find_type(&input.name).is_none());
             if let (Some(given), true) = (&schema, self.options.has_given_schema) {
                 self.conform(input, &records, given)?;
+            } else if is_new && !records.side.seen() {
+                return Err(InputError::NoRecords { files: input.file_names().join(", ") }.into());
             } else if is_new || !records.members().is_empty() {
                 let inference = self.infer(input, &records, schema.as_ref(), known)?;
                 new_types.extend(is_new.then_some(&input.name));

@@ -67,7 +67,7 @@ impl TypeInput {
 
     /// Whether a file lists its columns. Lines of JSON may omit members without a value.
     pub(super) fn names_columns(&self) -> bool {
-        self.sources.iter().any(|source| source.format() == Format::Csv)
+        self.sources.iter().any(|source| !matches!(source.format(), Format::JsonLines | Format::Json))
     }
 
     /// Returns the names of the files with records.

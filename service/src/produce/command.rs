@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use hollowcast::Result;
 use hollowcast::error::{Classify, ErrorKind};
-use hollowcast_records::ingest::{self, Format};
+use hollowcast_records::ingest::{self, Delimiter, Format};
 use hollowcast_records::publication::Typed;
 use rustix::process::{Pid, Signal, kill_process_group};
 use tokio::process::Command;
@@ -22,6 +22,7 @@ const SHOWN_BYTES: u64 = 2000;
 pub(super) struct CommandSource {
     command: String,
     format: Option<Format>,
+    delimiter: Option<Delimiter>,
     every: Duration,
     due: Instant,
 }
@@ -46,6 +47,7 @@ impl CommandSource {
         Self {
             command: command.to_owned(),
             format: configuration.format,
+            delimiter: configuration.delimiter,
             every: configuration.every,
             due: Instant::now(),
         }
@@ -62,7 +64,7 @@ impl CommandSource {
         self.due = Instant::now() + self.every;
         let output = self.run().await?;
         let name = format!("the output of `{}`", self.command);
-        let source = ingest::Source::new(name, output, self.format)?;
+        let source = ingest::Source::new(name, output, self.format)?.delimited_by(self.delimiter);
         Ok((vec![Typed { type_name: None, value: source }], self.command.clone()))
     }
 

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use hollowcast::{Dataset, Result, RetentionPolicy};
-use hollowcast_records::ingest::Format;
+use hollowcast_records::ingest::{Delimiter, Format};
 use hollowcast_records::publication::{Checks, TypedKey, TypedPath};
 use humantime_serde::Serde;
 use serde::{Deserialize, Deserializer};
@@ -63,6 +63,9 @@ pub struct SourceConfiguration {
     /// The format; none to recognise it.
     #[serde(deserialize_with = "optional")]
     pub format: Option<Format>,
+    /// The delimiter of CSV; none to recognise it.
+    #[serde(deserialize_with = "optional")]
+    pub delimiter: Option<Delimiter>,
     /// Whether columns may be missing.
     pub allow_missing: bool,
     /// Whether files are published when they change.

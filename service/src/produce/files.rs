@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use hollowcast::Result;
-use hollowcast_records::ingest::{self, Format};
+use hollowcast_records::ingest::{self, Delimiter, Format};
 use hollowcast_records::publication::{Typed, TypedPath};
 use tokio::time::{Instant, sleep};
 
@@ -24,6 +24,7 @@ pub(super) struct FileSource {
     /// Paths and patterns.
     files: Vec<TypedPath>,
     format: Option<Format>,
+    delimiter: Option<Delimiter>,
     /// Publish changes at once, or else only when `due`.
     on_change: bool,
     every: Duration,
@@ -48,6 +49,7 @@ impl FileSource {
         Self {
             files: configuration.files.clone(),
             format: configuration.format,
+            delimiter: configuration.delimiter,
             on_change: configuration.on_change,
             every: configuration.every,
             due: Instant::now(),
@@ -84,7 +86,11 @@ impl FileSource {
         }
         (self.due, self.is_failing) = (Instant::now() + self.every, false);
         let files = self.taken.insert(self.seen.clone().unwrap_or_default());
-        let open = |file: &FileState| file.file.try_map(|path| ingest::Source::open(path, self.format));
+        let open = |file: &FileState| {
+            file.file.try_map(|path| {
+                ingest::Source::open(path, self.format).map(|source| source.delimited_by(self.delimiter))
+            })
+        };
         let sources = files.iter().map(open).collect::<Result<_, _>>()?;
         Ok((sources, names(files)))
     }

@@ -11,7 +11,7 @@ use clap::builder::{OsStringValueParser, TypedValueParser};
 use clap::{ArgGroup, Args};
 use hollowcast::producer::{CycleOptions, CycleOutcome, Producer, Standby};
 use hollowcast::schema::Schema;
-use hollowcast_records::ingest::{Format, Source};
+use hollowcast_records::ingest::{Delimiter, Format, Source};
 use hollowcast_records::publication::{Checks, Input, InputOptions, Records, TypedKey, TypedPath, combine};
 
 use crate::arguments::{Common, DatasetUrl, TakeoverArgs};
@@ -26,7 +26,7 @@ pub(super) use report::report;
 /// Publish files as the next version
 ///
 /// The files of a type contain all of its records; records that are missing from them are removed. Types without a file do not change. Supported formats
-/// are CSV (`.csv`) and JSON lines (`.jsonl`, `.ndjson`, `.json`), optionally compressed (`.gz`, `.zst`). `-` reads JSON lines from standard input.
+/// are CSV, TSV, JSON lines and JSON arrays, optionally compressed (`.gz`, `.zst`). `-` reads standard input.
 ///
 /// The schema comes from --schema or is inferred from the first files. Later versions keep it, and a new column becomes a new field. With --schema, columns
 /// and members must match the `$name` of a field, or its name if it has no `$name`.
@@ -81,6 +81,9 @@ pub struct Publish {
     /// Format of the files [default: detected from their names and content]
     #[arg(long, value_enum)]
     format: Option<Format>,
+    /// Character between the cells of CSV, or `tab` [default: a comma, semicolon, tab or | is detected]
+    #[arg(long, value_name = "CHARACTER")]
+    delimiter: Option<Delimiter>,
     /// Why the version is published; `versions`, `log` and `history` show it
     #[arg(long, default_value = "", hide_default_value = true, value_name = "WHY")]
     message: String,
@@ -133,6 +136,7 @@ impl Publish {
 
     /// Prepares a producer and its input.
     pub(super) async fn prepare(&self, common: &Common) -> Result<(Standby, Records)> {
+        self.refuse_file_as_dataset()?;
         self.refuse_second_reader_of_standard_input()?;
         let bus = bus::open(common)?;
         let given = self.schema.as_deref().map(read_schema).transpose().map_err(hollowcast::Error::from)?;
@@ -153,6 +157,12 @@ impl Publish {
         let records = self.input()?.prepare(&self.input_options(), known, &*progress, &notice)?;
         standby.set_schema(records.schema().clone());
         Ok((standby, records))
+    }
+
+    fn refuse_file_as_dataset(&self) -> Result<()> {
+        let Some(file) = self.dataset.as_file().map(Path::display) else { return Ok(()) };
+        let advice = format!("the dataset comes first, as in `hollowcast publish URL {file}`");
+        Err(Usage(format!("{file} is a file, not a dataset: {advice}")).into())
     }
 
     fn refuse_second_reader_of_standard_input(&self) -> Result<()> {
@@ -182,7 +192,11 @@ impl Publish {
 
     /// Opens the files.
     fn input(&self) -> hollowcast::Result<Input> {
-        let open = |file: &TypedPath| file.try_map(|path| Source::open(path, self.format));
+        let open = |file: &TypedPath| {
+            file.try_map(|path| {
+                Source::open(path, self.format).map(|source| source.delimited_by(self.delimiter))
+            })
+        };
         let sources = self.files.iter().chain(&self.upsert).map(open).collect::<Result<_, _>>()?;
         Ok(Input { sources, deletes: self.delete.clone() })
     }

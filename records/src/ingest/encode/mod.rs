@@ -16,9 +16,10 @@ use super::BytesRead;
 use super::chunks::{Chunk, process};
 use super::csv_rows::{Header, utf8};
 use super::error::{Fault, InputError};
+use super::format::Format;
 use super::json_lines::JsonParser;
 use super::observe::for_each_line;
-use super::source::{Format, Source};
+use super::source::Source;
 
 /// The order in which the sink receives records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -97,8 +98,8 @@ fn encode_source(
     fold: impl FnMut(Batch) -> Result<(), InputError> + Send,
 ) -> Result<(), InputError> {
     match source.format() {
-        Format::JsonLines => encode_lines(source, target, bytes_read, give, fold),
-        Format::Csv => encode_rows(source, target, bytes_read, give, fold),
+        Format::JsonLines | Format::Json => encode_lines(source, target, bytes_read, give, fold),
+        Format::Csv | Format::Tsv => encode_rows(source, target, bytes_read, give, fold),
     }
 }
 

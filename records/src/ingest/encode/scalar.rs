@@ -111,8 +111,8 @@ pub(in super::super) fn cell_value<'a>(value_type: &Type, cell: &'a str) -> Valu
     match (value_type, cell) {
         (Type::Text | Type::Data | Type::Enum(_), _) => Value::Text(cell),
         (_, "") => Value::Null,
-        (Type::Bool, "true") => Value::Bool(true),
-        (Type::Bool, "false") => Value::Bool(false),
+        (Type::Bool, "true" | "True" | "TRUE") => Value::Bool(true),
+        (Type::Bool, "false" | "False" | "FALSE") => Value::Bool(false),
         _ => Number::parse(cell).map_or(Value::Text(cell), Value::Number),
     }
 }

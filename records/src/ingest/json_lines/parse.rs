@@ -66,7 +66,7 @@ impl Cursor<'_, '_> {
         match self.peek() {
             Some(b'{') => self.object(1)?,
             Some(b'[') => {
-                return Err(self.expected("one object per line (`jq -c '.[]'` splits a list into lines)"));
+                return Err(self.expected("one object per line (the format `json` reads arrays)"));
             }
             _ => return Err(self.expected("one object per line")),
         }

@@ -58,7 +58,7 @@ fn blank_lines_are_none() {
 #[test]
 fn invalid_json_is_refused_with_its_position() {
     let cases: &[(&str, usize, &str)] = &[
-        ("[1]", 0, "one object per line (`jq -c '.[]'` splits a list into lines)"),
+        ("[1]", 0, "one object per line (the format `json` reads arrays)"),
         ("1", 0, "one object per line"),
         ("{\"a\":1} x", 8, "the end of the line"),
         ("{\"a\":1}{\"a\":2}", 7, "the end of the line"),

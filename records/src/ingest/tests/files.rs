@@ -60,10 +60,9 @@ fn invalid_rows_are_refused_with_their_line() {
     }
     assert_eq!(
         message(observed(csv(b"a,b\n1,2\n3,x\xff\n"))),
-        "file:3: field b: expected UTF-8, found byte 0xff after \"x\""
+        "file:3: field b: expected UTF-8, found byte 0xff after \"x\": save the file as \"CSV UTF-8\", or convert it with `iconv`"
     );
     assert!(message(observed(csv(b"a\xff,b\n"))).starts_with("file:1: field (record): expected UTF-8"));
-    assert!(message(observed(csv(b"\xff\xfea\0"))).contains("byte order mark of UTF-16"));
 }
 
 #[test]
@@ -79,10 +78,7 @@ fn invalid_lines_are_refused_with_line_and_byte() {
             "{\"a\":[{\"b\":123456789012345678901}]}",
             "file:1: field a.0.b: expected an integer of 64 bits, or a string, found 123456789012345678901",
         ),
-        (
-            "[1,2]",
-            "file:1:1: expected one object per line (`jq -c '.[]'` splits a list into lines), found `[`",
-        ),
+        ("[1,2]", "file:1:1: expected one object per line (the format `json` reads arrays), found `[`"),
     ];
     for (content, expected) in cases {
         assert_eq!(message(observed(json_lines(content))), expected);
@@ -193,7 +189,9 @@ fn formats_are_detected_from_name_and_content() {
     assert_eq!(format("a.csv", "{"), Format::Csv);
     assert_eq!(format("a.JSONL", "a,b"), Format::JsonLines);
     assert_eq!(format("a.ndjson.gz", "a,b"), Format::JsonLines);
-    assert_eq!(format("a.json.zst", "a,b"), Format::JsonLines);
+    assert_eq!(format("a.json.zst", "a,b"), Format::Json);
+    assert_eq!(format("a.json", "{}\n{}"), Format::JsonLines);
+    assert_eq!(format("a.tsv.gz", "a,b"), Format::Tsv);
     assert_eq!(format("a.txt", "\u{feff}\n {\"a\":1}"), Format::JsonLines);
     assert_eq!(format("a", "a,b"), Format::Csv);
     assert_eq!(format("a.gz", "{}"), Format::JsonLines);
@@ -255,7 +253,7 @@ proptest! {
             let mut reader = ::csv::ReaderBuilder::new().has_headers(false).flexible(true).from_reader(content.as_bytes());
             reader.records().map(|row| row.unwrap().iter().map(str::to_owned).collect()).collect()
         };
-        let mut cutter = RowCutter::default();
+        let mut cutter = RowCutter::new(crate::ingest::Delimiter::COMMA);
         let (end, fault) = cutter.scan(content.as_bytes());
         if let (Some(end), None) = (end, fault) {
             prop_assert_eq!([rows(&content[..end]), rows(&content[end..])].concat(), rows(&content));

@@ -302,7 +302,7 @@ fn cells_are_read_as_their_fields_say() {
         row("a,,1,true,red,,")
             .contains("field f: expected a number (Float64), because only optional fields may be null")
     );
-    assert!(row("a,1,1,True,red,,").contains("field b: expected true or false, found \"True\""));
+    assert!(row("a,1,1,yes,red,,").contains("field b: expected true or false, found \"yes\""));
     assert!(row("a,1,1,true,red,,256").contains("field o: expected an integer from 0 to 255, found 256"));
 }
 

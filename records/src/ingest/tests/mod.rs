@@ -1,6 +1,7 @@
 //! Tests of both passes.
 
 mod files;
+mod formats;
 mod keys;
 mod mapping;
 mod round_trip;

@@ -1,0 +1,69 @@
+//! Writes CSV.
+//!
+//! Null is an empty cell and an empty text is `""`. The writer of the `csv` crate cannot make this difference.
+
+use std::io::Write;
+
+use hollowcast::state::Row;
+
+use super::{ExportError, Exporter, in_batches, json, values};
+use crate::ingest::json_lines::Value;
+use crate::ingest::{BYTE_ORDER_MARK, Delimiter};
+
+/// The dialect of an export as CSV.
+#[derive(Clone, Copy, Debug)]
+pub struct CsvOptions {
+    /// The character between cells.
+    pub delimiter: Delimiter,
+    /// Whether the file begins with a byte order mark, by which Excel recognises UTF-8.
+    pub byte_order_mark: bool,
+}
+
+impl Exporter<'_> {
+    /// Writes a header and a row for each record. A list or struct is a cell with JSON.
+    pub fn csv(
+        &self,
+        rows: &mut dyn Iterator<Item = Row<'_>>,
+        options: CsvOptions,
+        out: &mut dyn Write,
+    ) -> Result<(), ExportError> {
+        let (fields, delimiter) = (&self.schema.structure(self.structure).fields, options.delimiter.byte());
+        let mut header = if options.byte_order_mark { BYTE_ORDER_MARK.to_vec() } else { Vec::new() };
+        write_row(fields.iter().map(|field| Value::Text(field.shown_name())), delimiter, &mut header);
+        out.write_all(&header)?;
+        let convert = |batch: &[Row<'_>]| {
+            let mut text = Vec::new();
+            self.for_each_record(batch, |members| write_row(values(fields, members), delimiter, &mut text))?;
+            Ok(text)
+        };
+        in_batches(rows, convert, |texts| texts.iter().try_for_each(|text| out.write_all(text)))
+    }
+}
+
+fn write_row<'v>(values: impl Iterator<Item = Value<'v>>, delimiter: u8, out: &mut Vec<u8>) {
+    let start = out.len();
+    for (column, value) in values.enumerate() {
+        out.extend((column > 0).then_some(delimiter));
+        match value {
+            Value::Null => {}
+            Value::Text(text) => write_cell(text, delimiter, out),
+            Value::Number(number) => write_cell(number.text(), delimiter, out),
+            other => write_cell(&json(other), delimiter, out),
+        }
+    }
+    // Readers skip empty lines.
+    if out.len() == start {
+        write_cell("", delimiter, out);
+    }
+    out.push(b'\n');
+}
+
+fn write_cell(text: &str, delimiter: u8, out: &mut Vec<u8>) {
+    if text.is_empty() || text.bytes().any(|byte| byte == delimiter || matches!(byte, b'"' | b'\r' | b'\n')) {
+        out.push(b'"');
+        out.extend_from_slice(text.replace('"', "\"\"").as_bytes());
+        out.push(b'"');
+    } else {
+        out.extend_from_slice(text.as_bytes());
+    }
+}

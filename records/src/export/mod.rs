@@ -1,0 +1,130 @@
+//! Writes records as files for other programs.
+//!
+//! Records are converted in parallel, in bounded memory, and written in order. All formats begin with the JSON of a record, so names and values are the
+//! same in all of them.
+
+mod csv;
+
+use std::io::{self, Write};
+
+use hollowcast::schema::{Field, Schema, StructIndex, Type};
+use hollowcast::state::{Row, Table};
+use hollowcast::tools::json::JsonPrinter;
+use rayon::prelude::*;
+
+use crate::ingest::json_lines::{JsonParser, MAX_DEPTH, MAX_LINE, Members, Value};
+pub use csv::CsvOptions;
+
+/// Number of records that a task converts.
+const BATCH: usize = 1024;
+/// Number of batches in memory.
+const BATCHES: usize = 64;
+
+/// An error of an export. The output is incomplete.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum ExportError {
+    /// The output cannot be written.
+    #[error(transparent)]
+    Write(#[from] io::Error),
+    /// A record cannot be read.
+    #[error("{0}")]
+    Record(#[from] hollowcast::Error),
+    /// A record is too large to be split into columns.
+    #[error("a record has more than {MAX_LINE} bytes of JSON or {MAX_DEPTH} levels: export it as JSON lines")]
+    TooLarge,
+}
+
+/// Writes records of a table.
+#[derive(Debug)]
+pub struct Exporter<'s> {
+    schema: &'s Schema,
+    structure: StructIndex,
+    printer: JsonPrinter,
+}
+
+impl<'s> Exporter<'s> {
+    /// Prepares the export of a table of a state with this schema.
+    #[must_use]
+    pub fn new(schema: &'s Schema, table: &Table) -> Self {
+        let index = schema.find_type(table.name()).expect("a table is of a type of its schema");
+        Self { schema, structure: schema.record_type(index).structure, printer: JsonPrinter::new(schema) }
+    }
+
+    /// Writes a line of JSON for each record.
+    pub fn json_lines(
+        &self,
+        rows: &mut dyn Iterator<Item = Row<'_>>,
+        out: &mut dyn Write,
+    ) -> Result<(), ExportError> {
+        let convert = |batch: &[Row<'_>]| {
+            let mut text = Vec::with_capacity(batch.len() * 256);
+            for row in batch {
+                self.print(*row, &mut text)?;
+                text.push(b'\n');
+            }
+            Ok(text)
+        };
+        in_batches(rows, convert, |texts| texts.iter().try_for_each(|text| out.write_all(text)))
+    }
+
+    fn print(&self, row: Row<'_>, text: &mut Vec<u8>) -> hollowcast::Result<()> {
+        Ok(self.printer.print(self.structure, row.reader(), text)?)
+    }
+
+    /// Runs `each` on the members of each record.
+    fn for_each_record(
+        &self,
+        rows: &[Row<'_>],
+        mut each: impl FnMut(Members<'_>),
+    ) -> Result<(), ExportError> {
+        let (mut text, mut parser) = (Vec::new(), JsonParser::default());
+        for row in rows {
+            text.clear();
+            self.print(*row, &mut text)?;
+            let document = if text.len() <= MAX_LINE { parser.parse(&text).ok().flatten() } else { None };
+            each(document.ok_or(ExportError::TooLarge)?.members());
+        }
+        Ok(())
+    }
+}
+
+/// Converts batches of rows in parallel, and passes up to [`BATCHES`] results at a time to `write`, in order.
+fn in_batches<T: Send>(
+    rows: &mut dyn Iterator<Item = Row<'_>>,
+    convert: impl Fn(&[Row<'_>]) -> Result<T, ExportError> + Sync,
+    mut write: impl FnMut(Vec<T>) -> io::Result<()>,
+) -> Result<(), ExportError> {
+    loop {
+        let round: Vec<Row<'_>> = (&mut *rows).take(BATCH * BATCHES).collect();
+        if round.is_empty() {
+            return Ok(());
+        }
+        write(round.par_chunks(BATCH).map(&convert).collect::<Result<_, _>>()?)?;
+    }
+}
+
+/// Returns a value for each field. Inactive members of a union are null, so an active `Void` is `true`.
+fn values<'v>(fields: &[Field], members: Members<'v>) -> impl Iterator<Item = Value<'v>> {
+    let mut members = members.into_iter().peekable();
+    fields.iter().map(move |field| match members.next_if(|(name, _)| *name == field.shown_name()) {
+        Some(_) if field.discriminant.is_some() && field.value_type() == Some(&Type::Void) => {
+            Value::Bool(true)
+        }
+        Some((_, value)) => value,
+        None => Value::Null,
+    })
+}
+
+/// Returns a value as JSON.
+fn json(value: Value<'_>) -> String {
+    let member = |(name, value)| format!("{}:{}", json(Value::Text(name)), json(value));
+    match value {
+        Value::Null => "null".to_owned(),
+        Value::Bool(value) => value.to_string(),
+        Value::Number(number) => number.text().to_owned(),
+        Value::Text(text) => serde_json::Value::from(text).to_string(),
+        Value::List(list) => format!("[{}]", list.into_iter().map(json).collect::<Vec<_>>().join(",")),
+        Value::Object(all) => format!("{{{}}}", all.into_iter().map(member).collect::<Vec<_>>().join(",")),
+    }
+}

@@ -1,0 +1,82 @@
+//! The character between the cells of a row.
+
+use std::fmt;
+use std::str::FromStr;
+
+use serde::Deserialize;
+
+/// The delimiters that are recognised without an option.
+const USUAL: [u8; 4] = *b",;\t|";
+
+/// The character between the cells of CSV: a tab, a space, or ASCII punctuation other than `"`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(try_from = "String")]
+pub struct Delimiter(u8);
+
+impl Delimiter {
+    /// `,`
+    pub const COMMA: Self = Self(b',');
+    /// A tab.
+    pub const TAB: Self = Self(b'\t');
+
+    pub(crate) fn byte(self) -> u8 {
+        self.0
+    }
+
+    /// Recognises the delimiter in the beginning of a file: the character of the header that most rows contain equally often.
+    ///
+    /// Fails with two delimiters that fit equally well.
+    pub(super) fn recognise(beginning: &[u8]) -> Result<Self, [Self; 2]> {
+        let fit = |byte| Some((fitting_rows(beginning, byte)?, Self(byte)));
+        let mut fits: Vec<_> = USUAL.into_iter().filter_map(fit).collect();
+        fits.sort_by_key(|(rows, _)| std::cmp::Reverse(*rows));
+        match fits[..] {
+            [] => Ok(Self::COMMA),
+            [(most, one), (next, other), ..] if most == next => Err([one, other]),
+            [(_, best), ..] => Ok(best),
+        }
+    }
+}
+
+/// Counts the rows with as many delimiters as the header. Returns `None` if the header has none.
+fn fitting_rows(text: &[u8], delimiter: u8) -> Option<usize> {
+    let mut is_quoted = false;
+    let unquoted = text.iter().copied().filter(|byte| {
+        is_quoted ^= *byte == b'"';
+        !is_quoted && *byte != b'\r'
+    });
+    let unquoted: Vec<u8> = unquoted.collect();
+    let rows = unquoted.split(|byte| *byte == b'\n').filter(|row| !row.is_empty());
+    let mut counts = rows.map(|row| memchr::memchr_iter(delimiter, row).count());
+    let header = counts.next().filter(|count| *count > 0)?;
+    Some(counts.filter(|count| *count == header).count())
+}
+
+impl FromStr for Delimiter {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        match text.as_bytes() {
+            b"tab" | b"\t" | b"\\t" => Ok(Self::TAB),
+            &[byte] if byte == b' ' || (byte.is_ascii_punctuation() && byte != b'"') => Ok(Self(byte)),
+            _ => Err("expected `tab`, a space, or a punctuation mark such as `,`, `;` or `|`"),
+        }
+    }
+}
+
+impl TryFrom<String> for Delimiter {
+    type Error = &'static str;
+
+    fn try_from(text: String) -> Result<Self, Self::Error> {
+        text.parse()
+    }
+}
+
+impl fmt::Display for Delimiter {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match *self {
+            Self::TAB => out.write_str("a tab"),
+            Self(byte) => write!(out, "`{}`", char::from(byte)),
+        }
+    }
+}
