@@ -1,7 +1,7 @@
 //! Publishes and reads records whose schema is known only at run time: `cargo run --example dynamic`.
 
 use hollowcast::consumer::Memory;
-use hollowcast::dynamic::{DynamicStruct, DynamicValue, RecordBuilder};
+use hollowcast::dynamic::{DynamicValue, RecordBuilder};
 use hollowcast::schema::{DeclaredType, MemberDeclaration, SchemaDeclaration};
 use hollowcast::tools::json::JsonPrinter;
 use hollowcast::{Consumer, Producer, Schema, Store};
@@ -33,17 +33,15 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let schema = state.schema();
     let city = schema.find_type("City").ok_or("type City is missing")?;
     let structure = schema.record_type(city).structure;
-    let cities = state.table("City").ok_or("type City is missing")?;
+    let cities = state.records("City")?;
 
-    // The bytes of a numeric key are little-endian.
-    let row = cities.get_bytes(&1u32.to_le_bytes()).ok_or("city 1 is missing")?;
-    let cologne = DynamicStruct::new(schema, structure, row.reader());
+    let cologne = cities.get(1)?.ok_or("city 1 is missing")?;
     assert!(matches!(cologne.get("name")?, Some(DynamicValue::Text("Köln"))));
 
     let printer = JsonPrinter::new(schema);
-    for row in cities.rows() {
+    for city in cities.iter() {
         let mut json = Vec::new();
-        printer.print(structure, row.reader(), &mut json)?;
+        printer.print(structure, city.reader(), &mut json)?;
         println!("{}", String::from_utf8(json)?);
     }
     producer.stop().await;

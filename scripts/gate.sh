@@ -18,7 +18,7 @@ export RUSTDOCFLAGS="-D warnings"
 step "format" cargo fmt --all --check
 step "lints" cargo clippy --workspace --all-targets --locked --quiet -- -D warnings
 step "generated code" cargo run --quiet --locked -p xtask -- generate --check
-step "documentation" cargo doc --workspace --no-deps --locked --quiet
+step "documentation" cargo doc --workspace --features hollowcast/serde --no-deps --locked --quiet
 # Without advisories, because `cargo deny` downloads their database.
 step "licences and bans" cargo deny --log-level error check licenses bans sources
 step "tests" cargo test --workspace --locked

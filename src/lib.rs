@@ -81,13 +81,14 @@
 //! |---|---|
 //! | publish | [`producer`]: [`Validator`](producer::Validator)s decide whether a version may go out, [`Standby`](producer::Standby) takes over from a producer that died |
 //! | follow and read | [`consumer`], [`state::TypedTable`] |
+//! | read and write your own structs, without generated code | [`dynamic`] |
 //! | use references, lists, sets and maps of a record | [`Consumer::reference`], [`collections`] |
 //! | pin consumers to a version, delete old versions | [`Operator`], [`Retention`] |
 //! | compare versions, read a record's history, verify a dataset | [`tools`] |
 //! | announce new versions on a bus | [`announce`] |
 //! | handle an error | [`ErrorKind`] |
 //!
-//! The programs under `examples/` show the library at work, the smallest first: `movies`, `dynamic`, `catalogue`, `flags`, `devices`, `commerce`,
+//! The programs under `examples/` show the library at work, the smallest first: `movies`, `dynamic`, `airports`, `catalogue`, `flags`, `devices`, `commerce`,
 //! `metrics`.
 //!
 //! # Terms
@@ -150,9 +151,33 @@ mod workers;
 pub mod dynamic {
     //! Reads and writes records whose schema is known only at run time.
     //!
+    //! [`State::records`](crate::State::records) returns a [`DynamicTable`], which finds records by keys such as `"EDDF"` and iterates over them.
     //! [`DynamicStruct`] reads the fields of a record by name, [`RecordBuilder`] builds a record. The program `examples/dynamic.rs` publishes and reads a
     //! dataset with them.
+    //!
+    //! # Serde
+    //!
+    //! With the feature `serde`, `DynamicStruct::deserialize` and `DynamicStruct::field` read into any `Deserialize`. `Writer::add_serialized` and
+    //! `ChangeWriter::upsert_serialized` take any `Serialize`, and `Producer::infer_type` infers its schema. See `examples/airports.rs`.
+    //!
+    //! | in the schema | in Rust |
+    //! |---|---|
+    //! | integers | any integer of up to 64 bits that holds the value |
+    //! | `Float32`, `Float64` | `f32`, `f64`; an integer is written only if it stays exact |
+    //! | `Text`, `Data` | `&str` or `String`; `&[u8]` or `Vec<u8>` |
+    //! | an enum | an enum without contents, or a string |
+    //! | a struct, a group | a struct, or a map from names |
+    //! | a union | an enum |
+    //! | a list, a set | any sequence |
+    //! | a list of structs with two fields | also a map from the first field to the second |
+    //! | null | `None`, or the default of a field with `#[serde(default)]` |
+    //!
+    //! Fields and variants have the names that they have in [JSON](crate::tools::json). For a schema that was written in Cap'n Proto, use
+    //! `#[serde(rename_all = "camelCase")]`. Reading skips the fields that the Rust type lacks; writing refuses a value without a field.
 
+    pub use crate::state::{DynamicTable, KeyValue, KeyValues, NaturalKey};
+    #[cfg(feature = "serde")]
+    pub use crate::wire::mapping::MappingError;
     pub use crate::wire::{
         DynamicList, DynamicStruct, DynamicValue, ElementSize, EnumValue, ListPosition, PointerPosition,
         RecordBuilder, RecordBuilderError, StructPosition,

@@ -42,6 +42,12 @@ unsafe impl GlobalAlloc for Counting {
     }
 }
 
+#[cfg(feature = "serde")]
+#[derive(serde::Deserialize)]
+struct Named<'s> {
+    name: &'s str,
+}
+
 fn allocations_of(work: impl FnOnce()) -> u64 {
     let before = ALLOCATIONS.get();
     work();
@@ -122,13 +128,13 @@ async fn lookups_and_scans_allocate_nothing() {
             bytes += items.get(&state, id).unwrap().get_name().unwrap().len();
         }
         let state = consumer.read();
-        let table = state.table("Item").unwrap();
-        let structure = state.schema().types().iter().find(|is| is.name == "Item").unwrap().structure;
         for id in 0..RECORDS {
-            let row = table.get_bytes(&id.to_le_bytes()).unwrap();
-            fields += DynamicStruct::new(state.schema(), structure, row.reader()).fields().count();
+            let item = state.records("Item").unwrap().get(id).unwrap().unwrap();
+            fields += item.fields().count();
+            #[cfg(feature = "serde")]
+            assert!(!item.deserialize::<Named<'_>>().unwrap().name.is_empty());
         }
-        found += items.iter(&state).count() as u32 + table.rows().count() as u32;
+        found += items.iter(&state).count() as u32 + state.records("Item").unwrap().iter().count() as u32;
         for row in state.table("Parcel").unwrap().rows() {
             for reference in &references {
                 targets += reference.follow(&state, row).unwrap().flatten().count();

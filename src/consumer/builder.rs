@@ -15,7 +15,7 @@ use super::following::Backoff;
 use super::kept::{DEFAULT_KEPT, KeptStates};
 use super::listener::RefreshListener;
 use super::reaper::Reaper;
-use super::{CompactionThresholds, Consumer, Shared};
+use super::{CompactionThresholds, Consumer, Shared, StateChange};
 use crate::announce::{AnnouncementWatcher, Bus, PollOptions, watch};
 use crate::cache::{Memory, StateDirectoryOptions};
 use crate::environment::Environment;
@@ -246,6 +246,7 @@ impl ConsumerBuilder {
             first_state(&mut follower, &mut *watcher, self.wait, &environment).await?;
         }
         let shared = Arc::new(Shared::new(follower, listeners));
+        shared.tell_changed(&StateChange::first(shared.state.load_full()));
         let first = if is_served {
             shared.first_refresh(environment.clock.sleep(self.first_refresh)).await
         } else {

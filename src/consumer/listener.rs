@@ -3,6 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
+use super::StateChange;
 use crate::error::Error;
 use crate::identifiers::{Sequence, Version};
 use crate::loader::{Route, RouteFailure};
@@ -90,16 +91,28 @@ pub struct Compacted {
     pub elapsed: Duration,
 }
 
-/// Receives a report of every refresh and compaction, for logs and metrics.
+/// Receives a report of every refresh and compaction, for logs, metrics, and data that is derived from the records.
 ///
 /// The methods run on a task of the consumer after readers see the new state, and delay the next refresh, so they must return quickly. A panic is logged
 /// and counted ([`Consumer::listener_panics`](super::Consumer::listener_panics)) and has no other effect (keeps semantics 13).
 pub trait RefreshListener: Send + Sync {
-    /// A refresh succeeded, whether the version changed or not.
-    fn refreshed(&self, refresh: &Refresh);
+    /// Readers see another version: the first one, a newer one, or an older one after a pin.
+    ///
+    /// Each change begins at the version with which the one before ended. [`StateChange::keys`] finds the changed keys. Except at the start,
+    /// [`RefreshListener::refreshed`] follows.
+    fn changed(&self, change: &StateChange) {
+        let _ = change;
+    }
 
-    /// A refresh failed. The current state stays in use.
-    fn failed(&self, error: &Error);
+    /// A refresh succeeded, whether the version changed or not.
+    fn refreshed(&self, refresh: &Refresh) {
+        let _ = refresh;
+    }
+
+    /// A refresh failed. The current state stays in use. By default, the error is logged.
+    fn failed(&self, error: &Error) {
+        tracing::warn!(%error, "the refresh failed");
+    }
 
     /// A compaction succeeded.
     fn compacted(&self, compacted: &Compacted) {

@@ -20,6 +20,7 @@
 //! ```
 
 mod builder;
+mod change;
 mod compaction;
 mod error;
 mod follower;
@@ -48,6 +49,7 @@ pub use crate::loader::transfer::TransferOptions;
 pub use crate::log::{Hold, HoldReason, LogEntry};
 pub use crate::state::CompactionThresholds;
 pub use builder::{ConsumerBuilder, Wait};
+pub use change::{ChangedKeys, StateChange};
 pub use error::ConsumerError;
 pub use listener::{Compacted, Refresh, RefreshListener, RefreshRoute};
 pub use reaper::RetiredStates;
@@ -56,7 +58,7 @@ use crate::announce::Announcement;
 use crate::error::Result;
 use crate::identifiers::Version;
 use crate::listeners::Listeners;
-use crate::state::{Key, State, TypedReference, TypedTable};
+use crate::state::{Key, State, TypedReference, TypedTable, find_type};
 use crate::store::Dataset;
 use follower::Follower;
 use handles::Handles;
@@ -197,6 +199,20 @@ impl Consumer {
         Ok(reference)
     }
 
+    /// Refuses from now on all versions that lack the type `type_name` or change one of its present fields (keeps semantics 25).
+    ///
+    /// This protects a program that reads with [`State::records`] as [`Consumer::table`] protects generated code. New fields are accepted.
+    ///
+    /// # Errors
+    /// As [`State::records`].
+    pub fn require_layout(&self, type_name: &str) -> Result<()> {
+        let state = self.read();
+        state.records(type_name)?;
+        let own = state.schema().with_types(|name| name == type_name)?;
+        self.shared.handles.add(type_name.to_owned(), move |state| find_type(&own, state).map(|_| ()));
+        Ok(())
+    }
+
     /// Refreshes now instead of waiting for the next announcement.
     ///
     /// # Errors
@@ -274,10 +290,19 @@ impl Shared {
 
     /// Shows the result of a refresh to readers, then does the rest.
     async fn conclude(&self, follower: &Follower, refreshed: Result<Refresh>) -> Result<Refresh> {
+        let has_moved = refreshed.as_ref().is_ok_and(|refresh| refresh.route.is_some());
+        let previous = has_moved.then(|| self.state.load_full());
         self.show(follower);
+        if let Some(previous) = previous {
+            self.tell_changed(&StateChange { previous, state: self.state.load_full() });
+        }
         self.reaper.look();
         follower.conclude(&refreshed).await;
         refreshed
+    }
+
+    fn tell_changed(&self, change: &StateChange) {
+        self.listeners.tell(|listener| listener.changed(change));
     }
 
     /// Shows the follower's state to readers.

@@ -42,7 +42,7 @@ pub struct CycleOptions {
 }
 
 impl Producer {
-    /// Publishes the records that `populate` adds as the complete dataset. All other records are removed (keeps semantics 1–6).
+    /// Publishes the records that `populate` adds as the complete dataset. All other records of the producer's types are removed (keeps semantics 1–6).
     ///
     /// `populate` runs on the caller's thread and may add records from many threads. If it returns an [`Error`](crate::Error::new), the cycle
     /// fails with that.

@@ -123,7 +123,8 @@ impl Producer {
 
     /// Collects the settings of a producer that publishes records of `schema` to `dataset`.
     ///
-    /// The stored schema may have more fields and types than `schema`; the producer leaves them as they are.
+    /// The stored schema may have more fields and types than `schema`. The producer leaves such types as they are. Such fields get their defaults in the
+    /// records that it states (keeps semantics 9).
     #[must_use]
     pub fn builder(dataset: &Dataset, schema: Schema) -> ProducerBuilder {
         ProducerBuilder::new(dataset.clone(), schema)

@@ -1,5 +1,8 @@
 //! Takes the records that a cycle states.
 
+#[cfg(feature = "serde")]
+mod serialized;
+
 use std::cell::RefCell;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -13,7 +16,7 @@ use super::staged_records::{StageError, StagedRecords};
 use super::{CycleKind, ProducerError};
 use crate::error::Result;
 use crate::schema::{Schema, StructIndex, TypeIndex, node_id_of};
-use crate::state::{Key, State, Table, check_key};
+use crate::state::{Key, NaturalKey, State, Table, check_key, natural_key_bytes};
 use crate::wire::{CopyError, CopyPlans, key_text};
 
 /// Size of the first segment of a new record. Larger records get more segments.
@@ -101,6 +104,16 @@ impl ChangeWriter {
         self.delete_bytes(index, K::bytes(key).as_ref())
     }
 
+    /// Deletes the record of the type `type_name` with a key such as `"EDDF"`, if there is one.
+    ///
+    /// # Errors
+    /// As [`ChangeWriter::delete`].
+    pub fn delete_key<'k>(&self, type_name: &str, key: impl NaturalKey<'k>) -> Result<()> {
+        let index = self.type_index(type_name)?;
+        let bytes = natural_key_bytes(self.parent().schema(), self.0.table(index), key)?;
+        bytes.map_or(Ok(()), |bytes| self.delete_bytes(index, bytes.as_ref()))
+    }
+
     /// Deletes the record whose key has these bytes, if there is one. [`Table::get_bytes`] explains the bytes of a key.
     ///
     /// # Errors
@@ -131,6 +144,8 @@ pub(super) struct CycleWriter {
     types: Vec<StagedRecords>,
     /// Node ids of the producer's record types, with the indexes of these types in the dataset.
     generated: Vec<(u64, TypeIndex)>,
+    /// For each type, whether a full cycle leaves it as it is: the producer's schema lacks it, and no record of it was stated (keeps semantics 9).
+    is_unknown: Vec<AtomicBool>,
     /// Whether a record was refused. The cycle fails then, even if the closure ignores the error.
     has_failed: AtomicBool,
 }
@@ -157,10 +172,16 @@ impl CycleWriter {
         let generated = own.types().iter().filter_map(|record_type| {
             Some((own.structure(record_type.structure).id, schema.find_type(&record_type.name)?))
         });
+        let is_unknown =
+            tables.iter().map(|table| kind == CycleKind::Full && own.find_type(table.name()).is_none());
+        if kind == CycleKind::Full {
+            warn_of_unknown_fields(own, schema);
+        }
         Self {
             plans: CopyPlans::new(schema),
             types: tables.iter().map(|table| StagedRecords::new(kind, table, spool_folder)).collect(),
             generated: generated.collect(),
+            is_unknown: is_unknown.map(AtomicBool::new).collect(),
             has_failed: AtomicBool::new(false),
             baseline,
         }
@@ -168,6 +189,11 @@ impl CycleWriter {
 
     /// Returns the records of each type.
     pub(super) fn finish(self) -> Result<(Baseline, Vec<StagedRecords>), ProducerError> {
+        for (records, is_unknown) in self.types.iter().zip(self.is_unknown) {
+            if is_unknown.into_inner() {
+                records.carry_over();
+            }
+        }
         match self.has_failed.into_inner() {
             true => Err(ProducerError::RefusedRecord),
             false => Ok((self.baseline, self.types)),
@@ -197,6 +223,11 @@ impl CycleWriter {
         copy: impl FnOnce(StructIndex, &mut Vec<u64>) -> Result<(), CopyError>,
     ) -> Result<()> {
         let (schema, table) = (self.baseline.parent.schema(), self.table(index));
+        // A store for each record would make the threads contend for the flag.
+        let is_unknown = &self.is_unknown[index.0 as usize];
+        if is_unknown.load(Ordering::Relaxed) {
+            is_unknown.store(false, Ordering::Relaxed);
+        }
         SCRATCH.with_borrow_mut(|Scratch { message, key }| {
             message.clear();
             let put = copy(schema.record_type(index).structure, message)
@@ -233,5 +264,22 @@ impl CycleWriter {
         let known = self.generated.iter().find(|(id, _)| Some(*id) == node);
         let unknown = || ProducerError::UnknownType { type_name: std::any::type_name::<T>().to_owned() };
         known.map(|(_, index)| *index).ok_or_else(|| self.refuse(unknown()))
+    }
+}
+
+/// Logs the fields of the dataset that the producer's schema lacks, because a full cycle resets them in all records.
+fn warn_of_unknown_fields(own: &Schema, dataset: &Schema) {
+    for known in own.structs() {
+        let stored = dataset.structs().iter().find(|stored| stored.name == known.name);
+        let names = stored.into_iter().flat_map(|stored| &stored.fields).map(|field| &field.name);
+        let fields: Vec<_> =
+            names.filter(|name| known.fields.iter().all(|field| field.name != **name)).collect();
+        if !fields.is_empty() {
+            tracing::warn!(
+                of = known.name,
+                ?fields,
+                "the producer's schema lacks fields; stated records get their defaults"
+            );
+        }
     }
 }

@@ -43,6 +43,10 @@ pub struct RetentionReport {
     pub before: Version,
     /// The floor after. Versions below it are deleted.
     pub floor: Version,
+    /// The lowest target of a ring, from which versions are counted back.
+    pub target: Version,
+    /// The oldest version that the number of versions requires. Older ones are wanted for their age.
+    pub by_number: Version,
     /// The oldest version that the policy or a target requires. Older ones are kept if they lead from the last snapshot to this one.
     pub wanted: Version,
     /// The oldest version that is kept; [`Version::NONE`] if there is no version.
@@ -114,6 +118,8 @@ impl Retention {
         Ok(RetentionReport {
             before: before.floor,
             floor: after.floor,
+            target: policy::lowest_target(before),
+            by_number: self.policy.by_number(before),
             wanted: raise.keep_from.max(after.oldest_version()),
             oldest: after.oldest_version(),
             latest: after.latest_version(),

@@ -36,8 +36,13 @@ impl RetentionPolicy {
         Ok(by_number.min(chain.newest_at(now.saturating_sub(max_age)).await?))
     }
 
-    fn by_number(&self, tail: &LogEntry) -> Version {
-        let lowest = tail.targets.iter().map(Target::version).min().unwrap_or(Version::NONE);
-        Version((lowest.0 + 1).saturating_sub(self.versions.max(1)))
+    /// Returns the oldest version that the number of versions requires.
+    pub(super) fn by_number(&self, tail: &LogEntry) -> Version {
+        Version((lowest_target(tail).0 + 1).saturating_sub(self.versions.max(1)))
     }
+}
+
+/// Returns the oldest version that a ring has as its target.
+pub(super) fn lowest_target(tail: &LogEntry) -> Version {
+    tail.targets.iter().map(Target::version).min().unwrap_or(Version::NONE)
 }

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use super::error::SchemaError;
 use super::model::{
     Collection, DefaultValue, Field, FieldKind, FieldPath, Schema, StructDefinition, StructIndex, Type,
 };
@@ -236,6 +237,13 @@ impl Schema {
             enumerants: definition.enumerants.clone(),
         });
         SchemaDeclaration { types: types.collect(), structs: structs.collect(), enums: enums.collect() }
+    }
+
+    /// Returns the schema of the record types whose names are chosen, without the structs and enums that only other types contain.
+    pub(crate) fn with_types(&self, is_chosen: impl Fn(&str) -> bool) -> Result<Self, SchemaError> {
+        let mut declaration = self.to_declaration();
+        declaration.types.retain(|declared| is_chosen(names::last_part(&declared.name)));
+        Self::from_declaration(&declaration)
     }
 
     /// Returns the names of the fields at each step of `path`, joined by dots.

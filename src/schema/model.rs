@@ -288,7 +288,7 @@ impl Schema {
     }
 
     /// Returns the field at each step of `path`.
-    pub(super) fn fields_along(
+    pub(crate) fn fields_along(
         &self,
         structure: StructIndex,
         path: &FieldPath,

@@ -3,6 +3,8 @@
 use std::ops::Range;
 use std::sync::Arc;
 
+use rayon::prelude::*;
+
 use super::ShardedSections;
 use super::records::Records;
 use super::row::Row;
@@ -14,6 +16,9 @@ use crate::format::sections::sharding::Sharding;
 use crate::identifiers::{Fingerprint, KeyHash, TypeId};
 use crate::segment::SegmentBytes;
 use crate::wire::WireError;
+
+/// Number of slots that a thread of a parallel scan reads at least.
+const SLOTS_PER_TASK: u32 = 4096;
 
 /// The shards of one type in a snapshot. A type that was added after the snapshot has none.
 #[derive(Debug, Default)]
@@ -123,7 +128,18 @@ impl Shard {
 
     /// Iterates over the populated slots.
     pub(crate) fn rows(&self) -> impl Iterator<Item = (Slot, Row<'_>)> {
-        let slots = (0..self.records.len()).filter(|slot| self.populated(*slot));
+        self.rows_in(0..self.records.len())
+    }
+
+    /// Iterates over the populated slots in parallel. Many types have only one shard, so the threads share it.
+    pub(crate) fn par_rows(&self) -> impl ParallelIterator<Item = (Slot, Row<'_>)> {
+        let end = self.records.len();
+        let starts = (0..end).into_par_iter().step_by(SLOTS_PER_TASK as usize);
+        starts.flat_map_iter(move |start| self.rows_in(start..end.min(start + SLOTS_PER_TASK)))
+    }
+
+    fn rows_in(&self, slots: Range<u32>) -> impl Iterator<Item = (Slot, Row<'_>)> {
+        let slots = slots.filter(|slot| self.populated(*slot));
         slots.map(|slot| (Slot(self.first_slot + u64::from(slot)), self.records.row(slot)))
     }
 

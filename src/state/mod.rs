@@ -3,7 +3,7 @@
 //! A [`State`] has one [`Table`] for each record type. States never change: a refresh creates a new state that shares all unchanged data with the
 //! old one. Lookups take no lock, do not allocate, and borrow their records from the state.
 //!
-//! Records are read through generated code with a [`TypedTable`], or through the schema at run time with a [`Row`]. References between records are
+//! Records are read through generated code with a [`TypedTable`], or through the schema at run time with a [`DynamicTable`]. References between records are
 //! followed with a [`TypedReference`] or a [`Reference`].
 
 // A table is a base (the shards of a snapshot) under an overlay (the changes since then). `State::open` loads a snapshot,
@@ -12,8 +12,10 @@
 mod apply;
 mod base;
 mod compaction;
+mod dynamic;
 mod encode;
 mod key;
+mod natural_key;
 mod open;
 mod overlay;
 mod per_schema;
@@ -37,10 +39,13 @@ pub use apply::ApplyError;
 pub use base::BaseError;
 pub(crate) use compaction::Compaction;
 pub use compaction::{CompactionError, CompactionThresholds};
+pub use dynamic::DynamicTable;
 pub use encode::EncodeError;
 pub(crate) use encode::{BaseRecord, PutRow, TableEncoder, put_row};
 pub use key::Key;
 pub(crate) use key::check_key;
+pub(crate) use natural_key::natural_key_bytes;
+pub use natural_key::{KeyValue, KeyValues, NaturalKey};
 pub use open::OpenError;
 pub(crate) use open::{ShardedSections, TypeSections};
 pub use record::ReopenError;
@@ -51,6 +56,7 @@ pub use step::StepError;
 pub(crate) use step::{Step, TypeStep};
 pub(crate) use table::Position;
 pub use table::{ContentError, Table};
+pub(crate) use typed::find_type;
 pub use typed::{TableMismatch, TypedTable};
 pub use typed_reference::TypedReference;
 

@@ -8,8 +8,8 @@ use crate::wire::{KeyError, StructReader, WireError};
 
 /// A record, borrowed from a state.
 ///
-/// [`Row::typed`] reads the record through generated code. Without generated code, pass [`Row::reader`] to
-/// [`DynamicStruct::new`](crate::dynamic::DynamicStruct::new) to read fields by name.
+/// [`Row::typed`] reads the record through generated code. Without generated code, pass the row to
+/// [`DynamicTable::record`](super::DynamicTable::record) to read fields by name.
 #[derive(Clone, Copy, Debug)]
 pub struct Row<'s> {
     records: &'s Records,
@@ -35,6 +35,13 @@ impl<'s> Row<'s> {
     pub fn typed<T: OwnedStruct>(&self) -> T::Reader<'s> {
         self.records.typed::<T>(self.row)
     }
+}
+
+/// Groups borrowed records into batches of `size`.
+pub(super) fn batches<R>(mut records: impl Iterator<Item = R>, size: usize) -> impl Iterator<Item = Vec<R>> {
+    assert!(size > 0, "a batch has at least one record");
+    let batches = std::iter::repeat_with(move || records.by_ref().take(size).collect::<Vec<R>>());
+    batches.take_while(|batch| !batch.is_empty())
 }
 
 /// An error while reading a record.

@@ -18,25 +18,7 @@ use crate::wire::{KeyError, KeyPlan, WireError, gather, record_hash};
 
 /// The records of one type in one version.
 ///
-/// [`TypedTable`](super::TypedTable) reads a table through generated code. Without generated code, read the fields of a [`Row`] by name:
-///
-/// ```no_run
-/// use hollowcast::dynamic::DynamicStruct;
-///
-/// # async fn example() -> hollowcast::Result<()> {
-/// # let consumer = hollowcast::Consumer::open("./data/movies").await?;
-/// let state = consumer.read();
-/// let schema = state.schema();
-/// if let (Some(index), Some(movies)) = (schema.find_type("Movie"), state.table("Movie")) {
-///     let structure = schema.record_type(index).structure;
-///     for row in movies.rows() {
-///         let movie = DynamicStruct::new(schema, structure, row.reader());
-///         println!("{:?}", movie.get("title")?);
-///     }
-/// }
-/// # Ok(())
-/// # }
-/// ```
+/// [`TypedTable`](super::TypedTable) reads a table through generated code. [`DynamicTable`](super::DynamicTable) reads it without.
 // Rows come from the shards of the base and from the changes sections of the overlay. Each key hash has at most one live row among them. Two bits
 // for each slot of the base tell whether the row in the slot is dead, and whether the overlay holds a key that maps to the slot.
 #[derive(Clone, Debug)]
@@ -258,8 +240,8 @@ impl Table {
     ) -> impl ParallelIterator<Item = Row<'t>> {
         let related = other.filter(|other| Arc::ptr_eq(&self.base, &other.base));
         let shards = if related.is_some() { 0 } else { self.base.shards().len() };
-        let base =
-            (0..shards).into_par_iter().flat_map_iter(|shard| self.shard_rows(shard).map(|(_, row)| row));
+        let base = self.base.shards()[..shards].par_iter().flat_map(Shard::par_rows);
+        let base = base.filter_map(|(slot, row)| (self.slots.pair(2 * slot.0) & DEAD == 0).then_some(row));
         let only_dead_there = related.into_iter().flat_map(|other| other.base_rows_died_since(&self.slots));
         let only_dead_there: Vec<Row<'_>> = only_dead_there.collect();
         base.chain(only_dead_there).chain(self.overlay.par_rows())

@@ -5,9 +5,11 @@ use std::sync::Arc;
 
 use capnp::introspect::Introspect;
 use capnp::traits::OwnedStruct;
+use rayon::prelude::*;
 
 use super::key::{Key, check_key};
 use super::per_schema::PerSchema;
+use super::row::batches;
 use super::{State, Table};
 use crate::error::{Classify, ErrorKind};
 use crate::schema::{Compatibility, Schema, SchemaBuilder, SchemaError, TypeFilter};
@@ -72,6 +74,25 @@ impl<T: OwnedStruct + Introspect, K: Key + ?Sized> TypedTable<T, K> {
         self.table(state).into_iter().flat_map(Table::rows).map(|row| row.typed::<T>())
     }
 
+    /// Passes all records to `map` in parallel, on the caller's [`rayon`] pool, and iterates over the results.
+    ///
+    /// Generated readers cannot be sent to other threads, but the results may borrow from the state. To filter, return an `Option` and `flatten`.
+    pub fn par_map<'s, R: Send>(
+        &self,
+        state: &'s State,
+        map: impl Fn(T::Reader<'s>) -> R + Send + Sync,
+    ) -> impl ParallelIterator<Item = R> {
+        self.table(state).into_par_iter().flat_map(Table::par_rows).map(move |row| map(row.typed::<T>()))
+    }
+
+    /// Iterates over all records in batches of `size`, without copying them. The last batch may be smaller.
+    ///
+    /// # Panics
+    /// Panics if `size` is 0.
+    pub fn batches<'s>(&self, state: &'s State, size: usize) -> impl Iterator<Item = Vec<T::Reader<'s>>> {
+        batches(self.iter(state), size)
+    }
+
     /// Returns the number of records.
     #[must_use]
     pub fn len(&self, state: &State) -> u64 {
@@ -116,10 +137,10 @@ fn find<K: Key + ?Sized>(own: &Schema, state: &State) -> Result<usize, TableMism
 }
 
 /// Finds the table of the only type in `own`, and checks the schema.
-pub(super) fn find_type(own: &Schema, state: &State) -> Result<usize, TableMismatch> {
+pub(crate) fn find_type(own: &Schema, state: &State) -> Result<usize, TableMismatch> {
     let type_name = own.types()[0].name.clone();
     let at = table_index(&type_name, state)?;
-    if let Compatibility::Break(reasons) = state.schema().compatibility(own) {
+    if let Compatibility::Break(reasons) = own.compatibility(state.schema()) {
         let reasons: Vec<String> = reasons.iter().map(ToString::to_string).collect();
         return Err(TableMismatch::Layout { type_name, reasons: reasons.join("; ") });
     }
@@ -158,9 +179,9 @@ pub enum TableMismatch {
     /// The generated code has no usable schema.
     #[error(transparent)]
     Schema(#[from] SchemaError),
-    /// The generated code does not match the schema of the dataset.
+    /// The generated code, or the required layout, does not match the schema of the dataset.
     #[error(
-        "type {type_name} differs from the generated code: {reasons}; generate the code from the dataset's schema"
+        "type {type_name} has another layout than the program reads: {reasons}; adapt the program to the dataset's schema"
     )]
     Layout {
         /// The requested type.
@@ -177,6 +198,12 @@ pub enum TableMismatch {
         asked: &'static str,
         /// The key fields in the schema.
         declared: String,
+    },
+    /// The type has no key.
+    #[error("type {type_name} has no key; iterate over its records instead")]
+    Keyless {
+        /// The requested type.
+        type_name: String,
     },
     /// The field does not reference another type.
     #[error("{type_name}.{path} is no reference to a type of the dataset; fields with $references are: {}", or_none(.known))]

@@ -40,7 +40,7 @@ impl Store {
 
 impl Dataset {
     /// Tells whether the dataset has a log. Costs one request, however long the log is.
-    async fn exists(&self) -> Result<bool, StoreError> {
+    pub async fn exists(&self) -> Result<bool, StoreError> {
         let log = self.folder(ObjectKind::Log);
         let first = self.retry(&log, || {
             self.store().client().list(Some(&log)).into_future().map(|(first, _)| first.transpose())

@@ -2,6 +2,8 @@
 
 use std::collections::HashSet;
 
+use xxhash_rust::xxh3::xxh3_64;
+
 use crate::schema::{FieldKind, Schema, StructIndex};
 use crate::state::{Row, State, Table};
 use crate::wire::{Child, WireError, data_bits, subtree};
@@ -36,7 +38,7 @@ pub struct FieldStats {
     pub name: String,
     /// Size of the values in bytes. Values that records share are counted once.
     pub bytes: u64,
-    /// Number of distinct stored values; `None` for numbers, bools and enums.
+    /// Number of distinct values, told apart by hashes of 64 bits; `None` for numbers, bools and enums.
     pub distinct: Option<u64>,
 }
 
@@ -79,31 +81,44 @@ fn field_stats(schema: &Schema, table: &Table) -> Result<Vec<FieldStats>, WireEr
     for field in &structure.fields {
         let mut slots = Slots::default();
         slots.collect(schema, &field.kind);
-        let mut seen = HashSet::new();
+        let mut seen = Seen::default();
         let mut bytes = slots.bits.div_ceil(8) * table.len();
         for row in table.rows() {
             for pointer in &slots.pointers {
-                bytes += 8 + new_subtree_bytes(row, *pointer, &mut seen)?;
+                bytes += 8 + seen.add(row, *pointer)?;
             }
         }
-        let distinct = (!slots.pointers.is_empty()).then_some(seen.len() as u64);
+        let distinct = (!slots.pointers.is_empty()).then_some(seen.hashes.len() as u64);
         fields.push(FieldStats { name: field.shown_name().to_owned(), bytes, distinct });
     }
     Ok(fields)
 }
 
-/// Returns the size of the value at pointer `index` of `row`, or 0 if the value has already been counted.
-fn new_subtree_bytes(row: Row<'_>, index: u32, seen: &mut HashSet<usize>) -> Result<u64, WireError> {
-    let reader = row.reader();
-    if index >= u32::from(reader.pointer_words()) {
-        return Ok(0);
-    }
-    let at = reader.start() + u32::from(reader.data_words()) + index;
-    match subtree(reader.segment(), at)? {
-        Child::Subtree(subtree) if seen.insert(subtree.words().as_ptr().addr()) => {
-            Ok(subtree.words().len() as u64 * 8)
+/// The values of a field that were counted.
+#[derive(Default)]
+struct Seen {
+    /// Records share equal values only within a section, so a value can be stored at several addresses.
+    addresses: HashSet<usize>,
+    hashes: HashSet<u64>,
+}
+
+impl Seen {
+    /// Counts the value at pointer `index` of `row`. Returns its size, or 0 if its bytes have already been counted.
+    fn add(&mut self, row: Row<'_>, index: u32) -> Result<u64, WireError> {
+        let reader = row.reader();
+        if index >= u32::from(reader.pointer_words()) {
+            return Ok(0);
         }
-        _ => Ok(0),
+        let at = reader.start() + u32::from(reader.data_words()) + index;
+        let Child::Subtree(value) = subtree(reader.segment(), at)? else { return Ok(0) };
+        let (bytes, kind_and_size): (&[u8], _) =
+            (bytemuck::cast_slice(value.words()), value.pointer_from(0, 1));
+        // An empty list has the address of the value after it.
+        if !bytes.is_empty() && !self.addresses.insert(bytes.as_ptr().addr()) {
+            return Ok(0);
+        }
+        self.hashes.insert(xxh3_64(bytes).wrapping_add(kind_and_size));
+        Ok(bytes.len() as u64)
     }
 }
 

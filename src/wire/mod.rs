@@ -40,6 +40,8 @@ mod key_bytes;
 mod key_text;
 mod limits;
 mod list;
+#[cfg(feature = "serde")]
+pub(crate) mod mapping;
 mod measure;
 pub(crate) mod order;
 mod plan;

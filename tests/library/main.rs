@@ -3,6 +3,7 @@
 mod collections;
 mod collisions;
 mod defaults;
+mod dynamic;
 mod end_to_end;
 mod format_page;
 mod golden;
@@ -11,6 +12,8 @@ mod pages;
 mod round_trips;
 mod rules;
 mod schema_growth;
+#[cfg(feature = "serde")]
+mod serialized;
 mod stress;
 mod support;
 mod typed;

@@ -51,6 +51,9 @@ macro_rules! key_test {
             for (value, key) in keys.iter().enumerate() {
                 let found = table.get(&state, *key).map(|record| record.get_value() as usize);
                 assert_eq!(found, Some(value).filter(|value| *value != last), "{key:?}");
+                let record = state.records(state.tables()[0].name()).unwrap().get(*key).unwrap();
+                let dynamic = record.map(|record| format!("{:?}", record.get("value").unwrap().unwrap()));
+                assert_eq!(dynamic, found.map(|value| format!("UInt({value})")), "{key:?}");
             }
             let mut values: Vec<u32> = table.iter(&state).map(|record| record.get_value()).collect();
             values.sort_unstable();
@@ -190,7 +193,8 @@ async fn a_consumer_refuses_a_break_that_its_handles_cannot_read_semantics_25() 
         let error = typed.refresh().await.unwrap_err();
         assert_eq!(error.kind(), ErrorKind::Invalid, "{error}");
         assert!(
-            error.to_string().contains("cannot read version 2") && error.to_string().contains("name"),
+            error.to_string().contains("cannot read version 2")
+                && error.to_string().contains("`Item.name`: type changed from Text to UInt64"),
             "{error}"
         );
     }

@@ -1,7 +1,5 @@
 //! The records and changes that the cycles of a chain write.
 
-use std::collections::BTreeMap;
-
 use hollowcast::Error;
 use hollowcast::producer::Writer;
 
@@ -83,15 +81,17 @@ impl Chain {
         content
     }
 
-    /// `content` without the types and fields that the producer's schema lacks.
+    /// `content` without the fields that the producer's schema lacks. The types that it lacks stay as in the newest version.
     fn narrowed(&self, content: &Content) -> Content {
         let growth = self.form.growth;
         let types = self.editions.edition(self.form).shape.types.iter().zip(&content.0);
-        let types = types.map(|(record_type, records)| match record_type.since <= growth {
-            false => BTreeMap::new(),
-            true => {
-                let records = records.values().map(|record| record_type.narrowed(record, growth));
-                records.map(|record| (record_type.key.identity(&record), record)).collect()
+        let types = types.zip(self.content().0).map(|((record_type, records), newest)| {
+            match record_type.since <= growth {
+                false => newest,
+                true => {
+                    let records = records.values().map(|record| record_type.narrowed(record, growth));
+                    records.map(|record| (record_type.key.identity(&record), record)).collect()
+                }
             }
         });
         Content(types.collect())

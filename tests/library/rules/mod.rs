@@ -7,7 +7,7 @@ mod compaction;
 mod consumer;
 mod damage;
 mod filter;
-mod fixture;
+pub(crate) mod fixture;
 mod history;
 mod kept;
 mod listeners;

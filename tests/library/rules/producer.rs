@@ -267,6 +267,39 @@ async fn a_producer_may_know_fewer_fields_than_the_dataset_semantics_9() {
     assert_eq!([people(1), people(2), people(3)], [0, 0, 10_000]);
 }
 
+/// An older release of a program takes over, whose schema has no rivers yet.
+#[tokio::test]
+async fn a_full_cycle_leaves_types_that_the_producer_does_not_know_semantics_9() {
+    let fixture = Fixture::new();
+    let mut newer = fixture.producer_with(&FIRST).await;
+    let rhine = text_record(Some("Rhine"));
+    published(newer.incremental(|writer| writer.upsert_words(writer.type_index("River")?, &rhine)).await);
+    let mut declaration = schema().to_declaration();
+    declaration.types.retain(|declared| declared.name == "City");
+    let own = hollowcast::Schema::from_declaration(&declaration).unwrap();
+    let mut older = fixture.producer_builder(own).start().await.unwrap();
+    let has =
+        |state: &hollowcast::State, river| state.records("River").unwrap().get(river).unwrap().is_some();
+    for (allow_empty, name) in [(false, "Bonn"), (true, "Kiel")] {
+        let options = CycleOptions { allow_empty, ..CycleOptions::default() };
+        published(older.cycle_with(options, |writer| add(writer, &[(9, name)])).await);
+        let state = fixture.consumer().await.state();
+        assert_eq!((cities(&state), has(&state, "Rhine")), (city_map(&[(9, name)]), true));
+    }
+    let stated = older.cycle(|writer| {
+        writer.add_words(writer.type_index("River")?, &text_record(Some("Nile")))?;
+        add(writer, &FIRST)
+    });
+    published(stated.await);
+    assert_eq!(
+        ["Rhine", "Nile"].map(|river| has(older.state(), river)),
+        [false, true],
+        "a stated type is complete"
+    );
+    published(older.rollback(hollowcast::Version(1)).await);
+    assert!(!has(older.state(), "Nile"), "a rollback restores all types");
+}
+
 /// The producer that claimed last owns the dataset.
 #[tokio::test]
 async fn a_fenced_producer_cannot_publish_semantics_10_r3() {

@@ -178,6 +178,6 @@ async fn the_schema_has_keys_types_and_sizes() {
     assert_eq!((field("icao").value_type.as_str(), field("icao").is_optional), ("Text", false));
     let countries: BTreeSet<&String> = airports.release(4).values().map(|row| &row["country"]).collect();
     // Each delta stores its texts again.
-    assert!((countries.len() as u64..1000).contains(&field("country").distinct.unwrap()));
+    assert_eq!(field("country").distinct, Some(countries.len() as u64));
     assert!(schema.text.contains("struct Airport"));
 }

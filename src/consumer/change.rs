@@ -1,0 +1,76 @@
+//! The move of a consumer from one state to another, for listeners (keeps semantics 13).
+
+use std::sync::Arc;
+
+use crate::error::Result;
+use crate::identifiers::Version;
+use crate::state::{KeyValues, State};
+use crate::tools::{Comparison, RecordPair};
+use crate::workers;
+
+/// The states before and after a consumer moved to another version.
+///
+/// A clone is cheap and keeps both states in memory, so a listener can pass it to another thread for slow work.
+#[derive(Clone, Debug)]
+pub struct StateChange {
+    /// The state that readers saw before. At the start of the consumer, it has no records and [`Version::NONE`].
+    pub previous: Arc<State>,
+    /// The state that readers see now.
+    pub state: Arc<State>,
+}
+
+/// The keys of one type that differ between two states, in no particular order.
+#[derive(Clone, Debug, Default)]
+pub struct ChangedKeys<'s> {
+    /// The keys that only the new state has.
+    pub added: Vec<KeyValues<'s>>,
+    /// The keys that only the previous state has.
+    pub removed: Vec<KeyValues<'s>>,
+    /// The keys whose record has changed.
+    pub changed: Vec<KeyValues<'s>>,
+}
+
+impl StateChange {
+    /// Describes the start of a consumer with `state`.
+    pub(super) fn first(state: Arc<State>) -> Self {
+        let schema = Arc::clone(state.schema());
+        let previous = State::without_records(state.dataset(), Version::NONE, state.seed(), schema);
+        Self { previous: Arc::new(previous.narrowed(state.filter())), state }
+    }
+
+    /// Finds the keys of a type whose records were added, removed or changed, however many versions lie between the states.
+    ///
+    /// After deltas, this reads the records that changed since the base was written. After a snapshot, it reads all records of the type.
+    /// [`Difference::between`](crate::tools::Difference::between) returns the records themselves, also for types without a key.
+    ///
+    /// # Errors
+    /// `Invalid` if neither state has the type, or if its records have no key.
+    pub fn keys(&self, type_name: &str) -> Result<ChangedKeys<'_>> {
+        let (previous, state) = (&*self.previous, &*self.state);
+        previous.records(type_name).or_else(|_| state.records(type_name))?;
+        workers::work(|| {
+            Comparison::new(previous, state).fold(
+                type_name,
+                ChangedKeys::default,
+                |keys, pair| {
+                    let (keys, holder, row) = match pair {
+                        RecordPair::Added(row) => (&mut keys.added, state, row),
+                        RecordPair::Removed(row) => (&mut keys.removed, previous, row),
+                        RecordPair::Changed(_, row) => (&mut keys.changed, state, row),
+                    };
+                    keys.push(holder.records(type_name)?.key(row)?);
+                    Ok(())
+                },
+                ChangedKeys::append,
+            )
+        })
+    }
+}
+
+impl ChangedKeys<'_> {
+    fn append(&mut self, other: Self) {
+        self.added.extend(other.added);
+        self.removed.extend(other.removed);
+        self.changed.extend(other.changed);
+    }
+}

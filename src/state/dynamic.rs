@@ -1,0 +1,105 @@
+//! Tables read without generated code.
+
+use rayon::prelude::*;
+
+use super::natural_key::{KeyValue, KeyValues, NaturalKey, natural_key_bytes};
+use super::row::batches;
+use super::typed::table_index;
+use super::{Row, State, Table, TableMismatch};
+use crate::error::Result;
+use crate::schema::{RecordType, Schema};
+use crate::wire::{DynamicStruct, KeyError};
+
+/// Reads the records of one type in one state, without generated code. Records are borrowed from the state and never copied.
+///
+/// ```no_run
+/// # async fn example() -> hollowcast::Result<()> {
+/// # let consumer = hollowcast::Consumer::open("./data/airports").await?;
+/// let state = consumer.read();
+/// let airports = state.records("Airport")?;
+/// if let Some(frankfurt) = airports.get("EDDF")? {
+///     println!("{:?}", frankfurt.get("name")?);
+/// }
+/// # Ok(())
+/// # }
+/// ```
+#[derive(Clone, Copy, Debug)]
+pub struct DynamicTable<'s> {
+    schema: &'s Schema,
+    record_type: &'s RecordType,
+    table: &'s Table,
+}
+
+impl State {
+    /// Returns the records of the type `type_name`, to be read without generated code.
+    ///
+    /// # Errors
+    /// `Invalid` if the version has no such type, or the type was not loaded.
+    pub fn records(&self, type_name: &str) -> Result<DynamicTable<'_>> {
+        let table = &self.tables[table_index(type_name, self)?];
+        let index = self.schema.find_type(type_name).expect("a table is of a type of its schema");
+        Ok(DynamicTable { schema: &self.schema, record_type: self.schema.record_type(index), table })
+    }
+}
+
+impl<'s> DynamicTable<'s> {
+    /// Finds a record by its key. A lookup takes no lock and does not allocate, except for keys of more than 256 bytes.
+    ///
+    /// # Errors
+    /// `Invalid` if the key of the type has other fields, such as a number instead of a text.
+    pub fn get<'k>(self, key: impl NaturalKey<'k>) -> Result<Option<DynamicStruct<'s>>> {
+        let bytes = natural_key_bytes(self.schema, self.table, key)?;
+        Ok(bytes.and_then(|bytes| self.table.get_bytes(bytes.as_ref())).map(|row| self.record(row)))
+    }
+
+    /// Iterates over all records, in no particular order.
+    pub fn iter(self) -> impl Iterator<Item = DynamicStruct<'s>> {
+        self.table.rows().map(move |row| self.record(row))
+    }
+
+    /// Iterates over all records in parallel, on the caller's [`rayon`] pool.
+    #[must_use]
+    pub fn par_iter(self) -> impl ParallelIterator<Item = DynamicStruct<'s>> {
+        self.table.par_rows().map(move |row| self.record(row))
+    }
+
+    /// Iterates over all records in batches of `size`. The last batch may be smaller.
+    ///
+    /// # Panics
+    /// Panics if `size` is 0.
+    pub fn batches(self, size: usize) -> impl Iterator<Item = Vec<DynamicStruct<'s>>> {
+        batches(self.iter(), size)
+    }
+
+    /// Returns the number of records.
+    #[must_use]
+    pub fn len(self) -> u64 {
+        self.table.len()
+    }
+
+    /// Tells whether there are no records.
+    #[must_use]
+    pub fn is_empty(self) -> bool {
+        self.table.is_empty()
+    }
+
+    /// Reads a row, which must be of this table.
+    #[must_use]
+    pub fn record(self, row: Row<'s>) -> DynamicStruct<'s> {
+        DynamicStruct::new(self.schema, self.record_type.structure, row.reader())
+    }
+
+    /// Returns the key of a row of this table.
+    pub(crate) fn key(self, row: Row<'s>) -> Result<KeyValues<'s>> {
+        let RecordType { name, structure, key, .. } = self.record_type;
+        if key.is_empty() {
+            return Err(TableMismatch::Keyless { type_name: name.clone() }.into());
+        }
+        let values = key.iter().map(|path| {
+            let null =
+                || KeyError::Null { type_name: name.clone(), field: self.schema.path_name(*structure, path) };
+            Ok(KeyValue::of(self.record(row).at(path)?).ok_or_else(null)?)
+        });
+        values.collect::<Result<_>>().map(KeyValues)
+    }
+}

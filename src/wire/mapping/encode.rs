@@ -1,0 +1,210 @@
+//! Encodes a serialized value as a record. A value that its field cannot hold is refused (keeps semantics 4).
+
+use super::{MappingError, Value};
+use crate::schema::{Field, FieldKind, FieldPath, RecordType, Schema, StructDefinition, StructIndex, Type};
+use crate::wire::{ListPosition, PointerPosition, RecordBuilder, StructPosition, data_bits, element_size};
+
+type Result<T = ()> = std::result::Result<T, MappingError>;
+
+/// Builds the record of `record_type` that has this value.
+pub(crate) fn encode(schema: &Schema, record_type: &RecordType, value: &Value) -> Result<RecordBuilder> {
+    let mut encoder = Encoder { schema, builder: RecordBuilder::new() };
+    let definition = schema.structure(record_type.structure);
+    let root = encoder.builder.root(definition.data_words, definition.pointer_words)?;
+    encoder.structure(root, record_type.structure, value)?;
+    record_type.key.iter().try_for_each(|path| encoder.require_key(record_type.structure, path, value))?;
+    Ok(encoder.builder)
+}
+
+struct Encoder<'s> {
+    schema: &'s Schema,
+    builder: RecordBuilder,
+}
+
+impl Encoder<'_> {
+    /// Refuses a record without this key field. A number would otherwise become 0.
+    fn require_key(&self, structure: StructIndex, path: &FieldPath, record: &Value) -> Result {
+        let found = self.schema.fields_along(structure, path).try_fold(record, |holder, field| {
+            let mut members = holder.members().ok()?.iter();
+            members.find(|(key, _)| key.name() == Ok(field.shown_name())).map(|(_, value)| value)
+        });
+        found.map(|_| ()).ok_or_else(|| {
+            let error = MappingError::expected("a value, because the field is part of the key", "none");
+            error.within(self.schema.path_name(structure, path))
+        })
+    }
+
+    /// Writes a struct or group.
+    fn structure(&mut self, at: StructPosition, structure: StructIndex, value: &Value) -> Result {
+        let definition = self.schema.structure(structure);
+        let find = |name: &str| definition.fields.iter().find(|field| field.shown_name() == name);
+        if let Value::Text(variant) = value
+            && let Some(field) = find(variant).filter(|field| field.discriminant.is_some())
+        {
+            return self.field(at, definition, field, &Value::Null);
+        }
+        let mut arms = Vec::new();
+        for (key, value) in value.members()? {
+            let name = key.name()?;
+            match find(name) {
+                Some(field) if field.discriminant.is_some() => arms.push((field, value)),
+                Some(field) => self.field(at, definition, field, value)?,
+                None if value.is_void() => {}
+                None => {
+                    let expected = format!("no value, because {} has no such field", definition.name);
+                    return Err(MappingError::expected(expected, value).within(name));
+                }
+            }
+        }
+        self.union(at, definition, arms)
+    }
+
+    /// Writes the only stated member of a union, or the only one with a value.
+    fn union(
+        &mut self,
+        at: StructPosition,
+        definition: &StructDefinition,
+        mut arms: Vec<(&Field, &Value)>,
+    ) -> Result {
+        if arms.len() > 1 {
+            arms.retain(|(_, value)| !matches!(value, Value::Null));
+        }
+        match arms[..] {
+            [] => Ok(()),
+            [(field, value)] => self.field(at, definition, field, value),
+            [(first, _), (second, value), ..] => {
+                let expected = format!("no value, because the union is set to `{}`", first.shown_name());
+                Err(MappingError::expected(expected, value).within(second.shown_name()))
+            }
+        }
+    }
+
+    /// Writes a field, and selects it if it belongs to a union.
+    fn field(
+        &mut self,
+        at: StructPosition,
+        definition: &StructDefinition,
+        field: &Field,
+        value: &Value,
+    ) -> Result {
+        self.builder.select_arm(at, definition, field);
+        self.content(at, field, value).map_err(|error| error.within(field.shown_name()))
+    }
+
+    fn content(&mut self, at: StructPosition, field: &Field, value: &Value) -> Result {
+        match &field.kind {
+            FieldKind::Group(group) => match (self.schema.optional_value(*group), value) {
+                (None, _) => self.structure(at, *group, value),
+                (Some(_), Value::Null) => Ok(()),
+                (Some(inner), _) => {
+                    self.builder.select_arm(at, self.schema.structure(*group), inner);
+                    self.content(at, inner, value)
+                }
+            },
+            FieldKind::Slot { offset, value_type, .. } => match data_bits(value_type) {
+                Some(_) => self.bits(value_type, value).map(|bits| self.builder.set_bits(at, field, bits)),
+                None => self.pointer(self.builder.pointer(at, *offset), value_type, value),
+            },
+        }
+    }
+
+    fn pointer(&mut self, at: PointerPosition, value_type: &Type, value: &Value) -> Result {
+        match (value_type, value) {
+            (_, Value::Null) => {}
+            (Type::Text, Value::Text(text)) => self.builder.set_text(at, text)?,
+            (Type::Data, Value::Bytes(bytes)) => self.builder.set_data(at, bytes)?,
+            (Type::Data, Value::List(elements)) => {
+                let bytes = elements.iter().map(|element| Ok(self.bits(&Type::UInt8, element)? as u8));
+                let bytes = bytes.collect::<Result<Vec<u8>>>()?;
+                self.builder.set_data(at, &bytes)?;
+            }
+            (Type::Struct(structure), _) => {
+                let definition = self.schema.structure(*structure);
+                let at = self.builder.init_struct(at, definition.data_words, definition.pointer_words)?;
+                self.structure(at, *structure, value)?;
+            }
+            (Type::List(element), Value::List(elements)) => {
+                let list = self.list(at, element, elements.len())?;
+                for (index, value) in (0..).zip(elements) {
+                    self.element(list, index, element, value).map_err(|error| error.within(index))?;
+                }
+            }
+            (Type::List(element), Value::Map(entries)) => self.map(at, element, entries)?,
+            _ => return Err(self.misfit(value_type, value)),
+        }
+        Ok(())
+    }
+
+    fn list(&mut self, at: PointerPosition, element: &Type, len: usize) -> Result<ListPosition> {
+        let len = u32::try_from(len).unwrap_or(u32::MAX);
+        Ok(self.builder.init_list(at, element_size(self.schema, element), len)?)
+    }
+
+    fn element(&mut self, list: ListPosition, index: u32, element: &Type, value: &Value) -> Result {
+        match (element, data_bits(element)) {
+            (Type::Struct(structure), _) => {
+                self.structure(self.builder.element_struct(list, index), *structure, value)
+            }
+            (_, None) => self.pointer(self.builder.element_pointer(list, index), element, value),
+            (_, Some(_)) => self.bits(element, value).map(|bits| self.builder.set_element(list, index, bits)),
+        }
+    }
+
+    /// Writes a map to a list of structs that consist of a key and a value.
+    fn map(&mut self, at: PointerPosition, element: &Type, entries: &[(Value, Value)]) -> Result {
+        let misfit = || MappingError::expected("a list", "a struct or map");
+        let Type::Struct(structure) = element else { return Err(misfit()) };
+        let definition = self.schema.structure(*structure);
+        let ([key_field, value_field], None) = (&definition.fields[..], definition.discriminant_offset)
+        else {
+            return Err(misfit());
+        };
+        let list = self.list(at, element, entries.len())?;
+        (0..).zip(entries).try_for_each(|(index, (key, value))| {
+            let at = self.builder.element_struct(list, index);
+            self.field(at, definition, key_field, key)?;
+            self.field(at, definition, value_field, value)
+        })
+    }
+
+    /// Returns the bits of a value in a data field.
+    fn bits(&self, value_type: &Type, value: &Value) -> Result<u64> {
+        let bits = match (value_type, value) {
+            (Type::Void, Value::Null) => Some(0),
+            (Type::Bool, Value::Bool(value)) => Some(u64::from(*value)),
+            (Type::Float64, Value::Float(value)) => Some(value.to_bits()),
+            (Type::Float32, Value::Float(value)) => {
+                let rounded = *value as f32;
+                (rounded.is_finite() == value.is_finite()).then_some(rounded.to_bits().into())
+            }
+            (Type::Enum(index), Value::Text(name)) => {
+                let enumerants = &self.schema.enumeration(*index).enumerants;
+                enumerants.iter().position(|known| known == name).map(|number| number as u64)
+            }
+            (_, Value::Integer(value)) => integer_bits(value_type, *value),
+            _ => None,
+        };
+        bits.ok_or_else(|| self.misfit(value_type, value))
+    }
+
+    fn misfit(&self, value_type: &Type, value: &Value) -> MappingError {
+        let expected = match value_type {
+            Type::Enum(index) => format!("one of {}", self.schema.enumeration(*index).enumerants.join(", ")),
+            _ => self.schema.type_name(value_type),
+        };
+        MappingError::expected(expected, value)
+    }
+}
+
+/// Returns the bits of an integer in a data field; `None` unless the field represents it exactly.
+fn integer_bits(value_type: &Type, value: i128) -> Option<u64> {
+    let count = 1i128 << data_bits(value_type)?;
+    let range = match value_type {
+        Type::Int8 | Type::Int16 | Type::Int32 | Type::Int64 => -count / 2..count / 2,
+        Type::UInt8 | Type::UInt16 | Type::UInt32 | Type::UInt64 => 0..count,
+        Type::Float32 => return (value as f32 as i128 == value).then_some((value as f32).to_bits().into()),
+        Type::Float64 => return (value as f64 as i128 == value).then_some((value as f64).to_bits()),
+        _ => return None,
+    };
+    range.contains(&value).then_some((value & (count - 1)) as u64)
+}

@@ -1,0 +1,259 @@
+//! A serialized value as a tree.
+
+// A list needs its length before its elements, which serde does not always know. `serde_json::Value` would lose NaN, infinities and the order of
+// fields.
+
+use std::borrow::Cow;
+use std::fmt;
+
+use serde::ser::{self, Serialize};
+
+use super::MappingError;
+use crate::schema::infer::{ObjectShape, Place, Shape};
+
+type Result<T = Value> = std::result::Result<T, MappingError>;
+
+/// A value of a program. Variants of enums are represented as in JSON: by their name, or by a map from their name to their content.
+pub(crate) enum Value {
+    Null,
+    Bool(bool),
+    /// From -2^63 to 2^64 - 1.
+    Integer(i128),
+    Float(f64),
+    Text(Cow<'static, str>),
+    Bytes(Vec<u8>),
+    List(Vec<Value>),
+    /// A struct or a map.
+    Map(Vec<(Value, Value)>),
+}
+
+impl Value {
+    pub(crate) fn of(value: &(impl Serialize + ?Sized)) -> Result {
+        value.serialize(Serializer)
+    }
+
+    /// Returns the name of a field that this key of a map stands for.
+    pub(super) fn name(&self) -> Result<&str> {
+        match self {
+            Self::Text(name) => Ok(name),
+            other => Err(MappingError::expected("the name of a field", other)),
+        }
+    }
+
+    /// Returns the members of a struct or map.
+    pub(super) fn members(&self) -> Result<&[(Self, Self)]> {
+        match self {
+            Self::Map(members) => Ok(members),
+            other => Err(MappingError::expected("a struct or map", other)),
+        }
+    }
+
+    /// Tells whether the value contains nothing but nulls. Inference declares no field for such values.
+    pub(super) fn is_void(&self) -> bool {
+        match self {
+            Self::Null => true,
+            Self::Bytes(bytes) => bytes.is_empty(),
+            Self::List(elements) => elements.iter().all(Self::is_void),
+            Self::Map(members) => members.iter().all(|(_, value)| value.is_void()),
+            _ => false,
+        }
+    }
+
+    /// Adds the members of this struct to the shape from which a schema is inferred.
+    pub(crate) fn observe_members(&self, object: &mut ObjectShape, place: Place) -> Result<()> {
+        let mut cursor = 0;
+        for (key, value) in self.members()? {
+            let name = key.name()?;
+            if let Some(shape) = object.member(&mut cursor, name, place) {
+                value.observe(shape, place).map_err(|error| error.within(name))?;
+            }
+        }
+        Ok(())
+    }
+
+    fn observe(&self, shape: &mut Shape, place: Place) -> Result<()> {
+        match self {
+            Self::Null => shape.observe_null(place),
+            Self::Bool(_) => shape.observe_bool(place),
+            Self::Integer(value) => shape.observe_integer(*value < 0, value.unsigned_abs() as u64, place),
+            Self::Float(_) => shape.observe_float(place),
+            Self::Text(_) => shape.observe_text(place),
+            Self::Bytes(_) => {
+                return Err(MappingError::new("bytes are not inferred; declare a schema with Data"));
+            }
+            Self::List(elements) => {
+                let shape = shape.observe_list(place);
+                elements.iter().try_for_each(|element| element.observe(shape, place))?;
+            }
+            Self::Map(_) => self.observe_members(shape.observe_object(place), place)?,
+        }
+        Ok(())
+    }
+
+    fn in_variant(self, variant: Option<&'static str>) -> Self {
+        match variant {
+            Some(name) => Self::Map(vec![(Self::Text(name.into()), self)]),
+            None => self,
+        }
+    }
+}
+
+impl fmt::Display for Value {
+    /// Describes the value for an error.
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Null => out.write_str("none"),
+            Self::Bool(value) => write!(out, "{value}"),
+            Self::Integer(value) => write!(out, "{value}"),
+            Self::Float(value) => write!(out, "{value:?}"),
+            Self::Text(value) => write!(out, "\"{value:.60}\""),
+            Self::Bytes(_) => out.write_str("bytes"),
+            Self::List(_) => out.write_str("a list"),
+            Self::Map(_) => out.write_str("a struct or map"),
+        }
+    }
+}
+
+struct Serializer;
+
+/// Implements methods of a serializer that cannot fail.
+macro_rules! methods {
+    ($($method:ident($($argument:tt: $type:ty),*) -> $result:ty = $value:expr;)+) => {$(
+        fn $method(self, $($argument: $type),*) -> Result<$result> {
+            Ok($value)
+        }
+    )+};
+}
+
+impl ser::Serializer for Serializer {
+    type Ok = Value;
+    type Error = MappingError;
+    type SerializeSeq = Parts<Value>;
+    type SerializeTuple = Parts<Value>;
+    type SerializeTupleStruct = Parts<Value>;
+    type SerializeTupleVariant = Parts<Value>;
+    type SerializeMap = Parts<(Value, Value)>;
+    type SerializeStruct = Parts<(Value, Value)>;
+    type SerializeStructVariant = Parts<(Value, Value)>;
+
+    methods! {
+        serialize_bool(value: bool) -> Value = Value::Bool(value);
+        serialize_i8(value: i8) -> Value = Value::Integer(value.into());
+        serialize_i16(value: i16) -> Value = Value::Integer(value.into());
+        serialize_i32(value: i32) -> Value = Value::Integer(value.into());
+        serialize_i64(value: i64) -> Value = Value::Integer(value.into());
+        serialize_u8(value: u8) -> Value = Value::Integer(value.into());
+        serialize_u16(value: u16) -> Value = Value::Integer(value.into());
+        serialize_u32(value: u32) -> Value = Value::Integer(value.into());
+        serialize_u64(value: u64) -> Value = Value::Integer(value.into());
+        serialize_f32(value: f32) -> Value = Value::Float(value.into());
+        serialize_f64(value: f64) -> Value = Value::Float(value);
+        serialize_char(value: char) -> Value = Value::Text(value.to_string().into());
+        serialize_str(value: &str) -> Value = Value::Text(value.to_owned().into());
+        serialize_bytes(value: &[u8]) -> Value = Value::Bytes(value.to_vec());
+        serialize_none() -> Value = Value::Null;
+        serialize_unit() -> Value = Value::Null;
+        serialize_unit_struct(_: &str) -> Value = Value::Null;
+        serialize_unit_variant(_: &str, _: u32, name: &'static str) -> Value = Value::Text(name.into());
+        serialize_seq(len: Option<usize>) -> Parts<Value> = Parts::new(None, len.unwrap_or(0));
+        serialize_tuple(len: usize) -> Parts<Value> = Parts::new(None, len);
+        serialize_tuple_struct(_: &str, len: usize) -> Parts<Value> = Parts::new(None, len);
+        serialize_tuple_variant(_: &str, _: u32, name: &'static str, len: usize) -> Parts<Value> = Parts::new(Some(name), len);
+        serialize_map(len: Option<usize>) -> Self::SerializeMap = Parts::new(None, len.unwrap_or(0));
+        serialize_struct(_: &str, len: usize) -> Self::SerializeMap = Parts::new(None, len);
+        serialize_struct_variant(_: &str, _: u32, name: &'static str, len: usize) -> Self::SerializeMap = Parts::new(Some(name), len);
+    }
+
+    fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Result {
+        Value::of(value)
+    }
+
+    fn serialize_newtype_struct<T: Serialize + ?Sized>(self, _: &str, value: &T) -> Result {
+        Value::of(value)
+    }
+
+    fn serialize_newtype_variant<T: Serialize + ?Sized>(
+        self,
+        _: &str,
+        _: u32,
+        name: &'static str,
+        value: &T,
+    ) -> Result {
+        Ok(Value::of(value)?.in_variant(Some(name)))
+    }
+}
+
+/// Collects the elements of a list or the members of a map, which may be the content of a variant.
+struct Parts<T> {
+    variant: Option<&'static str>,
+    parts: Vec<T>,
+}
+
+impl<T> Parts<T> {
+    fn new(variant: Option<&'static str>, len: usize) -> Self {
+        Self { variant, parts: Vec::with_capacity(len) }
+    }
+}
+
+macro_rules! lists {
+    ($($trait:ident::$method:ident),+) => {$(
+        impl ser::$trait for Parts<Value> {
+            type Ok = Value;
+            type Error = MappingError;
+
+            fn $method<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<()> {
+                self.parts.push(Value::of(value).map_err(|error| error.within(self.parts.len()))?);
+                Ok(())
+            }
+
+            fn end(self) -> Result {
+                Ok(Value::List(self.parts).in_variant(self.variant))
+            }
+        }
+    )+};
+}
+
+lists! {
+    SerializeSeq::serialize_element, SerializeTuple::serialize_element,
+    SerializeTupleStruct::serialize_field, SerializeTupleVariant::serialize_field
+}
+
+macro_rules! structs {
+    ($($trait:ident),+) => {$(
+        impl ser::$trait for Parts<(Value, Value)> {
+            type Ok = Value;
+            type Error = MappingError;
+
+            fn serialize_field<T: Serialize + ?Sized>(&mut self, name: &'static str, value: &T) -> Result<()> {
+                let value = Value::of(value).map_err(|error| error.within(name))?;
+                self.parts.push((Value::Text(name.into()), value));
+                Ok(())
+            }
+
+            fn end(self) -> Result {
+                Ok(Value::Map(self.parts).in_variant(self.variant))
+            }
+        }
+    )+};
+}
+
+structs! { SerializeStruct, SerializeStructVariant }
+
+impl ser::SerializeMap for Parts<(Value, Value)> {
+    type Ok = Value;
+    type Error = MappingError;
+
+    fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> Result<()> {
+        self.parts.push((Value::of(key)?, Value::Null));
+        Ok(())
+    }
+
+    fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<()> {
+        self.parts.last_mut().expect("serde writes a key before its value").1 = Value::of(value)?;
+        Ok(())
+    }
+
+    fn end(self) -> Result {
+        Ok(Value::Map(self.parts))
+    }
+}
