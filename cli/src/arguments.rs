@@ -6,8 +6,8 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use clap::{Args, Parser, Subcommand};
-use hollowcast::Dataset;
 use hollowcast::log::liveness::TakeoverPolicy;
+use hollowcast::{Dataset, Store};
 
 use crate::cmd;
 
@@ -56,6 +56,12 @@ pub struct Common {
     pub store_options: Vec<(String, String)>,
 }
 
+impl Common {
+    fn borrowed_store_options(&self) -> Vec<(&str, &str)> {
+        self.store_options.iter().map(|(key, value)| (key.as_str(), value.as_str())).collect()
+    }
+}
+
 fn parse_option(text: &str) -> Result<(String, String), &'static str> {
     let (key, value) = text.split_once('=').ok_or("expected KEY=VALUE")?;
     Ok((key.to_owned(), value.to_owned()))
@@ -80,9 +86,12 @@ impl DatasetUrl {
 
     /// Opens the dataset with the options for its store.
     pub fn open(&self, common: &Common) -> hollowcast::Result<Dataset> {
-        let options: Vec<_> =
-            common.store_options.iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
-        Dataset::open_with(&self.0, &options)
+        Dataset::open_with(&self.0, &common.borrowed_store_options())
+    }
+
+    /// Opens the URL as a folder or bucket that contains datasets.
+    pub fn open_store(&self, common: &Common) -> hollowcast::Result<Store> {
+        Store::open(&self.0, &common.borrowed_store_options())
     }
 }
 
@@ -136,6 +145,7 @@ pub enum Verb {
     Serve(cmd::serve::Serve),
     #[cfg(feature = "services")]
     Produce(cmd::produce::Produce),
+    Ls(cmd::ls::Ls),
     Versions(cmd::versions::Versions),
     Log(cmd::log::Log),
     Diff(cmd::diff::Diff),

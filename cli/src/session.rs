@@ -11,6 +11,7 @@ use hollowcast::state::Table;
 use hollowcast::{Dataset, Operator, State, Version};
 
 use crate::arguments::Common;
+use crate::cmd::holds::report_reading_ahead;
 use crate::exit::{NotFound, Usage};
 use crate::progress::bars;
 
@@ -48,9 +49,12 @@ impl Session {
         Ok(Chain::open(self.loader.dataset()).await?)
     }
 
-    /// Loads `version`, or the newest version for `None`.
+    /// Loads `version`, or the newest version for `None`, with a message if consumers are held at another one.
     pub async fn load(&self, version: Option<u64>) -> Result<Loaded> {
         let chain = self.chain().await?;
+        if version.is_none() {
+            report_reading_ahead(chain.entry());
+        }
         Ok(self.loader.load(&chain, version.map(Version), None).await?)
     }
 }

@@ -29,12 +29,11 @@ impl Field {
         Self { field: difference.path, from: raw(difference.older), to: raw(difference.newer) }
     }
 
-    /// Returns the field as a line of text.
+    /// Returns the change as lines of text. Of a list, only the elements that differ are shown.
     #[must_use]
-    pub fn line(&self) -> String {
-        let shown =
-            |value: &Option<Box<RawValue>>| value.as_ref().map_or("unset", |value| value.get()).to_owned();
-        format!("    {}: {} -> {}\n", self.field, shown(&self.from), shown(&self.to))
+    pub fn lines(&self) -> String {
+        let [from, to] = [&self.from, &self.to].map(|value| value.as_deref().map(RawValue::get));
+        crate::field_lines::lines(&self.field, from, to)
     }
 }
 

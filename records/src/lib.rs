@@ -6,6 +6,7 @@
 #![forbid(unsafe_code)]
 
 pub mod export;
+mod field_lines;
 mod fields;
 pub mod ingest;
 mod order;

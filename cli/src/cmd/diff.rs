@@ -1,8 +1,11 @@
 //! `diff` prints the differences between two versions.
 
+use std::str::FromStr;
+
 use anyhow::Result;
 use clap::Args;
 use hollowcast::Version;
+use hollowcast::log::LogEntry;
 use hollowcast::schema::{Schema, StructIndex};
 use hollowcast::state::{Row, State};
 use hollowcast::tools::Difference;
@@ -12,7 +15,7 @@ use serde_json::value::RawValue;
 use serde_json::{Map, Value, json};
 
 use crate::arguments::{Common, DatasetUrl};
-use crate::exit;
+use crate::exit::{self, NotFound};
 use crate::output::{counted, message, print, print_json};
 use crate::session::{Session, no_type};
 use hollowcast_records::sort_key;
@@ -20,23 +23,25 @@ use hollowcast_records::{Field, RecordKey, record_json};
 
 /// Print the differences between two versions, sorted by key
 ///
-/// A changed record is shown with its changed fields and both values. Structs are compared field by field, lists as a whole.
+/// A changed record is shown with its changed fields and both values. Structs are compared field by field, lists element by element.
 ///
 /// With --json, each record is a line: {"type", "change": "added" or "removed", "key", "record"}, or {"type", "change": "changed", "key", "fields": [{"field",
-/// "from", "to"}]}. A union member that is unset in one version has no "from" or no "to". If the type has no key, "key" is the record.
+/// "from", "to"}]}, with complete lists. A union member that is unset in one version has no "from" or no "to". If the type has no key, "key" is the record.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
-  hollowcast diff ./data/airports 1 2
+  hollowcast diff ./data/airports
+  hollowcast diff ./data/airports 17 latest
   hollowcast diff ./data/airports 1 2 --summary
   hollowcast diff ./data/shop 5 6 --type Price --limit 20 --json")]
 pub struct Diff {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
-    /// The older version
-    from: u64,
+    /// The older version: a number or `latest` [default: the one before the newest]
+    from: Option<VersionName>,
     /// The newer version
-    to: u64,
+    #[arg(default_value = "latest")]
+    to: VersionName,
     /// Print only the number of added, removed and changed records of each type
     #[arg(long)]
     summary: bool,
@@ -48,13 +53,27 @@ pub struct Diff {
     limit: Option<usize>,
 }
 
+/// A version as the user wrote it; `None` for the newest.
+#[derive(Clone, Copy, Debug)]
+struct VersionName(Option<Version>);
+
+impl FromStr for VersionName {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let number = (!matches!(text, "latest" | "newest")).then(|| text.parse().map(Version));
+        number.transpose().map(Self).map_err(|_| "expected a number or `latest`")
+    }
+}
+
 impl Diff {
     /// Prints the differences.
     pub async fn run(&self, common: &Common) -> Result<u8> {
         let session = Session::open(&self.dataset.open(common)?, common)?.of_type(self.type_name.as_deref());
         let chain = session.chain().await?;
-        let older = session.loader.load(&chain, Some(Version(self.from)), None).await?;
-        let newer = session.loader.load(&chain, Some(Version(self.to)), Some(&older)).await?;
+        let (from, to) = self.versions(chain.entry())?;
+        let older = session.loader.load(&chain, from, None).await?;
+        let newer = session.loader.load(&chain, to, Some(&older)).await?;
         let differences = Difference::between(&older.state, &newer.state)?;
         if let (Some(name), []) = (&self.type_name, &differences[..]) {
             return Err(no_type(name, &[&older.state, &newer.state]).into());
@@ -62,27 +81,25 @@ impl Diff {
         if self.summary {
             summarize(&differences, common.json)?;
         } else {
-            self.print(&differences, &DiffPrinter::new(&older.state, &newer.state, common.json))?;
+            DiffPrinter::new(&older.state, &newer.state, common.json).print_all(&differences, self.limit)?;
         }
         Ok(exit::DONE)
     }
 
-    fn print(&self, differences: &[Difference<'_>], printer: &DiffPrinter<'_>) -> Result<()> {
-        let mut left = self.limit.unwrap_or(usize::MAX);
-        let mut omitted = 0;
-        for difference in differences {
-            let changes = printer.by_key(difference)?;
-            let printed = changes.len().min(left);
-            for change in &changes[..printed] {
-                printer.print(difference.name, change)?;
+    /// Returns the versions to compare; `None` stands for the newest.
+    fn versions(&self, entry: &LogEntry) -> Result<(Option<Version>, Option<Version>)> {
+        let newest = entry.latest_version();
+        match self.from {
+            Some(from) => Ok((from.0, self.to.0)),
+            None if entry.oldest_version() < newest => {
+                let before = Version(newest.0 - 1);
+                message(format_args!("from version {before} to version {newest}"));
+                Ok((Some(before), None))
             }
-            left -= printed;
-            omitted += changes.len() - printed;
+            None => {
+                Err(NotFound("the dataset has no two versions to compare; publish another one".into()).into())
+            }
         }
-        if omitted > 0 {
-            message(format_args!("and {}", counted(omitted as u64, "more record", "more records")));
-        }
-        Ok(())
     }
 }
 
@@ -126,7 +143,8 @@ struct Line<'l> {
     fields: Option<&'l [Field]>,
 }
 
-struct DiffPrinter<'s> {
+/// Prints the records in which two states differ.
+pub(super) struct DiffPrinter<'s> {
     older: &'s State,
     newer: &'s State,
     comparison: FieldComparison,
@@ -134,9 +152,28 @@ struct DiffPrinter<'s> {
 }
 
 impl<'s> DiffPrinter<'s> {
-    fn new(older: &'s State, newer: &'s State, as_json: bool) -> Self {
+    pub(super) fn new(older: &'s State, newer: &'s State, as_json: bool) -> Self {
         let comparison = FieldComparison::new(older.schema(), newer.schema());
         Self { older, newer, comparison, as_json }
+    }
+
+    /// Prints the first `limit` changed records, or all of them.
+    pub(super) fn print_all(&self, differences: &[Difference<'_>], limit: Option<usize>) -> Result<()> {
+        let mut left = limit.unwrap_or(usize::MAX);
+        let mut omitted = 0;
+        for difference in differences {
+            let changes = self.by_key(difference)?;
+            let printed = changes.len().min(left);
+            for change in &changes[..printed] {
+                self.print(difference.name, change)?;
+            }
+            left -= printed;
+            omitted += changes.len() - printed;
+        }
+        if omitted > 0 {
+            message(format_args!("and {}", counted(omitted as u64, "more record", "more records")));
+        }
+        Ok(())
     }
 
     /// Returns the changes sorted by key.
@@ -189,7 +226,7 @@ impl<'s> DiffPrinter<'s> {
             });
         }
         let mut text = format!("{sign} {name} {}\n", key.shown());
-        fields.iter().flatten().for_each(|field| text += &field.line());
+        fields.iter().flatten().for_each(|field| text += &field.lines());
         print(text.as_bytes())
     }
 

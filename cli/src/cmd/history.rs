@@ -104,6 +104,6 @@ fn show(entry: HistoryEntry, as_json: bool) -> Result<()> {
         if change == "oldest" { String::new() } else { format!(" {}", author_text(&writer, &message)) };
     let mut text = format!("version {version}, {time}: {change}{}\n", author.trim_end());
     record.iter().for_each(|record| text += &format!("    {record}\n"));
-    fields.iter().flatten().for_each(|field| text += &field.line());
+    fields.iter().flatten().for_each(|field| text += &field.lines());
     print(text.as_bytes())
 }

@@ -63,3 +63,12 @@ pub(super) fn report_held_elsewhere(entry: &LogEntry) {
         ));
     }
 }
+
+/// Tells a reader of the newest version if consumers have another one.
+pub(crate) fn report_reading_ahead(entry: &LogEntry) {
+    report_held_elsewhere(entry);
+    if let Some((target, _)) = held_elsewhere(entry).find(|(target, _)| !target.version().is_none()) {
+        let (newest, held) = (entry.latest_version(), target.version());
+        message(format_args!("reading version {newest}, the newest; pass --version {held} to read theirs"));
+    }
+}

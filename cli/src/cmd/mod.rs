@@ -9,8 +9,9 @@ pub mod diff;
 pub mod export;
 pub mod get;
 pub mod history;
-mod holds;
+pub(crate) mod holds;
 pub mod log;
+pub mod ls;
 pub mod man;
 pub mod pin;
 #[cfg(feature = "services")]
@@ -48,6 +49,7 @@ pub async fn run(arguments: Arguments) -> Result<u8> {
         Verb::Serve(verb) => verb.run(&common).await,
         #[cfg(feature = "services")]
         Verb::Produce(verb) => verb.run(&common).await,
+        Verb::Ls(verb) => verb.run(&common).await,
         Verb::Versions(verb) => verb.run(&common).await,
         Verb::Log(verb) => verb.run(&common).await,
         Verb::Diff(verb) => verb.run(&common).await,

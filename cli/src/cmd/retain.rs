@@ -40,18 +40,37 @@ impl Retain {
         let policy = RetentionPolicy { versions: self.keep, max_age: self.max_age.into() };
         let mut retention = Retention::new(&self.dataset.open(common)?, user_and_host(), policy);
         let retained = if self.dry_run { retention.plan().await? } else { retention.run(&*bars()).await? };
-        if retained.wanted > retained.oldest {
-            message(format_args!(
-                "versions from {} on are kept because version {} is built on the snapshot of version {}",
-                retained.oldest, retained.wanted, retained.oldest
-            ));
-        }
+        self.explain(&retained);
         if common.json {
             print_json(&self.json(&retained))?;
         } else {
             print(self.text(&retained).as_bytes())?;
         }
         Ok(exit::DONE)
+    }
+
+    /// Prints the reasons why more versions are kept than --keep says.
+    fn explain(&self, retained: &RetentionReport) {
+        let RetentionReport { oldest, wanted, by_number, target, latest, .. } = *retained;
+        if latest.0.saturating_sub(oldest.0) < self.keep {
+            return;
+        }
+        if target < latest {
+            message(format_args!(
+                "--keep counts back from version {target}, at which consumers are held; `hollowcast unpin` releases them"
+            ));
+        }
+        if wanted < by_number {
+            message(format_args!(
+                "versions from {wanted} on are kept because they were the newest within {}; --max-age 0s keeps by number alone",
+                self.max_age
+            ));
+        }
+        if oldest < wanted {
+            message(format_args!(
+                "versions from {oldest} on are kept because version {wanted} is built on the snapshot of version {oldest}"
+            ));
+        }
     }
 
     fn json(&self, retained: &RetentionReport) -> Value {

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use crate::arguments::{Common, DatasetUrl};
 use crate::exit;
-use crate::output::{bytes, print, print_json, print_table};
+use crate::output::{bytes, counted, print, print_json, print_table};
 use crate::session::Session;
 
 /// Print the number of records, their size, and the share of each field
@@ -61,15 +61,15 @@ fn json_of(part: &TypeStats) -> Value {
 
 fn print_type(part: &TypeStats) -> Result<()> {
     let line = format!(
-        "{}: {} records, {:.1} bytes a record; rows {} in {} shards, keys {}, overlay {} in {} sections\n",
+        "{}: {}, {:.1} bytes a record; rows {} in {}, keys {}, overlay {} in {}\n",
         part.name,
-        part.records,
+        counted(part.records, "record", "records"),
         part.bytes_per_record(),
         bytes(part.rows_bytes),
-        part.shards,
+        counted(part.shards, "shard", "shards"),
         bytes(part.keys_bytes),
         bytes(part.overlay_bytes),
-        part.overlay_sections,
+        counted(part.overlay_sections, "section", "sections"),
     );
     print(line.as_bytes())?;
     let total: u64 = part.fields.iter().map(|field| field.bytes).sum();

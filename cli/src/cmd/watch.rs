@@ -6,12 +6,14 @@ use std::time::Duration;
 use anyhow::Result;
 use clap::Args;
 use hollowcast::announce::PollOptions;
-use hollowcast::consumer::{Consumer, Memory, Refresh, RefreshListener, RefreshRoute, Wait};
+use hollowcast::consumer::{Consumer, Memory, Refresh, RefreshListener, RefreshRoute, StateChange, Wait};
 use hollowcast::identifiers::Sequence;
+use hollowcast::tools::Difference;
 use hollowcast::{ErrorKind, Version};
 use serde_json::json;
 use tokio::sync::oneshot;
 
+use super::diff::DiffPrinter;
 use super::holds::{author_of, hold_json, reason_name};
 use crate::arguments::{Common, DatasetUrl};
 use crate::bus;
@@ -30,6 +32,7 @@ const POLL: Duration = Duration::from_secs(2);
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast watch ./data/airports
+  hollowcast watch ./data/airports --changes
   hollowcast watch ./data/airports --poll 1s --json
   hollowcast watch ./data/airports --until 6
   hollowcast watch ./data/airports --bus nats://localhost
@@ -44,6 +47,9 @@ pub struct Watch {
     /// Follow only this type; can be repeated
     #[arg(long = "type", value_name = "TYPE")]
     types: Vec<String>,
+    /// After each line but the first, print the records that changed since the line before, as `diff` does
+    #[arg(long)]
+    changes: bool,
     /// Exit when this version is reached
     #[arg(long, value_name = "VERSION")]
     until: Option<u64>,
@@ -59,7 +65,8 @@ impl Watch {
         let (reached, mut versions) = tokio::sync::watch::channel(0);
         let (end, ended) = oneshot::channel();
         let end = Mutex::new(Some(end));
-        let printer = Arc::new(Printer { json: common.json, reached, said: Mutex::default(), end });
+        let change = self.changes.then(Mutex::default);
+        let printer = Arc::new(Printer { json: common.json, change, reached, said: Mutex::default(), end });
         let builder = Consumer::builder(&self.dataset.open(common)?).memory(memory);
         let builder = builder.bus(&*bus::open(common)?).poll(self.poll(common));
         let builder = if self.types.is_empty() { builder } else { builder.types(&self.types) };
@@ -90,6 +97,8 @@ impl Watch {
 
 struct Printer {
     json: bool,
+    /// With --changes, the change that is printed after the next line.
+    change: Option<Mutex<Option<StateChange>>>,
     /// The current version; 0 before the first refresh.
     reached: tokio::sync::watch::Sender<u64>,
     /// The last message, which is not repeated.
@@ -104,13 +113,27 @@ impl Printer {
         if refresh.route.is_none() && !is_first {
             return;
         }
-        let printed = match self.line(refresh).and_then(|line| print_to_reader(&line)) {
+        let printed = match self.print_version(refresh) {
             Ok(true) => return,
             printed => printed.map(|_| ()),
         };
         if let Some(end) = self.end.lock().unwrap_or_else(PoisonError::into_inner).take() {
             let _ = end.send(printed);
         }
+    }
+
+    /// Prints the line of a version and its changes. Returns whether the output is still open.
+    fn print_version(&self, refresh: &Refresh) -> Result<bool> {
+        let is_open = print_to_reader(&self.line(refresh)?)?;
+        let change = self
+            .change
+            .as_ref()
+            .and_then(|change| change.lock().unwrap_or_else(PoisonError::into_inner).take());
+        if let Some(StateChange { previous, state }) = change.filter(|_| is_open) {
+            DiffPrinter::new(&previous, &state, self.json)
+                .print_all(&Difference::between(&previous, &state)?, None)?;
+        }
+        Ok(is_open)
     }
 
     /// Prints a message unless it is the last one again.
@@ -152,6 +175,13 @@ impl Printer {
 }
 
 impl RefreshListener for Printer {
+    fn changed(&self, change: &StateChange) {
+        let follows_a_line = *self.reached.borrow() > 0 && !change.previous.version().is_none();
+        if let Some(next) = self.change.as_ref().filter(|_| follows_a_line) {
+            *next.lock().unwrap_or_else(PoisonError::into_inner) = Some(change.clone());
+        }
+    }
+
     fn refreshed(&self, refresh: &Refresh) {
         for refused in &refresh.refused {
             message(format_args!("the route by {} failed: {}", refused.route, refused.reason));

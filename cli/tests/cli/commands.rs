@@ -105,7 +105,7 @@ fn diff_is_sorted_by_key_and_can_be_limited() {
 }
 
 #[test]
-fn diff_prints_fields_of_structs_and_complete_lists() {
+fn the_json_of_diff_has_fields_of_structs_and_complete_lists() {
     let sandbox = Sandbox::new();
     let new = ["--type", "Item", "--key", "id"];
     let first = "{\"id\":1,\"at\":{\"x\":1,\"y\":{\"z\":0.5}},\"tags\":[\"a\",\"b\"],\"p\":0.1}\n";
@@ -396,7 +396,7 @@ fn missing_arguments_are_usage_errors() {
     let sandbox = Sandbox::new();
     sandbox.publish("1.csv", FIRST, &[]).fails(2, &["--type"]);
     assert_eq!(sandbox.run("publish", &[]).code, 2);
-    assert_eq!(sandbox.run("diff", &["1"]).code, 2);
+    assert_eq!(sandbox.run("get", &[]).code, 2);
 }
 
 #[test]

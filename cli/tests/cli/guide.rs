@@ -118,6 +118,15 @@ fn matches(expected: &[String], actual: &[String]) -> bool {
     }
 }
 
+/// The Rust code of the guide consists of paragraphs of an example, which has its own test.
+fn assert_is_in_the_example(block: &Block<'_>) {
+    let example: Vec<&str> = include_str!("../../../examples/airports.rs").lines().map(str::trim).collect();
+    let lines: Vec<&str> = block.lines.iter().map(|line| line.trim()).collect();
+    for paragraph in lines.split(|line| line.is_empty()) {
+        assert!(example.windows(paragraph.len()).any(|lines| lines == paragraph), "{paragraph:#?}");
+    }
+}
+
 #[test]
 fn the_output_in_the_guide_is_right() {
     let sandbox = tempfile::tempdir().unwrap();
@@ -138,6 +147,7 @@ fn the_output_in_the_guide_is_right() {
                     run += 1;
                 }
             }
+            ["rust"] => assert_is_in_the_example(&block),
             [_, name] => fs::write(sandbox.path().join(name), block.lines.join("\n") + "\n").unwrap(),
             _ => panic!("a block needs a file name or `console`: {:?}", block.info),
         }

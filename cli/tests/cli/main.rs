@@ -12,6 +12,7 @@ mod generated;
 mod generators;
 mod guide;
 mod help;
+mod inspection;
 mod killed;
 mod names;
 mod operations;

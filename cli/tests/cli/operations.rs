@@ -173,4 +173,11 @@ fn retain_explains_why_it_keeps_more_versions() {
     let why = "versions from 1 on are kept because version 2 is built on the snapshot of version 1\n";
     assert_eq!(retained.stderr, why);
     assert_eq!(sandbox.run("retain", &[]).stderr, "");
+    let young = "versions from 1 on are kept because they were the newest within 7days; --max-age 0s keeps by number alone\n";
+    assert_eq!(sandbox.run("retain", &["--keep", "1"]).stderr, young);
+    sandbox.run("pin", &["1"]).succeeds();
+    let held =
+        "--keep counts back from version 1, at which consumers are held; `hollowcast unpin` releases them\n";
+    assert_eq!(sandbox.run("retain", &["--keep", "1"]).stderr, held);
+    assert_eq!(sandbox.run("retain", &["--keep", "2"]).stderr, "");
 }

@@ -68,6 +68,33 @@ fn watch_begins_with_the_current_version() {
     assert_eq!((&json["version"], &json["route"]), (&json!(1), &json!(null)));
 }
 
+/// The second start finds an older version in the state directory, whose changes precede its first line.
+#[test]
+fn watch_prints_the_changes_after_each_line_but_the_first() {
+    let sandbox = Sandbox::new();
+    let changes_until = |version: &str| {
+        sandbox.publish("1.csv", FIRST, &["--type", "Airport", "--key", "icao"]).succeeds();
+        let mut command = sandbox.command("watch");
+        command.args(["--changes", "--poll", "50ms", "--until", version]);
+        let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
+        let mut lines = BufReader::new(child.stdout.take().unwrap()).lines().map(Result::unwrap);
+        let before = format!("version {} ", sandbox.versions()[0]);
+        assert!(lines.any(|line| line.starts_with(&before)));
+        sandbox.publish("2.csv", "icao,name\nEDDF,Rhein-Main\nKJFK,Kennedy\n", &[]).succeeds();
+        let lines: Vec<String> = lines.collect();
+        assert!(child.wait().unwrap().success());
+        lines
+    };
+    for version in ["2", "4"] {
+        let lines = changes_until(version);
+        assert!(lines[0].starts_with(&format!("version {version} ")), "{lines:?}");
+        assert_eq!(
+            lines[1..],
+            ["~ Airport EDDF", "    name: \"Frankfurt\" -> \"Rhein-Main\"", "+ Airport KJFK"]
+        );
+    }
+}
+
 /// As in `hollowcast watch ./data/airports | head -1`.
 #[test]
 fn watch_ends_when_its_output_is_closed() {
