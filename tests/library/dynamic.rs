@@ -140,6 +140,13 @@ async fn a_consumer_stays_at_its_version_if_a_required_layout_changes_semantics_
     assert!(refused.contains("`City.id`: type changed from UInt32 to UInt64"), "{refused}");
     assert_eq!((of_cities.read().version().0, of_rivers.refresh().await.unwrap().to.0), (2, 3));
 
-    published(producer.rollback_with(Version(1), options).await);
+    published(producer.rollback_with(Version(1), options.clone()).await);
     assert_eq!(of_cities.refresh().await.unwrap().to.0, 4);
+
+    let mut without_rivers = breaking_schema().to_declaration();
+    without_rivers.types.retain(|declared| declared.name != "River");
+    producer.set_schema(Schema::from_declaration(&without_rivers).unwrap());
+    published(producer.cycle_with(options, |writer| add(writer, &[(3, "Lima")])).await);
+    let refused = of_rivers.refresh().await.unwrap_err().to_string();
+    assert!(refused.contains("version 5: the dataset has no type River"), "{refused}");
 }
