@@ -1,8 +1,8 @@
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-cloud serve examples test test-faults test-pages soak bench bench-fleet bench-http build clean
+.PHONY: help demo demo-cloud serve examples test test-faults test-pages soak bench bench-fleet bench-http bench-indexes build clean
 
 help: ## List the targets
-	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 13
+	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
 
 build: ## Build the optimised command line, target/release/hollowcast
 	cargo build --release --locked
@@ -51,6 +51,9 @@ bench-fleet: ## Measure 50 consumers and cold starts on an S3 server and NATS; O
 
 bench-http: ## Measure what a lookup over HTTP costs, next to a constant from axum
 	cargo bench --locked -p hollowcast-service --bench lookup
+
+bench-indexes: ## Measure refreshes, searches and starts with indexes; RECORDS=5000000 sets the size of the dataset
+	cargo bench --profile examples --locked -p hollowcast-measure --bench indexes -- $(RECORDS)
 
 clean: ## Remove all build output
 	cargo clean

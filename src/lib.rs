@@ -82,6 +82,7 @@
 //! | publish | [`producer`]: [`Validator`](producer::Validator)s decide whether a version may go out, [`Standby`](producer::Standby) takes over from a producer that died |
 //! | follow and read | [`consumer`], [`state::TypedTable`] |
 //! | read and write your own structs, without generated code | [`dynamic`] |
+//! | find records by other fields than their key | [`state::IndexDefinition`], [`state::TypedIndex`], [`state::SortedIndex`], [`state::Index`] |
 //! | use references, lists, sets and maps of a record | [`Consumer::reference`], [`collections`] |
 //! | pin consumers to a version, delete old versions | [`Operator`], [`Retention`] |
 //! | compare versions, read a record's history, verify a dataset | [`tools`] |
@@ -105,6 +106,7 @@
 //! - A **break** is a version without a delta from the version before. Consumers load its snapshot.
 //! - A table of a state is a **base** (the rows of a snapshot) under an **overlay** (the changes since). A **compaction** merges both in the
 //!   background.
+//! - An **index** finds the records of a table by other fields than their key. It consists of **runs**: one over the base, a few over the overlay.
 //! - A **seal** marks a section in the state directory as verified, so that other processes of the host need not verify it again.
 
 #![deny(unsafe_code)]

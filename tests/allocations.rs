@@ -6,6 +6,7 @@ use std::cell::Cell;
 use hollowcast::collections::{MapView, SetView};
 use hollowcast::consumer::Memory;
 use hollowcast::dynamic::{DynamicStruct, DynamicValue};
+use hollowcast::state::IndexDefinition;
 use hollowcast::{Consumer, Producer, Schema, Store};
 
 use generated::collections_capnp::{maps, name, sets};
@@ -147,6 +148,45 @@ async fn lookups_and_scans_allocate_nothing() {
     assert_eq!(targets, 4 * RECORDS as usize - 2 * 6 - 1);
     assert_eq!(found, 4 * RECORDS - 6 + 2 * RECORDS);
     assert!(bytes > 0 && fields == 2 * RECORDS as usize, "{fields}");
+    assert_eq!(counted, 0, "allocations");
+    producer.stop().await;
+}
+
+/// The way back of a reference would allocate if it did not use the index.
+#[tokio::test]
+async fn searches_in_indexes_allocate_nothing_semantics_28() {
+    let dataset = Store::memory().dataset("searching").unwrap();
+    let schema = Schema::builder().record::<item::Owned>().record::<parcel::Owned>().build().unwrap();
+    let mut producer = Producer::builder(&dataset, schema).memory(Memory::Heap).start().await.unwrap();
+    for ids in [0..1000, 1000..1010, 1010..1020, 1020..1030] {
+        let write = |id, mut record: parcel::Builder<'_>| {
+            record.set_id(id);
+            record.set_label(format!("label {}", id % 10));
+            record.set_items(&[id % 10, 10]).unwrap();
+        };
+        let cycle = producer.incremental(|writer| {
+            ids.into_iter().try_for_each(|id| writer.upsert::<parcel::Owned>(|record| write(id, record)))
+        });
+        cycle.await.unwrap();
+    }
+    let consumer = Consumer::builder(&dataset)
+        .memory(Memory::Heap)
+        .index(IndexDefinition::hash("items", "Parcel", ["items"]))
+        .index(IndexDefinition::sorted("labels", "Parcel", ["label", "id"]));
+    let consumer = consumer.start().await.unwrap();
+    let by_item = consumer.index::<parcel::Owned, u32>("items").unwrap();
+    let labels = consumer.sorted_index::<parcel::Owned, String>("labels").unwrap();
+    let items = consumer.reference::<parcel::Owned, item::Owned, u32>("items").unwrap();
+    let state = consumer.read();
+    let counted = allocations_of(|| {
+        assert!(by_item.get(&state, 3).is_some() && labels.last(&state).is_some());
+        assert_eq!(by_item.find(&state, 3).count(), 103);
+        assert_eq!(labels.range(&state, "label 3".."label 5").rev().count(), 206);
+        assert_eq!(labels.starting_with(&state, "lab").count(), 1030);
+        assert_eq!(state.index("items").unwrap().find(&["10".into()]).unwrap().count(), 1030);
+        let back = items.referring(&state, 3).unwrap();
+        assert_eq!(back.count(), 103);
+    });
     assert_eq!(counted, 0, "allocations");
     producer.stop().await;
 }

@@ -9,6 +9,8 @@ use super::generated::catalogue_capnp::{movie, person};
 pub(crate) const CASABLANCA: u32 = 3;
 /// Key of the actor Peter Lorre.
 pub(crate) const LORRE: &str = "peter-lorre";
+/// Key of the director Fritz Lang.
+pub(crate) const LANG: &str = "fritz-lang";
 
 /// A real movie. `cast` has the keys of the actors and their characters.
 struct Film {
@@ -26,7 +28,7 @@ const PEOPLE: [(&str, &str, u16); 15] = [
     ("cary-grant", "Cary Grant", 1904),
     ("claude-rains", "Claude Rains", 1889),
     ("eva-marie-saint", "Eva Marie Saint", 1924),
-    ("fritz-lang", "Fritz Lang", 1890),
+    (LANG, "Fritz Lang", 1890),
     ("gustav-froehlich", "Gustav Fröhlich", 1902),
     ("humphrey-bogart", "Humphrey Bogart", 1899),
     ("ingrid-bergman", "Ingrid Bergman", 1915),
@@ -43,7 +45,7 @@ const FILMS: [Film; 6] = [
     Film {
         title: "Metropolis",
         year: 1927,
-        director: "fritz-lang",
+        director: LANG,
         cast: &[("brigitte-helm", "Maria"), ("gustav-froehlich", "Freder"), ("alfred-abel", "Joh Fredersen")],
         genres: &["science fiction", "drama"],
         awards: &[],
@@ -51,7 +53,7 @@ const FILMS: [Film; 6] = [
     Film {
         title: "M",
         year: 1931,
-        director: "fritz-lang",
+        director: LANG,
         cast: &[(LORRE, "Hans Beckert")],
         genres: &["thriller", "crime"],
         awards: &[],

@@ -1,7 +1,8 @@
 //! Movies and people that refer to each other: `cargo run --release --example catalogue -- --movies 50000`.
 //!
 //! - A movie refers to its director and its cast by key. Following a reference is a lookup in the same state. The opposite direction, from a person
-//!   to their movies, is a scan.
+//!   to their movies, uses an index.
+//! - A hash index finds the movies of a genre, and a sorted index those of a director in some years.
 //! - The validator `DanglingReferences` refuses a version in which a reference leads to a missing record.
 //! - Genres are a set and awards are a map. Both are stored in order, so that readers find an element by binary search.
 //! - A consumer can load some of the types. It fetches nothing of the others.
@@ -46,7 +47,7 @@ async fn main() -> Result<()> {
 async fn run(generated_movies: u32) -> Result<()> {
     let (dataset, mut producer) = publish(generated_movies).await?;
     let fetched = Arc::new(FetchedBytes::default());
-    let consumer = consumer(&dataset, &fetched).start().await?;
+    let consumer = Queries::declare_indexes(consumer(&dataset, &fetched)).start().await?;
     query(&consumer)?;
     reorder_genres(&mut producer).await?;
     println!("\nRemoving Peter Lorre fails:\n  {}", remove_lorre(&mut producer).await?);
@@ -68,7 +69,7 @@ fn consumer(dataset: &Dataset, fetched: &Arc<FetchedBytes>) -> ConsumerBuilder {
     Consumer::builder(dataset).memory(Memory::Heap).listener(fetched.clone())
 }
 
-/// Follows references in both directions, and searches sets and maps.
+/// Follows references in both directions, and searches indexes, sets and maps.
 fn query(consumer: &Consumer) -> Result<()> {
     let (queries, state) = (Queries::new(consumer)?, consumer.read());
     println!("Casablanca, directed by {}, with", queries.director(&state, films::CASABLANCA)?);
@@ -80,15 +81,21 @@ fn query(consumer: &Consumer) -> Result<()> {
     println!("\nMovies with {}", films::LORRE);
     let started = Instant::now();
     let movies = queries.movies_with(&state, films::LORRE)?;
-    let scan = started.elapsed();
+    let search = started.elapsed();
     movies.iter().for_each(|(year, title)| println!("  {year} {title}"));
     println!(
-        "\n{} lookups took {lookups:.1?}, the scan of {} movies {scan:.1?}",
+        "\n{} lookups took {lookups:.1?}, the search among {} movies {search:.1?}",
         cast.len(),
         queries.movie_count(&state)
     );
 
-    println!("{} movies are thrillers", queries.count_genre(&state, "thriller")?);
+    println!("{} movies are thrillers", queries.count_genre(&state, "thriller"));
+    println!(
+        "{} directed {:?} from 1920 to 1959",
+        films::LANG,
+        queries.directed(&state, films::LANG, 1920..1960)?
+    );
+    println!("Casablanca is a thriller: {}", queries.has_genre(&state, films::CASABLANCA, "thriller")?);
     let year = queries.award_year(&state, films::CASABLANCA, "Best Picture")?;
     println!("Casablanca was Best Picture of {}", year.context("the award is missing")?);
     Ok(())
@@ -155,7 +162,7 @@ mod tests {
     #[tokio::test]
     async fn queries_find_the_facts() {
         let (dataset, producer) = publish(20).await.unwrap();
-        let consumer = consumer(&dataset, &Arc::default()).start().await.unwrap();
+        let consumer = Queries::declare_indexes(consumer(&dataset, &Arc::default())).start().await.unwrap();
         let (queries, state) = (Queries::new(&consumer).unwrap(), consumer.read());
         assert_eq!(queries.director(&state, films::CASABLANCA).unwrap(), "Michael Curtiz");
         let cast = queries.cast(&state, films::CASABLANCA).unwrap();
@@ -165,6 +172,10 @@ mod tests {
         let expected = [(1931, "M"), (1941, "The Maltese Falcon"), (1942, "Casablanca")];
         assert_eq!(movies, expected.map(|(year, title)| (year, title.to_owned())));
         assert!(queries.movies_with(&state, "nobody").unwrap().is_empty());
+        assert_eq!(queries.directed(&state, films::LANG, 1920..1960).unwrap(), ["M", "Metropolis"]);
+        assert_eq!(queries.directed(&state, films::LANG, 1920..1931).unwrap(), ["Metropolis"]);
+        assert_eq!(queries.count_genre(&state, "crime"), 2);
+        assert!(queries.has_genre(&state, films::CASABLANCA, "war").unwrap());
         assert_eq!(queries.award_year(&state, films::CASABLANCA, "Best Picture").unwrap(), Some(1944));
         assert_eq!(queries.award_year(&state, films::CASABLANCA, "Best Actress").unwrap(), None);
         producer.stop().await;

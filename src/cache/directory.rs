@@ -91,7 +91,7 @@ impl StateDirectory {
         if let Some(parent) = directory.path().parent() {
             fs::create_dir_all(parent).map_err(|source| CacheError::io("create", parent, source))?;
         }
-        for folder in ["", "segments", "current", "origins", "tmp"] {
+        for folder in ["", "segments", "current", "derived", "origins", "tmp"] {
             directory.create_folder(&directory.path().join(folder))?;
         }
         temporary::remove_stale(&directory.temporary_folder())?;

@@ -102,7 +102,7 @@ fn evict(directory: &StateDirectory, limit: Amount, incoming: u64) -> Result<Amo
     candidates.sort_unstable();
     for (_, _, name) in candidates {
         if left.with(incoming).is_within(limit.less_slack()) {
-            return Ok(left);
+            break;
         }
         let path = directory.segment_path(name);
         if temporary::remove_unlocked(&path).map_err(|source| CacheError::io("remove", &path, source))? {
@@ -111,6 +111,7 @@ fn evict(directory: &StateDirectory, limit: Amount, incoming: u64) -> Result<Amo
             tracing::debug!(section = %name, "evicted a section");
         }
     }
+    directory.remove_stale_notes();
     if !left.with(incoming).is_within(limit) {
         tracing::info!(
             bytes = left.bytes,

@@ -17,12 +17,14 @@
 //!            <content hash>-<length>.seal   its seal; the time of modification is the last use of the section
 //!   current/<dataset id>                    the last served state of a dataset
 //!           <dataset id>-<hash>             the same for a ring, for some of the types, or for tools
+//!   derived/<recipe>                        the name of a section that the host has computed, such as a run of an index
 //!   origins/<hash of a URL>                 the id of the dataset at that URL
 //!   tmp/                                    files that a process is writing; each has a lock
 //! ```
 //!
 //! Other programs must not write to the directory: they could change mapped bytes.
 
+mod derived;
 mod directory;
 mod error;
 mod eviction;

@@ -1,5 +1,6 @@
 //! Storage of sections: a state directory or the heap.
 
+use std::io::Write;
 use std::path::PathBuf;
 
 use super::{CacheError, SectionName, SectionWriter, StateDirectory, StateDirectoryOptions, UnsealedSection};
@@ -87,6 +88,17 @@ impl SegmentStore {
 
     fn reusable(&self) -> Option<&StateDirectory> {
         self.directory.as_ref().filter(|_| self.finds_sections)
+    }
+
+    /// Stores a section that this process has built, unless it is there already. Such a section needs no verification, so it is sealed at once.
+    pub(crate) fn store(&self, bytes: &[u8]) -> Result<(SectionName, Segment), CacheError> {
+        let name = SectionName::of(bytes);
+        if let Some(segment) = self.find(&name)? {
+            return Ok((name, segment));
+        }
+        let mut writer = self.create(name.length)?;
+        writer.write_all(bytes).map_err(CacheError::of_section)?;
+        Ok((name, writer.finish(Some(name))?.seal()?))
     }
 
     /// Starts a section of at most `expected_length` bytes.

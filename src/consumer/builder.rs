@@ -27,6 +27,7 @@ use crate::loader::transfer::TransferOptions;
 use crate::log::LogError;
 use crate::progress::Progress;
 use crate::schema::TypeFilter;
+use crate::state::{IndexDefinition, Indexer};
 use crate::store::Dataset;
 
 /// How long [`ConsumerBuilder::start`] waits for the first version of a dataset.
@@ -48,6 +49,7 @@ pub struct ConsumerBuilder {
     state_directory: StateDirectoryOptions,
     ring: String,
     types: TypeFilter,
+    indexes: Vec<IndexDefinition>,
     kept_states: usize,
     pinned: Option<Version>,
     wait: Wait,
@@ -78,6 +80,7 @@ impl ConsumerBuilder {
             state_directory: StateDirectoryOptions::default(),
             ring: String::new(),
             types: TypeFilter::all(),
+            indexes: Vec::new(),
             kept_states: DEFAULT_KEPT,
             pinned: None,
             wait: Wait::default(),
@@ -143,6 +146,15 @@ impl ConsumerBuilder {
     #[must_use]
     pub fn types<N: AsRef<str>>(mut self, names: impl IntoIterator<Item = N>) -> Self {
         self.types = TypeFilter::only(names);
+        self
+    }
+
+    /// Declares an index, which every state of the consumer then has (keeps semantics 28). [`Consumer::index`] and [`State::index`](crate::State::index) return it.
+    ///
+    /// The start or a refresh fails if the version lacks a field of the index, or has duplicates in a unique one.
+    #[must_use]
+    pub fn index(mut self, definition: IndexDefinition) -> Self {
+        self.indexes.push(definition);
         self
     }
 
@@ -218,6 +230,7 @@ impl ConsumerBuilder {
         let dataset = self.dataset.reading_ahead_alone();
         let segments = self.memory.open(self.state_directory, &environment)?;
         let listeners = Arc::new(Listeners::new(self.listeners));
+        let indexer = Indexer::new(self.indexes, segments.clone())?;
         let loader = VersionLoader::new(&dataset, segments)
             .with_transfer(self.transfer)
             .with_types(self.types)
@@ -225,11 +238,13 @@ impl ConsumerBuilder {
         let compaction = Compactor {
             thresholds: self.compaction,
             loader: loader.clone(),
+            indexer: indexer.clone(),
             listeners: Arc::clone(&listeners),
             environment: environment.clone(),
         };
         let options = FollowerOptions {
             ring: self.ring,
+            indexer,
             listeners: Arc::clone(&listeners),
             kept: KeptStates::new(self.kept_states),
             pinned: self.pinned,

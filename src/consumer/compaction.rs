@@ -4,17 +4,19 @@ use std::sync::Arc;
 
 use super::Shared;
 use super::listener::{Compacted, RefreshListener};
+use crate::cache::SegmentStore;
 use crate::environment::Environment;
 use crate::error::Result;
 use crate::listeners::Listeners;
 use crate::loader::{COMPACTION_RETRY, VersionLoader, catch_panic};
-use crate::state::{CompactionError, CompactionThresholds};
+use crate::state::{Compaction, CompactionThresholds, Indexer, State};
 use crate::workers;
 
 /// Compacts the states of one consumer.
 pub(super) struct Compactor {
     pub(super) thresholds: CompactionThresholds,
     pub(super) loader: VersionLoader,
+    pub(super) indexer: Indexer,
     pub(super) listeners: Arc<Listeners<dyn RefreshListener>>,
     pub(super) environment: Environment,
 }
@@ -44,19 +46,18 @@ impl Shared {
     /// Compacts once. Returns `None` if no table was written, or if the consumer moved to an unrelated state meanwhile.
     async fn compact(&self, compactor: &Compactor) -> Result<Option<Compacted>> {
         let started = compactor.environment.clock.monotonic();
-        let Compactor { loader, thresholds, .. } = compactor;
-        let compaction = loader.compact(self.state.load_full(), *thresholds).await?;
+        let Compactor { loader, thresholds, indexer, .. } = compactor;
+        let state = self.state.load_full();
+        let compaction = loader.compact(Arc::clone(&state), *thresholds).await?;
+        let (indexer, segments) = (indexer.clone(), loader.segments().clone());
+        let draft = Draft { compaction, state: None, indexer, segments };
+        let draft = workers::run_in_background(move || draft.caught_up(state)).await?;
         // Refreshes that happened meanwhile are applied in two steps, so that new refreshes wait only for the second, short one.
-        let (state, segments) = (self.state.load_full(), loader.segments().clone());
-        let compaction = workers::run_in_background(move || compaction.caught_up(&state, &segments)).await?;
+        let state = self.state.load_full();
+        let draft = workers::run_in_background(move || draft.caught_up(state)).await?;
         let mut follower = self.follower.lock().await;
         let Some(state) = follower.loaded().map(|loaded| Arc::clone(&loaded.state)) else { return Ok(None) };
-        let segments = loader.segments().clone();
-        let finished = workers::run(move || {
-            let compaction = compaction.caught_up(&state, &segments)?;
-            let types = compaction.types().map(str::to_owned).collect::<Vec<_>>();
-            Ok::<_, CompactionError>(compaction.finish(&state).map(|state| (Arc::new(state), types)))
-        });
+        let finished = workers::run(move || draft.caught_up(state).map(Draft::finish));
         let Some((state, types)) = finished.await? else { return Ok(None) };
         let version = state.version();
         follower.replace_compacted(state);
@@ -67,5 +68,30 @@ impl Shared {
         }
         let elapsed = compactor.environment.clock.monotonic().saturating_sub(started);
         Ok(Some(Compacted { version, types, elapsed }))
+    }
+}
+
+/// A compaction that readers do not see yet.
+struct Draft {
+    compaction: Compaction,
+    /// The compacted state with its indexes; `None` if no compacted table is left.
+    state: Option<Arc<State>>,
+    indexer: Indexer,
+    segments: SegmentStore,
+}
+
+impl Draft {
+    /// Applies the changes up to `current`, and indexes the result.
+    fn caught_up(mut self, current: Arc<State>) -> Result<Self> {
+        self.compaction = self.compaction.caught_up(&current, &self.segments)?;
+        let compacted = self.compaction.finish(&current);
+        let earlier: Vec<_> = self.state.into_iter().chain([current]).collect();
+        self.state = compacted.map(|state| self.indexer.index(&state, &earlier)).transpose()?;
+        Ok(self)
+    }
+
+    /// Returns the compacted state, and the types for which sections were written.
+    fn finish(self) -> Option<(Arc<State>, Vec<String>)> {
+        Some((self.state?, self.compaction.types().map(str::to_owned).collect()))
     }
 }

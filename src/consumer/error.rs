@@ -24,7 +24,7 @@ pub enum ConsumerError {
         /// The types of the newest version.
         known: String,
     },
-    /// The handles of this consumer cannot read a version, because its schema is incompatible.
+    /// The handles of this consumer cannot read a version, because its schema is incompatible, or the version does not fit one of its indexes.
     #[error(
         "this program cannot read version {version}: {reason}; the consumer stays at its version until the program or the dataset is updated"
     )]

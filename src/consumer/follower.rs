@@ -23,12 +23,13 @@ use crate::listeners::Listeners;
 use crate::loader::{Chain, Loaded, REPLANS, VersionLoader};
 use crate::log::position::LogPosition;
 use crate::log::{Hold, LogEntry, Tail};
-use crate::state::State;
+use crate::state::{Indexer, State};
 use transfer::Transfer;
 
 /// Follows the log of one dataset.
 pub(super) struct Follower {
     loader: VersionLoader,
+    indexer: Indexer,
     tail: Tail,
     ring: String,
     listeners: Arc<Listeners<dyn RefreshListener>>,
@@ -44,13 +45,14 @@ pub(super) struct Follower {
     entry: Arc<ArcSwapOption<LogEntry>>,
     confirmed_at: SystemTime,
     handles: Arc<Handles>,
-    /// The last version that the handles could not read, and the reason.
+    /// The last version that the handles could not read or that could not be indexed, and the reason.
     incompatible: Option<(ManifestReference, String)>,
 }
 
 /// Settings and state of a new follower.
 pub(super) struct FollowerOptions {
     pub(super) ring: String,
+    pub(super) indexer: Indexer,
     pub(super) listeners: Arc<Listeners<dyn RefreshListener>>,
     pub(super) kept: KeptStates,
     pub(super) pinned: Option<Version>,
@@ -60,13 +62,14 @@ pub(super) struct FollowerOptions {
 
 impl Follower {
     pub(super) fn new(loader: VersionLoader, options: FollowerOptions) -> Self {
-        let FollowerOptions { ring, listeners, kept, pinned, reaper, handles } = options;
+        let FollowerOptions { ring, indexer, listeners, kept, pinned, reaper, handles } = options;
         let tail = Tail::new(loader.dataset().clone());
         let confirmed_at = loader.dataset().environment().clock.now();
         let (loaded, hold, position) = (None, None, LogPosition::default());
         let incompatible = None;
         Self {
             loader,
+            indexer,
             tail,
             ring,
             listeners,

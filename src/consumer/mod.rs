@@ -58,7 +58,7 @@ use crate::announce::Announcement;
 use crate::error::Result;
 use crate::identifiers::Version;
 use crate::listeners::Listeners;
-use crate::state::{Key, State, TypedReference, TypedTable, find_type};
+use crate::state::{IndexKey, Key, SortedIndex, State, TypedIndex, TypedReference, TypedTable, find_type};
 use crate::store::Dataset;
 use follower::Follower;
 use handles::Handles;
@@ -197,6 +197,33 @@ impl Consumer {
         let (kind, path) = (format!("{} {path}", type_name::<(S, T, Box<K>)>()), path.to_owned());
         self.shared.handles.add(kind, move |state| TypedReference::<S, T, K>::new(state, &path).map(|_| ()));
         Ok(reference)
+    }
+
+    /// Creates a handle that finds records of the generated type `T` in the [declared](ConsumerBuilder::index) index `name`, by keys of type `K`.
+    ///
+    /// # Errors
+    /// `Invalid` as for [`Consumer::table`], or if the index is not declared, or is on another type or on fields of other types.
+    pub fn index<T, K>(&self, name: &str) -> Result<TypedIndex<T, K>>
+    where
+        T: OwnedStruct + Introspect + 'static,
+        K: IndexKey,
+    {
+        let index = TypedIndex::new(&self.read(), name)?;
+        let (kind, handle) = (format!("{} {name}", type_name::<TypedIndex<T, K>>()), index.clone());
+        self.shared.handles.add(kind, move |state| handle.check(state));
+        Ok(index)
+    }
+
+    /// Creates a handle for the sorted index `name`, which finds ranges and prefixes as well.
+    ///
+    /// # Errors
+    /// `Invalid` as for [`Consumer::index`], or if the index is not sorted.
+    pub fn sorted_index<T, K>(&self, name: &str) -> Result<SortedIndex<T, K>>
+    where
+        T: OwnedStruct + Introspect + 'static,
+        K: IndexKey,
+    {
+        Ok(SortedIndex::new(&self.read(), self.index(name)?)?)
     }
 
     /// Refuses from now on all versions that lack the type `type_name` or change one of its present fields (keeps semantics 25).

@@ -247,7 +247,7 @@ impl Schema {
     }
 
     /// Returns the names of the fields at each step of `path`, joined by dots.
-    pub(super) fn declared_path(&self, structure: StructIndex, path: &FieldPath) -> String {
+    pub(crate) fn declared_path(&self, structure: StructIndex, path: &FieldPath) -> String {
         let names: Vec<_> = self.fields_along(structure, path).map(|field| field.name.as_str()).collect();
         names.join(".")
     }

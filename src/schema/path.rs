@@ -49,30 +49,41 @@ impl Schema {
         let mut steps = Vec::new();
         let (mut parent, mut rest) = (structure, path);
         loop {
-            let definition = self.structure(parent);
-            let Some((index, behind)) = next_step(definition, rest) else {
-                let known = definition.fields.iter().map(|field| field.shown_name().to_owned()).collect();
-                return Err(SchemaError::UnknownField {
-                    structure: definition.name.clone(),
-                    path: rest.into(),
-                    known,
-                });
-            };
+            let (index, behind) = self.step(parent, rest, |field| field.inner_struct().is_some())?;
             steps.push(index as u16);
             let Some(behind) = behind else { return Ok(FieldPath(steps)) };
-            let inner = definition.fields[index].inner_struct();
+            let inner = self.structure(parent).fields[index].inner_struct();
             (parent, rest) = (inner.expect("`next_step` returns a rest only for groups and structs"), behind);
         }
+    }
+
+    /// Finds the first field of `path` in a struct. Returns its index, and the rest of the path if the field `leads_on`.
+    pub(crate) fn step<'p>(
+        &self,
+        structure: StructIndex,
+        path: &'p str,
+        leads_on: fn(&Field) -> bool,
+    ) -> Result<(usize, Option<&'p str>), SchemaError> {
+        let definition = self.structure(structure);
+        next_step(definition, path, leads_on).ok_or_else(|| SchemaError::UnknownField {
+            structure: definition.name.clone(),
+            path: path.into(),
+            known: definition.fields.iter().map(|field| field.shown_name().to_owned()).collect(),
+        })
     }
 }
 
 /// Finds the field whose name is the longest prefix of `path`. Returns its index and the rest of the path.
-fn next_step<'a>(definition: &StructDefinition, path: &'a str) -> Option<(usize, Option<&'a str>)> {
+fn next_step<'a>(
+    definition: &StructDefinition,
+    path: &'a str,
+    leads_on: fn(&Field) -> bool,
+) -> Option<(usize, Option<&'a str>)> {
     let mut best: Option<(usize, usize)> = None;
     for (index, field) in definition.fields.iter().enumerate() {
         for name in [field.shown_name(), field.name.as_str()] {
             let Some(rest) = path.strip_prefix(name) else { continue };
-            let matches = rest.is_empty() || rest.starts_with('.') && field.inner_struct().is_some();
+            let matches = rest.is_empty() || rest.starts_with('.') && leads_on(field);
             if matches && best.is_none_or(|(longest, _)| name.len() > longest) {
                 best = Some((name.len(), index));
             }

@@ -4,7 +4,7 @@
 //! old one. Lookups take no lock, do not allocate, and borrow their records from the state.
 //!
 //! Records are read through generated code with a [`TypedTable`], or through the schema at run time with a [`DynamicTable`]. References between records are
-//! followed with a [`TypedReference`] or a [`Reference`].
+//! followed with a [`TypedReference`] or a [`Reference`]. A [`TypedIndex`], a [`SortedIndex`] or an [`Index`] finds records by other fields than their key.
 
 // A table is a base (the shards of a snapshot) under an overlay (the changes since then). `State::open` loads a snapshot,
 // `State::apply` applies a delta or reverse delta, `Compaction` merges base and overlay. All of them check fingerprints.
@@ -14,6 +14,7 @@ mod base;
 mod compaction;
 mod dynamic;
 mod encode;
+mod index;
 mod key;
 mod natural_key;
 mod open;
@@ -42,6 +43,10 @@ pub use compaction::{CompactionError, CompactionThresholds};
 pub use dynamic::DynamicTable;
 pub use encode::EncodeError;
 pub(crate) use encode::{BaseRecord, PutRow, TableEncoder, put_row};
+pub(crate) use index::Indexer;
+pub use index::{
+    Index, IndexDefinition, IndexError, IndexField, IndexKey, IndexKind, IndexValue, SortedIndex, TypedIndex,
+};
 pub use key::Key;
 pub(crate) use key::check_key;
 pub(crate) use natural_key::natural_key_bytes;
@@ -89,6 +94,8 @@ pub struct State {
     tags: Arc<Tags>,
     filter: TypeFilter,
     tables: Vec<Arc<Table>>,
+    /// Empty until an [`Indexer`] adds them, and again after each change of the tables.
+    indexes: Arc<[Index]>,
 }
 
 impl State {
@@ -102,7 +109,7 @@ impl State {
         let types = 0..schema.types().len() as u32;
         let tables = types.map(|at| Arc::new(Table::empty(&schema, TypeIndex(at), seed))).collect();
         let (tags, filter) = (Arc::default(), TypeFilter::all());
-        Self { dataset, version, seed, schema, tags, filter, tables }
+        Self { dataset, version, seed, schema, tags, filter, tables, indexes: Arc::default() }
     }
 
     /// Drops the tables of all types that `filter` excludes; later steps do not bring them back (keeps semantics 22).
@@ -190,10 +197,11 @@ impl State {
         self.tables.iter().map(|table| table.len()).sum()
     }
 
-    /// Returns the size of all tables in bytes, mapped or on the heap. States share their unchanged data, so the sizes of two states do not add up.
+    /// Returns the size of all tables and indexes in bytes, mapped or on the heap. States share their unchanged data, so the sizes of two states do not add up.
     #[must_use]
     pub fn memory_bytes(&self) -> u64 {
-        self.tables.iter().map(|table| table.memory_bytes()).sum()
+        let tables = self.tables.iter().map(|table| table.memory_bytes());
+        tables.chain(self.indexes.iter().map(Index::memory_bytes)).sum()
     }
 
     /// Tells whether all tables are empty.

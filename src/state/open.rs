@@ -55,7 +55,7 @@ impl State {
             return Err(OpenError::UnknownType { name: unknown.name });
         }
         let (tags, filter) = (Arc::new(tags), TypeFilter::all());
-        Ok(Self { dataset, version, seed, schema, tags, filter, tables })
+        Ok(Self { dataset, version, seed, schema, tags, filter, tables, indexes: Arc::default() })
     }
 }
 

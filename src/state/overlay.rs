@@ -5,6 +5,7 @@ use std::sync::Arc;
 use rayon::prelude::*;
 
 use super::ApplyError;
+use super::apply::BATCH;
 use super::records::Records;
 use super::row::Row;
 use super::section::Section;
@@ -43,6 +44,10 @@ impl OverlaySection {
     /// Returns the number of rows.
     pub(crate) fn len(&self) -> u32 {
         self.records.len()
+    }
+
+    pub(super) fn records(&self) -> &Records {
+        &self.records
     }
 
     pub(crate) fn row(&self, row: u32) -> Row<'_> {
@@ -117,7 +122,8 @@ impl Overlay {
     }
 
     /// Returns the row at `at`, or `None` if it is dead.
-    fn live(&self, at: OverlayPosition) -> Option<(OverlayPosition, Row<'_>)> {
+    #[inline]
+    pub(super) fn live(&self, at: OverlayPosition) -> Option<(OverlayPosition, Row<'_>)> {
         let live = self.sections[at.section as usize].as_ref()?;
         (!live.dead.get(u64::from(at.row))).then(|| (at, live.section.row(at.row)))
     }
@@ -139,6 +145,14 @@ impl Overlay {
     pub(crate) fn par_rows(&self) -> impl ParallelIterator<Item = Row<'_>> {
         let sections = self.sections.par_iter().flatten();
         sections.flat_map_iter(|live| live.rows().map(|row| live.section.row(row)))
+    }
+
+    /// Iterates in parallel over the live rows that were added since `earlier`, a previous state of this overlay.
+    pub(super) fn par_rows_since(&self, earlier: &Self) -> impl ParallelIterator<Item = Row<'_>> {
+        self.sections[earlier.sections.len()..].par_iter().flatten().flat_map(|live| {
+            let rows = (0..live.section.len()).into_par_iter().with_min_len(BATCH);
+            rows.filter(|row| !live.dead.get(u64::from(*row))).map(|row| live.section.row(row))
+        })
     }
 
     /// Iterates over the live rows in `shard` of `sharding`, with their key hashes.

@@ -1,11 +1,12 @@
 //! References between records (keeps semantics 29).
 
+use either::Either;
 use rayon::prelude::*;
 
 use super::per_schema::PerSchema;
 use super::typed::table_index;
 use super::{Row, State, TableMismatch};
-use crate::schema::{Schema, TypeIndex};
+use crate::schema::{RecordType, Schema, TypeIndex};
 use crate::wire::{HeldKey, ReferencePlan, WireError};
 use crate::workers;
 
@@ -39,6 +40,8 @@ struct Plan {
     source: usize,
     target: usize,
     keys: ReferencePlan,
+    /// The position of an index on the field in [`State::indexes`].
+    index: Option<usize>,
 }
 
 impl State {
@@ -86,12 +89,19 @@ impl Reference {
 
     /// Finds the records that reference `key`, in no particular order. See [`Table::get_bytes`](super::Table::get_bytes) for the bytes of a key.
     ///
-    /// This scans all records of the referencing type, in parallel, and blocks until the scan has finished.
+    /// This uses an [index](super::IndexDefinition) on the field, or on its key fields in key order. Without one, it scans all records of the
+    /// referencing type, in parallel, and blocks until the scan has finished.
     pub fn referring<'s>(
         &self,
         state: &'s State,
         key: &[u8],
     ) -> Result<impl Iterator<Item = Row<'s>> + use<'s>, WireError> {
+        let look_up = |plan: &Plan| {
+            state.indexes().get(plan.index?)?.holding(state.tables()[plan.target].keys().kinds(), key)
+        };
+        if let Some(rows) = self.with(state, look_up).flatten() {
+            return Ok(Either::Left(rows));
+        }
         let scan = |plan: &Plan| {
             let holds = |row: Row<'s>| {
                 let mut found = false;
@@ -101,7 +111,7 @@ impl Reference {
             let rows = state.tables()[plan.source].par_rows();
             workers::work(|| rows.filter_map(holds).collect::<Result<Vec<_>, _>>())
         };
-        Ok(self.with(state, scan).transpose()?.unwrap_or_default().into_iter())
+        Ok(Either::Right(self.with(state, scan).transpose()?.unwrap_or_default().into_iter()))
     }
 
     /// Checks that the schema of `state` has this reference.
@@ -127,9 +137,24 @@ impl Plan {
             path: path.to_owned(),
             known: known(schema, index),
         })?;
-        let target = &schema.record_type(keys.held()[0].target).name;
-        Ok(Self { source: table_index(type_name, state)?, target: table_index(target, state)?, keys })
+        let target = schema.record_type(keys.held()[0].target);
+        let fields = key_fields(schema, path, target);
+        let index = state.indexes().iter().position(|index| index.is_on(type_name, &fields));
+        Ok(Self {
+            source: table_index(type_name, state)?,
+            target: table_index(&target.name, state)?,
+            keys,
+            index,
+        })
     }
+}
+
+/// Returns the paths of the fields that hold the key of `target` in the reference at `path`.
+fn key_fields(schema: &Schema, path: &str, target: &RecordType) -> Vec<String> {
+    if target.key.len() == 1 {
+        return vec![path.to_owned()];
+    }
+    target.key.iter().map(|key| format!("{path}.{}", schema.declared_path(target.structure, key))).collect()
 }
 
 /// Returns the names of all reference fields of a type.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use capnp::introspect::Introspect;
 use capnp::traits::OwnedStruct;
 
+use super::per_schema::PerSchema;
 use super::typed::find_type;
 use super::{Key, Reference, State, TableMismatch, TypedTable};
 use crate::schema::{Schema, SchemaBuilder};
@@ -17,6 +18,8 @@ pub struct TypedReference<S, T, K: ?Sized> {
     reference: Reference,
     target: TypedTable<T, K>,
     own: Arc<Schema>,
+    /// The position of the table of `S`, if `own` can read it.
+    sources: PerSchema<usize>,
     source: std::marker::PhantomData<fn() -> S>,
 }
 
@@ -29,7 +32,7 @@ where
     /// Creates a handle after checking the types and the field `path` against the schema of `state`.
     pub(crate) fn new(state: &State, path: &str) -> Result<Self, TableMismatch> {
         let own = SchemaBuilder::default().record::<S>().build()?;
-        find_type(&own, state)?;
+        let sources = PerSchema::new(state, find_type(&own, state)?);
         let target = TypedTable::new(state)?;
         let reference = state.reference(&own.types()[0].name, path)?;
         let (found, asked) = (reference.target(state).unwrap_or_default(), target.name());
@@ -38,7 +41,7 @@ where
                 (own.types()[0].name.clone(), found.to_owned(), asked.to_owned());
             return Err(TableMismatch::Target { type_name, path: path.to_owned(), target, asked });
         }
-        Ok(Self { reference, target, own: Arc::new(own), source: std::marker::PhantomData })
+        Ok(Self { reference, target, own: Arc::new(own), sources, source: std::marker::PhantomData })
     }
 
     /// Finds the referenced record by `key`, the value of the field. Returns `None` if the reference dangles.
@@ -52,16 +55,14 @@ where
 
     /// Finds the records that reference `key`, in no particular order.
     ///
-    /// This scans all records of `S`; see [`Reference::referring`].
+    /// Without an index on the field, this scans all records of `S`; see [`Reference::referring`].
     pub fn referring<'s>(
         &self,
         state: &'s State,
         key: K::Borrowed<'_>,
     ) -> Result<impl Iterator<Item = S::Reader<'s>> + use<'s, S, T, K>, WireError> {
-        let rows = match find_type(&self.own, state) {
-            Ok(_) => Some(self.reference.referring(state, K::bytes(key).as_ref())?),
-            Err(_) => None,
-        };
+        let find = |_: &usize| self.reference.referring(state, K::bytes(key).as_ref());
+        let rows = self.sources.with(state, |state| find_type(&self.own, state).ok(), find).transpose()?;
         Ok(rows.into_iter().flatten().map(|row| row.typed::<S>()))
     }
 }
@@ -72,6 +73,7 @@ impl<S, T, K: ?Sized> Clone for TypedReference<S, T, K> {
             reference: self.reference.clone(),
             target: self.target.clone(),
             own: Arc::clone(&self.own),
+            sources: self.sources.clone(),
             source: std::marker::PhantomData,
         }
     }

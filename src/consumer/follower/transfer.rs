@@ -5,12 +5,13 @@ use std::sync::Arc;
 use super::super::error::ConsumerError;
 use super::super::listener::RefreshRoute;
 use super::{Follower, is_of};
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::format::ManifestReference;
 use crate::loader::{Loaded, Moved, RouteFailure};
 use crate::log::LogEntry;
 use crate::log::position::LogPosition;
-use crate::state::State;
+use crate::state::{IndexError, State};
+use crate::workers;
 
 /// How a state was brought to a version. The default means that it was there already.
 #[derive(Default)]
@@ -54,14 +55,29 @@ impl Follower {
             self.replace(kept, entry);
             return Ok(Transfer { route: Some(RefreshRoute::Kept), ..Transfer::default() });
         }
-        let moved = self.loader.move_to(self.loaded.as_ref(), entry, target).await?;
+        let mut moved = self.loader.move_to(self.loaded.as_ref(), entry, target).await?;
         if !self.loaded.as_ref().is_some_and(|loaded| is_of(loaded, entry)) {
             self.check_types(entry, &moved.loaded.state).await?;
         }
+        moved.loaded.state = match self.indexed(moved.loaded.state).await {
+            Err(error) if self.loaded.is_some() && !error.is_of_host() => {
+                return Err(self.refuse(target, &error));
+            }
+            indexed => indexed?,
+        };
         self.check_handles(target, &moved.loaded.state)?;
         let transfer = Transfer::of(&moved);
         self.replace(moved.loaded, entry);
         Ok(transfer)
+    }
+
+    /// Adds the indexes to a state that follows the current one.
+    pub(super) async fn indexed(&self, state: Arc<State>) -> Result<Arc<State>, IndexError> {
+        if self.indexer.is_empty() {
+            return Ok(state);
+        }
+        let (indexer, current) = (self.indexer.clone(), self.loaded.clone().map(|loaded| loaded.state));
+        workers::run(move || indexer.index(&state, current.as_slice())).await
     }
 
     /// Refuses a version that the handles of the consumer cannot read.
@@ -70,10 +86,14 @@ impl Follower {
         if self.loaded.as_ref().is_some_and(is_same) {
             return Ok(());
         }
-        let Err(mismatch) = self.handles.check(state) else { return Ok(()) };
-        let reason = mismatch.to_string();
+        self.handles.check(state).map_err(|mismatch| self.refuse(target, &mismatch))
+    }
+
+    /// Remembers that this program cannot use a version, so that it is not loaded again.
+    fn refuse(&mut self, target: &ManifestReference, reason: &impl ToString) -> Error {
+        let reason = reason.to_string();
         self.incompatible = Some((*target, reason.clone()));
-        Err(ConsumerError::Incompatible { version: target.version, reason }.into())
+        ConsumerError::Incompatible { version: target.version, reason }.into()
     }
 
     /// Refuses a chosen type that neither this state nor the newest version has.

@@ -15,7 +15,7 @@ impl Follower {
         let Some((current, loaded)) = workers::run(move || last_served(&loader, &ring)).await? else {
             return Ok(());
         };
-        self.loaded = Some(loaded);
+        self.loaded = Some(Loaded { state: self.indexed(loaded.state).await?, ..loaded });
         self.position = LogPosition::at(current.sequence);
         self.confirmed_at = current.confirmed_at;
         self.tail = Tail::resume(self.loader.dataset().clone(), current.sequence);

@@ -95,14 +95,14 @@ impl Compaction {
     }
 
     /// Returns `state` with the compacted tables, or `None` if there are none. The compaction must have caught up with `state`.
-    pub(crate) fn finish(self, state: &State) -> Option<State> {
+    pub(crate) fn finish(&self, state: &State) -> Option<State> {
         if self.tables.is_empty() {
             return None;
         }
-        let mut state = state.clone();
-        for CompactedTable { original, compacted, .. } in self.tables {
-            let table = state.tables.iter_mut().find(|table| Arc::ptr_eq(table, &original));
-            *table.expect("the compaction has caught up with the state") = Arc::new(compacted);
+        let mut state = State { indexes: Arc::default(), ..state.clone() };
+        for CompactedTable { original, compacted, .. } in &self.tables {
+            let table = state.tables.iter_mut().find(|table| Arc::ptr_eq(table, original));
+            *table.expect("the compaction has caught up with the state") = Arc::new(compacted.clone());
         }
         Some(state)
     }
@@ -132,7 +132,7 @@ impl CompactedTable {
 
 impl Table {
     /// Tells whether this table has the same base as `earlier`, and all of its steps.
-    fn extends(&self, earlier: &Self) -> bool {
+    pub(super) fn extends(&self, earlier: &Self) -> bool {
         let steps = self.applied.get(..earlier.applied.len());
         Arc::ptr_eq(&self.base, &earlier.base)
             && steps.is_some_and(|steps| {

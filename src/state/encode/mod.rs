@@ -8,20 +8,18 @@ mod changes;
 mod error;
 mod since;
 
-use std::io::Write;
 use std::sync::Arc;
 
 pub(crate) use base::BaseRecord;
 pub use error::EncodeError;
 
 use super::{Position, Row, Section, Table};
-use crate::cache::{CacheError, SectionName, SegmentStore};
+use crate::cache::{CacheError, SegmentStore};
 use crate::format::sections::message::SectionError;
 use crate::format::sections::sharding::Sharding;
 use crate::format::sections::slots::write_slots;
 use crate::format::{BlobWriter, SectionId, SectionKind};
 use crate::identifiers::{KeyHash, TypeId};
-use crate::segment::Segment;
 use crate::wire::{StructReader, WireError, gather, words_behind};
 
 /// Writes the canonical message of a record into its row.
@@ -64,19 +62,8 @@ impl TableEncoder<'_> {
     }
 
     fn store(&self, bytes: &[u8]) -> Result<Arc<Section>, CacheError> {
-        let name = SectionName::of(bytes);
-        let segment = match self.segments.find(&name)? {
-            Some(segment) => segment,
-            None => self.write(bytes, name)?,
-        };
+        let (name, segment) = self.segments.store(bytes)?;
         Ok(Arc::new(Section::new(name, segment)))
-    }
-
-    fn write(&self, bytes: &[u8], name: SectionName) -> Result<Segment, CacheError> {
-        let mut writer = self.segments.create(bytes.len() as u64)?;
-        writer.write_all(bytes).map_err(CacheError::of_section)?;
-        // A section of this process needs no verification, so it is sealed at once.
-        writer.finish(Some(name))?.seal()
     }
 }
 

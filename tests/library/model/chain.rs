@@ -17,6 +17,7 @@ use super::holds::Targets;
 use super::kind::Growth;
 use super::mover::{self, Mover, Routes};
 use super::observer::{self, Observer};
+use super::searcher::Searcher;
 use super::tally::Tally;
 use crate::support::clock::PausableClock;
 use crate::support::newest_entry;
@@ -45,6 +46,7 @@ pub(crate) struct Chain {
     pub(crate) has_steady: bool,
     pub(crate) steady: [Option<Consumer>; 3],
     observers: [Observer; 2],
+    searcher: Searcher,
     movers: [Mover; 2],
     /// Memory mode of the producer.
     pub(crate) memory: Memory,
@@ -82,6 +84,7 @@ impl Chain {
             consumer: None,
             has_steady: choices.chance(25),
             steady: [None, None, None],
+            searcher: Searcher::new(Choices::new(!seed), host.clone()),
             observers: [Observer::new("on the heap", Memory::Heap), Observer::new("mapped", host)],
             movers: [
                 Mover::new("on the heap", &dataset, &Memory::Heap),
@@ -176,6 +179,7 @@ impl Chain {
         for observer in &mut self.observers {
             observer.turn(&context, &mut self.choices, &mut self.tally).await;
         }
+        self.searcher.turn(&context, &mut self.tally).await;
     }
 
     /// Moves states to random versions.

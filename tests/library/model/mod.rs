@@ -3,7 +3,8 @@
 //! Each chain takes a random dataset through some forty random steps: cycles, rollbacks, breaks, pins, versions that are held back, retention,
 //! added snapshots, failures, damaged versions, takeovers, and restarts of producers and consumers with other settings. After each step, states are
 //! compared with the map of their version, by a scan and by lookups of all keys that exist, existed or never existed. At the end, every version is
-//! reached by snapshot, by deltas and by reverse deltas, and the store is verified.
+//! reached by snapshot, by deltas and by reverse deltas, and the store is verified. A consumer with random indexes compares their
+//! answers with scans.
 //!
 //! A failure prints the seed of its chain. `HOLLOWCAST_MODEL_SEED=<seed>` runs only that chain, `HOLLOWCAST_MODEL_CHAINS=<n>` the first n.
 //! Everything follows from the seed, except when a background snapshot is ready.
@@ -18,12 +19,15 @@ mod cycles;
 mod editions;
 mod encoding;
 mod holds;
+mod index_answers;
+mod index_keys;
 mod kind;
 mod mover;
 mod observer;
 mod outcomes;
 mod producers;
 mod record;
+mod searcher;
 mod shape;
 mod standby;
 mod statements;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 /// Events that happen about once in each chain, or more often.
-const EXPECTED: [&str; 37] = [
+const EXPECTED: [&str; 42] = [
     "published",
     "published with snapshot",
     "unchanged",
@@ -41,6 +41,11 @@ const EXPECTED: [&str; 37] = [
     "took over",
     "fenced",
     "verified",
+    "indexed a delta",
+    "indexed a reverse delta",
+    "indexed a snapshot",
+    "indexed a compaction",
+    "refused by an index",
 ];
 
 /// Number of times that each event happened.

@@ -9,6 +9,8 @@ mod damage;
 mod filter;
 pub(crate) mod fixture;
 mod history;
+mod index_files;
+mod indexes;
 mod kept;
 mod listeners;
 mod operator;

@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use hollowcast::consumer::ConsumerBuilder;
 use hollowcast::environment::SeededRandom;
 use hollowcast::producer::CycleOptions;
-use hollowcast::state::{Reference, Row};
+use hollowcast::state::{IndexDefinition, IndexKind, Reference, Row};
 use hollowcast::{Consumer, ErrorKind, Producer, State};
 
 use super::fixture::Fixture;
@@ -144,7 +145,16 @@ fn check_typed_references(model: &Model, consumer: &Consumer) {
     }
 }
 
-/// Compares random data with plain maps, after deltas and snapshots.
+/// An index on each reference, after one that must not be used, because its fields have another order than the key.
+fn indexes(kind: IndexKind) -> Vec<IndexDefinition> {
+    let threes = ["three.code three.number three.country", "three.country three.number three.code"];
+    let fields = threes.into_iter().chain(["items", "spare", "parts.item", "parts.inner.item", "label"]);
+    fields
+        .map(|fields| IndexDefinition { kind, ..IndexDefinition::hash(fields, "Parcel", fields.split(' ')) })
+        .collect()
+}
+
+/// Compares random data with plain maps, after deltas and snapshots, with and without indexes.
 #[tokio::test]
 async fn references_are_followed_both_ways_semantics_29() {
     for seed in 0..4 {
@@ -153,7 +163,17 @@ async fn references_are_followed_both_ways_semantics_29() {
         let mut producer = producer(&fixture).await;
         let mut model = Model::of_targets();
         producer.incremental(|writer| model.state(&Model::default(), writer)).await.unwrap();
-        let consumer = fixture.consumer().await;
+        let indexes = match seed {
+            0 => indexes(IndexKind::Hash),
+            1 => indexes(IndexKind::Sorted),
+            _ => Vec::new(),
+        };
+        let consumer = indexes
+            .into_iter()
+            .fold(fixture.consumer_builder(), ConsumerBuilder::index)
+            .start()
+            .await
+            .unwrap();
         let references = PATHS.map(|(path, _)| consumer.read().reference("Parcel", path).unwrap());
         for _ in 0..8 {
             let before = model.clone();

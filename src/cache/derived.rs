@@ -1,0 +1,50 @@
+//! Sections that a host computes from other sections, such as the runs of an index.
+//!
+//! A process knows the inputs of such a section, but not its content. A note in `derived/` leads from the hash of the inputs, the **recipe**, to the
+//! name of the section. The section itself is sealed, verified and evicted like any other.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use super::{CacheError, SectionName, SegmentStore, StateDirectory};
+use crate::identifiers::ContentHash;
+use crate::segment::Segment;
+
+impl SegmentStore {
+    /// Returns the section that a process of the host has computed by `recipe`, or `None` if it is missing or damaged.
+    pub(crate) fn find_derived(&self, recipe: ContentHash) -> Result<Option<Segment>, CacheError> {
+        let name = self.state_directory().and_then(|directory| read_note(&directory.note_path(recipe)));
+        name.map_or(Ok(None), |name| self.find(&name))
+    }
+
+    /// Stores the section that was computed by `recipe`.
+    pub(crate) fn store_derived(&self, recipe: ContentHash, bytes: &[u8]) -> Result<Segment, CacheError> {
+        let (name, segment) = self.store(bytes)?;
+        if let Some(directory) = self.state_directory() {
+            directory.write_file(&directory.note_path(recipe), format!("{recipe} {name}\n").as_bytes())?;
+        }
+        Ok(segment)
+    }
+}
+
+impl StateDirectory {
+    /// Removes the notes whose sections are gone. Errors are ignored, because such a note costs only its space.
+    pub(super) fn remove_stale_notes(&self) {
+        for entry in fs::read_dir(self.path().join("derived")).into_iter().flatten().flatten() {
+            if !read_note(&entry.path()).is_some_and(|name| self.segment_path(name).exists()) {
+                let _ = fs::remove_file(entry.path());
+            }
+        }
+    }
+
+    fn note_path(&self, recipe: ContentHash) -> PathBuf {
+        self.path().join("derived").join(recipe.to_string())
+    }
+}
+
+/// Returns `None` for a note that is missing, incomplete, or of another recipe.
+fn read_note(path: &Path) -> Option<SectionName> {
+    let note = fs::read_to_string(path).ok()?;
+    let (recipe, name) = note.strip_suffix('\n')?.split_once(' ')?;
+    SectionName::parse(name).filter(|_| path.ends_with(recipe))
+}

@@ -1,0 +1,222 @@
+//! A run of a secondary index: keys, each with the numbers of its rows. Runs are stored in state directories and not in blobs.
+//!
+//! A key lies next to its rows, so that a lookup gets both with one cache miss and reads no record.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use super::message::{SectionBuilder, SectionError, SectionReader, inconsistent};
+use crate::identifiers::KeySeed;
+use crate::segment::{Segment, SegmentBytes, Words};
+use crate::wire::KeyPlan;
+
+const GROUPS: u16 = 0;
+const STARTS: u16 = 1;
+/// The average number of keys in a bucket.
+const BUCKET_KEYS: usize = 2;
+
+/// The order of the keys in a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum KeyOrder {
+    /// By hash. A bucket holds the keys of a range of hashes.
+    Hashed(KeySeed),
+    /// Bytewise. A bucket holds one key.
+    Sorted,
+}
+
+impl KeyOrder {
+    /// Returns the number by which keys are ordered first. Keys of equal rank are ordered bytewise.
+    #[inline(always)]
+    pub(crate) fn rank(self, key: &[u8]) -> u64 {
+        match self {
+            Self::Hashed(seed) => KeyPlan::hash(seed, key).0,
+            Self::Sorted => u64::from_be_bytes(std::array::from_fn(|at| key.get(at).copied().unwrap_or(0))),
+        }
+    }
+}
+
+/// Returns the bucket of a hash.
+#[inline(always)]
+pub(crate) fn bucket_of(hash: u64, buckets: u32) -> u32 {
+    (((hash >> 32) * u64::from(buckets)) >> 32) as u32
+}
+
+/// A key and the numbers of its rows, which ascend and are little-endian.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Group<'a> {
+    pub(crate) key: &'a [u8],
+    pub(crate) rows: &'a [[u8; 4]],
+}
+
+/// Reads groups that follow each other. Ends at bytes that are not a group.
+#[derive(Clone, Debug)]
+pub(crate) struct Groups<'a>(&'a [u8]);
+
+impl<'a> Iterator for Groups<'a> {
+    type Item = Group<'a>;
+
+    #[inline(always)]
+    fn next(&mut self) -> Option<Group<'a>> {
+        let (key_bytes, rows) = (self.length()?, self.length()?);
+        let key = self.0.split_off(..key_bytes)?;
+        Some(Group { key, rows: self.0.split_off(..4 * rows)?.as_chunks().0 })
+    }
+}
+
+impl Groups<'_> {
+    #[inline(always)]
+    fn length(&mut self) -> Option<usize> {
+        match *self.0.split_off_first()? {
+            u8::MAX => Some(u32::from_le_bytes(self.0.split_off(..4)?.try_into().ok()?) as usize),
+            short => Some(usize::from(short)),
+        }
+    }
+}
+
+/// Collects groups in the order of their keys.
+pub(crate) struct GroupWriter {
+    words: Words,
+    bytes: usize,
+    groups: usize,
+}
+
+impl GroupWriter {
+    pub(crate) fn with_capacity(bytes: usize) -> Self {
+        Self { words: Words::with_capacity(bytes.div_ceil(8)), bytes: 0, groups: 0 }
+    }
+
+    /// Returns the size of all groups in bytes.
+    pub(crate) fn bytes(&self) -> usize {
+        self.bytes
+    }
+
+    pub(crate) fn groups(&self) -> Groups<'_> {
+        Groups(&bytemuck::cast_slice(&self.words)[..self.bytes])
+    }
+
+    pub(crate) fn push(&mut self, group: Group<'_>) {
+        for length in [group.key.len(), group.rows.len()] {
+            self.append(&[length.min(u8::MAX.into()) as u8]);
+            if length >= u8::MAX.into() {
+                self.append(&(length as u32).to_le_bytes());
+            }
+        }
+        self.append(group.key);
+        self.append(group.rows.as_flattened());
+        self.groups += 1;
+    }
+
+    #[inline]
+    fn append(&mut self, bytes: &[u8]) {
+        let end = self.bytes + bytes.len();
+        self.words.extend_zeros(end.div_ceil(8) - self.words.len());
+        bytemuck::cast_slice_mut(&mut self.words)[self.bytes..end].copy_from_slice(bytes);
+        self.bytes = end;
+    }
+
+    /// Writes `IndexRun { groups @0 :List(UInt64); starts @1 :Data; }`.
+    pub(crate) fn finish(self, order: KeyOrder) -> Result<Words, SectionError> {
+        let starts = self.starts(order);
+        let mut section = SectionBuilder::new(&[], 2, self.words.len() + starts.len().div_ceil(2));
+        section.u64_list(GROUPS, self.words.iter().copied())?;
+        section.data(STARTS, bytemuck::cast_slice(&starts))?;
+        Ok(section.finish())
+    }
+
+    /// Returns the offset of each bucket, and the end of the last one.
+    fn starts(&self, order: KeyOrder) -> Vec<u32> {
+        let buckets = if order == KeyOrder::Sorted { self.groups } else { self.groups.div_ceil(BUCKET_KEYS) };
+        let (mut starts, mut groups) = (Vec::with_capacity(buckets + 1), self.groups());
+        while let (left, Some(group)) = (groups.0.len(), groups.next()) {
+            let bucket = match order {
+                KeyOrder::Hashed(_) => bucket_of(order.rank(group.key), buckets as u32) as usize,
+                KeyOrder::Sorted => starts.len(),
+            };
+            starts.resize(bucket + 1, (self.bytes - left) as u32);
+        }
+        starts.resize(buckets + 1, self.bytes as u32);
+        starts
+    }
+}
+
+/// The buckets of a stored run.
+#[derive(Debug)]
+pub(crate) struct Buckets {
+    groups: SegmentBytes,
+    starts: SegmentBytes,
+}
+
+impl Buckets {
+    pub(crate) fn open(segment: &Arc<Segment>) -> Result<Self, SectionError> {
+        let section = SectionReader::new(segment.words())?;
+        let (groups, starts) = (section.u64_list(GROUPS)?, section.data(STARTS)?);
+        if starts.bytes.len() < 4 {
+            return Err(inconsistent("bytes of bucket offsets", "at least 4", starts.bytes.len()));
+        }
+        let bytes = |at, length| {
+            SegmentBytes::new(Arc::clone(segment), at..at + length).expect("a list is within its section")
+        };
+        let groups = bytes(8 * groups.at, 8 * groups.words.len());
+        Ok(Self { groups, starts: bytes(starts.at, starts.bytes.len()) })
+    }
+
+    /// Returns the number of buckets.
+    #[inline(always)]
+    pub(crate) fn len(&self) -> u32 {
+        (self.starts.bytes().len() / 4 - 1) as u32
+    }
+
+    /// Returns the size of groups and offsets in bytes.
+    pub(crate) fn bytes(&self) -> u64 {
+        (self.groups.bytes().len() + self.starts.bytes().len()) as u64
+    }
+
+    /// Returns the groups in a range of buckets.
+    #[inline(always)]
+    pub(crate) fn groups(&self, buckets: Range<u32>) -> Groups<'_> {
+        let starts = self.starts.bytes().as_chunks().0;
+        let start =
+            |bucket| starts.get(bucket as usize).map_or(0, |start| u32::from_le_bytes(*start) as usize);
+        Groups(self.groups.bytes().get(start(buckets.start)..start(buckets.end)).unwrap_or_default())
+    }
+
+    /// Returns the only group in a bucket of a sorted run.
+    #[inline(always)]
+    pub(crate) fn group(&self, bucket: u32) -> Group<'_> {
+        self.groups(bucket..bucket + 1).next().unwrap_or_default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn open(framed: &[u64]) -> Option<Buckets> {
+        Buckets::open(&Arc::new(Segment::heap(framed.to_vec(), 8 * framed.len() as u64).ok()?)).ok()
+    }
+
+    fn sample() -> Words {
+        let mut writer = GroupWriter::with_capacity(0);
+        writer.push(Group { key: b"ab", rows: &[[7, 0, 0, 0], [0, 1, 0, 0]] });
+        writer.push(Group { key: &[b'c'; 255], rows: &[[9, 0, 0, 0]] });
+        writer.finish(KeyOrder::Sorted).unwrap()
+    }
+
+    #[test]
+    fn a_run_has_the_documented_bytes() {
+        let buckets = open(&sample()).unwrap();
+        assert!(buckets.groups.bytes().starts_with(b"\x02\x02ab\x07\0\0\0\0\x01\0\0\xff\xff\0\0\0\x01ccc"));
+        assert_eq!(buckets.starts.bytes(), [0, 0, 0, 0, 12, 0, 0, 0, 21, 1, 0, 0]);
+        assert_eq!((buckets.group(1).key.len(), buckets.group(1).rows), (255, &[[9, 0, 0, 0]][..]));
+    }
+
+    #[test]
+    fn damaged_bytes_cause_no_panic() {
+        for bit in 0..64 * sample().len() {
+            let mut framed = sample();
+            framed[bit / 64] ^= 1 << (bit % 64);
+            let Some(buckets) = open(&framed) else { continue };
+            assert!((0..=buckets.len()).all(|bucket| buckets.group(bucket).key.len() < 8 * framed.len()));
+        }
+    }
+}

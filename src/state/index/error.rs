@@ -1,0 +1,88 @@
+//! Errors of indexes.
+
+use super::definition::MAX_FIELDS;
+use super::plan::MAX_RECORD_KEYS;
+use crate::cache::CacheError;
+use crate::error::{Classify, ErrorKind};
+use crate::format::sections::message::SectionError;
+use crate::schema::SchemaError;
+use crate::state::TableMismatch;
+use crate::wire::WireError;
+
+/// The error for an index that cannot be built, or cannot answer a request.
+#[derive(Debug, thiserror::Error)]
+#[error("index {index}: {problem}")]
+pub struct IndexError {
+    index: String,
+    problem: Box<Problem>,
+}
+
+impl IndexError {
+    /// Returns the name of the index.
+    #[must_use]
+    pub fn index(&self) -> &str {
+        &self.index
+    }
+
+    /// Tells whether the host failed, so that another try with the same state can succeed.
+    pub(crate) fn is_of_host(&self) -> bool {
+        matches!(*self.problem, Problem::Cache(_) | Problem::Section(_))
+    }
+}
+
+#[derive(Debug, thiserror::Error)]
+pub(super) enum Problem {
+    #[error("it is not declared; declare it with `ConsumerBuilder::index`")]
+    NotDeclared,
+    #[error("it is declared twice; give each index its own name")]
+    DeclaredTwice,
+    #[error("expected 1 to {MAX_FIELDS} fields, found {0}")]
+    Fields(usize),
+    #[error(transparent)]
+    Table(#[from] TableMismatch),
+    #[error(transparent)]
+    Schema(#[from] SchemaError),
+    #[error("`{path}` is no number, bool, enum, text or data; name a field that holds such values")]
+    NoValue { path: String },
+    #[error("a record has more than {MAX_RECORD_KEYS} keys; index fewer lists together")]
+    TooManyKeys,
+    #[error("it has more than 4 GiB or 134 million keys; index fewer or shorter fields")]
+    TooLarge,
+    #[error(
+        "the records {} and {} have the same {fields}; correct one of them, or declare a hash index",
+        keys[0], keys[1]
+    )]
+    Duplicate { keys: [String; 2], fields: String },
+    #[error("its keys have no order; declare it as a sorted index")]
+    NotSorted,
+    #[error("expected values for {fields}, found {found} values")]
+    Values { fields: String, found: usize },
+    #[error("expected a value of type {expected} for {field}, found {found}")]
+    Value { field: String, expected: String, found: String },
+    #[error("it finds {declared}, not {asked}")]
+    Handle { declared: String, asked: String },
+    #[error("a record cannot be read: {0}")]
+    Record(#[from] WireError),
+    #[error("its file cannot be read: {0}; empty the state directory")]
+    Section(#[from] SectionError),
+    #[error(transparent)]
+    Cache(#[from] CacheError),
+}
+
+impl Problem {
+    #[cold]
+    pub(super) fn of(self, index: &str) -> IndexError {
+        IndexError { index: index.to_owned(), problem: Box::new(self) }
+    }
+}
+
+impl Classify for IndexError {
+    fn kind(&self) -> ErrorKind {
+        match &*self.problem {
+            Problem::Record(error) => error.kind(),
+            Problem::Section(error) => error.kind(),
+            Problem::Cache(error) => error.kind(),
+            _ => ErrorKind::Invalid,
+        }
+    }
+}

@@ -1,0 +1,125 @@
+//! A field of an index, resolved in a schema.
+
+use super::IndexValue;
+use super::error::Problem;
+use crate::schema::{Field, FieldKind, Schema, StructIndex, Type};
+
+/// A field of an [`Index`](super::Index).
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct IndexField {
+    name: String,
+    value_type: Type,
+    pub(super) steps: Vec<Step>,
+    /// Describes everything in the schema that decides which values the steps read from the words of a record.
+    pub(super) layout: String,
+}
+
+/// A step from a record towards a value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Step {
+    /// Reads the field at this index of a struct or group.
+    Field(usize),
+    /// Reads each element of a list.
+    Elements,
+}
+
+impl IndexField {
+    /// Finds the field at the dotted `path` in a struct.
+    pub(super) fn new(schema: &Schema, structure: StructIndex, path: &str) -> Result<Self, Problem> {
+        let (name, layout) = (String::new(), String::new());
+        let mut found = Self { name, value_type: Type::Struct(structure), steps: Vec::new(), layout };
+        let (mut rest, mut names) = (Some(path), Vec::new());
+        while let Type::Struct(parent) = found.value_type {
+            let is_optional = schema.optional_value(parent).is_some();
+            let step = match rest.map(|rest| schema.step(parent, rest, leads_to_fields)) {
+                None | Some(Err(_)) if is_optional => (schema.step(parent, "value", |_| false)?.0, rest),
+                Some(step) => step?,
+                None => break,
+            };
+            let field = found.enter(schema, parent, step.0);
+            names.extend((!is_optional).then(|| field.shown_name()));
+            rest = step.1;
+        }
+        if rest.is_some() || matches!(found.value_type, Type::Struct(_) | Type::Void) {
+            return Err(Problem::NoValue { path: path.to_owned() });
+        }
+        Ok(Self { name: names.join("."), ..found })
+    }
+
+    /// Adds the steps into field `at` of `parent`, and into its elements.
+    fn enter<'s>(&mut self, schema: &'s Schema, parent: StructIndex, at: usize) -> &'s Field {
+        let parent = schema.structure(parent);
+        let field = &parent.fields[at];
+        self.steps.push(Step::Field(at));
+        self.layout += &format!(" {:?}", field.discriminant.zip(parent.discriminant_offset));
+        self.value_type = match &field.kind {
+            FieldKind::Group(group) => Type::Struct(*group),
+            FieldKind::Slot { offset, value_type, default } => {
+                self.layout += &format!(" {offset} {} {default:?}", schema.type_name(value_type));
+                value_type.clone()
+            }
+        };
+        while let Type::List(element) = &self.value_type {
+            self.steps.push(Step::Elements);
+            self.value_type = Type::clone(element);
+        }
+        field
+    }
+
+    /// Returns the dotted name in files and output. The `value` of an optional group is left out.
+    #[must_use]
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// Returns the type of the values; for a list, that of its elements.
+    #[must_use]
+    pub fn value_type(&self) -> &Type {
+        &self.value_type
+    }
+
+    /// Tells whether the path leads through a list, so that a record can have several values.
+    #[must_use]
+    pub fn is_in_list(&self) -> bool {
+        self.steps.contains(&Step::Elements)
+    }
+
+    /// Converts a value to the type of this field.
+    pub(super) fn convert<'v>(
+        &self,
+        schema: &Schema,
+        value: IndexValue<'v>,
+    ) -> Result<IndexValue<'v>, Problem> {
+        use IndexValue::{Bool, Data, Float, Int, Null, Text};
+        let converted = match (&self.value_type, value) {
+            (Type::Bool, Text(text)) => text.parse().ok().map(Bool),
+            (Type::Float32, Text(text)) => text.parse::<f32>().ok().map(Into::into),
+            (Type::Float32, Float(number)) => Some((number as f32).into()),
+            (Type::Float32, Int(number)) => Some((number as f32).into()),
+            (Type::Float64, Text(text)) => text.parse().ok().map(Float),
+            (Type::Float64, Int(number)) => Some(Float(number as f64)),
+            (Type::Enum(index), Text(text)) => {
+                let named = schema.enumeration(*index).enumerants.iter().position(|name| name == text);
+                named.map(|number| number as i128).or_else(|| text.parse().ok()).map(Int)
+            }
+            (_, Null)
+            | (Type::Bool, Bool(_))
+            | (Type::Float64, Float(_))
+            | (Type::Text, Text(_))
+            | (Type::Data, Data(_)) => Some(value),
+            (Type::Bool | Type::Text | Type::Data, _) | (_, Bool(_) | Float(_) | Data(_)) => None,
+            (_, Text(text)) => text.parse().ok().map(Int),
+            (_, Int(number)) => Some(Int(number)),
+        };
+        converted.ok_or_else(|| Problem::Value {
+            field: self.name.clone(),
+            expected: schema.type_name(&self.value_type),
+            found: format!("{value:?}"),
+        })
+    }
+}
+
+/// Tells whether a field is a group, a struct or a list of structs.
+fn leads_to_fields(field: &Field) -> bool {
+    field.value_type().is_none_or(|value_type| matches!(value_type.innermost(), Type::Struct(_)))
+}

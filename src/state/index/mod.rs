@@ -1,0 +1,171 @@
+//! Secondary indexes (keeps semantics 28).
+//!
+//! An index is a list of runs: one over the base of its table, and a few over the changes sections. A run never changes, and the table's bits of
+//! dead rows filter it, so a delta costs only the run for its own rows.
+
+mod definition;
+mod error;
+mod field;
+mod indexer;
+mod key;
+mod plan;
+mod run;
+mod scan;
+mod search;
+mod sort;
+mod span;
+mod typed;
+mod typed_key;
+mod unique;
+mod value;
+
+use std::ops::Bound;
+use std::sync::Arc;
+
+pub use definition::{IndexDefinition, IndexKind};
+pub use error::IndexError;
+pub use field::IndexField;
+pub(crate) use indexer::Indexer;
+pub use typed::{SortedIndex, TypedIndex};
+pub use typed_key::IndexKey;
+pub use value::IndexValue;
+
+use super::{Row, State, Table};
+use error::Problem;
+use key::Pattern;
+use plan::Plan;
+use run::Run;
+use value::Values;
+
+/// Finds the records of one state by the values of their fields, without generated code.
+///
+/// Searches take no lock and do not allocate, except for keys of more than 256 bytes. They fail if a value does not fit its field, or if they need an
+/// order and the index is not sorted. With generated code, use a [`TypedIndex`].
+///
+/// A record has a key for each element of an indexed list, and is returned once for each distinct key that matches.
+///
+/// ```no_run
+/// use hollowcast::state::IndexDefinition;
+///
+/// # async fn example() -> hollowcast::Result<()> {
+/// # let dataset = hollowcast::Dataset::open("./data/movies")?;
+/// let by_genre = IndexDefinition::hash("by_genre", "Movie", ["genres"]);
+/// let consumer = hollowcast::Consumer::builder(&dataset).index(by_genre).start().await?;
+/// let state = consumer.read();
+/// if let Some(by_genre) = state.index("by_genre") {
+///     println!("{} westerns", by_genre.find(&["Western".into()])?.count());
+/// }
+/// # Ok(())
+/// # }
+/// ```
+#[derive(Debug)]
+pub struct Index {
+    definition: IndexDefinition,
+    plan: Plan,
+    table: Arc<Table>,
+    runs: Vec<Run>,
+}
+
+impl State {
+    /// Returns the indexes of the consumer, in the order of their declarations.
+    #[inline]
+    #[must_use]
+    pub fn indexes(&self) -> &[Index] {
+        &self.indexes
+    }
+
+    /// Returns the index `name`, or `None` if the consumer has not declared it.
+    #[must_use]
+    pub fn index(&self, name: &str) -> Option<&Index> {
+        self.indexes.iter().find(|index| index.definition.name == name)
+    }
+}
+
+impl Index {
+    /// Returns the declaration of this index.
+    #[must_use]
+    pub fn definition(&self) -> &IndexDefinition {
+        &self.definition
+    }
+
+    /// Returns the fields that make up a key.
+    #[inline]
+    #[must_use]
+    pub fn fields(&self) -> &[IndexField] {
+        &self.plan.fields
+    }
+
+    /// Returns the size of the index in bytes, mapped or on the heap.
+    #[must_use]
+    pub fn memory_bytes(&self) -> u64 {
+        self.runs.iter().map(|run| run.buckets.bytes()).sum()
+    }
+
+    /// Returns the first record that [`Index::find`] would return.
+    pub fn get(&self, values: &[IndexValue<'_>]) -> Result<Option<Row<'_>>, IndexError> {
+        Ok(self.first_equal(&self.convert(values)?))
+    }
+
+    /// Finds the records whose fields have these values, in no particular order. A sorted index needs only the values of its leading fields.
+    pub fn find<'s>(
+        &'s self,
+        values: &[IndexValue<'_>],
+    ) -> Result<impl Iterator<Item = Row<'s>> + use<'s>, IndexError> {
+        Ok(self.equal(&self.convert(values)?))
+    }
+
+    /// Finds the records between two bounds, in ascending order.
+    ///
+    /// A bound with fewer values than fields stands for all keys that begin with them. Without a lower bound, nulls in the first field are skipped.
+    pub fn range<'s>(
+        &'s self,
+        from: Bound<&[IndexValue<'_>]>,
+        to: Bound<&[IndexValue<'_>]>,
+    ) -> Result<impl DoubleEndedIterator<Item = Row<'s>> + use<'s>, IndexError> {
+        self.expect_sorted()?;
+        Ok(self.between(self.bound(from)?, self.bound(to)?))
+    }
+
+    /// Finds the records whose leading fields have these values, in ascending order. A text or data in the last value is a prefix.
+    pub fn starting_with<'s>(
+        &'s self,
+        values: &[IndexValue<'_>],
+    ) -> Result<impl DoubleEndedIterator<Item = Row<'s>> + use<'s>, IndexError> {
+        self.expect_sorted()?;
+        Ok(self.beginning(&self.convert(values)?))
+    }
+
+    /// Iterates over all records in ascending order, nulls first.
+    pub fn rows(&self) -> Result<impl DoubleEndedIterator<Item = Row<'_>>, IndexError> {
+        self.starting_with(&[])
+    }
+
+    fn bound(&self, bound: Bound<&[IndexValue<'_>]>) -> Result<Bound<Pattern>, IndexError> {
+        let (Bound::Included(values) | Bound::Excluded(values)) = bound else { return Ok(Bound::Unbounded) };
+        let values = self.convert(values)?;
+        Ok(bound.map(|_| self.pattern(&values)))
+    }
+
+    /// Converts values to the types of the fields.
+    fn convert<'v>(&self, values: &[IndexValue<'v>]) -> Result<Values<'v>, IndexError> {
+        let pairs = self.fields().iter().zip(values);
+        let converted = match self.accepts(values.len()) {
+            true => pairs.map(|(field, value)| field.convert(&self.plan.schema, *value)).collect(),
+            false => Err(Problem::Values { fields: self.plan.fields_text(), found: values.len() }),
+        };
+        converted.map_err(|problem| problem.of(&self.definition.name))
+    }
+
+    /// Tells whether a search can have this number of values.
+    fn accepts(&self, values: usize) -> bool {
+        values == self.fields().len()
+            || values < self.fields().len() && self.definition.kind == IndexKind::Sorted
+    }
+
+    fn expect_sorted(&self) -> Result<(), IndexError> {
+        match self.definition.kind {
+            IndexKind::Sorted => Ok(()),
+            IndexKind::Unique | IndexKind::Hash => Err(Problem::NotSorted.of(&self.definition.name)),
+        }
+    }
+}

@@ -1,0 +1,135 @@
+//! Reads the keys of an index from records.
+
+use std::sync::Arc;
+
+use super::definition::MAX_FIELDS;
+use super::error::Problem;
+use super::field::Step;
+use super::key::encode;
+use super::{IndexDefinition, IndexField, IndexKind, IndexValue};
+use crate::format::sections::index::KeyOrder;
+use crate::identifiers::ContentHash;
+use crate::schema::{Schema, StructIndex};
+use crate::state::{Row, State};
+use crate::wire::{DynamicStruct, DynamicValue};
+
+/// The most keys of one record. Fields of different lists multiply their number.
+pub(super) const MAX_RECORD_KEYS: u32 = 1 << 22;
+/// Is raised when the encoding of keys or runs changes, so that releases on one host do not share their runs.
+const FORMAT: u32 = 1;
+
+/// The definition of an index, compiled for one schema.
+#[derive(Clone, Debug)]
+pub(super) struct Plan {
+    pub(super) schema: Arc<Schema>,
+    pub(super) structure: StructIndex,
+    pub(super) fields: Vec<IndexField>,
+    pub(super) order: KeyOrder,
+}
+
+impl Plan {
+    /// Compiles a definition whose type is in `state`.
+    pub(super) fn new(state: &State, definition: &IndexDefinition) -> Result<Self, Problem> {
+        if !(1..=MAX_FIELDS).contains(&definition.fields.len()) {
+            return Err(Problem::Fields(definition.fields.len()));
+        }
+        let schema = Arc::clone(state.schema());
+        let record_type = schema.find_type(&definition.type_name).expect("a table has a type");
+        let structure = schema.record_type(record_type).structure;
+        let fields = definition.fields.iter().map(|path| IndexField::new(&schema, structure, path));
+        let fields = fields.collect::<Result<_, _>>()?;
+        let order = match definition.kind {
+            IndexKind::Unique | IndexKind::Hash => KeyOrder::Hashed(state.seed()),
+            IndexKind::Sorted => KeyOrder::Sorted,
+        };
+        Ok(Self { schema, structure, fields, order })
+    }
+
+    /// Names the result of this plan for `input`. Other fields of the schema and the name of the index do not count.
+    pub(super) fn recipe(&self, input: &str) -> ContentHash {
+        let layouts: Vec<_> = self.fields.iter().map(|field| &field.layout).collect();
+        ContentHash::of(format!("index {FORMAT} {:?} {layouts:?} {input}", self.order).as_bytes())
+    }
+
+    /// Lists the fields for a message: `title (Text), year (UInt16)`.
+    pub(super) fn fields_text(&self) -> String {
+        let text =
+            |field: &IndexField| format!("{} ({})", field.name(), self.schema.type_name(field.value_type()));
+        self.fields.iter().map(text).collect::<Vec<_>>().join(", ")
+    }
+
+    pub(super) fn key_reader(&self) -> KeyReader<'_> {
+        KeyReader { plan: self, key: Vec::new(), nulls: 0, elements: Vec::new(), keys_left: 0 }
+    }
+}
+
+/// Reads the keys of records: one for each combination of list elements. Fields in the same list are read from the same element.
+pub(super) struct KeyReader<'p> {
+    plan: &'p Plan,
+    /// The fields that were read so far, encoded.
+    key: Vec<u8>,
+    /// The number of nulls among them.
+    nulls: u8,
+    /// The path and the current element of each list that they lead through.
+    elements: Vec<(&'p [Step], u32)>,
+    keys_left: u32,
+}
+
+impl KeyReader<'_> {
+    /// Calls `each` with every key of `row`, and tells it whether the key contains a null. A key can be repeated.
+    pub(super) fn visit(&mut self, row: Row<'_>, mut each: impl FnMut(&[u8], bool)) -> Result<(), Problem> {
+        let record = DynamicStruct::new(&self.plan.schema, self.plan.structure, row.reader());
+        self.keys_left = MAX_RECORD_KEYS;
+        self.follow(record, (0, 0), DynamicValue::Struct(record), &mut each)
+    }
+
+    /// Continues with a step of a field from `value`.
+    fn follow(
+        &mut self,
+        record: DynamicStruct<'_>,
+        (field, step): (usize, usize),
+        value: DynamicValue<'_>,
+        each: &mut impl FnMut(&[u8], bool),
+    ) -> Result<(), Problem> {
+        let (steps, next) = (&self.plan.fields[field].steps, (field, step + 1));
+        match (steps.get(step), value) {
+            (Some(Step::Field(at)), DynamicValue::Struct(parent)) => {
+                self.follow(record, next, parent.value(&parent.definition().fields[*at])?, each)
+            }
+            (Some(Step::Elements), DynamicValue::List(list)) if !list.is_empty() => {
+                let current = self.elements.iter().find(|(path, _)| *path == &steps[..step]);
+                for element in current.map_or(0..list.len(), |(_, element)| *element..element + 1) {
+                    self.elements.push((&steps[..step], element));
+                    self.follow(record, next, list.get(element)?, each)?;
+                    self.elements.pop();
+                }
+                Ok(())
+            }
+            _ => self.append(record, field, IndexValue::of(value), each),
+        }
+    }
+
+    /// Appends the value of a field to the key, and continues with the next field.
+    fn append(
+        &mut self,
+        record: DynamicStruct<'_>,
+        field: usize,
+        value: IndexValue<'_>,
+        each: &mut impl FnMut(&[u8], bool),
+    ) -> Result<(), Problem> {
+        let (length, nulls, is_last) = (self.key.len(), self.nulls, field + 1 == self.plan.fields.len());
+        encode(value, is_last, &mut |bytes| self.key.extend_from_slice(bytes));
+        self.nulls += u8::from(value == IndexValue::Null);
+        if !is_last {
+            self.follow(record, (field + 1, 0), DynamicValue::Struct(record), each)?;
+        } else if self.keys_left == 0 {
+            return Err(Problem::TooManyKeys);
+        } else {
+            self.keys_left -= 1;
+            each(&self.key, self.nulls > 0);
+        }
+        self.key.truncate(length);
+        self.nulls = nulls;
+        Ok(())
+    }
+}

@@ -1,0 +1,93 @@
+//! Searches in an index, with values that have the types of its fields.
+
+use std::ops::Bound::{self, Excluded, Included, Unbounded};
+
+use either::Either;
+
+use super::key::{Pattern, verbatim};
+use super::scan::Scan;
+use super::{Index, IndexField, IndexValue};
+use crate::format::sections::index::KeyOrder;
+use crate::state::Row;
+use crate::wire::KeyKind;
+
+impl Index {
+    /// Finds the first record whose leading fields have these values.
+    #[inline(always)]
+    pub(super) fn first_equal(&self, values: &[IndexValue<'_>]) -> Option<Row<'_>> {
+        match (self.plan.order, verbatim(values)) {
+            (KeyOrder::Hashed(_), Some(key)) => self.first_hashed(key),
+            (KeyOrder::Hashed(_), None) => self.first_hashed(self.pattern(values).as_ref()),
+            (KeyOrder::Sorted, _) => self.equal(values).next(),
+        }
+    }
+
+    fn first_hashed(&self, key: &[u8]) -> Option<Row<'_>> {
+        let hash = self.plan.order.rank(key);
+        self.runs.iter().find_map(|run| run.rows(&self.table, run.hashed_group(hash, key)).next())
+    }
+
+    /// Finds the records whose leading fields have these values.
+    pub(super) fn equal<'s>(&'s self, values: &[IndexValue<'_>]) -> impl Iterator<Item = Row<'s>> + use<'s> {
+        match self.plan.order {
+            KeyOrder::Hashed(_) => Either::Left(self.hashed_rows(self.pattern(values))),
+            KeyOrder::Sorted => Either::Right(self.sorted_rows(self.pattern(values))),
+        }
+    }
+
+    pub(super) fn hashed_rows(&self, key: impl AsRef<[u8]>) -> impl Iterator<Item = Row<'_>> {
+        let hash = self.plan.order.rank(key.as_ref());
+        self.runs.iter().flat_map(move |run| run.rows(&self.table, run.hashed_group(hash, key.as_ref())))
+    }
+
+    fn sorted_rows(&self, pattern: Pattern) -> impl Iterator<Item = Row<'_>> {
+        self.runs.iter().flat_map(move |run| {
+            let groups = run.buckets.groups(run.between(Included(&pattern), Included(&pattern)));
+            groups.flat_map(|group| run.rows(&self.table, group))
+        })
+    }
+
+    /// Finds the records between two bounds. Without a lower bound, nulls in the first field are skipped.
+    pub(super) fn between(
+        &self,
+        from: Bound<Pattern>,
+        to: Bound<Pattern>,
+    ) -> impl DoubleEndedIterator<Item = Row<'_>> {
+        let from = if let Unbounded = from { Excluded(self.pattern(&[IndexValue::Null])) } else { from };
+        Scan::new(&self.runs, from.as_ref(), to.as_ref()).flat_map(|(run, buckets)| {
+            buckets.flat_map(|bucket| run.rows(&self.table, run.buckets.group(bucket)))
+        })
+    }
+
+    /// Finds the records whose leading fields have these values, of which the last one may continue.
+    pub(super) fn beginning<'s>(
+        &'s self,
+        values: &[IndexValue<'_>],
+    ) -> impl DoubleEndedIterator<Item = Row<'s>> + use<'s> {
+        self.between(
+            Included(self.pattern(values)),
+            Included(Pattern::beginning(values, self.fields().len())),
+        )
+    }
+
+    #[inline]
+    pub(super) fn pattern(&self, values: &[IndexValue<'_>]) -> Pattern {
+        Pattern::equal(values, self.fields().len())
+    }
+
+    /// Tells whether this index is on exactly these fields of a type.
+    pub(in crate::state) fn is_on(&self, type_name: &str, paths: &[String]) -> bool {
+        let fields =
+            paths.iter().map(|path| IndexField::new(&self.plan.schema, self.plan.structure, path).ok());
+        self.definition.type_name == type_name && fields.eq(self.fields().iter().cloned().map(Some))
+    }
+
+    /// Finds the records whose fields hold a primary key with these kinds of fields.
+    pub(in crate::state) fn holding<'s>(
+        &'s self,
+        kinds: &[KeyKind],
+        key: &[u8],
+    ) -> Option<impl Iterator<Item = Row<'s>> + use<'s>> {
+        IndexValue::of_primary_key(kinds, key).map(|values| self.equal(&values))
+    }
+}

@@ -1,0 +1,132 @@
+//! Divides the sections of a table among the runs of an index.
+//!
+//! The base is one span. Changes sections are combined like the digits of a binary counter: sections 0 to 6 make the spans 0–3, 4–5 and 6. A lookup
+//! thus visits few runs, and a row is sorted a few times at most. The spans follow from the table alone, so all processes of a host agree on them.
+
+use std::ops::Range;
+
+use crate::cache::SectionName;
+use crate::index::directory::OverlayPosition;
+use crate::state::table::DEAD;
+use crate::state::{Row, Table};
+
+/// The most rows of several changes sections in one span. This bounds the work of a refresh beyond its own changes.
+const COMBINED_ROWS: u64 = 1 << 16;
+
+/// The sections that one run covers. Their rows are numbered consecutively.
+#[derive(Clone, Debug)]
+pub(super) struct Span {
+    pub(super) is_base: bool,
+    parts: Vec<Part>,
+    /// The number of the first row of each part.
+    starts: Vec<u32>,
+}
+
+/// A shard of the base, or a changes section.
+#[derive(Clone, Copy, Debug)]
+struct Part {
+    number: u32,
+    rows: u32,
+    name: SectionName,
+}
+
+impl Span {
+    /// Returns the spans of a table, the base first.
+    pub(super) fn all(table: &Table) -> Vec<Self> {
+        let shards = (0..).zip(table.base.shards()).map(|(number, shard)| (number, &shard.records));
+        let changes = table.overlay.live_sections().map(|(number, live)| (number, live.section.records()));
+        let parts = shards.chain(changes);
+        let parts: Vec<_> = parts
+            .map(|(number, records)| Part { number, rows: records.len(), name: records.section().name() })
+            .collect();
+        let (shards, changes) = parts.split_at(table.base.shards().len());
+        let next = table.overlay.next_number();
+        let changes = combine(changes, 0..next.next_power_of_two(), next);
+        let changes = changes.into_iter().map(|parts| Self::new(false, parts));
+        [Self::new(true, shards)].into_iter().chain(changes).filter(|span| span.rows() > 0).collect()
+    }
+
+    fn new(is_base: bool, parts: &[Part]) -> Self {
+        let starts = parts
+            .iter()
+            .scan(0u32, |next, part| Some(std::mem::replace(next, next.saturating_add(part.rows))));
+        Self { is_base, parts: parts.to_vec(), starts: starts.collect() }
+    }
+
+    /// Returns the number of rows, dead and unused ones included.
+    pub(super) fn rows(&self) -> u64 {
+        rows_of(&self.parts)
+    }
+
+    /// Lists the names of the sections.
+    pub(super) fn names(&self) -> String {
+        self.parts.iter().map(|part| format!("{} ", part.name)).collect()
+    }
+
+    /// Returns a row even if it is dead, because a run serves other states too. Returns `None` for an unused slot.
+    pub(super) fn stored_row<'t>(&self, table: &'t Table, number: u32) -> Option<Row<'t>> {
+        let (section, row) = self.locate(number)?;
+        if !self.is_base {
+            return Some(table.overlay.row(OverlayPosition { section, row }));
+        }
+        let shard = &table.base.shards()[section as usize];
+        shard.populated(row).then(|| shard.records.row(row))
+    }
+
+    /// Returns a row, or `None` if it is dead.
+    #[inline(always)]
+    pub(super) fn live_row<'t>(&self, table: &'t Table, number: u32) -> Option<Row<'t>> {
+        let (section, row) = self.locate(number)?;
+        if !self.is_base {
+            return table.overlay.live(OverlayPosition { section, row }).map(|(_, row)| row);
+        }
+        let is_live = table.slots.pair(2 * u64::from(number)) & DEAD == 0;
+        is_live.then(|| table.base.shards()[section as usize].records.row(row))
+    }
+
+    /// Returns the number of a row's shard or section, and its number there.
+    #[inline(always)]
+    fn locate(&self, number: u32) -> Option<(u32, u32)> {
+        let at = self.starts.partition_point(|start| *start <= number) - 1;
+        let (part, row) = (&self.parts[at], number - self.starts[at]);
+        (row < part.rows).then_some((part.number, row))
+    }
+}
+
+/// Halves the section numbers in `block` until each half is small, and lies before `next`, the number of the next section.
+fn combine(parts: &[Part], block: Range<u32>, next: u32) -> Vec<&[Part]> {
+    if parts.len() <= 1 || block.end <= next && rows_of(parts) <= COMBINED_ROWS {
+        return vec![parts];
+    }
+    let middle = block.start.midpoint(block.end);
+    let (before, after) = parts.split_at(parts.partition_point(|part| part.number < middle));
+    [combine(before, block.start..middle, next), combine(after, middle..block.end, next)].concat()
+}
+
+fn rows_of(parts: &[Part]) -> u64 {
+    parts.iter().map(|part| u64::from(part.rows)).sum()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn combined(numbers: &[u32], rows: u32) -> Vec<Vec<u32>> {
+        let part = |number: &u32| Part { number: *number, rows, name: SectionName::of(b"") };
+        let parts: Vec<_> = numbers.iter().map(part).collect();
+        combine(&parts, 0..8, 7).iter().map(|span| span.iter().map(|part| part.number).collect()).collect()
+    }
+
+    #[test]
+    fn sections_are_combined_up_to_a_limit() {
+        let all = [0, 1, 2, 3, 4, 5, 6];
+        assert_eq!(combined(&all, 16_384), [&[0, 1, 2, 3][..], &[4, 5], &[6]]);
+        assert_eq!(combined(&all, 16_385), [&[0, 1][..], &[2, 3], &[4, 5], &[6]]);
+        assert_eq!(combined(&all, 100_000).len(), 7);
+    }
+
+    #[test]
+    fn a_dropped_section_changes_only_its_own_span() {
+        assert_eq!(combined(&[1, 2, 3, 4, 5, 6], 1), [&[1, 2, 3][..], &[4, 5], &[6]]);
+    }
+}

@@ -1,0 +1,63 @@
+//! Checks that no two records have the same key in a unique index.
+
+use rayon::prelude::*;
+
+use super::Index;
+use super::error::Problem;
+use super::indexer::SHARED_ROWS;
+use crate::cache::SegmentStore;
+use crate::identifiers::ContentHash;
+use crate::state::Row;
+use crate::wire::key_text;
+
+impl Index {
+    /// Checks the records that were not checked in the `earlier` states of this index, or by another process of the host.
+    pub(super) fn check_unique(&self, earlier: &[&Self], segments: &SegmentStore) -> Result<(), Problem> {
+        let content = self.content();
+        if earlier.iter().any(|earlier| earlier.content() == content)
+            || segments.find_derived(content)?.is_some()
+        {
+            return Ok(());
+        }
+        match earlier.iter().find(|earlier| self.table.extends(&earlier.table)) {
+            Some(earlier) => self.check_rows(self.table.overlay.par_rows_since(&earlier.table.overlay))?,
+            None => self.check_rows(self.table.par_rows())?,
+        }
+        if self.table.len() >= SHARED_ROWS {
+            // A section with the recipe as its only field spares the next start the check.
+            let [first, second]: [u64; 2] = bytemuck::cast(content.0);
+            segments.store_derived(content, bytemuck::cast_slice(&[3 << 32, 2 << 32, first, second]))?;
+        }
+        Ok(())
+    }
+
+    /// Names the indexed fields and the records, however they are divided into sections.
+    fn content(&self) -> ContentHash {
+        self.plan.recipe(&format!("unique {}", self.table.fingerprint()))
+    }
+
+    fn check_rows<'s>(&'s self, rows: impl ParallelIterator<Item = Row<'s>>) -> Result<(), Problem> {
+        let reader = || self.plan.key_reader();
+        rows.try_for_each_init(reader, |reader, row| {
+            let mut pair = None;
+            reader.visit(row, |key, has_null| {
+                if !has_null {
+                    let mut rows = self.hashed_rows(key);
+                    pair = pair.or(rows.next().zip(rows.next()));
+                }
+            })?;
+            pair.map_or(Ok(()), |pair| Err(self.duplicate(pair.into())))
+        })
+    }
+
+    fn duplicate(&self, rows: [Row<'_>; 2]) -> Problem {
+        let mut keys = rows.map(|row| {
+            let mut bytes = Vec::new();
+            // A key that cannot be read is shown as `?`.
+            let _ = self.table.keys.write_bytes(row.reader(), &mut bytes);
+            key_text(self.table.keys.kinds(), &bytes)
+        });
+        keys.sort();
+        Problem::Duplicate { keys, fields: self.definition.fields.join(" and ") }
+    }
+}
