@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs the servers that the tests in integration/ start, and the tools of scripts/deployment.sh, into target/servers or the folder $HOLLOWCAST_SERVERS. Those that
+# Installs the servers that the tests in integration/ start, their datasets, and the tools of scripts/deployment.sh, into target/servers or the folder $HOLLOWCAST_SERVERS. Those that
 # are there stay as they are. With arguments, only those of these names. What lacks its toolchain is skipped, and so are its tests. With arguments or CI=true that is an error.
 set -uo pipefail
 cd "$(dirname "$0")/.."
@@ -89,6 +89,9 @@ from_npm azurite npm "install Node.js 20 or newer" & installs+=($!)
 from_npm axe "chromedriver npm" "install Chromium with its driver, and Node.js 20 or newer" & installs+=($!)
 install kubernetes-validate kubernetes-validate==1.37.0 pip3 "install Python 3.10 or newer, and pip" pip_install kubernetes-validate==1.37.0 & installs+=($!)
 install openapi-generator openapi-generator-cli:7.27.0 "mvn pip3" "install Java 17 or newer, Maven, Python 3.10 or newer, and pip" generator_install & installs+=($!)
+# Real datasets for random filters.
+install pycountry pycountry==26.2.16 pip3 "install Python 3.10 or newer, and pip" pip_install pycountry==26.2.16 & installs+=($!)
+from_npm emojibase npm "install Node.js 20 or newer" & installs+=($!)
 install prometheus 'prometheus and promtool' apt-get "install Prometheus" prometheus_install & installs+=($!)
 install kafka "$(cksum <integration/servers/kafka/pom.xml)" mvn "install Java 17 or newer and Maven" maven_install & installs+=($!)
 

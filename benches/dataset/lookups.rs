@@ -8,7 +8,7 @@ use std::time::Instant;
 use hollowcast::State;
 use hollowcast::state::TypedTable;
 
-use super::Options;
+use super::{Options, scans};
 use hollowcast_measure::dataset::{CHANGED, Setup, consumer, mapped_bytes};
 use hollowcast_measure::generator::{Movie, Stream};
 use hollowcast_measure::lookups::sum_of_answers as run;
@@ -80,7 +80,7 @@ pub async fn measure(options: &Options, folder: &Path, report: &mut Report) -> a
     for figure in &figures {
         report.add(figure.name, "ns", &figure.samples, Some(("a dependent load", &dependent)));
     }
-    scan(options, &subject, report);
+    scans::measure(options.rounds, &subject.movies, &subject.state, report)?;
     setup.producer.stop().await;
     Ok(())
 }
@@ -145,14 +145,4 @@ fn year_and_title(subject: &Subject, key: u32) -> u64 {
     let movie = subject.movies.get(&subject.state, key).expect("all keys are present");
     let title = movie.get_title().expect("every movie has a title").as_bytes();
     u64::from(movie.get_year()) + u64::from(title[title.len() - 1])
-}
-
-fn scan(options: &Options, subject: &Subject, report: &mut Report) {
-    let mut samples = Samples::default();
-    for _ in 0..options.rounds {
-        let started = Instant::now();
-        black_box(subject.movies.iter(&subject.state).map(|movie| u64::from(movie.get_year())).sum::<u64>());
-        samples.push(started.elapsed().as_nanos() as f64 / subject.state.len() as f64);
-    }
-    report.add("scan of one number, per record", "ns", &samples, None);
 }

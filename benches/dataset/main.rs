@@ -11,6 +11,7 @@ mod follower;
 mod helper;
 mod lookups;
 mod pins;
+mod scans;
 
 use std::path::PathBuf;
 

@@ -139,6 +139,7 @@ impl FromStr for WaitLimit {
 pub enum Verb {
     Publish(Box<cmd::publish::Publish>),
     Get(cmd::get::Get),
+    Find(cmd::find::Find),
     Export(cmd::export::Export),
     Watch(cmd::watch::Watch),
     #[cfg(feature = "services")]

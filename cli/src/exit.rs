@@ -7,6 +7,7 @@ use hollowcast::error::Classify;
 use hollowcast::loader::LoadError;
 
 use crate::output::message;
+use hollowcast_records::filter::FilterError;
 use hollowcast_records::ingest::InputError;
 use hollowcast_records::publication::OptionsError;
 
@@ -44,7 +45,7 @@ pub fn code_of(error: &Error) -> u8 {
 }
 
 fn code_of_cause(cause: &(dyn std::error::Error + 'static)) -> Option<u8> {
-    if cause.is::<Usage>() {
+    if cause.is::<Usage>() || cause.is::<FilterError>() {
         return Some(USAGE);
     }
     if cause.is::<NotFound>() {

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::process::Command;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 
 use crate::ports::free_address;
 use crate::process::{Process, Ready};
@@ -53,14 +53,18 @@ const LAST_MESSAGES: usize = 20;
 impl Services {
     /// Prepares services that use `bucket` and `nats`. As in Compose, they find both by variables of the environment.
     pub fn new(bucket: &Bucket, nats: &NatsServer) -> Result<Self> {
+        let mut variables = bucket.environment();
+        variables.push(("HOLLOWCAST_BUS".to_owned(), nats.url()));
+        Ok(Self { program: Self::program()?, variables })
+    }
+
+    /// Finds the program `hollowcast`.
+    pub fn program() -> Result<PathBuf> {
         // Tests are in a folder beside the programs.
         let folders = std::env::current_exe()?;
         let mut candidates = folders.ancestors().skip(1).take(2).map(|folder| folder.join("hollowcast"));
         let program = candidates.find(|program| program.is_file());
-        ensure!(program.is_some(), "the program hollowcast is missing; run `cargo build -p hollowcast-cli`");
-        let mut variables = bucket.environment();
-        variables.push(("HOLLOWCAST_BUS".to_owned(), nats.url()));
-        Ok(Self { program: program.expect("it was checked"), variables })
+        program.context("the program hollowcast is missing; run `cargo build -p hollowcast-cli`")
     }
 
     /// Starts `hollowcast serve`, and waits until it has a version.

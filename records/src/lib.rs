@@ -1,13 +1,14 @@
 //! Records as people have them.
 //!
 //! [`ingest`] turns files and keys into records, and [`export`] turns records into files. The other functions turn records, keys and changed fields into JSON and text, in the form that `ingest`
-//! accepts.
+//! accepts. [`filter`] finds records by the values of their fields.
 
 #![forbid(unsafe_code)]
 
 pub mod export;
 mod field_lines;
 mod fields;
+pub mod filter;
 pub mod ingest;
 mod order;
 pub mod publication;

@@ -165,7 +165,8 @@ pub enum Type<S = StructIndex, E = EnumIndex> {
 
 impl<S, E> Type<S, E> {
     /// Returns the element type of a list, of a list of lists, and so on; any other type is returned itself.
-    pub(crate) fn innermost(&self) -> &Self {
+    #[must_use]
+    pub fn innermost(&self) -> &Self {
         match self {
             Self::List(element) => element.innermost(),
             other => other,

@@ -3,8 +3,6 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use rayon::prelude::*;
-
 use super::ShardedSections;
 use super::records::Records;
 use super::row::Row;
@@ -131,11 +129,11 @@ impl Shard {
         self.rows_in(0..self.records.len())
     }
 
-    /// Iterates over the populated slots in parallel. Many types have only one shard, so the threads share it.
-    pub(crate) fn par_rows(&self) -> impl ParallelIterator<Item = (Slot, Row<'_>)> {
+    /// Splits the populated slots into parts. Many types have only one shard, so the threads of a scan share it.
+    pub(crate) fn parts(&self) -> impl Iterator<Item = impl Iterator<Item = (Slot, Row<'_>)>> {
         let end = self.records.len();
-        let starts = (0..end).into_par_iter().step_by(SLOTS_PER_TASK as usize);
-        starts.flat_map_iter(move |start| self.rows_in(start..end.min(start + SLOTS_PER_TASK)))
+        let starts = (0..end).step_by(SLOTS_PER_TASK as usize);
+        starts.map(move |start| self.rows_in(start..end.min(start + SLOTS_PER_TASK)))
     }
 
     fn rows_in(&self, slots: Range<u32>) -> impl Iterator<Item = (Slot, Row<'_>)> {
@@ -151,6 +149,7 @@ impl Shard {
     }
 
     /// Tells whether `slot` holds a record of its own. Unused slots hold a copy of another record.
+    #[inline]
     pub(crate) fn populated(&self, slot: u32) -> bool {
         self.populated.get(self.records.words(), slot)
     }

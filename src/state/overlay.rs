@@ -141,10 +141,9 @@ impl Overlay {
         })
     }
 
-    /// Iterates over all live rows in parallel.
-    pub(crate) fn par_rows(&self) -> impl ParallelIterator<Item = Row<'_>> {
-        let sections = self.sections.par_iter().flatten();
-        sections.flat_map_iter(|live| live.rows().map(|row| live.section.row(row)))
+    /// Iterates over the live rows of each section.
+    pub(crate) fn parts(&self) -> impl Iterator<Item = impl Iterator<Item = Row<'_>>> {
+        self.live_sections().map(|(_, live)| live.rows().map(|row| live.section.row(row)))
     }
 
     /// Iterates in parallel over the live rows that were added since `earlier`, a previous state of this overlay.

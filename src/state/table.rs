@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use either::Either;
 use rayon::prelude::*;
 
 use super::base::{Base, Shard, Slot};
@@ -240,11 +241,25 @@ impl Table {
     ) -> impl ParallelIterator<Item = Row<'t>> {
         let related = other.filter(|other| Arc::ptr_eq(&self.base, &other.base));
         let shards = if related.is_some() { 0 } else { self.base.shards().len() };
-        let base = self.base.shards()[..shards].par_iter().flat_map(Shard::par_rows);
-        let base = base.filter_map(|(slot, row)| (self.slots.pair(2 * slot.0) & DEAD == 0).then_some(row));
+        let parts: Vec<_> = self.parts_of(&self.base.shards()[..shards]).collect();
         let only_dead_there = related.into_iter().flat_map(|other| other.base_rows_died_since(&self.slots));
         let only_dead_there: Vec<Row<'_>> = only_dead_there.collect();
-        base.chain(only_dead_there).chain(self.overlay.par_rows())
+        parts.into_par_iter().flatten_iter().chain(only_dead_there)
+    }
+
+    /// Splits the records into parts, for a scan that threads share or that is continued later. A table returns the same parts each time.
+    pub fn parts(&self) -> impl Iterator<Item = impl Iterator<Item = Row<'_>> + Send> {
+        self.parts_of(self.base.shards())
+    }
+
+    /// Splits the live rows of some shards and of the overlay into parts.
+    fn parts_of<'t>(
+        &'t self,
+        shards: &'t [Shard],
+    ) -> impl Iterator<Item = impl Iterator<Item = Row<'t>> + Send> {
+        let live = |(slot, row): (Slot, Row<'t>)| (self.slots.pair(2 * slot.0) & DEAD == 0).then_some(row);
+        let base = shards.iter().flat_map(Shard::parts).map(move |rows| Either::Left(rows.filter_map(live)));
+        base.chain(self.overlay.parts().map(Either::Right))
     }
 
     /// Iterates over the live rows of one shard of the base.

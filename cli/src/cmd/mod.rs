@@ -7,6 +7,7 @@ pub mod completions;
 pub mod demo;
 pub mod diff;
 pub mod export;
+pub mod find;
 pub mod get;
 pub mod history;
 pub(crate) mod holds;
@@ -43,6 +44,7 @@ pub async fn run(arguments: Arguments) -> Result<u8> {
     match verb {
         Verb::Publish(verb) => verb.run(&common).await,
         Verb::Get(verb) => verb.run(&common).await,
+        Verb::Find(verb) => verb.run(&common).await,
         Verb::Export(verb) => verb.run(&common).await,
         Verb::Watch(verb) => verb.run(&common).await,
         #[cfg(feature = "services")]

@@ -7,6 +7,7 @@ mod collections;
 mod commands;
 mod demo;
 mod failures;
+mod find;
 mod formats;
 mod generated;
 mod generators;

@@ -11,12 +11,13 @@ const TAB: &str = "\u{e004}";
 const ENTER: &str = "\u{e007}";
 
 /// All views, and some of the states in which they can be.
-const PAGES: [&str; 12] = [
+const PAGES: [&str; 13] = [
     "/",
     "/airports",
     "/airports?before=3",
     "/airports/Airport",
     "/airports/Airport?q=frankfurt",
+    "/airports/Airport?q=country%3DIS%20elevation%3E1000&sort=-elevation",
     "/airports/Airport?q=no%20such%20airport",
     "/airports/Airport/EDDF",
     "/airports/Airport/EDDF?version=1",
@@ -45,12 +46,13 @@ const PICTURES: [(&str, &str); 4] = [
     ("/airports/diff/1/2", "difference"),
 ];
 /// Pages of errors, with their status.
-const ERRORS: [(&str, u16); 6] = [
+const ERRORS: [(&str, u16); 7] = [
     ("/nowhere", 404),
     ("/airports/Nothing", 404),
     ("/airports/Airport/EDDX", 404),
     ("/airports/Airport?version=99", 404),
     ("/airports?before=x", 400),
+    ("/airports/Airport?q=elevatoin%3E1000", 400),
     ("/a/b/c/d/e/f", 404),
 ];
 
@@ -113,6 +115,24 @@ fn the_keyboard_leads_from_the_datasets_to_a_record() {
         focus(&browser, "EDDF").await?;
         browser.type_keys(ENTER).await?;
         browser.wait_until("return document.querySelector('h1').textContent.includes('Frankfurt')").await
+    });
+}
+
+#[test]
+fn a_filter_is_corrected_and_its_matches_are_sorted() {
+    with_servers(async {
+        let (browser, site) = tokio::try_join!(Browser::start(), Site::start())?;
+        wait_for_datasets(&browser, &site).await?;
+        browser.open(&site.url("/airports/Airport?q=country%3DIS%20elevatoin%3E1000")).await?;
+        for (link, first) in [("elevation", "BIGS"), ("elevation", "BIRL"), ("elevation ↑", "BIND")] {
+            browser
+                .run(&format!("[...document.links].find(link => link.textContent === '{link}').click()"))
+                .await?;
+            browser
+                .wait_until(&format!("return document.querySelector('tbody a')?.textContent === '{first}'"))
+                .await?;
+        }
+        Ok(())
     });
 }
 

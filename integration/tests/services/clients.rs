@@ -1,4 +1,5 @@
 //! Programs in other languages read through the HTTP API: those in `examples/http`, and a client that is generated from the API's description.
+//! Another one checks the answers to filters.
 
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
@@ -38,6 +39,27 @@ fn programs_in_python_and_go_and_a_generated_client_read_records() {
         let generated =
             run("python3", [script, generator, description, folder.path().join("client")], &[&url])?;
         ensure!(generated.contains("Frankfurt am Main"), "{generated}");
+        Ok(())
+    });
+}
+
+#[test]
+fn filters_answer_like_an_independent_program() {
+    with_servers(async {
+        let (pycountry, emojibase) = (folder_of("pycountry")?, folder_of("emojibase")?);
+        let (package, folder) = (Path::new(env!("CARGO_MANIFEST_DIR")), tempfile::tempdir()?);
+        for release in 1..=2 {
+            let compressed =
+                std::fs::File::open(package.join(format!("../cli/airports/0{release}.csv.zst")))?;
+            std::fs::write(
+                folder.path().join(format!("airports-{release}.csv")),
+                zstd::decode_all(compressed)?,
+            )?;
+        }
+        let files =
+            [package.join("tests/find.py"), Services::program()?, folder.path().into(), pycountry, emojibase];
+        let report = run("python3", files, &[])?;
+        ensure!(report.starts_with("1000 equal answers"), "{report}");
         Ok(())
     });
 }

@@ -101,7 +101,7 @@ impl KeyField {
     fn write(&self, cell: &str, bytes: &mut Vec<u8>) -> Result<(), Fault> {
         let within = |fault: Fault| fault.within(&self.name);
         if let Some(width) = self.width {
-            let bits = self.bits(cell).map_err(within)?;
+            let bits = cell_bits(&self.value_type, &self.enumerants, cell).map_err(within)?;
             bytes.extend_from_slice(&bits.to_le_bytes()[..width]);
             return Ok(());
         }
@@ -117,18 +117,18 @@ impl KeyField {
         bytes.extend_from_slice(value);
         Ok(())
     }
+}
 
-    /// Returns the bits of a number, bool or enum.
-    fn bits(&self, cell: &str) -> Result<u64, Fault> {
-        let value = cell_value(&self.value_type, cell);
-        let bits = match (&self.value_type, value) {
-            (Type::Enum(_), Value::Text(name)) => {
-                self.enumerants.iter().position(|known| known == name).map(|value| value as u64)
-            }
-            (value_type, value) => plain_bits(value_type, value),
-        };
-        bits.ok_or_else(|| misfit(&self.value_type, &self.enumerants, value))
-    }
+/// Returns the bits of a number, bool or enum. `enumerants` are the names of an enum.
+pub(crate) fn cell_bits(value_type: &Type, enumerants: &[String], cell: &str) -> Result<u64, Fault> {
+    let value = cell_value(value_type, cell);
+    let bits = match (value_type, value) {
+        (Type::Enum(_), Value::Text(name)) => {
+            enumerants.iter().position(|known| known == name).map(|value| value as u64)
+        }
+        (value_type, value) => plain_bits(value_type, value),
+    };
+    bits.ok_or_else(|| misfit(value_type, enumerants, value))
 }
 
 /// Passes the bytes of all keys in a file, or in standard input for `-`, to `sink`, in order. Empty lines are skipped.

@@ -25,9 +25,11 @@ mod source;
 mod tests;
 
 pub use delimiter::Delimiter;
+pub(crate) use encode::bytes_of_base64;
 pub use encode::{Order, encode};
 pub use error::{Fault, InputError};
 pub use format::Format;
+pub(crate) use keys::cell_bits;
 pub use keys::{KeyParser, read_keys};
 pub use observe::observe;
 pub(crate) use source::BYTE_ORDER_MARK;

@@ -87,10 +87,21 @@ pub(super) async fn record(
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(super) struct Search {
-    /// A key, or words that the record contains.
+    /// A key, or filters and words, separated by spaces. A record matches if all filters hold and its texts contain all words.
+    ///
+    /// A filter is a field, one of `=` `!=` `<` `<=` `>` `>=` `^=` (text begins with), and a value or `null`: `city="New York"`. Dots lead to nested
+    /// fields, and any element of a list can match.
     #[serde(default)]
-    #[param(example = "frankfurt")]
+    #[param(example = "country=IS elevation>1000")]
     q: String,
+    /// Fields to sort by, separated by commas. `-` before a field sorts downwards; null is always last.
+    #[serde(default)]
+    #[param(example = "-elevation")]
+    sort: String,
+    /// Fields to return, separated by commas; all by default.
+    #[serde(default)]
+    #[param(example = "icao,name")]
+    select: String,
     /// `next` of the page before.
     after: Option<String>,
     /// The largest number of records, at most 1000; 100 by default.
@@ -101,7 +112,7 @@ pub(super) struct Search {
 
 /// The records of a type
 ///
-/// All, or those that match a search, page by page.
+/// All, or those that match a search, page by page. After two seconds, a search answers with the matches so far, and `next` continues it.
 #[utoipa::path(
     get, path = "/{dataset}/{type}", tag = "records", params(TypePlace, Search),
     responses(
@@ -122,8 +133,8 @@ pub(super) async fn search(
     }
     let limit = limit(search.limit)?;
     let deadline = Instant::now() + SEARCH_TIME;
-    let page =
-        view.records(&type_name, RecordQuery { q: search.q, after: search.after, limit, deadline }).await?;
+    let Search { q, sort, select, after, .. } = search;
+    let page = view.records(&type_name, RecordQuery { q, sort, select, after, limit, deadline }).await?;
     // The next search can find more if the time has ended.
     let is_complete = page.matches.is_some();
     let answer = axum::Json(page);

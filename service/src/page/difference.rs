@@ -221,5 +221,6 @@ fn whole_records(
         }
         _ => None,
     });
-    RecordTable { type_name: &changes.name, key: &changes.key, rows: rows.collect() }.render(subject, label)
+    RecordTable { type_name: &changes.name, key: &changes.key, rows: rows.collect(), sorting: None }
+        .render(subject, label)
 }

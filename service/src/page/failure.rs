@@ -47,6 +47,11 @@ impl Failure {
         Self::told(subject, &error, Told { heading, answer: html! { "In none of the kept versions." }, help })
     }
 
+    /// A page that lets the visitor correct a search.
+    pub(super) fn mistake(page: Markup) -> Self {
+        Self { status: StatusCode::BAD_REQUEST, retry_after: None, page }
+    }
+
     /// An address that leads nowhere, or with parameters that cannot be read.
     pub(super) fn plain(status: StatusCode, heading: &str, answer: Markup) -> Self {
         let content = html! {
@@ -117,6 +122,7 @@ fn tell(subject: &Subject, error: &ReadError) -> Told {
         ReadError::UnknownType { name, known, .. } => {
             told(&format!("No type {name}"), html! { "This dataset has " (known) "." }, none)
         }
+        ReadError::TooSlow { .. } => told("The search takes too long", html! { (error) }, none),
         error => told("Not understood", html! { bdi { (error) } }, none),
     }
 }

@@ -135,15 +135,17 @@ async fn difference(visit: Visit) -> Answer {
 async fn records(visit: Visit) -> Answer {
     let view = visit.view().await?;
     let Visit { subject, parameters, names, .. } = &visit;
-    let search = Search { q: parameters.q.trim().to_owned(), after: parameters.after.clone() };
     let query = RecordQuery {
-        q: search.q.clone(),
-        after: search.after.clone(),
-        limit: records::LIMIT,
-        deadline: Instant::now() + PATIENCE,
+        sort: parameters.sort.clone(),
+        after: parameters.after.clone(),
+        ..RecordQuery::new(parameters.q.trim(), records::LIMIT, Instant::now() + PATIENCE)
     };
-    let found = view.records(&names.type_name, query).await.map_err(|error| visit.failure(&error))?;
-    Ok(records::page(subject, &names.type_name, &search, &found))
+    let search = Search { subject, type_name: &names.type_name, query: &query };
+    match view.records(&names.type_name, query.clone()).await {
+        Ok(found) => Ok(search.page(&found)),
+        Err(ReadError::Filter(error)) => Err(Failure::mistake(search.mistake(&error))),
+        Err(error) => Err(visit.failure(&error)),
+    }
 }
 
 async fn record(visit: Visit) -> Answer {
@@ -176,12 +178,7 @@ async fn keys_near(view: &View, type_name: &str, key: &str) -> Vec<String> {
     if start.trim().len() < 2 {
         return Vec::new();
     }
-    let query = RecordQuery {
-        q: start.clone(),
-        after: None,
-        limit: records::LIMIT,
-        deadline: Instant::now() + PATIENCE,
-    };
+    let query = RecordQuery::new(&start, records::LIMIT, Instant::now() + PATIENCE);
     let found = view.records(type_name, query).await.map(|found| found.keys).unwrap_or_default();
     found.into_iter().filter(|key| key.starts_with(&start)).take(8).collect()
 }

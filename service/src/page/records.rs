@@ -1,94 +1,141 @@
 //! The records of a type: which ones match?
 
+use hollowcast_records::filter::FilterError;
 use maud::{Markup, html};
 
 use super::address::Address;
 use super::json;
 use super::subject::{Page, Subject, Tab};
-use super::table::RecordTable;
+use super::table::{RecordTable, Sorting};
 use super::words::{count, number};
+use crate::read::RecordQuery;
 use crate::read::answers::RecordPage;
 
 /// Records on a page.
 pub(super) const LIMIT: usize = 50;
+const EXAMPLES: [&str; 5] = ["country=IS", "elevation>1000", "name^=Kef", "iata!=null", "city=\"New York\""];
 
 /// A search as the address names it.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Search {
-    pub(super) q: String,
-    pub(super) after: Option<String>,
+pub(super) struct Search<'a> {
+    pub(super) subject: &'a Subject,
+    pub(super) type_name: &'a str,
+    pub(super) query: &'a RecordQuery,
 }
 
-/// Shows the records of the type called `name` that match.
-pub(super) fn page(subject: &Subject, name: &str, search: &Search, found: &RecordPage) -> Markup {
-    let q = Some(&search.q).filter(|q| !q.is_empty());
-    let address = subject.address(&[name]).with("q", q);
-    let keys = found.keys.iter().map(|key| Some(key.as_str())).chain(std::iter::repeat(None));
-    let rows = keys.zip(found.records.iter().map(|record| &**record)).collect();
-    let table = RecordTable { type_name: name, key: &found.key, rows };
-    subject.render(Page {
-        tab: Tab::Type(name),
-        trail: vec![(name.to_owned(), subject.address(&[name]))],
-        heading: html! { (name) },
-        answer: html! { (answer(search, found)) },
-        notice: html! {},
-        content: html! {
-            (form(subject, name, search))
-            @if found.records.is_empty() { (nothing(name, search, found)) } @else { (table.render(subject, "Records")) }
-            (pages(&address, search, found))
-        },
-        has_search: true,
-        json: Some(address.clone().with("after", search.after.as_ref())),
-    })
-}
-
-fn answer(search: &Search, found: &RecordPage) -> String {
-    match found.matches {
-        _ if search.q.is_empty() => format!("{}.", count(found.total, "record")),
-        Some(matches) => {
-            let verb = if matches == 1 { "matches" } else { "match" };
-            format!("{} of {} {verb}.", number(matches), count(found.total, "record"))
-        }
-        None => format!("{} of {} searched so far.", number(found.searched), count(found.total, "record")),
+impl Search<'_> {
+    /// Shows the records that match.
+    pub(super) fn page(&self, found: &RecordPage) -> Markup {
+        let RecordQuery { q, sort, after, .. } = self.query;
+        let address = self.address(q, sort);
+        let keys = found.keys.iter().map(|key| Some(key.as_str())).chain(std::iter::repeat(None));
+        let rows = keys.zip(found.records.iter().map(|record| &**record)).collect();
+        let sorting = Some(Sorting { address: self.address(q, ""), current: sort });
+        let table = RecordTable { type_name: self.type_name, key: &found.key, rows, sorting };
+        let content = html! {
+            (self.form(sort))
+            @if found.records.is_empty() { (self.nothing(found)) } @else { (table.render(self.subject, "Records")) }
+            (self.pages(&address, found))
+        };
+        self.frame(&self.answer(found), content, Some(address.with("after", after.as_ref())))
     }
-}
 
-fn form(subject: &Subject, name: &str, search: &Search) -> Markup {
-    html! {
-        form.search role="search" action=(Address::new(&[&subject.dataset.name, name])) {
-            div.line {
-                @if let Some(version) = subject.version { input type="hidden" name="version" value=(version); }
-                input type="search" name="q" value=(search.q) aria-label={ "Find in " (name) } aria-describedby="how"
-                    autocapitalize="off" autocomplete="off" spellcheck="false";
-                button { "Search" }
+    /// Explains a wrong filter below the form, in which it can be corrected.
+    pub(super) fn mistake(&self, error: &FilterError) -> Markup {
+        let content = html! {
+            (self.form(""))
+            div.blank {
+                @if let FilterError::UnknownField { path, similar: Some(similar), .. } = error {
+                    p { strong { (self.type_name) " has no field " code { (path) } "." } }
+                    p.soft { "Did you mean " a href=(self.corrected(path, similar)) { (similar) } "?" }
+                } @else {
+                    p { strong { bdi { (error) } } }
+                    p.soft { "To find a word that looks like a filter, put it in double quotes." }
+                }
             }
-            small id="how" { "A key, or words that all occur in a record." }
+        };
+        self.frame("The search is not understood.", content, None)
+    }
+
+    /// Returns the address of this search with another name for a field.
+    fn corrected(&self, wrong: &str, right: &str) -> Address {
+        let filter = |term: &str| match term.strip_prefix(wrong) {
+            Some(rest) if rest.starts_with(['=', '!', '<', '>', '^']) => format!("{right}{rest}"),
+            _ => term.to_owned(),
+        };
+        let order = |field: &str| match field.trim_matches(['-', ',']) == wrong {
+            true => field.replace(wrong, right),
+            false => field.to_owned(),
+        };
+        let q: String = self.query.q.split_inclusive(' ').map(filter).collect();
+        self.address(&q, &self.query.sort.split_inclusive(',').map(order).collect::<String>())
+    }
+
+    fn address(&self, q: &str, sort: &str) -> Address {
+        let [q, sort] = [q, sort].map(|text| Some(text).filter(|text| !text.is_empty()));
+        self.subject.address(&[self.type_name]).with("q", q).with("sort", sort)
+    }
+
+    fn frame(&self, answer: &str, content: Markup, json: Option<Address>) -> Markup {
+        self.subject.render(Page {
+            tab: Tab::Type(self.type_name),
+            trail: vec![(self.type_name.to_owned(), self.address("", ""))],
+            heading: html! { (self.type_name) },
+            answer: html! { (answer) },
+            notice: html! {},
+            content,
+            has_search: true,
+            json,
+        })
+    }
+
+    fn answer(&self, found: &RecordPage) -> String {
+        let total = count(found.total, "record");
+        match found.matches {
+            _ if self.query.q.is_empty() => format!("{total}."),
+            Some(1) => format!("1 of {total} matches."),
+            Some(matches) => format!("{} of {total} match.", number(matches)),
+            None => format!("{} of {total} were searched for this page.", number(found.searched)),
         }
     }
-}
 
-fn nothing(name: &str, search: &Search, found: &RecordPage) -> Markup {
-    html! {
-        div.blank {
-            @if search.q.is_empty() {
-                p { strong { "Version " (found.version) " has no " (name) "." } }
-            } @else if found.matches.is_none() {
-                p { strong { "No match among the first " (count(found.searched, "record")) "." } }
-            } @else {
-                p { strong { "No " (name) " matches " code { (json::start(&search.q, 200)) } "." } }
-                p.soft { "A search finds records that have this key, or all of these words in their texts." }
+    fn form(&self, sort: &str) -> Markup {
+        html! {
+            form.search role="search" action=(Address::new(&[&self.subject.dataset.name, self.type_name])) {
+                div.line {
+                    @if let Some(version) = self.subject.version { input type="hidden" name="version" value=(version); }
+                    input type="search" name="q" value=(self.query.q) aria-label={ "Find in " (self.type_name) } aria-describedby="how"
+                        autocapitalize="off" autocomplete="off" spellcheck="false";
+                    @if !sort.is_empty() { input type="hidden" name="sort" value=(sort); }
+                    button { "Search" }
+                }
+                small id="how" { "A key, words, or filters such as" @for example in EXAMPLES { " " code { (example) } } }
             }
         }
     }
-}
 
-fn pages(address: &Address, search: &Search, found: &RecordPage) -> Markup {
-    let label = if found.matches.is_none() && !search.q.is_empty() { "Search on" } else { "Next page" };
-    html! {
-        @if found.next.is_some() || search.after.is_some() {
-            nav.line aria-label="Pages" {
-                @if let Some(next) = &found.next { a href=(address.clone().with("after", Some(next))) { (label) } }
-                @if search.after.is_some() { a href=(address) { "First page" } }
+    fn nothing(&self, found: &RecordPage) -> Markup {
+        html! {
+            div.blank {
+                @if self.query.q.is_empty() {
+                    p { strong { "Version " (found.version) " has no " (self.type_name) "." } }
+                } @else if found.matches.is_none() {
+                    p { strong { "No match among these " (count(found.searched, "record")) "." } }
+                } @else {
+                    p { strong { "No " (self.type_name) " matches " code { (json::start(&self.query.q, 200)) } "." } }
+                    p.soft { "All words must occur in the texts of a record, and all filters must hold. In filters, upper and lower case differ." }
+                }
+            }
+        }
+    }
+
+    fn pages(&self, address: &Address, found: &RecordPage) -> Markup {
+        let label = if found.matches.is_none() { "Search on" } else { "Next page" };
+        html! {
+            @if found.next.is_some() || self.query.after.is_some() {
+                nav.line aria-label="Pages" {
+                    @if let Some(next) = &found.next { a href=(address.clone().with("after", Some(next))) { (label) } }
+                    @if self.query.after.is_some() { a href=(address) { "First page" } }
+                }
             }
         }
     }

@@ -145,7 +145,7 @@ impl Subject {
         html! {
             form role="search" action=(Address::new(&[&self.dataset.name, type_name])) {
                 @if let Some(version) = self.version { input type="hidden" name="version" value=(version); }
-                input type="search" name="q" aria-label={ (label) ": a key or words" } placeholder=(label)
+                input type="search" name="q" aria-label={ (label) ": a key, words or filters" } placeholder=(label)
                     autocapitalize="off" autocomplete="off" spellcheck="false";
                 kbd aria-hidden="true" { "/" }
             }

@@ -4,6 +4,7 @@ use indexmap::{IndexMap, IndexSet};
 use maud::{Markup, html};
 use serde_json::value::RawValue;
 
+use super::address::Address;
 use super::json::{self, Json};
 use super::subject::Subject;
 
@@ -19,6 +20,16 @@ pub(super) struct RecordTable<'a> {
     pub(super) key: &'a [String],
     /// The records with their keys; a set has no keys.
     pub(super) rows: Vec<(Option<&'a str>, &'a RawValue)>,
+    /// Set if the headings sort the table.
+    pub(super) sorting: Option<Sorting<'a>>,
+}
+
+/// The order of a table.
+pub(super) struct Sorting<'a> {
+    /// The address of the table without an order.
+    pub(super) address: Address,
+    /// The parameter `sort`.
+    pub(super) current: &'a str,
 }
 
 impl RecordTable<'_> {
@@ -31,8 +42,8 @@ impl RecordTable<'_> {
                 table.data.tight {
                     thead {
                         tr {
-                            @if !self.key.is_empty() { th scope="col" { (self.key.join(", ")) } }
-                            @for (column, is_numeric) in &columns { th.n[*is_numeric] scope="col" { (column) } }
+                            @if !self.key.is_empty() { (self.heading(&self.key.join(", "), false, &rows)) }
+                            @for (column, is_numeric) in &columns { (self.heading(column, *is_numeric, &rows)) }
                         }
                     }
                     tbody {
@@ -47,6 +58,25 @@ impl RecordTable<'_> {
                     }
                 }
             }
+        }
+    }
+
+    /// Shows the heading of a column. If the column has single values, a click sorts it upwards, and another one downwards.
+    fn heading(&self, name: &str, is_numeric: bool, rows: &[(Option<&str>, Fields<'_>)]) -> Markup {
+        let mut values =
+            rows.iter().filter_map(|(_, fields)| fields.get(name)).map(|value| Json::parse(value));
+        let is_sortable = values.any(|value| matches!(value, Json::Literal(_) | Json::Text(_)));
+        let Some(Sorting { address, current }) = self.sorting.as_ref().filter(|_| is_sortable) else {
+            return html! { th.n[is_numeric] scope="col" { (name) } };
+        };
+        let downwards = format!("-{name}");
+        let (order, arrow, next) = match *current {
+            current if current == name => (Some("ascending"), " ↑", downwards.as_str()),
+            current if current == downwards => (Some("descending"), " ↓", name),
+            _ => (None, "", name),
+        };
+        html! {
+            th.n[is_numeric] scope="col" aria-sort=[order] { a href=(address.clone().with("sort", Some(next))) { (name) (arrow) } }
         }
     }
 

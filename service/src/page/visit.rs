@@ -44,8 +44,10 @@ pub(super) struct Parameters {
     pub(super) before: Option<u64>,
     /// Asks only for the header of a page that shows this, see [`super::live`].
     pub(super) live: Option<u64>,
-    /// A key or words.
+    /// A key, or filters and words.
     pub(super) q: String,
+    /// The fields by which records are sorted.
+    pub(super) sort: String,
     /// The place in a list where the page before ended.
     pub(super) after: Option<String>,
     pub(super) limit: Option<usize>,

@@ -228,7 +228,7 @@ pub struct Refreshed {
 
 /// A part of the records of a type.
 ///
-/// Types with a key and at most 100,000 records are in the order of their keys, others in stored order, which can differ between versions.
+/// Without `sort`, records are in the order of their keys. Without `q` too, types with no key or more than 100,000 records are in stored order, which can differ between versions.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct RecordPage {
     /// The version.
@@ -237,7 +237,7 @@ pub struct RecordPage {
     pub total: u64,
     /// Number of records that match the search; none if the time ended before all were searched.
     pub matches: Option<u64>,
-    /// Number of records that were searched; less than `total` if the time ended.
+    /// Number of records that were tested; less than `total` if the time ended, or if no scan was needed.
     pub searched: u64,
     /// The records.
     #[schema(value_type = Vec<Object>)]

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use axum::http::StatusCode;
 use hollowcast::ErrorKind;
+use hollowcast_records::filter::FilterError;
 
 /// A read that has no answer.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -58,6 +59,19 @@ pub enum ReadError {
     /// A parameter has a wrong form, such as text for the key of a type with numbers.
     #[error("{0}")]
     Invalid(String),
+    /// A filter, order or selection is wrong.
+    #[error(transparent)]
+    Filter(#[from] FilterError),
+    /// A search that cannot be answered in part has run out of time.
+    #[error(
+        "only {searched} of {total} records were searched in time: try again, or use filters instead of words"
+    )]
+    TooSlow {
+        /// Number of records that were searched.
+        searched: u64,
+        /// Number of records of the type.
+        total: u64,
+    },
     /// Two older versions are loaded and in use.
     #[error(
         "two older versions are in use already, which is the most that this service loads: try again in a few seconds"
@@ -80,7 +94,8 @@ impl ReadError {
             | Self::UnknownVersion { .. }
             | Self::UnknownType { .. }
             | Self::UnknownKey { .. } => StatusCode::NOT_FOUND,
-            Self::Invalid(_) => StatusCode::BAD_REQUEST,
+            Self::Invalid(_) | Self::Filter(_) => StatusCode::BAD_REQUEST,
+            Self::TooSlow { .. } => StatusCode::GATEWAY_TIMEOUT,
             Self::NotLoaded { .. } | Self::TooManyVersions | Self::Unavailable(_) => {
                 StatusCode::SERVICE_UNAVAILABLE
             }

@@ -4,6 +4,7 @@
 //! or as pages.
 
 pub mod answers;
+mod cursor;
 mod datasets;
 mod difference;
 mod error;

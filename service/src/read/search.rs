@@ -1,153 +1,146 @@
-//! Pages of records, and the search for words.
+//! Pages of records: all of them, or those that match a key, words and filters.
 
-use std::time::Instant;
+use std::time::Duration;
 
 use hollowcast::state::{Row, Table};
+use hollowcast_records::filter::{Query, Selection, conditions_and_words};
 use hollowcast_records::{RecordKey, record_json};
-use rayon::prelude::*;
 
 use super::answers::RecordPage;
+use super::cursor::Cursor;
 use super::prepared::{Prepared, TypePlan};
 use super::words::Words;
 use super::{ReadError, RecordQuery};
 
 /// Types with a key and at most so many records are listed by key. Sorting more would take longer than people wait.
 const SORTED: u64 = 100_000;
-/// Number of records that are searched before the time is checked.
-const BATCH: usize = 1 << 14;
+/// The largest number of filters, of fields to sort by, and of selected fields.
+const MOST: usize = 100;
+/// Additional time for a search that would be wrong if it ended early: a sorted one, or one that skips the matches of earlier pages.
+const OVERTIME: Duration = Duration::from_secs(5);
 
 /// Returns a page of the records of a type.
 pub(super) fn page(
     version: &Prepared,
     type_name: &str,
-    query: &RecordQuery,
+    asked: &RecordQuery,
 ) -> Result<RecordPage, ReadError> {
     let (plan, table) = version.find(type_name)?;
-    let after = query.after.as_ref().map_or(Ok(0), |after| position(after))?;
-    let records = Records { version, plan, table };
-    let words = Words::new(&query.q)?;
-    let found = if words.is_empty() {
-        records.list(after, query.limit)?
-    } else {
-        records.search(&words, after, query)?
-    };
-    let schema = version.state.schema();
-    let print = |row: &Row<'_>| record_json(schema, &version.plans.printer, type_name, *row);
-    let records = found.rows.iter().map(print).collect::<hollowcast::Result<Vec<_>>>()?;
-    let keyed = records.iter().filter(|_| plan.has_key());
-    Ok(RecordPage {
-        version: version.version(),
-        total: table.len(),
-        matches: found.matches,
-        searched: found.searched,
-        key: schema.key_names(plan.index),
-        keys: keyed.map(|record| RecordKey::of(schema, type_name, record).shown()).collect(),
-        records,
-        next: found.next.map(|next| next.to_string()),
-    })
+    let cursor = asked.after.as_deref().map(str::parse).transpose()?.unwrap_or_default();
+    let select = fields(&asked.select)?;
+    let selection = Selection::new(version.state.schema(), plan.index, &select)?;
+    let search = Search { version, plan, table, asked, cursor };
+    let mut page =
+        if asked.q.trim().is_empty() && asked.sort.is_empty() { search.list()? } else { search.find()? };
+    if !select.is_empty() {
+        page.records.iter_mut().for_each(|record| *record = selection.apply(record));
+    }
+    Ok(page)
 }
 
-/// Reads the number of records before a page.
-fn position(after: &str) -> Result<usize, ReadError> {
-    after.parse().map_err(|_| {
-        ReadError::Invalid(format!("after: expected the value of `next` in the page before, found {after:?}"))
-    })
-}
-
-/// The records of a type in the order of its pages.
-struct Records<'v> {
+struct Search<'v> {
     version: &'v Prepared,
     plan: &'v TypePlan,
     table: &'v Table,
+    asked: &'v RecordQuery,
+    cursor: Cursor,
 }
 
-struct Found<'v> {
-    rows: Vec<Row<'v>>,
-    matches: Option<u64>,
-    searched: u64,
-    /// Position of the first record of the next page.
-    next: Option<usize>,
-}
+impl<'v> Search<'v> {
+    /// Lists all records, which needs no scan.
+    fn list(&self) -> Result<RecordPage, ReadError> {
+        let (skipped, limit) = (self.cursor.skipped, self.asked.limit);
+        let rows: Vec<Row<'_>> = if self.plan.has_key() && self.table.len() <= SORTED {
+            self.version.sorted(self.plan, self.table)?.rows(self.table, skipped).take(limit).collect()
+        } else {
+            self.table.rows().skip(skipped).take(limit).collect()
+        };
+        self.print(&rows, self.cursor.next(skipped + rows.len(), self.table.len(), None))
+    }
 
-impl<'v> Records<'v> {
-    fn rows(&self, skipped: usize) -> Result<Box<dyn Iterator<Item = Row<'v>> + Send + 'v>, ReadError> {
-        if self.plan.has_key() && self.table.len() <= SORTED {
-            return Ok(Box::new(self.version.sorted(self.plan, self.table)?.rows(self.table, skipped)));
+    /// Finds the matches. Without another order, a record whose key was entered comes first.
+    fn find(&self) -> Result<RecordPage, ReadError> {
+        let (RecordQuery { sort, after, limit, deadline, .. }, cursor) = (self.asked, &self.cursor);
+        let (mut query, named) = self.query()?;
+        let first = named.filter(|_| sort.is_empty());
+        if let Some(first) = first {
+            query = query.and(move |row| !is_same(first, row));
         }
-        Ok(Box::new(self.table.rows().skip(skipped)))
-    }
-
-    fn list(&self, after: usize, limit: usize) -> Result<Found<'v>, ReadError> {
-        let total = self.table.len();
-        let rows: Vec<Row<'_>> = self.rows(after)?.take(limit).collect();
-        let next = after + rows.len();
-        let next = ((next as u64) < total && !rows.is_empty()).then_some(next);
-        Ok(Found { rows, matches: Some(total), searched: total, next })
-    }
-
-    /// Searches the records from position `after` on, and counts the matches before it.
-    ///
-    /// A record whose key was entered comes first on the first page.
-    fn search(&self, words: &Words, after: usize, query: &RecordQuery) -> Result<Found<'v>, ReadError> {
-        let named = self.plan.key(query.q.trim()).ok().and_then(|key| self.table.get_bytes(&key));
-        let mut search = Search { records: self, words, named, deadline: query.deadline, searched: 0 };
-        let mut rows: Vec<Row<'_>> = named.into_iter().filter(|_| query.after.is_none()).collect();
-        let (mut matches, mut next) = (u64::from(named.is_some()), None);
-        let end = search.scan(after, usize::MAX, |at, row| {
-            matches += 1;
-            if rows.len() < query.limit {
-                rows.push(row);
-            } else {
-                next = next.or(Some(at));
-            }
-        })?;
-        let is_complete = end.is_none() && search.scan(0, after, |_, _| matches += 1)?.is_none();
-        let (matches, searched) = (is_complete.then_some(matches), search.searched);
-        Ok(Found { rows, matches, searched, next: next.or(end) })
-    }
-}
-
-/// A search that ends at a deadline.
-struct Search<'s, 'v> {
-    records: &'s Records<'v>,
-    words: &'s Words,
-    /// The record whose key was entered. It matches, whatever its texts are, and is not found again.
-    named: Option<Row<'v>>,
-    deadline: Instant,
-    searched: u64,
-}
-
-impl<'v> Search<'_, 'v> {
-    /// Passes the matching records between two positions to `found`, in order. Returns the position at which the time ended.
-    fn scan(
-        &mut self,
-        start: usize,
-        end: usize,
-        mut found: impl FnMut(usize, Row<'v>),
-    ) -> Result<Option<usize>, ReadError> {
-        let mut rows = self.records.rows(start)?.take(end - start);
-        let mut at = start;
-        loop {
-            let batch: Vec<Row<'_>> = rows.by_ref().take(BATCH).collect();
-            if batch.is_empty() {
-                return Ok(None);
-            }
-            // Each page searches at least one batch, so that the next one continues behind it.
-            if self.searched > 0 && Instant::now() >= self.deadline {
-                return Ok(Some(at));
-            }
-            let hits = (0..batch.len()).into_par_iter().filter(|index| self.matches(batch[*index]));
-            let hits: Vec<usize> = hits.collect();
-            hits.into_iter().for_each(|hit| found(at + hit, batch[hit]));
-            self.searched += batch.len() as u64;
-            at += batch.len();
+        let mut rows = Vec::from_iter(first.filter(|_| after.is_none()));
+        let shown = cursor.skipped.saturating_add(limit.saturating_sub(rows.len()));
+        let must_finish = cursor.skipped > 0 || !sort.is_empty();
+        let deadline = if must_finish { *deadline + OVERTIME } else { *deadline };
+        let query = query.sort_by(&fields(sort)?)?.limit(shown).until(deadline);
+        let found = cursor.parts.clone().map_or_else(|| query.find(), |parts| query.scan(parts))?;
+        let end = cursor.parts.as_ref().map_or(usize::MAX, |parts| parts.end);
+        if must_finish && found.next_part.is_some_and(|next| next < end) {
+            return Err(ReadError::TooSlow { searched: found.searched, total: self.table.len() });
         }
+        rows.extend(found.rows.iter().skip(cursor.skipped));
+        let is_complete = cursor.parts.is_none() && found.next_part.is_none();
+        Ok(RecordPage {
+            matches: is_complete.then_some(found.matches + u64::from(first.is_some())),
+            searched: found.searched,
+            ..self.print(&rows, cursor.next(shown, found.matches, found.next_part))?
+        })
     }
 
-    fn matches(&self, row: Row<'_>) -> bool {
-        let Records { version, plan, .. } = self.records;
-        !self.named.is_some_and(|named| is_same(named, row))
-            && self.words.occur_in(version.state.schema(), plan.structure, row)
+    /// Compiles the text of the search. Also returns the record whose key it is, which matches whatever its texts are.
+    fn query(&self) -> Result<(Query<'v>, Option<Row<'v>>), ReadError> {
+        let (state, plan, text) = (&*self.version.state, self.plan, self.asked.q.trim());
+        let named = plan.key(text).ok().and_then(|key| self.table.get_bytes(&key));
+        let compile = || {
+            let (conditions, words) = conditions_and_words(text)?;
+            let named = named.filter(|_| conditions.is_empty());
+            Ok::<_, ReadError>((
+                Query::new(state, plan.index, &bounded(conditions, "filters")?)?,
+                words.join(" "),
+                named,
+            ))
+        };
+        let (query, words, named) = match compile() {
+            // A key may look like a wrong filter.
+            Err(_) if named.is_some() => (Query::new(state, plan.index, &[])?, text.to_owned(), named),
+            compiled => compiled?,
+        };
+        let words = Words::new(&words)?;
+        if words.is_empty() {
+            return Ok((query, named));
+        }
+        let is_named = move |row| named.is_some_and(|named| is_same(named, row));
+        Ok((
+            query.and(move |row| is_named(row) || words.occur_in(state.schema(), plan.structure, row)),
+            named,
+        ))
+    }
+
+    /// Returns a page with these records, and with the counts of a search that matches all records.
+    fn print(&self, rows: &[Row<'_>], next: Option<Cursor>) -> Result<RecordPage, ReadError> {
+        let (schema, name, total) = (self.version.state.schema(), &self.plan.name, self.table.len());
+        let print = |row: &Row<'_>| record_json(schema, &self.version.plans.printer, name, *row);
+        let records = rows.iter().map(print).collect::<hollowcast::Result<Vec<_>>>()?;
+        let keyed = records.iter().filter(|_| self.plan.has_key());
+        Ok(RecordPage {
+            version: self.version.version(),
+            total,
+            matches: Some(total),
+            searched: total,
+            key: schema.key_names(self.plan.index),
+            keys: keyed.map(|record| RecordKey::of(schema, name, record).shown()).collect(),
+            records,
+            next: next.map(|next| next.to_string()),
+        })
+    }
+}
+
+fn fields(list: &str) -> Result<Vec<&str>, ReadError> {
+    bounded(list.split_terminator(',').collect(), "fields")
+}
+
+fn bounded<T>(items: Vec<T>, name: &str) -> Result<Vec<T>, ReadError> {
+    match items.len() {
+        0..=MOST => Ok(items),
+        found => Err(ReadError::Invalid(format!("expected at most {MOST} {name}, found {found}"))),
     }
 }
 

@@ -21,14 +21,26 @@ pub struct View {
 /// Selects records of a type.
 #[derive(Clone, Debug)]
 pub struct RecordQuery {
-    /// A key, or words that all occur in texts of the record, in upper or lower case. Empty for all records.
+    /// A key, or filters and words. All filters hold, and all words occur in texts of the record, in upper or lower case. Empty for all records.
     pub q: String,
+    /// Fields to sort by, separated by commas; `-` before a field sorts downwards.
+    pub sort: String,
+    /// Fields to return, separated by commas. Empty for all fields.
+    pub select: String,
     /// [`RecordPage::next`] of the page before; `None` for the first page.
     pub after: Option<String>,
     /// The largest number of records.
     pub limit: usize,
     /// The search ends at this time, even if it is not complete.
     pub deadline: Instant,
+}
+
+impl RecordQuery {
+    /// Asks for the first page of whole records.
+    #[must_use]
+    pub fn new(q: &str, limit: usize, deadline: Instant) -> Self {
+        Self { q: q.to_owned(), sort: String::new(), select: String::new(), after: None, limit, deadline }
+    }
 }
 
 impl View {
@@ -67,7 +79,7 @@ impl View {
     /// Searches the records of a type on other threads.
     ///
     /// # Errors
-    /// [`ReadError::UnknownType`], and [`ReadError::Invalid`] for a wrong [`RecordQuery::after`].
+    /// [`ReadError::UnknownType`], [`ReadError::Filter`], [`ReadError::TooSlow`], and [`ReadError::Invalid`] for a wrong [`RecordQuery::after`].
     pub async fn records(&self, type_name: &str, query: RecordQuery) -> Result<RecordPage, ReadError> {
         let (view, type_name) = (self.clone(), type_name.to_owned());
         blocking(move || search::page(&view.version, &type_name, &query)).await

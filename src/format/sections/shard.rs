@@ -118,6 +118,7 @@ impl ShardRows {
 
 impl Populated {
     /// Tells whether `slot` is used. `words` is the message of the section.
+    #[inline]
     #[must_use]
     pub fn get(&self, words: &[u64], slot: u32) -> bool {
         let bytes = bytemuck::cast_slice::<u64, u8>(words);

@@ -10,7 +10,8 @@ mod structure;
 use hollowcast::schema::{Schema, TypeIndex};
 
 use record::{RecordEncoder, Target};
-pub(super) use scalar::{bytes_of_base64, cell_value, misfit, plain_bits};
+pub(crate) use scalar::bytes_of_base64;
+pub(super) use scalar::{cell_value, misfit, plain_bits};
 
 use super::BytesRead;
 use super::chunks::{Chunk, process};

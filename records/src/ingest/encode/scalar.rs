@@ -118,7 +118,7 @@ pub(in super::super) fn cell_value<'a>(value_type: &Type, cell: &'a str) -> Valu
 }
 
 /// Decodes base64.
-pub(in super::super) fn bytes_of_base64(text: &str) -> Result<Vec<u8>, Fault> {
+pub(crate) fn bytes_of_base64(text: &str) -> Result<Vec<u8>, Fault> {
     let mut bytes = Vec::new();
     decode_base64(text, &mut bytes)?;
     Ok(bytes)

@@ -7,7 +7,7 @@ use super::answers::{Change, ChangeCounts, TypeDifference};
 use super::*;
 
 fn query(q: &str, after: Option<String>, limit: usize) -> RecordQuery {
-    RecordQuery { q: q.to_owned(), after, limit, deadline: soon() }
+    RecordQuery { after, ..RecordQuery::new(q, limit, soon()) }
 }
 
 #[tokio::test]
@@ -94,7 +94,7 @@ async fn a_search_that_takes_too_long_continues_on_the_next_page() {
     let view = followed.current().unwrap();
     let (mut keys, mut after, mut pages) = (Vec::new(), None, 0);
     loop {
-        let late = RecordQuery { deadline: Instant::now(), ..query("international", after, 100_000) };
+        let late = RecordQuery { deadline: Instant::now(), ..query("international", after, 100) };
         let page = view.records("Airport", late).await.unwrap();
         assert!(page.searched > 0 && (page.searched < page.total) == page.matches.is_none());
         keys.extend(page.keys);
@@ -105,7 +105,39 @@ async fn a_search_that_takes_too_long_continues_on_the_next_page() {
         }
     }
     let all = view.records("Airport", query("international", None, 100_000)).await.unwrap();
-    assert!(pages > 1 && keys == all.keys, "{pages} pages");
+    keys.sort();
+    assert!(pages > keys.len().div_ceil(100) && keys == all.keys, "{pages} pages");
+    let deadline = Instant::now() - Duration::from_secs(10);
+    let sorted = RecordQuery { sort: "name".to_owned(), ..RecordQuery::new("", 1, deadline) };
+    assert_eq!(view.records("Airport", sorted).await.unwrap_err().status().as_u16(), 504);
+}
+
+#[tokio::test]
+async fn filters_and_words_have_sorted_pages() {
+    let airports = airports();
+    let (_state, _datasets, followed) = service(&airports).await;
+    let view = followed.current().unwrap();
+    let mut expected: Vec<_> = airports.release(4).values().collect();
+    expected.retain(|row| row["subd"] == "New York" && row["elevation"].parse::<f64>().unwrap() > 1000.0);
+    expected.retain(|row| row.values().any(|cell| cell.to_lowercase().contains("field")));
+    expected.sort_by_key(|row| std::cmp::Reverse(&row["city"]));
+    assert!(expected.len() > 10);
+    let mut after = None;
+    for rows in expected.chunks(5) {
+        let asked = query(r#"subd="New York" field elevation>1000"#, after, 5);
+        let asked = RecordQuery { sort: "-city".to_owned(), select: "name".to_owned(), ..asked };
+        let page = view.records("Airport", asked).await.unwrap();
+        let names = rows.iter().map(|row| serde_json::json!({"name": row["name"]}));
+        assert!(page.records.iter().map(|record| json(record)).eq(names), "{page:?}");
+        assert_eq!(page.matches, Some(expected.len() as u64));
+        after = page.next;
+    }
+    assert_eq!(after, None);
+    let by_key = view.records("Airport", query("country=DE icao=EDDF", None, 5)).await.unwrap();
+    assert_eq!((by_key.matches, by_key.searched), (Some(1), 1));
+    for wrong in ["contry=DE", "elevation > 1000", &"lat>0 ".repeat(101)] {
+        assert_eq!(view.records("Airport", query(wrong, None, 5)).await.unwrap_err().status().as_u16(), 400);
+    }
 }
 
 /// The changes between two releases, by key.

@@ -1,0 +1,108 @@
+//! `find` prints the records that match filters.
+
+use anyhow::Result;
+use clap::Args;
+use hollowcast::schema::Schema;
+use hollowcast::state::Row;
+use hollowcast::tools::json::JsonPrinter;
+use hollowcast_records::filter::{Condition, FilterError, Query, Selection};
+use hollowcast_records::record_json;
+use rayon::prelude::*;
+
+use crate::arguments::{Common, DatasetUrl};
+use crate::exit::{self, Usage};
+use crate::output::{json_line, print_json, print_to_reader};
+use crate::session::{Session, table_of};
+
+/// Number of records that are formatted at a time.
+const BATCH: usize = 1 << 14;
+
+/// Print the records for which all filters hold, as JSON lines
+///
+/// Records come in the order of their keys. It is no error if none matches.
+#[derive(Args, Debug)]
+#[command(after_help = "Filters:
+  country=IS  country!=IS   has this value, or does not
+  'elevation>1000'          also < <= >=; without quotes, the shell takes 1000 for a file
+  'name^=Kef'               text begins with
+  iata=null  iata!=null     has no value, or has one; 'iata=\"null\"' is text
+  released.year=1972        a nested field
+  genres=Drama              any element of a list
+
+Examples:
+  hollowcast find ./data/airports country=IS 'elevation>1000'
+  hollowcast find ./data/airports 'city=New York' --count
+  hollowcast find ./data/airports --sort -elevation --limit 10 --select icao,name")]
+pub struct Find {
+    /// The dataset
+    #[arg(value_name = "URL")]
+    dataset: DatasetUrl,
+    /// Filters; without any, all records match
+    #[arg(value_name = "FILTER")]
+    filters: Vec<String>,
+    /// Print only the number of matches
+    #[arg(long, conflicts_with_all = ["select", "sort", "limit"])]
+    count: bool,
+    /// Print only these fields, separated by commas
+    #[arg(long, value_name = "FIELDS", value_delimiter = ',')]
+    select: Vec<String>,
+    /// Sort by these fields, separated by commas; -FIELD sorts downwards, and null is always last
+    #[arg(long, value_name = "FIELDS", value_delimiter = ',', allow_hyphen_values = true)]
+    sort: Vec<String>,
+    /// Print only the first N matches
+    #[arg(long, value_name = "N")]
+    limit: Option<usize>,
+    /// The type, if the dataset has several
+    #[arg(long = "type", value_name = "TYPE")]
+    type_name: Option<String>,
+    /// The version [default: the newest]
+    #[arg(long)]
+    version: Option<u64>,
+}
+
+impl Find {
+    /// Prints the matches, or their number.
+    pub async fn run(&self, common: &Common) -> Result<u8> {
+        let conditions = self.filters.iter().map(|text| condition(text)).collect::<Result<Vec<_>>>()?;
+        let session = Session::open(&self.dataset.open(common)?, common)?.of_type(self.type_name.as_deref());
+        let loaded = session.load(self.version).await?;
+        let (state, schema) = (&loaded.state, loaded.state.schema());
+        let name = table_of(state, self.type_name.as_deref())?.name();
+        let index = schema.find_type(name).expect("a table is of a type of its schema");
+        let query = Query::new(state, index, &conditions)?.sort_by(&self.sort)?;
+        let selection =
+            (!self.select.is_empty()).then(|| Selection::new(schema, index, &self.select)).transpose()?;
+        if self.count {
+            print_json(&query.limit(0).find()?.matches)?;
+        } else {
+            let found = query.limit(self.limit.unwrap_or(usize::MAX)).find()?;
+            print_rows(schema, name, &found.rows, selection.as_ref())?;
+        }
+        Ok(exit::DONE)
+    }
+}
+
+/// Reads a filter. The shell removes an unquoted `>` together with the value.
+fn condition(text: &str) -> Result<Condition> {
+    text.parse().map_err(|error| match error {
+        FilterError::NoOperator { .. } => Usage(format!(
+            "{error}; if you typed > without quotes, the shell has made an empty file of the value: write '{text}>1000'"
+        ))
+        .into(),
+        error => error.into(),
+    })
+}
+
+fn print_rows(schema: &Schema, name: &str, rows: &[Row<'_>], selection: Option<&Selection>) -> Result<()> {
+    let printer = JsonPrinter::new(schema);
+    let line = |row: &Row<'_>| {
+        let record = record_json(schema, &printer, name, *row)?;
+        json_line(&selection.map(|selection| selection.apply(&record)).unwrap_or(record))
+    };
+    for batch in rows.chunks(BATCH) {
+        if !print_to_reader(&batch.par_iter().map(line).collect::<Result<Vec<_>>>()?.concat())? {
+            break;
+        }
+    }
+    Ok(())
+}

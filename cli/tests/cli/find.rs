@@ -1,0 +1,110 @@
+//! `find` on all kinds of fields. `integration/tests/find.py` asks random questions about real data.
+
+use crate::support::Sandbox;
+use crate::support::airports::two_versions;
+
+const SCHEMA: &str = r#"@0xd1c6f5a3b2e49871;
+using Hollowcast = import "/hollowcast.capnp";
+enum Size { small @0; medium @1; large @2; }
+struct Part $Hollowcast.key(["id", "size"]) {
+  id @0 :Int16;
+  size @1 :Size;
+  stock @2 :Int8 = 7;
+  weight @3 :Float32;
+  sold @4 :Bool;
+  code @5 :Data;
+  grid @6 :List(List(Int32));
+  maker @7 :Maker;
+  price :union { unknown @8 :Void; cents @9 :UInt64; }
+  unit @10 :Text = "piece";
+  struct Maker { name @0 :Text; sites @1 :List(Site); }
+  struct Site { city @0 :Text; staff @1 :UInt32; }
+}"#;
+
+const PARTS: &str = r#"{"id":-1,"size":"large","stock":-3,"weight":0.1,"sold":true,"code":"AAEC","grid":[[1],[-2,3]],"maker":{"name":"null","sites":[{"city":"Ulm","staff":5},{"city":"Hof","staff":50}]},"price":{"cents":18446744073709551615},"unit":"box"}
+{"id":2,"size":"small","stock":7,"weight":"NaN","sold":false,"code":"/w==","grid":[],"maker":{"name":"","sites":[]},"price":{"cents":0}}
+{"id":300,"size":"medium","stock":8,"weight":-0.0,"sold":false,"price":{"unknown":null}}
+"#;
+
+fn parts() -> Sandbox {
+    let sandbox = Sandbox::new();
+    let schema = sandbox.file("parts.capnp", SCHEMA).display().to_string();
+    sandbox.publish("parts.jsonl", PARTS, &["--schema", &schema, "--type", "Part"]).succeeds();
+    sandbox
+}
+
+fn words(line: &str) -> Vec<&str> {
+    line.split_whitespace().collect()
+}
+
+#[test]
+fn all_kinds_of_fields_are_compared_and_sorted() {
+    let sandbox = parts();
+    let cases: &[(&str, &[i64])] = &[
+        ("", &[-1, 2, 300]),
+        ("size=large id=-1", &[-1]),
+        ("id=300 size=medium", &[300]),
+        ("id=300 size=medium sold=true", &[]),
+        ("id=2", &[2]),
+        ("size>small", &[-1, 300]),
+        ("stock<=7", &[-1, 2]),
+        ("weight=0.1", &[-1]),
+        ("weight>=0", &[-1, 300]),
+        ("weight=NaN", &[2]),
+        ("sold!=true", &[2, 300]),
+        ("code^=AAE=", &[-1]),
+        ("code!=AAEC", &[2, 300]),
+        ("grid<0", &[-1]),
+        ("grid=null", &[300]),
+        ("grid!=null", &[-1]),
+        ("maker!=null", &[-1, 2]),
+        ("maker.name=null", &[300]),
+        ("maker.name=\"null\"", &[-1]),
+        ("maker.name=", &[2]),
+        ("maker.sites.city=Ulm maker.sites.staff>10", &[-1]),
+        ("price.cents>=0", &[-1, 2]),
+        ("price.unknown!=null", &[300]),
+        ("unit=piece", &[2, 300]),
+        ("--sort price.cents", &[2, -1, 300]),
+        ("--sort -price.cents", &[-1, 2, 300]),
+        ("--sort sold,-size --limit 2", &[300, 2]),
+    ];
+    for (question, expected) in cases {
+        let found = sandbox.run("find", &words(question)).succeeds().lines();
+        let ids: Vec<i64> = found.iter().map(|part| part["id"].as_i64().unwrap()).collect();
+        assert_eq!(ids, *expected, "{question}");
+    }
+    let selected = sandbox.run("find", &words("id!=2 --select weight,maker.sites.city,weight")).succeeds();
+    let expected =
+        [r#"{"weight":0.1,"maker.sites.city":["Ulm","Hof"]}"#, r#"{"weight":-0.0,"maker.sites.city":null}"#];
+    assert_eq!(words(&selected.stdout), expected);
+}
+
+#[test]
+fn a_wrong_question_is_explained() {
+    let sandbox = parts();
+    for (question, error) in [
+        ("stock", "'stock>1000'"),
+        ("stock==1", "expected one of = != <"),
+        ("maker.Site.city=Ulm", "Part has no field maker.Site.city; did you mean maker.sites.city?"),
+        ("--select maker.zip", "it has maker.name, maker.sites"),
+        ("stock>many", "stock>many: stock has the type Int8; expected an integer from -128 to 127"),
+        ("size=huge", "one of small, medium, large"),
+        ("stock^=1", "^= is for text"),
+        ("stock<null", "= or != before null"),
+        ("maker=Acme", "such as maker.name"),
+        ("--sort maker.sites.city", "cannot sort by maker.sites.city"),
+        ("--count --limit 1", "cannot be used with"),
+    ] {
+        sandbox.run("find", &words(question)).fails(2, &[error]);
+    }
+}
+
+#[test]
+fn matches_are_counted_in_any_version() {
+    let sandbox = two_versions();
+    let count = |question| sandbox.run("find", &words(question)).succeeds().stdout;
+    assert_eq!(count("elevation<100 --count"), "2\n");
+    assert_eq!(count("elevation<100 --count --version 1"), "1\n");
+    assert_eq!(count("icao=LFPG --count"), "0\n");
+}

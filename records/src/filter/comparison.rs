@@ -1,0 +1,143 @@
+//! A condition that is compiled for a schema.
+
+use hollowcast::schema::{RecordType, Schema, Type};
+use hollowcast::wire::{StructReader, WireError};
+
+use super::number::{Number, Ranks};
+use super::path::Path;
+use super::route::{Member, Route, Value};
+use super::{Condition, FilterError, Operator};
+use crate::ingest::{Fault, bytes_of_base64, cell_bits};
+
+/// Compares the values at a path with an operand.
+#[derive(Clone, Debug)]
+pub(super) struct Comparison {
+    /// The dotted name of the field in files and output.
+    pub(super) field: String,
+    pub(super) operator: Operator,
+    pub(super) operand: Operand,
+    route: Route,
+    /// The numbers that match.
+    ranks: Ranks,
+    matches_null: bool,
+}
+
+/// The value of a condition, in the type of its field.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Operand {
+    Null,
+    /// A number, bool or enum.
+    Bits(u64),
+    /// Text or data.
+    Bytes(Vec<u8>),
+}
+
+/// A comparison of a number that lies in the row itself. It cannot fail, and has no branch that depends on the record.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct RowComparison {
+    /// Set for an optional number.
+    member: Option<Member>,
+    number: Number,
+    ranks: Ranks,
+    matches_null: bool,
+}
+
+impl Comparison {
+    pub(super) fn new(
+        schema: &Schema,
+        record: &RecordType,
+        condition: &Condition,
+    ) -> Result<Self, FilterError> {
+        let path = Path::find(schema, record, &condition.field)?;
+        let (value_type, operator) = (path.value_type(), condition.operator);
+        let operand =
+            Operand::new(schema, &value_type, condition).map_err(|expected| FilterError::Misfit {
+                condition: condition.clone(),
+                value_type: schema.type_name(&value_type),
+                expected,
+            })?;
+        let is_negated = operator == Operator::NotEqual;
+        let ranks = match operand {
+            Operand::Bits(bits) => Ranks::new(&value_type, operator, bits),
+            _ if is_negated => Ranks::ALL,
+            _ => Ranks::NONE,
+        };
+        let matches_null = (operand == Operand::Null) != is_negated;
+        Ok(Self { field: path.name(), operator, operand, route: Route::new(&path), ranks, matches_null })
+    }
+
+    /// Returns the faster form of this comparison, if it has one.
+    pub(super) fn within_row(&self) -> Option<RowComparison> {
+        let (member, route) = match &self.route {
+            Route::Member(member, rest) => (Some(*member), &**rest),
+            route => (None, route),
+        };
+        let Route::Number(number) = *route else { return None };
+        Some(RowComparison { member, number, ranks: self.ranks, matches_null: self.matches_null })
+    }
+
+    #[inline]
+    pub(super) fn holds(&self, record: StructReader<'_>) -> Result<bool, WireError> {
+        self.route.any(record, &mut |value| match value {
+            Value::Rank(rank) => self.ranks.contains(rank),
+            Value::Bytes(bytes) => self.matches_bytes(bytes),
+            Value::Null => self.matches_null,
+        })
+    }
+
+    #[inline(always)]
+    fn matches_bytes(&self, bytes: &[u8]) -> bool {
+        let Operand::Bytes(operand) = &self.operand else { return !self.matches_null };
+        let operand = operand.as_slice();
+        match self.operator {
+            Operator::Equal => bytes == operand,
+            Operator::NotEqual => bytes != operand,
+            Operator::Less => bytes < operand,
+            Operator::AtMost => bytes <= operand,
+            Operator::Greater => bytes > operand,
+            Operator::AtLeast => bytes >= operand,
+            Operator::BeginsWith => bytes.starts_with(operand),
+        }
+    }
+}
+
+impl RowComparison {
+    #[inline(always)]
+    pub(super) fn holds(&self, record: StructReader<'_>) -> bool {
+        let matches = self.ranks.contains(self.number.rank(record));
+        self.member.map_or(matches, |member| {
+            std::hint::select_unpredictable(member.is_active(record), matches, self.matches_null)
+        })
+    }
+}
+
+impl Operand {
+    /// Reads the value of a condition. The error describes the values or operators that would fit.
+    fn new(schema: &Schema, value_type: &Type, condition: &Condition) -> Result<Self, String> {
+        let Condition { field, operator, value } = condition;
+        let Some(text) = value else {
+            let is_equality = matches!(operator, Operator::Equal | Operator::NotEqual);
+            return if is_equality { Ok(Self::Null) } else { Err("= or != before null".to_owned()) };
+        };
+        let operand = match value_type {
+            Type::Text => Ok(Self::Bytes(text.clone().into_bytes())),
+            Type::Data => bytes_of_base64(text).map(Self::Bytes),
+            Type::Struct(inner) => {
+                let example = schema.structure(*inner).fields.first().map_or("", |first| first.shown_name());
+                return Err(format!("null, or a condition on one of its fields, such as {field}.{example}"));
+            }
+            _ if *operator == Operator::BeginsWith => {
+                return Err("one of = != < <= > >=, because ^= is for text".to_owned());
+            }
+            _ if text.is_empty() => return Err("a value or null directly after the operator".to_owned()),
+            Type::Enum(index) => {
+                cell_bits(value_type, &schema.enumeration(*index).enumerants, text).map(Self::Bits)
+            }
+            _ => cell_bits(value_type, &[], text).map(Self::Bits),
+        };
+        operand.map_err(|fault| match fault {
+            Fault::Value { expected, .. } => expected.into_owned(),
+            other => unreachable!("a cell can only have a wrong value: {other:?}"),
+        })
+    }
+}

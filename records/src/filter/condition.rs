@@ -1,0 +1,205 @@
+//! Conditions as people write them.
+
+use std::fmt;
+use std::str::FromStr;
+
+use super::FilterError;
+
+/// A condition on a field, such as `elevation>1000`. It does not depend on a schema.
+///
+/// In its text, the field and the value can be JSON strings: `"last name"="null"` finds people who are called so.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Condition {
+    /// The dotted path of the field.
+    pub field: String,
+    /// The comparison.
+    pub operator: Operator,
+    /// The value as a cell of a CSV file has it; `None` for null.
+    pub value: Option<String>,
+}
+
+/// Compares a field with a value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Operator {
+    /// `=`
+    Equal,
+    /// `!=`
+    NotEqual,
+    /// `<`
+    Less,
+    /// `<=`
+    AtMost,
+    /// `>`
+    Greater,
+    /// `>=`
+    AtLeast,
+    /// `^=`
+    BeginsWith,
+}
+
+/// Each operator contains one of these characters.
+const SIGNS: [char; 3] = ['=', '<', '>'];
+
+impl Operator {
+    /// All operators, the longer ones first.
+    const ALL: [Self; 7] = [
+        Self::NotEqual,
+        Self::AtMost,
+        Self::AtLeast,
+        Self::BeginsWith,
+        Self::Equal,
+        Self::Less,
+        Self::Greater,
+    ];
+
+    fn symbol(self) -> &'static str {
+        match self {
+            Self::Equal => "=",
+            Self::NotEqual => "!=",
+            Self::Less => "<",
+            Self::AtMost => "<=",
+            Self::Greater => ">",
+            Self::AtLeast => ">=",
+            Self::BeginsWith => "^=",
+        }
+    }
+
+    /// Splits a text at its first operator outside of quotes.
+    fn split(text: &str) -> Option<(&str, Self, &str)> {
+        let mut quotes = Quotes::default();
+        text.char_indices().filter(|(_, letter)| quotes.is_outside(*letter)).find_map(|(at, _)| {
+            let (field, rest) = text.split_at(at);
+            Self::ALL
+                .into_iter()
+                .find_map(|operator| Some((field, operator, rest.strip_prefix(operator.symbol())?)))
+        })
+    }
+}
+
+impl FromStr for Condition {
+    type Err = FilterError;
+
+    fn from_str(text: &str) -> Result<Self, FilterError> {
+        let malformed = |expected| FilterError::Malformed { text: text.to_owned(), expected };
+        let (field, operator, value) =
+            Operator::split(text).ok_or_else(|| FilterError::NoOperator { text: text.to_owned() })?;
+        let (field, value) = (field.trim(), value.trim());
+        if field.is_empty() {
+            return Err(malformed("a field directly before the operator, as in country=IS"));
+        }
+        if value.starts_with(SIGNS) {
+            return Err(malformed(
+                "one of = != < <= > >= ^=, and double quotes around a value that begins with such a sign",
+            ));
+        }
+        let read =
+            |part| unquoted(part).ok_or_else(|| malformed("a complete JSON string after a double quote"));
+        Ok(Self { field: read(field)?, operator, value: (value != "null").then(|| read(value)).transpose()? })
+    }
+}
+
+impl fmt::Display for Condition {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let value = self.value.as_deref().map_or_else(|| "null".to_owned(), quoted);
+        write!(out, "{}{}{value}", quoted(&self.field), self.operator.symbol())
+    }
+}
+
+/// Splits a line such as `country=US city="New York" heliport` into its conditions and its other words.
+pub fn conditions_and_words(line: &str) -> Result<(Vec<Condition>, Vec<String>), FilterError> {
+    let (mut conditions, mut words) = (Vec::new(), Vec::new());
+    let mut quotes = Quotes::default();
+    let terms = line.split(|letter| quotes.is_outside(letter) && letter.is_whitespace());
+    for term in terms.filter(|term| !term.is_empty()) {
+        match Operator::split(term) {
+            Some(_) => conditions.push(term.parse()?),
+            None => words.push(unquoted(term).unwrap_or_else(|| term.to_owned())),
+        }
+    }
+    Ok((conditions, words))
+}
+
+fn unquoted(text: &str) -> Option<String> {
+    if text.starts_with('"') { serde_json::from_str(text).ok() } else { Some(text.to_owned()) }
+}
+
+/// Quotes a text if it could be misread.
+fn quoted(text: &str) -> String {
+    let is_special =
+        |letter: char| letter.is_whitespace() || "\"!^".contains(letter) || SIGNS.contains(&letter);
+    if ["", "null"].contains(&text) || text.contains(is_special) {
+        serde_json::Value::from(text).to_string()
+    } else {
+        text.to_owned()
+    }
+}
+
+/// Follows the double quotes of a text, character by character.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum Quotes {
+    #[default]
+    Outside,
+    Inside,
+    Escaped,
+}
+
+impl Quotes {
+    /// Reads the next character, and returns whether all quotes are closed.
+    fn is_outside(&mut self, letter: char) -> bool {
+        *self = match (*self, letter) {
+            (Self::Outside, '"') | (Self::Escaped, _) => Self::Inside,
+            (Self::Inside, '"') => Self::Outside,
+            (Self::Inside, '\\') => Self::Escaped,
+            (same, _) => same,
+        };
+        *self == Self::Outside
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    fn condition(field: &str, operator: Operator, value: Option<&str>) -> Condition {
+        Condition { field: field.to_owned(), operator, value: value.map(str::to_owned) }
+    }
+
+    #[test]
+    fn a_condition_is_split_at_its_first_operator() {
+        for (text, field, operator, value) in [
+            ("a.b>=-1", "a.b", Operator::AtLeast, Some("-1")),
+            ("url^=/?a<=b", "url", Operator::BeginsWith, Some("/?a<=b")),
+            ("last name != van Gogh", "last name", Operator::NotEqual, Some("van Gogh")),
+            ("iata=", "iata", Operator::Equal, Some("")),
+            ("iata=null", "iata", Operator::Equal, None),
+            (r#""a=b"<"null""#, "a=b", Operator::Less, Some("null")),
+        ] {
+            assert_eq!(text.parse(), Ok(condition(field, operator, value)));
+        }
+        for text in ["", "a", ">1", "a==b", "a<>b", "a=>1", "a=\"b"] {
+            assert!(text.parse::<Condition>().is_err(), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_line_has_conditions_and_words() {
+        let (conditions, words) = conditions_and_words(r#" main  city="New York" "e=mc²" 5""#).unwrap();
+        assert_eq!(conditions, [condition("city", Operator::Equal, Some("New York"))]);
+        assert_eq!(words, ["main", "e=mc²", "5\""]);
+    }
+
+    proptest! {
+        #[test]
+        fn a_printed_condition_is_read_again(
+            field in r#"[aé "\\=<!^]{0,4}"#,
+            operator in prop::sample::select(&Operator::ALL[..]),
+            value in prop::option::of(r#"null|[aé "\\=>!^]{0,4}"#),
+        ) {
+            let condition = Condition { field, operator, value };
+            let read = conditions_and_words(&format!("{condition} {condition}"));
+            prop_assert_eq!(read, Ok((vec![condition; 2], Vec::new())));
+        }
+    }
+}

@@ -1,0 +1,63 @@
+//! Errors in questions.
+
+use hollowcast::error::{Classify, ErrorKind};
+
+use super::Condition;
+
+/// A condition, order or selection that cannot be read, or that does not fit the schema.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum FilterError {
+    /// A condition has no operator.
+    #[error("{text}: expected a field, one of = != < <= > >= ^=, and a value, as in country=IS")]
+    NoOperator {
+        /// The condition.
+        text: String,
+    },
+    /// A condition or a path has another mistake in its form.
+    #[error("{text}: expected {expected}")]
+    Malformed {
+        /// The condition or path.
+        text: String,
+        /// The correct form.
+        expected: &'static str,
+    },
+    /// The type has no such field.
+    #[error("{type_name} has no field {path}; {}", advice(.similar.as_deref(), .known))]
+    UnknownField {
+        /// The record type.
+        type_name: String,
+        /// The dotted path.
+        path: String,
+        /// The path that was probably meant.
+        similar: Option<String>,
+        /// The paths of the fields at the place where the path went wrong.
+        known: Vec<String>,
+    },
+    /// The value or the operator does not fit the field.
+    #[error("{condition}: {} has the type {value_type}; expected {expected}", .condition.field)]
+    Misfit {
+        /// The condition.
+        condition: Condition,
+        /// The type of the field, or of its elements.
+        value_type: String,
+        /// The values or operators that fit.
+        expected: String,
+    },
+    /// A field to sort by has no single value.
+    #[error("cannot sort by {path}: expected a field with a single value, found a list or a struct")]
+    Unsortable {
+        /// The dotted path.
+        path: String,
+    },
+}
+
+fn advice(similar: Option<&str>, known: &[String]) -> String {
+    similar.map_or_else(|| format!("it has {}", known.join(", ")), |path| format!("did you mean {path}?"))
+}
+
+impl Classify for FilterError {
+    fn kind(&self) -> ErrorKind {
+        ErrorKind::Invalid
+    }
+}

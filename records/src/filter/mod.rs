@@ -1,0 +1,35 @@
+//! Finds records by the values of their fields.
+//!
+//! A [`Query`] compiles [`Condition`]s for a schema once: names become offsets, and comparisons of numbers become ranges. It reads a single record if the
+//! conditions give the whole key, and otherwise scans the table on the caller's `rayon` pool.
+//!
+//! ```no_run
+//! use hollowcast_records::filter::Query;
+//!
+//! # fn example(state: &hollowcast::State) -> hollowcast::Result<()> {
+//! let airport = state.schema().find_type("Airport").expect("a dataset of airports");
+//! let conditions = ["country=IS".parse()?, "elevation>1000".parse()?];
+//! let query = Query::new(state, airport, &conditions)?.sort_by(&["-elevation"])?.limit(10);
+//! let found = query.find()?;
+//! println!("the highest {} of {} airports", found.rows.len(), found.matches);
+//! # Ok(())
+//! # }
+//! ```
+//!
+//! A condition holds if any value at its path matches, so an empty list matches none. Null differs from every value, and is neither less nor greater.
+
+mod candidates;
+mod comparison;
+mod condition;
+mod error;
+mod number;
+mod path;
+mod query;
+mod route;
+mod selection;
+mod sort;
+
+pub use condition::{Condition, Operator, conditions_and_words};
+pub use error::FilterError;
+pub use query::{Found, Query};
+pub use selection::Selection;

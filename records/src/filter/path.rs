@@ -1,0 +1,124 @@
+//! Finds fields by their dotted names, also within lists.
+
+use hollowcast::schema::{
+    Field, FieldKind, FieldPath, RecordType, Schema, StructDefinition, StructIndex, Type,
+};
+
+use super::FilterError;
+
+/// The largest number of names in a path. A struct that contains itself has paths of any length.
+const MAX_NAMES: usize = 128;
+/// The least similarity of a name that is suggested, from 0 to 1.
+const SIMILAR: f64 = 0.8;
+
+/// The fields that lead from a record to a value.
+pub(super) struct Path<'s> {
+    pub(super) schema: &'s Schema,
+    /// Each field with its struct or group. The group of an optional field is followed by its value.
+    pub(super) steps: Vec<(&'s StructDefinition, &'s Field)>,
+    /// The names as a printed record has them.
+    pub(super) names: Vec<&'s str>,
+}
+
+impl<'s> Path<'s> {
+    /// Finds a field by names in files or in the schema. Names in files may contain dots; the longest matching name wins.
+    pub(super) fn find(schema: &'s Schema, record: &RecordType, text: &str) -> Result<Self, FilterError> {
+        let mut path = Self { schema, steps: Vec::new(), names: Vec::new() };
+        let (mut parent, mut rest) = (schema.structure(record.structure), text);
+        while path.names.len() < MAX_NAMES {
+            let (field, behind) =
+                first_field(schema, parent, rest).ok_or_else(|| unknown(record, parent, text, rest))?;
+            path.names.push(field.shown_name());
+            path.steps.push((parent, field));
+            path.steps.extend(optional_value(schema, field));
+            let Some((inner, behind)) = inner_struct(schema, field).zip(behind.strip_prefix('.')) else {
+                return Ok(path);
+            };
+            (parent, rest) = (schema.structure(inner), behind);
+        }
+        Err(FilterError::Malformed { text: text.to_owned(), expected: "a path of at most 128 names" })
+    }
+
+    /// Returns the path of a field of the key.
+    pub(super) fn of_key(schema: &'s Schema, record: &RecordType, key: &FieldPath) -> Self {
+        let mut path = Self { schema, steps: Vec::new(), names: Vec::new() };
+        let mut parent = schema.structure(record.structure);
+        for index in &key.0 {
+            let field = &parent.fields[usize::from(*index)];
+            path.names.push(field.shown_name());
+            path.steps.push((parent, field));
+            parent = held_struct(field).map_or(parent, |inner| schema.structure(inner));
+        }
+        path
+    }
+
+    /// Returns the dotted name in files and output.
+    pub(super) fn name(&self) -> String {
+        self.names.join(".")
+    }
+
+    /// Returns the type of the field, or of its elements. A group counts as a struct.
+    pub(super) fn value_type(&self) -> Type {
+        element_type(self.steps.last().expect("a path is not empty").1)
+    }
+
+    /// Whether a record can have several values at this path.
+    pub(super) fn is_in_list(&self) -> bool {
+        self.steps.iter().any(|(_, field)| matches!(field.value_type(), Some(Type::List(_))))
+    }
+}
+
+/// Finds the field with which `path` begins. Returns it with the rest of the path.
+fn first_field<'s, 'p>(
+    schema: &Schema,
+    parent: &'s StructDefinition,
+    path: &'p str,
+) -> Option<(&'s Field, &'p str)> {
+    let in_files = parent.fields.iter().map(|field| (field, field.shown_name()));
+    let in_schema = parent.fields.iter().map(|field| (field, field.name.as_str()));
+    let found = in_files.chain(in_schema).filter_map(|(field, name)| {
+        let rest = path.strip_prefix(name)?;
+        (rest.is_empty() || rest.starts_with('.') && inner_struct(schema, field).is_some())
+            .then_some((field, rest))
+    });
+    found.min_by_key(|(_, rest)| rest.len())
+}
+
+/// Returns the group and the value of an optional field.
+fn optional_value<'s>(schema: &'s Schema, field: &Field) -> Option<(&'s StructDefinition, &'s Field)> {
+    let FieldKind::Group(group) = field.kind else { return None };
+    Some((schema.structure(group), schema.optional_value(group)?))
+}
+
+/// Returns the struct or group in which a path continues behind the name of `field`.
+fn inner_struct(schema: &Schema, field: &Field) -> Option<StructIndex> {
+    held_struct(optional_value(schema, field).map_or(field, |(_, value)| value))
+}
+
+fn held_struct(field: &Field) -> Option<StructIndex> {
+    if let Type::Struct(inner) = element_type(field) { Some(inner) } else { None }
+}
+
+fn element_type(field: &Field) -> Type {
+    match &field.kind {
+        FieldKind::Group(group) => Type::Struct(*group),
+        FieldKind::Slot { value_type, .. } => value_type.innermost().clone(),
+    }
+}
+
+/// Returns the error that `parent` has no field for `rest`, the end of `path`.
+fn unknown(record: &RecordType, parent: &StructDefinition, path: &str, rest: &str) -> FilterError {
+    let before = &path[..path.len() - rest.len()];
+    let (wrong, behind) = rest.split_at(rest.find('.').unwrap_or(rest.len()));
+    let names = parent.fields.iter().map(Field::shown_name);
+    let similarity = |name: &str| strsim::jaro_winkler(&wrong.to_lowercase(), &name.to_lowercase());
+    let nearest =
+        names.clone().map(|name| (similarity(name), name)).max_by(|left, right| left.0.total_cmp(&right.0));
+    let similar = nearest.filter(|(similarity, name)| *similarity >= SIMILAR && *name != wrong);
+    FilterError::UnknownField {
+        type_name: record.name.clone(),
+        path: path.to_owned(),
+        similar: similar.map(|(_, name)| format!("{before}{name}{behind}")),
+        known: names.map(|name| format!("{before}{name}")).collect(),
+    }
+}

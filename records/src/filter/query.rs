@@ -1,0 +1,218 @@
+//! Finds, counts and sorts the records that match.
+
+use std::ops::Range;
+use std::time::Instant;
+
+use hollowcast::schema::TypeIndex;
+use hollowcast::state::{Row, Table};
+use hollowcast::wire::WireError;
+use hollowcast::{Result, State};
+use rayon::prelude::*;
+
+use super::comparison::{Comparison, RowComparison};
+use super::sort::{Sort, Sortable};
+use super::{Condition, FilterError, candidates};
+
+/// The largest number of parts that a thread scans between two looks at the clock.
+const PARTS_PER_THREAD: usize = 32;
+
+type Test<'s> = dyn Fn(Row<'s>) -> bool + Send + Sync + 's;
+
+/// A question about the records of one type in one state.
+#[must_use]
+pub struct Query<'s> {
+    state: &'s State,
+    record_type: TypeIndex,
+    table: &'s Table,
+    comparisons: Vec<Comparison>,
+    /// The comparisons that read only the row. They are tested first.
+    within_row: Vec<RowComparison>,
+    beyond_row: Vec<Comparison>,
+    tests: Vec<Box<Test<'s>>>,
+    sort: Sort,
+    limit: usize,
+    deadline: Option<Instant>,
+}
+
+/// The answer to a [`Query`].
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Found<'s> {
+    /// The first matches in the order of the query.
+    pub rows: Vec<Row<'s>>,
+    /// Number of matches among the searched records, whatever the limit is.
+    pub matches: u64,
+    /// Number of records that were tested.
+    pub searched: u64,
+    /// The part of the table at which [`Query::scan`] can continue; `None` at the end of the table.
+    pub next_part: Option<usize>,
+}
+
+/// The matches among some records.
+#[derive(Default)]
+struct Matches<'s> {
+    /// Contains the first matches up to the limit, in any order.
+    kept: Vec<Sortable<'s>>,
+    count: u64,
+    searched: u64,
+}
+
+impl<'s> Query<'s> {
+    /// Asks for all records for which all conditions hold, in the order of their keys.
+    ///
+    /// # Panics
+    /// Panics if the state was loaded without this type.
+    pub fn new(
+        state: &'s State,
+        record_type: TypeIndex,
+        conditions: &[Condition],
+    ) -> Result<Self, FilterError> {
+        let schema = state.schema();
+        let record = schema.record_type(record_type);
+        let comparisons = conditions.iter().map(|condition| Comparison::new(schema, record, condition));
+        let comparisons = comparisons.collect::<Result<Vec<_>, _>>()?;
+        Ok(Self {
+            state,
+            record_type,
+            table: state.table(&record.name).expect("the type is loaded"),
+            within_row: comparisons.iter().filter_map(Comparison::within_row).collect(),
+            beyond_row: comparisons.iter().filter(|each| each.within_row().is_none()).cloned().collect(),
+            comparisons,
+            tests: Vec::new(),
+            sort: Sort::by_key(schema, record),
+            limit: usize::MAX,
+            deadline: None,
+        })
+    }
+
+    /// Sorts by these fields before the key. A leading `-` sorts downwards. Null is last in both directions.
+    pub fn sort_by(mut self, fields: &[impl AsRef<str>]) -> Result<Self, FilterError> {
+        let schema = self.state.schema();
+        for field in fields.iter().rev() {
+            self.sort.prepend(schema, schema.record_type(self.record_type), field.as_ref())?;
+        }
+        Ok(self)
+    }
+
+    /// Adds a test that conditions cannot express. It sees only records for which they hold.
+    pub fn and(mut self, test: impl Fn(Row<'s>) -> bool + Send + Sync + 's) -> Self {
+        self.tests.push(Box::new(test));
+        self
+    }
+
+    /// Keeps only the first `limit` matches, and counts the others. The memory of a query grows with its limit.
+    pub fn limit(self, limit: usize) -> Self {
+        Self { limit, ..self }
+    }
+
+    /// Ends a scan at this time. Each scan reads at least one part of the table.
+    pub fn until(self, deadline: Instant) -> Self {
+        Self { deadline: Some(deadline), ..self }
+    }
+
+    /// Finds the matches, without a scan if that is possible.
+    ///
+    /// # Errors
+    /// `Corrupt` for a malformed record.
+    pub fn find(&self) -> Result<Found<'s>> {
+        let key = self.state.schema().key_names(self.record_type);
+        match candidates::by_key(self.table, &key, &self.comparisons) {
+            Some(rows) => Ok(self.finish(self.search(rows.into_iter())?, None)),
+            None => self.scan(0..usize::MAX),
+        }
+    }
+
+    /// Finds the matches in a range of [`Table::parts`], in parallel.
+    ///
+    /// # Errors
+    /// `Corrupt` for a malformed record.
+    pub fn scan(&self, range: Range<usize>) -> Result<Found<'s>> {
+        let mut parts = self.table.parts().skip(range.start).peekable();
+        let (mut matches, mut done) = (Matches::default(), 0);
+        while done < range.len() && parts.peek().is_some() {
+            let size = match self.deadline {
+                Some(deadline) if done > 0 && Instant::now() >= deadline => break,
+                // Rounds begin small, because the cost of a record is not known.
+                Some(_) => done.clamp(1, PARTS_PER_THREAD * rayon::current_num_threads()),
+                None => usize::MAX,
+            };
+            let round: Vec<_> = parts.by_ref().take(size.min(range.len() - done)).collect();
+            done += round.len();
+            let searched = round.into_par_iter().map(|rows| self.search(rows));
+            let more = searched.try_reduce(Matches::default, |left, right| Ok(self.merge(left, right)))?;
+            matches = self.merge(matches, more);
+        }
+        Ok(self.finish(matches, parts.peek().map(|_| range.start + done)))
+    }
+
+    fn search(&self, rows: impl Iterator<Item = Row<'s>>) -> Result<Matches<'s>, WireError> {
+        if !self.beyond_row.is_empty() || !self.tests.is_empty() {
+            let mut damage = None;
+            let matches =
+                self.collect(rows, |row| self.holds(row).map_err(|error| damage = Some(error)) == Ok(true));
+            return damage.map_or(Ok(matches), Err);
+        }
+        // A single comparison gets a loop of its own, in which it is a constant.
+        Ok(match self.within_row[..] {
+            [only] => self.collect(rows, move |row| only.holds(row.reader())),
+            _ => self.collect(rows, |row| self.holds_within(row)),
+        })
+    }
+
+    /// The inner loop of a scan. Counting does not branch on the result of `holds`, which the processor cannot predict.
+    #[inline(always)]
+    fn collect(
+        &self,
+        rows: impl Iterator<Item = Row<'s>>,
+        mut holds: impl FnMut(Row<'s>) -> bool,
+    ) -> Matches<'s> {
+        let mut kept = Vec::new();
+        let (count, searched) = if self.limit == 0 {
+            rows.fold((0, 0), |(count, searched), row| (count + u64::from(holds(row)), searched + 1))
+        } else {
+            let searched = rows.fold(0, |searched, row| {
+                if holds(row) {
+                    kept.push(self.sort.prepare(row));
+                }
+                searched + 1
+            });
+            (kept.len() as u64, searched)
+        };
+        Matches { kept, count, searched }
+    }
+
+    #[inline(always)]
+    fn holds_within(&self, row: Row<'s>) -> bool {
+        self.within_row.iter().fold(true, |all, comparison| all & comparison.holds(row.reader()))
+    }
+
+    #[inline(always)]
+    fn holds(&self, row: Row<'s>) -> Result<bool, WireError> {
+        if !self.holds_within(row) {
+            return Ok(false);
+        }
+        for comparison in &self.beyond_row {
+            if !comparison.holds(row.reader())? {
+                return Ok(false);
+            }
+        }
+        Ok(self.tests.iter().all(|test| test(row)))
+    }
+
+    fn merge(&self, mut left: Matches<'s>, right: Matches<'s>) -> Matches<'s> {
+        left.kept.extend(right.kept);
+        if left.kept.len() / 2 > self.limit {
+            left.kept
+                .select_nth_unstable_by(self.limit, |left, right| self.sort.compare(self.table, left, right));
+            left.kept.truncate(self.limit);
+        }
+        Matches { kept: left.kept, count: left.count + right.count, searched: left.searched + right.searched }
+    }
+
+    fn finish(&self, matches: Matches<'s>, next_part: Option<usize>) -> Found<'s> {
+        let Matches { mut kept, count, searched } = matches;
+        kept.par_sort_unstable_by(|left, right| self.sort.compare(self.table, left, right));
+        let rows = kept.into_iter().take(self.limit).map(|kept| kept.row).collect();
+        Found { rows, matches: count, searched, next_part }
+    }
+}

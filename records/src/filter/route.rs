@@ -1,0 +1,158 @@
+//! Reads the values at a path by offsets.
+
+use hollowcast::schema::{DefaultValue, Field, FieldKind, Schema, Type};
+use hollowcast::wire::{ElementSize, ListReader, Pointer, StructReader, WireError, element_size};
+
+use super::number::{Number, Scale};
+use super::path::Path;
+
+/// A value in a record. Values of the same field compare in their natural order, with null last.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Value<'a> {
+    /// The rank of a number, bool or enum; 0 for a struct or `Void`.
+    Rank(u64),
+    /// Text or data.
+    Bytes(&'a [u8]),
+    /// The field, or a struct or list on its path, is absent.
+    Null,
+}
+
+/// A compiled path from a struct to values.
+#[derive(Clone, Debug)]
+pub(super) enum Route {
+    /// The path ends at this struct or group.
+    End,
+    Number(Number),
+    /// Continues if the member is the active one of its union.
+    Member(Member, Box<Route>),
+    Pointer {
+        index: u32,
+        default: DefaultValue,
+        target: Target,
+    },
+}
+
+/// A member of a union.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Member {
+    /// The offset of the discriminant, in units of 16 bits.
+    offset: u32,
+    discriminant: u16,
+}
+
+/// The target of a pointer, or an element of a list.
+#[derive(Clone, Debug)]
+pub(super) enum Target {
+    Number(Scale),
+    Text,
+    Data,
+    Struct(Box<Route>),
+    List(ElementSize, Box<Target>),
+}
+
+impl Route {
+    pub(super) fn new(path: &Path<'_>) -> Self {
+        path.steps.iter().rfold(Self::End, |rest, (parent, field)| {
+            let route = Self::through(path.schema, field, rest);
+            match parent.discriminant_offset.zip(field.discriminant) {
+                Some((offset, discriminant)) => {
+                    Self::Member(Member { offset, discriminant }, Box::new(route))
+                }
+                None => route,
+            }
+        })
+    }
+
+    fn through(schema: &Schema, field: &Field, rest: Self) -> Self {
+        let FieldKind::Slot { offset, value_type, default } = &field.kind else { return rest };
+        match Target::new(schema, value_type, rest) {
+            Target::Number(scale) => {
+                let default = if let DefaultValue::Bits(bits) = default { *bits } else { 0 };
+                Self::Number(Number::new(*offset, element_size(schema, value_type).bits(), default, scale))
+            }
+            target => Self::Pointer { index: *offset, default: default.clone(), target },
+        }
+    }
+
+    /// Passes the values to `test` until it returns `true`. An empty list has no value.
+    pub(super) fn any<'a>(
+        &'a self,
+        at: StructReader<'a>,
+        test: &mut impl FnMut(Value<'a>) -> bool,
+    ) -> Result<bool, WireError> {
+        match self {
+            Self::End => Ok(test(Value::Rank(0))),
+            Self::Number(number) => Ok(test(Value::Rank(number.rank(at)))),
+            Self::Member(member, rest) if member.is_active(at) => rest.any(at, test),
+            Self::Member(..) => Ok(test(Value::Null)),
+            Self::Pointer { index, default, target } => {
+                let pointer = match (at.pointer(*index)?, default) {
+                    (Pointer::Null, DefaultValue::Pointer(message)) => Pointer::at(message, 0)?,
+                    (found, _) => found,
+                };
+                target.any(pointer, test)
+            }
+        }
+    }
+}
+
+impl Member {
+    #[inline(always)]
+    pub(super) fn is_active(self, at: StructReader<'_>) -> bool {
+        at.u16(self.offset) == self.discriminant
+    }
+}
+
+impl Target {
+    fn new(schema: &Schema, value_type: &Type, rest: Route) -> Self {
+        match value_type {
+            Type::Text => Self::Text,
+            Type::Data => Self::Data,
+            Type::Struct(_) => Self::Struct(Box::new(rest)),
+            Type::List(element) => {
+                Self::List(element_size(schema, element), Box::new(Self::new(schema, element, rest)))
+            }
+            number => Self::Number(Scale::of(number)),
+        }
+    }
+
+    #[inline(always)]
+    fn any<'a>(
+        &'a self,
+        pointer: Pointer<'a>,
+        test: &mut impl FnMut(Value<'a>) -> bool,
+    ) -> Result<bool, WireError> {
+        let bytes = match self {
+            Self::Text => pointer.list()?.map(ListReader::text_bytes).transpose()?,
+            Self::Data => pointer.data()?,
+            Self::Struct(rest) => match pointer.structure()? {
+                Some(inner) => return rest.any(inner, test),
+                None => None,
+            },
+            Self::List(size, element) => match pointer.list()? {
+                Some(list) => return element.any_element(list.expect(*size)?, test),
+                None => None,
+            },
+            Self::Number(_) => unreachable!("no pointer leads to a number"),
+        };
+        Ok(test(bytes.map_or(Value::Null, Value::Bytes)))
+    }
+
+    fn any_element<'a>(
+        &'a self,
+        list: ListReader<'a>,
+        test: &mut impl FnMut(Value<'a>) -> bool,
+    ) -> Result<bool, WireError> {
+        for index in 0..list.len() {
+            let holds = match self {
+                Self::Number(scale) => test(Value::Rank(scale.rank(list.bits(index)))),
+                Self::Struct(rest) => rest.any(list.structure(index)?, test)?,
+                _ => self.any(list.pointer(index)?, test)?,
+            };
+            if holds {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+}

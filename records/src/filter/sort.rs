@@ -1,0 +1,98 @@
+//! The order of found records.
+
+use std::cmp::Ordering;
+
+use hollowcast::schema::{RecordType, Schema, Type};
+use hollowcast::state::{Row, Table};
+
+use super::FilterError;
+use super::path::Path;
+use super::route::{Route, Value};
+use crate::sort_key;
+
+/// Orders records by some fields, and then by their keys. Null is last in both directions.
+#[derive(Clone, Debug)]
+pub(super) struct Sort(Vec<SortField>);
+
+#[derive(Clone, Debug)]
+struct SortField {
+    route: Route,
+    is_descending: bool,
+}
+
+/// A record with the beginning of its first value, which decides most comparisons without a cache miss.
+#[derive(Clone, Copy)]
+pub(super) struct Sortable<'s> {
+    beginning: u64,
+    pub(super) row: Row<'s>,
+}
+
+impl Sort {
+    pub(super) fn by_key(schema: &Schema, record: &RecordType) -> Self {
+        let routes = record.key.iter().map(|key| Route::new(&Path::of_key(schema, record, key)));
+        Self(routes.map(|route| SortField { route, is_descending: false }).collect())
+    }
+
+    /// Makes a field the most significant one. A leading `-` reverses its order.
+    pub(super) fn prepend(
+        &mut self,
+        schema: &Schema,
+        record: &RecordType,
+        field: &str,
+    ) -> Result<(), FilterError> {
+        let descending = field.strip_prefix('-');
+        let path = Path::find(schema, record, descending.unwrap_or(field))?;
+        if path.is_in_list() || matches!(path.value_type(), Type::Struct(_)) {
+            return Err(FilterError::Unsortable { path: path.name() });
+        }
+        self.0.insert(0, SortField { route: Route::new(&path), is_descending: descending.is_some() });
+        Ok(())
+    }
+
+    pub(super) fn prepare<'s>(&self, row: Row<'s>) -> Sortable<'s> {
+        Sortable { beginning: self.0.first().map_or(0, |first| first.beginning(row)), row }
+    }
+
+    #[inline]
+    pub(super) fn compare(&self, table: &Table, left: &Sortable<'_>, right: &Sortable<'_>) -> Ordering {
+        left.beginning.cmp(&right.beginning).then_with(|| self.compare_rows(table, left.row, right.row))
+    }
+
+    fn compare_rows(&self, table: &Table, left: Row<'_>, right: Row<'_>) -> Ordering {
+        let by_fields = self.0.iter().map(|field| field.compare(left, right)).find(|order| order.is_ne());
+        // Only records without a key can be equal in all of these fields.
+        by_fields.unwrap_or_else(|| sort_key(table, left).ok().cmp(&sort_key(table, right).ok()))
+    }
+}
+
+impl SortField {
+    /// Returns the value of a record. A damaged value sorts like null, and is reported when the record is printed.
+    fn value<'a>(&'a self, row: Row<'a>) -> Value<'a> {
+        let mut found = Value::Null;
+        let read = self.route.any(row.reader(), &mut |value| {
+            found = value;
+            true
+        });
+        read.map_or(Value::Null, |_| found)
+    }
+
+    fn beginning(&self, row: Row<'_>) -> u64 {
+        let ascending = match self.value(row) {
+            Value::Rank(rank) => rank,
+            Value::Bytes(bytes) => {
+                u64::from_be_bytes(std::array::from_fn(|at| bytes.get(at).copied().unwrap_or(0)))
+            }
+            Value::Null => return u64::MAX,
+        };
+        if self.is_descending { !ascending } else { ascending }
+    }
+
+    fn compare(&self, left: Row<'_>, right: Row<'_>) -> Ordering {
+        let (left, right) = (self.value(left), self.value(right));
+        if self.is_descending && left != Value::Null && right != Value::Null {
+            right.cmp(&left)
+        } else {
+            left.cmp(&right)
+        }
+    }
+}
