@@ -51,6 +51,9 @@ struct Entry {
 
   floor @15 :UInt64;
   # Versions below may be gone.
+
+  message @16 :Text;
+  # Why the entry was appended, for people only; not carried over. Versions and holds have their own.
 }
 
 enum Kind {

@@ -63,6 +63,14 @@ impl Operator {
         self
     }
 
+    /// Sets the message that the log shows for each change, such as the reason for a release.
+    ///
+    /// # Errors
+    /// `Invalid` if the message is too long.
+    pub fn message(self, message: &str) -> Result<Self> {
+        Ok(Self { log: self.log.with_message(message)?, ..self })
+    }
+
     /// Pins the consumers of `ring` to `version` for the reason `why`. The ring "" is all consumers without a target of their own.
     ///
     /// If the ring is already pinned to this version, only author and reason are replaced, and only if `why` is not empty.

@@ -8,6 +8,7 @@ use super::error::LogError;
 use super::operations::Operation;
 use super::tail::Tail;
 use crate::environment::{milliseconds, time_of};
+use crate::format::ensure_storable;
 use crate::identifiers::{Nonce, Sequence};
 use crate::store::{CreateOutcome, Dataset, Failure, ObjectName, StoreError};
 
@@ -19,6 +20,7 @@ const ROUNDS: u32 = 64;
 pub struct Log {
     tail: Tail,
     writer: String,
+    message: String,
 }
 
 /// The result of an append.
@@ -34,7 +36,13 @@ impl Log {
     /// Opens the log of `dataset`. Its new entries name `writer`.
     #[must_use]
     pub fn new(dataset: Dataset, writer: impl Into<String>) -> Self {
-        Self { tail: Tail::new(dataset), writer: writer.into() }
+        Self { tail: Tail::new(dataset), writer: writer.into(), message: String::new() }
+    }
+
+    /// Sets the message of its new entries. Fails if the message is too long.
+    pub(crate) fn with_message(self, message: &str) -> crate::Result<Self> {
+        ensure_storable("the message", message)?;
+        Ok(Self { message: message.to_owned(), ..self })
     }
 
     /// The name of the writer.
@@ -112,6 +120,7 @@ impl Log {
             nonce,
             at: time_of(now).expect("the clock returns a valid time"),
             writer: self.writer.clone(),
+            message: self.message.clone(),
             recent: before.map_or_else(Vec::new, |before| before.entry.recent_of_next()),
             previous: before.map(StoredEntry::hash),
             signatures: Vec::new(),

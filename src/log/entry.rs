@@ -30,6 +30,8 @@ pub struct LogEntry {
     pub at: SystemTime,
     /// The name of the writer. For information only.
     pub writer: String,
+    /// Why the entry was appended. For information only, and mostly empty: versions and holds have messages of their own.
+    pub message: String,
     /// The nonces of the previous entries, newest first: the last [`LogEntry::RECENT`], or all if there are fewer.
     pub recent: Vec<Nonce>,
     /// The hash of the previous entry's stored bytes; `None` for entry 1.

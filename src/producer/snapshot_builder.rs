@@ -61,6 +61,14 @@ impl SnapshotBuilder {
         Self { log: Log::new(loader.dataset().clone(), writer), loader, blobs }
     }
 
+    /// Sets the message that the log shows for each snapshot.
+    ///
+    /// # Errors
+    /// `Invalid` if the message is too long.
+    pub fn message(self, message: &str) -> Result<Self> {
+        Ok(Self { log: self.log.with_message(message)?, ..self })
+    }
+
     /// Adds a snapshot to `version`, or to the newest version.
     ///
     /// # Errors

@@ -72,6 +72,14 @@ impl Retention {
         Self { log: Log::new(dataset.clone(), writer), policy }
     }
 
+    /// Sets the message that the log shows for the deletion of versions.
+    ///
+    /// # Errors
+    /// `Invalid` if the message is too long.
+    pub fn message(self, message: &str) -> Result<Self> {
+        Ok(Self { log: self.log.with_message(message)?, ..self })
+    }
+
     /// Returns what [`Retention::run`] would do now, without changing anything.
     ///
     /// # Errors

@@ -80,6 +80,12 @@ struct Row<'e> {
 }
 
 impl Row<'_> {
+    /// Returns the message of the version, or else that of the entry.
+    fn message(&self) -> Option<&String> {
+        let own = Some(&self.entry.message).filter(|message| !message.is_empty());
+        self.manifest.map(|manifest| &manifest.message).or(own)
+    }
+
     fn json(&self) -> serde_json::Value {
         let Self { entry, manifest } = self;
         json!({
@@ -93,7 +99,7 @@ impl Row<'_> {
             "hold": entry.target(DEFAULT_RING).hold.as_ref().map(hold_json),
             "floor": entry.floor.0,
             "writer": entry.writer,
-            "message": manifest.map(|manifest| &manifest.message),
+            "message": self.message(),
             "changes": manifest.map(changes_json),
         })
     }
@@ -115,7 +121,7 @@ impl Row<'_> {
             hold.unwrap_or_default(),
             entry.writer.clone(),
             manifest.map(changes_text).unwrap_or_default(),
-            manifest.map(|manifest| manifest.message.clone()).unwrap_or_default(),
+            self.message().cloned().unwrap_or_default(),
         ]
     }
 }

@@ -36,11 +36,14 @@ pub struct Pin {
 /// Release the consumers, which move to the newest version and follow again
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
-  hollowcast unpin ./data/airports")]
+  hollowcast unpin ./data/airports --message 'prices are correct again'")]
 pub struct Unpin {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
+    /// Why consumers are released; `log` shows it
+    #[arg(long, default_value = "", hide_default_value = true, value_name = "WHY")]
+    message: String,
 }
 
 impl Pin {
@@ -64,7 +67,8 @@ impl Unpin {
     /// Releases the consumers.
     pub async fn run(&self, common: &Common) -> Result<u8> {
         let dataset = self.dataset.open(common)?;
-        let decided = operator(&dataset).bus(&bus::open(common)?).unpin(DEFAULT_RING).await?;
+        let mut operator = operator(&dataset).message(&self.message)?.bus(&bus::open(common)?);
+        let decided = operator.unpin(DEFAULT_RING).await?;
         bus::warn_if_missing(common, &dataset);
         report(&decided, common, |target, is_new| match is_new {
             true => format!("released; consumers go to version {}\n", target.version()),

@@ -32,13 +32,17 @@ pub struct Retain {
     /// Print the objects without deleting them
     #[arg(long)]
     dry_run: bool,
+    /// Why versions are deleted; `log` shows it
+    #[arg(long, default_value = "", hide_default_value = true, value_name = "WHY")]
+    message: String,
 }
 
 impl Retain {
     /// Deletes old versions, or lists them in a dry run.
     pub async fn run(&self, common: &Common) -> Result<u8> {
         let policy = RetentionPolicy { versions: self.keep, max_age: self.max_age.into() };
-        let mut retention = Retention::new(&self.dataset.open(common)?, user_and_host(), policy);
+        let mut retention =
+            Retention::new(&self.dataset.open(common)?, user_and_host(), policy).message(&self.message)?;
         let retained = if self.dry_run { retention.plan().await? } else { retention.run(&*bars()).await? };
         self.explain(&retained);
         if common.json {

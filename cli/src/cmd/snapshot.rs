@@ -28,13 +28,17 @@ pub struct Snapshot {
     /// The version [default: the newest]
     #[arg(long)]
     version: Option<u64>,
+    /// Why the snapshot is added; `log` shows it
+    #[arg(long, default_value = "", hide_default_value = true, value_name = "WHY")]
+    message: String,
 }
 
 impl Snapshot {
     /// Writes the snapshot and records it in the log.
     pub async fn run(&self, common: &Common) -> Result<u8> {
         let Session { loader } = Session::open(&self.dataset.open(common)?, common)?;
-        let mut builder = SnapshotBuilder::new(loader, user_and_host(), Compression::default());
+        let mut builder =
+            SnapshotBuilder::new(loader, user_and_host(), Compression::default()).message(&self.message)?;
         let built = builder.build(self.version.map(Version)).await?;
         let (snapshot, is_new) = (built.snapshot(), matches!(built, SnapshotOutcome::Added(_)));
         if common.json {

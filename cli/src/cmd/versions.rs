@@ -254,6 +254,7 @@ mod tests {
             nonce: Nonce([0; 16]),
             at: SystemTime::UNIX_EPOCH,
             writer: String::new(),
+            message: String::new(),
             recent: Vec::new(),
             previous: None,
             signatures: Vec::new(),

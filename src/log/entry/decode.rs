@@ -70,6 +70,7 @@ fn read(bytes: &[u8], sequence: Sequence) -> Result<LogEntry, Fault> {
         nonce: Nonce(sixteen("nonce", root.get_nonce()?)?),
         at: at.ok_or_else(|| MessageFault::new("time", "a valid time", root.get_at_ms().to_string()))?,
         writer: text("writer", root.get_writer()?)?,
+        message: text("message", root.get_message()?)?,
         recent: read_recent(root.get_recent()?)?,
         previous: root.has_previous().then(|| read_hash(root.get_previous()?)).transpose()?,
         signatures: root.get_signatures()?.iter().map(read_signature).collect::<Result<_, _>>()?,

@@ -53,6 +53,9 @@ fn write_identity(mut root: entry::Builder<'_>, entry: &LogEntry) {
     root.set_nonce(&entry.nonce.0);
     root.set_at_ms(milliseconds(entry.at));
     root.set_writer(&entry.writer);
+    if !entry.message.is_empty() {
+        root.set_message(&entry.message);
+    }
     root.set_recent(&entry.recent.iter().flat_map(|nonce| nonce.0).collect::<Vec<_>>());
     if let Some(previous) = entry.previous {
         write_hash(root.reborrow().init_previous(), previous);

@@ -39,6 +39,7 @@ pub(in crate::log) fn entry() -> LogEntry {
         nonce: nonce(b'd'),
         at: SystemTime::UNIX_EPOCH + Duration::from_millis(1_767_225_600_123),
         writer: "host:77".to_owned(),
+        message: String::new(),
         recent: vec![nonce(b'c'), nonce(b'b'), nonce(b'a')],
         previous: Some(ContentHash([b'p'; 16])),
         signatures: vec![Signature { key: b"key".to_vec(), bytes: b"signed".to_vec() }],

@@ -44,6 +44,7 @@ fn first_entry(dataset: DatasetId, nonce: Nonce) -> LogEntry {
         nonce,
         at: SystemTime::UNIX_EPOCH,
         writer: String::new(),
+        message: String::new(),
         recent: Vec::new(),
         previous: None,
         signatures: Vec::new(),
