@@ -14,7 +14,7 @@ use crate::wire::{StructReader, record_hash, row_equals};
 pub(super) struct Changes {
     /// The state that the changes apply to: the newest version under the schema of the next one. It has no records across a break.
     pub(super) parent: Arc<State>,
-    /// The number of records of each type in the newest version, as far as it is known.
+    /// The number of records of each type in the newest version, as far as it is known. Dropped types are left out.
     pub(super) counts_before: Vec<(String, u64)>,
     /// In the order of the tables.
     pub(super) types: Vec<TypeChange>,

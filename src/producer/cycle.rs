@@ -13,13 +13,9 @@ use super::writer::CycleWriter;
 use super::{ChangeWriter, CycleKind, CycleOutcome, CycleStep, Producer, ProducerError, Writer};
 use crate::error::Result;
 use crate::format::{FinishedBlob, Tags, ensure_storable};
-use crate::identifiers::KeySeed;
 use crate::log::Refusal;
 use crate::progress::{Stage, Unit};
 use crate::workers;
-
-/// Key seeds that are tried if two keys have the same hash.
-const SEEDS: usize = 4;
 
 /// Options of one cycle.
 #[derive(Clone, Debug, Default)]
@@ -37,6 +33,11 @@ pub struct CycleOptions {
     /// A break is published as a snapshot without a delta. It carries no records over, and replaces the schema of the dataset by that of the
     /// producer.
     pub accept_break: bool,
+    /// Removes these types from the dataset, with their records. A type that the dataset does not have is no error.
+    ///
+    /// If the producer's schema has such a type, a full cycle states it anew, with any fields and any key. That version has a snapshot and no
+    /// delta, but other types can be carried over.
+    pub drop_types: Vec<String>,
     /// Holds the version back for this reason: it is published, but consumers stay where they are until an operator pins or releases them.
     pub hold_back: Option<String>,
 }
@@ -138,10 +139,7 @@ impl Producer {
     ) -> Result<CycleOutcome> {
         ensure_storable("the message", &options.message)?;
         self.refresh().await?;
-        let baseline = self.newest.baseline(&self.settings.schema, options.accept_break)?;
-        if let (CycleKind::Incremental, Some(reason)) = (kind, &baseline.break_reason) {
-            return Err(ProducerError::BreakByChanges { reason: reason.clone() }.into());
-        }
+        let baseline = self.newest.baseline(kind, &self.settings.schema, &options)?;
         let writer = populate(self.begin_populate(kind, baseline))?;
         self.complete(options, writer, None).await
     }
@@ -163,7 +161,7 @@ impl Producer {
     /// Runs the stages after the records are stated. A rollback names the content that it restores.
     pub(super) fn complete(
         &mut self,
-        mut options: CycleOptions,
+        options: CycleOptions,
         writer: CycleWriter,
         restored: Option<RestoredContent>,
     ) -> BoxFuture<'_, Result<CycleOutcome>> {
@@ -173,19 +171,8 @@ impl Producer {
             let progress = self.loader.progress();
             progress.stage(Stage { name: "comparing and encoding", unit: Unit::Records, total: None });
             let (due, due_later) = self.snapshot_due(options.snapshot);
-            let random = &self.log.dataset().environment().random;
-            let preparation = Preparation {
-                published: Arc::clone(self.state()),
-                is_break: baseline.break_reason.is_some(),
-                parent: baseline.parent,
-                counts_before: self.newest.counts(),
-                segments: self.loader.segments().clone(),
-                blobs: self.settings.blobs.clone(),
-                tags: std::mem::take(&mut options.tags),
-                allow_empty: options.allow_empty,
-                snapshot: due,
-                seeds: (0..SEEDS).map(|_| KeySeed(random.next_u64())).collect(),
-            };
+            let preparation =
+                Preparation::new(&self.settings, &self.loader, &self.newest, baseline, &options, due);
             let Some((prepared, changes)) = workers::run(move || preparation.run(records)).await? else {
                 // Another producer may have claimed the dataset or published a version meanwhile.
                 self.restore().await?;

@@ -56,6 +56,11 @@ pub enum ProducerError {
     /// A break without records.
     #[error("the cycle states no records; allow empty types (`--allow-empty`) to publish an empty dataset")]
     NothingStated,
+    /// A cycle drops all types.
+    #[error(
+        "the last type of a dataset cannot be dropped; publish another type with this version, or delete the dataset"
+    )]
+    NoTypeLeft,
     /// The log was deleted while the producer was running.
     #[error(
         "the log of dataset {dataset} has been deleted; start a new producer to create the dataset again"
@@ -155,7 +160,7 @@ fn lines(verdicts: &[Verdict]) -> String {
 }
 
 /// Returns each finding as text, with the name of its validator.
-fn findings(verdicts: &[Verdict]) -> impl Iterator<Item = String> {
+pub(super) fn findings(verdicts: &[Verdict]) -> impl Iterator<Item = String> {
     verdicts.iter().flat_map(|verdict| {
         verdict.findings.iter().map(|finding| format!("{}: {finding}", verdict.validator))
     })

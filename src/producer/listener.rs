@@ -38,6 +38,8 @@ pub struct Publication {
     pub manifest: ManifestReference,
     /// For each type its name, its number of records, and how many of them changed.
     pub types: Vec<(String, u64, ChangeCounts)>,
+    /// The types of the previous version that it no longer has.
+    pub dropped_types: Vec<String>,
     /// Sizes of its blobs.
     pub bytes: PublishedBytes,
 }

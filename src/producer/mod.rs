@@ -45,6 +45,7 @@ mod background_snapshot;
 mod builder;
 mod compare;
 mod cycle;
+mod dry_run;
 mod error;
 mod listener;
 mod newest;
@@ -72,6 +73,7 @@ pub use crate::log::liveness::TakeoverPolicy;
 pub use crate::store::Writers;
 pub use builder::ProducerBuilder;
 pub use cycle::CycleOptions;
+pub use dry_run::DryRun;
 pub use error::ProducerError;
 pub use listener::{
     CycleEvent, CycleKind, CycleListener, CycleOutcome, CycleStage, CycleStep, Publication, PublishedBytes,
@@ -81,7 +83,7 @@ pub use snapshot_policy::DEFAULT_SNAPSHOT_EVERY;
 pub use standby::Standby;
 pub use validate::{
     Candidate, ChangedRecord, ChangedRecords, Check, CountChange, DanglingReferences, Finding, Limit,
-    MAX_EXAMPLES, MinimumCount, Validator, Verdict,
+    MAX_EXAMPLES, MinimumCount, RemovedKeys, Validator, Verdict,
 };
 pub use writer::{ChangeWriter, Writer};
 

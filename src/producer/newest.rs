@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use super::ProducerError;
 use super::builder::Settings;
+use super::{CycleKind, CycleOptions, ProducerError};
 use crate::error::{Error, ErrorKind, Result};
 use crate::format::{Manifest, ManifestReference};
-use crate::identifiers::KeySeed;
+use crate::identifiers::{DatasetId, KeySeed, Version};
 use crate::loader::{Loaded, REPLANS, VersionLoader};
 use crate::log::{LogEntry, Ownership, Tail};
 use crate::schema::{Compatibility, Schema};
@@ -56,13 +56,48 @@ impl Newest {
     }
 
     /// Returns the baseline for a version with `schema`. Fails if that version has to be a break which is not accepted (keeps semantics 25).
-    pub(super) fn baseline(&self, schema: &Schema, accept_break: bool) -> Result<Baseline, ProducerError> {
-        let (state, version) = (&self.state, self.state.version());
+    pub(super) fn baseline(
+        &self,
+        kind: CycleKind,
+        schema: &Schema,
+        options: &CycleOptions,
+    ) -> Result<Baseline> {
+        let mut dropped = options.drop_types.clone();
+        dropped.retain(|name| self.state.table(name).is_some());
+        let mut baseline = self.continued(self.without_types(&dropped)?, schema, options.accept_break)?;
+        if let Some(name) = dropped.iter().find(|name| schema.find_type(name).is_some()) {
+            baseline.break_reason.get_or_insert_with(|| format!("type {name} is stated anew"));
+        }
+        if let (CycleKind::Incremental, Some(reason)) = (kind, &baseline.break_reason) {
+            return Err(ProducerError::BreakByChanges { reason: reason.clone() }.into());
+        }
+        if !dropped.is_empty() && baseline.parent.tables().is_empty() {
+            return Err(ProducerError::NoTypeLeft.into());
+        }
+        Ok(baseline)
+    }
+
+    fn without_types(&self, names: &[String]) -> Result<Arc<State>> {
+        if names.is_empty() {
+            return Ok(Arc::clone(&self.state));
+        }
+        let schema = Arc::new(self.state.schema().without_types(names)?);
+        Ok(Arc::new(State::clone(&self.state).with_schema(schema)))
+    }
+
+    /// Returns the baseline that continues `state` with `schema`.
+    fn continued(
+        &self,
+        state: Arc<State>,
+        schema: &Schema,
+        accept_break: bool,
+    ) -> Result<Baseline, ProducerError> {
+        let version = state.version();
         let reason = match state.schema().compatibility(schema) {
             _ if self.is_unreadable => format!("the newest version, {version}, cannot be read"),
-            Compatibility::Same => return Ok(Baseline { parent: Arc::clone(state), break_reason: None }),
+            Compatibility::Same => return Ok(Baseline { parent: state, break_reason: None }),
             Compatibility::Extends(schema) => {
-                let parent = State::clone(state).with_schema(Arc::new(schema));
+                let parent = State::clone(&state).with_schema(Arc::new(schema));
                 return Ok(Baseline { parent: Arc::new(parent), break_reason: None });
             }
             Compatibility::Break(reasons) => format!("incompatible schema: {}", reasons.join("; ")),
@@ -104,6 +139,24 @@ pub(super) async fn restore(
             None => return Ok((unreadable(settings, loader, &entry, failure).await?, entry)),
         }
         replans += 1;
+    }
+}
+
+/// Loads the newest version without a claim. The dataset need not exist.
+pub(super) async fn read(
+    settings: &Settings,
+    loader: &VersionLoader,
+    loaded: Option<&Loaded>,
+    tail: &mut Tail,
+) -> Result<Newest> {
+    let Some(entry) = tail.find().await?.map(|found| found.entry.clone()) else {
+        let schema = Arc::new(settings.schema.clone());
+        let state = Arc::new(State::without_records(DatasetId([0; 16]), Version::NONE, KeySeed(0), schema));
+        return Ok(Newest { state, reference: None, manifest: None, is_unreadable: false });
+    };
+    match load(settings, loader, loaded, &entry).await {
+        Ok(newest) => Ok(newest),
+        Err(failure) => unreadable(settings, loader, &entry, failure).await,
     }
 }
 

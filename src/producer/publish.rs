@@ -27,7 +27,7 @@ impl Producer {
         options: CycleOptions,
         restores: Option<Version>,
     ) -> Result<Publication> {
-        let Prepared { state, blobs: Blobs { delta, reverse, snapshot }, counts } = prepared;
+        let Prepared { state, blobs: Blobs { delta, reverse, snapshot }, counts, dropped_types } = prepared;
         let (old, version) = (self.version(), state.version());
         let attempt = Attempt(self.log.dataset().environment().random.next_u64());
         let blobs = [
@@ -51,7 +51,7 @@ impl Producer {
         self.newest = Loaded { state, reference, manifest: Some(Arc::new(manifest)) }.into();
         self.tracker.reach(CycleStep::Committed { version });
         self.settings.announcer.tell(&self.entry).await;
-        Ok(Publication { version, manifest: reference, types, bytes })
+        Ok(Publication { version, manifest: reference, types, dropped_types, bytes })
     }
 
     /// Uploads blobs and manifest. At the same time, finds the tail for the commit, and waits for the first heartbeat.

@@ -16,8 +16,8 @@ use crate::workers;
 impl Producer {
     /// Publishes the content and the tags of `version` as the next version, with a snapshot (keeps semantics 21).
     ///
-    /// Equal fingerprints prove that the content is the same. Fields that were added since get their defaults. An interrupted rollback can be
-    /// repeated.
+    /// Equal fingerprints prove that the content is the same. Types that were added since are dropped, and fields that were added since get
+    /// their defaults. An interrupted rollback can be repeated.
     ///
     /// To have consumers back at once, before the new version is published, pin them with [`Operator::pin`](crate::Operator::pin) first.
     ///
@@ -52,10 +52,12 @@ impl Producer {
         self.refresh().await?;
         let chain = Chain::at(self.log.dataset(), self.entry.clone());
         let old = self.loader.load(&chain, Some(version), self.newest.loaded().as_ref()).await?.state;
-        let baseline = self.newest.baseline(old.schema(), options.accept_break)?;
+        let names = self.newest.counts().into_iter().map(|(name, _)| name);
+        let drop_types = names.filter(|name| old.table(name).is_none()).collect();
         let mut tags = old.tags().clone();
         tags.extend(options.tags);
-        let options = CycleOptions { tags, allow_empty: true, snapshot: true, ..options };
+        let options = CycleOptions { tags, allow_empty: true, snapshot: true, drop_types, ..options };
+        let baseline = self.newest.baseline(CycleKind::Rollback(version), old.schema(), &options)?;
         let restored = RestoredContent { version, fingerprint: old.fingerprint() };
         let writer = self.begin_populate(CycleKind::Rollback(version), baseline);
         let writer = workers::run(move || copy(&old, writer)).await?;

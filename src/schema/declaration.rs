@@ -239,6 +239,11 @@ impl Schema {
         SchemaDeclaration { types: types.collect(), structs: structs.collect(), enums: enums.collect() }
     }
 
+    /// Returns the schema without these record types, and without the structs and enums that only they contain.
+    pub fn without_types(&self, type_names: &[String]) -> Result<Self, SchemaError> {
+        self.with_types(|name| type_names.iter().all(|dropped| dropped != name))
+    }
+
     /// Returns the schema of the record types whose names are chosen, without the structs and enums that only other types contain.
     pub(crate) fn with_types(&self, is_chosen: impl Fn(&str) -> bool) -> Result<Self, SchemaError> {
         let mut declaration = self.to_declaration();

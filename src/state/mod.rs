@@ -120,7 +120,7 @@ impl State {
         self
     }
 
-    /// Replaces the schema by one that extends it. New types get empty tables.
+    /// Replaces the schema by a compatible one. New types get empty tables, and types that it lacks lose theirs.
     #[must_use]
     pub(crate) fn with_schema(mut self, schema: Arc<Schema>) -> Self {
         let types = (0..schema.types().len() as u32).map(TypeIndex);

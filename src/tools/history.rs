@@ -353,7 +353,9 @@ async fn delta_effect(
     }
     let (back, manifest) =
         tokio::join!(loader.key_change(&reverse, type_name, key), history.manifest_of(link));
-    let change = KeyChange { is_changed: forward.is_changed, ..back? };
+    let mut change = back?;
+    // Only the delta has the records of a new type, and only the reverse delta those of a dropped one.
+    change.is_changed |= forward.is_changed;
     Ok(DeltaEffect { change, manifest: manifest.ok() })
 }
 

@@ -3,11 +3,12 @@
 use std::sync::Arc;
 
 use super::super::compare::StripedRecord;
-use super::{Preparation, ProducerError, TypeChange};
+use super::{Preparation, ProducerError, StagedRecords, TypeChange};
 use crate::format::{BlobDescription, BlobKind, BlobWriter, FinishedBlob, Tags, TypeTransition};
 use crate::identifiers::Version;
+use crate::producer::CycleKind;
 use crate::schema::Schema;
-use crate::state::{EncodeError, Position, Section, State, Step, TableEncoder, TypeStep, put_row};
+use crate::state::{EncodeError, Position, Section, State, Step, Table, TableEncoder, TypeStep, put_row};
 use crate::wire::StructReader;
 
 impl Preparation {
@@ -30,14 +31,12 @@ impl Preparation {
             });
             // The older schema has no new types, so the reverse delta has nothing to remove from them.
             if self.published.table(table.name()).is_some() {
-                backward.push(TypeStep {
-                    name: table.name().to_owned(),
-                    from: change.fingerprint,
-                    to: table.fingerprint(),
-                    records: table.len(),
-                    sections: encode_reverse(change, encoder(&reverse))?,
-                });
+                backward.push(reverse_step(change, encoder(&reverse))?);
             }
+        }
+        // The schema of the delta is enough to drop a type, but the reverse delta needs all of its records.
+        for table in self.dropped().filter(|table| !table.is_empty()) {
+            backward.push(self.restore(table, &reverse)?);
         }
         let (old, new) = (&self.published, self.version());
         let forward = self.step(new, self.parent.schema(), &self.tags, forward);
@@ -47,9 +46,16 @@ impl Preparation {
         Ok([(forward, delta), (backward, reverse)])
     }
 
+    /// Encodes the step that adds all records of `table` to an empty table.
+    fn restore(&self, table: &Table, reverse: &BlobWriter) -> Result<TypeStep, ProducerError> {
+        let removal = TypeChange::between(table, StagedRecords::new(CycleKind::Full, table, None));
+        let removal = removal.map_err(|error| ProducerError::record(table.name(), error))?;
+        Ok(reverse_step(&removal, TableEncoder { table, segments: &self.segments, blob: Some(reverse) })?)
+    }
+
     fn step(&self, to: Version, schema: &Arc<Schema>, tags: &Tags, types: Vec<TypeStep>) -> Step {
-        let is_extended = !Arc::ptr_eq(self.published.schema(), self.parent.schema());
-        let schema = is_extended.then(|| Arc::clone(schema));
+        let is_changed = !Arc::ptr_eq(self.published.schema(), self.parent.schema());
+        let schema = is_changed.then(|| Arc::clone(schema));
         Step { to, seed: self.parent.seed(), schema, tags: tags.clone(), types }
     }
 }
@@ -59,10 +65,17 @@ fn encode(change: &TypeChange, encoder: TableEncoder<'_>) -> Result<Vec<Arc<Sect
     encoder.write_changes(&change.forward, words, |record, row| row(change.message(*record)))
 }
 
-fn encode_reverse(change: &TypeChange, encoder: TableEncoder<'_>) -> Result<Vec<Arc<Section>>, EncodeError> {
+fn reverse_step(change: &TypeChange, encoder: TableEncoder<'_>) -> Result<TypeStep, EncodeError> {
     let table = encoder.table;
     let words = |position: &Position| table.words_of(table.row(*position).reader());
-    encoder.write_changes(&change.reverse(), words, |position, row| put_row(table, *position, row))
+    Ok(TypeStep {
+        name: table.name().to_owned(),
+        from: change.fingerprint,
+        to: table.fingerprint(),
+        records: table.len(),
+        sections: encoder
+            .write_changes(&change.reverse(), words, |position, row| put_row(table, *position, row))?,
+    })
 }
 
 /// Applies both steps to `published`, and returns the state between them (keeps semantics 8).

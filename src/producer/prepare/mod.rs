@@ -7,16 +7,22 @@ mod tests;
 
 use std::sync::Arc;
 
+use super::builder::Settings;
 use super::compare::{Changes, TypeChange};
+use super::newest::{Baseline, Newest};
 use super::snapshot_policy::SnapshotDue;
 use super::staged_records::StagedRecords;
-use super::{ProducerError, PublishedBytes};
+use super::{CycleOptions, ProducerError, PublishedBytes};
 use crate::cache::SegmentStore;
 use crate::format::sections::changes::ChangeCounts;
 use crate::format::{BlobWriterOptions, FinishedBlob, Tags};
 use crate::identifiers::{KeySeed, Version};
-use crate::state::State;
+use crate::loader::VersionLoader;
+use crate::state::{State, Table};
 pub(super) use snapshot::snapshot_of;
+
+/// Key seeds that are tried if two keys have the same hash.
+const SEEDS: usize = 4;
 
 /// A version that is ready for the upload.
 pub(super) struct Prepared {
@@ -25,6 +31,7 @@ pub(super) struct Prepared {
     pub(super) blobs: Blobs<FinishedBlob>,
     /// The name of each type and its numbers of changed records.
     pub(super) counts: Vec<(String, ChangeCounts)>,
+    pub(super) dropped_types: Vec<String>,
 }
 
 /// The blobs of a version: as files before the upload, as references after it.
@@ -64,13 +71,39 @@ pub(super) struct Preparation {
 }
 
 impl Preparation {
+    pub(super) fn new(
+        settings: &Settings,
+        loader: &VersionLoader,
+        newest: &Newest,
+        baseline: Baseline,
+        options: &CycleOptions,
+        snapshot: SnapshotDue,
+    ) -> Self {
+        let Baseline { parent, break_reason } = baseline;
+        let mut counts_before = newest.counts();
+        counts_before.retain(|(name, _)| parent.table(name).is_some() || !options.drop_types.contains(name));
+        let random = &loader.dataset().environment().random;
+        Self {
+            published: Arc::clone(&newest.state),
+            parent,
+            is_break: break_reason.is_some(),
+            counts_before,
+            segments: loader.segments().clone(),
+            blobs: settings.blobs.clone(),
+            tags: options.tags.clone(),
+            allow_empty: options.allow_empty,
+            snapshot,
+            seeds: (0..SEEDS).map(|_| KeySeed(random.next_u64())).collect(),
+        }
+    }
+
     /// Prepares the next version. Returns `None` if nothing changed (keeps semantics 2).
     pub(super) fn run(
-        self,
+        &self,
         stated: Vec<StagedRecords>,
     ) -> Result<Option<(Prepared, Changes)>, ProducerError> {
         let changes = self.compare(stated)?;
-        if !self.is_break && changes.iter().all(TypeChange::is_empty) {
+        if !self.is_break && changes.iter().all(TypeChange::is_empty) && self.dropped().next().is_none() {
             return Ok(None);
         }
         if !self.allow_empty {
@@ -79,9 +112,15 @@ impl Preparation {
         let (state, blobs) = self.encode(&changes)?;
         let counts = self.parent.tables().iter().zip(&changes);
         let counts = counts.map(|(table, change)| (table.name().to_owned(), change.counts())).collect();
-        let prepared = Prepared { state: Arc::new(state), blobs, counts };
-        let Self { parent, counts_before, .. } = self;
+        let dropped_types = self.dropped().map(|table| table.name().to_owned()).collect();
+        let prepared = Prepared { state: Arc::new(state), blobs, counts, dropped_types };
+        let (parent, counts_before) = (Arc::clone(&self.parent), self.counts_before.clone());
         Ok(Some((prepared, Changes { parent, counts_before, types: changes })))
+    }
+
+    /// Returns the tables of the types that the next version no longer has.
+    fn dropped(&self) -> impl Iterator<Item = &Arc<Table>> {
+        self.published.tables().iter().filter(|table| self.parent.table(table.name()).is_none())
     }
 
     fn compare(&self, stated: Vec<StagedRecords>) -> Result<Vec<TypeChange>, ProducerError> {
@@ -93,7 +132,7 @@ impl Preparation {
     }
 
     /// Fails if a type loses all of its records.
-    fn refuse_emptied(&self, changes: &[TypeChange]) -> Result<(), ProducerError> {
+    pub(super) fn refuse_emptied(&self, changes: &[TypeChange]) -> Result<(), ProducerError> {
         let is_empty = |name: &str| {
             let mut types = self.parent.tables().iter().zip(changes);
             !types.any(|(table, change)| table.name() == name && change.count > 0)

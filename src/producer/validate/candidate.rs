@@ -51,6 +51,13 @@ impl<'c> Candidate<'c> {
         &self.changes.counts_before
     }
 
+    /// Returns the number of records that the changes of a type remove; `None` if the type is stated anew or had no records.
+    pub(super) fn removed_count(&self, type_name: &str) -> Option<u64> {
+        let index =
+            self.index_of(type_name).filter(|index| !self.changes.parent.tables()[*index].is_empty())?;
+        Some(self.changes.types[index].counts().removed)
+    }
+
     /// Returns the index of a type among the tables of the new state.
     pub(super) fn index_of(&self, type_name: &str) -> Option<usize> {
         self.after.tables().iter().position(|table| table.name() == type_name)

@@ -4,6 +4,7 @@ mod candidate;
 mod counts;
 mod custom;
 mod dangling;
+mod removed_keys;
 mod verdict;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -20,6 +21,7 @@ pub use candidate::{Candidate, ChangedRecord};
 pub use counts::{CountChange, Limit, MinimumCount};
 pub use custom::{ChangedRecords, Check};
 pub use dangling::DanglingReferences;
+pub use removed_keys::RemovedKeys;
 pub use verdict::{Finding, MAX_EXAMPLES, Verdict};
 
 /// Judges each version before it is uploaded, and can refuse it.

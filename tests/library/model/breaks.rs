@@ -7,6 +7,7 @@ use hollowcast::store::{ObjectKind, ObjectName};
 use super::chain::Chain;
 use super::content::{Content, KnownVersion};
 use super::editions::SchemaForm;
+use super::kind::Growth;
 
 /// Whether there is a break between two versions, in either direction.
 pub(crate) fn crosses_break(versions: &[KnownVersion], from: usize, to: usize) -> bool {
@@ -36,6 +37,28 @@ impl Chain {
             }
             _ => form,
         }
+    }
+
+    /// The growth of each type in the newest version; `None` for all if a version with a schema of `form` does not continue it.
+    pub(crate) fn growths_before(&self, form: SchemaForm) -> Vec<Option<Growth>> {
+        match self.versions.last() {
+            Some(newest) if !self.is_break(form) => newest.growths.clone(),
+            _ => vec![None; self.editions.edition(form).shape.types.len()],
+        }
+    }
+
+    /// The growth of each type in the next version. A rollback keeps only the types of the `restored` version.
+    pub(crate) fn growths_of_next(
+        &self,
+        form: SchemaForm,
+        restored: Option<&[Option<Growth>]>,
+    ) -> Vec<Option<Growth>> {
+        let types = self.editions.edition(form).shape.types.iter().zip(self.growths_before(form));
+        let growths = types.enumerate().map(|(number, (record_type, before))| match restored {
+            Some(restored) => restored[number].and(before.max(restored[number])),
+            None => before.max((record_type.since <= form.growth).then_some(form.growth)),
+        });
+        growths.collect()
     }
 
     /// Damages the newest version in the store, and publishes a break after it.

@@ -7,6 +7,7 @@ use hollowcast::identifiers::Fingerprint;
 
 use super::choices::Choices;
 use super::editions::SchemaForm;
+use super::kind::Growth;
 use super::record::Record;
 
 /// For each type, its records by their identity (see `KeyShape::identity`).
@@ -44,6 +45,8 @@ pub(crate) struct KnownVersion {
     pub(crate) content: Content,
     /// Form of the dataset's schema.
     pub(crate) form: SchemaForm,
+    /// The growth of each type; `None` if the version lacks it. It differs from that of `form` after a rollback has dropped the type.
+    pub(crate) growths: Vec<Option<Growth>>,
     /// Whether the version has no delta.
     pub(crate) is_break: bool,
     /// Whether the store still has everything that the version needs.

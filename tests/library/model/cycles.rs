@@ -72,12 +72,12 @@ impl Chain {
         let [Some(one), Some(other)] = places else { return };
         let known = if self.is_break(one.form) { one } else { other };
         let (version, content, form) = (Version(known.number), known.content.clone(), known.form);
-        let mut tags = known.tags.clone();
+        let (mut tags, restored) = (known.tags.clone(), Some(known.growths.clone()));
         // The schema is that of the older version, whatever the producer's own is.
         let is_break = self.is_break(form);
         let options = self.options(is_break);
         tags.extend(options.tags.clone());
-        let expected = Expected { tags, ..Expected::of(&content, form, &options) };
+        let expected = Expected { tags, restored, ..Expected::of(&content, form, &options) };
         let is_accepted = options.accept_break;
         let outcome = self.producer().rollback_with(version, options).await;
         if is_break && !is_accepted {

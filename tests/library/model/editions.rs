@@ -128,11 +128,10 @@ impl Edition {
         let place = format!("version {} by {route}", expected.number);
         assert_eq!(state.version().0, expected.number, "{place}");
         assert_eq!(*state.tags(), expected.tags, "{place}");
-        let loaded = self.shape.types.iter().filter(|record_type| {
-            record_type.since <= expected.form.growth
-                && types.is_none_or(|types| types.contains(&record_type.name))
-        });
-        let loaded: BTreeSet<&str> = loaded.map(|record_type| record_type.name.as_str()).collect();
+        let present = self.shape.types.iter().zip(&expected.growths).filter(|(_, growth)| growth.is_some());
+        let names = present.map(|(record_type, _)| record_type.name.as_str());
+        let loaded: BTreeSet<&str> =
+            names.filter(|name| types.is_none_or(|types| types.contains(*name))).collect();
         assert_eq!(
             state.tables().iter().map(|table| table.name()).collect::<BTreeSet<_>>(),
             loaded,
@@ -141,7 +140,7 @@ impl Edition {
         for (number, record_type) in self.shape.types.iter().enumerate() {
             let Some(table) = state.table(&record_type.name) else { continue };
             let place = format!("{} of {place}", record_type.name);
-            let reader = RecordReader::new(state, record_type, expected.form.growth);
+            let reader = RecordReader::new(state, record_type, expected.growths[number].expect("a type"));
             let records = &expected.content.0[number];
             assert_eq!(table.len(), records.len() as u64, "number of records, {place}");
             assert_eq!(table.fingerprint(), expected.type_fingerprints[number], "fingerprint of {place}");

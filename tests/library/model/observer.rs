@@ -73,9 +73,9 @@ impl Observer {
 
     /// Starts the consumer with random settings. That ends a pin.
     async fn start(&mut self, context: &Context<'_>, choices: &mut Choices, tally: &mut Tally) -> Consumer {
-        let form = context.versions[context.versions.len() - 1].form;
-        let types = context.editions.edition(form).shape.types.iter();
-        let known = types.filter(|record_type| record_type.since <= form.growth);
+        let newest = &context.versions[context.versions.len() - 1];
+        let types = context.editions.edition(newest.form).shape.types.iter().zip(&newest.growths);
+        let known = types.filter_map(|(record_type, growth)| growth.and(Some(record_type)));
         self.ring = if choices.chance(30) { CANARY } else { "" };
         self.types = choices.chance(60).then(|| {
             known.filter(|_| choices.chance(60)).map(|record_type| record_type.name.clone()).collect()

@@ -9,6 +9,7 @@ use hollowcast::{Error, ErrorKind};
 use super::chain::Chain;
 use super::content::{Content, Counts, KnownVersion};
 use super::editions::SchemaForm;
+use super::kind::Growth;
 
 /// The expected version.
 pub(crate) struct Expected {
@@ -16,13 +17,15 @@ pub(crate) struct Expected {
     pub(crate) form: SchemaForm,
     pub(crate) tags: Tags,
     pub(crate) is_held_back: bool,
+    /// The growths of the version that a rollback restores.
+    pub(crate) restored: Option<Vec<Option<Growth>>>,
 }
 
 impl Expected {
     /// The version of a cycle with these options, which publishes `content` with a schema of `form`.
     pub(crate) fn of(content: &Content, form: SchemaForm, options: &CycleOptions) -> Self {
         let (tags, is_held_back) = (options.tags.clone(), options.hold_back.is_some());
-        Self { content: content.clone(), form, tags, is_held_back }
+        Self { content: content.clone(), form, tags, is_held_back, restored: None }
     }
 }
 
@@ -39,12 +42,14 @@ impl Chain {
 
     /// Compares the outcome of a cycle with the expected version, and remembers the version.
     pub(crate) fn expect(&mut self, outcome: Result<CycleOutcome, Error>, expected: Expected) {
-        let Expected { content, form, tags, is_held_back } = expected;
+        let Expected { content, form, tags, is_held_back, restored } = expected;
+        let growths = self.growths_of_next(form, restored.as_deref());
+        let drops = self.growths_before(form).iter().zip(&growths).any(|(before, after)| before > after);
         let (before, is_break) = (self.baseline(form), self.is_break(form));
         let outcome = outcome.unwrap_or_else(|error| panic!("version {}: {error}", self.newest() + 1));
         assert_eq!(
             matches!(outcome, CycleOutcome::Unchanged(_)),
-            !is_break && before == content,
+            !is_break && !drops && before == content,
             "{outcome:?}"
         );
         let CycleOutcome::Published(publication) = outcome else {
@@ -52,6 +57,7 @@ impl Chain {
             self.tally.count("unchanged");
             return self.check_producer("changing nothing");
         };
+        assert_eq!(!publication.dropped_types.is_empty() && !is_break, drops);
         assert_eq!(publication.version.0, self.newest() + 1);
         for (name, records, counts) in &publication.types {
             let number = self.editions.edition(form).shape.find(name);
@@ -83,6 +89,7 @@ impl Chain {
             number,
             content,
             form,
+            growths,
             is_break,
             is_readable: true,
             has_snapshot,

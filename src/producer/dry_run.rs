@@ -1,0 +1,105 @@
+//! Runs a cycle up to its validators, without a claim and without an upload.
+
+use std::sync::Arc;
+
+use futures::FutureExt;
+use futures::future::BoxFuture;
+
+use super::error::findings;
+use super::newest::{self, Newest};
+use super::prepare::Preparation;
+use super::snapshot_policy::SnapshotDue;
+use super::validate::judge;
+use super::writer::CycleWriter;
+use super::{ChangeWriter, CycleKind, CycleOptions, Standby, Writer};
+use crate::error::Result;
+use crate::state::State;
+use crate::workers;
+
+/// The result that a cycle would have. [`Difference::between`](crate::tools::Difference::between) compares its states.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct DryRun {
+    /// The newest version. It has no records if there is none, or if it cannot be read.
+    pub before: Arc<State>,
+    /// The next version; the newest one if nothing would change.
+    pub after: Arc<State>,
+    /// The reasons why checks would refuse the version.
+    pub findings: Vec<String>,
+}
+
+impl Standby {
+    /// Returns the result that [`Producer::cycle_with`](super::Producer::cycle_with) would have.
+    ///
+    /// Writes nothing to the store and does not claim the dataset, so it works beside a live producer. Listeners are not called.
+    ///
+    /// # Errors
+    /// `Invalid` if a record or the schema is refused; otherwise the reason why the newest version cannot be read.
+    pub async fn dry_run(
+        &mut self,
+        options: CycleOptions,
+        populate: impl FnOnce(&Writer) -> Result<()>,
+    ) -> Result<DryRun> {
+        let (newest, writer) = self.begin_dry_run(CycleKind::Full, &options).await?;
+        let writer = Writer(writer);
+        populate(&writer)?;
+        self.complete_dry_run(newest, options, writer.0).await
+    }
+
+    /// Returns the result that [`Producer::incremental_with`](super::Producer::incremental_with) would have.
+    ///
+    /// # Errors
+    /// As [`Standby::dry_run`].
+    pub async fn dry_run_incremental(
+        &mut self,
+        options: CycleOptions,
+        change: impl FnOnce(&ChangeWriter) -> Result<()>,
+    ) -> Result<DryRun> {
+        let (newest, writer) = self.begin_dry_run(CycleKind::Incremental, &options).await?;
+        let writer = ChangeWriter(writer);
+        change(&writer)?;
+        self.complete_dry_run(newest, CycleOptions { allow_empty: true, ..options }, writer.0).await
+    }
+
+    fn begin_dry_run<'a>(
+        &'a mut self,
+        kind: CycleKind,
+        options: &'a CycleOptions,
+    ) -> BoxFuture<'a, Result<(Newest, CycleWriter)>> {
+        async move {
+            let Self { settings, log, loader, loaded } = self;
+            let newest = newest::read(settings, loader, loaded.as_ref(), log.tail()).await?;
+            let baseline = newest.baseline(kind, &settings.schema, options)?;
+            let spool_folder = settings.blobs.temporary_folder.as_deref();
+            Ok((newest, CycleWriter::new(kind, &settings.schema, baseline, spool_folder)))
+        }
+        .boxed()
+    }
+
+    fn complete_dry_run(
+        &self,
+        newest: Newest,
+        options: CycleOptions,
+        writer: CycleWriter,
+    ) -> BoxFuture<'_, Result<DryRun>> {
+        async move {
+            let (baseline, records) = writer.finish()?;
+            let never = SnapshotDue::BeyondDelta(u64::MAX);
+            let preparation =
+                Preparation::new(&self.settings, &self.loader, &newest, baseline, &options, never);
+            // An emptied type becomes a finding beside those of the validators.
+            let preparation = Preparation { allow_empty: true, ..preparation };
+            let (prepared, preparation) = workers::run(move || (preparation.run(records), preparation)).await;
+            let before = newest.state;
+            let Some((prepared, changes)) = prepared? else {
+                return Ok(DryRun { after: Arc::clone(&before), before, findings: Vec::new() });
+            };
+            let emptied = preparation.refuse_emptied(&changes.types).err().filter(|_| !options.allow_empty);
+            let (validators, after) = (self.settings.validators.clone(), prepared.state);
+            let verdicts = judge(validators, Arc::clone(&before), Arc::clone(&after), changes).await;
+            let findings = emptied.iter().map(ToString::to_string).chain(findings(&verdicts)).collect();
+            Ok(DryRun { before, after, findings })
+        }
+        .boxed()
+    }
+}
