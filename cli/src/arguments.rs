@@ -138,6 +138,8 @@ impl FromStr for WaitLimit {
 #[allow(missing_docs)]
 pub enum Verb {
     Publish(Box<cmd::publish::Publish>),
+    Set(Box<cmd::edit::Set>),
+    Delete(Box<cmd::edit::Delete>),
     Get(cmd::get::Get),
     Find(cmd::find::Find),
     Export(cmd::export::Export),

@@ -68,7 +68,8 @@ fn end_with(error: &anyhow::Error) -> ExitCode {
 
 /// Removes suggestions of commands that change a dataset, so that nobody runs one after a typing error.
 fn without_changing_suggestions(mut error: clap::Error) -> clap::Error {
-    const CHANGING: [&str; 6] = ["publish", "pin", "unpin", "rollback", "retain", "snapshot"];
+    const CHANGING: [&str; 8] =
+        ["publish", "set", "delete", "pin", "unpin", "rollback", "retain", "snapshot"];
     if let Some(ContextValue::Strings(mut names)) = error.remove(ContextKind::SuggestedSubcommand) {
         names.retain(|name| !CHANGING.contains(&name.as_str()));
         if names.is_empty() {

@@ -289,11 +289,7 @@ impl Schema {
     }
 
     /// Returns the field at each step of `path`.
-    pub(crate) fn fields_along(
-        &self,
-        structure: StructIndex,
-        path: &FieldPath,
-    ) -> impl Iterator<Item = &Field> {
+    pub fn fields_along(&self, structure: StructIndex, path: &FieldPath) -> impl Iterator<Item = &Field> {
         let mut parent = Some(structure);
         path.0.iter().map(move |step| {
             let parent_index = parent.expect("only groups and structs have inner fields");

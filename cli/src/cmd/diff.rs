@@ -104,22 +104,26 @@ impl Diff {
 }
 
 fn summarize(differences: &[Difference<'_>], as_json: bool) -> Result<()> {
-    let counts = differences.iter().map(|difference| (difference.name, difference.counts()));
-    if as_json {
-        let counts = counts.map(|(name, counts)| {
-            let counts = json!({"added": counts.added, "removed": counts.removed, "changed": counts.changed});
-            (name.to_owned(), counts)
-        });
-        return print_json(&counts.collect::<Map<String, Value>>());
-    }
-    for (name, counts) in counts {
-        let line = format!(
-            "{name}: {} added, {} removed, {} changed\n",
-            counts.added, counts.removed, counts.changed
-        );
-        print(line.as_bytes())?;
-    }
-    Ok(())
+    if as_json { print_json(&summary_json(differences)) } else { print(summary_text(differences).as_bytes()) }
+}
+
+/// Returns the numbers of added, removed and changed records by type.
+pub(super) fn summary_json(differences: &[Difference<'_>]) -> Map<String, Value> {
+    let types = differences.iter().map(|difference| {
+        let counts = difference.counts();
+        let counts = json!({"added": counts.added, "removed": counts.removed, "changed": counts.changed});
+        (difference.name.to_owned(), counts)
+    });
+    types.collect()
+}
+
+/// Returns a line for each type, with its numbers of added, removed and changed records.
+pub(super) fn summary_text(differences: &[Difference<'_>]) -> String {
+    let lines = differences.iter().map(|difference| {
+        let (name, counts) = (difference.name, difference.counts());
+        format!("{name}: {} added, {} removed, {} changed\n", counts.added, counts.removed, counts.changed)
+    });
+    lines.collect()
 }
 
 /// The difference of a record.

@@ -6,6 +6,7 @@ pub mod check;
 pub mod completions;
 pub mod demo;
 pub mod diff;
+pub mod edit;
 pub mod export;
 pub mod find;
 pub mod get;
@@ -43,6 +44,8 @@ pub async fn run(arguments: Arguments) -> Result<u8> {
     }
     match verb {
         Verb::Publish(verb) => verb.run(&common).await,
+        Verb::Set(verb) => verb.run(&common).await,
+        Verb::Delete(verb) => verb.run(&common).await,
         Verb::Get(verb) => verb.run(&common).await,
         Verb::Find(verb) => verb.run(&common).await,
         Verb::Export(verb) => verb.run(&common).await,

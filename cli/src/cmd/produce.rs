@@ -15,7 +15,7 @@ use crate::{bus, log};
 
 /// Publish files, or the output of a command, whenever they change
 ///
-/// A source that fails a check is refused, and the newest version stays; by default, that is a source without half of the records. Old versions are deleted.
+/// A source that fails a check is refused, and the newest version stays; by default, that is a source that lacks more than half of the keys. Old versions are deleted.
 /// Start a second instance as a standby: it takes over when the first one ends or fails. /metrics, /healthz and /readyz are for monitoring. SIGTERM ends the
 /// service after the current publication.
 #[derive(Args, Debug)]
@@ -85,6 +85,7 @@ fn summary(configuration: &ProducerConfiguration) -> String {
         None => "all versions".to_owned(),
     };
     let limits = [
+        ("the removal of more than", if checks.allow_shrink { "" } else { "half of the keys" }.to_owned()),
         ("fewer records than", listed(&checks.min_count)),
         ("a loss of more than", listed(&checks.max_shrink)),
         ("a growth or loss of more than", listed(&checks.max_change)),

@@ -24,7 +24,7 @@ use crate::session::{memory, operator};
 ///
 /// Consumers are pinned at the old version first, then its content is published as a new version with a snapshot, then the consumers are released.
 /// Consumers that are already pinned stay pinned. If the command fails or is interrupted, consumers stay at the old version; run the command again to
-/// continue.
+/// continue. Types that the old version does not have are dropped.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast rollback ./data/airports 41

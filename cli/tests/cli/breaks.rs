@@ -19,7 +19,7 @@ fn first() -> Sandbox {
 #[test]
 fn a_column_of_another_type_is_a_break_that_must_be_accepted() {
     let sandbox = first();
-    sandbox.publish("2.csv", WORDS, &[]).fails(3, &["elevation", "Int64", "--accept-break"]);
+    sandbox.publish("2.csv", WORDS, &[]).fails(3, &["elevation", "Int64", "--widen"]);
     assert_eq!(sandbox.versions(), [1]);
     let accepted = sandbox.publish("2.csv", WORDS, &["--accept-break"]).succeeds();
     assert!(accepted.stderr.contains("accepting a break"), "{accepted:?}");
@@ -47,7 +47,7 @@ fn a_break_does_not_drop_other_types_silently() {
     let sandbox = first();
     sandbox.file("towns.csv", "name\nRome\n");
     let towns = format!("Town={}", sandbox.folder().join("towns.csv").display());
-    sandbox.run("publish", &[&towns, "--key", "Town=name"]).succeeds();
+    sandbox.run("publish", &[&towns, "--key", "Town=name", "--new-type"]).succeeds();
     let words = format!("Airport={}", sandbox.file("2.csv", WORDS).display());
     sandbox.run("publish", &[&words, "--accept-break"]).fails(3, &["Town", "1 records"]);
     sandbox.run("publish", &[&words, &towns, "--key", "Town=name", "--accept-break"]).succeeds();
@@ -97,4 +97,16 @@ fn a_damaged_newest_version_is_replaced_if_accepted() {
         [json!({"icao": "EDDF", "elevation": 364})]
     );
     sandbox.run("verify", &[]).fails(7, &["deltas/"]);
+}
+
+/// Float fields accept strings for `NaN` and the infinities. Other strings must count as a mismatch of the schema.
+#[test]
+fn a_column_of_floats_can_become_text_by_a_break() {
+    let sandbox = Sandbox::new();
+    sandbox
+        .publish("1.csv", "icao,elevation\nEDDF,364.5\n", &["--type", "Airport", "--key", "icao"])
+        .succeeds();
+    sandbox.publish("2.csv", "icao,elevation\nEDDF,NaN\n", &[]).succeeds();
+    sandbox.publish("3.csv", WORDS, &["--accept-break"]).succeeds();
+    assert_eq!(sandbox.run("get", &["EDDF"]).json()["elevation"], "high");
 }

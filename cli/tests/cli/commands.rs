@@ -72,7 +72,7 @@ fn changed_records_are_replaced_completely() {
     };
     change("part.csv", "icao,elevation\nEDDF,365\n", &[]).fails(3, &["name", "--allow-missing"]);
     assert_eq!(sandbox.run("get", &["EDDF"]).lines()[0]["name"], "Frankfurt am Main");
-    change("part.jsonl", "{\"icao\":\"EDDF\",\"elevation\":365}\n", &[]).succeeds();
+    change("part.jsonl", "{\"icao\":\"EDDF\",\"elevation\":365}\n", &["--allow-missing"]).succeeds();
     assert_eq!(sandbox.run("get", &["EDDF"]).lines()[0]["name"], json!(null));
     change("all.csv", "icao,name,elevation\nEDDF,Frankfurt,364\n", &[]).succeeds();
     change("part.csv", "icao,elevation\nEDDF,365\n", &["--allow-missing"]).succeeds();
@@ -195,7 +195,10 @@ fn json_output_has_these_members() {
     let sandbox = two_versions();
     let sizes = ["delta", "reverse", "snapshot"];
     let published = sandbox.publish("3.csv", FIRST, &["--json"]).json();
-    assert_eq!(members(&published), ["bytes", "elapsed_ms", "held", "outcome", "records", "version"]);
+    assert_eq!(
+        members(&published),
+        ["bytes", "dropped", "elapsed_ms", "held", "outcome", "records", "version"]
+    );
     assert_eq!(members(&published["bytes"]), sizes);
     let unchanged = sandbox.publish("3.csv", FIRST, &["--json"]).json();
     assert_eq!(members(&unchanged), ["elapsed_ms", "held", "outcome", "version"]);
@@ -291,7 +294,7 @@ fn compressed_files_can_be_published() {
 fn records_without_a_key_are_a_set() {
     let sandbox = Sandbox::new();
     let lines = "{\"text\":\"one\"}\n{\"text\":\"two\"}\n{\"text\":\"one\"}\n";
-    sandbox.run_with_input("publish", &["-", "--type", "Motto"], lines).succeeds();
+    sandbox.run_with_input("publish", &["-", "--type", "Motto", "--no-key"], lines).succeeds();
     assert_eq!(sandbox.run("export", &[]).lines().len(), 2);
     sandbox.run("get", &["one"]).fails(3, &["Motto", "no key"]);
     sandbox.run("history", &["one"]).fails(3, &["Motto", "no key"]);

@@ -121,7 +121,8 @@ fn files_are_published_when_they_change_and_refused_if_half_is_missing() {
     let third = release(3);
     let end = third.iter().enumerate().filter(|(_, byte)| **byte == b'\n').nth(14_000).unwrap().0;
     sandbox.file("airports.csv", &third[..=end]);
-    service.logs("at most 50 % fewer than 28258, found 14000");
+    service.logs("of 28258 records would be removed, more than half");
+    service.logs("or set checks.allow_shrink");
     service.logs("version 2 stays until the source changes");
     for sample in [
         "hollowcast_cycles_total{dataset=\"airports\",outcome=\"refused\"} 1",
@@ -232,7 +233,7 @@ fn a_configuration_is_checked() {
         crate::support::RunResult::from(output)
     };
     let told = check(&airports(&sandbox)).succeeds().stdout;
-    assert!(told.contains("airports.csv") && told.contains("50%"), "{told}");
+    assert!(told.contains("airports.csv") && told.contains("half of the keys"), "{told}");
     check("").fails(2, &["files", "command"]);
     check("file = ['a.csv']").fails(2, &["checked.toml, line 6: unknown key source.file", "source.files"]);
     check("files = ['a.csv']\ncommand = 'cat a.csv'").fails(2, &["not both"]);
@@ -254,6 +255,25 @@ fn the_first_version_needs_type_key_and_records() {
     let sandbox = Sandbox::new();
     let file = sandbox.file("airports.csv", "icao,name\nEDDF,Frankfurt\n");
     let service = Service::start(&sandbox, "keyless", &format!("files = [{file:?}]\ntype = 'Airport'"));
-    service.logs("name the columns of its key in source.key");
+    service.logs("name its columns with source.key, or set source.no_key");
     assert_eq!(sandbox.versions(), [0; 0]);
+}
+
+#[test]
+fn changes_by_hand_are_refused_with_the_name_of_the_service() {
+    let sandbox = Sandbox::new();
+    sandbox.file("airports.csv", "icao,elevation,zip\nEDDF,364,60549\n");
+    let source = format!("{}\ncolumns = ['zip=Text']", airports(&sandbox));
+    let service = Service::start(&sandbox, "producer", &source);
+    service.logs("published version 1");
+    assert_eq!(sandbox.run("get", &["EDDF"]).json()["zip"], "60549");
+    sandbox.run("pin", &["1"]).succeeds();
+    let named = ["error: producer service ", &format!("process {}", service.process.id())];
+    sandbox.run("set", &["EDDF", "elevation=1"]).fails(5, &named);
+    sandbox.run("delete", &["EDDF"]).fails(5, &named);
+    sandbox.run_with_input("publish", &["--merge", "-"], r#"{"icao":"EDDF","elevation":1}"#).fails(5, &named);
+    sandbox.run("delete", &["EDDF", "--dry-run"]).succeeds();
+    sandbox.file("airports.csv", "icao,elevation,zip\nEDDF,364.5,60549\n");
+    service.logs("or set source.widen");
+    assert_eq!(sandbox.versions(), [1]);
 }

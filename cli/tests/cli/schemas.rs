@@ -172,7 +172,9 @@ fn a_dataset_accepts_additions_to_its_schema_and_refuses_breaks() {
     let schema = sandbox.file("extended.capnp", extended).display().to_string();
     let (upsert, shops) = (format!("Item={}", changed.display()), sandbox.file("shops.csv", "name\nUlm\n"));
     let shops = format!("Shop={}", shops.display());
-    sandbox.run("publish", &["--upsert", &upsert, "--upsert", &shops, "--schema", &schema]).succeeds();
+    let arguments = ["--new-type", "--upsert", &upsert, "--upsert", &shops, "--schema", &schema];
+    sandbox.run("publish", &arguments[1..]).fails(2, &["no type Shop", "--new-type"]);
+    sandbox.run("publish", &arguments).succeeds();
     let items = sandbox.run("export", &["--type", "Item", "--sorted"]).lines();
     assert_eq!((&items[0]["stock"], &items[1]["stock"]), (&json!(7), &json!(0)));
     let newest = &sandbox.run("versions", &["--json"]).json()[0];
@@ -290,6 +292,6 @@ fn datasets_with_inferred_schemas_can_be_copied() {
     let city = "{\"id\":1,\"city name\":\"Ulm\",\"at\":{\"x\":1.5,\"Ü\":[[true],[]]}}\n";
     let city = format!("City={}", sandbox.file("city.jsonl", city).display());
     let word = format!("Word={}", sandbox.file("word.csv", "word,count\na,1\nb,\n").display());
-    sandbox.run("publish", &[city.as_str(), word.as_str(), "--key", "City=id"]).succeeds();
+    sandbox.run("publish", &[city.as_str(), word.as_str(), "--no-key", "--key", "City=id"]).succeeds();
     check_copies(&sandbox);
 }

@@ -81,7 +81,7 @@ fn a_new_type_comes_by_delta() {
     let sandbox = Sandbox::new();
     files(&sandbox);
     publish(&sandbox, &["@movies.csv", "--type", "Movie", "--key", "id"]).succeeds();
-    let second = publish(&sandbox, &["Actor=@actors.jsonl", "--key", "id"]).succeeds();
+    let second = publish(&sandbox, &["Actor=@actors.jsonl", "--key", "id", "--new-type"]).succeeds();
     assert!(second.stderr.contains("inferred schema: Actor (key id): id Text, "), "{second:?}");
     let newest = &sandbox.run("versions", &["--json"]).json()[0];
     assert_eq!(newest["records"], json!({"Movie": 2, "Actor": 2}));

@@ -11,8 +11,12 @@ producer:
       files: ["Airport=/data/*.csv", "Runway=/data/runways.jsonl.gz"]
       key: ["Airport=icao", "Runway=airport,name"]
       delimiter: ";"
+      columns: ["Airport=elevation=Float64"]
+      new_type: true
+      no_key: false
+      widen: false
       on_change: true
-    checks: { min_count: ["Airport=20000"], max_shrink: ["10%"], no_dangling: true }
+    checks: { min_count: ["Airport=20000"], max_shrink: ["10%"], no_dangling: true, allow_shrink: false }
     retention: { versions: 100, max_age: 30d }
   volumes:
     - name: data

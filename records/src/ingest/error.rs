@@ -129,7 +129,7 @@ pub enum InputError {
     },
     /// The type has no key.
     #[error(
-        "{type_name} has no key, so single records cannot be selected; the key is set with --key when a dataset is created"
+        "{type_name} has no key, so single records cannot be selected; publish all records with --drop-type {type_name} and --key to give it one"
     )]
     Keyless {
         /// The type.

@@ -26,7 +26,7 @@ mod tests;
 
 pub use delimiter::Delimiter;
 pub(crate) use encode::bytes_of_base64;
-pub use encode::{Order, encode};
+pub use encode::{EncodeOptions, Order, encode, encode_with};
 pub use error::{Fault, InputError};
 pub use format::Format;
 pub(crate) use keys::cell_bits;

@@ -96,7 +96,7 @@ fn observe_value(shape: &mut Shape, value: Value<'_>, place: Place) -> Result<()
     match value {
         Value::Null => shape.observe_null(place),
         Value::Bool(_) => shape.observe_bool(place),
-        Value::Text(_) => shape.observe_text(place),
+        Value::Text(text) => shape.observe_text(text, place),
         Value::Number(number) => observe_number(shape, number, place)?,
         Value::Object(members) => observe_members(shape.observe_object(place), members, place)?,
         Value::List(elements) => {
@@ -156,12 +156,13 @@ fn observe_rows(
 
 fn observe_cell(shape: &mut Shape, cell: &[u8], place: Place) -> Result<(), Fault> {
     shape.cells = true;
-    match CellKind::of(utf8(cell)?) {
+    let cell = utf8(cell)?;
+    match CellKind::of(cell) {
         CellKind::Null => shape.observe_null(place),
         CellKind::Bool => shape.observe_bool(place),
         CellKind::Integer { negative, magnitude } => shape.observe_integer(negative, magnitude, place),
         CellKind::Float => shape.observe_float(place),
-        CellKind::Text => shape.observe_text(place),
+        CellKind::Text => shape.observe_text(cell, place),
     }
     Ok(())
 }

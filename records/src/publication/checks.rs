@@ -3,7 +3,9 @@
 use std::fmt::{self, Display};
 use std::str::FromStr;
 
-use hollowcast::producer::{CountChange, DanglingReferences, Limit, MinimumCount, ProducerBuilder};
+use hollowcast::producer::{
+    CountChange, DanglingReferences, Limit, MinimumCount, ProducerBuilder, RemovedKeys,
+};
 use serde::Deserialize;
 
 /// Checks of the new version; if one fails, nothing is published.
@@ -12,6 +14,9 @@ use serde::Deserialize;
 #[cfg_attr(feature = "clap", derive(clap::Args))]
 #[cfg_attr(feature = "clap", command(next_help_heading = "Checks before anything is published"))]
 pub struct Checks {
+    /// Allow complete files to remove more than half of the keys of a type with 100 records or more
+    #[cfg_attr(feature = "clap", arg(long))]
+    pub allow_shrink: bool,
     /// Refuse a version with fewer records: `100` for each type, `Airport=100` for one type
     #[cfg_attr(feature = "clap", arg(long, value_name = "[TYPE=]COUNT"))]
     pub min_count: Vec<OfType<u64>>,
@@ -30,6 +35,9 @@ impl Checks {
     /// Adds the checks to `producer`.
     #[must_use]
     pub fn add_to(&self, mut producer: ProducerBuilder) -> ProducerBuilder {
+        if !self.allow_shrink {
+            producer = producer.validator(RemovedKeys);
+        }
         for OfType { type_name, value } in self.min_count.clone() {
             producer = producer.validator(MinimumCount { type_name, records: value });
         }

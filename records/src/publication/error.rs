@@ -13,28 +13,22 @@ impl Classify for OptionsError {
     }
 }
 
-/// Files that lack columns of their type.
+/// Input that would harm the dataset if it were a mistake.
 #[derive(Debug, thiserror::Error)]
-#[error("the files of {type_name} lack these columns: {columns}; add them, or pass --allow-missing")]
-pub(super) struct MissingColumns {
-    pub(super) type_name: String,
-    pub(super) columns: String,
+pub(super) enum Mismatch {
+    #[error("the files of {type_name} lack these columns: {columns}; add them, or pass --allow-missing")]
+    MissingColumns { type_name: String, columns: String },
+    #[error(
+        "{type_name} has no field for these columns: {columns}; check their spelling, or pass --new-column to add them"
+    )]
+    NewColumns { type_name: String, columns: String },
+    #[error("an earlier record of the merge has the key {key} too; join the two records")]
+    MergedTwice { key: String },
+    #[error("the schema is incompatible with the dataset; pass --accept-break to replace the schema of the dataset:{}", lines(.reasons))]
+    SchemaBreak { reasons: Vec<String> },
 }
 
-impl Classify for MissingColumns {
-    fn kind(&self) -> ErrorKind {
-        ErrorKind::Invalid
-    }
-}
-
-/// A schema that is incompatible with the dataset.
-#[derive(Debug, thiserror::Error)]
-#[error("the schema is incompatible with the dataset; pass --accept-break to replace the schema of the dataset:{}", lines(.reasons))]
-pub(super) struct SchemaBreak {
-    pub(super) reasons: Vec<String>,
-}
-
-impl Classify for SchemaBreak {
+impl Classify for Mismatch {
     fn kind(&self) -> ErrorKind {
         ErrorKind::Invalid
     }

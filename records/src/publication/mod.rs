@@ -2,9 +2,15 @@
 //!
 //! [`Input`] is a set of open files. [`Input::prepare`] groups them by type and finds their schema: that of the dataset, extended by new columns, or an
 //! inferred one. [`Records::publish`] then reads the files again and publishes their records. [`Checks`] are the usual checks of a new version.
+//! An [`Edit`] changes single records without a file.
 
 mod checks;
+mod column;
+mod edit;
 mod error;
+mod key_advice;
+mod known;
+mod records;
 mod schema;
 mod summary;
 mod typed;
@@ -13,17 +19,19 @@ mod types;
 use std::path::PathBuf;
 
 use hollowcast::Result;
-use hollowcast::producer::{ChangeWriter, CycleOptions, CycleOutcome, Producer, Writer};
 use hollowcast::progress::{Progress, Stage, Unit};
-use hollowcast::schema::{Schema, TypeIndex};
+use hollowcast::schema::Schema;
 
-use crate::ingest::{Order, Source, encode};
-use schema::SchemaSearch;
+use crate::ingest::Source;
+use known::{known_schema, refuse_new_types, refuse_references};
+use schema::{FoundSchema, SchemaSearch};
 use types::TypeInput;
 
 pub use checks::{Checks, CountLimit, OfType};
+pub use column::ColumnType;
+pub use edit::Edit;
 pub use error::OptionsError;
-pub use schema::combine;
+pub use records::Records;
 pub use typed::{Typed, TypedKey, TypedPath};
 
 /// Files to publish as a version.
@@ -35,19 +43,43 @@ pub struct Input {
     pub deletes: Vec<Typed<PathBuf>>,
 }
 
+/// The meaning of the records in files.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Content {
+    /// All records of their types.
+    #[default]
+    Complete,
+    /// Records that are added, or replace those with their keys.
+    Upserts,
+    /// Records that are added, or change some fields of those with their keys.
+    Merges,
+}
+
 /// Options for reading an [`Input`].
 #[derive(Clone, Debug, Default)]
 // The options are independent of each other.
 #[allow(clippy::struct_excessive_bools)]
 pub struct InputOptions {
-    /// The input consists of changes. Otherwise, the files of a type contain all of its records.
-    pub has_changes: bool,
+    /// The meaning of the records.
+    pub content: Content,
     /// The type of files without a type.
     pub type_name: Option<String>,
     /// The key columns of new types.
     pub keys: Vec<TypedKey>,
-    /// The known schema was given for these files, so it is not extended.
-    pub has_given_schema: bool,
+    /// Allows new types without a key.
+    pub no_key: bool,
+    /// Types of columns, instead of inferred ones.
+    pub columns: Vec<ColumnType>,
+    /// The schema of the files, instead of an inferred one.
+    pub schema: Option<Schema>,
+    /// Types to remove. A type that has files is replaced, with its fields.
+    pub drop_types: Vec<String>,
+    /// Allows new types in an existing dataset.
+    pub new_type: bool,
+    /// Allows new columns in changes. Complete files may always have some.
+    pub new_column: bool,
+    /// Allows complete files to widen fields that cannot hold their values.
+    pub widen: bool,
     /// Allows files without all columns of their type.
     pub allow_missing: bool,
     /// Allows files that do not match the dataset to get a new schema.
@@ -55,7 +87,7 @@ pub struct InputOptions {
 }
 
 impl Input {
-    /// Finds the schema of the files. `known` is the schema of the dataset or the given one; `None` before the first version.
+    /// Finds the schema of the files. `stored` is the schema of the dataset; `None` before the first version.
     ///
     /// `notice` receives messages for the user about inferred types and new columns.
     ///
@@ -64,82 +96,26 @@ impl Input {
     pub fn prepare(
         self,
         options: &InputOptions,
-        known: Option<Schema>,
+        stored: Option<&Schema>,
         progress: &dyn Progress,
         notice: &dyn Fn(&str),
     ) -> Result<Records> {
-        let types = TypeInput::group(self, options, known.as_ref())?;
-        let schema = SchemaSearch { types: &types, options, progress, notice }.find(known)?;
-        Ok(Records { types, schema, has_changes: options.has_changes })
-    }
-}
-
-/// The records of an [`Input`], ready to be published.
-#[derive(Debug)]
-pub struct Records {
-    types: Vec<TypeInput>,
-    schema: Schema,
-    has_changes: bool,
-}
-
-impl Records {
-    /// The schema of the records, which the producer must have.
-    #[must_use]
-    pub fn schema(&self) -> &Schema {
-        &self.schema
-    }
-
-    /// Publishes complete types, or changes of types. Types without a file do not change.
-    ///
-    /// # Errors
-    /// As [`Producer::cycle`]. Errors in files name the file and the line.
-    pub async fn publish(
-        &self,
-        producer: &mut Producer,
-        options: CycleOptions,
-        progress: &dyn Progress,
-    ) -> Result<CycleOutcome> {
-        let indexes = self.types.iter().map(|input| input.index_in(&self.schema));
-        let indexes = indexes.collect::<Result<Vec<_>>>()?;
-        if !self.has_changes {
-            return producer.cycle_with(options, |writer| self.state_all(&indexes, writer, progress)).await;
+        let known = known_schema(stored, options)?;
+        // A file without a type may replace a type that is dropped.
+        let all_types = if options.schema.is_some() { known.as_ref() } else { stored };
+        let mut types = TypeInput::group(self, options, all_types)?;
+        if let Some(stored) = stored.filter(|_| !options.new_type) {
+            let in_files = types.iter().filter(|input| !input.sources.is_empty()).map(|input| &input.name);
+            let in_schema = options.schema.iter().flat_map(Schema::types).map(|given| &given.name);
+            refuse_new_types(stored, in_files.chain(in_schema))?;
         }
-        let deletes = self.types.iter().zip(&indexes);
-        let deletes = deletes.map(|(input, index)| input.keys_to_delete(&self.schema, *index));
-        let deletes = deletes.collect::<Result<Vec<_>>>()?;
-        let change = |writer: &ChangeWriter| self.state_changes(&indexes, &deletes, writer, progress);
-        producer.incremental_with(options, change).await
-    }
-
-    /// States all records of the types that have files.
-    fn state_all(&self, indexes: &[TypeIndex], writer: &Writer, progress: &dyn Progress) -> Result<()> {
-        let targets = self.types.iter().map(|input| writer.type_index(&input.name));
-        let targets = targets.collect::<Result<Vec<_>>>()?;
-        writer.carry_over_all_but(&targets);
-        let bytes_read = reading("reading the files", &self.types, progress)?;
-        for ((input, index), to) in self.types.iter().zip(indexes).zip(targets) {
-            let add = |words: &[u64]| writer.add_words(to, words);
-            encode(&input.sources, &self.schema, *index, Order::Any, &bytes_read, add)?;
-        }
-        Ok(())
-    }
-
-    /// States records to add or replace, and the keys in `deletes`.
-    fn state_changes(
-        &self,
-        indexes: &[TypeIndex],
-        deletes: &[Vec<Vec<u8>>],
-        writer: &ChangeWriter,
-        progress: &dyn Progress,
-    ) -> Result<()> {
-        let bytes_read = reading("reading the files", &self.types, progress)?;
-        for ((input, index), keys) in self.types.iter().zip(indexes).zip(deletes) {
-            let to = writer.type_index(&input.name)?;
-            let upsert = |words: &[u64]| writer.upsert_words(to, words);
-            encode(&input.sources, &self.schema, *index, Order::Lines, &bytes_read, upsert)?;
-            keys.iter().try_for_each(|key| writer.delete_bytes(to, key))?;
-        }
-        Ok(())
+        let search = SchemaSearch { types: &types, options, stored, progress, notice };
+        let FoundSchema { schema, widened } = search.find(known)?;
+        refuse_references(&schema, &options.drop_types)?;
+        types.iter_mut().try_for_each(|input| input.read_deletes(&schema))?;
+        let mut options = options.clone();
+        options.drop_types.extend(widened);
+        Ok(Records { types, schema, options })
     }
 }
 

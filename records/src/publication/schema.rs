@@ -1,74 +1,87 @@
-//! The schema of the next version: the schema of the dataset, extended by a given schema or by new columns.
+//! The schema of the next version: the known schema, extended by the types and columns of the files.
 
 use hollowcast::progress::Progress;
-use hollowcast::schema::infer::{Inference, ObjectShape, Observed, conform, infer};
-use hollowcast::schema::{Compatibility, Schema};
+use hollowcast::schema::Schema;
+use hollowcast::schema::infer::{Inference, InferenceOptions, ObjectShape, Observed, conform, infer_with};
 use hollowcast::{Error, ErrorKind, Result};
 
-use super::error::{MissingColumns, SchemaBreak};
+use super::error::Mismatch;
+use super::key_advice::key_advice;
 use super::summary::summary;
 use super::types::TypeInput;
-use super::{InputOptions, OptionsError, reading};
+use super::{ColumnType, Content, InputOptions, OptionsError, reading};
 use crate::ingest::{InputError, observe};
-
-/// Combines the schema of the dataset with a given one. An incompatible schema replaces the stored one if `accept_break` is set.
-///
-/// # Errors
-/// `Invalid` if the schemas are incompatible and `accept_break` is not set.
-pub fn combine(stored: Option<Schema>, given: Schema, accept_break: bool) -> Result<Schema> {
-    let Some(stored) = stored else { return Ok(given) };
-    match stored.compatibility(&given) {
-        Compatibility::Same => Ok(stored),
-        Compatibility::Extends(both) => Ok(both),
-        Compatibility::Break(_) if accept_break => Ok(given),
-        Compatibility::Break(reasons) => Err(SchemaBreak { reasons }.into()),
-    }
-}
 
 /// Finds the schema for input files.
 pub(super) struct SchemaSearch<'s> {
     pub(super) types: &'s [TypeInput],
     pub(super) options: &'s InputOptions,
+    /// The schema of the dataset. Types without a key in the options keep their key from it.
+    pub(super) stored: Option<&'s Schema>,
     pub(super) progress: &'s dyn Progress,
     /// Receives messages about inferred types and new columns.
     pub(super) notice: &'s dyn Fn(&str),
 }
 
+/// The schema of the files.
+pub(super) struct FoundSchema {
+    pub(super) schema: Schema,
+    /// The types that have widened fields.
+    pub(super) widened: Vec<String>,
+}
+
 impl SchemaSearch<'_> {
     /// Returns the known schema, extended by new columns of the files. A given schema is not extended.
     ///
-    /// If the files do not match the schema and a break is accepted, a new schema is inferred, with the keys of the known schema.
-    pub(super) fn find(&self, known: Option<Schema>) -> Result<Schema> {
-        match self.extend(known.clone(), known.as_ref()) {
-            Err(error) if self.may_break() && is_mismatch(&error) => {
+    /// If the files do not match the schema and a break is accepted, a new schema is inferred.
+    pub(super) fn find(&self, known: Option<Schema>) -> Result<FoundSchema> {
+        let shapes = self.observe()?;
+        let may_break = self.options.accept_break && self.options.schema.is_none();
+        match self.extend(known, &shapes) {
+            Err(error) if may_break && is_mismatch(&error) => {
                 (self.notice)(&format!(
                     "{error}\naccepting a break: inferring a new schema from the files alone"
                 ));
-                self.extend(None, known.as_ref())
+                self.extend(None, &shapes)
             }
             schema => schema,
         }
     }
 
-    /// Whether an inferred schema may replace the known one.
-    fn may_break(&self) -> bool {
-        self.options.accept_break && !self.options.has_given_schema
+    /// Reads the files of each type. Refuses the type of a column that none of them has.
+    fn observe(&self) -> Result<Vec<(&TypeInput, ObjectShape)>> {
+        let bytes_read = reading("inspecting the files", self.types, self.progress)?;
+        let inputs = self.types.iter().filter(|input| !input.sources.is_empty());
+        let shapes = inputs.map(|input| Ok((input, observe(&input.sources, &bytes_read)?)));
+        let shapes = shapes.collect::<Result<Vec<_>, InputError>>()?;
+        let is_unused =
+            |given: &&ColumnType| !shapes.iter().any(|(input, records)| given.is_in(&input.name, records));
+        if let Some(ColumnType { column, .. }) = self.options.columns.iter().find(is_unused) {
+            let problem =
+                format!("--column names `{column}`, but the files have no such column: check its spelling");
+            return Err(OptionsError(problem).into());
+        }
+        Ok(shapes)
     }
 
-    /// Extends `schema` by new columns of the files. Types without a key in the options have the key in `known`.
-    fn extend(&self, mut schema: Option<Schema>, known: Option<&Schema>) -> Result<Schema> {
-        let mut new_types = Vec::new();
-        let bytes_read = reading("inspecting the files", self.types, self.progress)?;
-        for input in self.types.iter().filter(|input| !input.sources.is_empty()) {
-            let records = observe(&input.sources, &bytes_read)?;
+    /// Extends `schema` by the types and columns of the files.
+    fn extend(
+        &self,
+        mut schema: Option<Schema>,
+        shapes: &[(&TypeInput, ObjectShape)],
+    ) -> Result<FoundSchema> {
+        let (mut new_types, mut widened) = (Vec::new(), Vec::new());
+        for (input, records) in shapes {
             let is_new = schema.as_ref().is_none_or(|known| known.find_type(&input.name).is_none());
-            if let (Some(given), true) = (&schema, self.options.has_given_schema) {
-                self.conform(input, &records, given)?;
+            if let (Some(given), Some(_)) = (&schema, &self.options.schema) {
+                self.conform(input, records, given)?;
             } else if is_new && !records.side.seen() {
                 return Err(InputError::NoRecords { files: input.file_names().join(", ") }.into());
             } else if is_new || !records.members().is_empty() {
-                let inference = self.infer(input, &records, schema.as_ref(), known)?;
+                let inference = self.infer(input, records, schema.as_ref())?;
+                self.report(&input.name, &inference);
                 new_types.extend(is_new.then_some(&input.name));
+                widened.extend(inference.widened_columns.first().map(|_| input.name.clone()));
                 schema = Some(inference.schema);
             }
         }
@@ -80,7 +93,7 @@ impl SchemaSearch<'_> {
         if !new_types.is_empty() {
             (self.notice)("`hollowcast schema` prints it in full");
         }
-        Ok(schema)
+        Ok(FoundSchema { schema, widened })
     }
 
     fn conform(&self, input: &TypeInput, records: &ObjectShape, schema: &Schema) -> Result<()> {
@@ -91,36 +104,55 @@ impl SchemaSearch<'_> {
         if records.members().is_empty() { Ok(()) } else { self.refuse_missing(input, &missing) }
     }
 
-    fn infer(
-        &self,
-        input: &TypeInput,
-        records: &ObjectShape,
-        schema: Option<&Schema>,
-        known: Option<&Schema>,
-    ) -> Result<Inference> {
-        let (files, key) = (input.file_names(), input.key_or_known(known));
+    fn infer(&self, input: &TypeInput, records: &ObjectShape, schema: Option<&Schema>) -> Result<Inference> {
+        let InputOptions { columns, widen, no_key, .. } = self.options;
+        let (files, key) = (input.file_names(), input.key_or_known(self.stored.filter(|_| !no_key)));
         let observed = Observed { type_name: &input.name, key: &key, records, files: &files };
-        let inference = infer(&observed, schema)?;
+        let columns = columns.iter().filter(|given| given.is_in(&input.name, records));
+        let columns = columns.map(|given| (given.column.clone(), given.value_type.clone())).collect();
+        let inference = infer_with(&observed, schema, &InferenceOptions { columns, widen: *widen })?;
+        self.refuse_forgotten_key(input, &inference.schema)?;
+        self.refuse_new(input, &inference.new_columns)?;
         self.refuse_missing(input, &inference.missing_columns)?;
-        for column in &inference.new_columns {
-            (self.notice)(&format!("new column {column} of {} becomes a field", input.name));
-        }
-        for column in &inference.waiting_columns {
-            (self.notice)(&format!(
-                "column {column} of {} has no values yet, so it has no field",
-                input.name
-            ));
-        }
         Ok(inference)
     }
 
-    fn refuse_missing(&self, input: &TypeInput, missing: &[String]) -> Result<()> {
-        let may_lack = self.options.allow_missing || (self.options.has_changes && !input.names_columns());
-        if missing.is_empty() || may_lack {
+    fn report(&self, name: &str, inference: &Inference) {
+        for column in &inference.new_columns {
+            (self.notice)(&format!("new column {column} of {name} becomes a field"));
+        }
+        for (column, value_type) in &inference.widened_columns {
+            (self.notice)(&format!("column {column} of {name} is widened to {value_type}"));
+        }
+        for column in &inference.waiting_columns {
+            (self.notice)(&format!("column {column} of {name} has no values yet, so it has no field"));
+        }
+    }
+
+    fn refuse_forgotten_key(&self, input: &TypeInput, schema: &Schema) -> Result<()> {
+        let is_stored = self.stored.is_some_and(|stored| stored.find_type(&input.name).is_some());
+        if is_stored || self.options.no_key || !input.key.is_empty() {
             return Ok(());
         }
-        let (type_name, columns) = (input.name.clone(), missing.join(", "));
-        Err(MissingColumns { type_name, columns }.into())
+        let solution = "name its columns with --key, or pass --no-key if records are never looked up";
+        Err(OptionsError(format!("{} needs a key: {solution}; {}", input.name, key_advice(input, schema)?))
+            .into())
+    }
+
+    /// Refuses new columns in changes, where a typing error would become a field that all later files need.
+    fn refuse_new(&self, input: &TypeInput, new: &[String]) -> Result<()> {
+        if new.is_empty() || self.options.new_column || self.options.content == Content::Complete {
+            return Ok(());
+        }
+        Err(Mismatch::NewColumns { type_name: input.name.clone(), columns: new.join(", ") }.into())
+    }
+
+    /// Refuses complete files that lack columns. Changes are checked record by record, when they are encoded.
+    fn refuse_missing(&self, input: &TypeInput, missing: &[String]) -> Result<()> {
+        if missing.is_empty() || self.options.allow_missing || self.options.content != Content::Complete {
+            return Ok(());
+        }
+        Err(Mismatch::MissingColumns { type_name: input.name.clone(), columns: missing.join(", ") }.into())
     }
 }
 

@@ -62,7 +62,7 @@ impl FromStr for TypedKey {
 }
 
 /// Splits `TYPE=REST`. Returns `None` if there is no type or no rest.
-fn split(text: &str) -> Option<(&str, &str)> {
+pub(super) fn split(text: &str) -> Option<(&str, &str)> {
     let (name, rest) = text.split_once('=')?;
     let is_type = name.starts_with(|first: char| first.is_ascii_uppercase())
         && name.bytes().all(|byte| byte.is_ascii_alphanumeric());

@@ -6,10 +6,10 @@ use hollowcast::Result;
 use hollowcast::schema::{Schema, TypeIndex};
 
 use super::{Input, InputOptions, OptionsError};
-use crate::ingest::{Format, KeyParser, Source, read_keys};
+use crate::ingest::{KeyParser, Source, read_keys};
 
 /// The input files of a type.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct TypeInput {
     pub(super) name: String,
     /// Key columns from the options. Empty if the schema defines the key, or if records have no key.
@@ -17,10 +17,16 @@ pub(super) struct TypeInput {
     /// Files with records.
     pub(super) sources: Vec<Source>,
     /// Files with keys to remove.
-    pub(super) deletes: Vec<PathBuf>,
+    delete_files: Vec<PathBuf>,
+    /// The bytes of the keys to remove.
+    pub(super) deletes: Vec<Vec<u8>>,
 }
 
 impl TypeInput {
+    pub(super) fn new(name: &str) -> Self {
+        Self { name: name.to_owned(), ..Self::default() }
+    }
+
     /// Groups the files by type, in their order. `known` is the schema of the dataset or the given one.
     pub(super) fn group(input: Input, options: &InputOptions, known: Option<&Schema>) -> Result<Vec<Self>> {
         let names = input.sources.iter().map(|source| &source.type_name);
@@ -31,7 +37,7 @@ impl TypeInput {
             of_type(source.type_name, options, known, &mut types)?.sources.push(source.value);
         }
         for delete in input.deletes {
-            of_type(delete.type_name, options, known, &mut types)?.deletes.push(delete.value);
+            of_type(delete.type_name, options, known, &mut types)?.delete_files.push(delete.value);
         }
         if let (Some(name), true) = (&options.type_name, has_unused_type) {
             let advice = format!("--type {name} has no effect because every file has a type: omit it");
@@ -48,26 +54,18 @@ impl TypeInput {
     }
 
     /// Reads the keys to remove.
-    pub(super) fn keys_to_delete(&self, schema: &Schema, index: TypeIndex) -> Result<Vec<Vec<u8>>> {
-        let mut keys = Vec::new();
-        if !self.deletes.is_empty() {
-            let parser = KeyParser::new(schema, index)?;
-            for path in &self.deletes {
-                read_keys(path, &parser, |key| keys.push(key))?;
-            }
+    pub(super) fn read_deletes(&mut self, schema: &Schema) -> Result<()> {
+        for path in &self.delete_files {
+            let parser = KeyParser::new(schema, self.index_in(schema)?)?;
+            read_keys(path, &parser, |key| self.deletes.push(key))?;
         }
-        Ok(keys)
+        Ok(())
     }
 
     /// Returns the key columns from the options, or else the key of the type in `known`.
     pub(super) fn key_or_known(&self, known: Option<&Schema>) -> Vec<String> {
         let known = known.and_then(|known| Some(known.key_names(known.find_type(&self.name)?)));
         known.filter(|_| self.key.is_empty()).unwrap_or_else(|| self.key.clone())
-    }
-
-    /// Whether a file lists its columns. Lines of JSON may omit members without a value.
-    pub(super) fn names_columns(&self) -> bool {
-        self.sources.iter().any(|source| !matches!(source.format(), Format::JsonLines | Format::Json))
     }
 
     /// Returns the names of the files with records.
@@ -88,7 +86,7 @@ fn of_type<'t>(
         None => default_type(options, known)?,
     };
     let at = types.iter().position(|input| input.name == name).unwrap_or_else(|| {
-        types.push(TypeInput { name, key: Vec::new(), sources: Vec::new(), deletes: Vec::new() });
+        types.push(TypeInput::new(&name));
         types.len() - 1
     });
     Ok(&mut types[at])
@@ -119,6 +117,9 @@ fn distribute_keys(options: &InputOptions, types: &mut [TypeInput]) -> Result<()
                 let found = types.iter_mut().find(|input| input.name == *name);
                 let missing = || OptionsError(format!("--key {name}={columns}: no file has the type {name}"));
                 found.ok_or_else(missing)?
+            }
+            (None, []) => {
+                return Err(OptionsError(format!("--key {columns} has no effect without a file: omit it")));
             }
             (None, [only]) => only,
             (None, _) => {

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use hollowcast::{Dataset, Result, RetentionPolicy};
 use hollowcast_records::ingest::{Delimiter, Format};
-use hollowcast_records::publication::{Checks, TypedKey, TypedPath};
+use hollowcast_records::publication::{Checks, ColumnType, TypedKey, TypedPath};
 use humantime_serde::Serde;
 use serde::{Deserialize, Deserializer};
 
@@ -47,6 +47,8 @@ pub struct ProducerConfiguration {
 /// The table `[source]` of the configuration.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
+// The settings are independent of each other.
+#[allow(clippy::struct_excessive_bools)]
 pub struct SourceConfiguration {
     /// Paths and patterns.
     #[serde(deserialize_with = "files")]
@@ -60,6 +62,14 @@ pub struct SourceConfiguration {
     /// The keys of new types.
     #[serde(deserialize_with = "keys")]
     pub key: Vec<TypedKey>,
+    /// Whether new types may have no key.
+    pub no_key: bool,
+    /// Whether types may be added to an existing dataset.
+    pub new_type: bool,
+    /// Types of columns.
+    pub columns: Vec<ColumnType>,
+    /// Whether fields are widened.
+    pub widen: bool,
     /// The format; none to recognise it.
     #[serde(deserialize_with = "optional")]
     pub format: Option<Format>,

@@ -20,6 +20,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hollowcast::announce::Bus;
+use hollowcast::identity::user_and_host;
 use hollowcast::producer::{Memory, Producer, Standby};
 use hollowcast::store::uploads_aborted;
 use hollowcast::{Dataset, Result, Schema};
@@ -136,6 +137,7 @@ impl ProducerService {
     fn stand_by(&self) -> Result<Standby> {
         let mut producer = Producer::builder(&self.dataset, Schema::default())
             .memory(Memory::Mapped(self.configuration.state_dir.clone()))
+            .writer(format!("producer service {}", user_and_host()))
             .background_snapshots(true)
             .listener(Arc::clone(&self.metrics) as _);
         if let Some(bus) = &self.bus {

@@ -1,10 +1,9 @@
 //! Publishes what the source has.
 
 use hollowcast::producer::{CycleOptions, CycleOutcome, Producer, ProducerError};
-use hollowcast::schema::{RecordType, Schema};
 use hollowcast::{Error, ErrorKind};
 use hollowcast_records::ingest::InputError;
-use hollowcast_records::publication::{Input, InputOptions, OptionsError, Records};
+use hollowcast_records::publication::InputOptions;
 
 use super::ProducerConfiguration;
 use super::ending::Shutdown;
@@ -33,6 +32,10 @@ impl<'s> Publisher<'s> {
         let options = InputOptions {
             type_name: source.type_name.clone(),
             keys: source.key.clone(),
+            no_key: source.no_key,
+            new_type: source.new_type,
+            columns: source.columns.clone(),
+            widen: source.widen,
             allow_missing: source.allow_missing,
             ..InputOptions::default()
         };
@@ -45,29 +48,14 @@ impl<'s> Publisher<'s> {
         producer: &mut Producer,
         input: SourceInput,
     ) -> Result<CycleOutcome, Failure> {
-        let known = (!producer.version().is_none()).then(|| Schema::clone(producer.state().schema()));
-        let records = self.prepare(input.files, known).map_err(|error| self.unprepared(error))?;
-        producer.set_schema(records.schema().clone());
+        let stored = (!producer.version().is_none()).then(|| &**producer.state().schema());
+        let records = input.files.prepare(&self.options, stored, &(), &|text| tracing::info!("{text}"));
+        let records = records.map_err(|error| self.unprepared(error))?;
         let message = if self.message.is_empty() { input.name } else { self.message.to_owned() };
         let options = CycleOptions { message, ..CycleOptions::default() };
         tokio::select! {
             outcome = records.publish(producer, options, &()) => outcome.map_err(|error| self.unpublished(error)),
             () = self.shutdown.urgent() => Err(Failure::Over),
-        }
-    }
-
-    /// Finds the schema of the files. Refuses a new type without a key, because its records could never be looked up.
-    fn prepare(&self, files: Input, known: Option<Schema>) -> Result<Records, Error> {
-        let known_names: Vec<String> =
-            known.iter().flat_map(Schema::types).map(|known| known.name.clone()).collect();
-        let records = files.prepare(&self.options, known, &(), &|text| tracing::info!("{text}"))?;
-        let mut types = records.schema().types().iter();
-        match types.find(|found| found.key.is_empty() && !known_names.contains(&found.name)) {
-            Some(RecordType { name, .. }) => {
-                let advice = format!("{name} is a new type: name the columns of its key in source.key");
-                Err(OptionsError(advice).into())
-            }
-            None => Ok(records),
         }
     }
 
@@ -93,17 +81,36 @@ impl<'s> Publisher<'s> {
                 Failure::Over
             }
             _ if error.downcast_ref::<InputError>().is_some() => self.unprepared(error),
-            ErrorKind::Invalid if is_in_content => Failure::Refused(error),
+            ErrorKind::Invalid if is_in_content => Failure::Refused(in_settings(&error)),
             _ => Failure::Failed(error),
         }
     }
 }
 
+/// Options of `hollowcast publish`, with the settings of the service that have the same effect.
+const SETTINGS: [(&str, &str); 10] = [
+    ("--type", "source.type"),
+    ("--key", "source.key"),
+    ("--no-key", "source.no_key"),
+    ("--new-type", "source.new_type"),
+    ("--column", "source.columns"),
+    ("--format", "source.format"),
+    ("--delimiter", "source.delimiter"),
+    ("--widen", "source.widen"),
+    ("--allow-missing", "source.allow_missing"),
+    ("--allow-shrink", "checks.allow_shrink"),
+];
+
+/// Options without a setting: they are needed once, and most would let any later source remove all records.
+const ONLY_BY_HAND: [&str; 4] = ["--schema", "--accept-break", "--allow-empty", "--drop-type"];
+
 /// Names the settings of the service instead of the options of `hollowcast publish`.
 fn in_settings(error: &Error) -> Error {
-    let options =
-        [("--type", "source.type"), ("--key", "source.key"), ("--allow-missing", "source.allow_missing")];
-    let text =
-        options.iter().fold(error.to_string(), |text, (option, setting)| text.replace(option, setting));
+    let mut text = SETTINGS.iter().fold(error.to_string(), |text, (option, setting)| {
+        text.replace(&format!("pass {option}"), &format!("set {setting}")).replace(option, setting)
+    });
+    if let Some(option) = ONLY_BY_HAND.iter().find(|option| text.contains(*option)) {
+        text += &format!(" (run `hollowcast publish --take-over` once with {option})");
+    }
     Error::new(error.kind(), text)
 }

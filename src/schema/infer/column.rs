@@ -1,7 +1,7 @@
 //! Determines the type of a column from its shape, and checks a shape against the type of a field.
 
 use super::shape::{ListShape, ObjectShape, Place, Shape, Side};
-use super::{InferenceError, MAX_MEMBERS, Observed};
+use super::{InferenceError, InferenceOptions, MAX_MEMBERS, Observed};
 use crate::schema::{DeclaredType, Type};
 
 /// The kind of all values of a column.
@@ -17,6 +17,7 @@ pub(super) enum Kind<'a> {
 /// The column that is being examined.
 pub(super) struct Column<'a> {
     pub(super) observed: &'a Observed<'a>,
+    pub(super) options: &'a InferenceOptions,
     /// Names of the members that lead from a record to the column; `[]` stands for the elements of a list.
     pub(super) path: Vec<String>,
 }
@@ -53,7 +54,7 @@ impl Kinds {
     }
 }
 
-impl Column<'_> {
+impl<'a> Column<'a> {
     /// Returns the dotted path of the column.
     pub(super) fn name(&self) -> String {
         if self.path.is_empty() { "(record)".into() } else { self.path.join(".").replace(".[]", "[]") }
@@ -74,6 +75,9 @@ impl Column<'_> {
 
     /// Returns the kind of the column's values, or an error with two values of different kinds.
     pub(super) fn kind<'s>(&self, shape: &'s Shape) -> Result<Kind<'s>, InferenceError> {
+        if let Some(given) = self.given_type(shape)? {
+            return Ok(Kind::Scalar(given.clone()));
+        }
         let Kinds { boolean, integer, negative, large, inexact, float, text, list, object } =
             Kinds::of(shape);
         let is_seen = |(side, _): &Seen| side.seen();
@@ -92,10 +96,10 @@ impl Column<'_> {
         };
         if !conflict.is_empty() {
             // The cells of a CSV file have no types of their own.
-            if shape.cells && shape.list().is_none() && shape.object().is_none() {
+            if shape.cells && is_scalar(shape) {
                 return Ok(Kind::Scalar(DeclaredType::Text));
             }
-            return Err(self.conflict(conflict));
+            return Err(self.conflict(shape, conflict));
         }
         Ok(match (shape.list(), shape.object()) {
             (Some(list), _) => Kind::List(list),
@@ -109,56 +113,39 @@ impl Column<'_> {
     }
 
     /// Reports the first values of two different kinds.
-    fn conflict(&self, mut kinds: Vec<Seen>) -> InferenceError {
+    fn conflict(&self, shape: &Shape, mut kinds: Vec<Seen>) -> InferenceError {
         kinds.sort_by_key(|(side, _)| side.first);
         let [(first, first_kind), (second, second_kind), ..] = kinds[..] else {
             unreachable!("there are two kinds")
         };
-        let problem = format!(
+        let mut problem = format!(
             "{second_kind} here, but {first_kind} in {}:{} ({} against {} values): use one type",
             self.file(first.first),
             first.first.line,
             second.count,
             first.count
         );
+        if is_scalar(shape) {
+            problem += &format!(", or pass --column {}=Text", self.name());
+        }
         self.error(second.first, problem)
     }
 
-    /// Fails at the first value that a field of this type cannot hold. `name` is the name of the type.
-    ///
-    /// Only kinds are checked here; whether an integer is in range or a string is an enumerant is checked when the records are created.
-    pub(super) fn check_fits(
-        &self,
-        shape: &Shape,
-        declared: &Type,
-        name: &str,
-    ) -> Result<(), InferenceError> {
-        let Kinds { boolean, integer, negative, large, inexact, float, text, list, object } =
-            Kinds::of(shape);
-        // A JSON string may contain an integer, but a CSV cell that contains one is not a text.
-        let text_cell = if shape.cells { text } else { (Side::default(), "") };
-        let refused: &[Seen] = match declared {
-            Type::Void => &[boolean, integer, float, text, list, object],
-            Type::Bool => &[integer, float, text, list, object],
-            Type::Int8 | Type::Int16 | Type::Int32 | Type::Int64 => {
-                &[boolean, float, large, text_cell, list, object]
-            }
-            Type::UInt8 | Type::UInt16 | Type::UInt32 | Type::UInt64 => {
-                &[boolean, float, negative, text_cell, list, object]
-            }
-            Type::Float32 => &[boolean, list, object],
-            Type::Float64 => &[boolean, inexact, list, object],
-            Type::Text | Type::Data | Type::Enum(_) if shape.cells => &[list, object],
-            Type::Text | Type::Data | Type::Enum(_) => &[boolean, integer, float, list, object],
-            Type::List(_) => &[boolean, integer, float, text, object],
-            Type::Struct(_) => &[boolean, integer, float, text, list],
+    /// Returns the type that the options give to the column. Fails at the first value that this type cannot hold.
+    pub(super) fn given_type(&self, shape: &Shape) -> Result<Option<&'a DeclaredType>, InferenceError> {
+        let name = self.name();
+        let Some((_, given)) = self.options.columns.iter().rfind(|(column, _)| *column == name) else {
+            return Ok(None);
         };
-        let first = refused.iter().filter(|(side, _)| side.seen()).min_by_key(|(side, _)| side.first);
-        let Some((side, found)) = first else { return Ok(()) };
-        let problem = format!(
-            "the dataset declares {name}, found {found}: correct the file, or pass --accept-break to change the type"
-        );
-        Err(self.error(side.first, problem))
+        match misfit(shape, given).filter(|_| !(*given == Type::Text && is_scalar(shape))) {
+            Some((side, found)) => {
+                let problem = format!(
+                    "expected {given}, as --column says, found {found}: correct the file or the type"
+                );
+                Err(self.error(side.first, problem))
+            }
+            None => Ok(Some(given)),
+        }
     }
 
     /// Fails if an object has too many members for a struct.
@@ -176,4 +163,43 @@ impl Column<'_> {
         let null = list.element.null;
         if null.seen() { Err(self.error(null.first, "found null in a list: remove it")) } else { Ok(()) }
     }
+}
+
+/// Returns whether a column has neither lists nor objects, so that all of its values can be stored as text.
+pub(super) fn is_scalar(shape: &Shape) -> bool {
+    shape.list().is_none() && shape.object().is_none()
+}
+
+/// Finds the first values that a field of this type cannot hold.
+///
+/// Only kinds are checked here; whether an integer is in range or a string is an enumerant is checked when the records are created.
+pub(super) fn misfit<S, E>(shape: &Shape, declared: &Type<S, E>) -> Option<Seen> {
+    let Kinds { boolean, integer, negative, large, inexact, float, text, list, object } = Kinds::of(shape);
+    // A JSON string may contain an integer, but a CSV cell that contains one is not a text.
+    let no_integer = if shape.cells { text } else { (shape.no_integer, text.1) };
+    let no_float = (shape.no_float, text.1);
+    let refused: &[Seen] = match declared {
+        Type::Void => &[boolean, integer, float, text, list, object],
+        Type::Bool => &[integer, float, text, list, object],
+        Type::Int8 | Type::Int16 | Type::Int32 | Type::Int64 => {
+            &[boolean, float, large, no_integer, list, object]
+        }
+        Type::UInt8 | Type::UInt16 | Type::UInt32 | Type::UInt64 => {
+            &[boolean, float, negative, no_integer, list, object]
+        }
+        Type::Float32 => &[boolean, no_float, list, object],
+        Type::Float64 => &[boolean, inexact, no_float, list, object],
+        Type::Text | Type::Data | Type::Enum(_) if shape.cells => &[list, object],
+        Type::Text | Type::Data | Type::Enum(_) => &[boolean, integer, float, list, object],
+        Type::List(_) => &[boolean, integer, float, text, object],
+        Type::Struct(_) => &[boolean, integer, float, text, list],
+    };
+    refused.iter().copied().filter(|(side, _)| side.seen()).min_by_key(|(side, _)| side.first)
+}
+
+pub(super) fn is_number_or_bool<S, E>(value_type: &Type<S, E>) -> bool {
+    !matches!(
+        value_type,
+        Type::Void | Type::Text | Type::Data | Type::Enum(_) | Type::Struct(_) | Type::List(_)
+    )
 }

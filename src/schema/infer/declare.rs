@@ -1,9 +1,9 @@
 //! Declares types and fields for columns.
 
-use super::column::{Column, Kind};
+use super::column::{Column, Kind, is_number_or_bool};
 use super::names::{field_name, is_type_name, struct_name};
 use super::shape::{ObjectShape, Shape};
-use super::{Inference, InferenceError, Observed};
+use super::{Inference, InferenceError, InferenceOptions, Observed};
 use crate::schema::{
     DeclaredType, MemberDeclaration, Schema, SchemaDeclaration, StructDeclaration, TypeDeclaration, limits,
 };
@@ -18,8 +18,12 @@ pub(super) struct Declarer<'a> {
 }
 
 impl<'a> Declarer<'a> {
-    pub(super) fn new(observed: &'a Observed<'a>, declaration: SchemaDeclaration) -> Self {
-        let column = Column { observed, path: Vec::new() };
+    pub(super) fn new(
+        observed: &'a Observed<'a>,
+        options: &'a InferenceOptions,
+        declaration: SchemaDeclaration,
+    ) -> Self {
+        let column = Column { observed, options, path: Vec::new() };
         Self { column, declaration, key: Vec::new(), waiting_columns: Vec::new() }
     }
 
@@ -28,6 +32,7 @@ impl<'a> Declarer<'a> {
             schema: Schema::from_declaration(&self.declaration)?,
             missing_columns: missing,
             new_columns: new,
+            widened_columns: Vec::new(),
             waiting_columns: self.waiting_columns,
         })
     }
@@ -143,18 +148,20 @@ impl<'a> Declarer<'a> {
     /// Finds a key column and checks that its values can be keys.
     fn key_path(&mut self, name: &str) -> Result<Vec<String>, InferenceError> {
         let observed = self.column.observed;
-        let missing = || {
-            let members = observed.records.members().iter().map(|member| member.name.as_str());
-            let columns: Vec<_> = members.take(20).collect();
-            observed.error(format!(
-                "the key column `{name}` has no value: the columns are {}",
-                columns.join(", ")
-            ))
+        let columns = || observed.records.members().iter().map(|member| member.name.as_str());
+        let refused = |problem: &str| {
+            let advice = match columns()
+                .find(|column| *column != name && column.trim().to_lowercase() == name.to_lowercase())
+            {
+                Some(similar) => format!("write `{similar}`, exactly as in the file"),
+                None => format!("the columns are {}", columns().take(20).collect::<Vec<_>>().join(", ")),
+            };
+            observed.error(format!("the key column `{name}` {problem}: {advice}"))
         };
-        let (path, shape) = find_column(observed.records, name).ok_or_else(missing)?;
+        let (path, shape) = find_column(observed.records, name).ok_or_else(|| refused("does not exist"))?;
         self.column.path.clone_from(&path);
         let found = match self.column.kind(shape)? {
-            Kind::Unknown => return Err(missing()),
+            Kind::Unknown => return Err(refused("has no value")),
             Kind::Scalar(DeclaredType::Float64) => "a number with a point or exponent",
             Kind::Scalar(_) => {
                 self.column.path.clear();
@@ -180,13 +187,6 @@ fn find_column<'a>(object: &'a ObjectShape, name: &str) -> Option<(Vec<String>, 
         path.insert(0, member.name.clone());
         Some((path, shape))
     })
-}
-
-fn is_number_or_bool(value_type: &DeclaredType) -> bool {
-    matches!(
-        value_type,
-        DeclaredType::Bool | DeclaredType::Int64 | DeclaredType::UInt64 | DeclaredType::Float64
-    )
 }
 
 /// Returns the ordinal after those of all members.

@@ -2,10 +2,11 @@
 
 use std::collections::HashSet;
 
-use super::column::Column;
+use super::column::{Column, is_number_or_bool, is_scalar, misfit};
 use super::shape::{Member, ObjectShape, Shape};
-use super::{InferenceError, Observed};
-use crate::schema::{Field, FieldKind, Schema, StructDefinition, StructIndex, Type, TypeIndex};
+use super::widen::{FieldPlace, Widening, wider_type};
+use super::{InferenceError, InferenceOptions, Observed};
+use crate::schema::{DeclaredType, Field, FieldKind, Schema, StructDefinition, StructIndex, Type, TypeIndex};
 
 /// Number of fields that an error lists.
 const LISTED_FIELDS: usize = 20;
@@ -16,7 +17,10 @@ pub(super) struct Comparison<'a> {
     schema: &'a Schema,
     /// Whether members without a field are errors.
     is_closed: bool,
+    /// The fields that lead from a record to the column.
+    fields: Vec<FieldPlace<'a>>,
     pub(super) new_members: Vec<NewMembers>,
+    pub(super) widenings: Vec<Widening<'a>>,
 }
 
 /// Members without a field.
@@ -29,9 +33,14 @@ pub(super) struct NewMembers {
 }
 
 impl<'a> Comparison<'a> {
-    pub(super) fn new(observed: &'a Observed<'a>, schema: &'a Schema, is_closed: bool) -> Self {
-        let column = Column { observed, path: Vec::new() };
-        Self { column, schema, is_closed, new_members: Vec::new() }
+    pub(super) fn new(
+        observed: &'a Observed<'a>,
+        options: &'a InferenceOptions,
+        schema: &'a Schema,
+        is_closed: bool,
+    ) -> Self {
+        let column = Column { observed, options, path: Vec::new() };
+        Self { column, schema, is_closed, fields: Vec::new(), new_members: Vec::new(), widenings: Vec::new() }
     }
 
     /// Checks that all columns match their fields. Returns the columns that the files lack.
@@ -55,8 +64,9 @@ impl<'a> Comparison<'a> {
             declared => declared,
         };
         let problem = format!(
-            "the dataset's key is {declared}, not {}: omit --key, or create another dataset, because a key cannot change",
-            key.join(",")
+            "the dataset's key is {declared}, not {}: omit --key, or replace the type and its key with --drop-type {}",
+            key.join(","),
+            self.column.observed.type_name
         );
         Err(self.column.observed.error(problem))
     }
@@ -69,7 +79,7 @@ impl<'a> Comparison<'a> {
         for member in object.members() {
             self.column.path.push(member.name.clone());
             match definition.fields.iter().find(|field| field.shown_name() == member.name) {
-                Some(field) => self.compare_field(field, &member.shape)?,
+                Some(field) => self.compare_field(structure, field, &member.shape)?,
                 None => self.add_new(definition, member)?,
             }
             self.column.path.pop();
@@ -77,21 +87,62 @@ impl<'a> Comparison<'a> {
         Ok(())
     }
 
-    fn compare_field(&mut self, field: &Field, shape: &Shape) -> Result<(), InferenceError> {
+    fn compare_field(
+        &mut self,
+        structure: StructIndex,
+        field: &'a Field,
+        shape: &Shape,
+    ) -> Result<(), InferenceError> {
+        self.fields.push(FieldPlace { structure, field });
         match &field.kind {
-            FieldKind::Slot { value_type, .. } => self.compare_value(value_type, shape),
+            FieldKind::Slot { value_type, .. } => self.compare_value(value_type, shape)?,
             FieldKind::Group(group) => match self.schema.optional_value(*group) {
-                Some(value) => self.compare_field(value, shape),
-                None => {
-                    self.column.check_fits(shape, &Type::Struct(*group), "a group")?;
-                    shape.object().map_or(Ok(()), |object| self.compare_object(*group, object))
-                }
+                Some(value) => self.compare_field(*group, value, shape)?,
+                None => self.compare_value(&Type::Struct(*group), shape)?,
             },
         }
+        self.fields.pop();
+        Ok(())
+    }
+
+    /// Checks that the current field can hold the values of its column, or widens it.
+    fn compare_type(&mut self, declared: &DeclaredType, shape: &Shape) -> Result<(), InferenceError> {
+        let (place, found, wider) = match (self.column.given_type(shape)?, misfit(shape, declared)) {
+            (Some(given), _) if given != declared => {
+                (shape.first(), format!("but --column says {given}: correct that"), given.clone())
+            }
+            (None, Some((side, found))) => {
+                (side.first, format!("found {found}: correct the file"), wider_type(shape, declared))
+            }
+            _ => return Ok(()),
+        };
+        let may_convert = !self.is_closed && is_scalar(shape);
+        let may_widen = may_convert
+            && is_number_or_bool(declared)
+            && self.fields.iter().all(|place| place.may_change(self.schema));
+        let column = self.column.name();
+        let solution = match self.fields.last() {
+            Some(&place) if may_widen && self.column.options.widen => {
+                self.widenings.push(Widening { place, column, to: wider });
+                return Ok(());
+            }
+            _ if may_widen => format!(
+                "--widen with all records to make the field {wider} (in a first version: --column {column}={wider})"
+            ),
+            _ if may_convert && *declared == Type::Text && self.column.given_type(shape)?.is_none() => {
+                // The files that have widened a field to text can be published again.
+                if self.column.options.widen {
+                    return Ok(());
+                }
+                format!("--column {column}=Text to store such values as text")
+            }
+            _ => "--accept-break to change the type".to_owned(),
+        };
+        Err(self.column.error(place, format!("the dataset declares {declared}, {found}, or pass {solution}")))
     }
 
     fn compare_value(&mut self, value_type: &Type, shape: &Shape) -> Result<(), InferenceError> {
-        self.column.check_fits(shape, value_type, &self.schema.type_name(value_type))?;
+        self.compare_type(&self.schema.declared_type(value_type), shape)?;
         match (value_type, shape.list(), shape.object()) {
             (Type::List(element), Some(list), _) => {
                 self.column.path.push("[]".into());

@@ -27,11 +27,12 @@ mod names;
 mod shape;
 #[cfg(test)]
 mod tests;
+mod widen;
 
 pub use names::field_name;
 pub use shape::{ListShape, MAX_MEMBERS, Member, ObjectShape, Place, Shape, Side};
 
-use super::{Schema, SchemaError};
+use super::{DeclaredType, Schema, SchemaError};
 use crate::error::{Classify, ErrorKind};
 use declare::Declarer;
 use extend::Comparison;
@@ -50,6 +51,19 @@ pub struct Observed<'a> {
     pub files: &'a [String],
 }
 
+/// Options of [`infer_with`].
+#[derive(Clone, Debug, Default)]
+pub struct InferenceOptions {
+    /// Types of columns, instead of inferred ones: numbers, `Bool`, `Text` or `Data`. `Text` also accepts numbers and bools.
+    ///
+    /// Names are dotted, and `[]` stands for the elements of a list.
+    pub columns: Vec<(String, DeclaredType)>,
+    /// Changes the type of a number or bool field that cannot hold its column: an integer to `Float64` if all values are exact, otherwise to `Text`.
+    ///
+    /// Keys, references and fields with a default never change. The new schema is incompatible with the stored records of the type.
+    pub widen: bool,
+}
+
 /// A schema that matches the files of a type.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
@@ -60,27 +74,39 @@ pub struct Inference {
     pub missing_columns: Vec<String>,
     /// Columns that became new fields of an existing type.
     pub new_columns: Vec<String>,
+    /// Columns whose fields were widened, with their new types.
+    pub widened_columns: Vec<(String, DeclaredType)>,
     /// Columns without a field, because no value has a type yet.
     pub waiting_columns: Vec<String>,
 }
 
 /// Infers the schema of a type's records and adds it to the existing schema.
 pub fn infer(observed: &Observed<'_>, existing: Option<&Schema>) -> Result<Inference, InferenceError> {
+    infer_with(observed, existing, &InferenceOptions::default())
+}
+
+/// Runs [`infer`] with options.
+pub fn infer_with(
+    observed: &Observed<'_>,
+    existing: Option<&Schema>,
+    options: &InferenceOptions,
+) -> Result<Inference, InferenceError> {
     let known = existing.and_then(|schema| Some((schema, schema.find_type(observed.type_name)?)));
     let Some((schema, known)) = known else {
         let declaration = existing.map(Schema::to_declaration).unwrap_or_default();
-        let mut declarer = Declarer::new(observed, declaration);
+        let mut declarer = Declarer::new(observed, options, declaration);
         declarer.declare_type()?;
         return declarer.finish(Vec::new(), Vec::new());
     };
-    let mut comparison = Comparison::new(observed, schema, false);
+    let mut comparison = Comparison::new(observed, options, schema, false);
     let missing_columns = comparison.compare(known)?;
-    let mut declarer = Declarer::new(observed, schema.to_declaration());
+    let mut declarer = Declarer::new(observed, options, widen::widened(schema, &comparison.widenings));
     let mut new_columns = Vec::new();
     for new in comparison.new_members {
         new_columns.extend(declarer.extend_struct(&new.structure, new.path, &new.members)?);
     }
-    declarer.finish(missing_columns, new_columns)
+    let widened_columns = comparison.widenings.into_iter().map(|field| (field.column, field.to)).collect();
+    Ok(Inference { widened_columns, ..declarer.finish(missing_columns, new_columns)? })
 }
 
 /// Checks that the records of a type match a schema, which stays as it is. Returns the missing columns, as [`Inference::missing_columns`].
@@ -93,7 +119,7 @@ pub fn conform(observed: &Observed<'_>, schema: &Schema) -> Result<Vec<String>, 
             format!("the schema has no such record type, only {}; declare it with `$key`", names.join(", "));
         return Err(observed.error(problem));
     };
-    Comparison::new(observed, schema, true).compare(known)
+    Comparison::new(observed, &InferenceOptions::default(), schema, true).compare(known)
 }
 
 impl Observed<'_> {

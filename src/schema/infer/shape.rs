@@ -69,6 +69,10 @@ pub struct Shape {
     pub float: Side,
     /// Strings.
     pub text: Side,
+    /// Strings that an integer field cannot hold: all but those like `"-42"`.
+    pub no_integer: Side,
+    /// Strings that a float field cannot hold: all but `"NaN"`, `"Infinity"` and `"-Infinity"`.
+    pub no_float: Side,
     /// Whether values are cells of a CSV file, which have no types of their own. Cells of different kinds are texts.
     pub cells: bool,
     list: Option<Box<ListShape>>,
@@ -142,8 +146,14 @@ impl Shape {
 
     /// Records a string.
     #[inline]
-    pub fn observe_text(&mut self, place: Place) {
+    pub fn observe_text(&mut self, text: &str, place: Place) {
         self.text.observe(place);
+        if !is_integer(text) {
+            self.no_integer.observe(place);
+        }
+        if !matches!(text, "NaN" | "Infinity" | "-Infinity") {
+            self.no_float.observe(place);
+        }
     }
 
     /// Records a list and returns the shape for its elements.
@@ -184,6 +194,8 @@ impl Shape {
         self.inexact.merge(later.inexact);
         self.float.merge(later.float);
         self.text.merge(later.text);
+        self.no_integer.merge(later.no_integer);
+        self.no_float.merge(later.no_float);
         self.cells |= later.cells;
         match (&mut self.list, later.list) {
             (Some(list), Some(other)) => {
@@ -279,4 +291,13 @@ impl Shape {
 /// Returns whether a `Float64` represents this integer exactly: it has at most 53 significant bits.
 fn is_exact_float(magnitude: u64) -> bool {
     64 - magnitude.leading_zeros() - magnitude.trailing_zeros() <= 53
+}
+
+/// Returns whether a text is an integer as JSON writes it.
+#[inline]
+fn is_integer(text: &str) -> bool {
+    match text.strip_prefix('-').unwrap_or(text).as_bytes() {
+        [b'1'..=b'9', rest @ ..] => rest.iter().all(u8::is_ascii_digit),
+        digits => digits == b"0",
+    }
 }

@@ -31,7 +31,7 @@ fn observe(shape: &mut Shape, value: &Value, place: Place) {
             shape.observe_integer(*value < 0, u64::try_from(value.unsigned_abs()).unwrap(), place);
         }
         Float => shape.observe_float(place),
-        Text => shape.observe_text(place),
+        Text => shape.observe_text("1", place),
         List(elements) => {
             let shape = shape.observe_list(place);
             elements.iter().for_each(|element| observe(shape, element, place));
@@ -300,8 +300,9 @@ fn columns_that_cannot_be_keys_are_refused() {
     assert!(refused(&["l"]).contains("field l: a list cannot"));
     assert!(refused(&["o"]).contains("field o: an object cannot"));
     assert!(refused(&["n"]).contains("`n` has no value: the columns are f, l, o, n, t"));
-    assert!(refused(&["q"]).contains("`q` has no value"));
-    assert!(refused(&["o.q"]).contains("`o.q` has no value"));
+    assert!(refused(&["q"]).contains("`q` does not exist: the columns are f, "));
+    assert!(refused(&["T"]).contains("`T` does not exist: write `t`"));
+    assert!(refused(&["o.q"]).contains("`o.q` does not exist"));
     assert!(refused(&["t", "t"]).contains("`t`: it is in the key twice"));
 }
 

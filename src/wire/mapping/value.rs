@@ -77,7 +77,7 @@ impl Value {
             Self::Bool(_) => shape.observe_bool(place),
             Self::Integer(value) => shape.observe_integer(*value < 0, value.unsigned_abs() as u64, place),
             Self::Float(_) => shape.observe_float(place),
-            Self::Text(_) => shape.observe_text(place),
+            Self::Text(text) => shape.observe_text(text, place),
             Self::Bytes(_) => {
                 return Err(MappingError::new("bytes are not inferred; declare a schema with Data"));
             }

@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::folder::Tour;
 use crate::arguments::{Arguments, Verb};
+use crate::cmd::publish::Draft;
 use crate::output::print_json;
 
 /// The output of a producer, as JSON lines.
@@ -31,11 +32,11 @@ pub(super) async fn run(folder: &Path, release: &str) -> Result<()> {
     let state = ["--state-dir".into(), tour.producer_state.into_os_string()];
     let Arguments { common, verb } = Arguments::parse_from(arguments.chain(state));
     let Verb::Publish(publish) = verb else { bail!("the command is not `publish`") };
-    let (standby, records) = publish.prepare(&common).await?;
+    let Draft { standby, records, options, .. } = publish.prepare(&common).await?;
     print_json(&Event::StandsBy { at_version: standby.version().0 })?;
     let started = Instant::now();
     let mut producer = standby.take_over().await?;
-    let CycleOutcome::Published(publication) = publish.cycle(&mut producer, &records).await? else {
+    let CycleOutcome::Published(publication) = records.publish(&mut producer, options, &()).await? else {
         bail!("the release has no changes");
     };
     print_json(&Event::Published {

@@ -1,27 +1,25 @@
 //! `publish` publishes files as a version.
 
 mod report;
+mod version;
 
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
-use std::time::Instant;
 
 use anyhow::Result;
 use clap::builder::{OsStringValueParser, TypedValueParser};
 use clap::{ArgGroup, Args};
-use hollowcast::producer::{CycleOptions, CycleOutcome, Producer, Standby};
+use hollowcast::producer::{CycleOptions, Standby};
 use hollowcast::schema::Schema;
 use hollowcast_records::ingest::{Delimiter, Format, Source};
-use hollowcast_records::publication::{Checks, Input, InputOptions, Records, TypedKey, TypedPath, combine};
+use hollowcast_records::publication::{ColumnType, Content, Input, InputOptions, TypedKey, TypedPath};
 
-use crate::arguments::{Common, DatasetUrl, TakeoverArgs};
-use crate::bus;
-use crate::exit::{self, Usage};
+use crate::arguments::{Common, DatasetUrl};
+use crate::exit::Usage;
 use crate::output::message;
 use crate::progress::bars;
 use crate::schema_file::read_schema;
-use crate::session::memory;
 pub(super) use report::report;
+pub(super) use version::{Draft, VersionArgs, name_and_value};
 
 /// Publish files as the next version
 ///
@@ -37,7 +35,7 @@ pub(super) use report::report;
 #[command(
     // The usage that clap derives from the group shows the files before the URL.
     override_usage = "hollowcast publish [OPTIONS] <URL> [[TYPE=]FILE]...",
-    group = ArgGroup::new("what").required(true).multiple(true).args(["files", "upsert", "delete"]),
+    group = ArgGroup::new("what").required(true).multiple(true).args(["files", "upsert", "merge", "delete", "drop_type"]),
     after_help = "Examples:
   hollowcast publish ./data/airports airports.csv --type Airport --key icao
   hollowcast publish ./data/airports airports-march.csv.zst --tag release=20260304
@@ -46,23 +44,55 @@ pub(super) use report::report;
   hollowcast publish ./data/shop Item=items.csv Sale=sales.csv --key Item=id --key Sale=shop,day
   hollowcast publish ./data/shop Item=items.jsonl --schema shop.capnp
   hollowcast publish ./data/airports airports.csv --min-count 5000 --max-shrink 10%
+  hollowcast publish ./data/airports airports.csv --dry-run
+  hollowcast publish ./data/items items.csv --type Item --key id --column price=Float64
+  hollowcast publish ./data/items items.csv --widen
+  hollowcast publish ./data/airports cities.csv --type City --key name --new-type
+  hollowcast publish ./data/airports --drop-type City
+  hollowcast publish ./data/airports --merge elevations.csv
   hollowcast publish ./data/airports renumbered.csv --accept-break
   hollowcast publish ./data/airports --upsert changed.csv --delete gone.txt
   hollowcast publish ./data/shop --upsert Item=new.csv --delete Sale=cancelled.txt"
 )]
+// The flags are independent of each other.
+#[allow(clippy::struct_excessive_bools)]
 pub struct Publish {
     /// The dataset, which is created if it does not exist
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
     /// Files with all records of their types
-    #[arg(value_name = "[TYPE=]FILE", conflicts_with_all = ["upsert", "delete"], value_parser = typed_path())]
+    #[arg(value_name = "[TYPE=]FILE", conflicts_with_all = ["upsert", "merge", "delete"], value_parser = typed_path())]
     files: Vec<TypedPath>,
     /// Type of the files without TYPE=; required for the first version, unless the schema has only one type
     #[arg(long = "type", value_name = "TYPE")]
     type_name: Option<String>,
-    /// Key columns, in key order; required for the first version, unless there is a --schema or the records have no key
+    /// Key columns, in key order; required for a new type, unless there is a --schema or --no-key
     #[arg(long, value_name = "[TYPE=]COLUMN,...")]
     key: Vec<TypedKey>,
+    /// Allow new types without a key; their records cannot be looked up, changed or deleted one by one
+    #[arg(long)]
+    no_key: bool,
+    /// Type of a column instead of the inferred one, such as price=Float64 or zip=Text; can be repeated
+    ///
+    /// The kinds are Text, Bool, Float32, Float64, Int8 to Int64, UInt8 to UInt64, and Data (base64). Write `address.zip` for a member of an object, and
+    /// `prices[]` for the elements of a list.
+    #[allow(clippy::doc_markdown)]
+    #[arg(long, value_name = "[TYPE=]COLUMN=KIND", conflicts_with = "schema")]
+    column: Vec<ColumnType>,
+    /// Widen fields that cannot hold the values of the files: integers to Float64 if all values are exact, numbers and bools to Text
+    ///
+    /// Keys and references are never widened. Other types keep their records. The new version has no delta, so consumers load its snapshot, and programs with
+    /// generated code for the old field stay at their version.
+    #[arg(long, conflicts_with_all = ["schema", "upsert", "merge", "delete"])]
+    widen: bool,
+    /// Allow types that an existing dataset does not have yet
+    #[arg(long)]
+    new_type: bool,
+    /// Remove a type with its records; can be repeated
+    ///
+    /// Together with a file of this type, it replaces the type: its fields are inferred again, and --key may change its key.
+    #[arg(long, value_name = "TYPE")]
+    drop_type: Vec<String>,
     /// Schema file: Cap'n Proto text, or the output of `capnp compile -o-`; `-` for standard input
     ///
     /// `capnp` compiles text and must be on the PATH. The text may import `/hollowcast.capnp` and files beside it. The record types are the structs with a
@@ -71,10 +101,17 @@ pub struct Publish {
     schema: Option<PathBuf>,
     /// Records to add or replace by key; all other records stay
     ///
-    /// A record is replaced as a whole: a member that is missing in a line of JSON becomes null or its default. A CSV file needs all columns of its type,
-    /// unless --allow-missing is passed.
+    /// A record is replaced as a whole, so it needs all top-level fields, unless --allow-missing is passed.
     #[arg(long, value_name = "[TYPE=]FILE", value_parser = typed_path())]
     upsert: Vec<TypedPath>,
+    /// Fields to change by key; all other fields and records stay
+    ///
+    /// Objects are merged member by member, lists are replaced, and null or an empty cell stores null. A record with a new key is added as by --upsert.
+    #[arg(long, value_name = "[TYPE=]FILE", value_parser = typed_path(), conflicts_with = "upsert")]
+    merge: Vec<TypedPath>,
+    /// Allow --upsert and --merge to add columns to a type
+    #[arg(long)]
+    new_column: bool,
     /// Keys to remove, one per line; `-` for standard input
     #[arg(long, value_name = "[TYPE=]FILE", value_parser = typed_path())]
     delete: Vec<TypedPath>,
@@ -84,12 +121,6 @@ pub struct Publish {
     /// Character between the cells of CSV, or `tab` [default: a comma, semicolon, tab or | is detected]
     #[arg(long, value_name = "CHARACTER")]
     delimiter: Option<Delimiter>,
-    /// Why the version is published; `versions`, `log` and `history` show it
-    #[arg(long, default_value = "", hide_default_value = true, value_name = "WHY")]
-    message: String,
-    /// A tag to store with the version; can be repeated
-    #[arg(long = "tag", value_name = "NAME=VALUE", value_parser = parse_tag)]
-    tags: Vec<(String, String)>,
     /// Allow files without all columns of the dataset; missing values become null or the default
     #[arg(long)]
     allow_missing: bool,
@@ -101,19 +132,8 @@ pub struct Publish {
     /// The new version has no delta, so consumers load its snapshot. It keeps no records of the previous version, so all types must be published again.
     #[arg(long)]
     accept_break: bool,
-    /// Publish, but keep consumers at their version until `unpin`; `log` and `versions` show the reason WHY
-    #[arg(long, value_name = "WHY", num_args = 0..=1, require_equals = true, default_missing_value = "")]
-    hold_back: Option<String>,
     #[command(flatten)]
-    takeover: TakeoverArgs,
-    #[command(flatten)]
-    checks: Checks,
-}
-
-fn parse_tag(text: &str) -> Result<(String, String), String> {
-    let tag = text.split_once('=').filter(|(name, _)| !name.is_empty());
-    let (name, value) = tag.ok_or_else(|| "expected NAME=VALUE".to_owned())?;
-    Ok((name.to_owned(), value.to_owned()))
+    version: VersionArgs,
 }
 
 /// Returns a parser that accepts any path, also if it is not UTF-8.
@@ -124,39 +144,22 @@ fn typed_path() -> impl TypedValueParser<Value = TypedPath> {
 impl Publish {
     /// Infers or extends the schema and publishes the files.
     pub async fn run(&self, common: &Common) -> Result<u8> {
-        let started = Instant::now();
-        let (standby, records) = self.prepare(common).await?;
-        let mut producer = standby.start().await?;
-        let outcome = self.cycle(&mut producer, &records).await;
-        let entry = producer.entry().clone();
-        producer.stop().await;
-        report(&outcome?, &entry, started.elapsed(), common.json)?;
-        Ok(exit::DONE)
+        self.version.publish(self.prepare(common), common).await
     }
 
     /// Prepares a producer and its input.
-    pub(super) async fn prepare(&self, common: &Common) -> Result<(Standby, Records)> {
+    pub(super) async fn prepare(&self, common: &Common) -> Result<Draft> {
         self.refuse_file_as_dataset()?;
         self.refuse_second_reader_of_standard_input()?;
-        let bus = bus::open(common)?;
         let given = self.schema.as_deref().map(read_schema).transpose().map_err(hollowcast::Error::from)?;
-        let progress = bars();
-        let producer = Producer::builder(&self.dataset.open(common)?, Schema::default())
-            .memory(memory(common))
-            .bus(&bus)
-            .takeover(self.takeover.policy())
-            .break_if_unreadable(self.accept_break)
-            .progress(Arc::clone(&progress));
-        let mut standby = self.checks.add_to(producer).stand_by()?;
+        let (dataset, options) = (self.dataset.open(common)?, self.input_options(given));
+        let producer = self.version.producer(&dataset, options.content, common)?;
+        let mut standby = producer.break_if_unreadable(self.accept_break).stand_by()?;
         let stored = self.stored_schema(&mut standby).await?;
-        let known = match given {
-            Some(given) => Some(combine(stored, given, self.accept_break)?),
-            None => stored,
-        };
-        let notice = |text: &str| message(text);
-        let records = self.input()?.prepare(&self.input_options(), known, &*progress, &notice)?;
-        standby.set_schema(records.schema().clone());
-        Ok((standby, records))
+        let records = self.input()?.prepare(&options, stored.as_ref(), &*bars(), &|text| message(text))?;
+        let Self { allow_empty, accept_break, .. } = *self;
+        let options = CycleOptions { allow_empty, accept_break, ..self.version.cycle_options() };
+        Ok(Draft { dataset, standby, records, options })
     }
 
     fn refuse_file_as_dataset(&self) -> Result<()> {
@@ -166,7 +169,7 @@ impl Publish {
     }
 
     fn refuse_second_reader_of_standard_input(&self) -> Result<()> {
-        let files = self.files.iter().chain(&self.upsert).chain(&self.delete).map(|file| &file.value);
+        let files = self.record_files().chain(&self.delete).map(|file| &file.value);
         let readers = files.chain(&self.schema).filter(|path| **path == Path::new("-"));
         if readers.count() > 1 {
             return Err(
@@ -197,31 +200,32 @@ impl Publish {
                 Source::open(path, self.format).map(|source| source.delimited_by(self.delimiter))
             })
         };
-        let sources = self.files.iter().chain(&self.upsert).map(open).collect::<Result<_, _>>()?;
+        let sources = self.record_files().map(open).collect::<Result<_, _>>()?;
         Ok(Input { sources, deletes: self.delete.clone() })
     }
 
-    fn input_options(&self) -> InputOptions {
+    fn record_files(&self) -> impl Iterator<Item = &TypedPath> {
+        self.files.iter().chain(&self.upsert).chain(&self.merge)
+    }
+
+    fn input_options(&self, schema: Option<Schema>) -> InputOptions {
         InputOptions {
-            has_changes: self.files.is_empty(),
+            content: match (&self.files[..], &self.merge[..]) {
+                ([], []) => Content::Upserts,
+                ([], _) => Content::Merges,
+                _ => Content::Complete,
+            },
             type_name: self.type_name.clone(),
             keys: self.key.clone(),
-            has_given_schema: self.schema.is_some(),
+            no_key: self.no_key,
+            columns: self.column.clone(),
+            schema,
+            drop_types: self.drop_type.clone(),
+            new_type: self.new_type,
+            new_column: self.new_column,
+            widen: self.widen,
             allow_missing: self.allow_missing,
             accept_break: self.accept_break,
         }
-    }
-
-    /// Publishes the input: complete types, or changes of types.
-    pub(super) async fn cycle(&self, producer: &mut Producer, records: &Records) -> Result<CycleOutcome> {
-        let options = CycleOptions {
-            message: self.message.clone(),
-            tags: self.tags.iter().cloned().collect(),
-            allow_empty: self.allow_empty,
-            accept_break: self.accept_break,
-            hold_back: self.hold_back.clone(),
-            ..CycleOptions::default()
-        };
-        Ok(records.publish(producer, options, &*bars()).await?)
     }
 }

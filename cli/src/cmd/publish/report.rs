@@ -4,10 +4,13 @@ use std::time::Duration;
 
 use anyhow::Result;
 use hollowcast::log::LogEntry;
-use hollowcast::producer::CycleOutcome;
+use hollowcast::producer::{CycleOutcome, DryRun};
+use hollowcast::tools::Difference;
 use serde_json::json;
 
+use crate::cmd::diff::{summary_json, summary_text};
 use crate::cmd::holds::{held_elsewhere_json, report_held_elsewhere};
+use crate::exit;
 use crate::output::{bytes, print, print_json};
 
 /// Prints the result of a cycle, and the rings that `entry` holds at another version.
@@ -36,6 +39,9 @@ pub(in crate::cmd) fn report(
                     counts.added, counts.removed, counts.changed
                 ));
             }
+            for name in &publication.dropped_types {
+                text.push_str(&format!(", {name}: dropped"));
+            }
             let sizes = [("snapshot", publication.bytes.snapshot), ("delta", publication.bytes.delta)];
             for (what, length) in sizes {
                 if let Some(length) = length {
@@ -55,6 +61,7 @@ pub(in crate::cmd) fn report(
                 "outcome": "published",
                 "version": publication.version.0,
                 "records": records,
+                "dropped": publication.dropped_types,
                 "bytes": {
                     "snapshot": publication.bytes.snapshot,
                     "delta": publication.bytes.delta,
@@ -65,4 +72,29 @@ pub(in crate::cmd) fn report(
             }))
         }
     }
+}
+
+/// Prints the result of a dry run. Returns the exit status that the publication would have.
+pub(super) fn report_dry_run(dry_run: &DryRun, as_json: bool) -> Result<u8> {
+    let DryRun { before, after, findings, .. } = dry_run;
+    let (differences, version) = (Difference::between(before, after)?, after.version());
+    let (outcome, code) = match findings.is_empty() {
+        false => ("refused", exit::INVALID),
+        true if version == before.version() => ("unchanged", exit::DONE),
+        true => ("published", exit::DONE),
+    };
+    if as_json {
+        print_json(&json!({
+            "dry_run": true,
+            "outcome": outcome,
+            "version": version.0,
+            "changes": summary_json(&differences),
+            "findings": findings,
+        }))?;
+    } else {
+        let summary = summary_text(&differences);
+        let findings: String = findings.iter().map(|finding| format!("  {finding}\n")).collect();
+        print(format!("{summary}dry run: version {version} would be {outcome}\n{findings}").as_bytes())?;
+    }
+    Ok(code)
 }

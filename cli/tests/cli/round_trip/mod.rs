@@ -25,10 +25,8 @@ const ELSEWHERE_EVERY: u64 = 5;
 /// Publishes `content`, exports it, and compares the export with `rows`.
 #[track_caller]
 fn check_export(sandbox: &Sandbox, name: &str, file: &str, content: &str, key: &str, rows: &[Value]) {
-    let mut arguments = vec!["--type", "Record"];
-    if !key.is_empty() {
-        arguments.extend(["--key", key]);
-    }
+    let key_option = if key.is_empty() { "--no-key".to_owned() } else { format!("--key={key}") };
+    let arguments = ["--type", "Record", &key_option];
     let published = sandbox.publish(file, content, &arguments);
     assert_eq!(published.code, 0, "{name}: {published:?}\n{content}");
     let exported = sandbox.run("export", &[]);

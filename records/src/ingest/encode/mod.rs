@@ -3,11 +3,13 @@
 //! The mapping accepts the output of `hollowcast::tools::json`. It also accepts integers in strings, and members in any order; a missing member is null or
 //! has its default. No data is lost: unknown members with a value, integers that a float cannot represent exactly, and `null` for a plain number are refused.
 
+mod missing;
 mod record;
 mod scalar;
 mod structure;
 
 use hollowcast::schema::{Schema, TypeIndex};
+use hollowcast::state::Table;
 
 use record::{RecordEncoder, Target};
 pub(crate) use scalar::bytes_of_base64;
@@ -31,6 +33,17 @@ pub enum Order {
     Lines,
 }
 
+/// Options of [`encode_with`].
+#[derive(Clone, Copy, Debug, Default)]
+pub struct EncodeOptions<'t> {
+    /// Fields that a record lacks keep their values from the record with its key in this table, also within objects.
+    pub merge_into: Option<&'t Table>,
+    /// Refuses a record that lacks top-level fields, unless it is merged into another one.
+    pub needs_all_fields: bool,
+    /// Text fields also accept numbers and bools, as the file writes them.
+    pub converts_to_text: bool,
+}
+
 /// Converts all lines of these files to records of `record_type` and passes them to `sink`, as messages of a single segment.
 ///
 /// An error is always the first one of the first invalid file, but with [`Order::Any`], `sink` may have received records of later lines. An error of `sink`
@@ -46,7 +59,20 @@ pub fn encode<F>(
 where
     F: Fn(&[u64]) -> hollowcast::Result<()> + Sync,
 {
-    let target = Target::new(schema, record_type);
+    encode_with(sources, schema, record_type, order, EncodeOptions::default(), bytes_read, sink)
+}
+
+/// Runs [`encode`] with options.
+pub fn encode_with(
+    sources: &[Source],
+    schema: &Schema,
+    record_type: TypeIndex,
+    order: Order,
+    options: EncodeOptions<'_>,
+    bytes_read: &BytesRead<'_>,
+    sink: impl Fn(&[u64]) -> hollowcast::Result<()> + Sync,
+) -> Result<(), InputError> {
+    let target = Target::new(schema, record_type, options);
     let give = |batch: &mut Batch, line, record: &[u64]| match order {
         Order::Any => sink(record).map_err(Fault::Refused),
         Order::Lines => {

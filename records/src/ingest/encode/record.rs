@@ -5,17 +5,22 @@ use std::collections::HashMap;
 use hollowcast::schema::{
     EnumIndex, Field, FieldKind, FieldPath, RecordType, Schema, StructIndex, Type, TypeIndex,
 };
+use hollowcast::tools::json::JsonPrinter;
 use hollowcast::wire::{RecordBuilder, StructPosition};
 
 use super::super::error::Fault;
 use super::super::json_lines::{Document, Value};
+use super::EncodeOptions;
 use super::scalar::cell_value;
 use super::structure::Arms;
 
 /// The type of the records, with lookup tables for its schema. Shared by all threads.
 pub(in super::super) struct Target<'s> {
     schema: &'s Schema,
-    record_type: &'s RecordType,
+    pub(super) record_type: &'s RecordType,
+    pub(super) options: EncodeOptions<'s>,
+    /// Prints the stored records that others are merged into.
+    pub(super) printer: JsonPrinter,
     /// For each struct, the position of the `value` field if the struct is an optional group.
     optional: Vec<Option<u16>>,
     enumerants: Vec<HashMap<&'s str, u16>>,
@@ -33,13 +38,19 @@ pub(in super::super) struct Column<'s> {
 }
 
 impl<'s> Target<'s> {
-    pub(in super::super) fn new(schema: &'s Schema, record_type: TypeIndex) -> Self {
+    pub(in super::super) fn new(
+        schema: &'s Schema,
+        record_type: TypeIndex,
+        options: EncodeOptions<'s>,
+    ) -> Self {
         let record_type = schema.record_type(record_type);
         let enumerants =
             schema.enums().iter().map(|known| known.enumerants.iter().map(String::as_str).zip(0..).collect());
         Self {
             schema,
             record_type,
+            options,
+            printer: JsonPrinter::new(schema),
             optional: (0..schema.structs().len() as u32)
                 .map(|at| optional_position(schema, StructIndex(at)))
                 .collect(),
@@ -147,6 +158,7 @@ impl<'t> RecordEncoder<'t> {
         let structure = self.target.record_type.structure;
         let root = self.root()?;
         self.members(root, structure, document.members())?;
+        self.complete(root, document.members().into_iter())?;
         Ok(self.builder.words())
     }
 
@@ -176,6 +188,7 @@ impl<'t> RecordEncoder<'t> {
             }
         }
         self.set_arm(root, definition, &arms)?;
+        self.complete(root, columns.iter().map(|column| (column.name.as_str(), Value::Null)))?;
         Ok(self.builder.words())
     }
 

@@ -125,16 +125,33 @@ impl<'t> RecordEncoder<'t> {
         match (value_type, value) {
             (_, Value::Null) => Ok(()),
             (Type::Text, Value::Text(text)) => self.builder.set_text(pointer, text).map_err(refused),
+            (Type::Text, Value::Number(number)) if self.target.options.converts_to_text => {
+                self.builder.set_text(pointer, number.text()).map_err(refused)
+            }
+            (Type::Text, Value::Bool(value)) if self.target.options.converts_to_text => {
+                self.builder.set_text(pointer, &value.to_string()).map_err(refused)
+            }
             (Type::Data, Value::Text(text)) => self.base64(pointer, text),
             (Type::Struct(structure), Value::Object(members)) => {
-                let definition = self.target.schema().structure(*structure);
-                let (data, pointers) = (definition.data_words, definition.pointer_words);
-                let position = self.builder.init_struct(pointer, data, pointers).map_err(refused)?;
-                self.members(position, *structure, members)
+                self.structure(pointer, *structure, members).map(|_| ())
             }
             (Type::List(element), Value::List(elements)) => self.list(pointer, element, elements),
             (_, other) => Err(self.target.misfit(value_type, other)),
         }
+    }
+
+    /// Writes an object as a new struct.
+    pub(super) fn structure(
+        &mut self,
+        pointer: PointerPosition,
+        structure: StructIndex,
+        members: Members<'_>,
+    ) -> Result<StructPosition, Fault> {
+        let definition = self.target.schema().structure(structure);
+        let (data, pointers) = (definition.data_words, definition.pointer_words);
+        let position = self.builder.init_struct(pointer, data, pointers).map_err(refused)?;
+        self.members(position, structure, members)?;
+        Ok(position)
     }
 
     fn base64(&mut self, pointer: PointerPosition, text: &str) -> Result<(), Fault> {
@@ -186,7 +203,7 @@ impl<'t> RecordEncoder<'t> {
 
 /// Finds the field called `name` in files. Members usually have the order of the fields, so the search begins at `cursor`.
 #[inline]
-fn find(definition: &StructDefinition, cursor: usize, name: &str) -> Option<usize> {
+pub(super) fn find(definition: &StructDefinition, cursor: usize, name: &str) -> Option<usize> {
     let fields = &definition.fields;
     let has_name = |field: &Field| field.shown_name() == name;
     if fields.get(cursor).is_some_and(has_name) {

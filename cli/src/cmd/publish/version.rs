@@ -1,0 +1,121 @@
+//! The options and steps of all commands that publish records.
+
+use std::time::Instant;
+
+use anyhow::Result;
+use clap::Args;
+use hollowcast::log::{EntryKind, LogError, last_entries};
+use hollowcast::producer::{CycleOptions, Producer, ProducerBuilder, Standby};
+use hollowcast::{Dataset, Schema};
+use hollowcast_records::publication::{Checks, Content, Records};
+
+use super::report::{report, report_dry_run};
+use crate::arguments::{Common, TakeoverArgs};
+use crate::progress::bars;
+use crate::session::memory;
+use crate::{bus, exit};
+
+/// The number of log entries that are searched for the name of a live producer.
+const SEARCHED_ENTRIES: usize = 32;
+
+/// Options of the new version.
+#[derive(Args, Debug)]
+pub(in crate::cmd) struct VersionArgs {
+    /// Why the version is published; `versions`, `log` and `history` show it
+    #[arg(long, default_value = "", hide_default_value = true, value_name = "WHY")]
+    message: String,
+    /// A tag to store with the version; can be repeated
+    #[arg(long = "tag", value_name = "NAME=VALUE", value_parser = name_and_value)]
+    tags: Vec<(String, String)>,
+    /// Print how many records would change and which checks would fail, and publish nothing; works beside a live producer
+    #[arg(long)]
+    dry_run: bool,
+    /// Publish, but keep consumers at their version until `unpin`; `log` and `versions` show the reason WHY
+    #[arg(long, value_name = "WHY", num_args = 0..=1, require_equals = true, default_missing_value = "")]
+    hold_back: Option<String>,
+    #[command(flatten)]
+    takeover: TakeoverArgs,
+    #[command(flatten)]
+    checks: Checks,
+}
+
+/// Parses `NAME=VALUE`.
+pub(in crate::cmd) fn name_and_value(text: &str) -> Result<(String, String), &'static str> {
+    let (name, value) =
+        text.split_once('=').filter(|(name, _)| !name.is_empty()).ok_or("expected NAME=VALUE")?;
+    Ok((name.to_owned(), value.to_owned()))
+}
+
+/// A version whose producer has not claimed the dataset yet.
+pub(in crate::cmd) struct Draft {
+    pub(in crate::cmd) dataset: Dataset,
+    pub(in crate::cmd) standby: Standby,
+    pub(in crate::cmd) records: Records,
+    pub(in crate::cmd) options: CycleOptions,
+}
+
+impl VersionArgs {
+    /// Returns the settings of a producer for this kind of records.
+    pub(in crate::cmd) fn producer(
+        &self,
+        dataset: &Dataset,
+        content: Content,
+        common: &Common,
+    ) -> Result<ProducerBuilder> {
+        let producer = Producer::builder(dataset, Schema::default())
+            .memory(memory(common))
+            .bus(&bus::open(common)?)
+            .takeover(self.takeover.policy())
+            .progress(bars());
+        // Changes name each key that they remove.
+        let allow_shrink = self.checks.allow_shrink || content != Content::Complete;
+        Ok(Checks { allow_shrink, ..self.checks.clone() }.add_to(producer))
+    }
+
+    pub(in crate::cmd) fn cycle_options(&self) -> CycleOptions {
+        CycleOptions {
+            message: self.message.clone(),
+            tags: self.tags.iter().cloned().collect(),
+            hold_back: self.hold_back.clone(),
+            ..CycleOptions::default()
+        }
+    }
+
+    /// Publishes a draft, or tries it in a dry run, and prints the result.
+    pub(in crate::cmd) async fn publish(
+        &self,
+        draft: impl Future<Output = Result<Draft>>,
+        common: &Common,
+    ) -> Result<u8> {
+        let started = Instant::now();
+        let Draft { dataset, mut standby, records, options } = draft.await?;
+        if self.dry_run {
+            return report_dry_run(&records.dry_run(&mut standby, options, &*bars()).await?, common.json);
+        }
+        let mut producer = match standby.start().await {
+            Ok(producer) => producer,
+            Err(error) => return Err(with_holder(error, &dataset).await),
+        };
+        let outcome = records.publish(&mut producer, options, &*bars()).await;
+        let entry = producer.entry().clone();
+        producer.stop().await;
+        report(&outcome?, &entry, started.elapsed(), common.json)?;
+        Ok(exit::DONE)
+    }
+}
+
+/// Adds the name of a live producer to the error about it, if the log still shows the name.
+async fn with_holder(error: hollowcast::Error, dataset: &Dataset) -> anyhow::Error {
+    if !matches!(error.downcast_ref(), Some(LogError::Live { .. })) {
+        return error.into();
+    }
+    let entries = last_entries(dataset, SEARCHED_ENTRIES).await.unwrap_or_default();
+    let Some(entry) =
+        entries.iter().rfind(|entry| matches!(entry.kind, EntryKind::Claim | EntryKind::Commit))
+    else {
+        return error.into();
+    };
+    let advice = "a service publishes its source again after a takeover, so change the records there";
+    let text = format!("{} holds the dataset\n  {error}\n  {advice}", entry.writer);
+    anyhow::Error::from(error).context(text)
+}

@@ -1,0 +1,106 @@
+//! `set`, `delete` and `publish --merge`, and the messages of changes.
+
+use serde_json::{Value, json};
+
+use crate::support::{RunResult, Sandbox};
+
+fn solaris() -> Value {
+    json!({"id": 1, "title": "Solaris", "score": 0.1, "cast": ["A", "B"], "released": {"year": 1972, "in": "SU"}})
+}
+
+fn published() -> Sandbox {
+    let sandbox = Sandbox::new();
+    let lines = format!("{}\n{}\n", solaris(), json!({"id": -2, "title": "Stalker"}));
+    sandbox.publish("1.jsonl", &lines, &["--type", "Movie", "--key", "id"]).succeeds();
+    sandbox
+}
+
+fn merge(sandbox: &Sandbox, name: &str, content: &str) -> RunResult {
+    sandbox.run("publish", &["--merge", sandbox.file(name, content).to_str().unwrap()])
+}
+
+#[test]
+fn set_changes_only_the_named_fields() {
+    let sandbox = published();
+    sandbox.run("set", &["1", "title=1984", "released.year=null", r#"cast=["C=D"]"#]).succeeds();
+    let expected = json!({"id": 1, "title": "1984", "score": 0.1, "cast": ["C=D"], "released": {"year": null, "in": "SU"}});
+    assert_eq!(sandbox.run("get", &["1"]).json(), expected);
+    assert_eq!(sandbox.run("set", &["1", "score=0.1", "--json"]).json()["outcome"], "unchanged");
+    sandbox.run("set", &["3", "title=X"]).fails(4, &["no record with the key 3"]);
+    sandbox.run("set", &["1", "titel=X"]).fails(4, &["`titel`", "title"]);
+    sandbox.run("set", &["1", "score=high"]).fails(3, &["field score", "\"high\""]);
+    sandbox.run("set", &["1", "id=5"]).fails(2, &["id belongs to the key"]);
+    sandbox.run("set", &["1", "released=5", "released.year=5"]).fails(2, &["twice"]);
+    assert_eq!(sandbox.versions(), [2, 1]);
+}
+
+#[test]
+fn delete_removes_all_keys_or_none() {
+    let sandbox = published();
+    sandbox.run("delete", &["1", "3"]).fails(4, &["no record with the key 3"]);
+    sandbox.run("delete", &["-2"]).succeeds();
+    assert_eq!(sandbox.run("export", &[]).lines(), [solaris()]);
+    let nowhere = Sandbox::new();
+    nowhere.run("delete", &["1"]).fails(4, &["check the path"]);
+    assert!(!nowhere.dataset().exists());
+}
+
+#[test]
+fn a_merge_keeps_the_fields_that_it_lacks() {
+    let sandbox = published();
+    merge(&sandbox, "m.csv", "score,id,title\n8.1,1,\n").succeeds();
+    merge(&sandbox, "m.jsonl", r#"{"id":1,"released":{"in":"RU"}}"#).succeeds();
+    let expected = json!({"id": 1, "title": null, "score": 8.1, "cast": ["A", "B"], "released": {"year": 1972, "in": "RU"}});
+    assert_eq!(sandbox.run("get", &["1"]).json(), expected);
+    merge(&sandbox, "m.csv", "id,score\n1,1\n1,2\n").fails(3, &["m.csv:3", "the key 1 too"]);
+    merge(&sandbox, "m.csv", "id,score\n1,1\n3,2\n").fails(3, &["m.csv:3", "its key is new"]);
+    merge(&sandbox, "m.csv", "id,scroe\n1,1\n").fails(3, &["scroe", "--new-column"]);
+    assert_eq!(sandbox.versions(), [3, 2, 1]);
+    merge(&sandbox, "m.csv", "id,title,score,cast,released\n3,Mirror,,,\n").succeeds();
+    assert_eq!(sandbox.run("get", &["3"]).json()["title"], "Mirror");
+}
+
+#[test]
+fn a_member_of_a_union_is_kept_until_another_one_is_set() {
+    let sandbox = Sandbox::new();
+    let schema = r#"@0xc3f8b15d7a09e266;
+        using H = import "/hollowcast.capnp";
+        struct Tile $H.key(["at.x", "name"]) {
+          at :group { x @0 :Int8; y @1 :Float32 = 7; }
+          name @2 :Text;
+          union { circle @3 :UInt64; picture @4 :Data; }
+        }"#;
+    let schema = sandbox.file("tile.capnp", schema).display().to_string();
+    sandbox
+        .publish("1.jsonl", r#"{"at":{"x":1},"name":"a","picture":"AAE="}"#, &["--schema", &schema])
+        .succeeds();
+    let set = |value: &str| {
+        sandbox.run("set", &["1,a", value]).succeeds();
+        sandbox.run("get", &["1,a"]).json()
+    };
+    assert_eq!(set("at.y=0.1"), json!({"at": {"x": 1, "y": 0.1}, "name": "a", "picture": "AAE="}));
+    assert_eq!(
+        set("circle=18446744073709551615"),
+        json!({"at": {"x": 1, "y": 0.1}, "name": "a", "circle": u64::MAX})
+    );
+}
+
+#[test]
+fn the_log_has_the_message_of_each_change() {
+    let sandbox = published();
+    sandbox.run("pin", &["1"]).succeeds();
+    sandbox.run("unpin", &["--message", &"x".repeat(5000)]).fails(3, &["the message"]);
+    let changes = [
+        ("unpin", &[][..]),
+        ("set", &["1", "score=2"]),
+        ("snapshot", &[]),
+        ("retain", &["--keep", "1", "--max-age", "0s"]),
+        ("delete", &["1"]),
+    ];
+    for (verb, rest) in changes {
+        sandbox.run(verb, &[rest, &["--message", verb]].concat()).succeeds();
+        assert_eq!(sandbox.run("log", &["--limit", "1", "--json"]).json()[0]["message"], verb);
+    }
+    let claim = &sandbox.run("log", &["--limit", "2", "--json"]).json()[0];
+    assert_eq!(claim["message"], Value::Null, "a message is not carried over");
+}

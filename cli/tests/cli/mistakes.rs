@@ -1,0 +1,104 @@
+//! Mistakes that `publish` refuses, and the ways to undo them.
+
+use std::ops::Range;
+
+use serde_json::json;
+
+use crate::support::Sandbox;
+
+const AIRPORTS: &str = "icao,name,elevation\nEDDF,Frankfurt,364\nKJFK,Kennedy,13\n";
+const CITIES: &str = "name,people\nBonn,330000\nKiel,250000\n";
+const NEW_CITY: [&str; 5] = ["--type", "City", "--key", "name", "--new-type"];
+
+fn published(content: &str) -> Sandbox {
+    let sandbox = Sandbox::new();
+    sandbox.publish("1.csv", content, &["--type", "Airport", "--key", "icao"]).succeeds();
+    sandbox
+}
+
+fn numbered(keys: Range<u32>, elevation: &str) -> String {
+    format!("icao,elevation\n{}", keys.map(|key| format!("K{key},{elevation}\n")).collect::<String>())
+}
+
+#[test]
+fn a_new_type_must_be_allowed_and_is_dropped_by_delta_semantics_25() {
+    let sandbox = published(AIRPORTS);
+    sandbox.publish("c.csv", CITIES, &NEW_CITY[..2]).fails(2, &["no type City, only Airport", "--new-type"]);
+    for (verb, rest) in [("publish", &["--drop-type", "City"][..]), ("rollback", &["1"])] {
+        sandbox.publish("c.csv", CITIES, &NEW_CITY).succeeds();
+        let report = sandbox.run(verb, &[rest, &["--json"]].concat()).json();
+        assert_eq!((&report["records"], &report["dropped"]), (&json!({"Airport": 2}), &json!(["City"])));
+        assert!(report["bytes"]["delta"].is_u64(), "{report}");
+        assert!(!sandbox.run("schema", &[]).succeeds().stdout.contains("City"));
+        assert_eq!(sandbox.run("get", &["KJFK"]).json()["name"], "Kennedy");
+    }
+    sandbox.run("publish", &["--drop-type", "City"]).fails(2, &["no type City to drop; it has Airport"]);
+    sandbox.run("publish", &["--drop-type", "Airport"]).fails(3, &["the last type"]);
+    sandbox.run("rollback", &["2"]).succeeds();
+    let history = sandbox.run("history", &["Bonn", "--type", "City"]).succeeds().stdout;
+    let changes: Vec<_> = history.split(' ').filter(|word| ["added", "removed"].contains(word)).collect();
+    assert_eq!(changes, ["added", "removed", "added", "removed", "added"], "{history}");
+    sandbox.run("verify", &[]).succeeds();
+}
+
+#[test]
+fn a_file_that_removes_most_keys_is_refused() {
+    let sandbox = published(&numbered(0..100, "1"));
+    let refusal = ["type Airport: 51 of 100 records would be removed", "--allow-shrink"];
+    sandbox.publish("cut.csv", &numbered(0..49, "1"), &[]).fails(3, &refusal);
+    sandbox.publish("other.csv", &numbered(51..200, "1"), &[]).fails(3, &refusal);
+    sandbox.publish("wide.csv", &numbered(51..200, "1.5"), &["--widen"]).fails(3, &refusal);
+    assert_eq!(sandbox.versions(), [1]);
+    let keys: String = (0..90).map(|key| format!("K{key}\n")).collect();
+    sandbox.run_with_input("publish", &["--delete", "-", "--dry-run"], keys).succeeds();
+    sandbox.publish("none.csv", &numbered(0..0, "1"), &["--allow-empty", "--dry-run"]).succeeds();
+    sandbox.publish("half.csv", &numbered(50..150, "2"), &[]).succeeds();
+    sandbox.publish("meant.csv", &numbered(200..299, "1"), &["--allow-shrink"]).succeeds();
+    sandbox.publish("small.csv", &numbered(0..1, "1"), &[]).succeeds();
+}
+
+#[test]
+fn changed_records_without_a_key_do_not_count_as_removed() {
+    let sandbox = Sandbox::new();
+    sandbox.publish("1.csv", &numbered(0..100, "1"), &["--type", "Airport", "--no-key"]).succeeds();
+    sandbox.publish("2.csv", &numbered(0..100, "2"), &[]).succeeds();
+    sandbox.publish("3.csv", &numbered(0..49, "2"), &[]).fails(3, &["51 of 100"]);
+}
+
+#[test]
+fn each_upserted_record_needs_all_fields_and_no_others_semantics_9() {
+    let sandbox = published(AIRPORTS);
+    let upsert = |lines: &str, rest: &[&str]| {
+        sandbox.run_with_input("publish", &[&["--upsert", "-"], rest].concat(), lines)
+    };
+    let lines = r#"{"elevation":null,"icao":"KJFK","name":"JFK"}
+        {"icao":"EDDF","name":"X"}"#;
+    upsert(lines, &[]).fails(3, &["input:2: the record lacks elevation: ", "--merge", "--allow-missing"]);
+    let misspelt = r#"{"icao":"EDDF","name":"X","elevation":1,"ctiy":"Y"}"#;
+    upsert(misspelt, &[]).fails(3, &["ctiy", "--new-column"]);
+    assert_eq!(sandbox.versions(), [1]);
+    upsert(misspelt, &["--new-column"]).succeeds();
+    sandbox.publish("1.csv", AIRPORTS, &["--drop-type", "Airport"]).succeeds();
+    assert_eq!(
+        sandbox.run("get", &["KJFK"]).json(),
+        json!({"icao": "KJFK", "name": "Kennedy", "elevation": 13})
+    );
+}
+
+#[test]
+fn a_forgotten_key_is_asked_for_and_can_be_added_later() {
+    let sandbox = Sandbox::new();
+    let publish = |content: &str, rest: &[&str]| {
+        sandbox.publish("1.csv", content, &[&["--type", "Airport"], rest].concat())
+    };
+    let rows = "id,icao,iata,country,latitude\n1,EDDF,FRA,DE,50.0\n2,EDFE,,DE,49.9\n";
+    publish(rows, &[]).fails(2, &["--key", "--no-key", "unique values: id, icao\n"]);
+    publish("a,b\n1,1\n1,2\n2,1\n", &[]).fails(2, &["no single column"]);
+    publish(&numbered(0..100_001, "1"), &[]).fails(2, &["in the first 100000 records: icao\n"]);
+    publish(rows, &["--key", "ICAO"]).fails(3, &["`ICAO` does not exist: write `icao`"]);
+    assert!(!sandbox.dataset().exists());
+    publish(rows, &["--no-key"]).succeeds();
+    publish(rows, &["--key", "icao"]).fails(3, &["--drop-type Airport"]);
+    publish(rows, &["--key", "icao", "--drop-type", "Airport"]).succeeds();
+    assert_eq!(sandbox.run("get", &["EDFE"]).json()["id"], 2);
+}

@@ -1,0 +1,78 @@
+//! Columns whose later values do not fit the type of the first ones.
+
+use serde_json::json;
+
+use crate::support::Sandbox;
+
+const TODAY: &str = "id,price,zip,sold\n1,20,90210,true\n";
+const TOMORROW: &str = "id,price,zip,sold\n1,19.99,01234,soon\n2,,,\n";
+
+fn published(name: &str, content: &str, rest: &[&str]) -> Sandbox {
+    let sandbox = Sandbox::new();
+    sandbox.publish(name, content, &[&["--type", "Item", "--key", "id"], rest].concat()).succeeds();
+    sandbox
+}
+
+#[test]
+fn columns_get_the_given_types() {
+    let columns = ["--column", "price=Float64", "--column", "Item=zip=text", "--column", "sold=Text"];
+    let sandbox = published("1.csv", TODAY, &columns);
+    assert_eq!(
+        sandbox.run("get", &["1"]).json(),
+        json!({"id": 1, "price": 20.0, "zip": "90210", "sold": "true"})
+    );
+    sandbox.publish("2.csv", TOMORROW, &columns).succeeds();
+    let with = |column: &str| sandbox.publish("2.csv", TOMORROW, &["--column", column]);
+    with("prize=Float64").fails(2, &["`prize`"]);
+    with("Sale=price=Float64").fails(2, &["`price`"]);
+    with("price=Decimal").fails(2, &["Float64", "found Decimal"]);
+    with("price=Int32").fails(3, &["2.csv:2: field price: expected Int32"]);
+    with("price=Text").fails(3, &["declares Float64, but --column says Text", "--widen"]);
+}
+
+#[test]
+fn a_widened_type_is_stated_anew_and_others_are_carried_over_semantics_25() {
+    let sandbox = published("1.csv", TODAY, &[]);
+    sandbox.publish("s.csv", "name\nBonn\n", &["--type", "Shop", "--key", "name", "--new-type"]).succeeds();
+    let advice = ["2.csv:2: field price", "--widen", "--column price=Float64"];
+    sandbox.publish("2.csv", TOMORROW, &["--type", "Item"]).fails(3, &advice);
+    let widen = || sandbox.publish("2.csv", TOMORROW, &["--type", "Item", "--widen", "--json"]).json();
+    let report = widen();
+    assert!(report["bytes"]["delta"].is_null() && report["bytes"]["snapshot"].is_u64(), "{report}");
+    let items = [
+        json!({"id": 1, "price": 19.99, "zip": "01234", "sold": "soon"}),
+        json!({"id": 2, "price": null, "zip": null, "sold": null}),
+    ];
+    assert_eq!(sandbox.run("get", &["1", "2", "--type", "Item"]).lines(), items);
+    sandbox.run("get", &["Bonn", "--type", "Shop"]).succeeds();
+    assert_eq!(widen()["outcome"], "unchanged");
+    sandbox.run("publish", &["--upsert", "-", "--widen"]).fails(2, &["--widen"]);
+    sandbox.run("verify", &[]).succeeds();
+}
+
+#[test]
+fn nested_values_are_widened_without_a_loss_of_digits() {
+    let sandbox = published("1.jsonl", r#"{"id":1,"at":{"zips":[1]},"sizes":[1],"large":[1]}"#, &[]);
+    let line = r#"{"id":1,"at":{"zips":[90210,"01234"]},"sizes":[1,1.5],"large":[0.50,9007199254740993]}"#;
+    sandbox.publish("2.jsonl", line, &["--widen"]).succeeds();
+    let expected = json!({"id": 1, "at": {"zips": ["90210", "01234"]}, "sizes": [1.0, 1.5], "large": ["0.50", "9007199254740993"]});
+    assert_eq!(sandbox.run("get", &["1"]).json(), expected);
+    sandbox.publish("2.jsonl", line, &[]).fails(3, &["--column at.zips[]=Text"]);
+    sandbox.publish("2.jsonl", line, &["--column", "at.zips[]=Text", "--widen"]).succeeds();
+    assert_eq!(sandbox.versions(), [2, 1]);
+}
+
+#[test]
+fn keys_and_references_keep_their_types_and_their_targets() {
+    let sandbox = Sandbox::new();
+    let schema = r#"@0xc3f8b15d7a09e265;
+        using H = import "/hollowcast.capnp";
+        struct Shop $H.key(["id"]) { id @0 :Int64; }
+        struct Item $H.key(["id"]) { id @0 :Int64; shop @1 :Int64 $H.references("Shop"); }"#;
+    let schema = sandbox.file("shop.capnp", schema).display().to_string();
+    sandbox.publish("1.csv", "id,shop\n1,1\n", &["--type", "Item", "--schema", &schema]).succeeds();
+    for (rows, field) in [("id,shop\nx,1\n", "field id"), ("id,shop\n1,x\n", "field shop")] {
+        sandbox.publish("2.csv", rows, &["--type", "Item", "--widen"]).fails(3, &[field, "--accept-break"]);
+    }
+    sandbox.run("publish", &["--drop-type", "Shop"]).fails(2, &["Item.shop references Shop"]);
+}

@@ -1,0 +1,70 @@
+//! Types that the user gives to columns.
+
+use std::str::FromStr;
+
+use hollowcast::schema::infer::{ObjectShape, Shape};
+use hollowcast::schema::{DeclaredType, Type};
+use serde::Deserialize;
+
+use super::typed::split;
+
+const VALUE_TYPES: [DeclaredType; 13] = {
+    use Type::{
+        Bool, Data, Float32, Float64, Int8, Int16, Int32, Int64, Text, UInt8, UInt16, UInt32, UInt64,
+    };
+    [Text, Float64, Int64, Bool, Float32, Int8, Int16, Int32, UInt8, UInt16, UInt32, UInt64, Data]
+};
+
+/// The type of a column: `price=Float64` in all record types, or `Item=price=Float64` in one of them.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(try_from = "String")]
+pub struct ColumnType {
+    type_name: Option<String>,
+    /// Dotted, with `[]` for the elements of a list.
+    pub(super) column: String,
+    pub(super) value_type: DeclaredType,
+}
+
+impl ColumnType {
+    /// Whether these records of the type `type_name` have the column.
+    pub(super) fn is_in(&self, type_name: &str, records: &ObjectShape) -> bool {
+        self.type_name.as_ref().is_none_or(|only| only == type_name) && has_member(records, &self.column)
+    }
+}
+
+fn has_member(object: &ObjectShape, path: &str) -> bool {
+    object
+        .members()
+        .iter()
+        .any(|member| path.strip_prefix(&member.name).is_some_and(|rest| has_path(&member.shape, rest)))
+}
+
+fn has_path(shape: &Shape, path: &str) -> bool {
+    match (path.strip_prefix("[]"), path.strip_prefix('.')) {
+        (Some(rest), _) => shape.list().is_some_and(|list| has_path(&list.element, rest)),
+        (_, Some(rest)) => shape.object().is_some_and(|object| has_member(object, rest)),
+        _ => path.is_empty(),
+    }
+}
+
+impl FromStr for ColumnType {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let (column, name) =
+            text.rsplit_once('=').ok_or("expected a column and its type, such as price=Float64")?;
+        let value_type = VALUE_TYPES.into_iter().find(|known| known.to_string().eq_ignore_ascii_case(name));
+        let known = VALUE_TYPES.map(|known| known.to_string()).join(", ");
+        let value_type = value_type.ok_or_else(|| format!("expected one of {known}, found {name}"))?;
+        let (type_name, column) = split(column).map_or((None, column), |(name, rest)| (Some(name), rest));
+        Ok(Self { type_name: type_name.map(str::to_owned), column: column.to_owned(), value_type })
+    }
+}
+
+impl TryFrom<String> for ColumnType {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        text.parse()
+    }
+}

@@ -1,0 +1,136 @@
+//! States the records of files in a cycle.
+
+use std::collections::HashSet;
+use std::sync::Mutex;
+
+use hollowcast::Result;
+use hollowcast::producer::{ChangeWriter, CycleOptions, CycleOutcome, DryRun, Producer, Standby, Writer};
+use hollowcast::progress::Progress;
+use hollowcast::schema::Schema;
+use hollowcast::state::Table;
+use hollowcast::wire::{StructReader, key_text};
+
+use super::error::Mismatch;
+use super::types::TypeInput;
+use super::{Content, InputOptions, reading};
+use crate::ingest::{BytesRead, EncodeOptions, InputError, Order, encode_with};
+
+/// The records of an [`Input`](super::Input) or an [`Edit`](super::Edit), ready to be published.
+#[derive(Debug)]
+pub struct Records {
+    pub(super) types: Vec<TypeInput>,
+    pub(super) schema: Schema,
+    pub(super) options: InputOptions,
+}
+
+impl Records {
+    /// Publishes complete types, or changes of types. Types without a file do not change. The producer gets the schema of the records.
+    ///
+    /// # Errors
+    /// As [`Producer::cycle`]. Errors in files name the file and the line.
+    pub async fn publish(
+        &self,
+        producer: &mut Producer,
+        mut options: CycleOptions,
+        progress: &dyn Progress,
+    ) -> Result<CycleOutcome> {
+        producer.set_schema(self.schema.clone());
+        options.drop_types.extend_from_slice(&self.options.drop_types);
+        match self.options.content {
+            Content::Complete => {
+                producer.cycle_with(options, |writer| self.state_all(writer, progress)).await
+            }
+            _ => producer.incremental_with(options, |writer| self.state_changes(writer, progress)).await,
+        }
+    }
+
+    /// Returns the result that [`Records::publish`] would have.
+    ///
+    /// # Errors
+    /// As [`Standby::dry_run`].
+    pub async fn dry_run(
+        &self,
+        standby: &mut Standby,
+        mut options: CycleOptions,
+        progress: &dyn Progress,
+    ) -> Result<DryRun> {
+        standby.set_schema(self.schema.clone());
+        options.drop_types.extend_from_slice(&self.options.drop_types);
+        match self.options.content {
+            Content::Complete => standby.dry_run(options, |writer| self.state_all(writer, progress)).await,
+            _ => standby.dry_run_incremental(options, |writer| self.state_changes(writer, progress)).await,
+        }
+    }
+
+    /// States all records of the types that have files.
+    fn state_all(&self, writer: &Writer, progress: &dyn Progress) -> Result<()> {
+        let targets = self.types.iter().map(|input| writer.type_index(&input.name));
+        let targets = targets.collect::<Result<Vec<_>>>()?;
+        writer.carry_over_all_but(&targets);
+        let bytes_read = reading("reading the files", &self.types, progress)?;
+        let (schema, options) = (writer.parent().schema(), self.encode_options());
+        for (input, index) in self.types.iter().zip(targets) {
+            let add = |words: &[u64]| writer.add_words(index, words);
+            encode_with(&input.sources, schema, index, Order::Any, options, &bytes_read, add)?;
+        }
+        Ok(())
+    }
+
+    fn state_changes(&self, writer: &ChangeWriter, progress: &dyn Progress) -> Result<()> {
+        let bytes_read = reading("reading the files", &self.types, progress)?;
+        self.types.iter().try_for_each(|input| self.change_type(input, writer, &bytes_read))
+    }
+
+    /// States the records to add, replace or merge, and the keys to remove.
+    fn change_type(
+        &self,
+        input: &TypeInput,
+        writer: &ChangeWriter,
+        bytes_read: &BytesRead<'_>,
+    ) -> Result<()> {
+        let (parent, index) = (writer.parent(), writer.type_index(&input.name)?);
+        let merge_into = parent.table(&input.name).filter(|_| self.options.content == Content::Merges);
+        let merged = merge_into.map(MergedKeys::new).transpose()?;
+        let upsert = |words: &[u64]| {
+            merged.iter().try_for_each(|merged| merged.add(words))?;
+            writer.upsert_words(index, words)
+        };
+        let options = EncodeOptions {
+            merge_into,
+            needs_all_fields: !self.options.allow_missing,
+            ..self.encode_options()
+        };
+        encode_with(&input.sources, parent.schema(), index, Order::Lines, options, bytes_read, upsert)?;
+        input.deletes.iter().try_for_each(|key| writer.delete_bytes(index, key))
+    }
+
+    fn encode_options(&self) -> EncodeOptions<'static> {
+        // The search for the schema has refused numbers in the text fields that these options do not concern.
+        let converts_to_text = self.options.widen || !self.options.columns.is_empty();
+        EncodeOptions { converts_to_text, ..EncodeOptions::default() }
+    }
+}
+
+/// The keys of a merge. Each record is merged into the stored one, so a second record with the same key would undo the first.
+struct MergedKeys<'t> {
+    table: &'t Table,
+    keys: Mutex<HashSet<Vec<u8>>>,
+}
+
+impl<'t> MergedKeys<'t> {
+    fn new(table: &'t Table) -> Result<Self, InputError> {
+        match table.keys().is_keyless() {
+            true => Err(InputError::Keyless { type_name: table.name().to_owned() }),
+            false => Ok(Self { table, keys: Mutex::default() }),
+        }
+    }
+
+    fn add(&self, record: &[u64]) -> Result<()> {
+        let mut key = Vec::new();
+        self.table.keys().write_bytes(StructReader::root(record)?, &mut key)?;
+        match self.keys.lock().expect("no thread panics").replace(key) {
+            Some(key) => Err(Mismatch::MergedTwice { key: key_text(self.table.keys().kinds(), &key) }.into()),
+            None => Ok(()),
+        }
+    }
+}
