@@ -14,6 +14,7 @@ use super::consumers::{Compactions, any_thresholds};
 use super::content::{KnownVersion, any_readable};
 use super::index_answers::Answers;
 use super::index_keys::{Column, any_index, keys};
+use super::kind::Growth;
 use super::observer::Context;
 use super::tally::Tally;
 use super::value::Value;
@@ -68,7 +69,10 @@ impl Searcher {
         let types: Vec<_> = types.filter(|shape| shape.since <= growth).collect();
         self.indexes.retain(|index| choices.chance(80) && fits(index, context, target));
         for kind in [IndexKind::Unique, IndexKind::Hash, IndexKind::Sorted] {
-            let index = any_index(kind, types[choices.below(types.len())], growth, choices);
+            let shape = types[choices.below(types.len())];
+            // A rollback can drop a later type, which may come back with fewer fields than the structs that it shares with others.
+            let growth = if shape.since == Growth::NONE { growth } else { shape.since };
+            let index = any_index(kind, shape, growth, choices);
             if self.indexes.iter().all(|index| index.kind != kind) && fits(&index, context, target) {
                 self.indexes.push(index);
             }
@@ -96,10 +100,9 @@ impl Searcher {
 
 /// Whether the version has the fields of the index, and no duplicates if the index is unique.
 fn fits(index: &IndexDefinition, context: &Context<'_>, version: &KnownVersion) -> bool {
-    let growth = version.form.growth;
-    let mut types = context.editions.edition(version.form).shape.types.iter().zip(&version.content.0);
-    let found = types.find(|(shape, _)| shape.name == index.type_name && shape.since <= growth);
-    let Some((shape, records)) = found else { return false };
+    let types = context.editions.edition(version.form).shape.types.iter().zip(&version.content.0);
+    let found = types.zip(&version.growths).find(|((shape, _), _)| shape.name == index.type_name);
+    let Some(((shape, records), &Some(growth))) = found else { return false };
     let Some(columns) = Column::of(index, shape, growth) else { return false };
     let mut keys =
         records.values().flat_map(|record| keys(&columns, &Vec::from_iter(&shape.padded(record, growth))));
