@@ -15,3 +15,6 @@ pub mod publication;
 
 pub use fields::{Field, RecordKey, record_json};
 pub use order::sort_key;
+
+const WITHOUT_PARQUET: &str =
+    "this program was built without the feature `parquet`; build it with --features parquet";

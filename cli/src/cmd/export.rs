@@ -1,7 +1,7 @@
 //! `export` writes a whole version for other programs.
 
 use std::fs::{self, File};
-use std::io::{self, BufWriter, Write};
+use std::io::{self, BufWriter, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
@@ -17,11 +17,12 @@ use crate::exit::{self, Usage};
 use crate::output::{NOT_WRITTEN, stdout};
 use crate::session::{Session, table_of};
 
-/// Print all records of a version as JSON lines or CSV, in any order
+/// Print all records of a version as JSON lines, CSV or Parquet, in any order
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast export ./data/airports > airports.jsonl
   hollowcast export ./data/airports --version 3 --sorted
+  hollowcast export ./data/airports --out airports.parquet
   hollowcast export ./data/airports --format csv --delimiter ';' --bom > for-excel.csv
   hollowcast export ./data/shop --out ./shop-export")]
 pub struct Export {
@@ -61,6 +62,8 @@ enum Format {
     Jsonl,
     /// A header and a row for each record; lists and structs are cells with JSON
     Csv,
+    /// Typed and nested columns, for data frames and SQL
+    Parquet,
 }
 
 impl Export {
@@ -112,6 +115,9 @@ impl Export {
                 "--delimiter and --bom need --format csv"
             }
             (format, _) if format != Format::Jsonl && common.json => "--json needs --format jsonl",
+            (Format::Parquet, _) if self.out.is_none() && io::stdout().is_terminal() => {
+                "Parquet is not text: redirect the output, or pass --out"
+            }
             _ => return None,
         })
     }
@@ -152,6 +158,7 @@ impl Export {
         let exporter = Exporter::new(state.schema(), table);
         match self.format() {
             Format::Jsonl => exporter.json_lines(rows, out)?,
+            Format::Parquet => exporter.parquet(rows, out)?,
             Format::Csv => {
                 let delimiter = self.delimiter.unwrap_or(Delimiter::COMMA);
                 exporter.csv(rows, CsvOptions { delimiter, byte_order_mark: self.bom }, out)?;

@@ -1,6 +1,7 @@
 """Writes the files of this folder. Needs jq, and the packages pandas, pyarrow, duckdb and openpyxl."""
 
 import csv
+import gzip
 import json
 import subprocess
 
@@ -32,3 +33,22 @@ for name, delimiter in [("commas", ","), ("semicolons", ";")]:
     with open(f"flat/like-excel-{name}.csv", "w", encoding="utf-8-sig", newline="") as file:
         rows = [[str(cell).upper() if isinstance(cell, bool) else cell for cell in row.values()] for row in flat]
         csv.writer(file, dialect="excel", delimiter=delimiter).writerows([list(flat[0]), *rows])
+
+for codec in ["snappy", "gzip", "zstd", "lz4"]:
+    frame.to_parquet(f"flat/pandas-{codec}.parquet", compression=codec)
+frame.to_parquet("pandas-brotli.parquet", compression="brotli")
+with gzip.open("flat/pandas.parquet.gz", "wb") as file:
+    file.write(frame.to_parquet(compression=None))
+pandas.read_json("nested.jsonl", lines=True, precise_float=True).to_parquet("nested/pandas.parquet", row_group_size=3)
+times = pandas.DataFrame({"id": [1], "at": [pandas.Timestamp("1969-12-31 23:59:59.123456789")]})
+times.to_parquet("times/pandas.parquet")
+times.to_parquet("times/pandas-int96.parquet", use_deprecated_int96_timestamps=True)
+
+duckdb.sql("COPY (FROM 'nested.jsonl') TO 'nested/duckdb.parquet'")
+duckdb.sql("COPY (SELECT 1 AS id, 0.12345678901234567891 AS rate) TO 'duckdb-long-decimal.parquet'")
+duckdb.sql("""COPY (SELECT
+    1::TINYINT AS id, 4294967295::UINTEGER AS u32, 18446744073709551615::UBIGINT AS u64, 0.1::FLOAT AS f32,
+    ['NaN'::DOUBLE, '-Infinity'::DOUBLE, 2] AS floats, -0.05::DECIMAL(4, 2) AS cents, -1200.5::DECIMAL(38, 18) AS wide, 7::DECIMAL(38, 0) AS whole,
+    DATE '9999-12-31' AS day, TIME '05:06:07.25' AS time, TIMESTAMP '2024-02-29 05:06:07' AS local, TIMESTAMPTZ '2024-02-29 05:06:07+02' AS utc,
+    UUID 'f81d4fae-7dec-11d0-a765-00a0c91e6bf6' AS uuid, 'abc'::BLOB AS bytes, MAP {'a': 1, 'b': NULL} AS map
+) TO 'types/duckdb.parquet'""")

@@ -4,6 +4,8 @@
 //! same in all of them.
 
 mod csv;
+#[cfg(feature = "parquet")]
+mod parquet;
 
 use std::io::{self, Write};
 
@@ -33,6 +35,9 @@ pub enum ExportError {
     /// A record is too large to be split into columns.
     #[error("a record has more than {MAX_LINE} bytes of JSON or {MAX_DEPTH} levels: export it as JSON lines")]
     TooLarge,
+    /// The feature `parquet` is off.
+    #[error("{}", crate::WITHOUT_PARQUET)]
+    WithoutParquet,
 }
 
 /// Writes records of a table.
@@ -66,6 +71,16 @@ impl<'s> Exporter<'s> {
             Ok(text)
         };
         in_batches(rows, convert, |texts| texts.iter().try_for_each(|text| out.write_all(text)))
+    }
+
+    /// Fails, because the feature `parquet` is off.
+    #[cfg(not(feature = "parquet"))]
+    pub fn parquet(
+        &self,
+        _: &mut dyn Iterator<Item = Row<'_>>,
+        _: &mut dyn Write,
+    ) -> Result<(), ExportError> {
+        Err(ExportError::WithoutParquet)
     }
 
     fn print(&self, row: Row<'_>, text: &mut Vec<u8>) -> hollowcast::Result<()> {

@@ -157,7 +157,7 @@ impl<'a> ChunkReader<'a> {
             source,
             reader: Box::new(Cursor::new(beginning).chain(reader)),
             cutter: match source.format() {
-                Format::JsonLines => Cutter::Lines,
+                Format::JsonLines | Format::Parquet => Cutter::Lines,
                 Format::Json => Cutter::Objects(ObjectCutter::default()),
                 Format::Csv | Format::Tsv => Cutter::Rows(RowCutter::new(source.delimiter()?)),
             },

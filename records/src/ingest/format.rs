@@ -19,6 +19,8 @@ pub enum Format {
     JsonLines,
     /// JSON objects on any number of lines, in an array or one after another.
     Json,
+    /// Apache Parquet.
+    Parquet,
 }
 
 /// A format that cannot be read: its name, and the way to a readable file.
@@ -68,7 +70,17 @@ impl Format {
         if let Some(foreign) = binary_format(beginning).filter(|_| is_binary) {
             return Err(foreign);
         }
-        given.map_or_else(|| Self::of_text(&extension(name), beginning.trim_ascii_start()), Ok)
+        let format = match given {
+            Some(format) => format,
+            None if is_binary && beginning.starts_with(b"PAR1") => Self::Parquet,
+            None => Self::of_text(&extension(name), beginning.trim_ascii_start())?,
+        };
+        match format {
+            Self::Parquet if cfg!(not(feature = "parquet")) => {
+                Err(("a Parquet file", crate::WITHOUT_PARQUET))
+            }
+            _ => Ok(format),
+        }
     }
 
     fn of_text(extension: &str, text: &[u8]) -> Result<Self, Foreign> {
@@ -83,6 +95,7 @@ impl Format {
             ("yaml" | "yml", _) => Err(("YAML", CONVERT)),
             ("toml", _) => Err(("TOML", CONVERT)),
             ("sql", _) => Err(("SQL", CONVERT)),
+            ("parquet", _) => Ok(Self::Parquet),
             ("csv", _) => Ok(Self::Csv),
             ("tsv" | "tab", _) => Ok(Self::Tsv),
             _ if line.contains(&0) => Err(("binary data of an unknown format", CONVERT)),

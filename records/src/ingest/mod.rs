@@ -20,6 +20,8 @@ pub mod json_lines;
 mod json_objects;
 mod keys;
 mod observe;
+#[cfg(feature = "parquet")]
+mod parquet;
 mod source;
 #[cfg(test)]
 mod tests;

@@ -18,6 +18,7 @@ pub fn observe(sources: &[Source], bytes_read: &BytesRead<'_>) -> Result<ObjectS
     for (source, file) in sources.iter().zip(0..) {
         match source.format() {
             Format::JsonLines | Format::Json => observe_lines(source, file, bytes_read, &mut records)?,
+            Format::Parquet => observe_lines(&source.for_types()?, file, bytes_read, &mut records)?,
             Format::Csv | Format::Tsv => observe_rows(source, file, bytes_read, &mut records)?,
         }
     }

@@ -1,7 +1,7 @@
 //! Opens files, compressed files and streams.
 
 use std::fs::File;
-use std::io::{self, BufReader, Read, Seek, SeekFrom};
+use std::io::{self, BufReader, Read, Seek, SeekFrom, Write};
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -36,6 +36,9 @@ pub struct Source {
     format: Format,
     /// The delimiter of CSV, or two that fit equally well.
     delimiter: Result<Delimiter, [Delimiter; 2]>,
+    /// Whether only the types of the values are needed.
+    #[cfg_attr(not(feature = "parquet"), allow(dead_code))]
+    only_types: bool,
     chunk_bytes: usize,
     /// Modification time and size when the source was opened.
     written: (Option<SystemTime>, u64),
@@ -58,14 +61,14 @@ impl Source {
             return Err(unreadable(&name, io::Error::from(io::ErrorKind::IsADirectory)));
         }
         if !metadata.is_file() {
-            file = spool(&name, &mut file)?;
+            return Self::spooled(&name, &mut file, format);
         }
         Self::new(name, file, format)
     }
 
     /// Copies the content of `reader` to a temporary file. `name` appears in errors.
     pub fn spooled(name: &str, reader: &mut dyn Read, format: Option<Format>) -> Result<Self, InputError> {
-        Self::new(name.to_owned(), spool(name, reader)?, format)
+        Self::new(name.to_owned(), spool(name, reader, |source| unreadable(name, source))?, format)
     }
 
     /// Reads an open file from its beginning. `name` appears in errors. Without `format`, the content and the name define the format.
@@ -73,8 +76,18 @@ impl Source {
         let compression = compression_of(&file).map_err(|source| unreadable(&name, source))?;
         let written = written(&file).map_err(|source| unreadable(&name, source))?;
         let (delimiter, chunk_bytes, stops) = (Ok(Delimiter::TAB), CHUNK_BYTES, Arc::default());
-        Self { name, file, compression, format: Format::Csv, delimiter, chunk_bytes, written, stops }
-            .recognise(format)
+        Self {
+            name,
+            file,
+            compression,
+            format: Format::Csv,
+            delimiter,
+            only_types: false,
+            chunk_bytes,
+            written,
+            stops,
+        }
+        .recognise(format)
     }
 
     /// Sets the format and the delimiter by the first bytes.
@@ -83,12 +96,23 @@ impl Source {
         // The first pass meets the same error, and knows its line.
         let _ = self.read(&|_| {})?.take(DETECTION_BYTES).read_to_end(&mut beginning);
         let beginning = beginning.strip_prefix(BYTE_ORDER_MARK).unwrap_or(&beginning);
-        self.format = Format::recognise(&self.name, beginning, given)
+        let format = Format::recognise(&self.name, beginning, given)
             .map_err(|(found, advice)| InputError::Foreign { file: self.name.clone(), found, advice })?;
-        if self.format == Format::Csv {
+        if format == Format::Csv {
             self.delimiter = Delimiter::recognise(beginning);
         }
-        Ok(self)
+        // Parquet is not read from front to back.
+        if format == Format::Parquet && self.compression != Compression::None {
+            let file = spool(&self.name, &mut self.read(&|_| {})?, |error| self.read_error(0, error))?;
+            return Self::new(self.name, file, Some(format));
+        }
+        Ok(Self { format, ..self })
+    }
+
+    /// Returns this source for a pass that needs only the types of the values.
+    pub(super) fn for_types(&self) -> Result<Self, InputError> {
+        let file = self.file.try_clone().map_err(|source| unreadable(&self.name, source))?;
+        Ok(Self { name: self.name.clone(), file, only_types: true, stops: Arc::clone(&self.stops), ..*self })
     }
 
     /// Sets the delimiter of CSV. `None` keeps the recognised one.
@@ -144,7 +168,7 @@ impl Source {
         Self { chunk_bytes, ..self }
     }
 
-    /// Reads the decompressed content from the beginning. There can be only one reader at a time, because readers share the position in the file.
+    /// Reads the decompressed content from the beginning; Parquet as JSON lines. There can be only one reader at a time, because readers share the position in the file.
     pub(super) fn read<'a>(
         &self,
         bytes_read: &'a BytesRead<'a>,
@@ -152,10 +176,13 @@ impl Source {
         let unreadable = |source| unreadable(&self.name, source);
         let mut file = self.file.try_clone().map_err(unreadable)?;
         file.seek(SeekFrom::Start(0)).map_err(unreadable)?;
-        let counted = BufReader::with_capacity(
-            READ_BYTES,
-            Counted { file, bytes_read, stops: Arc::clone(&self.stops) },
-        );
+        let meter = Meter { bytes_read, stops: Arc::clone(&self.stops) };
+        #[cfg(feature = "parquet")]
+        if self.format == Format::Parquet {
+            let lines = super::parquet::ParquetLines::open(file, meter, self.only_types);
+            return Ok(Box::new(lines.map_err(unreadable)?));
+        }
+        let counted = BufReader::with_capacity(READ_BYTES, Counted { file, meter });
         Ok(match self.compression {
             Compression::None => Box::new(counted),
             Compression::Gzip => Box::new(flate2::bufread::MultiGzDecoder::new(counted)),
@@ -196,14 +223,22 @@ fn compression_of(mut file: &File) -> io::Result<Compression> {
 }
 
 /// Copies a stream to an unnamed temporary file.
-fn spool(name: &str, stream: &mut dyn Read) -> Result<File, InputError> {
+fn spool(
+    name: &str,
+    stream: &mut dyn Read,
+    read_error: impl Fn(io::Error) -> InputError,
+) -> Result<File, InputError> {
     let spooled = |source| InputError::Spool {
         file: name.to_owned(),
         directory: std::env::temp_dir().display().to_string(),
         source,
     };
     let mut file = tempfile::tempfile().map_err(spooled)?;
-    io::copy(stream, &mut file).map_err(spooled)?;
+    let mut buffer = Vec::with_capacity(READ_BYTES);
+    while stream.take(READ_BYTES as u64).read_to_end(&mut buffer).map_err(&read_error)? > 0 {
+        file.write_all(&buffer).map_err(spooled)?;
+        buffer.clear();
+    }
     Ok(file)
 }
 
@@ -217,19 +252,31 @@ fn written(file: &File) -> io::Result<(Option<SystemTime>, u64)> {
     Ok((metadata.modified().ok(), metadata.len()))
 }
 
-struct Counted<'a> {
-    file: File,
+/// Reports the progress of a reader, and stops it.
+pub(super) struct Meter<'a> {
     bytes_read: &'a BytesRead<'a>,
     stops: Arc<AtomicBool>,
 }
 
-impl Read for Counted<'_> {
-    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+impl Meter<'_> {
+    pub(super) fn advance(&self, bytes: u64) -> io::Result<()> {
         if self.stops.load(Ordering::Relaxed) {
             return Err(io::Error::other("reading was stopped"));
         }
+        (self.bytes_read)(bytes);
+        Ok(())
+    }
+}
+
+struct Counted<'a> {
+    file: File,
+    meter: Meter<'a>,
+}
+
+impl Read for Counted<'_> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let count = self.file.read(buffer)?;
-        (self.bytes_read)(count as u64);
+        self.meter.advance(count as u64)?;
         Ok(count)
     }
 }

@@ -24,7 +24,7 @@ pub(super) use version::{Draft, VersionArgs, name_and_value};
 /// Publish files as the next version
 ///
 /// The files of a type contain all of its records; records that are missing from them are removed. Types without a file do not change. Supported formats
-/// are CSV, TSV, JSON lines and JSON arrays, optionally compressed (`.gz`, `.zst`). `-` reads standard input.
+/// are CSV, TSV, JSON lines, JSON arrays and Parquet, optionally compressed (`.gz`, `.zst`). `-` reads standard input.
 ///
 /// The schema comes from --schema or is inferred from the first files. Later versions keep it, and a new column becomes a new field. With --schema, columns
 /// and members must match the `$name` of a field, or its name if it has no `$name`.

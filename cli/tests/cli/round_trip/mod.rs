@@ -19,7 +19,7 @@ fn datasets() -> u64 {
     std::env::var("HOLLOWCAST_DATASETS").map_or(1000, |datasets| datasets.parse().unwrap())
 }
 
-/// Every fifth dataset is also copied, because a copy takes a compiler and four more runs.
+/// Every fifth dataset is also copied, because a copy takes a compiler and more runs.
 const ELSEWHERE_EVERY: u64 = 5;
 
 /// Publishes `content`, exports it, and compares the export with `rows`.
@@ -41,7 +41,7 @@ fn check_export(sandbox: &Sandbox, name: &str, file: &str, content: &str, key: &
     }
 }
 
-/// Copies the dataset by its export and its schema, and compares the fingerprints.
+/// Copies the dataset by its export and its schema, and compares the fingerprints. An export as Parquet must not change the copy.
 #[track_caller]
 fn check_copy(sandbox: &Sandbox, name: &str) {
     let schema = sandbox.file("own.capnp", sandbox.run("schema", &[]).succeeds().stdout);
@@ -53,6 +53,12 @@ fn check_copy(sandbox: &Sandbox, name: &str) {
     let fingerprint =
         |sandbox: &Sandbox| sandbox.run("versions", &["--json"]).json()[0]["fingerprint"].clone();
     assert_eq!(fingerprint(&other), fingerprint(sandbox), "{name}");
+    if cfg!(feature = "parquet") {
+        let file = sandbox.folder().join("export.parquet").display().to_string();
+        sandbox.run("export", &["--out", &file]).succeeds();
+        let published = other.run("publish", &[&file]);
+        assert!(published.stdout.starts_with("unchanged"), "{name}: {published:?}");
+    }
 }
 
 #[test]

@@ -125,7 +125,9 @@ fn encode_source(
     fold: impl FnMut(Batch) -> Result<(), InputError> + Send,
 ) -> Result<(), InputError> {
     match source.format() {
-        Format::JsonLines | Format::Json => encode_lines(source, target, bytes_read, give, fold),
+        Format::JsonLines | Format::Json | Format::Parquet => {
+            encode_lines(source, target, bytes_read, give, fold)
+        }
         Format::Csv | Format::Tsv => encode_rows(source, target, bytes_read, give, fold),
     }
 }

@@ -5,6 +5,9 @@ use std::path::{Path, PathBuf};
 
 use crate::support::{RunResult, Sandbox};
 
+#[cfg(feature = "parquet")]
+mod parquet;
+
 const NEW: [&str; 4] = ["--type", "Place", "--key", "id"];
 
 fn sample(name: &str) -> PathBuf {
@@ -34,9 +37,13 @@ fn exported(sandbox: &Sandbox, name: &str) -> PathBuf {
 
 #[test]
 fn files_of_other_programs_are_published_without_loss() {
-    for folder in ["flat", "nested"].map(sample) {
+    for folder in ["flat", "nested", "times", "types"].map(sample) {
         let expected = fs::read_to_string(folder.with_extension("jsonl")).unwrap();
         for file in fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()) {
+            if cfg!(not(feature = "parquet")) && file.to_string_lossy().contains(".parquet") {
+                publish(&Sandbox::new(), &file).fails(3, &["--features parquet"]);
+                continue;
+            }
             assert_eq!(export(&published(&file), &[]), expected, "{}", file.display());
             let piped = Sandbox::new();
             piped
