@@ -63,6 +63,10 @@ impl Header {
     fn refuse_duplicates(&self) -> Result<(), Fault> {
         let mut known = std::collections::HashSet::new();
         match self.columns.iter().find(|column| !known.insert(column.as_str())) {
+            Some(column) if column.is_empty() => Err(Fault::value(
+                "the names of the columns",
+                "several empty cells: remove titles above the header, and unused columns",
+            )),
             Some(column) => Err(Fault::value("distinct column names", "this name twice").within(column)),
             None => Ok(()),
         }

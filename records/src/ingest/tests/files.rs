@@ -53,6 +53,10 @@ fn invalid_rows_are_refused_with_their_line() {
             "file:3: field (record): expected a closing quote for the one that opens here, found the end of the file",
         ),
         ("a,b\r1,2\r", "file:1:5: expected a line feed, found '1' after a carriage return"),
+        (
+            "Teas,,\na,b,c\n",
+            "file:1: field (record): expected the names of the columns, found several empty cells: remove titles above the header, and unused columns",
+        ),
         ("a,a\n1,2\n", "file:1: field a: expected distinct column names, found this name twice"),
     ];
     for (content, expected) in cases {
