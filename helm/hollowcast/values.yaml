@@ -36,6 +36,7 @@ reader:
   # More settings of the read service, with the keys of service/serve.toml.
   config: {}
   #  ready: { max_unconfirmed: 5m }
+  #  indexes: { sorted: [airports/Airport/country+elevation] }
 
   # Memory: the datasets and 128 MiB. Too little makes lookups slow, because the system drops mapped data and reads it again.
   # No limit for the processor: it is idle between refreshes, and a refresh should be short.

@@ -1,4 +1,4 @@
-//! `find` on all kinds of fields. `integration/tests/find.py` asks random questions about real data.
+//! `find` on all kinds of fields. `integration/tests/services/find.py` asks random questions about real data.
 
 use crate::support::Sandbox;
 use crate::support::airports::two_versions;

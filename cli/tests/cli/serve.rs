@@ -64,3 +64,15 @@ fn a_configuration_is_checked() {
         .env("HOLLOWCAST_STATE_DIR", sandbox.state_directory());
     crate::support::RunResult::from(without_dataset.output().unwrap()).fails(2, &["HOLLOWCAST_DATASETS"]);
 }
+
+#[test]
+fn indexes_are_checked() {
+    let sandbox = Sandbox::new();
+    let check = |index: &str| {
+        let config = sandbox.file("serve.toml", format!("[indexes]\nhash = ['{index}']\n"));
+        sandbox.run("serve", &["--check", "--config", &config.display().to_string()])
+    };
+    check("airports/Airport/country+city").succeeds();
+    check("Airport/country").fails(2, &["line 2", "expected DATASET/TYPE/FIELD"]);
+    check("airport/Airport/country").fails(2, &["indexes.hash", "followed dataset", "found airport"]);
+}

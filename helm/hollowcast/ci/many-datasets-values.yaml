@@ -6,6 +6,10 @@ reader:
     shutdown_timeout: 20s
     http: { max_request_bytes: 16777216 }
     ready: { max_unconfirmed: 15m }
+    indexes:
+      sorted: [airports/Airport/country+elevation]
+      hash: [airports/Airport/iata]
+      unique: [countries/Country/name]
   resources:
     requests: { memory: 12Gi }
     limits: { memory: 16Gi }

@@ -41,7 +41,7 @@ const MOVIE_PAGES: &[&str] = &[
 /// The pages in `docs/images`, with the names of their files.
 const PICTURES: [(&str, &str); 4] = [
     ("/airports", "dataset"),
-    ("/airports/Airport?q=frankfurt", "search"),
+    ("/airports/Airport?q=country%3DIS%20elevation%3E1000&sort=-elevation", "search"),
     ("/airports/Airport/EDDF", "record"),
     ("/airports/diff/1/2", "difference"),
 ];
@@ -123,7 +123,7 @@ fn a_filter_is_corrected_and_its_matches_are_sorted() {
     with_servers(async {
         let (browser, site) = tokio::try_join!(Browser::start(), Site::start())?;
         wait_for_datasets(&browser, &site).await?;
-        browser.open(&site.url("/airports/Airport?q=country%3DIS%20elevatoin%3E1000")).await?;
+        browser.open(&site.url("/airports/Airport?q=country%3DIS%20elevatoin%3E1000&sort=icao")).await?;
         for (link, first) in [("elevation", "BIGS"), ("elevation", "BIRL"), ("elevation ↑", "BIND")] {
             browser
                 .run(&format!("[...document.links].find(link => link.textContent === '{link}').click()"))

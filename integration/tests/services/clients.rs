@@ -56,8 +56,13 @@ fn filters_answer_like_an_independent_program() {
                 zstd::decode_all(compressed)?,
             )?;
         }
-        let files =
-            [package.join("tests/find.py"), Services::program()?, folder.path().into(), pycountry, emojibase];
+        let files = [
+            package.join("tests/services/find.py"),
+            Services::program()?,
+            folder.path().into(),
+            pycountry,
+            emojibase,
+        ];
         let report = run("python3", files, &[])?;
         ensure!(report.starts_with("1000 equal answers"), "{report}");
         Ok(())

@@ -27,7 +27,10 @@ pub(super) struct Comparison {
 pub(super) enum Operand {
     Null,
     /// A number, bool or enum.
-    Bits(u64),
+    Number {
+        bits: u64,
+        text: String,
+    },
     /// Text or data.
     Bytes(Vec<u8>),
 }
@@ -58,7 +61,7 @@ impl Comparison {
             })?;
         let is_negated = operator == Operator::NotEqual;
         let ranks = match operand {
-            Operand::Bits(bits) => Ranks::new(&value_type, operator, bits),
+            Operand::Number { bits, .. } => Ranks::new(&value_type, operator, bits),
             _ if is_negated => Ranks::ALL,
             _ => Ranks::NONE,
         };
@@ -119,6 +122,7 @@ impl Operand {
             let is_equality = matches!(operator, Operator::Equal | Operator::NotEqual);
             return if is_equality { Ok(Self::Null) } else { Err("= or != before null".to_owned()) };
         };
+        let number = |bits| Self::Number { bits, text: text.clone() };
         let operand = match value_type {
             Type::Text => Ok(Self::Bytes(text.clone().into_bytes())),
             Type::Data => bytes_of_base64(text).map(Self::Bytes),
@@ -131,9 +135,9 @@ impl Operand {
             }
             _ if text.is_empty() => return Err("a value or null directly after the operator".to_owned()),
             Type::Enum(index) => {
-                cell_bits(value_type, &schema.enumeration(*index).enumerants, text).map(Self::Bits)
+                cell_bits(value_type, &schema.enumeration(*index).enumerants, text).map(number)
             }
-            _ => cell_bits(value_type, &[], text).map(Self::Bits),
+            _ => cell_bits(value_type, &[], text).map(number),
         };
         operand.map_err(|fault| match fault {
             Fault::Value { expected, .. } => expected.into_owned(),

@@ -1,7 +1,7 @@
 //! Finds records by the values of their fields.
 //!
 //! A [`Query`] compiles [`Condition`]s for a schema once: names become offsets, and comparisons of numbers become ranges. It reads a single record if the
-//! conditions give the whole key, and otherwise scans the table on the caller's `rayon` pool.
+//! conditions give the whole key, asks an index of the state if that leaves few records, and otherwise scans the table on the caller's `rayon` pool.
 //!
 //! ```no_run
 //! use hollowcast_records::filter::Query;

@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::time::Instant;
 
 use hollowcast::schema::TypeIndex;
-use hollowcast::state::{Row, Table};
+use hollowcast::state::{IndexDefinition, Row, Table};
 use hollowcast::wire::WireError;
 use hollowcast::{Result, State};
 use rayon::prelude::*;
@@ -15,6 +15,8 @@ use super::{Condition, FilterError, candidates};
 
 /// The largest number of parts that a thread scans between two looks at the clock.
 const PARTS_PER_THREAD: usize = 32;
+/// Number of records from an index that a task tests.
+const CANDIDATES_PER_PART: usize = 4096;
 
 type Test<'s> = dyn Fn(Row<'s>) -> bool + Send + Sync + 's;
 
@@ -44,6 +46,8 @@ pub struct Found<'s> {
     pub matches: u64,
     /// Number of records that were tested.
     pub searched: u64,
+    /// The index that supplied these records.
+    pub index: Option<&'s IndexDefinition>,
     /// The part of the table at which [`Query::scan`] can continue; `None` at the end of the table.
     pub next_part: Option<usize>,
 }
@@ -110,16 +114,21 @@ impl<'s> Query<'s> {
         Self { deadline: Some(deadline), ..self }
     }
 
-    /// Finds the matches, without a scan if that is possible.
+    /// Finds the matches, by key or by an index if that saves a scan.
     ///
     /// # Errors
     /// `Corrupt` for a malformed record.
     pub fn find(&self) -> Result<Found<'s>> {
         let key = self.state.schema().key_names(self.record_type);
-        match candidates::by_key(self.table, &key, &self.comparisons) {
-            Some(rows) => Ok(self.finish(self.search(rows.into_iter())?, None)),
-            None => self.scan(0..usize::MAX),
-        }
+        let (index, rows) = if let Some(rows) = candidates::by_key(self.table, &key, &self.comparisons) {
+            (None, rows)
+        } else if let Some((index, rows)) = candidates::by_index(self.state, self.table, &self.comparisons) {
+            (Some(index.definition()), rows)
+        } else {
+            return self.scan(0..usize::MAX);
+        };
+        let parts = rows.chunks(CANDIDATES_PER_PART).map(|rows| rows.iter().copied());
+        Ok(Found { index, ..self.finish(self.search_all(parts.collect())?, None) })
     }
 
     /// Finds the matches in a range of [`Table::parts`], in parallel.
@@ -138,11 +147,14 @@ impl<'s> Query<'s> {
             };
             let round: Vec<_> = parts.by_ref().take(size.min(range.len() - done)).collect();
             done += round.len();
-            let searched = round.into_par_iter().map(|rows| self.search(rows));
-            let more = searched.try_reduce(Matches::default, |left, right| Ok(self.merge(left, right)))?;
-            matches = self.merge(matches, more);
+            matches = self.merge(matches, self.search_all(round)?);
         }
         Ok(self.finish(matches, parts.peek().map(|_| range.start + done)))
+    }
+
+    fn search_all(&self, parts: Vec<impl Iterator<Item = Row<'s>> + Send>) -> Result<Matches<'s>, WireError> {
+        let searched = parts.into_par_iter().map(|rows| self.search(rows));
+        searched.try_reduce(Matches::default, |left, right| Ok(self.merge(left, right)))
     }
 
     fn search(&self, rows: impl Iterator<Item = Row<'s>>) -> Result<Matches<'s>, WireError> {
@@ -213,6 +225,6 @@ impl<'s> Query<'s> {
         let Matches { mut kept, count, searched } = matches;
         kept.par_sort_unstable_by(|left, right| self.sort.compare(self.table, left, right));
         let rows = kept.into_iter().take(self.limit).map(|kept| kept.row).collect();
-        Found { rows, matches: count, searched, next_part }
+        Found { rows, matches: count, searched, index: None, next_part }
     }
 }

@@ -35,6 +35,7 @@ impl Search<'_> {
             (self.form(sort))
             @if found.records.is_empty() { (self.nothing(found)) } @else { (table.render(self.subject, "Records")) }
             (self.pages(&address, found))
+            @if let Some(index) = &found.index { small { "Found by the index " code { (index) } "." } }
         };
         self.frame(&self.answer(found), content, Some(address.with("after", after.as_ref())))
     }

@@ -239,6 +239,9 @@ pub struct RecordPage {
     pub matches: Option<u64>,
     /// Number of records that were tested; less than `total` if the time ended, or if no scan was needed.
     pub searched: u64,
+    /// The index that supplied the tested records; absent if none was used.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub index: Option<String>,
     /// The records.
     #[schema(value_type = Vec<Object>)]
     pub records: Vec<Box<RawValue>>,

@@ -10,6 +10,7 @@ use hollowcast::announce::Bus;
 use hollowcast::cache::SegmentStore;
 use hollowcast::consumer::{Memory, RefreshListener, StateDirectoryOptions};
 use hollowcast::environment::Environment;
+use hollowcast::state::IndexDefinition;
 use hollowcast::{Dataset, Error, ErrorKind, Store};
 use tokio::task::JoinSet;
 
@@ -67,6 +68,8 @@ pub struct Options {
     pub ring: String,
     /// The bus that announces new versions; `None` to poll the store.
     pub bus: Option<Arc<dyn Bus>>,
+    /// Indexes, each with the name of its dataset.
+    pub indexes: Vec<(String, IndexDefinition)>,
     /// Create the listeners of each dataset. They are called after readers see the new version.
     pub listeners: Vec<ListenerOf>,
 }

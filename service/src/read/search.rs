@@ -81,6 +81,7 @@ impl<'v> Search<'v> {
         Ok(RecordPage {
             matches: is_complete.then_some(found.matches + u64::from(first.is_some())),
             searched: found.searched,
+            index: found.index.map(|index| index.name.clone()),
             ..self.print(&rows, cursor.next(shown, found.matches, found.next_part))?
         })
     }
@@ -125,6 +126,7 @@ impl<'v> Search<'v> {
             total,
             matches: Some(total),
             searched: total,
+            index: None,
             key: schema.key_names(self.plan.index),
             keys: keyed.map(|record| RecordKey::of(schema, name, record).shown()).collect(),
             records,

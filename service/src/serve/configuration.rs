@@ -8,6 +8,7 @@ use humantime_serde::Serde;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer};
 
+use super::IndexesConfiguration;
 use crate::configuration::{Configuration, LogConfiguration, optional};
 use crate::http::HttpConfiguration;
 
@@ -33,6 +34,8 @@ pub struct ServeConfiguration {
     pub shutdown_timeout: Duration,
     /// Options of the store.
     pub store: BTreeMap<String, String>,
+    /// Indexes for filters.
+    pub indexes: IndexesConfiguration,
     /// The HTTP server.
     pub http: HttpConfiguration,
     /// Conditions of `/readyz`.

@@ -3,6 +3,7 @@
 mod command;
 mod configuration;
 mod gauges;
+mod indexes;
 mod journal;
 mod ready;
 mod refreshes;
@@ -16,6 +17,7 @@ use tokio_util::sync::CancellationToken;
 
 pub use configuration::{ReadyConfiguration, ServeConfiguration};
 use gauges::Gauges;
+pub use indexes::IndexesConfiguration;
 
 use crate::configuration::ConfigurationError;
 use crate::http::{Guard, Server, compression, operations};
@@ -39,6 +41,7 @@ pub async fn serve(configuration: ServeConfiguration, bus: Option<Arc<dyn Bus>>)
         state_directory: configuration.state_dir.clone(),
         ring: configuration.ring.clone(),
         bus,
+        indexes: configuration.indexes.definitions(),
         listeners,
     })?;
     Ok(answer(server, datasets, &configuration, &metrics, shutdown).await?)
@@ -72,7 +75,7 @@ impl ServeConfiguration {
     /// Opens the places of all datasets. Reads nothing yet.
     ///
     /// # Errors
-    /// There is none, or a URL or an option of the store is wrong.
+    /// There is none, a URL or an option of the store is wrong, or an index names another dataset.
     pub fn sources(&self) -> Result<Vec<Source>> {
         if self.datasets.is_empty() {
             let reason = "no dataset to follow: pass a URL, or set `datasets` in the configuration file or HOLLOWCAST_DATASETS";
@@ -81,7 +84,9 @@ impl ServeConfiguration {
         let options: Vec<_> =
             self.store.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
         let sources = self.datasets.iter().map(|url| Source::open(url, &options));
-        Ok(sources.collect::<hollowcast::Result<_>>()?)
+        let sources = sources.collect::<hollowcast::Result<Vec<_>>>()?;
+        self.indexes.check(&sources)?;
+        Ok(sources)
     }
 }
 

@@ -5,7 +5,6 @@ use std::sync::{Arc, PoisonError, Weak};
 use std::time::{Duration, SystemTime};
 
 use hollowcast::Consumer;
-use hollowcast::announce::Bus;
 use hollowcast::consumer::{Compacted, ConsumerBuilder, Refresh, RefreshListener};
 
 use super::Followed;
@@ -23,7 +22,7 @@ impl Followed {
         let others = options.listeners.iter().map(|listener| listener(&self.dataset));
         let listeners: Vec<_> = iter::once(own).chain(others).collect();
         let consumer = loop {
-            match self.consumer(options.bus.as_ref(), &listeners).start().await {
+            match self.consumer(&options, &listeners).start().await {
                 Ok(consumer) => break consumer,
                 Err(error) => {
                     self.fail(&error);
@@ -42,13 +41,11 @@ impl Followed {
         }
     }
 
-    fn consumer(
-        &self,
-        bus: Option<&Arc<dyn Bus>>,
-        listeners: &[Arc<dyn RefreshListener>],
-    ) -> ConsumerBuilder {
+    fn consumer(&self, options: &Options, listeners: &[Arc<dyn RefreshListener>]) -> ConsumerBuilder {
         let builder = Consumer::builder(&self.dataset).memory(self.memory.clone()).ring(&self.ring);
-        let builder = bus.into_iter().fold(builder, |builder, bus| builder.bus(bus));
+        let builder = options.bus.iter().fold(builder, |builder, bus| builder.bus(bus));
+        let indexes = options.indexes.iter().filter(|(dataset, _)| dataset == self.name());
+        let builder = indexes.fold(builder, |builder, (_, index)| builder.index(index.clone()));
         listeners.iter().fold(builder, |builder, listener| builder.listener(Arc::clone(listener)))
     }
 

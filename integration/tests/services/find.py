@@ -1,4 +1,4 @@
-"""Asks `hollowcast find` random questions about three real datasets, and answers them itself from the published files.
+"""Asks `hollowcast find`, and `hollowcast serve` with indexes, random questions about three real datasets, and answers them itself from the published files.
 
 usage: find.py PROGRAM FOLDER PYCOUNTRY EMOJIBASE
 
@@ -10,13 +10,24 @@ import json
 import operator
 import random
 import shlex
+import socket
 import subprocess
 import sys
+import time
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 from pathlib import Path
+from urllib.parse import urlencode
+from urllib.request import urlopen
 
 QUESTIONS = 1000
 OPERATORS = {"=": operator.eq, "!=": operator.ne, "<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge, "^=": str.startswith}
+INDEXES = {
+    "sorted": ["airports/Record/name", "airports/Record/country+elevation", "airports/Record/lat", "subdivisions/Record/parent",
+               "subdivisions/Record/type+name", "emojis/Record/tags", "emojis/Record/order", "emojis/Record/skins.tone+skins.order"],
+    "hash": ["airports/Record/city", "airports/Record/tz+subd", "emojis/Record/emoticon"],
+    "unique": ["emojis/Record/label"],
+}
 
 program, folder, pycountry, emojibase = map(Path, sys.argv[1:])
 chance = random.Random(1)
@@ -61,6 +72,7 @@ class Dataset:
         self.fields = sorted({path for record in records for path in paths(record)})
         self.columns = {field: [select(record, field.split(".")) for record in self.records] for field in self.fields}
         self.values = {field: [flatten(value) for value in column] for field, column in self.columns.items()}
+        self.indexed = [index.split("/")[2].split("+") for kind in INDEXES.values() for index in kind if index.startswith(name)]
         self.sortable = [field for field, column in self.columns.items() if not any(isinstance(value, list) for value in column)]
 
 
@@ -70,16 +82,19 @@ class Question:
     def __init__(self, dataset):
         self.dataset = dataset
         model = chance.randrange(len(dataset.records))
-        self.conditions = [self.condition(model) for _ in range(chance.choice([1, 1, 2, 2, 3]))]
+        self.conditions = [self.condition(model, chance.choice(dataset.fields)) for _ in range(chance.choice([1, 1, 2, 2, 3]))]
         if chance.random() < 0.08:
             self.conditions[1:] = [(field, "=", dataset.columns[field][model]) for field in reversed(dataset.key)]
+        elif chance.random() < 0.3:
+            *leading, last = chance.choice(dataset.indexed)
+            self.conditions = [(field, "=", chance.choice(dataset.values[field][model] or [None])) for field in leading]
+            self.conditions += [self.condition(model, last) for _ in range(chance.choice([1, 2]))]
         self.sort = [chance.choice(["", "-"]) + field for field in chance.sample(dataset.sortable, chance.choice([0, 0, 1, 2]))]
         self.select = list(dict.fromkeys(dataset.key + chance.sample(dataset.fields, 2)))
         self.rows = self.answer()
         self.limit = chance.choice([1, 20, 100]) if len(self.rows) > 300 or chance.random() < 0.2 else None
 
-    def condition(self, model):
-        field = chance.choice(self.dataset.fields)
+    def condition(self, model, field):
         values = self.dataset.values[field]
         value = chance.choice(values[model] or [None])
         while value is None and chance.random() < 0.9:
@@ -118,6 +133,38 @@ class Question:
         found = [json.loads(line) for line in run(*arguments).split("\n")[:-1]]
         assert found == self.expected(), f"{shlex.join(arguments)}: expected {self.expected()}, found {found}"
 
+    def ask_service(self, url):
+        """Returns the index that was used."""
+        query = {"q": " ".join(self.filters()), "sort": ",".join(self.sort), "select": ",".join(self.select), "limit": self.limit or 1000}
+        page = json.load(urlopen(f"{url}/api/{self.dataset.name}/Record?{urlencode(query)}"))
+        assert (page["matches"], page["records"]) == (len(self.rows), self.expected()), f"{query}: expected {len(self.rows)} matches, found {page}"
+        assert "index" not in page or page["searched"] <= max(1000, page["total"] / 16), f"{query}: {page}"
+        return page.get("index")
+
+
+@contextmanager
+def service(datasets):
+    configuration = folder / "serve.toml"
+    configuration.write_text("[indexes]\n" + "".join(f"{kind} = {json.dumps(indexes)}\n" for kind, indexes in INDEXES.items()))
+    with socket.create_server(("127.0.0.1", 0)) as free:
+        address = "{}:{}".format(*free.getsockname())
+    options = ["--state-dir", folder / "state", "--config", configuration, "--listen", address]
+    with subprocess.Popen([program, "serve", *options, *(dataset.url for dataset in datasets)], stdout=sys.stderr) as process:
+        try:
+            wait_for(f"http://{address}/readyz")
+            yield f"http://{address}"
+        finally:
+            process.kill()
+
+
+def wait_for(url):
+    for _ in range(600):
+        try:
+            return urlopen(url).close()
+        except OSError:
+            time.sleep(0.1)
+    sys.exit(f"{url} does not answer")
+
 
 def airports(release):
     with open(folder / f"airports-{release}.csv", encoding="utf-8", newline="") as file:
@@ -147,6 +194,9 @@ datasets = [
 questions = [Question(datasets[number % len(datasets)]) for number in range(QUESTIONS)]
 selective = sum(0 < len(question.rows) < len(question.dataset.records) for question in questions)
 assert selective > QUESTIONS / 2, f"only {selective} questions match some records but not all"
+with service(datasets) as url:
+    used = [index for question in questions if (index := question.ask_service(url))]
+assert len(set(used)) == sum(map(len, INDEXES.values())), f"only these indexes were used: {set(used)}"
 with ThreadPoolExecutor(4) as threads:
     list(threads.map(Question.ask_command, questions))
-print(f"{len(questions)} equal answers; {selective} questions match some records but not all")
+print(f"{len(questions)} equal answers; {selective} questions match some records but not all, {len(used)} use an index")
