@@ -70,7 +70,7 @@ fn compare(name: &str, work: Work<'_>, lookups: &dyn Fn() -> u64, report: &mut R
     report.add(name, "ns", &figures[0].1, Some(("a lookup by key", &figures[1].1)));
 }
 
-/// Uses a loop as most programs do, although `Iterator::sum` would be faster.
+/// Uses a loop as most programs do, because `Iterator::sum` takes a shortcut through nested iterators.
 fn sum<'s>(movies: impl Iterator<Item = movie::Reader<'s>>) -> u64 {
     let mut sum = 0;
     for movie in movies {

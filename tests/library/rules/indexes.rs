@@ -201,7 +201,7 @@ fn audit(consumer: &Consumer, stop: &AtomicBool) -> u64 {
         let state = consumer.read();
         for sum in sums.iter(&state) {
             // Refreshes get the processor in the middle of an audit.
-            std::thread::sleep(Duration::from_micros(50));
+            std::thread::sleep(Duration::from_micros(500));
             let (account, sum) = (u32::from(sum.get_key()), i64::from(sum.get_value()));
             assert_eq!(hashed.find(&state, account).map(by_long::Reader::get_key).sum::<i64>(), sum);
             assert_eq!(
