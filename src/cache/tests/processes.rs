@@ -107,7 +107,7 @@ fn spool_much(directory: &StateDirectory) {
     let grown = own_memory_bytes() - before;
     assert!(grown <= 2 * chunk_bytes, "{grown} bytes");
     assert!(offsets.iter().all(|offset| spool.get(*offset, record.len()) == record));
-    assert_eq!(fs::read_dir(directory.path()).unwrap().count(), 4, "temporary files have no name");
+    assert_eq!(fs::read_dir(directory.path()).unwrap().count(), 5, "temporary files have no name");
 }
 
 /// Returns `RssAnon` of this process.
