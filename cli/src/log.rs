@@ -1,8 +1,10 @@
 //! The log on standard error.
 
+use std::fmt::Display;
 use std::io::{IsTerminal, Stderr, stderr};
 
 use tracing_subscriber::EnvFilter;
+use tracing_subscriber::filter::LevelFilter;
 
 use crate::exit::Usage;
 use crate::progress;
@@ -41,11 +43,17 @@ pub fn init_service(
 
 /// Parses a filter, which prevails over `quiet`.
 fn parse(origin: &str, quiet: &str, filter: &str) -> Result<EnvFilter, Usage> {
-    EnvFilter::try_new(format!("{quiet},{filter}")).map_err(|error| {
+    let refuse = |error: &dyn Display| {
         Usage(format!(
             "{origin}{filter}: {error}; pass a level such as warn, or a filter such as hollowcast=debug"
         ))
-    })
+    };
+    // A misspelt level would be taken for the name of a module, and turn the log off.
+    let is_word = filter.chars().all(char::is_alphabetic) && filter != "hollowcast";
+    if is_word && filter.parse::<LevelFilter>().is_err() {
+        return Err(refuse(&"there is no such level"));
+    }
+    EnvFilter::try_new(format!("{quiet},{filter}")).map_err(|error| refuse(&error))
 }
 
 fn writer() -> Stderr {

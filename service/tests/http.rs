@@ -2,7 +2,7 @@
 
 #![allow(missing_docs)]
 
-use std::io::{Read, Write};
+use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -211,6 +211,17 @@ async fn a_shutdown_ends_streams_and_idle_connections() {
     service.running.await.unwrap();
     assert!(begun.elapsed() < Duration::from_secs(2), "{:?}", begun.elapsed());
     events.read_to_end(&mut Vec::new()).unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_client_that_reconnects_learns_of_the_version_that_it_missed() {
+    let service = Service::start(|_, _| {}).await;
+    let mut events = TcpStream::connect(service.address).unwrap();
+    events.set_read_timeout(Some(Duration::from_secs(10))).unwrap();
+    events.write_all(b"GET /api/movies/events HTTP/1.1\r\nhost: here\r\nlast-event-id: 5\r\n\r\n").unwrap();
+    let mut lines = BufReader::new(events).lines().map(Result::unwrap);
+    let event = lines.find_map(|line| line.strip_prefix("data:").map(parse)).unwrap();
+    assert_eq!([&event["from"], &event["version"]], [5, 1]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -123,12 +123,19 @@ impl Producer {
         self.tracker.end(&outcome);
         let error = outcome.as_ref().err().and_then(|error| error.downcast_ref::<ProducerError>());
         if let Some(reasons) = error.and_then(ProducerError::findings) {
-            let dataset = self.log.dataset();
-            let (version, at) = (self.version().next(), dataset.environment().clock.now());
-            let writer = self.log.writer().to_owned();
-            Refusal { version, at, writer, message, reasons }.store(dataset).await;
+            self.record_refusal(message, reasons).await;
         }
         outcome
+    }
+
+    /// Leaves a note for people that input was refused, such as an invalid file. Cycles that fail a check do this by themselves.
+    ///
+    /// `message` is that of the version which was not published. An error of the store is only logged.
+    pub async fn record_refusal(&mut self, message: String, reasons: Vec<String>) {
+        let dataset = self.log.dataset();
+        let (version, at) = (self.version().next(), dataset.environment().clock.now());
+        let writer = self.log.writer().to_owned();
+        Refusal { version, at, writer, message, reasons }.store(dataset).await;
     }
 
     async fn run_stages(

@@ -49,6 +49,7 @@ impl Produce {
         log::init_service(common, &configuration.log)?;
         let bus = configuration.bus.as_deref().map(bus::open_url).transpose()?;
         if self.check {
+            configuration.open_dataset()?;
             print(summary(&configuration).as_bytes())?;
         } else {
             produce(configuration, bus).await?;
@@ -73,7 +74,7 @@ fn summary(configuration: &ProducerConfiguration) -> String {
     let ProducerConfiguration { dataset, source, checks, retention, http, .. } = configuration;
     let every = humantime::format_duration(source.every);
     let from = match &source.command {
-        Some(command) => format!("the output of `{command}` every {every}"),
+        Some(_) => format!("the output of source.command every {every}"),
         None if source.on_change => format!("{} when they change", listed(&source.files)),
         None => format!("{} every {every}, if they have changed", listed(&source.files)),
     };

@@ -188,11 +188,36 @@ fn the_output_of_a_command_is_published_unless_the_command_fails() {
     let source =
         format!("command = {command:?}\ntype = 'Airport'\nkey = ['icao']\nevery = '1h'\ndelimiter = ':'");
     let service = Service::start(&sandbox, "producer", &source);
-    service.logs("failed with exit status: 7: no flag; the next attempt follows in");
+    service.logs("failed with exit status: 7: no flag; the next attempt follows within");
     sandbox.file("flag", "");
     service.logs("publishing works again");
     service.logs("published version 1, Airport: 1 records");
     service.measures("hollowcast_cycle_failing{dataset=\"airports\",reason=\"failed\"} 0");
+}
+
+#[test]
+fn a_command_that_hangs_is_run_again_and_its_password_stays_secret() {
+    let sandbox = Sandbox::new();
+    let flag = sandbox.folder().join("flag");
+    let command = format!("PASSWORD=hunter2; test -e {} || sleep 1000; echo '{{\"id\":1}}'", flag.display());
+    let source = format!("command = {command:?}\ntype = 'Item'\nkey = ['id']\ntimeout = '1s'");
+    let service = Service::start(&sandbox, "producer", &source);
+    service.logs("source.command was ended after 1s");
+    sandbox.file("flag", "");
+    service.logs("published version 1");
+    assert!(!(service.log() + &messages(&sandbox).concat()).contains("hunter2"));
+}
+
+#[test]
+fn an_invalid_file_is_listed_among_the_versions() {
+    let sandbox = Sandbox::new();
+    sandbox.file("airports.csv", "icao,elevation\nEDDF,364\n");
+    let service = Service::start(&sandbox, "producer", &airports(&sandbox));
+    service.logs("published version 1");
+    sandbox.file("airports.csv", "icao,elevation\nEDDF,unmeasured\n");
+    service.logs("version 1 stays");
+    let listed = sandbox.run("versions", &[]).succeeds();
+    assert!((listed.stdout + &listed.stderr).contains("unmeasured"));
 }
 
 #[test]
@@ -234,6 +259,7 @@ fn a_configuration_is_checked() {
     };
     let told = check(&airports(&sandbox)).succeeds().stdout;
     assert!(told.contains("airports.csv") && told.contains("half of the keys"), "{told}");
+    check("files = ['a.csv']\n[log]\nlevel = 'warning'").fails(2, &["log.level", "no such level"]);
     check("").fails(2, &["files", "command"]);
     check("file = ['a.csv']").fails(2, &["checked.toml, line 6: unknown key source.file", "source.files"]);
     check("files = ['a.csv']\ncommand = 'cat a.csv'").fails(2, &["not both"]);

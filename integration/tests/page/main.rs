@@ -42,7 +42,7 @@ const MOVIE_PAGES: &[&str] = &[
 const PICTURES: [(&str, &str); 4] = [
     ("/airports", "dataset"),
     ("/airports/Airport?q=country%3DIS%20elevation%3E1000&sort=-elevation", "search"),
-    ("/airports/Airport/EDDF", "record"),
+    ("/airports/Airport/LSZM", "record"),
     ("/airports/diff/1/2", "difference"),
 ];
 /// Pages of errors, with their status.

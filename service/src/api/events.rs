@@ -1,8 +1,10 @@
 //! Refreshes as server-sent events.
 
 use std::convert::Infallible;
+use std::time::SystemTime;
 
 use axum::extract::State;
+use axum::http::HeaderMap;
 use axum::response::Sse;
 use axum::response::sse::{Event, KeepAlive};
 use futures::{Stream, StreamExt, stream};
@@ -11,12 +13,13 @@ use tokio_util::sync::CancellationToken;
 
 use super::error::{ApiError, Errors};
 use super::extract::Path;
-use crate::read::Datasets;
 use crate::read::answers::Refreshed;
+use crate::read::{Datasets, Followed};
 
 /// Each refresh of a dataset
 ///
 /// An event called `refreshed` follows when readers see another version. A client that reads slowly misses older events, never the newest.
+/// If `Last-Event-ID` is not the current version, the first event comes at once.
 #[utoipa::path(
     get, path = "/{dataset}/events", tag = "datasets",
     params(("dataset" = String, Path, description = "The name of the dataset", example = "airports")),
@@ -26,8 +29,11 @@ pub(super) async fn events(
     State(datasets): State<Datasets>,
     State(shutdown): State<CancellationToken>,
     Path(dataset): Path<String>,
+    headers: HeaderMap,
 ) -> Result<Sse<impl Stream<Item = Result<Event, Infallible>>>, ApiError> {
-    let refreshes = datasets.find(&dataset)?.refreshes();
+    let followed = datasets.find(&dataset)?;
+    let refreshes = followed.refreshes();
+    let missed = stream::iter(missed(&followed, &headers).as_ref().map(event));
     let events = stream::unfold(refreshes, async |mut refreshes| {
         loop {
             match refreshes.recv().await {
@@ -38,8 +44,15 @@ pub(super) async fn events(
         }
     });
     // The shutdown waits for all answers.
-    let events = events.take_until(shutdown.cancelled_owned());
+    let events = missed.chain(events).take_until(shutdown.cancelled_owned());
     Ok(Sse::new(events.map(Ok)).keep_alive(KeepAlive::default()))
+}
+
+/// Returns the refreshes since the last event of a client that reconnects, as a single one.
+fn missed(followed: &Followed, headers: &HeaderMap) -> Option<Refreshed> {
+    let from = headers.get("last-event-id")?.to_str().ok()?.parse().ok()?;
+    let (dataset, version) = (followed.name().to_owned(), followed.current().ok()?.version());
+    (from != version).then(|| Refreshed { dataset, from, version, at: SystemTime::now().into() })
 }
 
 fn event(refreshed: &Refreshed) -> Event {

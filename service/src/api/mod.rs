@@ -2,6 +2,7 @@
 //!
 //! The router and its description at `/api/openapi.json` are made from the same handlers.
 
+mod budget;
 mod datasets;
 mod error;
 mod events;

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use axum::body::Body;
+use axum::body::{Body, Bytes};
 use axum::extract::State;
 use axum::http::header::{CONTENT_TYPE, X_CONTENT_TYPE_OPTIONS};
 use axum::http::{HeaderValue, StatusCode};
@@ -11,6 +11,7 @@ use serde::Deserialize;
 use tokio::task::spawn_blocking;
 use utoipa::IntoParams;
 
+use super::budget::{Budget, LargeAnswer};
 use super::error::{ApiError, Errors};
 use super::extract::{AtVersion, Json, Path, Query, limit};
 use super::revision::{KnownVersions, tagged};
@@ -21,8 +22,8 @@ use crate::read::{Datasets, ReadError, RecordQuery, View};
 const SEARCH_TIME: Duration = Duration::from_secs(2);
 /// The longest search for changes of a record, which reads all kept versions.
 const HISTORY_TIME: Duration = Duration::from_secs(5);
-/// The largest answer to a list of keys, which may name the same large record many times.
-const MAX_BATCH_BYTES: usize = 64 << 20;
+/// The memory for answers to lists of keys, which may name the same large record many times.
+static BATCHES: Budget = Budget::new(64 << 20);
 
 /// The place of a record.
 #[derive(Deserialize, IntoParams)]
@@ -176,27 +177,25 @@ pub(super) async fn batch(
     Ok(tagged(version, json(printed.expect("lookups do not panic")?)))
 }
 
-fn print_all(view: &View, type_name: &str, keys: &[Key]) -> Result<Vec<u8>, ApiError> {
-    let mut text = vec![b'['];
+fn print_all(view: &View, type_name: &str, keys: &[Key]) -> Result<Bytes, ApiError> {
+    let mut answer = LargeAnswer::new(&BATCHES);
+    answer.text.push(b'[');
     for (position, key) in keys.iter().enumerate() {
+        let text = &mut answer.text;
         if position > 0 {
             text.push(b',');
         }
         let is_found = match key {
-            Key::Text(key) => view.print_record(type_name, key, &mut text)?,
-            Key::Number(key) => view.print_record(type_name, &key.to_string(), &mut text)?,
+            Key::Text(key) => view.print_record(type_name, key, text)?,
+            Key::Number(key) => view.print_record(type_name, &key.to_string(), text)?,
         };
         if !is_found {
             text.extend_from_slice(b"null");
         }
-        if text.len() > MAX_BATCH_BYTES {
-            let error =
-                format!("the first {} records have more than 64 MiB: ask for fewer at a time", position + 1);
-            return Err(ApiError::new(StatusCode::PAYLOAD_TOO_LARGE, error));
-        }
+        answer.charge()?;
     }
-    text.push(b']');
-    Ok(text)
+    answer.text.push(b']');
+    Ok(Bytes::from_owner(answer))
 }
 
 /// The past of a record
@@ -224,8 +223,8 @@ async fn view(datasets: &Datasets, dataset: &str, version: Option<u64>) -> Resul
 }
 
 /// Returns an answer with this JSON.
-pub(super) fn json(text: Vec<u8>) -> impl IntoResponse {
+pub(super) fn json(text: impl Into<Body>) -> impl IntoResponse {
     const JSON: HeaderValue = HeaderValue::from_static("application/json");
     const NOSNIFF: HeaderValue = HeaderValue::from_static("nosniff");
-    ([(CONTENT_TYPE, JSON), (X_CONTENT_TYPE_OPTIONS, NOSNIFF)], Body::from(text))
+    ([(CONTENT_TYPE, JSON), (X_CONTENT_TYPE_OPTIONS, NOSNIFF)], text.into())
 }

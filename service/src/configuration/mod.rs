@@ -22,6 +22,9 @@ pub use log::{LogConfiguration, LogFormat};
 pub use secret::Secret;
 use settings::{Setting, insert};
 
+/// The variable with the token of the HTTP server. It has no key, so that files contain no secret.
+pub const TOKEN_VARIABLE: &str = "HOLLOWCAST_HTTP_TOKEN";
+
 /// The configuration of a service. Its structs deny unknown fields and have no defaults, so that they agree with [`Configuration::DEFAULTS`].
 pub trait Configuration: DeserializeOwned {
     /// The documented TOML file with all keys and their defaults.
@@ -54,6 +57,7 @@ fn read<C: Configuration>(
         Some((path, text)) => settings::of_file(path, text, &defaults)?,
         None => Vec::new(),
     };
+    settings::refuse_misspelt(variables, &defaults)?;
     settings.extend(settings::of_variables(variables, &defaults));
     let mut merged = defaults;
     let mut configuration = C::deserialize(merged.clone()).expect("the documented file has all keys");
@@ -159,6 +163,11 @@ mod tests {
             error("", &[("HOLLOWCAST_HTTP_MAX_REQUESTS", "many")]),
             "HOLLOWCAST_HTTP_MAX_REQUESTS: http.max_requests = \"many\": invalid type: string \"many\", expected u32"
         );
-        assert!(error("datasets = [", &[]).starts_with("a.toml: TOML parse error at line 1, column 13"));
+        assert_eq!(
+            error("", &[("HOLLOWCAST_HTTP_TOKN", "x")]),
+            "HOLLOWCAST_HTTP_TOKN: unknown variable; did you mean HOLLOWCAST_HTTP_TOKEN?"
+        );
+        let syntax = error("[store]\nsecret_access_key = hunter2", &[]);
+        assert!(syntax.starts_with("a.toml, line 2: ") && !syntax.contains("hunter2"), "{syntax}");
     }
 }

@@ -6,7 +6,7 @@ use std::path::Path;
 use toml::de::DeTable;
 use toml::{Table, Value};
 
-use super::ConfigurationError;
+use super::{ConfigurationError, TOKEN_VARIABLE};
 
 /// Begins the names of all variables.
 const PREFIX: &str = "HOLLOWCAST";
@@ -29,7 +29,11 @@ pub(super) fn insert(table: &mut Table, key: &[String], value: Value) {
 /// Returns the settings of the file at `path`. All keys must be in `defaults`.
 pub(super) fn of_file(path: &Path, text: &str, defaults: &Table) -> Result<Vec<Setting>, ConfigurationError> {
     let path = path.display();
-    let table: Table = text.parse().map_err(|error| ConfigurationError::new(&path, error))?;
+    // The whole error would repeat the line, which may contain a secret.
+    let table: Table = text.parse().map_err(|error: toml::de::Error| {
+        let line = error.span().map_or(1, |span| line_at(text, span.start));
+        ConfigurationError::new(format_args!("{path}, line {line}"), error.message())
+    })?;
     let mut settings = Vec::new();
     for (key, value) in leaves(&table) {
         let place = format!("{path}, line {}", line_of(text, &key).unwrap_or(1));
@@ -59,7 +63,7 @@ pub(super) fn of_file(path: &Path, text: &str, defaults: &Table) -> Result<Vec<S
 pub(super) fn of_variables(variables: &BTreeMap<String, String>, defaults: &Table) -> Vec<Setting> {
     let mut settings = Vec::new();
     for (key, default) in leaves(defaults) {
-        let name = format!("{PREFIX}_{}", key.join("_").to_uppercase());
+        let name = variable_of(&key);
         if !default.is_table() {
             let value = variables.get(&name).map(|text| parse(text, &default));
             settings.extend(value.map(|value| Setting { place: name, key, value }));
@@ -73,6 +77,28 @@ pub(super) fn of_variables(variables: &BTreeMap<String, String>, defaults: &Tabl
         }
     }
     settings
+}
+
+/// Refuses a variable whose name is nearly that of a key in a table.
+pub(super) fn refuse_misspelt(
+    variables: &BTreeMap<String, String>,
+    defaults: &Table,
+) -> Result<(), ConfigurationError> {
+    let keys = leaves(defaults).into_iter().map(|(key, _)| key).filter(|key| key.len() > 1);
+    let known: Vec<_> = keys.map(|key| variable_of(&key)).chain([TOKEN_VARIABLE.to_owned()]).collect();
+    for name in variables.keys().filter(|name| !known.contains(name)) {
+        if let Some(meant) = known.iter().find(|known| strsim::levenshtein(name, known) <= 2) {
+            return Err(ConfigurationError::new(
+                name,
+                format_args!("unknown variable; did you mean {meant}?"),
+            ));
+        }
+    }
+    Ok(())
+}
+
+fn variable_of(key: &[String]) -> String {
+    format!("{PREFIX}_{}", key.join("_").to_uppercase())
 }
 
 /// Returns all values with their keys. An empty table is a value.
@@ -130,13 +156,17 @@ fn line_of(text: &str, key: &[String]) -> Option<usize> {
     let mut line = None;
     for name in key {
         let (found, value) = table.iter().find(|(found, _)| found.get_ref() == name)?;
-        line = Some(text[..found.span().start].matches('\n').count() + 1);
+        line = Some(line_at(text, found.span().start));
         match value.get_ref().as_table() {
             Some(inner) => table = inner,
             None => break,
         }
     }
     line
+}
+
+fn line_at(text: &str, offset: usize) -> usize {
+    text.bytes().take(offset).filter(|byte| *byte == b'\n').count() + 1
 }
 
 /// Reads the text of a variable as a value of the same kind as `default`.

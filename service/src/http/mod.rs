@@ -21,7 +21,7 @@ use tower_http::compression::CompressionLayer;
 use tower_http::compression::predicate::SizeAbove;
 use utoipa::ToSchema;
 
-use crate::configuration::{ConfigurationError, Secret, optional};
+use crate::configuration::{ConfigurationError, Secret, TOKEN_VARIABLE, optional};
 pub use guard::{Guard, RequestCounter};
 pub use operations::operations;
 pub use server::{Server, Shortcut};
@@ -51,7 +51,7 @@ impl HttpConfiguration {
     /// # Errors
     /// Its file cannot be read, or the token is empty.
     pub fn token(&self) -> Result<Option<Secret>, ConfigurationError> {
-        Secret::load("HOLLOWCAST_HTTP_TOKEN", self.token_file.as_deref())
+        Secret::load(TOKEN_VARIABLE, self.token_file.as_deref())
     }
 }
 

@@ -63,6 +63,10 @@ pub(super) fn reason(version: &VersionSummary) -> Option<String> {
 
 /// Begins a message with a capital letter, since those of the command line do not.
 pub(super) fn sentence(message: &str) -> String {
+    // The name of a file keeps its case.
+    if message.split(' ').next().is_some_and(|word| word.contains('.')) {
+        return message.to_owned();
+    }
     let mut characters = message.chars();
     characters.next().map(|first| first.to_uppercase().chain(characters).collect()).unwrap_or_default()
 }

@@ -104,7 +104,8 @@ fn an_undone_version_says_how_long_readers_had_it() {
 fn a_silent_store_is_told_with_its_time() {
     let mut dataset = timeline_with_undo().dataset;
     let since = time("2026-12-17T07:27:02Z");
-    dataset.problem = Some(Problem { message: "connection refused".to_owned(), is_damaged: false, since });
+    dataset.problem =
+        Some(Problem { message: "connection refused".to_owned(), is_damaged: false, is_empty: false, since });
     let timeline = Timeline { dataset, ..timeline_with_undo() };
     let shown = text(timeline::page(&subject(timeline.dataset.clone()), &timeline, None));
     assert!(shown.contains("Version 15 is 38 hours old, and was the newest 3 minutes ago."), "{shown}");

@@ -1,4 +1,4 @@
-//! A command whose output is published.
+//! A command whose output is published. Messages never repeat the command, which may contain a password.
 
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
@@ -11,7 +11,7 @@ use hollowcast_records::ingest::{self, Delimiter, Format};
 use hollowcast_records::publication::Typed;
 use rustix::process::{Pid, Signal, kill_process_group};
 use tokio::process::Command;
-use tokio::time::{Instant, sleep_until};
+use tokio::time::{Instant, sleep_until, timeout};
 
 use super::configuration::SourceConfiguration;
 
@@ -24,16 +24,19 @@ pub(super) struct CommandSource {
     format: Option<Format>,
     delimiter: Option<Delimiter>,
     every: Duration,
+    timeout: Duration,
     due: Instant,
 }
 
 /// The command failed, so its output is incomplete.
 #[derive(Debug, thiserror::Error)]
 enum CommandError {
-    #[error("`{command}` cannot be run: {source}")]
-    NotRun { command: String, source: io::Error },
-    #[error("`{command}` failed with {status}{messages}")]
-    Failed { command: String, status: ExitStatus, messages: String },
+    #[error("source.command cannot be run: {0}")]
+    NotRun(#[from] io::Error),
+    #[error("source.command was ended after {0}: raise source.timeout if it needs longer")]
+    TooSlow(humantime::Duration),
+    #[error("source.command failed with {status}{messages}")]
+    Failed { status: ExitStatus, messages: String },
 }
 
 impl Classify for CommandError {
@@ -49,6 +52,7 @@ impl CommandSource {
             format: configuration.format,
             delimiter: configuration.delimiter,
             every: configuration.every,
+            timeout: configuration.timeout,
             due: Instant::now(),
         }
     }
@@ -58,34 +62,34 @@ impl CommandSource {
         self.due = self.due.min(Instant::now() + pause);
     }
 
-    /// Runs the command when it is due. Returns its output with the command as its name.
+    /// Runs the command when it is due. Returns its output with a name for it.
     pub(super) async fn next(&mut self) -> Result<(Vec<Typed<ingest::Source>>, String)> {
         sleep_until(self.due).await;
         self.due = Instant::now() + self.every;
-        let output = self.run().await?;
-        let name = format!("the output of `{}`", self.command);
-        let source = ingest::Source::new(name, output, self.format)?.delimited_by(self.delimiter);
-        Ok((vec![Typed { type_name: None, value: source }], self.command.clone()))
+        let output = timeout(self.timeout, self.run())
+            .await
+            .map_err(|_| CommandError::TooSlow(self.timeout.into()))??;
+        let name = "the output of source.command".to_owned();
+        let source = ingest::Source::new(name.clone(), output, self.format)?.delimited_by(self.delimiter);
+        Ok((vec![Typed { type_name: None, value: source }], name))
     }
 
     /// Runs the command in a shell. Returns the file with its output.
     async fn run(&self) -> Result<File, CommandError> {
-        let not_run = |source| CommandError::NotRun { command: self.command.clone(), source };
-        let (output, messages) =
-            (tempfile::tempfile().map_err(not_run)?, tempfile::tempfile().map_err(not_run)?);
+        let (output, messages) = (tempfile::tempfile()?, tempfile::tempfile()?);
         let mut command = Command::new("sh");
         command.arg("-c").arg(&self.command).stdin(Stdio::null());
-        command.stdout(output.try_clone().map_err(not_run)?).stderr(messages.try_clone().map_err(not_run)?);
+        command.stdout(output.try_clone()?).stderr(messages.try_clone()?);
         // The group contains all processes of a pipe.
-        let mut shell = command.process_group(0).spawn().map_err(not_run)?;
+        let mut shell = command.process_group(0).spawn()?;
         let mut group = Group(shell.id().and_then(|id| Pid::from_raw(id as i32)));
-        let status = shell.wait().await.map_err(not_run)?;
+        let status = shell.wait().await?;
         group.0 = None;
         if status.success() {
             return Ok(output);
         }
-        let messages = end_of(messages).map_err(not_run)?;
-        Err(CommandError::Failed { command: self.command.clone(), status, messages })
+        let messages = end_of(messages)?;
+        Err(CommandError::Failed { status, messages })
     }
 }
 

@@ -83,6 +83,9 @@ pub struct SourceConfiguration {
     /// The time between two publications.
     #[serde(with = "humantime_serde")]
     pub every: Duration,
+    /// The longest run of the command.
+    #[serde(with = "humantime_serde")]
+    pub timeout: Duration,
 }
 
 /// The table `[retention]` of the configuration.
@@ -134,7 +137,7 @@ impl ProducerConfiguration {
     }
 
     /// Opens the dataset with the options for its store.
-    pub(super) fn open_dataset(&self) -> Result<Dataset> {
+    pub fn open_dataset(&self) -> Result<Dataset> {
         let options: Vec<_> = self.store.iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
         Dataset::open_with(&self.dataset, &options)
     }

@@ -116,7 +116,7 @@ impl ProducerMetrics {
         let (outcome, failing) = match result {
             Ok(CycleOutcome::Published(_)) => ("published", None),
             Ok(CycleOutcome::Unchanged(_)) => ("unchanged", None),
-            Err(Failure::Refused(_)) => ("refused", Some("refused")),
+            Err(Failure::Invalid(_) | Failure::Refused(_)) => ("refused", Some("refused")),
             Err(Failure::Failed(_)) => ("failed", Some("failed")),
             Err(Failure::Over) => return,
         };

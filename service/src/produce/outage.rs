@@ -30,7 +30,7 @@ impl Outage {
         let pause = self.environment.jitter(pause);
         self.failures += 1;
         tracing::warn!(
-            "{} fails: {error}; the next attempt follows in {:.0} s",
+            "{} fails: {error}; the next attempt follows within {:.0} s",
             self.activity,
             pause.as_secs_f64()
         );

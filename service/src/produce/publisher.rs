@@ -18,7 +18,9 @@ pub(super) struct Publisher<'s> {
 
 /// The reason why an input was not published.
 pub(super) enum Failure {
-    /// The input is wrong, or a check refused it.
+    /// The input is wrong.
+    Invalid(Error),
+    /// A check refused the version, and the producer has recorded that.
     Refused(Error),
     /// The source or the store failed, so another attempt may succeed.
     Failed(Error),
@@ -67,7 +69,7 @@ impl<'s> Publisher<'s> {
         );
         match error.kind() {
             _ if self.shutdown.is_urgent() => Failure::Over,
-            ErrorKind::Invalid if !may_pass => Failure::Refused(in_settings(&error)),
+            ErrorKind::Invalid if !may_pass => Failure::Invalid(in_settings(&error)),
             _ => Failure::Failed(error),
         }
     }
@@ -75,13 +77,15 @@ impl<'s> Publisher<'s> {
     /// Classifies an error of a cycle.
     fn unpublished(&self, error: Error) -> Failure {
         let is_in_content = error.downcast_ref::<ProducerError>().is_some();
+        let has_failed_check = error.downcast_ref().and_then(ProducerError::findings).is_some();
         match error.kind() {
             ErrorKind::Fenced => {
                 tracing::warn!("{error}");
                 Failure::Over
             }
             _ if error.downcast_ref::<InputError>().is_some() => self.unprepared(error),
-            ErrorKind::Invalid if is_in_content => Failure::Refused(in_settings(&error)),
+            ErrorKind::Invalid if has_failed_check => Failure::Refused(in_settings(&error)),
+            ErrorKind::Invalid if is_in_content => Failure::Invalid(in_settings(&error)),
             _ => Failure::Failed(error),
         }
     }

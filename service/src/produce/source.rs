@@ -27,7 +27,7 @@ enum Kind {
 /// Files to publish.
 pub(super) struct SourceInput {
     pub(super) files: Input,
-    /// The names of the files, or the command.
+    /// The names of the files, for the message of the version.
     pub(super) name: String,
 }
 

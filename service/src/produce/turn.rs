@@ -50,12 +50,16 @@ impl<'s> Turn<'s> {
             };
             self.is_current = result.is_ok();
             self.service.metrics.ended(&result, self.producer.state());
+            if let Err(Failure::Invalid(error)) = &result {
+                let message = self.service.configuration.message.clone();
+                self.producer.record_refusal(message, vec![error.to_string()]).await;
+            }
             match result {
                 Ok(outcome) => {
                     outage.ends();
                     report(&outcome);
                 }
-                Err(Failure::Refused(error)) => {
+                Err(Failure::Invalid(error) | Failure::Refused(error)) => {
                     outage.ends();
                     let kept = match self.producer.version() {
                         Version::NONE => "there is no version".to_owned(),

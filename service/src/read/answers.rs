@@ -73,6 +73,8 @@ pub struct Problem {
     pub message: String,
     /// Whether data is damaged or missing, so that waiting does not help.
     pub is_damaged: bool,
+    /// Whether nobody has published a version yet.
+    pub is_empty: bool,
     /// The time of the first failure.
     pub since: Time,
 }
@@ -222,7 +224,7 @@ pub struct Refreshed {
     pub from: u64,
     /// The version now.
     pub version: u64,
-    /// When readers saw it.
+    /// The time of the event.
     pub at: Time,
 }
 

@@ -18,6 +18,7 @@ use tokio_util::sync::CancellationToken;
 pub use configuration::{ReadyConfiguration, ServeConfiguration};
 use gauges::Gauges;
 pub use indexes::IndexesConfiguration;
+use ready::Readiness;
 
 use crate::configuration::ConfigurationError;
 use crate::http::{Guard, Server, compression, operations};
@@ -66,7 +67,8 @@ pub async fn answer(
     let pages = page::router(datasets.clone()).layer(compression());
     let router = guard.protect(api::router(datasets.clone(), shutdown.clone()).merge(pages));
     let max_unconfirmed = configuration.ready.max_unconfirmed.map(Serde::into_inner);
-    let operations = operations(metrics.clone(), move || ready::obstacles(&datasets, max_unconfirmed));
+    let readiness = Readiness::new(datasets, max_unconfirmed);
+    let operations = operations(metrics.clone(), move || readiness.obstacles());
     server.serve(router.merge(operations), shutdown, configuration.shutdown_timeout).await;
     Ok(())
 }

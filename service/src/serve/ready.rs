@@ -1,34 +1,94 @@
 //! Whether the read service can take requests.
+//!
+//! All instances see the same store, so they would leave service at once. Therefore a store that does not answer is no obstacle by itself, and neither is
+//! a dataset that appears after the start.
 
-use std::time::{Duration, SystemTime};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use crate::read::Datasets;
 use crate::read::answers::DatasetStatus;
 
-/// Returns the reasons why the service should get no requests: no dataset, datasets without a version, or with one that the store has not confirmed for longer than
-/// `max_unconfirmed`.
-///
-/// A store that does not answer is no reason by itself, because all instances would leave service at once.
-pub(super) fn obstacles(datasets: &Datasets, max_unconfirmed: Option<Duration>) -> Vec<String> {
-    let names = datasets.names();
-    if names.is_empty() {
-        return vec!["no dataset has been found yet".to_owned()];
-    }
-    let statuses = names.iter().filter_map(|name| Some(datasets.get(name)?.status()));
-    statuses.filter_map(|status| obstacle(&status, max_unconfirmed, SystemTime::now())).collect()
+/// Judges the datasets for `/readyz`.
+pub(super) struct Readiness {
+    datasets: Datasets,
+    max_unconfirmed: Option<Duration>,
+    has_started: AtomicBool,
 }
 
-fn obstacle(status: &DatasetStatus, max_unconfirmed: Option<Duration>, now: SystemTime) -> Option<String> {
-    let name = &status.name;
-    if status.current.is_none() {
-        let problem =
-            status.problem.as_ref().map_or("the first version is being loaded", |problem| &problem.message);
-        return Some(format!("{name} has no version: {problem}"));
+impl Readiness {
+    pub(super) fn new(datasets: Datasets, max_unconfirmed: Option<Duration>) -> Self {
+        Self { datasets, max_unconfirmed, has_started: AtomicBool::new(false) }
     }
-    let limit = max_unconfirmed?;
-    let age = status.confirmed_at.and_then(|at| now.duration_since(at.0).ok())?;
-    (age > limit).then(|| {
-        let age = humantime::format_duration(Duration::from_secs(age.as_secs()));
-        format!("{name} was confirmed {age} ago, which is longer than ready.max_unconfirmed")
-    })
+
+    /// Returns the reasons why the service should get no requests.
+    pub(super) fn obstacles(&self) -> Vec<String> {
+        let names = self.datasets.names();
+        let statuses: Vec<_> =
+            names.iter().filter_map(|name| Some(self.datasets.get(name)?.status())).collect();
+        if !self.has_started.load(Ordering::Relaxed) {
+            let awaited: Vec<_> = statuses.iter().filter_map(|status| self.awaited(status)).collect();
+            if !awaited.is_empty() {
+                return awaited;
+            }
+            if statuses.iter().all(|status| status.current.is_none()) {
+                return vec!["no dataset with a version has been found yet".to_owned()];
+            }
+            self.has_started.store(true, Ordering::Relaxed);
+        }
+        statuses.iter().filter_map(|status| self.unconfirmed(status)).collect()
+    }
+
+    /// Says why the start waits for a dataset. It waits for an empty or damaged one only if the configuration names it.
+    fn awaited(&self, status: &DatasetStatus) -> Option<String> {
+        let is_named = self.datasets.sources().contains(&status.url);
+        let reason = match &status.problem {
+            _ if status.current.is_some() => return None,
+            Some(problem) if (problem.is_empty || problem.is_damaged) && !is_named => return None,
+            Some(problem) => &problem.message,
+            None => "the first version is being loaded",
+        };
+        Some(format!("{} has no version: {reason}", status.name))
+    }
+
+    fn unconfirmed(&self, status: &DatasetStatus) -> Option<String> {
+        let age = status.confirmed_at?.0.elapsed().ok()?;
+        (age > self.max_unconfirmed?).then(|| {
+            let age = humantime::format_duration(Duration::from_secs(age.as_secs()));
+            format!("{} was confirmed {age} ago, which is longer than ready.max_unconfirmed", status.name)
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hollowcast::Store;
+    use hollowcast_measure::dataset::Setup;
+    use hollowcast_measure::generator::{Flat, Movie};
+
+    use super::*;
+    use crate::read::{Options, Source};
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn a_dataset_without_a_version_is_awaited_only_if_it_is_named() -> anyhow::Result<()> {
+        let folder = tempfile::tempdir()?;
+        let mut movies = Setup::<Movie>::new(10, folder.path(), 1).await?;
+        movies.full().await?;
+        let flats = Setup::<Flat>::new(10, folder.path(), 1).await?;
+        let all = vec![Source::All(Store::open(folder.path().join("store"), &[])?)];
+        let named = vec![Source::Dataset(movies.dataset), Source::Dataset(flats.dataset)];
+        for (sources, obstacles) in [(all, 0), (named, 1)] {
+            let state_directory = Some(folder.path().join("state"));
+            let datasets = Datasets::start(Options { sources, state_directory, ..Options::default() })?;
+            let settled = || datasets.get("movies")?.state().and(datasets.get("flats")?.status().problem);
+            let waiting = async {
+                while settled().is_none() {
+                    tokio::time::sleep(Duration::from_millis(10)).await;
+                }
+            };
+            tokio::time::timeout(Duration::from_secs(60), waiting).await?;
+            assert_eq!(Readiness::new(datasets, None).obstacles().len(), obstacles);
+        }
+        Ok(())
+    }
 }

@@ -5,7 +5,7 @@ use std::sync::{Arc, PoisonError, Weak};
 use std::time::{Duration, SystemTime};
 
 use hollowcast::Consumer;
-use hollowcast::consumer::{Compacted, ConsumerBuilder, Refresh, RefreshListener};
+use hollowcast::consumer::{Compacted, ConsumerBuilder, ConsumerError, Refresh, RefreshListener};
 
 use super::Followed;
 use crate::read::Options;
@@ -77,7 +77,9 @@ impl Followed {
     fn fail(&self, error: &hollowcast::Error) {
         let mut problem = self.problem.lock().unwrap_or_else(PoisonError::into_inner);
         let since = problem.as_ref().map_or_else(|| Time::from(SystemTime::now()), |problem| problem.since);
-        *problem = Some(Problem { message: error.to_string(), is_damaged: error.is_loss(), since });
+        let is_empty = matches!(error.downcast_ref(), Some(ConsumerError::NoVersion { .. }));
+        let is_damaged = error.is_loss() && !is_empty;
+        *problem = Some(Problem { message: error.to_string(), is_damaged, is_empty, since });
     }
 }
 
