@@ -1,5 +1,5 @@
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-cloud serve examples test test-faults test-pages soak bench bench-fleet bench-http bench-indexes build clean
+.PHONY: help demo demo-cloud serve examples test test-faults test-pages soak bench bench-fleet bench-http bench-indexes rivals build clean
 
 help: ## List the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -50,10 +50,14 @@ bench-fleet: ## Measure 50 consumers and cold starts on an S3 server and NATS; O
 	target/examples/bench-fleet $(OPTIONS)
 
 bench-http: ## Measure what a lookup over HTTP costs, next to a constant from axum
-	cargo bench --locked -p hollowcast-service --bench lookup
+	cargo bench --profile examples --locked -p hollowcast-service --bench lookup
 
 bench-indexes: ## Measure refreshes, searches and starts with indexes; RECORDS=5000000 sets the size of the dataset
 	cargo bench --profile examples --locked -p hollowcast-measure --bench indexes -- $(RECORDS)
+
+rivals: ## Measure Hollowcast beside Netflix Hollow, SQLite, LMDB, redb and a HashMap, and write docs/performance.md
+	scripts/servers.sh hollow
+	cargo run --profile examples --locked -p hollowcast-rivals -- --hollow $(or $(HOLLOWCAST_SERVERS),target/servers)/hollow/hollow.jar --page docs/performance.md
 
 clean: ## Remove all build output
 	cargo clean

@@ -58,10 +58,13 @@ pip_install() {
     pip3 install --quiet --disable-pip-version-check --target "$2" $1
 }
 
+jar_install() {
+    mvn -B -q org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy -Dartifact="$1" -Dmdep.stripVersion=true -DoutputDirectory="$2"
+}
+
 # The program, and the packages that its clients in Python need.
 generator_install() {
-    mvn -B -q org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy -Dartifact=org.openapitools:openapi-generator-cli:7.27.0 \
-        -Dmdep.stripVersion=true -DoutputDirectory="$1" && pip_install "urllib3 python-dateutil pydantic" "$1"
+    jar_install org.openapitools:openapi-generator-cli:7.27.0 "$1" && pip_install "urllib3 python-dateutil pydantic" "$1"
 }
 
 # Only takes the programs out of the package, which would also start a server.
@@ -93,6 +96,7 @@ install openapi-generator openapi-generator-cli:7.27.0 "mvn pip3" "install Java 
 install pycountry pycountry==26.2.16 pip3 "install Python 3.10 or newer, and pip" pip_install pycountry==26.2.16 & installs+=($!)
 from_npm emojibase npm "install Node.js 20 or newer" & installs+=($!)
 install prometheus 'prometheus and promtool' apt-get "install Prometheus" prometheus_install & installs+=($!)
+install hollow hollow:7.14.23 mvn "install Java 17 or newer and Maven" jar_install com.netflix.hollow:hollow:7.14.23 & installs+=($!)
 install kafka "$(cksum <integration/servers/kafka/pom.xml)" mvn "install Java 17 or newer and Maven" maven_install & installs+=($!)
 
 result=0

@@ -75,7 +75,8 @@ impl<R: GeneratedRecord> Setup<R> {
     }
 }
 
-fn published(outcome: CycleOutcome) -> anyhow::Result<Publication> {
+/// Returns the new version of a cycle that must have made one.
+pub fn published(outcome: CycleOutcome) -> anyhow::Result<Publication> {
     match outcome {
         CycleOutcome::Published(publication) => Ok(*publication),
         CycleOutcome::Unchanged(version) => anyhow::bail!("nothing changed since version {version}"),

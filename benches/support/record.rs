@@ -22,23 +22,29 @@ pub trait GeneratedRecord: Send + Sync {
     fn remove(id: u32, writer: &ChangeWriter) -> hollowcast::Result<()>;
 }
 
-impl GeneratedRecord for Movie {
-    type Record = movie::Owned;
-    const DATASET: &'static str = "movies";
-
-    fn write(id: u32, version: u32, mut to: movie::Builder<'_>) {
-        let from = Self::new(id, version);
-        to.set_id(from.id);
-        to.set_title(&from.title);
-        to.set_year(from.year);
-        to.set_genres(&from.genres[..]).expect("three short texts fit into a message");
-        let mut ratings = to.init_ratings(from.ratings.len() as u32);
-        for (at, rating) in (0..).zip(&from.ratings) {
+impl Movie {
+    /// Writes the movie as a record.
+    pub fn write_to(&self, mut to: movie::Builder<'_>) {
+        to.set_id(self.id);
+        to.set_title(&self.title);
+        to.set_year(self.year);
+        to.set_genres(&self.genres[..]).expect("three short texts fit into a message");
+        let mut ratings = to.init_ratings(self.ratings.len() as u32);
+        for (at, rating) in (0..).zip(&self.ratings) {
             let mut to = ratings.reborrow().get(at);
             to.set_user_id(rating.user_id);
             to.set_score(rating.score);
             to.set_timestamp(rating.timestamp);
         }
+    }
+}
+
+impl GeneratedRecord for Movie {
+    type Record = movie::Owned;
+    const DATASET: &'static str = "movies";
+
+    fn write(id: u32, version: u32, to: movie::Builder<'_>) {
+        Self::new(id, version).write_to(to);
     }
 
     fn remove(id: u32, writer: &ChangeWriter) -> hollowcast::Result<()> {

@@ -67,7 +67,8 @@ impl Report {
 }
 
 /// Formats a value with three significant digits.
-fn digits(value: f64) -> String {
+#[must_use]
+pub fn digits(value: f64) -> String {
     match value {
         value if value >= 100.0 => format!("{value:.0}"),
         value if value >= 10.0 => format!("{value:.1}"),

@@ -1,0 +1,103 @@
+//! The tasks of each measured program.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use anyhow::Result;
+use hollowcast_measure::generator::Movie;
+use hollowcast_measure::lookups::sum_of_answers;
+use hollowcast_measure::report::Samples;
+
+use crate::figure::Figure;
+use crate::workload::{Changes, Question, Questions};
+
+/// A writer and a reader of movies, with a key on `id` and an index on `title`. Each step adds its figures to the program's column.
+pub(crate) trait Program {
+    fn name(&self) -> &'static str;
+
+    /// Publishes `movies` in an empty folder, and starts the reader.
+    fn begin(&mut self, folder: &Path, movies: &[Movie], column: &mut Column) -> Result<()>;
+
+    /// Publishes `changes`, and refreshes the reader.
+    fn change(&mut self, changes: &Changes, column: &mut Column) -> Result<()>;
+
+    /// Answers all questions of a kind, or returns `None` if the program cannot.
+    fn answer(&mut self, questions: &Questions) -> Result<Option<Answer>>;
+}
+
+/// The sum of all answers, and the time that they took.
+pub(crate) struct Answer {
+    pub(crate) sum: u64,
+    pub(crate) time: Duration,
+}
+
+/// A reader in this process. All keys and titles exist, so an error is a panic.
+pub(crate) trait Reader {
+    fn year(&mut self, id: u32) -> u16;
+
+    /// Returns the last byte of the title.
+    fn title(&mut self, id: u32) -> u8;
+
+    fn year_by_title(&mut self, title: &str) -> u16;
+
+    /// Adds up the years of [`RANGE`](crate::workload::RANGE) movies in the order of titles, from `title` on. `None` if the index has no order.
+    fn years_from(&mut self, title: &str) -> Option<u64>;
+
+    fn all_years(&mut self) -> u64;
+
+    fn answer(&mut self, questions: &Questions) -> Option<Answer> {
+        let Questions { ids, titles, .. } = questions;
+        let positions: Vec<u32> = (0..titles.len() as u32).collect();
+        let begun = Instant::now();
+        let sum = match questions.kind {
+            Question::Key => sum_of_answers(ids, true, |id| self.year(id).into()),
+            Question::KeyLoop => sum_of_answers(ids, false, |id| self.year(id).into()),
+            Question::KeyText => sum_of_answers(ids, true, |id| self.title(id).into()),
+            Question::Index => {
+                sum_of_answers(&positions, true, |at| self.year_by_title(&titles[at as usize]).into())
+            }
+            Question::Range => {
+                questions.ranges().iter().map(|title| self.years_from(title)).sum::<Option<_>>()?
+            }
+            Question::Scan => self.all_years(),
+        };
+        Some(Answer { sum, time: begun.elapsed() })
+    }
+}
+
+/// The figures of a program.
+#[derive(Default)]
+pub(crate) struct Column {
+    pub(crate) name: &'static str,
+    pub(crate) figures: BTreeMap<Figure, Samples>,
+}
+
+impl Column {
+    pub(crate) fn add(&mut self, figure: Figure, value: f64) {
+        self.figures.entry(figure).or_default().push(value);
+    }
+
+    pub(crate) fn add_megabytes(&mut self, figure: Figure, bytes: u64) {
+        self.add(figure, bytes as f64 / 1e6);
+    }
+
+    /// Adds the size of a file after the compression that Hollowcast uses.
+    pub(crate) fn add_compressed(&mut self, figure: Figure, file: &Path) -> Result<()> {
+        self.add_megabytes(figure, zstd::encode_all(File::open(file)?, 1)?.len() as u64);
+        Ok(())
+    }
+
+    /// Adds the milliseconds that `work` takes.
+    pub(crate) fn time<T>(&mut self, figure: Figure, work: impl FnOnce() -> T) -> T {
+        let begun = Instant::now();
+        let result = work();
+        self.add(figure, begun.elapsed().as_secs_f64() * 1e3);
+        result
+    }
+
+    pub(crate) fn median(&self, figure: Figure) -> Option<f64> {
+        self.figures.get(&figure).map(Samples::median)
+    }
+}

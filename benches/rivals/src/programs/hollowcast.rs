@@ -1,0 +1,129 @@
+//! Hollowcast with a folder as its store, and a state directory each for producer and consumer.
+
+use std::path::Path;
+
+use anyhow::{Context, Result};
+use hollowcast::state::{IndexDefinition, SortedIndex, TypedIndex, TypedTable};
+use hollowcast::{Consumer, Operator, State};
+use hollowcast_measure::dataset::{Setup, consumer_builder, published};
+use hollowcast_measure::generator::Movie;
+use hollowcast_measure::movies_capnp::movie;
+use rayon::prelude::*;
+use tokio::runtime::Runtime;
+
+use crate::figure::Figure;
+use crate::program::{Answer, Column, Program, Reader};
+use crate::workload::{Changes, Questions, RANGE, last_byte};
+
+const INDEX: &str = "by_title";
+
+/// The kind of the index.
+pub(super) enum Order {
+    Hashed,
+    Sorted,
+}
+
+pub(super) struct Hollowcast {
+    order: Order,
+    parts: Option<(Setup<Movie>, Consumer)>,
+    runtime: Runtime,
+}
+
+impl Hollowcast {
+    pub(super) fn new(order: Order) -> Result<Self> {
+        Ok(Self { order, parts: None, runtime: Runtime::new()? })
+    }
+}
+
+impl Program for Hollowcast {
+    fn name(&self) -> &'static str {
+        match self.order {
+            Order::Hashed => "Hollowcast",
+            Order::Sorted => "with sorted index",
+        }
+    }
+
+    fn begin(&mut self, folder: &Path, movies: &[Movie], column: &mut Column) -> Result<()> {
+        let mut setup = self.runtime.block_on(Setup::new(0, folder, u64::MAX))?;
+        let cycle = setup.producer.cycle(|writer| {
+            movies.par_iter().try_for_each(|movie| writer.add::<movie::Owned>(|to| movie.write_to(to)))
+        });
+        let publication = published(column.time(Figure::Build, || self.runtime.block_on(cycle))?)?;
+        column.add_megabytes(Figure::Snapshot, publication.bytes.snapshot.context("there is no snapshot")?);
+
+        let builder = consumer_builder(&setup.dataset, &folder.join("consumer")).index(match self.order {
+            Order::Hashed => IndexDefinition::hash(INDEX, "Movie", ["title"]),
+            Order::Sorted => IndexDefinition::sorted(INDEX, "Movie", ["title"]),
+        });
+        let consumer = column.time(Figure::Start, || self.runtime.block_on(builder.start()))?;
+        let state = consumer.state();
+        let (records, index) = (state.tables()[0].memory_bytes(), state.indexes()[0].memory_bytes());
+        column.add(Figure::Memory, records as f64 / movies.len() as f64);
+        column.add(Figure::MemoryIndexed, (records + index) as f64 / movies.len() as f64);
+        self.parts = Some((setup, consumer));
+        Ok(())
+    }
+
+    fn change(&mut self, changes: &Changes, column: &mut Column) -> Result<()> {
+        let (setup, consumer) = self.parts.as_mut().expect("the program has begun");
+        let cycle = setup.producer.incremental(|writer| {
+            changes
+                .upserts
+                .par_iter()
+                .try_for_each(|movie| writer.upsert::<movie::Owned>(|to| movie.write_to(to)))?;
+            changes.removed.iter().try_for_each(|id| writer.delete::<movie::Owned, u32>(*id))
+        });
+        let publication = published(column.time(Figure::Publish, || self.runtime.block_on(cycle))?)?;
+        for figure in [Figure::Delta, Figure::DeltaCompressed] {
+            column.add_megabytes(figure, publication.bytes.delta.context("there is no delta")?);
+        }
+
+        let before = consumer.read().version();
+        let refresh = || self.runtime.block_on(consumer.refresh()).map(drop);
+        column.time(Figure::Refresh, refresh)?;
+        let mut operator = Operator::new(&setup.dataset, "rivals");
+        self.runtime.block_on(operator.pin("", before, ""))?;
+        column.time(Figure::Back, refresh)?;
+        self.runtime.block_on(operator.unpin(""))?;
+        Ok(refresh()?)
+    }
+
+    fn answer(&mut self, questions: &Questions) -> Result<Option<Answer>> {
+        let (_, consumer) = self.parts.as_ref().expect("the program has begun");
+        let (movies, by_title, sorted) =
+            (consumer.table()?, consumer.index(INDEX)?, consumer.sorted_index(INDEX).ok());
+        Ok(View { state: &consumer.state(), movies, by_title, sorted }.answer(questions))
+    }
+}
+
+struct View<'s> {
+    state: &'s State,
+    movies: TypedTable<movie::Owned, u32>,
+    by_title: TypedIndex<movie::Owned, String>,
+    sorted: Option<SortedIndex<movie::Owned, String>>,
+}
+
+impl Reader for View<'_> {
+    #[inline(always)]
+    fn year(&mut self, id: u32) -> u16 {
+        self.movies.get(self.state, id).expect("the key exists").get_year()
+    }
+
+    fn title(&mut self, id: u32) -> u8 {
+        let movie = self.movies.get(self.state, id).expect("the key exists");
+        last_byte(movie.get_title().expect("each movie has a title").as_bytes())
+    }
+
+    fn year_by_title(&mut self, title: &str) -> u16 {
+        self.by_title.get(self.state, title).expect("the title exists").get_year()
+    }
+
+    fn years_from(&mut self, title: &str) -> Option<u64> {
+        let movies = self.sorted.as_ref()?.range(self.state, title..);
+        Some(movies.take(RANGE).map(|movie| u64::from(movie.get_year())).sum())
+    }
+
+    fn all_years(&mut self) -> u64 {
+        self.movies.iter(self.state).map(|movie| u64::from(movie.get_year())).sum()
+    }
+}
