@@ -1,7 +1,6 @@
 //! Measures what a lookup over HTTP costs, next to a constant of the same size from axum.
 //!
-//! Each server has one thread, whose processor time is measured, so that the clients do not count. Half of the difference is reading
-//! and printing the record.
+//! Each server has one thread, whose processor time is measured, so that the clients do not count.
 
 #![allow(missing_docs)]
 
