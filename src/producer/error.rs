@@ -45,7 +45,7 @@ pub enum ProducerError {
     RefusedRecord,
     /// A full cycle states no records of a type that had some.
     #[error(
-        "type {type_name} had {records} records and the cycle states none; allow empty types (`--allow-empty`) to remove them"
+        "type {type_name} had {records} records and the cycle states none; publish them too, or allow empty types (`--allow-empty`) to remove them"
     )]
     Emptied {
         /// The type.

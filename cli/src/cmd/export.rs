@@ -106,8 +106,17 @@ impl Export {
 
     /// Describes a conflict between the options.
     fn conflict(&self, common: &Common) -> Option<&'static str> {
+        let extension =
+            self.out.as_deref().and_then(Path::extension).and_then(|extension| extension.to_str());
         Some(match (self.format(), self.format_of_out()) {
             (format, Some(named)) if format != named => "--format differs from the extension of --out",
+            _ if matches!(
+                extension,
+                Some("json" | "ndjson" | "tsv" | "txt" | "xls" | "xlsx" | "gz" | "zst")
+            ) =>
+            {
+                "--out needs a folder, or a file that ends in .jsonl, .csv or .parquet; Excel opens CSV"
+            }
             (_, None) if self.out.is_some() && self.type_name.is_some() => {
                 "--type cannot be used with a folder, which gets all types: pass a file to --out, such as a.csv"
             }

@@ -76,3 +76,21 @@ fn keys_and_references_keep_their_types_and_their_targets() {
     }
     sandbox.run("publish", &["--drop-type", "Shop"]).fails(2, &["Item.shop references Shop"]);
 }
+
+#[test]
+fn a_replaced_type_keeps_its_text_columns() {
+    let sandbox = published("1.csv", "id,release\n1,1.10\n", &["--column", "release=Text"]);
+    let renumbered = "id,release\nx,1.10\n";
+    sandbox.publish("2.csv", renumbered, &[]).fails(3, &["--drop-type Item"]);
+    sandbox.publish("2.csv", renumbered, &["--drop-type", "Item"]).succeeds();
+    assert_eq!(sandbox.run("get", &["x"]).json(), json!({"id": "x", "release": "1.10"}));
+}
+
+#[test]
+fn the_advice_for_a_fraction_in_a_field_of_integers_works() {
+    let sandbox = published("1.csv", TODAY, &[]);
+    sandbox.run("set", &["1", "price=9.5"]).fails(3, &["export", "--column price=Float64 --widen"]);
+    let exported = sandbox.run("export", &[]).succeeds().stdout;
+    sandbox.publish("all.jsonl", &exported, &["--column", "price=Float64", "--widen"]).succeeds();
+    sandbox.run("set", &["1", "price=9.5"]).succeeds();
+}

@@ -60,7 +60,7 @@ impl<'s> Edit<'s> {
             if paths.iter().any(overlaps) {
                 return Err(OptionsError(format!("{name} is set twice: omit one of the values")).into());
             }
-            *self.member(&mut record, &path) = self.value(&path, text);
+            *self.member(&mut record, &path) = self.value(&path, name, text)?;
             paths.push(path);
         }
         let (mut input, line) = (TypeInput::new(type_name), record.to_string());
@@ -86,15 +86,24 @@ impl<'s> Edit<'s> {
     }
 
     /// Converts a text to a value for the field at `path`. An unsuitable text becomes a string, which the field refuses.
-    fn value(&self, path: &FieldPath, text: &str) -> Value {
+    fn value(&self, path: &FieldPath, name: &str, text: &str) -> Result<Value> {
         let field = self.schema.field(self.schema.record_type(self.index).structure, path);
         let field = match field.kind {
             FieldKind::Group(group) => self.schema.optional_value(group).unwrap_or(field),
             FieldKind::Slot { .. } => field,
         };
+        let value: Value = serde_json::from_str(text).unwrap_or_else(|_| text.into());
         match field.value_type() {
-            Some(Type::Text | Type::Data | Type::Enum(_)) if text != "null" => text.into(),
-            _ => serde_json::from_str(text).unwrap_or_else(|_| text.into()),
+            Some(Type::Text | Type::Data | Type::Enum(_)) if text != "null" => Ok(text.into()),
+            Some(Type::Int64) if value.as_f64().is_some_and(|number| number.fract() != 0.0) => {
+                let widen =
+                    format!("export the records, and publish them with --column {name}=Float64 --widen");
+                Err(Error::new(
+                    ErrorKind::Invalid,
+                    format!("field {name} holds integers, found {text}: first {widen}"),
+                ))
+            }
+            _ => Ok(value),
         }
     }
 }

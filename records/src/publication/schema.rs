@@ -1,8 +1,8 @@
 //! The schema of the next version: the known schema, extended by the types and columns of the files.
 
 use hollowcast::progress::Progress;
-use hollowcast::schema::Schema;
 use hollowcast::schema::infer::{Inference, InferenceOptions, ObjectShape, Observed, conform, infer_with};
+use hollowcast::schema::{DeclaredType, Field, Schema, Type};
 use hollowcast::{Error, ErrorKind, Result};
 
 use super::error::Mismatch;
@@ -109,12 +109,32 @@ impl SchemaSearch<'_> {
         let (files, key) = (input.file_names(), input.key_or_known(self.stored.filter(|_| !no_key)));
         let observed = Observed { type_name: &input.name, key: &key, records, files: &files };
         let columns = columns.iter().filter(|given| given.is_in(&input.name, records));
-        let columns = columns.map(|given| (given.column.clone(), given.value_type.clone())).collect();
+        let columns = columns.map(|given| (given.column.clone(), given.value_type.clone()));
+        let mut columns: Vec<_> = columns.collect();
+        if schema.is_none_or(|known| known.find_type(&input.name).is_none()) {
+            let mut texts = self.stored_texts(&input.name, records);
+            texts.retain(|text| columns.iter().all(|(given, _)| given != text));
+            columns.extend(texts.into_iter().map(|column| (column, DeclaredType::Text)));
+        }
         let inference = infer_with(&observed, schema, &InferenceOptions { columns, widen: *widen })?;
         self.refuse_forgotten_key(input, &inference.schema)?;
         self.refuse_new(input, &inference.new_columns)?;
         self.refuse_missing(input, &inference.missing_columns)?;
         Ok(inference)
+    }
+
+    /// Returns the CSV columns that the dataset has as text. They stay text if their type is replaced, so that `1.10` does not become `1.1`.
+    fn stored_texts(&self, type_name: &str, records: &ObjectShape) -> Vec<String> {
+        let stored = self.stored.and_then(|stored| {
+            Some(stored.structure(stored.record_type(stored.find_type(type_name)?).structure))
+        });
+        let texts = stored
+            .iter()
+            .flat_map(|stored| &stored.fields)
+            .filter(|field| field.value_type() == Some(&Type::Text));
+        let has_cells =
+            |name: &&str| records.members().iter().any(|column| column.name == *name && column.shape.cells);
+        texts.map(Field::shown_name).filter(has_cells).map(str::to_owned).collect()
     }
 
     fn report(&self, name: &str, inference: &Inference) {
@@ -123,6 +143,11 @@ impl SchemaSearch<'_> {
         }
         for (column, value_type) in &inference.widened_columns {
             (self.notice)(&format!("column {column} of {name} is widened to {value_type}"));
+        }
+        if !inference.widened_columns.is_empty() {
+            (self.notice)(&format!(
+                "{name} is replaced, so all its records count as added; `hollowcast diff` shows the changes"
+            ));
         }
         for column in &inference.waiting_columns {
             (self.notice)(&format!("column {column} of {name} has no values yet, so it has no field"));

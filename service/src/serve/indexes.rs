@@ -40,7 +40,9 @@ impl IndexesConfiguration {
         for (name, index) in self.definitions() {
             if sources.iter().all(|source| matches!(source, Source::Dataset(other) if other.name() != name)) {
                 let urls = sources.iter().map(Source::url).collect::<Vec<_>>().join(", ");
-                let reason = format!("expected the name of a followed dataset ({urls}), found {name}");
+                let reason = format!(
+                    "expected the name of a followed dataset, which is the last part of its URL ({urls}), found {name}"
+                );
                 return Err(ConfigurationError::new(format!("indexes.{}", index.kind), reason));
             }
         }

@@ -171,7 +171,11 @@ impl<'a> Declarer<'a> {
             Kind::Object(_) => "an object",
         };
         let place = if shape.float.seen() { shape.float.first } else { shape.first() };
-        Err(self.column.error(place, format!("{found} cannot be in a key: use integers, texts or bools")))
+        let as_text =
+            if shape.float.seen() { format!(", or pass --column {name}=Text") } else { String::new() };
+        Err(self
+            .column
+            .error(place, format!("{found} cannot be in a key: use integers, texts or bools{as_text}")))
     }
 }
 

@@ -3,6 +3,7 @@
 use std::collections::HashSet;
 
 use super::column::{Column, is_number_or_bool, is_scalar, misfit};
+use super::names::field_name;
 use super::shape::{Member, ObjectShape, Shape};
 use super::widen::{FieldPlace, Widening, wider_type};
 use super::{InferenceError, InferenceOptions, Observed};
@@ -136,7 +137,10 @@ impl<'a> Comparison<'a> {
                 }
                 format!("--column {column}=Text to store such values as text")
             }
-            _ => "--accept-break to change the type".to_owned(),
+            _ => format!(
+                "--drop-type {} to replace this type, or --accept-break to replace all types",
+                self.column.observed.type_name
+            ),
         };
         Err(self.column.error(place, format!("the dataset declares {declared}, {found}, or pass {solution}")))
     }
@@ -172,6 +176,15 @@ impl<'a> Comparison<'a> {
                 }
             };
             let problem = format!("the schema has no field `{}`: {solution}", member.name);
+            return Err(self.column.error(member.shape.first(), problem));
+        }
+        let name = field_name(&member.name);
+        if let Some(stored) = definition.fields.iter().find(|field| field.name == name).map(Field::shown_name)
+        {
+            let type_name = self.column.observed.type_name;
+            let problem = format!(
+                "the dataset spells this column `{stored}`: rename it in the file, or replace the type with --drop-type {type_name}"
+            );
             return Err(self.column.error(member.shape.first(), problem));
         }
         let known = self.new_members.iter().position(|known| known.structure == definition.name);

@@ -40,7 +40,7 @@ fn new_columns_get_new_ordinals() {
     assert_eq!(inference.waiting_columns, ["wait"]);
     assert_eq!(inference.missing_columns, [""; 0]);
     let message = extended(&records(&[&[("Title", Text)]]), &[]).unwrap_err().to_string();
-    assert!(message.contains("has the name `title` twice"), "{message}");
+    assert!(message.contains("field Title: the dataset spells this column `title`"), "{message}");
 }
 
 /// A struct that several fields use gets the new members of all of them.
