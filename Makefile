@@ -41,8 +41,8 @@ soak: ## Kill producers, readers, bus and store for ten minutes while records ar
 	target/examples/soak $(OPTIONS)
 
 bench: ## Run the benchmarks; RECORDS=5000000 sets the size of the dataset
-	cargo bench --locked --bench dataset -- --records $(or $(RECORDS),1000000)
-	cargo bench --locked -p hollowcast-cli --bench commands -- $(or $(RECORDS),1000000)
+	cargo bench --locked -p hollowcast-cli --no-default-features --bench dataset -- --records $(or $(RECORDS),1000000)
+	cargo bench --locked -p hollowcast-cli --no-default-features --bench commands -- $(or $(RECORDS),1000000)
 
 bench-fleet: ## Measure 50 consumers and cold starts on an S3 server and NATS; OPTIONS=--help lists the options
 	scripts/servers.sh versitygw nats-server

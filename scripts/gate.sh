@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs all checks that a change must pass. Stops at the first failure.
+# Runs all checks that a change must pass. Stops at the first step that fails.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 
@@ -21,7 +21,7 @@ step "generated code" cargo run --quiet --locked -p xtask -- generate --check
 step "documentation" cargo doc --workspace --features hollowcast/serde --no-deps --locked --quiet
 # Without advisories, because `cargo deny` downloads their database.
 step "licences and bans" cargo deny --log-level error check licenses bans sources
-step "tests" cargo test --workspace --locked
+step "tests" cargo test --workspace --locked --no-fail-fast
 # After the tests, which build the command line that checks configuration files.
 step "deployment" scripts/deployment.sh
 echo "== all checks passed, $SECONDS s"

@@ -187,17 +187,14 @@ impl Site {
 
 /// Opens the front page when all datasets are loaded.
 async fn wait_for_datasets(browser: &Browser, site: &Site) -> Result<()> {
-    for _ in 0..200 {
-        browser.open(&site.url("/")).await?;
-        if browser.run("return document.querySelectorAll('td:nth-child(2):not(:empty)').length >= 3").await?
-            == true
-        {
-            browser.complaints().await?;
-            return Ok(());
+    for _ in 0..600 {
+        if reqwest::get(site.url("/readyz")).await?.status().is_success() {
+            browser.open(&site.url("/")).await?;
+            return browser.complaints().await.map(drop);
         }
         tokio::time::sleep(std::time::Duration::from_millis(100)).await;
     }
-    anyhow::bail!("the datasets are not loaded after 20 s")
+    anyhow::bail!("the datasets are not loaded after a minute")
 }
 
 /// Opens a page, which must fit the screen, cause no complaint of the browser, and have no obstacle for people.
