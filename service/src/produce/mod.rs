@@ -1,7 +1,7 @@
 //! The producer service: publishes files, or the output of a command, again and again.
 //!
 //! Several instances can run for one dataset. One of them is active, the others [stand by](Standby) and follow its versions. In its *turn*, an instance waits
-//! for its [source](source::Source), publishes it and deletes old versions. The turn ends when another producer takes over, and the instance stands by again.
+//! for its source, publishes it and deletes old versions. The turn ends when another producer takes over, and the instance stands by again.
 //!
 //! Errors do not end the service. A refused source leaves the newest version in place until the source changes; anything else is tried again.
 
