@@ -217,7 +217,7 @@ fn an_invalid_file_is_listed_among_the_versions() {
     sandbox.file("airports.csv", "icao,elevation\nEDDF,unmeasured\n");
     service.logs("version 1 stays");
     let listed = sandbox.run("versions", &[]).succeeds();
-    assert!((listed.stdout + &listed.stderr).contains("unmeasured"));
+    assert!((listed.stdout + &listed.stderr).contains("airports.csv:2: field elevation"));
 }
 
 #[test]
