@@ -30,8 +30,8 @@ fn the_usage_of_publish_has_the_url_first() {
 #[test]
 fn commands_that_change_a_dataset_are_not_suggested() {
     let unknown = |name: &str| RunResult::from(hollowcast().arg(name).output().unwrap());
-    let refused = unknown("find");
-    refused.fails(2, &["unrecognized subcommand 'find'"]);
+    let refused = unknown("rolback");
+    refused.fails(2, &["unrecognized subcommand 'rolback'"]);
     assert!(!refused.stderr.contains("similar"), "{refused:?}");
     unknown("verfy").fails(2, &["'verify'"]);
 }

@@ -118,6 +118,7 @@ async fn a_refused_publish_is_shown_until_the_next_version() {
     let mut producer = producer.validator(MinimumCount::new(5)).start().await.unwrap();
     let options =
         CycleOptions { message: "nightly import".to_owned(), allow_empty: true, ..CycleOptions::default() };
+    producer.set_schema(Schema::clone(producer.state().schema()));
     producer.cycle_with(options, |_| Ok(())).await.unwrap_err();
     producer.stop().await;
     let options = Options {
