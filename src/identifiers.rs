@@ -4,6 +4,9 @@ use std::fmt;
 
 use xxhash_rust::xxh3::{xxh3_64, xxh3_128};
 
+/// The highest version, sequence, epoch and length of a blob that readers accept. Successors and sums over a route then cannot overflow.
+pub(crate) const MAX_NUMBER: u64 = 1 << 53;
+
 /// The number of a version. Versions are numbered from 1 without gaps.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Version(pub u64);

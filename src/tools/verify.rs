@@ -12,7 +12,7 @@ use crate::cache::{CacheError, Memory, StateDirectoryOptions};
 use crate::error::Result;
 use crate::format::{BlobReference, Manifest, ManifestReference};
 use crate::identifiers::{ContentHash, Sequence, Version};
-use crate::loader::transfer::TransferOptions;
+use crate::loader::transfer::{TransferError, TransferOptions};
 use crate::loader::{Blob, Chain, LoadError, Loaded, Route, VersionLoader};
 use crate::log::{LogEntry, StoredEntry, newest_first};
 use crate::progress::Progress;
@@ -228,8 +228,8 @@ impl Walk<'_> {
 
     /// Checks that nothing follows the last section, where consumers do not read.
     async fn check_length(&self, blob: &BlobReference) -> Result<()> {
-        let name = ObjectName::parse(&blob.name);
-        let name = name.expect("manifests and log entries contain valid names");
+        let name =
+            ObjectName::parse(&blob.name).ok_or_else(|| TransferError::Name { found: blob.name.clone() })?;
         let found = self.loader.dataset().length(&name).await;
         let found = found.map_err(|error| LoadError::for_object(&blob.name, error))?;
         if found != blob.length {

@@ -9,7 +9,7 @@ use super::{ServedShard, ServedState, ServedStep, ServedType};
 use crate::cache::SectionName;
 use crate::environment::{milliseconds, time_of};
 use crate::generated::current_capnp::current;
-use crate::identifiers::{ContentHash, DatasetId, Fingerprint, KeySeed, Sequence, Version};
+use crate::identifiers::{ContentHash, DatasetId, Fingerprint, KeySeed, MAX_NUMBER, Sequence, Version};
 use crate::store::{ManifestReference, ObjectName};
 
 const FORMAT_VERSION: u32 = 1;
@@ -54,7 +54,9 @@ impl ServedState {
         if ContentHash::of(message).0 != hash {
             return Err(invalid("the hash"));
         }
-        let message = serialize::read_message(&mut message, ReaderOptions::new())?;
+        // Four times its words, so that a short message cannot claim long segments or lists.
+        let options = *ReaderOptions::new().traversal_limit_in_words(Some(message.len() / 2));
+        let message = serialize::read_message(&mut message, options)?;
         let root: current::Reader<'_> = message.get_root()?;
         let format = root.get_format_version();
         if format != FORMAT_VERSION {
@@ -63,7 +65,7 @@ impl ServedState {
             )));
         }
         let name = ObjectName::parse(root.get_manifest_name()?.to_str()?);
-        let Some(ObjectName::Manifest { version, attempt }) = name else {
+        let Some(ObjectName::Manifest { version: version @ Version(..=MAX_NUMBER), attempt }) = name else {
             return Err(invalid("the name of the manifest"));
         };
         let mut tags = BTreeMap::new();

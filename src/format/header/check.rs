@@ -102,6 +102,10 @@ fn check_section(section: &SectionEntry, kind: BlobKind, types: &HashSet<TypeId>
     ensure(plain_length <= MAX_SECTION_LENGTH, || {
         flaw("the plain length", format!("at most {MAX_SECTION_LENGTH}"), plain_length)
     })?;
+    // Readers plan the requests for a section before they have seen any of its bytes.
+    ensure(stored_length <= 2 * MAX_SECTION_LENGTH, || {
+        flaw("the stored length", format!("at most {}", 2 * MAX_SECTION_LENGTH), stored_length)
+    })?;
     ensure(codec != Codec::Plain || stored_length == plain_length, || {
         flaw("the stored length", format!("{plain_length}, its plain length"), stored_length)
     })

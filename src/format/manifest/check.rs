@@ -8,7 +8,7 @@ use super::super::header::MAX_TYPES;
 use super::super::message::{check_count, check_name, check_tags, check_text};
 use super::super::preamble::PREAMBLE_LENGTH;
 use super::{BlobReference, MAX_LINKS, MAX_MANIFEST_LENGTH, Manifest, ManifestLink, TypeSummary};
-use crate::identifiers::{ContentHash, Version};
+use crate::identifiers::{ContentHash, MAX_NUMBER, Version};
 
 pub(super) fn length(found: usize) -> Result<(), Flaw> {
     ensure(found <= MAX_MANIFEST_LENGTH, || {
@@ -81,8 +81,9 @@ fn check_blob(what: &str, blob: &BlobReference) -> Result<(), Flaw> {
 }
 
 fn check_blob_length(what: impl Display, length: u64) -> Result<(), Flaw> {
-    ensure(length > PREAMBLE_LENGTH as u64, || {
-        Flaw::new(format!("the length of the {what}"), format!("more than {PREAMBLE_LENGTH} bytes"), length)
+    ensure(length > PREAMBLE_LENGTH as u64 && length <= MAX_NUMBER, || {
+        let expected = format!("more than {PREAMBLE_LENGTH} and at most {MAX_NUMBER} bytes");
+        Flaw::new(format!("the length of the {what}"), expected, length)
     })
 }
 

@@ -22,6 +22,7 @@ mod tests;
 mod upload;
 
 pub(crate) use download::RemoteBlob;
+pub(crate) use error::TransferError;
 pub(crate) use manifest::{fetch_manifest, upload_manifest};
 pub(crate) use requests::Requests;
 pub(crate) use sink::SectionSink;

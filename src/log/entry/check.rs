@@ -2,7 +2,7 @@
 
 use super::{HoldReason, LogEntry, RolloutState};
 use crate::announce::MessageFault;
-use crate::identifiers::Version;
+use crate::identifiers::{MAX_NUMBER, Version};
 
 /// Returns the first violated rule.
 pub(super) fn check(entry: &LogEntry) -> Result<(), MessageFault> {
@@ -10,6 +10,21 @@ pub(super) fn check(entry: &LogEntry) -> Result<(), MessageFault> {
     check_targets(entry)?;
     check_rollout(entry)?;
     check_snapshots(entry)
+}
+
+/// Refuses numbers that no writer reaches by counting.
+pub(super) fn check_numbers(entry: &LogEntry) -> Result<(), MessageFault> {
+    let counters = [("sequence", entry.sequence.0), ("epoch", entry.epoch.0)];
+    let manifests = entry.targets.iter().filter_map(|target| target.manifest).chain(entry.latest);
+    let versions = manifests.map(|manifest| ("version", manifest.version.0));
+    let lengths = entry.snapshots.iter().map(|snapshot| ("length of a snapshot", snapshot.bytes));
+    let mut numbers = counters.into_iter().chain(versions).chain(lengths);
+    match numbers.find(|(_, number)| !(1..=MAX_NUMBER).contains(number)) {
+        Some((field, found)) => {
+            Err(MessageFault::new(field, format!("1 to {MAX_NUMBER}"), found.to_string()))
+        }
+        None => Ok(()),
+    }
 }
 
 fn check_chain(entry: &LogEntry) -> Result<(), MessageFault> {

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-use super::check::check;
+use super::check::{check, check_numbers};
 use super::{
     EntryKind, Hold, HoldReason, LogEntry, ManifestReference, Plan, Rollout, RolloutState, Signature,
     SnapshotReference, StoredEntry, Target,
@@ -61,6 +61,7 @@ fn read(bytes: &[u8], sequence: Sequence) -> Result<LogEntry, Fault> {
         found => return Err(Fault::Unsupported { field: "format version", found: found.into() }),
     };
     check(&entry)?;
+    check_numbers(&entry)?;
     Ok(entry)
 }
 
