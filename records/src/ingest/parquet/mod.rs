@@ -6,18 +6,21 @@
 mod column;
 mod meaning;
 mod node;
+mod pages;
 
 use std::fs::File;
 use std::io::{self, Cursor, Read};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use parquet::basic::Compression;
+use parquet::column::reader::get_column_reader;
 use parquet::errors::ParquetError;
 use parquet::file::reader::{FileReader, SerializedFileReader};
 
 use super::source::Meter;
 use column::Column;
 use node::Node;
+use pages::CheckedPages;
 
 /// The rows of a file as JSON lines.
 pub(super) struct ParquetLines<'a> {
@@ -55,7 +58,8 @@ impl<'a> ParquetLines<'a> {
                     "Brotli and LZO are not supported: compress with Snappy, zstd, gzip or LZ4",
                 ));
             }
-            let reader = decode(|| group.get_column_reader(index))?;
+            let pages = CheckedPages(decode(|| group.get_column_page_reader(index))?);
+            let reader = get_column_reader(chunk.column_descr_ptr(), Box::new(pages));
             self.columns.push(Column::new(chunk.column_descr_ptr(), reader, self.only_types)?);
             self.bytes_left = self.bytes_left.saturating_add_signed(chunk.compressed_size());
         }
