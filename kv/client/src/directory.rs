@@ -81,6 +81,9 @@ impl Client {
 
     /// Only a seed can lead to another cluster, such as a restored one.
     fn take(&self, topology: Topology, is_from_seed: bool) -> bool {
+        if !topology.is_complete() {
+            return false;
+        }
         self.0.topology.send_if_modified(|known| {
             let is_taken = if topology.cluster == known.cluster {
                 topology.version > known.version
@@ -120,7 +123,9 @@ pub(crate) async fn first_answer(seeds: &[String], options: &Options) -> Result<
     let mut failures = Vec::new();
     while let Some((seed, answer)) = answers.next().await {
         match answer {
-            Ok(TopologyReply { topology: Some(topology), is_proxy }) => return Ok((topology, is_proxy)),
+            Ok(TopologyReply { topology: Some(topology), is_proxy }) if topology.is_complete() => {
+                return Ok((topology, is_proxy));
+            }
             Ok(_) => failures.push(format!("{seed}: no topology")),
             Err(error) if error.is_transient() => failures.push(format!("{seed}: {error}")),
             Err(error) => return Err(error),

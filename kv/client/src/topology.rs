@@ -48,6 +48,11 @@ pub fn listed(items: impl IntoIterator<Item = impl ToString>) -> String {
 }
 
 impl Topology {
+    /// Tells whether each slot has a shard. Clients and nodes take no other topology.
+    pub(crate) fn is_complete(&self) -> bool {
+        self.slots.len() == SLOTS as usize
+    }
+
     /// The shard of a key.
     #[must_use]
     pub fn shard_of(&self, namespace: &str, key: &[u8]) -> GroupId {
@@ -67,7 +72,7 @@ impl Topology {
     /// The id of the next node that joins.
     #[must_use]
     pub fn next_node(&self) -> NodeId {
-        self.nodes.keys().chain(&self.former_nodes).max().map_or(1, |last| last + 1)
+        self.nodes.keys().chain(&self.former_nodes).max().map_or(1, |last| last.saturating_add(1))
     }
 
     /// Returns a node, or an error that lists the nodes.

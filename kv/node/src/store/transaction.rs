@@ -5,8 +5,10 @@ use std::io;
 use std::sync::Arc;
 
 use fjall::{OwnedWriteBatch, Slice};
+use hollowcast_kv_client::proto::SlotMove;
 use hollowcast_kv_client::{
-    Batch, Error, ErrorKind, Operation, Result, Slot, Token, Topology, Written, quoted, slot_of,
+    Batch, Error, ErrorKind, MAX_KEY_BYTES, Operation, Result, SLOTS, Slot, Token, Topology, Written, quoted,
+    slot_of,
 };
 use openraft::EntryPayload;
 use prost::Message;
@@ -102,7 +104,9 @@ impl Transaction {
 
     /// Returns the number of changed keys.
     fn execute(&mut self, command: Command) -> Result<u32, Stop> {
-        match command.action.ok_or_else(unknown_command)? {
+        let action = command.action.ok_or_else(unknown_command)?;
+        require_storable(&action)?;
+        match action {
             Action::Write(batch) => return self.write(batch),
             Action::Found(ownership) => self.found(ownership),
             Action::Step(step) => self.step(step)?,
@@ -199,6 +203,26 @@ impl Transaction {
 
 pub(super) fn unknown_command() -> io::Error {
     io::Error::other("the log has a command of a newer release; upgrade this node")
+}
+
+/// Refuses slots and keys that the storage engine cannot hold. They would stop every replica, and again after each restart.
+fn require_storable(action: &Action) -> Result<()> {
+    let fits = |namespace: &str, key: &[u8]| namespace.len().max(key.len()) <= MAX_KEY_BYTES;
+    let exist =
+        |moved: &Option<SlotMove>| moved.iter().flat_map(|moved| &moved.slots).all(|slot| *slot < SLOTS);
+    let is_storable = match action {
+        Action::Write(batch) => batch.operations.iter().all(|each| fits(&each.namespace, &each.key)),
+        Action::Step(step) => {
+            step.changes.iter().all(|each| fits(&each.namespace, &each.key)) && exist(&step.slot_move)
+        }
+        Action::Found(ownership) => exist(&ownership.open_move),
+        Action::Topology(_) => true,
+    };
+    is_storable.then_some(()).ok_or_else(|| {
+        Error::invalid(format!(
+            "a command needs slots below {SLOTS} and keys of at most {MAX_KEY_BYTES} bytes; check the node that sent it"
+        ))
+    })
 }
 
 fn require_expected(operation: &Operation, found: Option<Token>) -> Result<()> {
