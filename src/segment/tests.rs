@@ -46,9 +46,9 @@ fn records_are_read_from_every_kind_of_memory() {
     let mut large = WordBuffer::zeroed(MAPPED_BYTES / WORD_BYTES).unwrap();
     assert!(large.is_mapped());
     large[..TWO_TAGS.len()].copy_from_slice(&TWO_TAGS);
-    let segments =
-        [two_tags(), Segment::heap(large, 88).unwrap(), Segment::mapped(file_of(&TWO_TAGS)).unwrap()];
-    for segment in segments {
+    // Miri cannot map files.
+    let file = cfg!(not(miri)).then(|| Segment::mapped(file_of(&TWO_TAGS)).unwrap());
+    for segment in [two_tags(), Segment::heap(large, 88).unwrap()].into_iter().chain(file) {
         segment.prefault().unwrap();
         assert_eq!(segment.words(), &TWO_TAGS[1..], "{segment:?}");
         assert_eq!(segment.section_bytes(), bytemuck::cast_slice::<u64, u8>(&TWO_TAGS));
@@ -71,6 +71,13 @@ fn missing_rows_and_fields_are_none() {
 }
 
 #[test]
+fn bytes_move_between_threads_and_keep_their_segment() {
+    assert!(SegmentBytes::new(Arc::new(two_tags()), 72..81).is_none());
+    let bytes = SegmentBytes::new(Arc::new(two_tags()), 64..66).unwrap();
+    assert_eq!(std::thread::spawn(move || bytes.bytes().to_vec()).join().unwrap(), b"bc");
+}
+
+#[test]
 fn a_record_list_moves_between_threads_and_keeps_its_segment() {
     let list = RecordList::new(Arc::new(two_tags()), 0).unwrap();
     let key = std::thread::spawn(move || text(list.get::<tag::Owned>(1).unwrap().get_key()).to_owned());
@@ -78,6 +85,7 @@ fn a_record_list_moves_between_threads_and_keeps_its_segment() {
 }
 
 #[test]
+#[cfg_attr(miri, ignore = "Miri cannot map files")]
 fn invalid_sections_are_refused() {
     for words in [&[][..], &[0][..]] {
         let error = heap(words).unwrap_err();
@@ -100,6 +108,7 @@ fn invalid_sections_are_refused() {
 }
 
 #[test]
+#[cfg_attr(miri, ignore = "Miri cannot map files")]
 fn a_half_word_is_no_section() {
     assert!(matches!(Segment::heap(TWO_TAGS.to_vec(), 85), Err(SegmentError::Length { bytes: 85 })));
     let mut file = file_of(&TWO_TAGS);
