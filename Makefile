@@ -1,5 +1,5 @@
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-cloud serve examples test test-faults test-pages test-rollouts simulate simulate-bugs soak bench bench-fleet bench-http bench-indexes bench-python wheel rivals kv-programs kv-demo chaos kv-bench build clean
+.PHONY: help demo demo-cloud serve examples test test-faults test-pages test-rollouts simulate simulate-bugs fuzz miri soak bench bench-fleet bench-http bench-indexes bench-python wheel rivals kv-programs kv-demo chaos kv-bench build clean
 
 SERVERS := $(or $(HOLLOWCAST_SERVERS),target/servers)
 KV_BUILD := --locked -p hollowcast-kv -p hollowcast-kv-trials --no-default-features --features hollowcast-kv/nats
@@ -53,6 +53,14 @@ simulate: ## Run all parts under faults on simulated time, for REFRESHES=1000000
 
 simulate-bugs: ## Plant known bugs in a copy, and expect the simulation to find each; BUGS=r03-no-fencing chooses them
 	scripts/planted-bugs.sh $(BUGS)
+
+fuzz: ## Feed hostile bytes to all parsers for MINUTES=15; TARGETS="csv http" chooses them
+	RUSTC_WORKSPACE_WRAPPER="$(CURDIR)/fuzz/instrument.sh" cargo build --locked --workspace --features hollowcast-fuzz/libfuzzer --example fuzz
+	MINUTES=$(MINUTES) scripts/fuzz.sh $(TARGETS)
+
+miri: ## Test the unsafe code of the library under Miri; needs `rustup toolchain install nightly -c miri,rust-src`
+	PROPTEST_CASES=$(or $(CASES),32) MIRIFLAGS="-Zmiri-disable-isolation -Zmiri-strict-provenance" \
+		cargo +nightly miri test --locked -p hollowcast --lib segment::
 
 soak: ## Kill producers, readers, bus and store for ten minutes while records are published and looked up; OPTIONS=--help lists the options
 	scripts/servers.sh versitygw nats-server

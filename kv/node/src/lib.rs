@@ -24,3 +24,5 @@ pub use access::{Access, Grant};
 pub use node::Node;
 pub use server::serve_proxy;
 pub use settings::{Schemas, Settings};
+#[doc(hidden)]
+pub use store::DryRun;

@@ -4,6 +4,7 @@
 //! is purged: after a crash, the logs repeat the rest.
 
 mod database;
+mod dry_run;
 #[cfg(test)]
 mod golden;
 mod keys;
@@ -29,6 +30,7 @@ use prost::Message;
 
 use crate::proto::{Identity, Recipient};
 use database::Database;
+pub use dry_run::DryRun;
 pub(crate) use log::Log;
 use log_writer::LogWriter;
 pub(crate) use machine::{Machine, Use};

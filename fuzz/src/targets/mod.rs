@@ -1,0 +1,38 @@
+//! The targets. Each has a folder of the same name in `corpus/`.
+
+mod files;
+mod http;
+mod kv;
+mod objects;
+mod schema;
+mod sections;
+mod state_directory;
+
+use anyhow::{Context, Result};
+
+/// Parses an input and uses the result. An error means that the input was refused, which is no failure.
+pub(crate) type Target = Box<dyn FnMut(&[u8]) -> Result<()>>;
+
+pub(crate) const TARGETS: [(&str, fn() -> Result<Target>); 15] = [
+    ("announcement", || Ok(Box::new(objects::announcement))),
+    ("blob", || Ok(Box::new(objects::blob))),
+    ("csv", || files::start("input.csv")),
+    ("http", http::start),
+    ("json", || files::start("input.json")),
+    ("kv-entry", kv::entries),
+    ("kv-request", kv::requests),
+    ("log-entry", || Ok(Box::new(objects::log_entry))),
+    ("manifest", || Ok(Box::new(objects::manifest))),
+    ("notes", || Ok(Box::new(objects::notes))),
+    ("parquet", || files::start("input.parquet")),
+    ("report", || Ok(Box::new(objects::report))),
+    ("schema", schema::start),
+    ("sections", sections::start),
+    ("state-directory", || Ok(Box::new(state_directory::restart))),
+];
+
+/// Splits off the first line, which tells a target what the rest is.
+fn labelled(input: &[u8]) -> Result<(&str, &[u8])> {
+    let end = memchr::memchr(b'\n', input).context("no label")?;
+    Ok((str::from_utf8(&input[..end])?, &input[end + 1..]))
+}
