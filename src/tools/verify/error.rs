@@ -15,6 +15,14 @@ pub enum VerifyError {
         /// The next entry.
         after: String,
     },
+    /// A log entry of a kept version was deleted.
+    #[error(
+        "{object} is missing, although retention keeps it; no version depends on it, but look for a program or a rule of the store that deletes objects"
+    )]
+    LogGap {
+        /// The entry.
+        object: String,
+    },
     /// A manifest names another parent.
     #[error("{object} does not name {expected} as its parent")]
     Parent {

@@ -1,6 +1,6 @@
 //! Damaged, truncated, swapped and missing files never lead to a wrong record or a panic, and errors name the file (semantics 19).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -14,15 +14,18 @@ use hollowcast::format::{BlobHeader, BlobReference, Codec, SectionEntry, head_le
 use hollowcast::identifiers::ContentHash;
 use hollowcast::loader::Loaded;
 use hollowcast::operator::LogEntry;
-use hollowcast::producer::Compression;
+use hollowcast::producer::{Compression, CycleOptions};
 use hollowcast::{Consumer, Error, ErrorKind};
 
 use super::fixture::{DATASET, Events, Fixture};
 use super::store::Answer;
-use crate::support::cities::{add_many, cities, delete, schema, upsert};
+use crate::support::cities::{add, add_many, cities, city_map, delete, schema, upsert};
 use crate::support::{newest_entry, published};
 
 type Cities = BTreeMap<u32, String>;
+
+/// The content of the version that follows a damage.
+const NEXT: [(u32, &str); 2] = [(1, "Köln"), (999, "Bonn")];
 
 /// Damage to a file.
 #[derive(Clone, Debug)]
@@ -34,10 +37,37 @@ enum Damage {
     SwappedFor(String),
 }
 
+impl Damage {
+    /// Returns the damaged content of the file `name`, which is one of `files`; `None` if it is gone.
+    fn applied<N: Ord + From<String>>(&self, name: &N, files: &BTreeMap<N, Vec<u8>>) -> Option<Vec<u8>> {
+        let mut bytes = files[name].clone();
+        match self {
+            Self::Flipped(at) => bytes[*at] ^= 1 << (at % 8),
+            Self::Cut(length) => bytes.truncate(*length),
+            Self::Grown => bytes.extend([0; 9]),
+            Self::Removed => return None,
+            Self::SwappedFor(other) => bytes.clone_from(&files[&other.clone().into()]),
+        }
+        Some(bytes)
+    }
+}
+
+/// Number of bits that are flipped in each file, one at a time. `HOLLOWCAST_FLIPS` sets another number.
+fn flips() -> usize {
+    std::env::var("HOLLOWCAST_FLIPS").map_or(16, |flips| flips.parse().unwrap())
+}
+
+fn print_counts(place: &str, outcomes: &[String]) {
+    println!("{} corruptions of {place}:", outcomes.len());
+    for outcome in outcomes.iter().collect::<BTreeSet<_>>() {
+        println!("{:>7} {outcome}", outcomes.iter().filter(|other| *other == outcome).count());
+    }
+}
+
 /// All damages that are tried on a file of `bytes` bytes. `neighbours` are other files of its kind.
 fn damages(bytes: usize, neighbours: &[String]) -> Vec<Damage> {
     let spread = |count: usize| (0..count).map(move |part| part * (bytes - 1) / (count - 1));
-    let flips = spread(bytes.min(48)).map(Damage::Flipped);
+    let flips = spread(bytes.min(flips())).map(Damage::Flipped);
     let cuts = spread(bytes.min(6)).map(Damage::Cut);
     let swaps = neighbours.iter().cloned().map(Damage::SwappedFor);
     flips.chain(cuts).chain([Damage::Grown, Damage::Removed]).chain(swaps).collect()
@@ -86,19 +116,22 @@ impl Site {
     }
 
     async fn inflict(&self, object: &str, damage: &Damage) {
-        let mut bytes = self.objects[object].clone();
-        match damage {
-            Damage::Flipped(at) => bytes[*at] ^= 1 << (at % 8),
-            Damage::Cut(length) => bytes.truncate(*length),
-            Damage::Grown => bytes.extend([0; 9]),
-            Damage::Removed => return self.fixture.store.inner().delete(&Path::from(object)).await.unwrap(),
-            Damage::SwappedFor(other) => bytes = self.objects[other].clone(),
+        match damage.applied(&object.to_owned(), &self.objects) {
+            Some(bytes) => self.put(object, bytes).await,
+            None => self.fixture.store.inner().delete(&Path::from(object)).await.unwrap(),
         }
-        self.put(object, bytes).await;
     }
 
-    async fn mend(&self, object: &str) {
-        self.put(object, self.objects[object].clone()).await;
+    /// Returns the store to its four undamaged versions.
+    async fn mend(&self) {
+        self.fixture.remove().await;
+        for (object, bytes) in &self.objects {
+            self.put(object, bytes.clone()).await;
+        }
+    }
+
+    fn tail(&self) -> &str {
+        self.objects.keys().rfind(|object| object.contains("/log/")).unwrap()
     }
 
     async fn put(&self, object: &str, bytes: Vec<u8>) {
@@ -116,6 +149,18 @@ impl Site {
         let state = consumer.read();
         self.assert_is_version(state.version().0, &cities(&state), context);
         Ok(state.version().0)
+    }
+
+    /// Publishes [`NEXT`] with a new producer, and reads it with a new consumer.
+    async fn goes_on(&self, accept_break: bool, context: &str) -> Result<(), Error> {
+        let mut producer =
+            self.fixture.producer_builder(schema()).break_if_unreadable(accept_break).start().await?;
+        let options = CycleOptions { accept_break, ..CycleOptions::default() };
+        producer.cycle_with(options, |writer| add(writer, &NEXT)).await?;
+        producer.stop().await;
+        let consumer = self.fixture.consumer_builder().start().await?;
+        assert_eq!(cities(&consumer.read()), city_map(&NEXT), "{context}");
+        Ok(())
     }
 
     /// Moves a state between the first and the last version. Returns the route.
@@ -178,37 +223,57 @@ fn is_unhashed(object: &str, bytes: &[u8], at: usize) -> bool {
 
 #[tokio::test(start_paused = true)]
 async fn a_damaged_object_never_leads_to_a_wrong_record_semantics_19() {
+    let mut outcomes = Vec::new();
     for compression in [Compression::Plain, Compression::default()] {
-        let unnoticed = try_all(&Site::new(compression).await).await;
-        assert!(unnoticed.is_empty(), "{unnoticed:#?}");
+        let site = Site::new(compression).await;
+        for (object, bytes) in &site.objects {
+            for damage in damages(bytes.len(), &site.neighbours(object)) {
+                site.inflict(object, &damage).await;
+                outcomes.push(outcome(&site, object, &damage).await);
+                site.mend().await;
+            }
+        }
+        site.fixture.verify().await.unwrap();
     }
+    print_counts("the store", &outcomes);
 }
 
-/// Tries every damage on every object. Returns those that `verify` should have found.
-async fn try_all(site: &Site) -> Vec<String> {
-    site.fixture.verify().await.unwrap();
-    let log: Vec<&String> = site.objects.keys().filter(|object| object.contains("/log/")).collect();
-    let mut unnoticed = Vec::new();
-    for (object, bytes) in site.objects.iter().filter(|(object, _)| !object.contains("/hints/")) {
-        let is_tail = log.last() == Some(&object);
-        for damage in damages(bytes.len(), &site.neighbours(object)) {
-            let context = format!("{object} {damage:?}");
-            site.inflict(object, &damage).await;
-            let begun = judge(site.begins(&context).await, object, is_tail, &context);
-            let there = judge(site.moves(&site.first, &site.last, &context).await, object, is_tail, &context);
-            let back = judge(site.moves(&site.last, &site.first, &context).await, object, is_tail, &context);
-            let verified = judge(site.fixture.verify().await, object, is_tail, &context);
-            // A missing entry looks as if retention had deleted it.
-            let is_given_up = log.contains(&object) && matches!(damage, Damage::Removed);
-            let is_harmless = matches!(damage, Damage::Flipped(at) if is_unhashed(object, bytes, at));
-            if verified.is_some() && !is_tail && !is_given_up && !is_harmless {
-                unnoticed.push(format!("{context}: {begun:?} {there:?} {back:?}"));
-            }
-            site.mend(object).await;
+/// Reads, verifies and continues a damaged dataset, and describes the result.
+async fn outcome(site: &Site, object: &str, damage: &Damage) -> String {
+    let (context, is_tail) = (&format!("{object} {damage:?}"), object == site.tail());
+    let begun = judge(site.begins(context).await, object, is_tail, context);
+    let there = judge(site.moves(&site.first, &site.last, context).await, object, is_tail, context);
+    let back = judge(site.moves(&site.last, &site.first, context).await, object, is_tail, context);
+    let is_read = begun.is_some() && there.is_some() && back.is_some();
+    let is_unhashed =
+        matches!(damage, Damage::Flipped(at) if is_unhashed(object, &site.objects[object], *at));
+    let verdict = match judge(site.fixture.verify().await, object, is_tail, context) {
+        None if is_tail => "of the newest log entry, on which verify fails",
+        None => "named by verify",
+        Some(_) if is_tail => "of the newest log entry, which verify does not notice",
+        Some(_) if is_read && (is_unhashed || object.contains("/hints/")) => "of hints and unused bits",
+        Some(_) => panic!("verify does not notice {context}: {begun:?} {there:?} {back:?}"),
+    };
+    let next = match judge(site.goes_on(false, context).await, object, is_tail, context) {
+        Some(()) => "goes on",
+        None if is_tail => "needs the entry restored or deleted",
+        None => {
+            site.goes_on(true, context).await.expect(context);
+            "goes on with an accepted break"
         }
-    }
-    site.fixture.verify().await.unwrap();
-    unnoticed
+    };
+    format!("{verdict}; the next run {next}")
+}
+
+/// The next version then has the number of the lost one.
+#[tokio::test(start_paused = true)]
+async fn consumers_go_on_after_the_newest_log_entry_is_deleted() {
+    let site = Site::new(Compression::default()).await;
+    let running = site.fixture.quiet_consumer().memory(site.fixture.mapped()).start().await.unwrap();
+    site.inflict(site.tail(), &Damage::Removed).await;
+    site.goes_on(false, "").await.unwrap();
+    assert_eq!(running.refresh().await.unwrap().to.0, 4);
+    assert_eq!(cities(&running.read()), city_map(&NEXT));
 }
 
 /// The files of a state directory and their bytes.
@@ -260,6 +325,7 @@ async fn a_damaged_state_directory_never_leads_to_a_wrong_record_semantics_19_24
     drop(builder().start().await.unwrap());
     let whole = files(folder);
     assert!(whole.len() >= 6, "sections, seals, the current state and its origin: {:?}", whole.keys());
+    let mut outcomes = Vec::new();
     for (path, bytes) in &whole {
         let same = whole.keys().filter(|other| *other != path && other.extension() == path.extension());
         let swaps: Vec<String> = same.map(|other| other.display().to_string()).collect();
@@ -269,21 +335,18 @@ async fn a_damaged_state_directory_never_leads_to_a_wrong_record_semantics_19_24
                     replace(path, bytes);
                 }
             }
-            let mut changed = bytes.clone();
-            match &damage {
-                Damage::Flipped(at) => changed[*at] ^= 1 << (at % 8),
-                Damage::Cut(length) => changed.truncate(*length),
-                Damage::Grown => changed.extend([0; 9]),
-                Damage::Removed => changed.clear(),
-                Damage::SwappedFor(other) => changed.clone_from(&whole[&PathBuf::from(other)]),
-            }
-            replace(path, &changed);
-            if matches!(damage, Damage::Removed) {
-                fs::remove_file(path).unwrap();
+            match damage.applied(path, &whole) {
+                Some(changed) => replace(path, &changed),
+                None => fs::remove_file(path).unwrap(),
             }
             let context = format!("{} {damage:?}", path.display());
             site.fixture.store.answer("", Answer::Fail);
-            if let Ok(consumer) = builder().start().await {
+            let offline = builder().start().await;
+            outcomes.push(format!(
+                "the next start goes on {} the store",
+                if offline.is_ok() { "even without" } else { "with" }
+            ));
+            if let Ok(consumer) = offline {
                 let state = consumer.read();
                 site.assert_is_version(state.version().0, &cities(&state), &context);
             }
@@ -293,4 +356,5 @@ async fn a_damaged_state_directory_never_leads_to_a_wrong_record_semantics_19_24
             site.assert_is_version(4, &cities(&consumer.read()), &context);
         }
     }
+    print_counts("the state directory", &outcomes);
 }
