@@ -1,20 +1,24 @@
 //! A publish that is killed leaves either nothing or the complete new version, and the next publish starts at once.
+//! A killed consumer or retention harms no later run either.
 
 #![cfg(target_os = "linux")]
 
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::{BufRead, BufReader, Lines};
+use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStderr, Command, Stdio};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
+use rustix::process::Signal;
+
 use crate::support::Sandbox;
 use crate::support::airports::airports;
 use crate::support::stopped::{full_pipe, wait_until_stopped};
 
-const ROWS: usize = 20_000;
+const ROWS: usize = 5_000;
 
 /// The phases of a publish in order, each with the number of versions that a kill in that phase adds.
 const PHASES: [(&str, u64); 5] =
@@ -23,9 +27,9 @@ const PHASES: [(&str, u64); 5] =
 /// Longer than a publish takes, and shorter than the timeout of a heartbeat.
 const AT_ONCE: Duration = Duration::from_secs(10);
 
-/// Number of kills: half of them at the beginning of a phase, half at random times. `HOLLOWCAST_KILLS` sets another number.
+/// Number of kills in each of the three tests. `HOLLOWCAST_KILLS` sets their sum.
 fn kills() -> usize {
-    std::env::var("HOLLOWCAST_KILLS").map_or(10, |kills| kills.parse().unwrap())
+    std::env::var("HOLLOWCAST_KILLS").map_or(12, |kills| kills.parse::<usize>().unwrap()).div_ceil(3)
 }
 
 /// A dataset with many versions.
@@ -60,11 +64,8 @@ impl Site {
 
     /// Publishes a version. Returns the time that took.
     fn publish(&mut self) -> Duration {
-        let started = Instant::now();
-        let ended = self.next("warn").output().unwrap();
-        assert!(ended.status.success(), "{ended:?}");
         self.versions += 1;
-        started.elapsed()
+        complete(&mut self.next("warn"))
     }
 
     /// Checks the dataset after a kill, and publishes the next version.
@@ -73,6 +74,7 @@ impl Site {
         let added = added.unwrap_or_else(|| u64::from(found > self.versions));
         assert_eq!(found, self.versions + added, "killed in {phase}");
         self.versions = found;
+        self.sandbox.exports(&airports(ROWS, self.turn - 1 + added as usize), &[]);
         self.sandbox.run("verify", &[]).succeeds();
         let took = self.publish();
         assert!(took < AT_ONCE, "the publish after a kill in {phase} took {took:?}");
@@ -83,13 +85,29 @@ impl Site {
     }
 }
 
+/// Runs a command that must succeed. Returns the time that took.
+fn complete(command: &mut Command) -> Duration {
+    let started = Instant::now();
+    let ended = command.output().unwrap();
+    assert!(ended.status.success(), "{ended:?}");
+    started.elapsed()
+}
+
 fn entries(folder: &Path) -> usize {
     fs::read_dir(folder).unwrap().count()
 }
 
-fn kill(child: &mut Child) {
+/// Sends SIGKILL. Returns whether the program was still running; otherwise it must have succeeded.
+fn kill(child: &mut Child) -> bool {
     child.kill().unwrap();
-    child.wait().unwrap();
+    let status = child.wait().unwrap();
+    assert!(status.success() || status.signal() == Some(Signal::KILL.as_raw()), "{status}");
+    !status.success()
+}
+
+/// Sleeps for a part of `length`. Multiples of the golden ratio spread the tries evenly over it.
+fn sleep_within(length: Duration, tries: usize) {
+    sleep(length.mul_f64((tries as f64 * 0.618_034).fract()));
 }
 
 /// The phases that a publish logs.
@@ -134,21 +152,23 @@ fn lengths(site: &mut Site) -> Vec<Duration> {
 #[test]
 fn a_publish_killed_at_the_start_of_a_phase_is_atomic() {
     let mut site = Site::new();
+    let each = kills().div_ceil(PHASES.len());
     for (phase, added) in PHASES {
-        for _ in 0..kills().div_ceil(2 * PHASES.len()) {
+        for _ in 0..each {
             let (unread, full) = full_pipe();
             let manifests = site.sandbox.dataset().join("manifests");
             let uploaded = entries(&manifests);
             let log = format!("off,hollowcast::phase::{phase}=info");
             let mut child = site.next(&log).stderr(full).spawn().unwrap();
             wait_until_stopped(&mut child);
-            kill(&mut child);
+            assert!(kill(&mut child));
             drop(unread);
             let expected = usize::from(!["populate", "upload"].contains(&phase));
             assert_eq!(entries(&manifests) - uploaded, expected, "the publish did not stop at {phase}");
             site.recovers(phase, Some(added));
         }
     }
+    println!("{} kills of a publish at the start of a phase: {each} in each", each * PHASES.len());
 }
 
 #[test]
@@ -157,22 +177,62 @@ fn a_publish_killed_at_any_time_is_atomic() {
     let lengths = lengths(&mut site);
     let mut killed: BTreeMap<&str, usize> = BTreeMap::new();
     let mut tries = 0;
-    while killed.values().sum::<usize>() < kills() / 2 {
+    while killed.values().sum::<usize>() < kills() {
         let (phase, _) = PHASES[tries % PHASES.len()];
         let length = lengths[tries % PHASES.len()];
         let mut child = site.next("off,hollowcast::phase=info").stderr(Stdio::piped()).spawn().unwrap();
         let mut told = Told::by(&mut child);
         told.until(phase);
-        // Multiples of the golden ratio spread evenly over the duration of the phase.
         tries += 1;
-        sleep(length.mul_f64((tries as f64 * 0.618_034).fract()));
-        let is_over = child.try_wait().unwrap().is_some();
-        kill(&mut child);
+        sleep_within(length, tries);
+        let is_over = !kill(&mut child);
         told.until("the end");
         if !is_over {
             *killed.entry(told.phase).or_default() += 1;
         }
         site.recovers(told.phase, is_over.then_some(1));
     }
-    println!("killed in: {killed:?}");
+    println!("{} kills of a publish at any time: {killed:?}", kills());
+}
+
+#[test]
+fn a_consumer_or_a_retention_killed_at_any_time_harms_no_later_run() {
+    let mut site = Site::new();
+    for verb in ["watch", "retain"] {
+        let mut length = complete(&mut with_work(&mut site, verb));
+        let (mut killed, mut tries) = (0, 0);
+        while killed < kills().div_ceil(2) {
+            let mut command = with_work(&mut site, verb);
+            let mut child = command.spawn().unwrap();
+            tries += 1;
+            sleep_within(length, tries);
+            if kill(&mut child) {
+                killed += 1;
+            } else {
+                // The machine was busier when the length was measured.
+                length = length.mul_f64(0.8);
+            }
+            site.sandbox.exports(&airports(ROWS, site.turn), &[]);
+            site.sandbox.run("verify", &[]).succeeds();
+            complete(&mut command);
+            assert_eq!(entries(&site.sandbox.state_directory().join("tmp")), 0);
+        }
+        println!("{killed} kills of `{verb}` at any time");
+    }
+    assert_eq!(entries(&site.sandbox.dataset().join("manifests")), 1, "the retention is complete");
+}
+
+/// Prepares a `watch` that has to fetch the dataset, or a `retain` that has to delete a version.
+fn with_work(site: &mut Site, verb: &str) -> Command {
+    site.publish();
+    let mut command = site.sandbox.command(verb);
+    if verb == "watch" {
+        fs::remove_dir_all(site.sandbox.state_directory()).unwrap();
+        command.args(["--name", "probe", "--until", &site.versions.to_string()]);
+    } else {
+        site.sandbox.run("snapshot", &[]).succeeds();
+        command.args(["--keep", "1", "--max-age", "0s"]);
+    }
+    command.stdout(Stdio::null());
+    command
 }

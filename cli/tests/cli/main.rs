@@ -32,6 +32,7 @@ mod several_types;
 mod support;
 mod takeover;
 mod types;
+mod upgrades;
 mod usage;
 mod watch;
 mod widening;

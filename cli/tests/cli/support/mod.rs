@@ -1,8 +1,10 @@
 //! Runs the command line as a user does.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
+use std::sync::Arc;
 
 use serde_json::Value;
 use tempfile::TempDir;
@@ -15,38 +17,52 @@ pub(crate) mod service;
 pub(crate) mod stopped;
 
 /// A temporary folder with a dataset, input files and a state directory.
-pub(crate) struct Sandbox(TempDir);
+pub(crate) struct Sandbox {
+    folder: Arc<TempDir>,
+    program: PathBuf,
+}
 
 impl Sandbox {
     pub(crate) fn new() -> Self {
-        Self(tempfile::tempdir().unwrap())
+        Self { folder: Arc::new(tempfile::tempdir().unwrap()), program: hollowcast().get_program().into() }
+    }
+
+    /// The same folder, with another build of the command line.
+    pub(crate) fn with_program(&self, program: PathBuf) -> Self {
+        Self { folder: Arc::clone(&self.folder), program }
     }
 
     pub(crate) fn folder(&self) -> &Path {
-        self.0.path()
+        self.folder.path()
     }
 
     /// The folder of the dataset that the commands use.
     pub(crate) fn dataset(&self) -> PathBuf {
-        self.0.path().join("data/airports")
+        self.folder().join("data/airports")
     }
 
     pub(crate) fn state_directory(&self) -> PathBuf {
-        self.0.path().join("state")
+        self.folder().join("state")
     }
 
     pub(crate) fn file(&self, name: &str, content: impl AsRef<[u8]>) -> PathBuf {
-        let path = self.0.path().join(name);
+        let path = self.folder().join(name);
         fs::write(&path, content).unwrap();
         path
     }
 
-    /// `hollowcast <verb> <dataset>` with this state directory and without standard input.
-    pub(crate) fn command(&self, verb: &str) -> Command {
-        let mut command = hollowcast();
+    /// `hollowcast` with this state directory and without standard input.
+    pub(crate) fn program(&self) -> Command {
+        let mut command = Command::new(&self.program);
         command.env("HOLLOWCAST_STATE_DIR", self.state_directory()).env_remove("RUST_LOG");
-        command.envs([("USER", "ada"), ("HOLLOWCAST_HOST", "jobs-2")]);
-        command.args(verb.split(' ')).arg(self.dataset()).stdin(Stdio::null());
+        command.envs([("USER", "ada"), ("HOLLOWCAST_HOST", "jobs-2")]).stdin(Stdio::null());
+        command
+    }
+
+    /// `hollowcast <verb> <dataset>`.
+    pub(crate) fn command(&self, verb: &str) -> Command {
+        let mut command = self.program();
+        command.args(verb.split(' ')).arg(self.dataset());
         command
     }
 
@@ -62,6 +78,15 @@ impl Sandbox {
     pub(crate) fn publish(&self, name: &str, content: &str, rest: &[&str]) -> RunResult {
         let path = self.file(name, content).display().to_string();
         self.run("publish", &[&[path.as_str()], rest].concat())
+    }
+
+    /// Checks that `export` prints the lines of `csv`, in any order.
+    #[track_caller]
+    pub(crate) fn exports(&self, csv: &str, rest: &[&str]) {
+        let exported = self.run("export", &[&["--format", "csv"], rest].concat()).succeeds().stdout;
+        let [found, expected] = [&exported, csv].map(|text| text.lines().collect::<BTreeSet<_>>());
+        assert_eq!(found.symmetric_difference(&expected).next(), None, "a row is wrong or missing");
+        assert_eq!(exported.len(), csv.len(), "a row is repeated");
     }
 
     /// All versions, newest first.

@@ -37,11 +37,14 @@ impl Service {
     /// Waits until the log contains `text`.
     #[track_caller]
     pub(crate) fn logs(&self, text: &str) {
-        let begun = Instant::now();
-        while !self.log().contains(text) {
-            assert!(begun.elapsed() < PATIENCE, "{text} is missing in\n{}", self.log());
-            sleep(Duration::from_millis(50));
-        }
+        wait_for(text, || self.log());
+    }
+
+    /// Waits until the answer to a GET request contains `text`.
+    #[track_caller]
+    pub(crate) fn answers(&self, path: &str, text: &str) {
+        self.logs("listening on http://");
+        wait_for(text, || self.get(path));
     }
 
     /// Returns the answer to a GET request.
@@ -82,6 +85,15 @@ impl Service {
         let begun = Instant::now();
         self.signal(Signal::TERM);
         (self.ends(), begun.elapsed())
+    }
+}
+
+#[track_caller]
+fn wait_for(text: &str, read: impl Fn() -> String) {
+    let begun = Instant::now();
+    while !read().contains(text) {
+        assert!(begun.elapsed() < PATIENCE, "{text} is missing in\n{}", read());
+        sleep(Duration::from_millis(50));
     }
 }
 

@@ -1,0 +1,210 @@
+//! An older release beside this one, on the same store and state directory. These tests prove `docs/upgrading.md`.
+//!
+//! `make test-upgrade` builds the older command line and names it in `HOLLOWCAST_OLDER`.
+
+use std::fs;
+
+use crate::support::airports::airports;
+use crate::support::service::Service;
+use crate::support::{RunResult, Sandbox};
+
+const ROWS: usize = 500;
+const PLAN: &[&str] = &["--plan", "canary:1h,10%:1h,100%"];
+const REFUSAL: &str = "has format version 2, which this release does not support; use a newer release";
+
+/// The older and the newer release in one folder.
+fn releases() -> [Sandbox; 2] {
+    let older = std::env::var_os("HOLLOWCAST_OLDER").expect("`make test-upgrade` sets HOLLOWCAST_OLDER");
+    let newer = Sandbox::new();
+    [newer.with_program(older.into()), newer]
+}
+
+/// An upgrade, and the way back.
+fn both_ways() -> [[Sandbox; 2]; 2] {
+    let [older, newer] = releases();
+    [releases(), [newer, older]]
+}
+
+fn publish(release: &Sandbox, turn: usize, options: &[&str]) -> RunResult {
+    release.publish(
+        "by-hand.csv",
+        &airports(ROWS, turn),
+        &[&["--type", "Airport", "--key", "icao"], options].concat(),
+    )
+}
+
+/// Starts a producer service for the file `airports.csv`.
+fn produce(release: &Sandbox, name: &str) -> Service {
+    let mut command = release.program();
+    command
+        .arg("produce")
+        .env("HOLLOWCAST_DATASET", release.dataset())
+        .env("HOLLOWCAST_HTTP_LISTEN", "127.0.0.1:0");
+    command.env("HOLLOWCAST_SOURCE_FILES", release.folder().join("airports.csv"));
+    command.envs([("HOLLOWCAST_SOURCE_TYPE", "Airport"), ("HOLLOWCAST_SOURCE_KEY", "icao")]);
+    Service::spawn(release, name, &mut command)
+}
+
+/// A read service with an index.
+struct Reader(Service);
+
+impl Reader {
+    /// Starts the service with the state directory of `host`.
+    fn start(release: &Sandbox, name: &str, host: &str) -> Self {
+        let mut command = release.command("serve");
+        command.args(["--listen", "127.0.0.1:0", "--state-dir"]).arg(release.folder().join(host));
+        command.env("HOLLOWCAST_INDEXES_SORTED", "airports/Airport/elevation");
+        Self(Service::spawn(release, name, &mut command))
+    }
+
+    /// Waits until key and index lead to the record that only this turn has.
+    #[track_caller]
+    fn serves(&self, turn: usize) {
+        let name = format!("Airport {turn} of turn {turn}");
+        self.0.answers(&format!("/api/airports/Airport/A{turn:05}"), &name);
+        self.0.answers(&format!("/api/airports/Airport?q=elevation%3D{turn}"), &name);
+    }
+}
+
+#[test]
+#[ignore = "needs an older release"]
+fn commands_continue_the_work_of_the_other_release() {
+    for [first, second] in both_ways() {
+        let both_read = |csv: &str| {
+            for release in [&first, &second] {
+                let new_host = tempfile::tempdir().unwrap();
+                release.exports(csv, &["--state-dir", new_host.path().to_str().unwrap()]);
+                release.exports(csv, &[]);
+                for verb in ["verify", "versions", "log", "schema", "stats"] {
+                    release.run(verb, &[]).succeeds();
+                }
+            }
+        };
+        publish(&first, 1, &[]).succeeds();
+        publish(&second, 2, &[]).succeeds();
+        both_read(&airports(ROWS, 2));
+        first.run("set", &["A00002", "name=Renamed"]).succeeds();
+        both_read(&airports(ROWS, 2).replace("Airport 2 of turn 2", "Renamed"));
+        assert!(second.run("history", &["A00002"]).succeeds().stdout.contains("Renamed"));
+        assert!(second.run("diff", &["2", "3"]).succeeds().stdout.contains("Renamed"));
+        second.run("rollback", &["1"]).succeeds();
+        both_read(&airports(ROWS, 1));
+        let wider = "icao,name,elevation,country\nEDDF,Frankfurt,364,DE\n";
+        first.publish("wider.csv", wider, &["--allow-shrink"]).succeeds();
+        second.run("snapshot", &[]).succeeds();
+        first.run("retain", &["--keep", "1", "--max-age", "0s"]).succeeds();
+        assert_eq!(second.versions(), [5]);
+        both_read(wider);
+    }
+}
+
+#[test]
+#[ignore = "needs an older release"]
+fn a_standby_takes_over_from_the_other_release_while_consumers_of_both_follow() {
+    for [first, second] in both_ways() {
+        let change = |turn| first.file("airports.csv", airports(ROWS, turn));
+        change(1);
+        let active = produce(&first, "active");
+        active.logs("published version 1");
+        let readers = [Reader::start(&first, "a", "host-a"), Reader::start(&second, "b", "host-b")];
+        let all_serve = |turn| readers.iter().for_each(|reader| reader.serves(turn));
+        all_serve(1);
+        let standby = produce(&second, "standby");
+        standby.logs("standing by");
+        publish(&second, 9, &[]).fails(5, &["--take-over"]);
+
+        assert_eq!(active.terminate().0, Some(0));
+        change(2);
+        all_serve(2);
+        first.run("pin", &["1"]).succeeds();
+        all_serve(1);
+        second.run("unpin", &[]).succeeds();
+
+        let returned = produce(&first, "returned");
+        returned.logs("standing by");
+        drop(standby);
+        change(3);
+        all_serve(3);
+        assert_eq!(second.versions(), [3, 2, 1]);
+    }
+}
+
+#[test]
+#[ignore = "needs an older release"]
+fn a_consumer_starts_without_the_store_from_the_state_directory_of_the_other_release() {
+    for [first, second] in both_ways() {
+        for turn in 1..=2 {
+            publish(&first, turn, &[]).succeeds();
+        }
+        let before = Reader::start(&first, "before", "host");
+        before.serves(2);
+        fs::remove_dir_all(first.dataset()).unwrap();
+        Reader::start(&second, "after", "host").serves(2);
+        before.serves(2);
+    }
+}
+
+#[test]
+#[ignore = "needs an older release"]
+fn an_older_consumer_follows_everyone_although_its_share_is_pinned() {
+    let [older, newer] = releases();
+    publish(&newer, 1, &[]).succeeds();
+    newer.run("pin", &["1", "--ring", "99%"]).succeeds();
+    publish(&older, 2, &[]).succeeds();
+    Reader::start(&newer, "newer", "host-a").serves(1);
+    Reader::start(&older, "older", "host-b").serves(2);
+}
+
+#[test]
+#[ignore = "needs an older release"]
+fn an_older_consumer_keeps_serving_during_rollouts_and_follows_again_afterwards() {
+    let [older, newer] = releases();
+    publish(&older, 1, &[]).succeeds();
+    let reader = Reader::start(&older, "running", "host");
+    reader.serves(1);
+    newer.run("rollout policy", PLAN).succeeds();
+    publish(&newer, 2, &[]).succeeds();
+    let restarted = Reader::start(&older, "restarted", "host");
+    for reader in [&reader, &restarted] {
+        reader.0.logs(REFUSAL);
+        reader.serves(1);
+    }
+    older.run("watch", &["--heap"]).fails(3, &[REFUSAL]);
+
+    newer.run("unpin", &["--now"]).succeeds();
+    newer.run("rollout policy", &["--off"]).succeeds();
+    publish(&older, 3, &[]).fails(3, &[REFUSAL]);
+    newer.run("pin", &["2"]).succeeds();
+    newer.run("unpin", &[]).succeeds();
+    publish(&older, 3, &[]).succeeds();
+    reader.serves(3);
+    restarted.serves(3);
+    older.run("verify", &[]).fails(3, &[REFUSAL]);
+    newer.run("verify", &[]).succeeds();
+}
+
+#[test]
+#[ignore = "needs an older release"]
+fn older_writers_change_nothing_during_rollouts() {
+    let [older, newer] = releases();
+    older.file("airports.csv", airports(ROWS, 1));
+    let active = produce(&older, "active");
+    active.logs("published version 1");
+    let standby = produce(&older, "standby");
+    standby.logs("standing by");
+    newer.run("rollout policy", PLAN).succeeds();
+    let log = || newer.run("log", &["--json"]).json();
+    let before = log();
+
+    older.file("airports.csv", airports(ROWS, 2));
+    active.logs(REFUSAL);
+    standby.logs(REFUSAL);
+    publish(&older, 2, &["--take-over"]).fails(3, &[REFUSAL]);
+    for (verb, rest) in
+        [("pin", &["1"][..]), ("unpin", &[]), ("rollback", &["1"]), ("snapshot", &[]), ("retain", &[])]
+    {
+        older.run(verb, rest).fails(3, &[REFUSAL]);
+    }
+    assert_eq!(log(), before);
+    newer.run("verify", &[]).succeeds();
+}
