@@ -1,5 +1,5 @@
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-cloud serve examples test test-faults test-pages test-rollouts simulate simulate-bugs fuzz miri soak bench bench-fleet bench-http bench-indexes bench-python wheel rivals kv-programs kv-demo chaos kv-bench build clean
+.PHONY: help demo demo-cloud serve examples test test-damage test-faults test-pages test-rollouts test-upgrade simulate simulate-bugs fuzz miri soak bench bench-fleet bench-http bench-indexes bench-python bench-sizes wheel rivals kv-programs kv-demo chaos kv-bench build clean
 
 SERVERS := $(or $(HOLLOWCAST_SERVERS),target/servers)
 KV_BUILD := --locked -p hollowcast-kv -p hollowcast-kv-trials --no-default-features --features hollowcast-kv/nats
@@ -35,6 +35,10 @@ test: ## Run all checks: format, lints, generated code, documentation, licences,
 	scripts/setup.sh
 	scripts/gate.sh
 
+test-damage: ## Corrupt each file of a store and a state directory with FLIPS=48 flipped bits and in other ways, and kill KILLS=300 processes
+	HOLLOWCAST_FLIPS=$(or $(FLIPS),48) cargo test --locked --test library rules::damage:: -- --show-output
+	HOLLOWCAST_KILLS=$(or $(KILLS),300) cargo test --locked --test cli killed:: -- --show-output
+
 test-faults: ## Run all tests of faults on real servers, and print how long each recovery took
 	scripts/servers.sh versitygw nats-server toxiproxy
 	cargo test --locked -p hollowcast-integration --test faults -- --include-ignored --show-output
@@ -46,6 +50,9 @@ test-pages: ## Open every view of 5 million records in Chromium, and print how l
 test-rollouts: ## Try rollouts on 200 consumers with bad data, kills and outages, and check the figures; OPTIONS=--help lists the options
 	scripts/servers.sh nats-server
 	cargo run --profile examples --locked -p hollowcast-rollout-trials -- $(OPTIONS)
+
+test-upgrade: ## Run producers, consumers and commands of an older commit beside today's
+	scripts/upgrade.sh
 
 simulate: ## Run all parts under faults on simulated time, for REFRESHES=1000000; SEED=7 prints the trace of one run
 	HOLLOWCAST_SIMULATION_REFRESHES=$(or $(REFRESHES),1000000) $(if $(SEED),HOLLOWCAST_SIMULATION_SEED=$(SEED)) \
@@ -88,6 +95,9 @@ bench-python: wheel ## Measure lookups in Python beside json.loads, and to_arrow
 	python3 -m venv --clear target/venv
 	target/venv/bin/pip install --quiet --no-index target/wheels/*.whl
 	PYTHONPATH=$(SERVERS)/pytest target/venv/bin/python python/benches/movies.py $(RECORDS)
+
+bench-sizes: ## Measure many types, records, versions and log entries, and large records, beside a tenth of each; CASES="types versions" chooses them
+	cargo bench --profile examples --locked -p hollowcast-measure --bench sizes -- $(CASES)
 
 rivals: ## Measure Hollowcast beside Netflix Hollow, SQLite, LMDB, redb and a HashMap, and write docs/performance.md
 	scripts/servers.sh hollow

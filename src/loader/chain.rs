@@ -106,13 +106,15 @@ impl Chain {
 
     /// Fetches the manifests of all kept versions, newest first. Costs a request for each.
     ///
+    /// Their links are left out, because they would repeat each version 256 times in memory.
+    ///
     /// # Errors
     /// The first error of fetching a manifest.
     pub async fn manifests(&self) -> Result<Vec<(ManifestReference, Manifest)>> {
         self.fetch_all(self.links().await?).try_collect().await
     }
 
-    /// Fetches the manifests that are not missing or damaged, newest first. Versions that are linked only by such a manifest are left out, too.
+    /// As [`Chain::manifests`], but leaves out those that are missing or damaged. Versions that are linked only by such a manifest are left out, too.
     ///
     /// # Errors
     /// Any other error of fetching a manifest.
@@ -142,7 +144,7 @@ impl Chain {
     ) -> impl Stream<Item = Result<(ManifestReference, Manifest)>> {
         let manifests = stream::iter(links).map(move |link| async move {
             let reference = link.manifest_reference();
-            Ok((reference, self.manifest(&reference).await?))
+            Ok((reference, Manifest { links: Vec::new(), ..self.manifest(&reference).await? }))
         });
         manifests.buffered(REQUESTS)
     }
