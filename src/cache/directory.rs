@@ -88,16 +88,26 @@ impl StateDirectory {
         let boot = boot_name(environment.random.next_u64());
         let budget = Budget::new(Amount { bytes: options.budget_bytes, sections: options.budget_sections });
         let directory = Self(Arc::new(Inner { path, options, environment, boot, budget }));
-        if let Some(parent) = directory.path().parent() {
-            fs::create_dir_all(parent).map_err(|source| CacheError::io("create", parent, source))?;
-        }
-        for folder in ["", "segments", "current", "derived", "origins", "tmp"] {
-            directory.create_folder(&directory.path().join(folder))?;
-        }
+        directory.create_folders()?;
         temporary::remove_stale(&directory.temporary_folder())?;
         // Tests that files can be created.
         directory.create_temporary()?;
         Ok(directory)
+    }
+
+    fn create_folders(&self) -> Result<(), CacheError> {
+        if let Some(parent) = self.path().parent() {
+            fs::create_dir_all(parent).map_err(|source| CacheError::io("create", parent, source))?;
+        }
+        for folder in ["", "segments", "current", "derived", "origins", "tmp"] {
+            self.create_folder(&self.path().join(folder))?;
+        }
+        Ok(())
+    }
+
+    /// Creates the directory again if a cleaner of caches has deleted it.
+    pub(crate) fn ensure_exists(&self) -> Result<(), CacheError> {
+        if self.temporary_folder().is_dir() { Ok(()) } else { self.create_folders() }
     }
 
     /// Returns the path of the directory.
@@ -153,6 +163,7 @@ impl StateDirectory {
     /// # Errors
     /// [`CacheError`] if the file cannot be created.
     pub fn create(&self, expected_length: u64) -> Result<SectionWriter, CacheError> {
+        self.ensure_exists()?;
         self.0.budget.make_room(self, expected_length)?;
         Ok(SectionWriter::to_file(self.clone(), self.create_temporary()?))
     }

@@ -13,8 +13,7 @@ use super::writer::CycleWriter;
 use super::{ChangeWriter, CycleKind, CycleOutcome, CycleStep, Producer, ProducerError, Writer};
 use crate::error::Result;
 use crate::format::{FinishedBlob, Tags, ensure_storable};
-use crate::log::Refusal;
-use crate::log::Staging;
+use crate::log::{LogError, Refusal, Staging};
 use crate::progress::{Stage, Unit};
 use crate::workers;
 
@@ -159,6 +158,9 @@ impl Producer {
 
     /// Restores the newest version if there may be a newer one.
     pub(super) async fn refresh(&mut self) -> Result<()> {
+        if let Some(directory) = self.loader.segments().state_directory() {
+            directory.ensure_exists()?;
+        }
         self.take_background_snapshot().await;
         if self.is_stale { self.restore().await } else { Ok(()) }
     }
@@ -187,9 +189,7 @@ impl Producer {
             let preparation =
                 Preparation::new(&self.settings, &self.loader, &self.newest, baseline, &options, due);
             let Some((prepared, changes)) = workers::run(move || preparation.run(records)).await? else {
-                // Another producer may have claimed the dataset or published a version meanwhile.
-                self.restore().await?;
-                return Ok(CycleOutcome::Unchanged(self.version()));
+                return self.confirm_unchanged().await;
             };
             self.tracker.reach(CycleStep::Prepared {
                 changes: &prepared.counts,
@@ -212,5 +212,17 @@ impl Producer {
             Ok(CycleOutcome::Published(Box::new(publication)))
         }
         .boxed()
+    }
+
+    /// Ends a cycle without changes, unless another producer has claimed the dataset or a delayed commit has arrived meanwhile.
+    async fn confirm_unchanged(&mut self) -> Result<CycleOutcome> {
+        let parent = self.version();
+        self.restore().await?;
+        let found = self.version();
+        if found == parent {
+            return Ok(CycleOutcome::Unchanged(parent));
+        }
+        let (sequence, writer) = (self.entry.sequence, self.entry.writer.clone());
+        Err(LogError::Conflict { attempted: parent.next(), parent, found, sequence, writer }.into())
     }
 }

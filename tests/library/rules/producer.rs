@@ -536,3 +536,35 @@ async fn a_message_that_is_too_long_is_refused_before_any_work_semantics_12() {
     };
     assert!(refused.to_string().contains("the length of the name of the writer"), "{refused}");
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_cycle_is_not_unchanged_after_a_delayed_commit() {
+    let fixture = Fixture::new();
+    let mut producer = fixture.producer_with(&FIRST).await;
+    fixture.store.hang_after_append();
+    let hanging = producer.incremental(|writer| delete(writer, 1));
+    tokio::time::timeout(Duration::from_secs(1), hanging).await.unwrap_err();
+    let commit = format!("SHOW {}", fixture.objects("log").await.pop().unwrap());
+    fixture.store.script(move |request| if request == commit { Answer::NotFound } else { Answer::Normal });
+    let overtaken = producer.cycle(|writer| {
+        fixture.store.recover();
+        add(writer, &FIRST)
+    });
+    assert_eq!(overtaken.await.unwrap_err().kind(), ErrorKind::Conflict);
+    assert_eq!(published(producer.cycle(|writer| add(writer, &FIRST)).await).version, Version(3));
+}
+
+#[tokio::test]
+async fn a_deleted_state_directory_is_created_again() {
+    let fixture = Fixture::new();
+    let mut producer = fixture.producer_builder(schema()).memory(fixture.mapped()).start().await.unwrap();
+    published(producer.cycle(|writer| add(writer, &FIRST)).await);
+    let consumer =
+        fixture.quiet_consumer().memory(fixture.mapped()).pinned(Version(1)).start().await.unwrap();
+    std::fs::remove_dir_all(&fixture.folder).unwrap();
+    published(producer.incremental(|writer| delete(writer, 1)).await);
+    producer.stop().await;
+    std::fs::remove_dir_all(&fixture.folder).unwrap();
+    consumer.unpin().await.unwrap();
+    assert_eq!(cities(&consumer.read()), city_map(&FIRST[1..]));
+}
