@@ -4,6 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use arc_swap::{ArcSwap, ArcSwapOption};
+use capnp::introspect::Introspect;
+use capnp::traits::OwnedStruct;
 use futures::FutureExt;
 use futures::future;
 use tokio::sync::{Mutex, Notify};
@@ -28,8 +30,8 @@ use crate::loader::VersionLoader;
 use crate::loader::transfer::TransferOptions;
 use crate::log::{LogError, check_ring_name};
 use crate::progress::Progress;
-use crate::schema::TypeFilter;
-use crate::state::{IndexDefinition, Indexer, State};
+use crate::schema::{Schema, TypeFilter};
+use crate::state::{IndexDefinition, Indexer, State, find_type};
 use crate::store::Dataset;
 
 /// How long [`ConsumerBuilder::start`] waits for the first version of a dataset.
@@ -200,6 +202,15 @@ impl ConsumerBuilder {
     ) -> Self {
         self.tests.push(Arc::new(test));
         self
+    }
+
+    /// Refuses versions that the generated type `T` cannot read, as a test of [`accept`](Self::accept).
+    ///
+    /// [`Consumer::table`] protects a running program. This also protects its start, which then serves the last version of the host.
+    #[must_use]
+    pub fn require<T: OwnedStruct + Introspect>(self) -> Self {
+        let own = Schema::of::<T>().map_err(|error| error.to_string());
+        self.accept(move |_, new| Ok(find_type(own.as_ref().map_err(String::as_str)?, new).map(drop)?))
     }
 
     /// Loads only these types, and fetches nothing of the others (keeps semantics 22). Default: all types.

@@ -3,7 +3,7 @@
 use std::any::Any;
 
 use crate::error::{Classify, Error, ErrorKind};
-use crate::identifiers::Version;
+use crate::identifiers::{Sequence, Version};
 use crate::listeners::panic_text;
 
 /// An error of a consumer.
@@ -46,7 +46,7 @@ pub enum ConsumerError {
     },
     /// The process died twice soon after it showed a version.
     #[error(
-        "this program avoids version {version}, because it died twice within a minute of showing it; publish a corrected version, or update the program"
+        "this program avoids version {version}, because it died twice within a minute of showing it; publish a corrected version, or update the program; if the version was not the cause, see docs/fleet.md"
     )]
     Fatal {
         /// The version.
@@ -59,6 +59,16 @@ pub enum ConsumerError {
         version: Version,
         /// The pin or the hold.
         reason: String,
+    },
+    /// The log ends before an entry that the consumer has followed, so it does not confirm the consumer's version.
+    #[error(
+        "the log ends at entry {found}, but this consumer has followed entry {followed}; if the dataset was restored from a backup, restart the consumer with an empty state directory"
+    )]
+    LogBehind {
+        /// The newest entry in the store.
+        found: Sequence,
+        /// The last entry that the consumer has followed.
+        followed: Sequence,
     },
     /// A refresh or an announcement watcher panicked.
     #[error("a refresh panicked: {message}; the state stays in use, and the refresh is repeated")]
@@ -90,7 +100,7 @@ impl Classify for ConsumerError {
             | Self::Incompatible { .. }
             | Self::Refused { .. }
             | Self::Fatal { .. } => ErrorKind::Invalid,
-            Self::Held { .. } => ErrorKind::Conflict,
+            Self::Held { .. } | Self::LogBehind { .. } => ErrorKind::Conflict,
             Self::Panicked { .. } => ErrorKind::Internal,
         }
     }

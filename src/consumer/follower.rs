@@ -254,6 +254,10 @@ impl Follower {
         let from = self.loaded.as_ref().filter(|loaded| is_of(loaded, entry));
         let from = from.map_or(Version::NONE, |loaded| loaded.state.version());
         if self.stays(entry, pin) {
+            let (found, followed) = (entry.sequence, self.position.followed());
+            if pin.is_none() && found < followed {
+                return Err(ConsumerError::LogBehind { found, followed }.into());
+            }
             self.arrive(entry, pin);
             return Ok(self.report(from, Transfer::default(), started));
         }

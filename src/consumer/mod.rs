@@ -214,13 +214,14 @@ impl Consumer {
     /// From now on the consumer refuses versions whose schema this handle cannot read, and stays at its version (keeps semantics 25).
     ///
     /// # Errors
-    /// `Invalid` if the dataset has no such type, or another schema or key for it.
+    /// `Invalid` if the dataset has no such type, or another schema or key for it. A named consumer then [complains](Self::report_problem), so
+    /// look for an optional type with [`State::table`] first.
     pub fn table<T, K>(&self) -> Result<TypedTable<T, K>>
     where
         T: OwnedStruct + Introspect + 'static,
         K: Key + ?Sized,
     {
-        let table = TypedTable::new(&self.read())?;
+        let table = self.handle(TypedTable::new)?;
         let handle = table.clone();
         self.shared.handles.add(type_name::<(T, Box<K>)>().to_owned(), move |state| handle.check(state));
         Ok(table)
@@ -236,7 +237,7 @@ impl Consumer {
         T: OwnedStruct + Introspect + 'static,
         K: Key + ?Sized,
     {
-        let reference = TypedReference::new(&self.read(), path)?;
+        let reference = self.handle(|state| TypedReference::new(state, path))?;
         let (kind, path) = (format!("{} {path}", type_name::<(S, T, Box<K>)>()), path.to_owned());
         self.shared.handles.add(kind, move |state| TypedReference::<S, T, K>::new(state, &path).map(|_| ()));
         Ok(reference)
@@ -251,7 +252,7 @@ impl Consumer {
         T: OwnedStruct + Introspect + 'static,
         K: IndexKey,
     {
-        let index = TypedIndex::new(&self.read(), name)?;
+        let index = self.handle(|state| TypedIndex::new(state, name))?;
         let (kind, handle) = (format!("{} {name}", type_name::<TypedIndex<T, K>>()), index.clone());
         self.shared.handles.add(kind, move |state| handle.check(state));
         Ok(index)
@@ -267,6 +268,15 @@ impl Consumer {
         K: IndexKey,
     {
         Ok(SortedIndex::new(&self.read(), self.index(name)?)?)
+    }
+
+    /// Creates a handle. Most programs end if that fails, and their starts must not vouch for the version.
+    fn handle<H, E: ToString>(&self, new: impl FnOnce(&State) -> Result<H, E>) -> Result<H, E> {
+        new(&self.read()).inspect_err(|mismatch| {
+            if self.reporter.is_some() {
+                self.report_problem(mismatch.to_string());
+            }
+        })
     }
 
     /// Refuses from now on all versions that lack the type `type_name` or change one of its present fields (keeps semantics 25).

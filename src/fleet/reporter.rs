@@ -140,7 +140,7 @@ impl Writer {
                 pause = pause.min(RETRY);
             }
             if !last.is_some_and(|last| last.has_failed) {
-                tracing::warn!(%error, "this consumer cannot report, so `hollowcast fleet` and rollouts do not see it");
+                tracing::warn!(%error, "this consumer cannot report, so `hollowcast fleet` and rollouts do not see it; it needs to write below fleet/, see docs/fleet.md");
             }
         }
         let quiet_until = last.map_or(Duration::ZERO, |last| {

@@ -53,13 +53,18 @@ impl Follower {
     /// Prepares for the case that the program dies of `new`.
     pub(super) async fn expose(&self, new: &Loaded) {
         let Some(membership) = &self.membership else { return };
-        let (dataset, version) = (new.state.dataset(), new.state.version());
-        if let Some(older) = self.older_than(dataset, version)
+        self.record_fallback(new).await;
+        membership.expose(new.state.dataset(), new.state.version());
+    }
+
+    /// Records the current state for a restart that cannot use `new`.
+    pub(super) async fn record_fallback(&self, new: &Loaded) {
+        if let Some(membership) = &self.membership
+            && let Some(older) = self.older_than(new.state.dataset(), new.state.version())
             && !membership.is_suspect(older.state.version())
         {
             self.record_as(older, &self.fallback_key()).await;
         }
-        membership.expose(dataset, version);
     }
 
     /// Refuses a version that fails a test of the program.

@@ -61,6 +61,7 @@ impl Follower {
         let has_choice = self.loaded.is_some() || self.substitute(entry, target).is_some();
         new.state = match self.indexed(Arc::clone(&new.state)).await {
             Err(error) if has_choice && !error.is_of_host() => {
+                self.record_fallback(&new).await;
                 return Err(self.refuse_as_incompatible(&new, &error));
             }
             indexed => indexed?,

@@ -34,7 +34,11 @@ impl Follower {
         if self.is_fatal(record.dataset, record.manifest.version) {
             return Ok(false);
         }
-        let loaded = Loaded { state: self.indexed(loaded.state).await?, ..loaded };
+        let loaded = match self.indexed(loaded.state).await {
+            // A process with other indexes has recorded it.
+            Err(error) if !error.is_of_host() => return Ok(false),
+            indexed => Loaded { state: indexed?, ..loaded },
+        };
         if self.test(&loaded).await.is_err() {
             return Ok(false);
         }

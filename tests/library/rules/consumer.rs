@@ -322,7 +322,7 @@ async fn reading_does_not_wait_for_a_refresh_semantics_26() {
     refreshing.abort();
 }
 
-/// A LIST may be older than the one before.
+/// A LIST may be older than the one before, and a dataset may be restored from a backup.
 #[tokio::test]
 async fn a_consumer_never_goes_back_in_the_log_r9() {
     let fixture = Fixture::new();
@@ -338,8 +338,8 @@ async fn a_consumer_never_goes_back_in_the_log_r9() {
     );
     let behind = fixture.consumer().await;
     assert_eq!(behind.read().version().0, 1, "the newest log entry is hidden");
-    let refresh = consumer.refresh().await;
-    assert!(refresh.is_err() || refresh.unwrap().to.0 == 2);
+    let error = consumer.refresh().await.unwrap_err().to_string();
+    assert!(error.contains("ends at entry 2, but this consumer has followed entry 3"), "{error}");
     assert_eq!(consumer.read().version().0, 2);
     fixture.store.recover();
     assert_eq!(behind.refresh().await.unwrap().to.0, 2);

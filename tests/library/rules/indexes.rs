@@ -171,6 +171,20 @@ async fn a_version_with_duplicates_in_a_unique_index_is_skipped_semantics_28() {
     assert_eq!(oslo(), 2);
 }
 
+#[tokio::test]
+async fn a_restart_avoids_duplicates_that_a_neighbour_has_loaded_semantics_24_28() {
+    let fixture = Fixture::new();
+    let mut producer = fixture.producer_with(&[(1, "Oslo"), (2, "Rome")]).await;
+    let plain = || fixture.quiet_consumer().memory(fixture.mapped());
+    let unique = || plain().name("atlas").index(IndexDefinition::unique("name", "City", ["name"]));
+    let consumer = unique().start().await.unwrap();
+    published(producer.incremental(|writer| upsert(writer, &[(2, "Oslo")])).await);
+    refusal(consumer.refresh().await);
+    drop(consumer);
+    assert_eq!(plain().start().await.unwrap().refresh().await.unwrap().to.0, 2);
+    assert_eq!(unique().start().await.unwrap().read().version().0, 1);
+}
+
 const ACCOUNTS: u8 = 4;
 const PARTS: i64 = 61;
 
