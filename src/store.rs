@@ -168,6 +168,13 @@ impl Store {
         Ok(Dataset::new(self.clone(), root))
     }
 
+    /// The dataset directly in this store that has this identity.
+    pub(crate) fn dataset_by_identity(&self, identity: &str) -> Option<Dataset> {
+        let name = identity.rsplit('/').next()?;
+        let name = if self.is_local { Path::from_url_path(name) } else { Path::parse(name) };
+        self.dataset(name.ok()?).ok().filter(|dataset| dataset.identity() == identity)
+    }
+
     /// The canonical URL of `path` in the client.
     fn url_of(&self, path: &Path) -> String {
         if self.is_local {

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use super::{CacheError, StateDirectory};
 use crate::identifiers::{ContentHash, DatasetId};
+use crate::store::{Dataset, Store};
 
 impl StateDirectory {
     /// Returns the id of the dataset that was last seen at `url`.
@@ -30,6 +31,21 @@ impl StateDirectory {
             return Ok(());
         }
         self.write_file(&self.origin_path(url), content_of(dataset, url).as_bytes())
+    }
+
+    /// Returns the datasets directly below `store` that were served from this directory. Needs no network.
+    #[must_use]
+    pub fn datasets_in(&self, store: &Store) -> Vec<Dataset> {
+        let dataset_of = |file: fs::DirEntry| {
+            let content = fs::read_to_string(file.path()).ok()?;
+            store.dataset_by_identity(content.strip_suffix('\n')?.split_once(' ')?.1)
+        };
+        fs::read_dir(self.path().join("origins"))
+            .into_iter()
+            .flatten()
+            .flatten()
+            .filter_map(dataset_of)
+            .collect()
     }
 
     fn origin_path(&self, url: &str) -> PathBuf {

@@ -92,7 +92,10 @@ impl Serve {
 fn summary(configuration: &ServeConfiguration) -> Result<String, Usage> {
     let token = configuration.http.token().map_err(|error| Usage(error.to_string()))?;
     let datasets: Vec<String> = configuration.datasets.iter().map(|url| without_secrets(url)).collect();
-    let bus = configuration.bus.as_deref().map_or("by polling the store".to_owned(), without_secrets);
+    let bus = configuration
+        .bus
+        .as_deref()
+        .map_or("by polling the store".to_owned(), |bus| format!("from {}", without_secrets(bus)));
     let ring = if configuration.ring.is_empty() {
         String::new()
     } else {

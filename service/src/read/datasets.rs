@@ -14,6 +14,7 @@ use hollowcast::environment::Environment;
 use hollowcast::state::IndexDefinition;
 use hollowcast::{Dataset, Error, ErrorKind, Store};
 use tokio::task::JoinSet;
+use tokio::time::{sleep, timeout};
 
 use super::answers::{Event, EventKind};
 use super::older::OlderVersions;
@@ -21,6 +22,8 @@ use super::{Followed, ReadError};
 
 /// Time between two searches for new datasets.
 const SEARCH: Duration = Duration::from_secs(30);
+/// If the first search fails or takes longer, the datasets of the state directory are served.
+const FIRST_SEARCH: Duration = Duration::from_secs(5);
 /// Names that the service needs for itself.
 const RESERVED: [&str; 5] = ["api", "assets", "healthz", "metrics", "readyz"];
 
@@ -153,11 +156,16 @@ impl Datasets {
     /// Returns the dataset called `name`, or the error that tells which ones there are.
     ///
     /// # Errors
-    /// [`ReadError::UnknownDataset`].
+    /// [`ReadError::UnknownDataset`], or [`ReadError::NotLoaded`] until any dataset is found.
     pub fn find(&self, name: &str) -> Result<Arc<Followed>, ReadError> {
         self.get(name).ok_or_else(|| {
             let (name, known) = (name.to_owned(), self.names().join(", "));
-            ReadError::UnknownDataset { name, known }
+            match known.is_empty() {
+                true => {
+                    ReadError::NotLoaded { dataset: name, reason: "no dataset has been found".to_owned() }
+                }
+                false => ReadError::UnknownDataset { name, known },
+            }
         })
     }
 
@@ -211,6 +219,10 @@ impl Shared {
         Ok(())
     }
 
+    fn follows(&self, dataset: &Dataset) -> bool {
+        self.followed.load().get(dataset.name()).is_some_and(|known| known.dataset().url() == dataset.url())
+    }
+
     fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
         self.tasks.lock().unwrap_or_else(PoisonError::into_inner).spawn(task);
     }
@@ -219,27 +231,21 @@ impl Shared {
 /// Follows all datasets below a path, and looks for new ones until the service ends.
 async fn add_all(shared: Weak<Shared>, store: Store) {
     let mut refused = Vec::new();
-    loop {
-        let listed = store.datasets().await;
-        let Some(shared) = shared.upgrade() else { return };
-        match listed {
-            Ok(datasets) => {
-                let is_followed = |dataset: &Dataset| {
-                    let followed = shared.followed.load();
-                    followed.get(dataset.name()).is_some_and(|known| known.dataset().url() == dataset.url())
-                };
-                for dataset in datasets.iter().filter(|dataset| !is_followed(dataset)) {
-                    if let Err(error) = shared.add(dataset)
-                        && !refused.contains(&dataset.url())
-                    {
-                        tracing::warn!(%error, "a dataset is left out");
-                        refused.push(dataset.url());
-                    }
-                }
+    let first = timeout(FIRST_SEARCH, store.datasets()).await.ok().and_then(Result::ok);
+    let mut pause = if first.is_some() { SEARCH } else { Duration::ZERO };
+    let mut found = first.or_else(|| Some(shared.upgrade()?.memory.state_directory()?.datasets_in(&store)));
+    while let Some(shared) = shared.upgrade() {
+        for dataset in found.iter().flatten().filter(|dataset| !shared.follows(dataset)) {
+            if let Err(error) = shared.add(dataset)
+                && !refused.contains(&dataset.url())
+            {
+                tracing::warn!(%error, "a dataset is left out");
+                refused.push(dataset.url());
             }
-            Err(error) => tracing::warn!(%error, "new datasets cannot be looked for"),
         }
         drop(shared);
-        tokio::time::sleep(SEARCH).await;
+        sleep(std::mem::replace(&mut pause, SEARCH)).await;
+        let report = |error: &Error| tracing::warn!(%error, "new datasets cannot be looked for");
+        found = store.datasets().await.inspect_err(report).ok();
     }
 }

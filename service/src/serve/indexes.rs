@@ -1,5 +1,7 @@
 //! The indexes in the configuration of the read service.
 
+use std::collections::HashSet;
+
 use hollowcast::state::{IndexDefinition, IndexKind};
 use serde::Deserialize;
 
@@ -35,15 +37,20 @@ impl IndexesConfiguration {
         kinds.into_iter().flat_map(|(kind, all)| all.iter().map(move |each| each.define(kind))).collect()
     }
 
-    /// Refuses an index of a dataset that none of `sources` can have.
+    /// Refuses an index of a dataset that none of `sources` can have, and one that is listed twice.
     pub(super) fn check(&self, sources: &[Source]) -> Result<(), ConfigurationError> {
+        let mut listed = HashSet::new();
         for (name, index) in self.definitions() {
+            let refused = |reason| Err(ConfigurationError::new(format!("indexes.{}", index.kind), reason));
+            if !listed.insert((name.clone(), index.name.clone())) {
+                return refused(format!("the index {} of {name} is listed twice; remove one", index.name));
+            }
             if sources.iter().all(|source| matches!(source, Source::Dataset(other) if other.name() != name)) {
                 let urls = sources.iter().map(Source::url).collect::<Vec<_>>().join(", ");
                 let reason = format!(
                     "expected the name of a followed dataset, which is the last part of its URL ({urls}), found {name}"
                 );
-                return Err(ConfigurationError::new(format!("indexes.{}", index.kind), reason));
+                return refused(reason);
             }
         }
         Ok(())

@@ -48,11 +48,13 @@ impl RefreshListener for Journal {
         let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
         let error = error.to_string();
         if last.error.as_ref() != Some(&error) {
-            tracing::warn!(
-                "{}: the refresh failed, version {} stays in use: {error}",
-                self.dataset,
-                last.version
-            );
+            let dataset = &self.dataset;
+            match last.version {
+                0 => tracing::warn!("{dataset}: the first refresh failed: {error}"),
+                version => {
+                    tracing::warn!("{dataset}: the refresh failed, version {version} stays in use: {error}")
+                }
+            }
             last.error = Some(error);
         }
     }

@@ -1,6 +1,7 @@
 //! Which datasets are followed, and how they share memory.
 
-use hollowcast::{Dataset, Store};
+use hollowcast::consumer::Memory;
+use hollowcast::{Consumer, Dataset, Store};
 
 use super::*;
 
@@ -110,4 +111,27 @@ async fn all_datasets_below_a_path_are_followed_from_version_to_version() {
     let counts = serde_json::to_string(&timeline.versions[0].types[0]).unwrap();
     assert_eq!(counts, r#"{"name":"City","records":3,"changes":{"added":1,"removed":1,"changed":1}}"#);
     assert_eq!(timeline.versions[0].writer, hollowcast::identity::user_and_host());
+}
+
+#[tokio::test]
+async fn datasets_below_a_path_are_served_after_a_restart_without_the_store() {
+    let folder = tempfile::tempdir().unwrap();
+    let (file, state) = (folder.path().join("cities.jsonl"), folder.path().join("state"));
+    std::fs::write(&file, "{\"id\":1}").unwrap();
+    let place = folder.path().join("store");
+    let store = Store::local(&place).unwrap();
+    for name in ["big cities", "deeper/towns"] {
+        let dataset = store.dataset(name).unwrap();
+        airports::publish(&dataset, &folder.path().join("producer"), "City", "id", &file).await;
+        Consumer::builder(&dataset).memory(Memory::Mapped(Some(state.clone()))).start().await.unwrap();
+    }
+    std::fs::remove_dir_all(&place).unwrap();
+    // A link to itself cannot be listed.
+    std::os::unix::fs::symlink(&place, &place).unwrap();
+    let sources = vec![Source::All(store)];
+    let datasets =
+        Datasets::start(Options { sources, state_directory: Some(state), ..Options::default() }).unwrap();
+    assert_eq!(datasets.find("big cities").err().unwrap().status().as_u16(), 503);
+    until(|| datasets.get("big cities").is_some_and(|cities| cities.current().is_ok())).await;
+    assert_eq!(datasets.names(), ["big cities"]);
 }
