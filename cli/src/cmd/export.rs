@@ -110,6 +110,7 @@ impl Export {
             self.out.as_deref().and_then(Path::extension).and_then(|extension| extension.to_str());
         Some(match (self.format(), self.format_of_out()) {
             (format, Some(named)) if format != named => "--format differs from the extension of --out",
+            _ if self.out.as_deref() == Some(Path::new("-")) => "omit --out to write to standard output",
             _ if matches!(
                 extension,
                 Some("json" | "ndjson" | "tsv" | "txt" | "xls" | "xlsx" | "gz" | "zst")

@@ -13,7 +13,7 @@ use hollowcast::{Dataset, Version};
 
 use super::fed;
 use super::holds::DEFAULT_RING;
-use super::publish::report;
+use super::publish::{report, with_holder};
 use crate::arguments::{Common, DatasetUrl, TakeoverArgs};
 use crate::bus;
 use crate::exit;
@@ -84,7 +84,10 @@ impl Rollback {
             .progress(bars());
         let (message, accept_break) = (self.message.clone(), self.accept_break);
         let options = CycleOptions { message, accept_break, ..CycleOptions::default() };
-        let mut producer = producer.start().await?;
+        let mut producer = match producer.start().await {
+            Ok(producer) => producer,
+            Err(error) => return Err(with_holder(error, dataset).await),
+        };
         let outcome = producer.rollback_with(Version(self.version), options).await;
         producer.stop().await;
         Ok(outcome?)

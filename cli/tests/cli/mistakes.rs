@@ -102,3 +102,47 @@ fn a_forgotten_key_is_asked_for_and_can_be_added_later() {
     publish(rows, &["--key", "icao", "--drop-type", "Airport"]).succeeds();
     assert_eq!(sandbox.run("get", &["EDFE"]).json()["id"], 2);
 }
+
+#[test]
+fn an_empty_or_narrow_file_among_several_is_refused() {
+    let sandbox = published(AIRPORTS);
+    let half = sandbox.file("half.csv", "icao,name,elevation\nEDDF,Frankfurt,364\n");
+    let half = half.to_str().unwrap();
+    sandbox
+        .publish("rest.csv", "icao,name\nKJFK,JFK\n", &[half])
+        .fails(3, &["rest.csv lacks the column elevation"]);
+    sandbox.publish("rest.csv", "", &[half]).fails(3, &["rest.csv is empty"]);
+    sandbox.publish("rest.csv", "", &[half, "--allow-empty"]).succeeds();
+}
+
+#[test]
+fn a_renamed_column_is_shown_with_both_names() {
+    let renamed = AIRPORTS.replace("elevation", "feet");
+    published(AIRPORTS).publish("2.csv", &renamed, &[]).fails(3, &["elevation, and have new ones: feet"]);
+}
+
+#[test]
+fn absent_keys_to_remove_get_a_warning() {
+    let deleted =
+        published(AIRPORTS).run_with_input("publish", &["--delete", "-"], "EDDF\nKJFK,Kennedy\n").succeeds();
+    assert!(deleted.stderr.contains("lacks 1 of the 2 keys to remove"), "{}", deleted.stderr);
+}
+
+#[test]
+fn a_mark_for_no_value_gets_a_warning_until_it_is_named() {
+    let (sandbox, content) = (Sandbox::new(), format!("{AIRPORTS}LFPG,NAME,NA\n"));
+    let publish = |option| {
+        sandbox.publish("1.csv", &content, &["--type=Airport", "--key=icao", option]).succeeds().stderr
+    };
+    let warning = publish("--dry-run");
+    assert!(
+        warning.contains("column elevation has mostly numbers") && warning.contains("1.csv:4"),
+        "{warning}"
+    );
+    assert!(!publish("--null=NA").contains("mostly numbers"));
+    assert_eq!(
+        sandbox.run("get", &["LFPG"]).json(),
+        json!({"icao": "LFPG", "name": "NAME", "elevation": null})
+    );
+    assert_eq!(sandbox.run("get", &["KJFK"]).json()["elevation"], 13);
+}

@@ -45,6 +45,14 @@ pub enum InputError {
         /// The files.
         files: String,
     },
+    /// A file among several has no bytes, as after a failed download.
+    #[error(
+        "{file} is empty, so the records that belong in it would be removed: create it again, or leave it out"
+    )]
+    Empty {
+        /// The file.
+        file: String,
+    },
     /// The file was written to while it was read.
     #[error("{file}: changed while it was read; publish it when it is complete")]
     Changed {

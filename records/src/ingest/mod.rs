@@ -36,6 +36,7 @@ pub use format::Format;
 pub(crate) use keys::cell_bits;
 pub use keys::{KeyParser, read_keys};
 pub use observe::observe;
+pub(crate) use observe::{joined, observe_each};
 pub(crate) use source::BYTE_ORDER_MARK;
 pub use source::Source;
 

@@ -14,15 +14,31 @@ use super::source::Source;
 ///
 /// A `Place` in the shape has the index of its file in `sources`. The shape contains all columns of a CSV file, in order, also columns without values.
 pub fn observe(sources: &[Source], bytes_read: &BytesRead<'_>) -> Result<ObjectShape, InputError> {
+    Ok(joined(observe_each(sources, bytes_read)?))
+}
+
+/// Returns the shape of the records of all `files`.
+pub(crate) fn joined(files: Vec<ObjectShape>) -> ObjectShape {
     let mut records = ObjectShape::default();
-    for (source, file) in sources.iter().zip(0..) {
+    files.into_iter().for_each(|file| records.merge(file));
+    records
+}
+
+/// Returns the shape of each file.
+pub(crate) fn observe_each(
+    sources: &[Source],
+    bytes_read: &BytesRead<'_>,
+) -> Result<Vec<ObjectShape>, InputError> {
+    let shape_of = |(source, file): (&Source, u32)| {
+        let mut records = ObjectShape::default();
         match source.format() {
             Format::JsonLines | Format::Json => observe_lines(source, file, bytes_read, &mut records)?,
             Format::Parquet => observe_lines(&source.for_types()?, file, bytes_read, &mut records)?,
             Format::Csv | Format::Tsv => observe_rows(source, file, bytes_read, &mut records)?,
         }
-    }
-    Ok(records)
+        Ok(records)
+    };
+    sources.iter().zip(0..).map(shape_of).collect()
 }
 
 fn observe_lines(
@@ -139,7 +155,7 @@ fn observe_rows(
             let place = Place { file, line };
             shape.observe(place);
             let mut cursor = 0;
-            for (column, cell) in header.columns.iter().zip(row) {
+            for (column, cell) in header.columns.iter().zip(source.cells(row)) {
                 if let Some(shape) = shape.member(&mut cursor, column, place) {
                     observe_cell(shape, cell, place).map_err(|fault| fault.within(column))?;
                 }

@@ -36,6 +36,8 @@ pub struct Source {
     format: Format,
     /// The delimiter of CSV, or two that fit equally well.
     delimiter: Result<Delimiter, [Delimiter; 2]>,
+    /// The cells of CSV that count as empty.
+    nulls: Vec<String>,
     /// Whether only the types of the values are needed.
     #[cfg_attr(not(feature = "parquet"), allow(dead_code))]
     only_types: bool,
@@ -82,6 +84,7 @@ impl Source {
             compression,
             format: Format::Csv,
             delimiter,
+            nulls: Vec::new(),
             only_types: false,
             chunk_bytes,
             written,
@@ -112,13 +115,24 @@ impl Source {
     /// Returns this source for a pass that needs only the types of the values.
     pub(super) fn for_types(&self) -> Result<Self, InputError> {
         let file = self.file.try_clone().map_err(|source| unreadable(&self.name, source))?;
-        Ok(Self { name: self.name.clone(), file, only_types: true, stops: Arc::clone(&self.stops), ..*self })
+        let (name, nulls, stops) = (self.name.clone(), self.nulls.clone(), Arc::clone(&self.stops));
+        Ok(Self { name, file, nulls, only_types: true, stops, ..*self })
     }
 
     /// Sets the delimiter of CSV. `None` keeps the recognised one.
     #[must_use]
     pub fn delimited_by(self, delimiter: Option<Delimiter>) -> Self {
         Self { delimiter: delimiter.map_or(self.delimiter, Ok), ..self }
+    }
+
+    /// Sets the cells of CSV that count as empty, such as `NA`.
+    pub(crate) fn with_nulls(self, nulls: &[String]) -> Self {
+        Self { nulls: nulls.to_vec(), ..self }
+    }
+
+    /// Returns the cells of a row of CSV. Those that stand for null are empty.
+    pub(super) fn cells<'r>(&self, row: &'r csv::ByteRecord) -> impl Iterator<Item = &'r [u8]> + Clone {
+        row.iter().map(|cell| if self.nulls.iter().any(|null| null.as_bytes() == cell) { &[] } else { cell })
     }
 
     /// Returns the delimiter of CSV. Fails if it is ambiguous.

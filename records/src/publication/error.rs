@@ -16,12 +16,22 @@ impl Classify for OptionsError {
 /// Input that would harm the dataset if it were a mistake.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum Mismatch {
-    #[error("the files of {type_name} lack these columns: {columns}; add them, or pass --allow-missing")]
+    #[error(
+        "the files of {type_name} lack these columns: {columns}; add them, or pass --allow-missing to store null, or --drop-type {type_name} to remove their fields"
+    )]
     MissingColumns { type_name: String, columns: String },
+    #[error(
+        "the files of {type_name} lack these columns: {missing}, and have new ones: {new}; restore the names, or pass --allow-missing to store null in the old fields"
+    )]
+    RenamedColumns { type_name: String, missing: String, new: String },
     #[error(
         "{type_name} has no field for these columns: {columns}; check their spelling, or pass --new-column to add them"
     )]
     NewColumns { type_name: String, columns: String },
+    #[error(
+        "{file} lacks the column {column} of the other files; add it, or pass --allow-missing to store null"
+    )]
+    NarrowFile { file: String, column: String },
     #[error("an earlier record of the merge has the key {key} too; join the two records")]
     MergedTwice { key: String },
     #[error("the schema is incompatible with the dataset; pass --accept-break to replace the schema of the dataset:{}", lines(.reasons))]

@@ -74,6 +74,8 @@ pub struct InputOptions {
     pub columns: Vec<ColumnType>,
     /// Types that the input itself declares for its columns. They apply only to new fields, and `columns` prevail.
     pub declared_columns: Vec<ColumnType>,
+    /// Cells of CSV that stand for null, besides the empty one.
+    pub nulls: Vec<String>,
     /// The schema of the files, instead of an inferred one.
     pub schema: Option<Schema>,
     /// Types to remove. A type that has files is replaced, with its fields.

@@ -7,7 +7,7 @@ use hollowcast::Result;
 use hollowcast::producer::{ChangeWriter, CycleOptions, CycleOutcome, DryRun, Producer, Standby, Writer};
 use hollowcast::progress::Progress;
 use hollowcast::schema::Schema;
-use hollowcast::state::Table;
+use hollowcast::state::{State, Table};
 use hollowcast::wire::{StructReader, key_text};
 
 use super::error::Mismatch;
@@ -37,11 +37,11 @@ impl Records {
     pub async fn publish(
         &self,
         producer: &mut Producer,
-        mut options: CycleOptions,
+        options: CycleOptions,
         progress: &dyn Progress,
     ) -> Result<CycleOutcome> {
         producer.set_schema(self.schema.clone());
-        options.drop_types.extend_from_slice(&self.options.drop_types);
+        let options = self.cycle_options(options)?;
         match self.options.content {
             Content::Complete => {
                 producer.cycle_with(options, |writer| self.state_all(writer, progress)).await
@@ -57,15 +57,38 @@ impl Records {
     pub async fn dry_run(
         &self,
         standby: &mut Standby,
-        mut options: CycleOptions,
+        options: CycleOptions,
         progress: &dyn Progress,
     ) -> Result<DryRun> {
         standby.set_schema(self.schema.clone());
-        options.drop_types.extend_from_slice(&self.options.drop_types);
+        let options = self.cycle_options(options)?;
         match self.options.content {
             Content::Complete => standby.dry_run(options, |writer| self.state_all(writer, progress)).await,
             _ => standby.dry_run_incremental(options, |writer| self.state_changes(writer, progress)).await,
         }
+    }
+
+    /// Describes the keys to remove that `state` does not have, which mostly means that their file has the wrong format.
+    pub fn absent_keys(&self, state: &State) -> impl Iterator<Item = String> {
+        self.types.iter().filter_map(|TypeInput { name, deletes, .. }| {
+            let table = state.table(name)?;
+            let mut absent = deletes.iter().filter(|key| table.get_bytes(key).is_none());
+            let first = key_text(table.keys().kinds(), absent.next()?);
+            Some(format!(
+                "{name} lacks {} of the {} keys to remove, such as `{first}`",
+                absent.count() + 1,
+                deletes.len()
+            ))
+        })
+    }
+
+    /// Checks the files against the options of a cycle, and adds the types to drop.
+    fn cycle_options(&self, mut options: CycleOptions) -> Result<CycleOptions> {
+        if self.options.content == Content::Complete && !options.allow_empty {
+            self.types.iter().try_for_each(TypeInput::refuse_empty_part)?;
+        }
+        options.drop_types.extend_from_slice(&self.options.drop_types);
+        Ok(options)
     }
 
     /// States all records of the types that have files.

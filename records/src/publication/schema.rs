@@ -1,7 +1,11 @@
 //! The schema of the next version: the known schema, extended by the types and columns of the files.
 
+use std::collections::BTreeSet;
+
 use hollowcast::progress::Progress;
-use hollowcast::schema::infer::{Inference, InferenceOptions, ObjectShape, Observed, conform, infer_with};
+use hollowcast::schema::infer::{
+    Inference, InferenceOptions, Member, ObjectShape, Observed, conform, infer_with,
+};
 use hollowcast::schema::{DeclaredType, Field, Schema, Type};
 use hollowcast::{Error, ErrorKind, Result};
 
@@ -10,7 +14,7 @@ use super::key_advice::key_advice;
 use super::summary::summary;
 use super::types::TypeInput;
 use super::{ColumnType, Content, InputOptions, OptionsError, reading};
-use crate::ingest::{InputError, observe};
+use crate::ingest::{Format, InputError, joined, observe_each};
 
 /// Finds the schema for input files.
 pub(super) struct SchemaSearch<'s> {
@@ -52,8 +56,12 @@ impl SchemaSearch<'_> {
     fn observe(&self) -> Result<Vec<(&TypeInput, ObjectShape)>> {
         let bytes_read = reading("inspecting the files", self.types, self.progress)?;
         let inputs = self.types.iter().filter(|input| !input.sources.is_empty());
-        let shapes = inputs.map(|input| Ok((input, observe(&input.sources, &bytes_read)?)));
-        let shapes = shapes.collect::<Result<Vec<_>, InputError>>()?;
+        let shapes = inputs.map(|input| {
+            let files = observe_each(&input.sources, &bytes_read)?;
+            self.refuse_narrow_file(input, &files)?;
+            Ok((input, joined(files)))
+        });
+        let shapes = shapes.collect::<Result<Vec<_>>>()?;
         let is_unused =
             |given: &&ColumnType| !shapes.iter().any(|(input, records)| given.is_in(&input.name, records));
         if let Some(ColumnType { column, .. }) = self.options.columns.iter().find(is_unused) {
@@ -62,6 +70,23 @@ impl SchemaSearch<'_> {
             return Err(OptionsError(problem).into());
         }
         Ok(shapes)
+    }
+
+    /// Refuses a table that lacks a column of another file of its type. JSON may omit nulls.
+    fn refuse_narrow_file(&self, input: &TypeInput, files: &[ObjectShape]) -> Result<(), Mismatch> {
+        if self.options.allow_missing || self.options.content != Content::Complete {
+            return Ok(());
+        }
+        let all: BTreeSet<_> =
+            files.iter().flat_map(ObjectShape::members).map(|column| &column.name).collect();
+        for (source, file) in input.sources.iter().zip(files) {
+            let own = file.members().iter().map(|column| &column.name).collect();
+            let is_table = file.side.seen() && !matches!(source.format(), Format::Json | Format::JsonLines);
+            if is_table && let Some(&column) = all.difference(&own).next() {
+                return Err(Mismatch::NarrowFile { file: source.name().to_owned(), column: column.clone() });
+            }
+        }
+        Ok(())
     }
 
     /// Extends `schema` by the types and columns of the files.
@@ -80,6 +105,12 @@ impl SchemaSearch<'_> {
             } else if is_new || !records.members().is_empty() {
                 let inference = self.infer(input, records, schema.as_ref())?;
                 self.report(&input.name, &inference);
+                let is_new_field = |column: &&Member| is_new || inference.new_columns.contains(&column.name);
+                records
+                    .members()
+                    .iter()
+                    .filter(is_new_field)
+                    .for_each(|column| self.report_stray_text(input, column));
                 new_types.extend(is_new.then_some(&input.name));
                 widened.extend(inference.widened_columns.first().map(|_| input.name.clone()));
                 schema = Some(inference.schema);
@@ -101,7 +132,7 @@ impl SchemaSearch<'_> {
         let observed = Observed { type_name: &input.name, key: &input.key, records, files: &files };
         let missing = conform(&observed, schema)?;
         // A file without records may have no columns.
-        if records.members().is_empty() { Ok(()) } else { self.refuse_missing(input, &missing) }
+        if records.members().is_empty() { Ok(()) } else { self.refuse_missing(input, &missing, &[]) }
     }
 
     fn infer(&self, input: &TypeInput, records: &ObjectShape, schema: Option<&Schema>) -> Result<Inference> {
@@ -120,7 +151,7 @@ impl SchemaSearch<'_> {
         let inference = infer_with(&observed, schema, &InferenceOptions { columns, widen: *widen })?;
         self.refuse_forgotten_key(input, &inference.schema)?;
         self.refuse_new(input, &inference.new_columns)?;
-        self.refuse_missing(input, &inference.missing_columns)?;
+        self.refuse_missing(input, &inference.missing_columns, &inference.new_columns)?;
         Ok(inference)
     }
 
@@ -155,6 +186,20 @@ impl SchemaSearch<'_> {
         }
     }
 
+    /// Warns of a CSV column that becomes text although most of its cells are numbers.
+    fn report_stray_text(&self, input: &TypeInput, Member { name, shape, .. }: &Member) {
+        let is_given = self.options.columns.iter().any(|given| given.column == *name);
+        if shape.cells
+            && !is_given
+            && (1..shape.integer.count + shape.float.count).contains(&shape.text.count)
+        {
+            let (file, line) = (input.sources[shape.text.first.file as usize].name(), shape.text.first.line);
+            (self.notice)(&format!(
+                "column {name} has mostly numbers, but is Text because of {file}:{line}; if that cell stands for no value, name it with --null"
+            ));
+        }
+    }
+
     fn refuse_forgotten_key(&self, input: &TypeInput, schema: &Schema) -> Result<()> {
         let is_stored = self.stored.is_some_and(|stored| stored.find_type(&input.name).is_some());
         if is_stored || self.options.no_key || !input.key.is_empty() {
@@ -174,11 +219,15 @@ impl SchemaSearch<'_> {
     }
 
     /// Refuses complete files that lack columns. Changes are checked record by record, when they are encoded.
-    fn refuse_missing(&self, input: &TypeInput, missing: &[String]) -> Result<()> {
+    fn refuse_missing(&self, input: &TypeInput, missing: &[String], new: &[String]) -> Result<()> {
         if missing.is_empty() || self.options.allow_missing || self.options.content != Content::Complete {
             return Ok(());
         }
-        Err(Mismatch::MissingColumns { type_name: input.name.clone(), columns: missing.join(", ") }.into())
+        let (type_name, missing) = (input.name.clone(), missing.join(", "));
+        match new {
+            [] => Err(Mismatch::MissingColumns { type_name, columns: missing }.into()),
+            _ => Err(Mismatch::RenamedColumns { type_name, missing, new: new.join(", ") }.into()),
+        }
     }
 }
 

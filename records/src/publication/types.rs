@@ -6,7 +6,7 @@ use hollowcast::Result;
 use hollowcast::schema::{Schema, TypeIndex};
 
 use super::{Input, InputOptions, OptionsError};
-use crate::ingest::{KeyParser, Source, read_keys};
+use crate::ingest::{InputError, KeyParser, Source, read_keys};
 
 /// The input files of a type.
 #[derive(Debug, Default)]
@@ -34,7 +34,8 @@ impl TypeInput {
         let has_unused_type = options.type_name.is_some() && names.all(Option::is_some);
         let mut types = Vec::new();
         for source in input.sources {
-            of_type(source.type_name, options, known, &mut types)?.sources.push(source.value);
+            let input = of_type(source.type_name, options, known, &mut types)?;
+            input.sources.push(source.value.with_nulls(&options.nulls));
         }
         for delete in input.deletes {
             of_type(delete.type_name, options, known, &mut types)?.delete_files.push(delete.value);
@@ -51,6 +52,15 @@ impl TypeInput {
     pub(super) fn index_in(&self, schema: &Schema) -> Result<TypeIndex> {
         let unknown = || OptionsError(format!("the dataset has no type {}", self.name));
         Ok(schema.find_type(&self.name).ok_or_else(unknown)?)
+    }
+
+    /// Refuses an empty file among several. The producer refuses a type that is empty as a whole.
+    pub(super) fn refuse_empty_part(&self) -> Result<(), InputError> {
+        let empty = self.sources.iter().find(|source| source.size().is_ok_and(|size| size == 0));
+        match empty {
+            Some(empty) if self.sources.len() > 1 => Err(InputError::Empty { file: empty.name().to_owned() }),
+            _ => Ok(()),
+        }
     }
 
     /// Reads the keys to remove.

@@ -79,6 +79,8 @@ pub struct SourceConfiguration {
     /// The delimiter of CSV; none to recognise it.
     #[serde(deserialize_with = "optional")]
     pub delimiter: Option<Delimiter>,
+    /// Cells of CSV that stand for null.
+    pub nulls: Vec<String>,
     /// Whether columns may be missing.
     pub allow_missing: bool,
     /// Whether files are published when they change.

@@ -117,7 +117,9 @@ impl FileSource {
 
 /// Returns the files that match a path or a pattern. If there are none, the pattern itself, which is reported as a missing file.
 fn matches(path: &Path) -> Vec<PathBuf> {
-    let found = path.to_str().and_then(|pattern| glob::glob(pattern).ok());
+    // As in a shell. Hidden files are mostly those of editors and unfinished copies.
+    let options = glob::MatchOptions { require_literal_leading_dot: true, ..glob::MatchOptions::new() };
+    let found = path.to_str().and_then(|pattern| glob::glob_with(pattern, options).ok());
     let found: Vec<PathBuf> = found.into_iter().flatten().filter_map(Result::ok).collect();
     if found.is_empty() { vec![path.to_owned()] } else { found }
 }
@@ -155,6 +157,7 @@ mod tests {
         let mut source = FileSource::new(&configuration);
         write("a.csv", "id\n1\n");
         write("b.txt", "");
+        write("._a.csv", "");
         assert_eq!(ready(&mut source).await.as_deref(), Some("a.csv"));
         assert_eq!(ready(&mut source).await, None);
 

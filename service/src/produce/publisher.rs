@@ -37,6 +37,7 @@ impl<'s> Publisher<'s> {
             no_key: source.no_key,
             new_type: source.new_type,
             columns: source.columns.clone(),
+            nulls: source.nulls.clone(),
             widen: source.widen,
             allow_missing: source.allow_missing,
             ..InputOptions::default()
@@ -48,10 +49,13 @@ impl<'s> Publisher<'s> {
     pub(super) async fn publish(
         &self,
         producer: &mut Producer,
-        input: SourceInput,
+        input: Result<SourceInput, Error>,
     ) -> Result<CycleOutcome, Failure> {
+        let input = input.map_err(|error| self.unpublished(error))?;
         let stored = (!producer.version().is_none()).then(|| &**producer.state().schema());
-        let records = input.files.prepare(&self.options, stored, &(), &|text| tracing::info!("{text}"));
+        let records = input
+            .files
+            .prepare(&self.options, stored, &(), &|text| tracing::info!("{}", with_settings(text)));
         let records = records.map_err(|error| self.unprepared(error))?;
         let message = if self.message.is_empty() { input.name } else { self.message.to_owned() };
         let options = CycleOptions { message, ..CycleOptions::default() };
@@ -74,9 +78,10 @@ impl<'s> Publisher<'s> {
         }
     }
 
-    /// Classifies an error of a cycle.
+    /// Classifies an error of the source or of a cycle.
     fn unpublished(&self, error: Error) -> Failure {
-        let is_in_content = error.downcast_ref::<ProducerError>().is_some();
+        let is_in_content =
+            error.downcast_ref().is_some_and(|error| !matches!(error, ProducerError::LogGone { .. }));
         let has_failed_check = error.downcast_ref().and_then(ProducerError::findings).is_some();
         match error.kind() {
             ErrorKind::Fenced => {
@@ -92,7 +97,7 @@ impl<'s> Publisher<'s> {
 }
 
 /// Options of `hollowcast publish`, with the settings of the service that have the same effect.
-const SETTINGS: [(&str, &str); 10] = [
+const SETTINGS: [(&str, &str); 11] = [
     ("--type", "source.type"),
     ("--key", "source.key"),
     ("--no-key", "source.no_key"),
@@ -100,6 +105,7 @@ const SETTINGS: [(&str, &str); 10] = [
     ("--column", "source.columns"),
     ("--format", "source.format"),
     ("--delimiter", "source.delimiter"),
+    ("--null", "source.nulls"),
     ("--widen", "source.widen"),
     ("--allow-missing", "source.allow_missing"),
     ("--allow-shrink", "checks.allow_shrink"),
@@ -109,12 +115,19 @@ const SETTINGS: [(&str, &str); 10] = [
 const ONLY_BY_HAND: [&str; 4] = ["--schema", "--accept-break", "--allow-empty", "--drop-type"];
 
 /// Names the settings of the service instead of the options of `hollowcast publish`.
-fn in_settings(error: &Error) -> Error {
-    let mut text = SETTINGS.iter().fold(error.to_string(), |text, (option, setting)| {
+fn with_settings(text: &str) -> String {
+    SETTINGS.iter().fold(text.to_owned(), |text, (option, setting)| {
         text.replace(&format!("pass {option}"), &format!("set {setting}")).replace(option, setting)
-    });
+    })
+}
+
+/// Adapts the advice in an error to the service.
+fn in_settings(error: &Error) -> Error {
+    let mut text = with_settings(&error.to_string());
     if let Some(option) = ONLY_BY_HAND.iter().find(|option| text.contains(*option)) {
-        text += &format!(" (run `hollowcast publish --take-over` once with {option})");
+        text += &format!(
+            " (only if the source is right: run `hollowcast publish --take-over` once with {option})"
+        );
     }
     Error::new(error.kind(), text)
 }

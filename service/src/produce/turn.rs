@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use hollowcast::log::LogEntry;
 use hollowcast::producer::{CycleOutcome, Producer, Standby};
 use hollowcast::{Error, ErrorKind, Version};
 use tokio::time::sleep;
@@ -48,10 +49,7 @@ impl<'s> Turn<'s> {
         let publisher = Publisher::new(&self.service.configuration, self.shutdown);
         let mut outage = Outage::new("publishing", &self.service.dataset);
         while let Ok(input) = self.next_input().await {
-            let result = match input {
-                Ok(input) => publisher.publish(&mut self.producer, input).await,
-                Err(error) => Err(Failure::Failed(error)),
-            };
+            let result = publisher.publish(&mut self.producer, input).await;
             self.is_current = result.is_ok();
             self.service.metrics.ended(&result, self.producer.state());
             if let Err(Failure::Invalid(error)) = &result {
@@ -62,6 +60,7 @@ impl<'s> Turn<'s> {
                 Ok(outcome) => {
                     outage.ends();
                     report(&outcome);
+                    report_hold(self.producer.entry());
                 }
                 Err(Failure::Invalid(error) | Failure::Refused(error)) => {
                     outage.ends();
@@ -130,5 +129,12 @@ fn report(outcome: &CycleOutcome) {
             });
             tracing::info!("published version {}{}", publication.version, types.collect::<String>());
         }
+    }
+}
+
+fn report_hold(entry: &LogEntry) {
+    let version = entry.target("").version();
+    if version != entry.latest_version() {
+        tracing::info!("consumers stay at version {version}; `hollowcast rollout status` tells why");
     }
 }

@@ -9,7 +9,7 @@ use anyhow::Result;
 use clap::builder::{OsStringValueParser, TypedValueParser};
 use clap::{ArgGroup, Args};
 use hollowcast::producer::{CycleOptions, Standby};
-use hollowcast::schema::Schema;
+use hollowcast::{Schema, State};
 use hollowcast_records::ingest::{Delimiter, Format, Source};
 use hollowcast_records::publication::{ColumnType, Content, Input, InputOptions, TypedKey, TypedPath};
 
@@ -19,7 +19,7 @@ use crate::output::message;
 use crate::progress::bars;
 use crate::schema_file::read_schema;
 pub(super) use report::report;
-pub(super) use version::{Draft, VersionArgs, name_and_value};
+pub(super) use version::{Draft, VersionArgs, name_and_value, with_holder};
 
 /// Publish files as the next version
 ///
@@ -91,7 +91,8 @@ pub struct Publish {
     new_type: bool,
     /// Remove a type with its records; can be repeated
     ///
-    /// Together with a file of this type, it replaces the type: its fields are inferred again, and --key may change its key.
+    /// Together with a file of this type, it replaces the type: its fields are inferred again, and --key may change its key. Columns of CSV that were text stay
+    /// text, unless --column names another type.
     #[arg(long, value_name = "TYPE")]
     drop_type: Vec<String>,
     /// Schema file: Cap'n Proto text, or the output of `capnp compile -o-`; `-` for standard input
@@ -113,7 +114,7 @@ pub struct Publish {
     /// Allow --upsert and --merge to add columns to a type
     #[arg(long)]
     new_column: bool,
-    /// Keys to remove, one per line; `-` for standard input
+    /// Keys to remove after all other changes, one per line; `-` for standard input
     #[arg(long, value_name = "[TYPE=]FILE", value_parser = typed_path())]
     delete: Vec<TypedPath>,
     /// Format of the files [default: detected from their names and content]
@@ -122,6 +123,9 @@ pub struct Publish {
     /// Character between the cells of CSV, or `tab` [default: a comma, semicolon, tab or | is detected]
     #[arg(long, value_name = "CHARACTER")]
     delimiter: Option<Delimiter>,
+    /// A cell of CSV that stands for null in all columns, such as NA or '\N'; can be repeated
+    #[arg(long, value_name = "CELL")]
+    null: Vec<String>,
     /// Allow files without all columns of the dataset; missing values become null or the default
     #[arg(long)]
     allow_missing: bool,
@@ -156,8 +160,12 @@ impl Publish {
         let (dataset, options) = (self.dataset.open(common)?, self.input_options(given));
         let producer = self.version.producer(&dataset, options.content, common)?;
         let mut standby = producer.break_if_unreadable(self.accept_break).stand_by()?;
-        let stored = self.stored_schema(&mut standby).await?;
-        let records = self.input()?.prepare(&options, stored.as_ref(), &*bars(), &|text| message(text))?;
+        let newest = self.newest(&mut standby).await?;
+        let stored = newest.map(|newest| &**newest.schema());
+        let records = self.input()?.prepare(&options, stored, &*bars(), &|text| message(text))?;
+        for absent in newest.iter().flat_map(|newest| records.absent_keys(newest)) {
+            message(format_args!("warning: {absent}; --delete expects one plain key on each line"));
+        }
         let is_partial = !matches!(options.content, Content::Complete);
         let Self { allow_empty, accept_break, .. } = *self;
         let options = CycleOptions { allow_empty, accept_break, ..self.version.cycle_options()? };
@@ -181,13 +189,11 @@ impl Publish {
         Ok(())
     }
 
-    /// Returns the schema of the newest version, or `None` if there is no version.
-    async fn stored_schema(&self, standby: &mut Standby) -> Result<Option<Schema>> {
+    /// Returns the newest version, or `None` if there is no version.
+    async fn newest<'s>(&self, standby: &'s mut Standby) -> Result<Option<&'s State>> {
         match standby.newest().await {
             Ok(None) => Ok(None),
-            Ok(Some(newest)) => {
-                self.version.refuse_fed(newest).map(|()| Some(Schema::clone(newest.schema())))
-            }
+            Ok(Some(newest)) => self.version.refuse_fed(newest).map(|()| Some(&**newest)),
             Err(error) if self.accept_break && error.is_loss() => {
                 message(format_args!(
                     "the newest version cannot be read: {error}\naccepting a break: publishing without it"
@@ -225,6 +231,7 @@ impl Publish {
             no_key: self.no_key,
             columns: self.column.clone(),
             declared_columns: Vec::new(),
+            nulls: self.null.clone(),
             schema,
             drop_types: self.drop_type.clone(),
             new_type: self.new_type,

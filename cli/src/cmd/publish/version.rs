@@ -130,7 +130,7 @@ impl VersionArgs {
 }
 
 /// Adds the name of a live producer to the error about it, if the log still shows the name.
-async fn with_holder(error: hollowcast::Error, dataset: &Dataset) -> anyhow::Error {
+pub(in crate::cmd) async fn with_holder(error: hollowcast::Error, dataset: &Dataset) -> anyhow::Error {
     if !matches!(error.downcast_ref(), Some(LogError::Live { .. })) {
         return error.into();
     }

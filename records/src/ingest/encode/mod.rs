@@ -167,8 +167,8 @@ fn encode_rows<'t>(
     let work = |encoder: &mut RecordEncoder<'t>, chunk: &Chunk| {
         let mut batch = Batch::default();
         header.for_each_row(source, chunk, |line, row| {
-            let cells = row
-                .iter()
+            let cells = source
+                .cells(row)
                 .zip(&header.columns)
                 .map(|(cell, column)| utf8(cell).map_err(|fault| fault.within(column)));
             give(&mut batch, line, encoder.row(&columns, cells)?)
