@@ -15,7 +15,7 @@ def names(given: Names) -> list[str]:
 def location(url: Path, storage_options: Mapping[str, str] | None, state_dir: Path | None) -> dict[str, Any]:
     state_dir = state_dir or os.environ.get("HOLLOWCAST_STATE_DIR")
     return {
-        "url": url,
+        "url": os.path.expanduser(url),
         "storage_options": dict(storage_options or {}),
-        "state_dir": os.path.abspath(state_dir) if state_dir else None,
+        "state_dir": os.path.abspath(os.path.expanduser(state_dir)) if state_dir else None,
     }

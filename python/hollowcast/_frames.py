@@ -3,12 +3,13 @@
 import json
 import sys
 from collections.abc import Iterable, Iterator
-from itertools import islice
+from itertools import count, islice
 from typing import Any, Protocol, TypeAlias
 
 from ._table import Record
 
 _RECORDS_PER_WRITE = 1024
+_ENCODER = json.JSONEncoder(allow_nan=False)
 
 
 class ArrowStream(Protocol):
@@ -41,11 +42,15 @@ def _without_null(polars: Any, kind: Any) -> Any:
 
 
 def _json_lines(records: Iterator[object]) -> Iterator[bytes]:
-    encode = json.JSONEncoder(allow_nan=False).encode
-    while some := list(islice(records, _RECORDS_PER_WRITE)):
-        for record in some:
-            if not isinstance(record, dict):
-                raise TypeError(
-                    f"expected a data frame or a dict for each record, found {type(record).__name__}"
-                )
-        yield "".join(f"{encode(record)}\n" for record in some).encode()
+    lines = map(_json_line, count(1), records)
+    while some := "".join(islice(lines, _RECORDS_PER_WRITE)):
+        yield some.encode()
+
+
+def _json_line(number: int, record: object) -> str:
+    if not isinstance(record, dict):
+        raise TypeError(f"expected a data frame or a dict for each record, found {type(record).__name__}")
+    try:
+        return f"{_ENCODER.encode(record)}\n"
+    except (TypeError, ValueError) as error:
+        raise type(error)(f"frame:{number}: {error}; pass a data frame for dates, decimals and NaN") from None

@@ -47,7 +47,7 @@ def publish(
     type: str | None = None,
     mode: Literal["replace", "upsert", "merge"] = "replace",
     message: str = "",
-    tags: Mapping[str, str] | None = None,
+    tags: Mapping[str, object] | None = None,
     plan: str | None = None,
     columns: Mapping[str, str] | None = None,
     drop_types: Names = (),
@@ -69,6 +69,9 @@ def publish(
 
     A version is published as a whole or not at all, also after Ctrl-C. Types without a frame do not change.
 
+    Dates become text such as `2026-03-04`, and timestamps such as `2026-03-04T00:00:00`. Keys and filters
+    compare that text, so convert days in pandas with `.dt.date` first.
+
     Args:
         url: As for `open`, like `storage_options` and `state_dir`.
         frame: A table of pandas, Polars, DuckDB, pyarrow or any other library with the Arrow C interface, or
@@ -79,7 +82,7 @@ def publish(
         mode: `"replace"` removes the records that the frame lacks. `"upsert"` keeps them, and `"merge"` also
             keeps the fields that the frame lacks.
         message: Why the version is published; `hollowcast versions` shows it.
-        tags: Stored with the version.
+        tags: Stored with the version, as text.
         plan: Releases the version ring by ring, such as `"canary:10m,10%:20m,100%"`, which needs a running
             controller; `"100%"` releases it at once. Default: the policy of the dataset.
         columns: Types of fields instead of those of the frame: `{"price": "Float64", "zip": "Text"}`.
@@ -108,7 +111,7 @@ def publish(
         "keys": [(name, names(fields)) for name, fields in _by_type(key or {})],
         "mode": mode,
         "message": message,
-        "tags": dict(tags or {}),
+        "tags": {name: str(value) for name, value in (tags or {}).items()},
         "plan": plan,
         "columns": _assignments(columns),
         "drop_types": names(drop_types),

@@ -58,6 +58,8 @@ class Table:
 
     def get_many(self, keys: Iterable[Key]) -> list[Record | None]:
         """Returns the record or `None` for each key, all from the same version."""
+        if isinstance(keys, str | bytes):
+            raise TypeError(f"expected several keys, found {keys!r}: pass a list, or call `get`")
         get, name = self._read().get, self.name
         return [get(name, key) for key in keys]
 

@@ -47,7 +47,7 @@ impl Frame {
     }
 
     fn append(&mut self, rows: &StructArray, interrupt: &Interrupt) -> Result<()> {
-        let write = writer(rows, "", &mut self.column_types).map_err(Failure::invalid)?;
+        let write = writer(rows, None, "", &mut self.column_types).map_err(Failure::invalid)?;
         let chunk = |first: &usize| {
             let mut lines = Vec::new();
             for row in (*first..rows.len()).take(CHUNK_ROWS) {

@@ -23,11 +23,12 @@ const MILLISECONDS_PER_DAY: i64 = 86_400_000;
 /// Returns the writer of the column at `path`, and adds the types in it to `types`. The path of the records is empty.
 pub(crate) fn writer<'a>(
     array: &'a dyn Array,
+    extension: Option<&str>,
     path: &str,
     types: &mut ColumnTypes,
 ) -> Result<Writer<'a>, String> {
     let nulls = array.logical_nulls();
-    let mut elements = |values| writer(values, &format!("{path}[]"), types);
+    let mut elements = |values| writer(values, None, &format!("{path}[]"), types);
     let write: Writer<'a> = match array.data_type() {
         DataType::Null => Box::new(|_, _| unreachable!("all values are null")),
         DataType::Struct(_) => object(array.as_struct(), path, types)?,
@@ -49,12 +50,12 @@ pub(crate) fn writer<'a>(
         DataType::Dictionary(..) => {
             let array = array.as_any_dictionary();
             let keys = if array.values().is_empty() { Vec::new() } else { array.normalized_keys() };
-            let write = writer(array.values(), path, types)?;
+            let write = writer(array.values(), extension, path, types)?;
             Box::new(move |at, out| write(keys[at], out))
         }
         other => {
             let (value_type, meaning, read) =
-                scalars(array).ok_or_else(|| unsupported(path, format!("the type {other}")))?;
+                scalars(array, extension).ok_or_else(|| unsupported(path, format!("the type {other}")))?;
             let path = path.to_owned();
             types.insert(path.clone(), value_type);
             Box::new(move |at, out| meaning.write(read(at), out).map_err(|found| unsupported(&path, found)))
@@ -76,10 +77,12 @@ fn unsupported(path: &str, found: String) -> String {
 
 fn object<'a>(array: &'a StructArray, path: &str, types: &mut ColumnTypes) -> Result<Writer<'a>, String> {
     let mut members = Vec::new();
-    for (name, column) in array.column_names().into_iter().zip(array.columns()) {
+    for (field, column) in array.fields().iter().zip(array.columns()) {
+        let name = field.name().as_str();
         let comma = if members.is_empty() { "" } else { "," };
         let path = if path.is_empty() { name.to_owned() } else { format!("{path}.{name}") };
-        members.push((format!("{comma}{}:", serde_json::Value::from(name)), writer(column, &path, types)?));
+        let write = writer(column, field.extension_type_name(), &path, types)?;
+        members.push((format!("{comma}{}:", serde_json::Value::from(name)), write));
     }
     Ok(Box::new(move |at, out| {
         out.push(b'{');
@@ -109,7 +112,7 @@ fn between(offsets: &[impl ArrowNativeType]) -> impl Fn(usize) -> Range<usize> {
 }
 
 /// Returns the type of a new field for the values of an array, their meaning, and their reader.
-fn scalars(array: &dyn Array) -> Option<(DeclaredType, Meaning, Reader<'_>)> {
+fn scalars<'a>(array: &'a dyn Array, extension: Option<&str>) -> Option<(DeclaredType, Meaning, Reader<'a>)> {
     let plain = |value_type, read| (value_type, Meaning::Plain, read);
     let text = |meaning, read| (Type::Text, meaning, read);
     let decimal = |scale: i8, read| {
@@ -131,6 +134,9 @@ fn scalars(array: &dyn Array) -> Option<(DeclaredType, Meaning, Reader<'_>)> {
         DataType::Binary => plain(Type::Data, bytes(|at| array.as_binary::<i32>().value(at))),
         DataType::LargeBinary => plain(Type::Data, bytes(|at| array.as_binary::<i64>().value(at))),
         DataType::BinaryView => plain(Type::Data, bytes(|at| array.as_binary_view().value(at))),
+        DataType::FixedSizeBinary(16) if extension == Some("arrow.uuid") => {
+            text(Meaning::Uuid, bytes(|at| array.as_fixed_size_binary().value(at)))
+        }
         DataType::FixedSizeBinary(_) => plain(Type::Data, bytes(|at| array.as_fixed_size_binary().value(at))),
         DataType::Utf8 => text(Meaning::Text, bytes(|at| array.as_string::<i32>().value(at).as_bytes())),
         DataType::LargeUtf8 => text(Meaning::Text, bytes(|at| array.as_string::<i64>().value(at).as_bytes())),

@@ -3,6 +3,7 @@
 import datetime as dt
 import math
 import re
+import uuid
 from decimal import Decimal
 
 import duckdb
@@ -159,9 +160,17 @@ def test_a_refusal_names_its_remedy(publish_items, rows, options, advice, remedy
     assert (result.version, result.published) == (2, True)
 
 
+def test_a_uuid_becomes_text():
+    key = uuid.uuid4()
+    publish("items", pa.table({"id": pa.array([key.bytes], pa.uuid())}), key="id")
+    assert list(hollowcast.open("items")["Item"]) == [str(key)]
+
+
 def test_bad_frames_publish_nothing():
     with refused("frame:2"):
         publish("items", pa.table({"id": [1, None]}), key="id")
+    with pytest.raises(Exception, match=r"frame:2: .* pass a data frame"):
+        publish("items", [{"id": 1}, {"id": dt.date(2026, 3, 4)}], key="id")
     with refused("column wait has the type Duration"):
         publish("items", pa.table({"id": [1], "wait": [dt.timedelta(1)]}), key="id")
     with refused("which a Float64 would round"):
