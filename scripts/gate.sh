@@ -14,6 +14,11 @@ step() {
     echo "== passed: $name, $((SECONDS - begun)) s"
 }
 
+# Tests create and delete so many small files that some take ten times as long on a disk. Some run programs from there.
+if [ -z "${TMPDIR:-}" ] && [ "$(findmnt --bytes --noheadings --first-only --output AVAIL --options +rw,nonoexec /dev/shm 2>/dev/null || echo 0)" -gt $((4 << 30)) ]; then
+    TMPDIR=$(mktemp -d -p /dev/shm) && export TMPDIR && trap 'rm -rf "$TMPDIR"' EXIT
+fi
+
 export RUSTDOCFLAGS="-D warnings"
 step "format" cargo fmt --all --check
 step "lints" cargo clippy --workspace --all-targets --locked --quiet -- -D warnings

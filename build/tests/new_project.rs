@@ -33,15 +33,13 @@ impl Project {
         for (name, text) in readme_files() {
             project.write(&name, &text);
         }
-        let repository = |name: &str| fs::read_to_string(Path::new(REPOSITORY).join(name)).unwrap();
-        // With the same versions and profiles, most dependencies are those that were built for the tests of the repository.
-        project.write("Cargo.lock", &repository("Cargo.lock"));
-        let workspace = repository("Cargo.toml");
-        let profiles = &workspace[workspace.find("[profile.").unwrap()..];
+        // With the same versions and profile, many dependencies are those that were built for the tests of the repository.
+        project.write("Cargo.lock", include_str!("../../Cargo.lock"));
+        let profile = "[profile.dev]\ndebug = false\nlto = \"off\"\n";
         let dependencies = project.read("Cargo.toml");
         let dependencies = dependencies.replace("../hollowcast", REPOSITORY);
         let manifest = format!(
-            "[package]\nname = \"hollowcast-example\"\nedition = \"2024\"\n\n{dependencies}\n{profiles}"
+            "[package]\nname = \"hollowcast-example\"\nedition = \"2024\"\n\n{dependencies}\n{profile}"
         );
         project.write("Cargo.toml", &manifest);
         // Takes the place of an installed `capnp`.

@@ -44,6 +44,7 @@ use object_store::{ObjectMeta, ObjectStoreExt};
 
 use hollowcast::consumer::{CompactionThresholds, Memory, PollOptions};
 use hollowcast::producer::{ChangedRecords, CycleOptions, CycleOutcome};
+use hollowcast::store::RetryOptions;
 use hollowcast::{Consumer, Dataset, Operator, Producer, Schema, Store, Version};
 
 use collector::Collector;
@@ -126,7 +127,9 @@ impl Scenario {
         expected.add_cycle(&outcome, started, warehouse.take_changed());
 
         let network = Arc::new(UnreliableStore::new(Arc::clone(store.client())));
-        let remote = Store::new(store.url(), network.clone()).dataset("stock")?;
+        // The outage lasts until the consumers give up.
+        let retries = RetryOptions { limit: Duration::from_secs(5), ..RetryOptions::default() };
+        let remote = Store::new(store.url(), network.clone()).dataset("stock")?.with_retries(retries);
         let mut consumers = Vec::new();
         for _ in 0..CONSUMERS {
             let started = Instant::now();
