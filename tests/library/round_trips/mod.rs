@@ -4,7 +4,7 @@ mod publishing;
 mod reading;
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::LocalBoxFuture;
@@ -12,8 +12,9 @@ use hollowcast::consumer::Memory;
 use hollowcast::{Dataset, Store};
 use object_store::memory::InMemory;
 use object_store::throttle::{ThrottleConfig, ThrottledStore};
+use tokio::time::Instant;
 
-/// The time that the store takes for an answer. It is much longer than the work of the processor on a small version.
+/// The time that the store takes for an answer. The clock is paused, so the work of the processor takes none.
 const ROUND_TRIP: Duration = Duration::from_millis(200);
 
 /// A dataset in a store that is far away, the same one from nearby, and the state directory of a host.

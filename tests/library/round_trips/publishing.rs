@@ -39,7 +39,7 @@ impl Distant {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_command_publishes_in_few_round_trips() {
     let distant = Distant::published(2).await;
     published(Ok(takes(11, "publish a delta", distant.publish_once("Rome")).await));
@@ -47,7 +47,7 @@ async fn a_command_publishes_in_few_round_trips() {
     assert!(matches!(unchanged, CycleOutcome::Unchanged(Version(3))), "{unchanged:?}");
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_running_producer_publishes_in_four_round_trips() {
     let distant = Distant::published(1).await;
     let mut producer = distant.start(&distant.far).await;
@@ -57,7 +57,7 @@ async fn a_running_producer_publishes_in_four_round_trips() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn old_versions_are_restored_and_deleted_in_few_round_trips() {
     let distant = Distant::published(32).await;
     let rollback = async {

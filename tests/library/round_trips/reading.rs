@@ -52,7 +52,7 @@ impl Distant {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_consumer_starts_and_refreshes_in_few_round_trips() {
     let distant = Distant::new();
     let mut producer = distant.producer().await;
@@ -75,14 +75,14 @@ async fn a_consumer_starts_and_refreshes_in_few_round_trips() {
     takes(2, "refresh", refreshed).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn a_command_loads_a_version_in_few_round_trips() {
     let distant = Distant::new().with_versions(8).await;
     takes(4, "cold get", distant.load()).await;
     takes(2, "warm get", distant.load()).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn independent_requests_go_together() {
     let distant = Distant::new().with_versions(31).await;
     let entries = takes(4, "log", last_entries(&distant.far, usize::MAX)).await.unwrap();
