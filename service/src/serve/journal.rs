@@ -52,7 +52,7 @@ impl RefreshListener for Journal {
             match last.version {
                 0 => tracing::warn!("{dataset}: the first refresh failed: {error}"),
                 version => {
-                    tracing::warn!("{dataset}: the refresh failed, version {version} stays in use: {error}")
+                    tracing::warn!("{dataset}: the refresh failed, version {version} stays in use: {error}");
                 }
             }
             last.error = Some(error);
