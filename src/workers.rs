@@ -5,6 +5,7 @@
 
 use std::cell::Cell;
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use arc_swap::ArcSwapOption;
 use rayon::{ThreadPool, ThreadPoolBuilder};
@@ -47,6 +48,9 @@ static BACKGROUND: Pool = Pool::new(|| {
     builder.build().expect("a process can start one more thread")
 });
 
+/// The longest pause between two pieces of background work.
+const LONGEST_REST: Duration = Duration::from_secs(1);
+
 thread_local! {
     /// Whether this thread does the work of the pools itself.
     static WORKS_IN_PLACE: Cell<bool> = const { Cell::new(false) };
@@ -69,8 +73,20 @@ pub(crate) async fn run<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'st
 }
 
 /// Runs `work` and its parallel iterators on one thread outside of the pool. Otherwise this is the same as [`run`].
+///
+/// The thread then rests twice as long as it has worked. Despite its priority, a queue of such work would otherwise keep a processor from refreshes.
 pub(crate) async fn run_in_background<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
-    run_on(&BACKGROUND, work).await
+    let work_and_rest = || {
+        let started = Instant::now();
+        let done = work();
+        if !WORKS_IN_PLACE.get() {
+            let rest = LONGEST_REST.min(2 * started.elapsed());
+            // A thread takes its own jobs before those of other threads.
+            rayon::spawn(move || std::thread::sleep(rest));
+        }
+        done
+    };
+    run_on(&BACKGROUND, work_and_rest).await
 }
 
 async fn run_on<T: Send + 'static>(pool: &'static Pool, work: impl FnOnce() -> T + Send + 'static) -> T {
@@ -120,6 +136,13 @@ mod tests {
         };
         assert_eq!(run_in_background(names).await, ["hollowcast-background".to_owned()].into());
         assert!(!run(names).await.contains("hollowcast-background"));
+    }
+
+    #[tokio::test]
+    async fn background_work_is_followed_by_a_rest() {
+        let started = Instant::now();
+        run_in_background(|| std::thread::sleep(Duration::from_millis(50))).await;
+        assert!(run_in_background(move || started.elapsed()).await >= Duration::from_millis(150));
     }
 
     #[test]
