@@ -19,6 +19,8 @@ if [ -z "${TMPDIR:-}" ] && [ "$(findmnt --bytes --noheadings --first-only --outp
     TMPDIR=$(mktemp -d -p /dev/shm) && export TMPDIR && trap 'rm -rf "$TMPDIR"' EXIT
 fi
 
+# A clean checkout is mostly built only once.
+[ -d target/debug ] || export CARGO_INCREMENTAL=0
 export RUSTDOCFLAGS="-D warnings"
 step "format" cargo fmt --all --check
 step "lints" cargo clippy --workspace --all-targets --locked --quiet -- -D warnings
