@@ -79,7 +79,7 @@ async fn verify_chain(
     chain: Chain,
     version: Option<Version>,
 ) -> Result<VerificationReport> {
-    let entries = verify_log(loader.dataset(), chain.entry()).await?;
+    let (entries, gap) = verify_log(loader.dataset(), chain.entry()).await?;
     let mut report = VerificationReport { entries, ..VerificationReport::default() };
     let mut manifests = chain.manifests().await?;
     manifests.reverse();
@@ -99,18 +99,19 @@ async fn verify_chain(
     if report.versions == 0 && version.is_some() {
         chain.find(version).await?;
     }
-    Ok(report)
+    // A gap harms no version, so it must not hide damage that does.
+    gap.map_or(Ok(report), |gap| Err(gap.into()))
 }
 
-/// Reads all log entries from the newest back and checks that each one contains the hash of the one before. Returns their number.
-async fn verify_log(dataset: &Dataset, tail: &LogEntry) -> Result<u64> {
+/// Reads all log entries from the newest back and checks that each one contains the hash of the one before. Returns their number, and the newest gap.
+async fn verify_log(dataset: &Dataset, tail: &LogEntry) -> Result<(u64, Option<VerifyError>)> {
     let mut entries = std::pin::pin!(newest_first(dataset, usize::MAX).await?);
-    let (mut checked, mut after) = (0, None::<StoredEntry>);
+    let (mut checked, mut gap, mut after) = (0, None, None::<StoredEntry>);
     while let Some((sequence, bytes)) = entries.try_next().await? {
         let object = ObjectName::LogEntry(sequence);
         // An entry below a gap is void: a delayed request created it again after retention had deleted it.
         let next = after.take_if(|after| sequence.0 + 1 == after.entry.sequence.0);
-        after.map_or(Ok(()), |above| check_gap_below(&above.entry, tail))?;
+        gap = gap.or_else(|| gap_below(&after?.entry, tail));
         let broken = || VerifyError::LogChain {
             object: object.to_string(),
             after: ObjectName::LogEntry(Sequence(sequence.0 + 1)).to_string(),
@@ -126,19 +127,18 @@ async fn verify_log(dataset: &Dataset, tail: &LogEntry) -> Result<u64> {
         checked += 1;
         after = Some(entry);
     }
-    after.map_or(Ok(()), |oldest| check_gap_below(&oldest.entry, tail))?;
-    Ok(checked)
+    Ok((checked, gap.or_else(|| gap_below(&after?.entry, tail))))
 }
 
-/// Checks that the entry before `entry` may be absent: retention deletes only entries whose newest version is below the floor.
-fn check_gap_below(entry: &LogEntry, tail: &LogEntry) -> Result<(), VerifyError> {
+/// Returns an error unless the entry before `entry` may be absent: retention deletes only entries whose newest version is below the floor.
+fn gap_below(entry: &LogEntry, tail: &LogEntry) -> Option<VerifyError> {
     let newest_before = entry.latest_version().0.saturating_sub(u64::from(entry.kind == EntryKind::Commit));
     // A LIST can miss entries that are appended while it runs.
     if (2..=tail.sequence.0).contains(&entry.sequence.0) && newest_before >= tail.floor.0 {
         let object = ObjectName::LogEntry(Sequence(entry.sequence.0 - 1)).to_string();
-        return Err(VerifyError::LogGap { object });
+        return Some(VerifyError::LogGap { object });
     }
-    Ok(())
+    None
 }
 
 /// Checks that each manifest names the previous one as its parent.

@@ -11,7 +11,7 @@ use hollowcast::log::{LogEntry, LogError};
 use hollowcast::producer::{Memory, TakeoverPolicy};
 use hollowcast::rollout::{Controller, Status};
 use hollowcast::store::{ObjectKind, ObjectName};
-use hollowcast::tools::{Refusal, VerifyOptions, verify};
+use hollowcast::tools::{Refusal, VerifyError, VerifyOptions, verify};
 use hollowcast::{Dataset, Operator, Producer, Retention, RetentionPolicy, Schema, Version};
 
 use super::labelled;
@@ -94,8 +94,11 @@ async fn maintain(dataset: &Dataset) -> Result<()> {
     Retention::new(dataset, "fuzz", RetentionPolicy { versions: 1, max_age: Duration::ZERO })
         .run(&())
         .await?;
-    verified?;
-    published
+    match verified {
+        // The sample has only the tail of its log. A gap is reported after all other checks.
+        Err(error) if !matches!(error.downcast_ref(), Some(VerifyError::LogGap { .. })) => Err(error.into()),
+        _ => published,
+    }
 }
 
 async fn publish(dataset: &Dataset) -> Result<()> {
