@@ -14,9 +14,9 @@ step() {
     echo "== passed: $name, $((SECONDS - begun)) s"
 }
 
-# Tests create and delete so many small files that some take ten times as long on a disk. Some run programs from there.
+# Tests create and delete so many small files that some take ten times as long on a disk. Some run programs from there, also as another user.
 if [ -z "${TMPDIR:-}" ] && [ "$(findmnt --bytes --noheadings --first-only --output AVAIL --options +rw,nonoexec /dev/shm 2>/dev/null || echo 0)" -gt $((4 << 30)) ]; then
-    TMPDIR=$(mktemp -d -p /dev/shm) && export TMPDIR && trap 'rm -rf "$TMPDIR"' EXIT
+    TMPDIR=$(mktemp -d -p /dev/shm) && chmod 1777 "$TMPDIR" && export TMPDIR && trap 'rm -rf "$TMPDIR"' EXIT
 fi
 
 # A clean checkout is mostly built only once.
