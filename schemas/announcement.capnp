@@ -22,6 +22,9 @@ struct Announcement {
 
   hasDelta @5 :Bool;
   # Whether a delta leads from the version before `target` to it, and consumers probably need it now.
+
+  entryHash @6 :Data;
+  # xxh3-128 of the stored bytes of the log entry, which no other hash covers until the next entry follows. Only `verify` reads it.
 }
 
 struct Heartbeat {

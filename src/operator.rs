@@ -204,7 +204,7 @@ impl Operator {
 
     async fn append(&mut self, operation: &dyn Operation) -> Result<OperatorOutcome> {
         let appended = self.log.append(operation).await?;
-        self.announcer.tell(&appended.tail).await;
+        self.announcer.tell(self.log.tail()).await;
         Ok(OperatorOutcome { is_new: appended.entry.is_some(), entry: appended.tail })
     }
 }

@@ -11,8 +11,8 @@ use super::error::AnnounceError;
 use super::message::{MessageFault, read_message};
 use crate::environment::{milliseconds, time_of};
 use crate::generated::announcement_capnp::announcement;
-use crate::identifiers::{Attempt, Sequence, Version};
-use crate::store::ObjectName;
+use crate::identifiers::{Attempt, ContentHash, Sequence, Version};
+use crate::store::{Dataset, ObjectName, StoreError};
 
 /// Announces a new entry in the log of a dataset.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -21,6 +21,8 @@ pub struct Announcement {
     pub dataset: String,
     /// Number of the log entry.
     pub sequence: Sequence,
+    /// Hash of its stored bytes, for [`verify`](crate::tools::verify). Earlier releases announce none.
+    pub entry_hash: Option<ContentHash>,
     /// Target of consumers without a ring; [`Version::NONE`] before the first version.
     pub target: Version,
     /// Attempt that created the target. It names the manifest, and the delta that leads to the target.
@@ -37,6 +39,14 @@ impl Announcement {
     /// Maximum length of a dataset's URL, in bytes.
     pub const URL_LIMIT: usize = 1024;
 
+    /// Reads the last announcement of `dataset` from its store. Returns `None` if there is no valid one.
+    pub async fn last(dataset: &Dataset) -> Result<Option<Self>, StoreError> {
+        match dataset.find(&ObjectName::AnnouncedHint, Self::LIMIT).await {
+            Err(StoreError::TooLarge { .. }) => Ok(None),
+            hint => Ok(hint?.and_then(|bytes| Self::decode(&bytes).ok())),
+        }
+    }
+
     /// Encodes the announcement.
     pub fn encode(&self) -> Result<Vec<u8>, AnnounceError> {
         let found = self.dataset.len();
@@ -51,6 +61,9 @@ impl Announcement {
         root.set_at_ms(milliseconds(self.at));
         root.set_attempt(self.attempt.0);
         root.set_has_delta(self.has_delta);
+        if let Some(hash) = self.entry_hash {
+            root.set_entry_hash(&hash.0);
+        }
         Ok(write_message_to_words(&message))
     }
 
@@ -73,6 +86,7 @@ impl Announcement {
         Ok(Self {
             dataset: dataset.to_owned(),
             sequence: Sequence(root.get_sequence()),
+            entry_hash: ContentHash::from_slice(root.get_entry_hash().map_err(structure)?),
             target: Version(root.get_target()),
             attempt: Attempt(root.get_attempt()),
             has_delta: root.get_has_delta(),
@@ -121,6 +135,7 @@ mod tests {
         Announcement {
             dataset: "airports".to_owned(),
             sequence: Sequence(17),
+            entry_hash: Some(ContentHash(*b"0123456789abcdef")),
             target: Version(12),
             attempt: Attempt(9),
             has_delta: true,
@@ -129,10 +144,10 @@ mod tests {
     }
 
     /// `capnp encode schemas/announcement.capnp Announcement` of
-    /// `(dataset = "airports", sequence = 17, target = 12, atMs = 1767225600123, attempt = 9, hasDelta = true)`.
-    const GOLDEN: &str = "0000000009000000000000000500010011000000000000000c000000000000007ba8da769b01000009000000000000000100000000000000010000004a000000616972706f7274730000000000000000";
+    /// `(dataset = "airports", sequence = 17, target = 12, atMs = 1767225600123, attempt = 9, hasDelta = true, entryHash = "0123456789abcdef")`.
+    const GOLDEN: &str = "000000000c000000000000000500020011000000000000000c000000000000007ba8da769b01000009000000000000000100000000000000050000004a0000000900000082000000616972706f727473000000000000000030313233343536373839616263646566";
 
-    /// The same without `attempt` and `hasDelta`, as earlier releases write it.
+    /// The same without `attempt`, `hasDelta` and `entryHash`, as earlier releases write it.
     const EARLIER: &str = "0000000007000000000000000300010011000000000000000c000000000000007ba8da769b010000010000004a000000616972706f7274730000000000000000";
 
     fn bytes(hex: &str) -> Vec<u8> {
@@ -144,7 +159,8 @@ mod tests {
     fn encoding_equals_that_of_the_reference_compiler() {
         assert_eq!(announcement().encode().expect("encodes"), bytes(GOLDEN));
         assert_eq!(Announcement::decode(&bytes(GOLDEN)).expect("decodes"), announcement());
-        let earlier = Announcement { attempt: Attempt(0), has_delta: false, ..announcement() };
+        let earlier =
+            Announcement { attempt: Attempt(0), has_delta: false, entry_hash: None, ..announcement() };
         assert_eq!(Announcement::decode(&bytes(EARLIER)).expect("decodes"), earlier);
     }
 

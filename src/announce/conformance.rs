@@ -43,6 +43,7 @@ pub fn announcement(dataset: &Dataset, sequence: u64) -> Announcement {
     Announcement {
         dataset: dataset.url(),
         sequence: Sequence(sequence),
+        entry_hash: None,
         target: Version(sequence / 2),
         attempt: Attempt(sequence),
         has_delta: sequence > 1,

@@ -138,7 +138,8 @@ impl Chain {
         stream::iter(manifests).buffered(REQUESTS).filter_map(future::ready).collect().await
     }
 
-    fn fetch_all(
+    /// Fetches the manifests of `links`, without their own links.
+    pub(crate) fn fetch_all(
         &self,
         links: Vec<ManifestLink>,
     ) -> impl Stream<Item = Result<(ManifestReference, Manifest)>> {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::entry::{EntryKind, LogEntry};
+use super::tail::Tail;
 use crate::announce::{AnnounceError, Announcement, Bus, announce_in_store};
 use crate::identifiers::Attempt;
 use crate::store::Dataset;
@@ -28,12 +29,15 @@ impl Announcer {
         self.bus = Some(Arc::new(bus));
     }
 
-    /// Announces `entry`. A failure is only logged, because consumers also poll the log (rule R10).
-    pub(crate) async fn tell(&self, entry: &LogEntry) {
+    /// Announces the tail after an append. A failure is only logged, because consumers also poll the log (rule R10).
+    pub(crate) async fn tell(&self, tail: &Tail) {
+        let stored = tail.known().expect("an append finds the tail");
+        let entry = &stored.entry;
         let target = entry.target("").manifest;
         let announcement = Announcement {
             dataset: self.dataset.url(),
             sequence: entry.sequence,
+            entry_hash: Some(stored.hash()),
             target: entry.target("").version(),
             attempt: target.map_or(Attempt(0), |target| target.attempt),
             has_delta: entry.kind == EntryKind::Commit && target == entry.latest && !begins(entry),

@@ -157,12 +157,7 @@ impl Tail {
 
     /// Reads the number in the announced hint, and starts to read the manifest that it names. Returns `None` if there is no valid hint (rule R10).
     async fn hint(&self) -> Result<Option<Sequence>, StoreError> {
-        let hint = match self.dataset.find(&ObjectName::AnnouncedHint, Announcement::LIMIT).await {
-            Ok(hint) => hint.and_then(|bytes| Announcement::decode(&bytes).ok()),
-            Err(StoreError::TooLarge { .. }) => None,
-            Err(error) => return Err(error),
-        };
-        Ok(hint.map(|hint| {
+        Ok(Announcement::last(&self.dataset).await?.map(|hint| {
             self.dataset.read_ahead(hint.manifest().map(|name| (name, MAX_MANIFEST_LENGTH as u64)));
             hint.sequence
         }))

@@ -219,7 +219,7 @@ impl Controller {
         let decide = Decide::on(seen, decision, self.log.writer(), why)?;
         let decided = match self.log.append(&decide).await {
             Ok(appended) => {
-                self.announcer.tell(&appended.tail).await;
+                self.announcer.tell(self.log.tail()).await;
                 (appended.tail, appended.entry.map(|_| decision))
             }
             Err(LogError::Rollout(_)) => (Chain::read(self.log.tail()).await?.entry().clone(), None),

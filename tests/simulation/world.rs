@@ -135,6 +135,7 @@ impl World {
         let forged = Announcement {
             dataset: dataset.url(),
             sequence: Sequence(self.pick(&[0, 1, target.0, 2 * target.0, 1000, u64::MAX])),
+            entry_hash: None,
             target,
             attempt,
             has_delta: true,

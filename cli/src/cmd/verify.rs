@@ -13,7 +13,8 @@ use crate::progress::bars;
 
 /// Fetch and check all objects of a dataset
 ///
-/// Checks checksums and structure, and the fingerprint of each version along the deltas and reverse deltas.
+/// Checks checksums and structure, and the fingerprint of each version along the deltas and reverse deltas. Names each object that is damaged or
+/// missing.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast verify ./data/airports

@@ -95,7 +95,7 @@ async fn maintain(dataset: &Dataset) -> Result<()> {
         .run(&())
         .await?;
     match verified {
-        // The sample has only the tail of its log. A gap is reported after all other checks.
+        // The sample has only the tail of its log, so this gap is no damage.
         Err(error) if !matches!(error.downcast_ref(), Some(VerifyError::LogGap { .. })) => Err(error.into()),
         _ => published,
     }

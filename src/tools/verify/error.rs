@@ -1,12 +1,18 @@
 //! Errors of a verification.
 
-use crate::error::{Classify, ErrorKind};
+use crate::error::{Classify, Error, ErrorKind};
 use crate::identifiers::{Fingerprint, Version};
 
 /// A damaged dataset.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum VerifyError {
+    /// More than one object is damaged or missing.
+    #[error("{} objects are damaged or missing:{}", errors.len(), listed(errors))]
+    Several {
+        /// The error of each.
+        errors: Vec<Error>,
+    },
     /// A log entry was changed after the next one had been appended.
     #[error("{object} is not the entry that {after} was appended to: it was changed after it was written")]
     LogChain {
@@ -14,6 +20,20 @@ pub enum VerifyError {
         object: String,
         /// The next entry.
         after: String,
+    },
+    /// The newest log entry has another hash than its announcement.
+    #[error("{object} is not the entry that hints/announced names: one of the two is damaged")]
+    NotAsAnnounced {
+        /// The entry.
+        object: String,
+    },
+    /// The log ends before the entry that was announced last.
+    #[error(
+        "{object} is missing, although hints/announced names it: the end of the log was deleted or restored from a backup, or the hint is damaged"
+    )]
+    LostEnd {
+        /// The entry.
+        object: String,
     },
     /// A log entry of a kept version was deleted.
     #[error(
@@ -57,6 +77,10 @@ pub enum VerifyError {
         /// The fingerprint after the reverse delta.
         found: Fingerprint,
     },
+}
+
+fn listed(errors: &[Error]) -> String {
+    errors.iter().map(|error| format!("\n  {error}")).collect()
 }
 
 impl Classify for VerifyError {

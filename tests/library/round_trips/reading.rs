@@ -89,7 +89,7 @@ async fn independent_requests_go_together() {
     assert_eq!(entries.len(), 32);
     let chain = Chain::open(&distant.far).await.unwrap();
     takes(3, "versions", chain.manifests()).await.unwrap();
-    let report = takes(24, "verify", verify(&distant.far, VerifyOptions::default())).await.unwrap();
+    let report = takes(25, "verify", verify(&distant.far, VerifyOptions::default())).await.unwrap();
     assert_eq!((report.versions, report.deltas), (31, 60));
     let options = HistoryOptions { memory: distant.memory(), ..HistoryOptions::default() };
     let history = History::open_with(&distant.far, options).await.unwrap();

@@ -89,6 +89,7 @@ async fn announcements_are_only_hints_semantics_18_r10() {
     let forged = Announcement {
         dataset: fixture.dataset().url(),
         sequence: Sequence(99),
+        entry_hash: None,
         target: Version(99),
         attempt: Attempt(99),
         has_delta: true,

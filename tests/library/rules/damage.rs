@@ -195,7 +195,7 @@ async fn contents(fixture: &Fixture) -> BTreeMap<String, Vec<u8>> {
 }
 
 /// Checks that an error has the right kind and names the object.
-/// Nothing verifies the newest log entry itself. If that entry is damaged, the error may name the objects that it leads to.
+/// Only `verify` knows the hash of the newest log entry. If that entry is damaged, other errors may name the objects that it leads to.
 fn judge<T>(result: Result<T, Error>, object: &str, is_tail: bool, context: &str) -> Option<T> {
     let error = match result {
         Ok(value) => return Some(value),
@@ -247,13 +247,15 @@ async fn outcome(site: &Site, object: &str, damage: &Damage) -> String {
     let is_read = begun.is_some() && there.is_some() && back.is_some();
     let is_unhashed =
         matches!(damage, Damage::Flipped(at) if is_unhashed(object, &site.objects[object], *at));
-    let verdict = match judge(site.fixture.verify().await, object, is_tail, context) {
-        None if is_tail => "of the newest log entry, on which verify fails",
-        None => "named by verify",
-        Some(_) if is_tail => "of the newest log entry, which verify does not notice",
-        Some(_) if is_read && (is_unhashed || object.contains("/hints/")) => "of hints and unused bits",
-        Some(_) => panic!("verify does not notice {context}: {begun:?} {there:?} {back:?}"),
+    let verified = site.fixture.verify().await;
+    let verdict = match &verified {
+        Err(error) if error.to_string().contains(object.strip_prefix("places/").unwrap()) => {
+            "named by verify"
+        }
+        Ok(_) if is_read && (is_unhashed || object.contains("/hints/")) => "of hints and unused bits",
+        _ => panic!("verify does not name {context}: {verified:?} {begun:?} {there:?} {back:?}"),
     };
+    judge(verified, object, is_tail, context);
     let next = match judge(site.goes_on(false, context).await, object, is_tail, context) {
         Some(()) => "goes on",
         None if is_tail => "needs the entry restored or deleted",
@@ -263,6 +265,32 @@ async fn outcome(site: &Site, object: &str, damage: &Damage) -> String {
         }
     };
     format!("{verdict}; the next run {next}")
+}
+
+#[tokio::test(start_paused = true)]
+async fn verify_names_each_damaged_object_and_no_other() {
+    let site = Site::new(Compression::default()).await;
+    let object =
+        |folder: &str, index| site.objects.keys().filter(|name| name.contains(folder)).nth(index).unwrap();
+    let damaged = [
+        (object("/log/", 0), Damage::Flipped(20)),
+        (object("/log/", 2), Damage::Removed),
+        (object("/manifests/", 1), Damage::Cut(10)),
+        (object("/snapshots/", 0), Damage::Flipped(20)),
+        (object("/deltas/", 1), Damage::Removed),
+        (object("/deltas/", 2), Damage::Grown),
+        (object("/reverse/", 2), Damage::Flipped(20)),
+    ];
+    for (object, damage) in &damaged {
+        site.inflict(object, damage).await;
+    }
+    let error = site.fixture.verify().await.unwrap_err();
+    let message = error.to_string();
+    assert_eq!(error.kind(), ErrorKind::Corrupt);
+    assert!(message.starts_with("7 objects are damaged or missing:\n"), "{message}");
+    for (object, _) in damaged {
+        assert!(message.contains(object.strip_prefix("places/").unwrap()), "{object}: {message}");
+    }
 }
 
 /// The next version then has the number of the lost one.

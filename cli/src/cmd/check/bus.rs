@@ -5,7 +5,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use anyhow::Result;
 use hollowcast::announce::{AnnounceError, Announcement, AnnouncementWatcher, Bus};
 use hollowcast::identifiers::{Attempt, Sequence};
-use hollowcast::store::{ObjectName, StoreError};
+use hollowcast::store::StoreError;
 use hollowcast::{Dataset, Version};
 use tokio::time::timeout;
 
@@ -80,11 +80,11 @@ async fn arrival(watcher: &mut dyn AnnouncementWatcher, since: SystemTime) {
 
 /// The last announcement, which the store keeps too; an empty one before the first publication.
 async fn last_announcement(dataset: &Dataset) -> Result<Announcement, StoreError> {
-    let hint = dataset.find(&ObjectName::AnnouncedHint, Announcement::LIMIT).await?;
-    let last = hint.and_then(|bytes| Announcement::decode(&bytes).ok());
+    let last = Announcement::last(dataset).await?;
     Ok(last.filter(|last| last.dataset == dataset.url()).unwrap_or_else(|| Announcement {
         dataset: dataset.url(),
         sequence: Sequence(0),
+        entry_hash: None,
         target: Version::NONE,
         attempt: Attempt(0),
         has_delta: false,

@@ -77,6 +77,7 @@ pub(super) async fn measure(processes: usize, versions: u32) -> Result<()> {
             let announcement = Announcement {
                 dataset: groups[group].announced.clone(),
                 sequence: setup.producer.entry().sequence,
+                entry_hash: None,
                 target: published.version,
                 attempt: published.manifest.attempt,
                 has_delta: true,

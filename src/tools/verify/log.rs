@@ -1,0 +1,78 @@
+//! Verifies the entries of the log.
+//!
+//! Each entry has the hash of the one before it. The hash of the newest one is in the last announcement, unless that entry concerns no consumer.
+
+use std::pin::pin;
+
+use bytes::Bytes;
+use futures::StreamExt;
+
+use super::{Damage, VerifyError};
+use crate::announce::Announcement;
+use crate::error::Result;
+use crate::identifiers::{ContentHash, Sequence};
+use crate::log::{EntryKind, LogEntry, StoredEntry, newest_first};
+use crate::store::{Dataset, ObjectName};
+
+/// Reads all entries from the newest back, and returns their number.
+pub(super) async fn verify(
+    dataset: &Dataset,
+    tail: &LogEntry,
+    announced: Option<&Announcement>,
+    damage: &mut Damage,
+) -> Result<u64> {
+    if let Some(lost) = announced.filter(|announced| announced.sequence > tail.sequence) {
+        damage.add(VerifyError::LostEnd { object: ObjectName::LogEntry(lost.sequence).to_string() });
+    }
+    let announced = announced.filter(|announced| announced.sequence == tail.sequence);
+    let tail_hash = announced.and_then(|announced| announced.entry_hash);
+    let mut entries = pin!(newest_first(dataset, usize::MAX).await?);
+    let (mut checked, mut gaps, mut after) = (0, Vec::new(), None::<StoredEntry>);
+    while let Some(stored) = entries.next().await {
+        let Some((sequence, bytes)) = damage.note(stored)? else {
+            after = None;
+            continue;
+        };
+        // An entry below a gap is void: a delayed request created it again after retention had deleted it.
+        let next = after.take_if(|after| sequence.0 + 1 == after.entry.sequence.0);
+        gaps.extend(after.and_then(|after| gap_below(&after.entry, tail)));
+        let decoded =
+            if sequence == tail.sequence && tail_hash.is_some_and(|hash| hash != ContentHash::of(&bytes)) {
+                Err(VerifyError::NotAsAnnounced { object: tail.name().to_string() }.into())
+            } else {
+                decode_before(next.as_ref(), sequence, bytes)
+            };
+        after = damage.note(decoded)?;
+        checked += 1;
+    }
+    gaps.extend(after.and_then(|after| gap_below(&after.entry, tail)));
+    gaps.into_iter().for_each(|gap| damage.add(gap));
+    Ok(checked)
+}
+
+/// Decodes an entry, and checks that `next` was appended to it.
+fn decode_before(next: Option<&StoredEntry>, sequence: Sequence, bytes: Bytes) -> Result<StoredEntry> {
+    let broken = || VerifyError::LogChain {
+        object: ObjectName::LogEntry(sequence).to_string(),
+        after: ObjectName::LogEntry(Sequence(sequence.0 + 1)).to_string(),
+    };
+    if next.is_some_and(|next| next.entry.previous != Some(ContentHash::of(&bytes))) {
+        return Err(broken().into());
+    }
+    let entry = LogEntry::decode(bytes, sequence)?;
+    if next.is_some_and(|next| !next.follows(&entry)) {
+        return Err(broken().into());
+    }
+    Ok(entry)
+}
+
+/// Returns an error unless the entry before `entry` may be absent: retention deletes only entries whose newest version is below the floor.
+fn gap_below(entry: &LogEntry, tail: &LogEntry) -> Option<VerifyError> {
+    let newest_before = entry.latest_version().0.saturating_sub(u64::from(entry.kind == EntryKind::Commit));
+    // A LIST can miss entries that are appended while it runs.
+    if (2..=tail.sequence.0).contains(&entry.sequence.0) && newest_before >= tail.floor.0 {
+        let object = ObjectName::LogEntry(Sequence(entry.sequence.0 - 1)).to_string();
+        return Some(VerifyError::LogGap { object });
+    }
+    None
+}
