@@ -8,7 +8,7 @@ use std::process::Stdio;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
-use crate::support::{Sandbox, hollowcast};
+use crate::support::{RunResult, Sandbox, hollowcast};
 
 #[test]
 fn serve_answers_until_it_is_told_to_end() {
@@ -62,7 +62,23 @@ fn a_configuration_is_checked() {
         .arg("serve")
         .env_remove("HOLLOWCAST_DATASETS")
         .env("HOLLOWCAST_STATE_DIR", sandbox.state_directory());
-    crate::support::RunResult::from(without_dataset.output().unwrap()).fails(2, &["HOLLOWCAST_DATASETS"]);
+    RunResult::from(without_dataset.output().unwrap()).fails(2, &["HOLLOWCAST_DATASETS"]);
+}
+
+#[test]
+fn limits_of_zero_are_refused() {
+    let sandbox = Sandbox::new();
+    for (service, setting) in [
+        ("serve", "http.request_timeout = \"0s\""),
+        ("serve", "http.max_request_bytes = 0"),
+        ("serve", "http.max_concurrent_requests = 0"),
+        ("produce", "source.timeout = \"0s\""),
+        ("produce", "retention.every = \"0s\""),
+    ] {
+        let mut command = hollowcast();
+        command.args([service, "--check", "--config"]).arg(sandbox.file("service.toml", setting));
+        RunResult::from(command.output().unwrap()).fails(2, &[setting, "zero"]);
+    }
 }
 
 #[test]

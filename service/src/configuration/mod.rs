@@ -11,9 +11,10 @@ mod settings;
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
+use std::time::Duration;
 
-use serde::de::DeserializeOwned;
 use serde::de::value::StringDeserializer;
+use serde::de::{DeserializeOwned, Error};
 use serde::{Deserialize, Deserializer};
 use toml::Table;
 
@@ -85,10 +86,14 @@ pub fn optional<'de, T: Deserialize<'de>, D: Deserializer<'de>>(
     is_set.then(|| T::deserialize(StringDeserializer::new(text))).transpose()
 }
 
+/// Reads a time limit. Zero is refused, because nothing could be done within it.
+pub(crate) fn time_limit<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Duration, D::Error> {
+    let limit: Duration = humantime_serde::deserialize(deserializer)?;
+    if limit.is_zero() { Err(D::Error::custom("expected a time above zero")) } else { Ok(limit) }
+}
+
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use humantime_serde::Serde;
 
     use super::*;

@@ -41,11 +41,12 @@ impl Guard {
     /// # Errors
     /// The token cannot be read.
     pub fn new(configuration: &HttpConfiguration, metrics: &Metrics) -> Result<Self, ConfigurationError> {
+        let limit = configuration.max_concurrent_requests.get() as usize;
         Ok(Self {
             token: Token(configuration.token()?),
-            places: Semaphore::new(configuration.max_concurrent_requests),
-            limit: configuration.max_concurrent_requests,
-            max_bytes: configuration.max_request_bytes,
+            places: Semaphore::new(limit),
+            limit,
+            max_bytes: configuration.max_request_bytes.get() as usize,
             timeout: configuration.request_timeout,
             requests: metrics.counter(
                 "hollowcast_http_requests_total",

@@ -3,12 +3,14 @@
 //! [`Server`] accepts connections and ends them. [`Guard`] puts a router behind a token and limits. [`operations`] is for monitoring, which must
 //! work under load and needs no token.
 
+mod connections;
 mod guard;
 mod operations;
 mod server;
 mod token;
 
 use std::net::SocketAddr;
+use std::num::NonZeroU32;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -21,7 +23,7 @@ use tower_http::compression::CompressionLayer;
 use tower_http::compression::predicate::SizeAbove;
 use utoipa::ToSchema;
 
-use crate::configuration::{ConfigurationError, Secret, TOKEN_VARIABLE, optional};
+use crate::configuration::{ConfigurationError, Secret, TOKEN_VARIABLE, optional, time_limit};
 pub use guard::{Guard, RequestCounter};
 pub use operations::{monitor, operations};
 pub use server::{Server, Shortcut};
@@ -37,12 +39,12 @@ pub struct HttpConfiguration {
     #[serde(deserialize_with = "optional")]
     pub token_file: Option<PathBuf>,
     /// The longest time until an answer begins.
-    #[serde(with = "humantime_serde")]
+    #[serde(deserialize_with = "time_limit")]
     pub request_timeout: Duration,
     /// The largest body of a request.
-    pub max_request_bytes: usize,
+    pub max_request_bytes: NonZeroU32,
     /// The largest number of requests that are answered at the same time.
-    pub max_concurrent_requests: usize,
+    pub max_concurrent_requests: NonZeroU32,
 }
 
 impl HttpConfiguration {

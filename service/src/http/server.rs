@@ -17,13 +17,13 @@ use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::server::graceful::GracefulShutdown;
 use hyper_util::service::TowerToHyperService;
 use tokio::net::{TcpListener, TcpStream};
-use tokio::task::JoinSet;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
+use super::connections::Connections;
 use crate::configuration::ConfigurationError;
 
-/// More clients wait until others disconnect. This bounds the memory that clients can use.
+/// Bounds the memory that clients can use.
 const MAX_CONNECTIONS: usize = 4096;
 /// The largest head of a request, and the size of the buffer of a connection.
 const MAX_HEAD_BYTES: usize = 64 << 10;
@@ -41,6 +41,7 @@ pub struct Server {
     listener: TcpListener,
     address: SocketAddr,
     shortcut: Shortcut,
+    max_connections: usize,
 }
 
 impl Server {
@@ -54,7 +55,7 @@ impl Server {
         };
         let listener = TcpListener::bind(address).await.map_err(refuse)?;
         let address = listener.local_addr().map_err(refuse)?;
-        Ok(Self { listener, address, shortcut: Box::new(|_| None) })
+        Ok(Self { listener, address, shortcut: Box::new(|_| None), max_connections: MAX_CONNECTIONS })
     }
 
     /// Asks `shortcut` before the router. It must not wait.
@@ -77,19 +78,22 @@ impl Server {
         builder.max_header_size(MAX_HEAD_BYTES).max_buf_size(MAX_HEAD_BYTES);
         let shortcut = Arc::new(self.shortcut);
         let graceful = GracefulShutdown::new();
-        let mut connections = JoinSet::new();
+        let mut connections = Connections::new(self.max_connections);
         loop {
             tokio::select! {
-                (stream, _) = Listener::accept(&mut self.listener), if connections.len() < MAX_CONNECTIONS => {
+                (stream, _) = Listener::accept(&mut self.listener) => connections.spawn(|activity| {
                     prepare(&stream);
                     let (shortcut, router) = (Arc::clone(&shortcut), TowerToHyperService::new(router.clone()));
-                    let service = service_fn(move |request| match shortcut(&request) {
-                        Some(answer) => Either::Left(ready(Ok(answer))),
-                        None => Either::Right(router.call(request)),
+                    let service = service_fn(move |request| {
+                        activity.renew();
+                        match shortcut(&request) {
+                            Some(answer) => Either::Left(ready(Ok(answer))),
+                            None => Either::Right(router.call(request)),
+                        }
                     });
-                    connections.spawn(graceful.watch(builder.serve_connection(TokioIo::new(stream), service)));
-                }
-                Some(_) = connections.join_next() => {}
+                    graceful.watch(builder.serve_connection(TokioIo::new(stream), service))
+                }),
+                Some(()) = connections.ended() => {}
                 () = shutdown.cancelled() => break,
             }
         }
@@ -98,7 +102,7 @@ impl Server {
             let grace = humantime::format_duration(grace);
             tracing::warn!(
                 "{} connections were closed before their answers ended, after {grace}",
-                connections.len()
+                connections.count()
             );
         }
     }
@@ -109,4 +113,34 @@ fn prepare(stream: &TcpStream) {
     let _ = stream.set_nodelay(true);
     #[cfg(target_os = "linux")]
     let _ = rustix::net::sockopt::set_tcp_user_timeout(stream, MAX_STALL.as_millis() as u32);
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
+
+    use super::*;
+
+    /// Sends a request, or its rest, and returns whether the server answers.
+    async fn is_answered(stream: &mut TcpStream, request: &str) -> bool {
+        let _ = stream.write_all(request.as_bytes()).await;
+        let answer = timeout(Duration::from_secs(20), stream.read(&mut [0; 1000])).await;
+        answer.expect("the server answers or closes").is_ok_and(|length| length > 0)
+    }
+
+    #[tokio::test]
+    async fn a_new_client_replaces_the_one_without_a_request_for_the_longest_time() {
+        const REQUEST: &str = "GET / HTTP/1.1\r\n\r\n";
+        let server = Server::bind("127.0.0.1:0".parse().unwrap()).await.unwrap();
+        let (address, server) = (server.address(), Server { max_connections: 3, ..server });
+        tokio::spawn(server.serve(Router::new(), CancellationToken::new(), Duration::ZERO));
+        let connect = async || TcpStream::connect(address).await.unwrap();
+        let (mut busy, mut slow, mut idle) = (connect().await, connect().await, connect().await);
+        slow.write_all(b"GET / HT").await.unwrap();
+        assert!(is_answered(&mut idle, REQUEST).await && is_answered(&mut busy, REQUEST).await);
+
+        assert!(is_answered(&mut connect().await, REQUEST).await);
+        assert!(!is_answered(&mut slow, "TP/1.1\r\n\r\n").await);
+        assert!(is_answered(&mut busy, REQUEST).await && is_answered(&mut idle, REQUEST).await);
+    }
 }

@@ -9,9 +9,10 @@ use hollowcast::{Dataset, Result, RetentionPolicy};
 use hollowcast_records::ingest::{Delimiter, Format};
 use hollowcast_records::publication::{Checks, ColumnType, TypedKey, TypedPath};
 use humantime_serde::Serde;
+use serde::de::Error;
 use serde::{Deserialize, Deserializer};
 
-use crate::configuration::{Configuration, ConfigurationError, LogConfiguration, optional};
+use crate::configuration::{Configuration, ConfigurationError, LogConfiguration, optional, time_limit};
 use crate::rollout::RolloutConfiguration;
 
 /// The configuration of the producer service. `produce.toml` explains the keys.
@@ -89,7 +90,7 @@ pub struct SourceConfiguration {
     #[serde(with = "humantime_serde")]
     pub every: Duration,
     /// The longest run of the command.
-    #[serde(with = "humantime_serde")]
+    #[serde(deserialize_with = "time_limit")]
     pub timeout: Duration,
 }
 
@@ -103,7 +104,7 @@ pub struct RetentionConfiguration {
     #[serde(with = "humantime_serde")]
     pub max_age: Duration,
     /// The time between two deletions; none to keep everything.
-    #[serde(deserialize_with = "optional")]
+    #[serde(deserialize_with = "pause")]
     pub every: Option<Serde<Duration>>,
 }
 
@@ -151,6 +152,15 @@ impl ProducerConfiguration {
 impl RetentionConfiguration {
     pub(super) fn policy(&self) -> RetentionPolicy {
         RetentionPolicy { versions: self.versions, max_age: self.max_age }
+    }
+}
+
+fn pause<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Serde<Duration>>, D::Error> {
+    match optional::<Serde<Duration>, D>(deserializer)? {
+        Some(pause) if pause.is_zero() => {
+            Err(D::Error::custom("expected a time above zero, or \"\" for never"))
+        }
+        pause => Ok(pause),
     }
 }
 

@@ -1,0 +1,66 @@
+//! Limits the number of connections.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use tokio::task::{AbortHandle, Id, JoinSet};
+
+/// The open connections. At the limit, a new one replaces the one without a request for the longest time, so that idle and slow clients cannot lock
+/// others out.
+pub(super) struct Connections {
+    limit: usize,
+    tasks: JoinSet<()>,
+    open: HashMap<Id, (Arc<Activity>, AbortHandle)>,
+    /// The number of connections so far, which serves as a clock.
+    clock: Arc<AtomicU64>,
+}
+
+/// The time of the last request of a connection, or else of its beginning.
+pub(super) struct Activity {
+    clock: Arc<AtomicU64>,
+    last: AtomicU64,
+}
+
+impl Connections {
+    pub(super) fn new(limit: usize) -> Self {
+        Self { limit, tasks: JoinSet::new(), open: HashMap::new(), clock: Arc::default() }
+    }
+
+    pub(super) fn count(&self) -> usize {
+        self.open.len()
+    }
+
+    /// Runs a new connection, which must renew its activity with each request.
+    pub(super) fn spawn<F: Future + Send + 'static>(&mut self, connection: impl FnOnce(Arc<Activity>) -> F) {
+        if self.count() >= self.limit {
+            self.close_most_idle();
+        }
+        let last = AtomicU64::new(self.clock.fetch_add(1, Ordering::Relaxed));
+        let activity = Arc::new(Activity { clock: Arc::clone(&self.clock), last });
+        let connection = connection(Arc::clone(&activity));
+        let task = self.tasks.spawn(async { drop(connection.await) });
+        self.open.insert(task.id(), (activity, task));
+    }
+
+    /// Waits until a connection has ended. Returns `None` if there is none.
+    pub(super) async fn ended(&mut self) -> Option<()> {
+        let id = self.tasks.join_next_with_id().await?.map_or_else(|error| error.id(), |(id, ())| id);
+        self.open.remove(&id);
+        Some(())
+    }
+
+    fn close_most_idle(&mut self) {
+        let most_idle = self.open.values().min_by_key(|(activity, _)| activity.last.load(Ordering::Relaxed));
+        let id = most_idle.map(|(_, task)| task.id());
+        if let Some((_, task)) = id.and_then(|id| self.open.remove(&id)) {
+            task.abort();
+        }
+    }
+}
+
+impl Activity {
+    pub(super) fn renew(&self) {
+        self.last.store(self.clock.load(Ordering::Relaxed), Ordering::Relaxed);
+    }
+}
