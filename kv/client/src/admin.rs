@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use tonic::transport::Channel;
 use tonic::{Response, Status};
 
 use crate::proto::admin_client::AdminClient;
@@ -15,8 +14,8 @@ use crate::proto::{
 };
 use crate::routing::ATTEMPT;
 use crate::{
-    Client, Error, ErrorKind, GroupId, MAX_MESSAGE_BYTES, METADATA, Namespace, NodeId, Result, Route, Slot,
-    Topology, within,
+    Channel, Client, Error, ErrorKind, GroupId, MAX_MESSAGE_BYTES, METADATA, Namespace, NodeId, Result,
+    Route, Slot, Topology, within,
 };
 
 /// The time for a request that moves some megabytes. A dead node is noticed much earlier, by its connection.
@@ -26,7 +25,9 @@ impl Client {
     /// Asks a node about itself.
     pub async fn node_status(&self, node: NodeId) -> Result<NodeStatus> {
         self.require_nodes()?;
-        let mut admin = admin(self.options().channels.to(&self.topology().node(node)?.address)?);
+        let topology = self.topology();
+        let mut admin =
+            admin(self.options().channels.to_member(&topology.node(node)?.address, topology.cluster)?);
         let status =
             within(ATTEMPT, admin.get_status(StatusRequest {})).await.map_err(Error::of_read)?.into_inner();
         if status.node != node {

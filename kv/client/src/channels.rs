@@ -5,7 +5,10 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use tonic::transport::{Channel, Endpoint};
+use tonic::service::Interceptor;
+use tonic::service::interceptor::InterceptedService;
+use tonic::transport::{self, Endpoint};
+use tonic::{Request, Status};
 use tower::service_fn;
 
 use crate::tls::Credentials;
@@ -16,13 +19,46 @@ pub const MAX_MESSAGE_BYTES: usize = 16 << 20;
 /// The flow control window of a connection. It is far larger than that of a stream, so that unread streams do not block the others.
 pub const CONNECTION_WINDOW: u32 = 1 << 30;
 
+/// The header with the id of the cluster that a request is meant for.
+const CLUSTER_HEADER: &str = "hollowcast-cluster";
+
+/// A connection for the generated clients of gRPC.
+pub type Channel = InterceptedService<transport::Channel, Addressee>;
+
+/// The cluster that requests are meant for. A node of another one can have taken over an address, and must not answer them.
+#[derive(Clone, Copy, Debug)]
+pub struct Addressee(Option<u32>);
+
+impl Addressee {
+    /// Fails if `request` is meant for another cluster. The error is transient, so that the client asks another node.
+    pub fn require(cluster: u32, request: &Request<()>) -> Result<()> {
+        let meant =
+            request.metadata().get(CLUSTER_HEADER).and_then(|id| id.to_str().ok()?.parse::<u32>().ok());
+        match meant.filter(|meant| *meant != cluster) {
+            Some(meant) => Err(Error::unavailable(format!(
+                "the node at this address belongs to cluster {cluster:08x}, not to {meant:08x}"
+            ))),
+            None => Ok(()),
+        }
+    }
+}
+
+impl Interceptor for Addressee {
+    fn call(&mut self, mut request: Request<()>) -> Result<Request<()>, Status> {
+        if let Some(cluster) = self.0 {
+            request.metadata_mut().insert(CLUSTER_HEADER, cluster.into());
+        }
+        Ok(request)
+    }
+}
+
 /// A connection to each address, which is opened on demand and again after a failure. Clones share them.
 ///
 /// The default uses no TLS.
 #[derive(Clone, Debug, Default)]
 pub struct Channels {
     /// A renewal replaces a connection, because a server ends it when its certificate expires.
-    open: Arc<Mutex<HashMap<String, (Channel, Weak<Credentials>)>>>,
+    open: Arc<Mutex<HashMap<String, (transport::Channel, Weak<Credentials>)>>>,
     tls: Option<Tls>,
 }
 
@@ -41,6 +77,15 @@ impl Channels {
 
     /// Returns the connection to `host:port`.
     pub fn to(&self, address: &str) -> Result<Channel> {
+        Ok(Channel::new(self.open(address)?, Addressee(None)))
+    }
+
+    /// Returns the connection to a node that refuses the requests unless it belongs to `cluster`.
+    pub(crate) fn to_member(&self, address: &str, cluster: u32) -> Result<Channel> {
+        Ok(Channel::new(self.open(address)?, Addressee(Some(cluster))))
+    }
+
+    fn open(&self, address: &str) -> Result<transport::Channel> {
         let credentials = self.tls().map(|tls| Arc::downgrade(&tls.credentials())).unwrap_or_default();
         let mut open = self.open.lock();
         if let Some((channel, _)) = open.get(address).filter(|(_, used)| used.ptr_eq(&credentials)) {

@@ -6,14 +6,14 @@ use std::time::Duration;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use tokio::sync::watch;
-use tonic::transport::Channel;
 
 use crate::proto::GetRequest;
 use crate::proto::kv_client::KvClient;
 use crate::proto::shard_client::ShardClient;
 use crate::routing::Experience;
 use crate::{
-    Batch, Channels, Entry, MAX_MESSAGE_BYTES, Operation, Result, Route, Token, Topology, Written, directory,
+    Batch, Channel, Channels, Entry, MAX_MESSAGE_BYTES, Operation, Result, Route, Token, Topology, Written,
+    directory,
 };
 
 /// A client of one cluster. Clones are cheap and share connections and the slot map.
@@ -59,7 +59,7 @@ pub enum Level {
 }
 
 impl Client {
-    /// Connects by the addresses (`host:port`) of some nodes, or of proxies. A single one has to answer.
+    /// Connects by the addresses (`host:port`) of some nodes, or of proxies. A single one has to answer. Addresses of different clusters are refused.
     pub async fn connect(addresses: impl IntoIterator<Item = impl ToString>) -> Result<Self> {
         Self::connect_with(addresses, Options::default()).await
     }

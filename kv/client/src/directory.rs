@@ -1,18 +1,23 @@
 //! Keeps the topology of a client up to date.
 
 use std::collections::BTreeSet;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::StreamExt;
 use futures::stream::FuturesUnordered;
+use futures::{Stream, StreamExt};
 use tokio::sync::watch;
-use tonic::transport::Channel;
 
 use crate::proto::directory_client::DirectoryClient;
 use crate::proto::{TopologyReply, TopologyRequest};
 use crate::routing::{ATTEMPT, within};
-use crate::{Client, Error, ErrorKind, MAX_MESSAGE_BYTES, METADATA, Options, Result, Route, Topology};
+use crate::{
+    Channel, Client, Error, ErrorKind, MAX_MESSAGE_BYTES, METADATA, Options, Result, Route, Topology,
+};
+
+/// The longest wait for the other seeds after the first has answered.
+const OTHER_SEEDS: Duration = Duration::from_millis(100);
 
 impl Client {
     /// The newest topology that the client has seen.
@@ -59,42 +64,57 @@ impl Client {
     /// Takes a topology of the same cluster if it is newer, and returns the newest one.
     #[expect(clippy::must_use_candidate, reason = "the effect is the purpose")]
     pub fn learn(&self, topology: Topology) -> Arc<Topology> {
-        self.take(topology, false);
-        self.topology()
-    }
-
-    /// Asks all known nodes for their topology, until one has a newer version. This needs no majority.
-    pub async fn refresh(&self) {
-        let topology = self.topology();
-        let nodes = topology.nodes.values().map(|node| &node.address).filter(|_| !self.0.uses_proxy);
-        let addresses: BTreeSet<_> = nodes.chain(&self.0.seeds).collect();
-        let mut answers: FuturesUnordered<_> =
-            addresses.into_iter().map(|each| self.refresh_from(each)).collect();
-        while answers.next().await == Some(false) {}
-    }
-
-    /// Asks one node for its topology, and tells whether it was taken.
-    pub(crate) async fn refresh_from(&self, address: &str) -> bool {
-        let topology = ask(address, self.options(), ATTEMPT).await.ok().and_then(|reply| reply.topology);
-        topology.is_some_and(|topology| self.take(topology, self.0.seeds.iter().any(|seed| seed == address)))
-    }
-
-    /// Only a seed can lead to another cluster, such as a restored one.
-    fn take(&self, topology: Topology, is_from_seed: bool) -> bool {
-        if !topology.is_complete() {
-            return false;
-        }
         self.0.topology.send_if_modified(|known| {
-            let is_taken = if topology.cluster == known.cluster {
-                topology.version > known.version
-            } else {
-                is_from_seed
-            };
+            let is_newer = topology.cluster == known.cluster && topology.version > known.version;
+            let is_taken = is_newer && topology.is_complete();
             if is_taken {
                 *known = Arc::new(topology);
             }
             is_taken
-        })
+        });
+        self.topology()
+    }
+
+    /// Asks all known nodes for their topology, until one has a newer version. This needs no majority.
+    ///
+    /// If all given addresses that answer belong to another cluster, such as a restored one, the client changes to it.
+    pub async fn refresh(&self) {
+        let known = self.topology();
+        let nodes = known.nodes.values().map(|node| &node.address).filter(|_| !self.0.uses_proxy);
+        let addresses: BTreeSet<_> = nodes.chain(&self.0.seeds).collect();
+        let ask = |address| async move { (address, self.topology_of(address).await) };
+        let mut answers: FuturesUnordered<_> = addresses.into_iter().map(String::as_str).map(ask).collect();
+        let mut of_seeds = Vec::new();
+        while let Some((address, answer)) = answers.next().await {
+            let Some(answer) = answer else { continue };
+            if answer.cluster == known.cluster && answer.version > known.version {
+                self.learn(answer);
+                return;
+            }
+            if self.0.seeds.iter().any(|seed| seed == address) {
+                of_seeds.push(answer);
+            }
+        }
+        if let Some(other) = of_seeds.pop()
+            && of_seeds.iter().all(|each| each.cluster == other.cluster)
+        {
+            self.change_cluster(other);
+        }
+    }
+
+    /// Asks one node for its topology.
+    pub(crate) async fn topology_of(&self, address: &str) -> Option<Topology> {
+        ask(address, self.options(), ATTEMPT).await.ok()?.topology.filter(Topology::is_complete)
+    }
+
+    fn change_cluster(&self, topology: Topology) {
+        self.0.topology.send_if_modified(|known| {
+            let is_other = topology.cluster != known.cluster;
+            if is_other {
+                *known = Arc::new(topology);
+            }
+            is_other
+        });
     }
 
     async fn ask_metadata(&self, request: TopologyRequest, patience: Duration) -> Result<Arc<Topology>> {
@@ -124,6 +144,7 @@ pub(crate) async fn first_answer(seeds: &[String], options: &Options) -> Result<
     while let Some((seed, answer)) = answers.next().await {
         match answer {
             Ok(TopologyReply { topology: Some(topology), is_proxy }) if topology.is_complete() => {
+                refuse_other_cluster(seed, &topology, answers).await?;
                 return Ok((topology, is_proxy));
             }
             Ok(_) => failures.push(format!("{seed}: no topology")),
@@ -135,6 +156,28 @@ pub(crate) async fn first_answer(seeds: &[String], options: &Options) -> Result<
         "no node of the cluster answers ({}); check the addresses, and that `hollowcast-kv serve` runs there",
         failures.join("; ")
     )))
+}
+
+/// Fails if one of the other seeds answers soon, and belongs to another cluster. Otherwise chance would decide which cluster gets the writes.
+async fn refuse_other_cluster(
+    first: &str,
+    topology: &Topology,
+    answers: impl Stream<Item = (&str, Result<TopologyReply>)>,
+) -> Result<()> {
+    let mut answers = pin!(answers.take_until(tokio::time::sleep(OTHER_SEEDS)));
+    while let Some((seed, answer)) = answers.next().await {
+        if let Ok(TopologyReply { topology: Some(other), .. }) = answer
+            && other.is_complete()
+            && other.cluster != topology.cluster
+        {
+            let message = format!(
+                "{first} belongs to cluster {:08x}, but {seed} to cluster {:08x}; give only addresses of one cluster",
+                topology.cluster, other.cluster
+            );
+            return Err(Error::new(ErrorKind::OtherCluster, message));
+        }
+    }
+    Ok(())
 }
 
 async fn ask(address: &str, options: &Options, patience: Duration) -> Result<TopologyReply> {

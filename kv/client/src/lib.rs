@@ -42,7 +42,7 @@ pub mod proto {
     tonic::include_proto!("hollowcast.kv.v1");
 }
 
-pub use channels::{CONNECTION_WINDOW, Channels, MAX_MESSAGE_BYTES};
+pub use channels::{Addressee, CONNECTION_WINDOW, Channel, Channels, MAX_MESSAGE_BYTES};
 pub use client::{Client, Level, Options};
 pub use error::{Error, Result};
 #[cfg(feature = "consumer")]

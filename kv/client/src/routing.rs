@@ -6,10 +6,9 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use tokio::time::Instant;
-use tonic::transport::Channel;
 use tonic::{Response, Status};
 
-use crate::{Client, Error, ErrorKind, GroupId, Result, Topology, group_name, node_of};
+use crate::{Channel, Client, Error, ErrorKind, GroupId, Result, Topology, group_name, node_of};
 
 /// The time after which a read is sent to another replica.
 pub(crate) const ATTEMPT: Duration = Duration::from_secs(1);
@@ -90,9 +89,10 @@ impl Client {
         let mut attempts =
             Attempts { client: self, began: Instant::now(), pause: FIRST_PAUSE, round: BTreeMap::new() };
         loop {
-            let route = route(&self.topology())?;
+            let topology = self.topology();
+            let route = route(&topology)?;
             let address = self.preferred(route)?;
-            let request = send(self.options().channels.to(&address)?).boxed();
+            let request = send(self.options().channels.to_member(&address, topology.cluster)?).boxed();
             let error = match within(attempts.patience(route), request).await {
                 Ok(response) => return Ok(response.into_inner()),
                 Err(error) => error,
@@ -178,8 +178,10 @@ impl Attempts<'_> {
         if !is_unknown && !error.is_transient() {
             return Err(error);
         }
-        if error.failure.topology_version > self.client.topology().version {
-            self.client.refresh_from(&address).await;
+        if error.failure.topology_version > self.client.topology().version
+            && let Some(topology) = self.client.topology_of(&address).await
+        {
+            self.client.learn(topology);
         }
         self.round.insert(address.clone(), error.clone());
         let is_round_over = self.turn_from(route, &address, &error)?;

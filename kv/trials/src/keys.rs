@@ -7,9 +7,8 @@ use futures::TryStreamExt;
 use hollowcast_kv_client::proto::GetRequest;
 use hollowcast_kv_client::proto::shard_client::ShardClient;
 use hollowcast_kv_client::{
-    DEFAULT_NAMESPACE, Entry, Error, GroupId, Level, NodeId, Operation, Selection, within,
+    Channel, DEFAULT_NAMESPACE, Entry, Error, GroupId, Level, NodeId, Operation, Selection, within,
 };
-use tonic::transport::Channel;
 
 use crate::{Cluster, eventually};
 

@@ -16,12 +16,11 @@ use hollowcast_kv_client::proto::{
     MoveSlotsRequest, ShardChanges, ShardScanRequest, ShardWatchRequest, SlotMove,
 };
 use hollowcast_kv_client::{
-    Change, Entry, Error, ErrorKind, GroupId, MAX_MESSAGE_BYTES, METADATA, Result, Route, SLOTS, Selection,
-    Token, Topology, group_name, slot_of, within,
+    Change, Channel, Entry, Error, ErrorKind, GroupId, MAX_MESSAGE_BYTES, METADATA, Result, Route, SLOTS,
+    Selection, Token, Topology, group_name, slot_of, within,
 };
 use prost::Message;
 use tonic::Streaming;
-use tonic::transport::Channel;
 
 use super::{conflict, require_space};
 use crate::node::Host;

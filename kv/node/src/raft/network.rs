@@ -7,7 +7,7 @@ use async_stream::stream;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use futures::{FutureExt, Stream, StreamExt};
-use hollowcast_kv_client::{Client, MAX_MESSAGE_BYTES, ReplicaId, node_of, within};
+use hollowcast_kv_client::{Channel, Client, MAX_MESSAGE_BYTES, ReplicaId, node_of, within};
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{RPCOption, stream_append_sequential};
 use openraft::raft::{
@@ -17,7 +17,6 @@ use openraft::raft::{
 use openraft::{EmptyNode, RaftNetworkFactory, RaftNetworkV2};
 use prost::Message;
 use tokio_util::task::TaskTracker;
-use tonic::transport::Channel;
 use tonic::{Response, Status};
 
 use super::{Snapshot, Types, Vote};

@@ -18,11 +18,11 @@ use hollowcast_kv_client::proto::admin_server::AdminServer;
 use hollowcast_kv_client::proto::directory_server::DirectoryServer;
 use hollowcast_kv_client::proto::kv_server::KvServer;
 use hollowcast_kv_client::proto::shard_server::ShardServer;
-use hollowcast_kv_client::{Client, Error, MAX_MESSAGE_BYTES, Result, Topology};
+use hollowcast_kv_client::{Addressee, Client, Error, MAX_MESSAGE_BYTES, Result, Topology};
 use tokio_util::sync::CancellationToken;
-use tonic::service::Routes;
 use tonic::service::interceptor::InterceptedService;
-use tonic::{Response, Status};
+use tonic::service::{Interceptor, Routes};
+use tonic::{Request, Response, Status};
 
 use crate::node::Host;
 use crate::proto::peer_server::PeerServer;
@@ -67,14 +67,23 @@ impl Services {
     }
 }
 
+/// Refuses requests for another cluster.
+impl Interceptor for Services {
+    fn call(&mut self, request: Request<()>) -> Result<Request<()>, Status> {
+        Addressee::require(self.host()?.client.topology().cluster, &request)?;
+        Ok(request)
+    }
+}
+
 impl Server {
     pub(crate) async fn of_node(settings: &Settings, services: Services) -> anyhow::Result<Self> {
         let peer = PeerServer::new(services.clone()).max_decoding_message_size(MAX_MESSAGE_BYTES);
+        let shard = ShardServer::new(services.clone()).max_decoding_message_size(MAX_MESSAGE_BYTES);
         let routes =
             Routes::new(KvServer::new(services.proxy.clone()).max_decoding_message_size(MAX_MESSAGE_BYTES))
-                .add_service(ShardServer::new(services.clone()).max_decoding_message_size(MAX_MESSAGE_BYTES))
+                .add_service(InterceptedService::new(shard, services.clone()))
                 .add_service(InterceptedService::new(peer, rights::peers_only))
-                .add_service(AdminServer::new(services.clone()))
+                .add_service(AdminServer::with_interceptor(services.clone(), services.clone()))
                 .add_service(DirectoryServer::new(services));
         Self::start(settings.listen, Gate::new(&settings.channels, settings.access.clone())?, routes).await
     }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use anyhow::Result;
+use anyhow::{Context, Result, ensure};
 use futures::{StreamExt, TryStreamExt, stream};
 use hollowcast_kv_client::proto::kv_client::KvClient;
 use hollowcast_kv_client::proto::shard_client::ShardClient;
@@ -130,5 +130,50 @@ async fn a_proxy_routes_for_plain_clients_and_its_watches_outlast_it() -> Result
     let mut revisions = tokio::time::timeout(Duration::from_secs(60), revisions).await??;
     revisions.retain(|revision| revision.shard == 2);
     assert_eq!(revisions, [created, deleted, missed]);
+    Ok(())
+}
+
+#[tokio::test]
+async fn an_address_of_another_cluster_is_refused_and_captures_no_client() -> Result<()> {
+    let (mut own, mut other) = tokio::try_join!(Cluster::start(1, 1), Cluster::start(1, 1))?;
+    let addresses = [own.addresses(), other.addresses()].concat();
+    // On a busy machine, the second answer can be too late.
+    let refusal = eventually(async || Client::connect(&addresses).await.err().context("it connects")).await?;
+    assert_refused(Err::<(), _>(refusal), ErrorKind::OtherCluster, &[&addresses[0], &addresses[1]]);
+
+    other.node(1).process.signal(Signal::STOP)?;
+    let client = Client::connect(&addresses).await?;
+    other.node(1).process.signal(Signal::CONT)?;
+    client.refresh().await;
+    assert_eq!(client.topology().cluster, own.client.topology().cluster);
+
+    own.kill(&[1])?;
+    eventually(async || {
+        client.refresh().await;
+        ensure!(client.topology().cluster == other.client.topology().cluster, "it stays");
+        Ok(())
+    })
+    .await
+}
+
+#[tokio::test]
+async fn a_node_of_another_cluster_at_a_known_address_answers_no_request() -> Result<()> {
+    let mut cluster = Cluster::start(3, 1).await?;
+    let token = set(&cluster, "key", "own").await?;
+    let addresses = cluster.addresses();
+    let stranger = cluster.node(1);
+    stranger.wipe()?;
+    ["nodes", "shards"].into_iter().try_for_each(|table| stranger.unset(table))?;
+    stranger.process.restart().await?;
+    let other = Client::connect(&addresses[..1]).await?;
+    eventually(async || Ok(other.set(DEFAULT, "key", "foreign").await?)).await?;
+
+    // Each client begins at a random replica.
+    for _ in 0..20 {
+        let client = Client::connect(&addresses[1..]).await?;
+        assert_eq!(value(client.get(DEFAULT, "key", Level::AtLeast(token)).await?), "own");
+    }
+    let names = [other.topology().cluster, token.cluster].map(|id| format!("{id:08x}"));
+    assert_refused(cluster.client.node_status(1).await, ErrorKind::Unavailable, &[&names[0], &names[1]]);
     Ok(())
 }

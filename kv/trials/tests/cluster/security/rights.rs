@@ -3,9 +3,8 @@
 use anyhow::{Result, ensure};
 use futures::TryStreamExt;
 use hollowcast_kv_client::proto::{Feed, ShardScanRequest};
-use hollowcast_kv_client::{Batch, Client, Level, Namespace, Operation, Selection};
+use hollowcast_kv_client::{Batch, Channel, Client, Level, Namespace, Operation, Selection};
 use hollowcast_kv_trials::{eventually, http_get};
-use tonic::transport::Channel;
 use tonic::{Code, Request};
 use tonic_prost::ProstCodec;
 

@@ -4,13 +4,12 @@ use std::net::SocketAddr;
 use std::process::Command;
 
 use anyhow::{Result, bail};
-use hollowcast_kv_client::Channels;
+use hollowcast_kv_client::{Channel, Channels};
 use hollowcast_kv_trials::{Launcher, Process, Ready, eventually, free_address, tethered, text};
 use hollowcast_processes::{folder_of, output_of};
 use prost::Message;
 use tonic::client::Grpc;
 use tonic::codegen::http::uri::PathAndQuery;
-use tonic::transport::Channel;
 use tonic_prost::ProstCodec;
 
 pub(super) struct Etcd {
