@@ -57,6 +57,8 @@ fn a_configuration_is_checked() {
         sandbox.file("serve.toml", "[http]\nlisten = '127.0.0.1:0'\ntoken = 'x'\n").display().to_string();
     let place = format!("{config}, line 3: unknown key http.token; did you mean http.token_file?");
     sandbox.run("serve", &["--config", &config]).fails(2, &[&place]);
+    let misspelt = sandbox.command("serve").arg("--check").env("HOLLOWCAST_SHUTDOWN_TIMOUT", "1s").output();
+    RunResult::from(misspelt.unwrap()).fails(2, &["did you mean HOLLOWCAST_SHUTDOWN_TIMEOUT?"]);
     let mut without_dataset = hollowcast();
     without_dataset
         .arg("serve")

@@ -6,7 +6,7 @@ use std::time::Instant;
 use anyhow::{Result, ensure};
 use hollowcast_cli::output::counted;
 use hollowcast_cli::progress;
-use hollowcast_kv_client::{Client, GroupId, NodeId, Slot, group_name, listed};
+use hollowcast_kv_client::{Client, GroupId, NodeId, Slot, Topology, group_name, listed};
 use serde::Serialize;
 
 use crate::arguments::Common;
@@ -39,6 +39,10 @@ impl Step {
                     created == shard,
                     "another shard was added meanwhile, so this one became shard {created}"
                 );
+                let leader = |topology: &Topology| topology.groups.get(&shard).map(|group| group.leader);
+                let is_led = client.wait_for_topology(|topology| leader(topology).filter(|node| *node != 0));
+                // The shard exists in any case, and `status` tells why it has no leader.
+                let _ = tokio::time::timeout(client.options().timeout, is_led).await;
             }
             Self::AddReplica { shard, node, instead_of } => {
                 progress::steps(&self.to_string(), 0, 1);

@@ -126,7 +126,8 @@ impl Source {
     }
 
     /// Sets the cells of CSV that count as empty, such as `NA`.
-    pub(crate) fn with_nulls(self, nulls: &[String]) -> Self {
+    #[must_use]
+    pub fn with_nulls(self, nulls: &[String]) -> Self {
         Self { nulls: nulls.to_vec(), ..self }
     }
 

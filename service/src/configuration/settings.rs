@@ -80,13 +80,13 @@ pub(super) fn of_variables(
     settings
 }
 
-/// Refuses a variable whose name is nearly that of a key in a table.
+/// Refuses a variable whose name is nearly that of a key of several words. Shorter names are near those of other programs.
 pub(super) fn refuse_misspelt(
     prefix: &str,
     variables: &BTreeMap<String, String>,
     defaults: &Table,
 ) -> Result<(), ConfigurationError> {
-    let keys = leaves(defaults).into_iter().map(|(key, _)| key).filter(|key| key.len() > 1);
+    let keys = leaves(defaults).into_iter().map(|(key, _)| key).filter(|key| key.join("_").contains('_'));
     let known: Vec<_> =
         keys.map(|key| variable_of(prefix, &key)).chain([TOKEN_VARIABLE.to_owned()]).collect();
     for name in variables.keys().filter(|name| !known.contains(name)) {

@@ -50,6 +50,9 @@ pub(super) struct Files {
     /// Character between the cells of CSV, or `tab` [default: a comma, semicolon, tab or | is detected]
     #[arg(long, value_name = "CHARACTER")]
     delimiter: Option<Delimiter>,
+    /// A cell of CSV that stands for null in all columns, such as NA; can be repeated
+    #[arg(long, value_name = "CELL")]
+    null: Vec<String>,
 }
 
 impl Load {
@@ -84,8 +87,9 @@ impl Files {
     pub(super) async fn check(&self, client: &Client) -> Result<datasets::Load> {
         let topology = client.current_topology().await?;
         let namespace = topology.namespace(&self.namespace)?;
-        let sources =
-            self.files.iter().map(|path| Ok(Source::open(path, self.format)?.delimited_by(self.delimiter)));
+        let sources = self.files.iter().map(|path| {
+            Ok(Source::open(path, self.format)?.delimited_by(self.delimiter).with_nulls(&self.null))
+        });
         Ok(datasets::Load::check(namespace, sources.collect::<Result<_>>()?, &*bars())?)
     }
 }

@@ -85,6 +85,9 @@ struct SchemaSource {
     /// Type of a column of --like instead of the inferred one, such as zip=Text; can be repeated
     #[arg(long, value_name = "COLUMN=KIND", requires = "like", conflicts_with = "schema")]
     column: Vec<ColumnType>,
+    /// A cell of --like that stands for null, such as NA; can be repeated
+    #[arg(long, value_name = "CELL", requires = "like", conflicts_with = "schema")]
+    null: Vec<String>,
 }
 
 /// A namespace as the user sees it.
@@ -157,10 +160,10 @@ impl SchemaSource {
         old: Option<&Schema>,
     ) -> hollowcast::Result<Option<Schema>> {
         let Some(path) = self.like else { return Ok(self.schema.as_deref().map(read_schema).transpose()?) };
-        let (keys, columns) = (Vec::from_iter(key), self.column);
+        let (keys, columns, nulls) = (Vec::from_iter(key), self.column, self.null);
         infer(
             &path,
-            &InputOptions { type_name, keys, columns, allow_missing: true, ..InputOptions::default() },
+            &InputOptions { type_name, keys, columns, nulls, allow_missing: true, ..InputOptions::default() },
             old,
         )
         .map(Some)

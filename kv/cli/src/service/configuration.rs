@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use hollowcast_kv_client::{Channels, Namespace, NodeId, Operation};
+use hollowcast_kv_client::{Channels, Namespace, NodeId, Operation, listed};
 use hollowcast_kv_datasets::NamespaceRules;
 use hollowcast_kv_node::{Access, Schemas, Settings};
 use hollowcast_service::configuration::{Configuration, ConfigurationError, LogConfiguration, optional};
@@ -108,8 +108,7 @@ impl NodeConfiguration {
     }
 
     fn own_address(&self) -> Result<String, String> {
-        let entry = self.node.and_then(|node| self.nodes.0.get(&node));
-        let address = self.address.as_ref().or(entry).cloned().unwrap_or_else(|| self.listen.to_string());
+        let address = self.address.clone().map_or_else(|| self.default_address(), Ok)?;
         check_address(&address)
             .map_err(|reason| format!("{reason} (pass --address, or --node with an id of [nodes])"))?;
         if let Some(node) = self.node
@@ -122,6 +121,24 @@ impl NodeConfiguration {
         }
         self.check_reach(&address)?;
         Ok(address)
+    }
+
+    /// Returns the entry of the node in `[nodes]`, or else `listen`.
+    fn default_address(&self) -> Result<String, String> {
+        let (nodes, listen) = (&self.nodes.0, self.listen);
+        let Some(node) = self.node.filter(|_| !nodes.is_empty()) else { return Ok(listen.to_string()) };
+        let is_beside = |entry: SocketAddr| entry.ip().is_loopback() && entry.port() != listen.port();
+        match nodes.get(&node) {
+            Some(entry) if entry.parse().is_ok_and(is_beside) => Err(format!(
+                "[nodes] has node {node} at {entry}, but it listens on {listen}; pass --listen {entry}"
+            )),
+            Some(entry) => Ok(entry.clone()),
+            None if self.join.is_empty() => Err(format!(
+                "[nodes] has no node {node}, only {}; correct the id, or pass --address to add a node",
+                listed(nodes.keys())
+            )),
+            None => Ok(listen.to_string()),
+        }
     }
 
     /// Fails if the node would be hidden from its peers. Names of hosts are not resolved.
@@ -226,6 +243,8 @@ mod tests {
             ("join = ['10.0.0.1:7400']", "cannot connect to 127.0.0.1:7400"),
             ("address = '10.0.0.1:7400'", "listens only on 127.0.0.1:7400"),
             ("node = 1\naddress = 'b:1'\nnodes.1 = 'a:1'", "[nodes] has node 1 at a:1"),
+            ("node = 7\nnodes.1 = 'a:1'", "[nodes] has no node 7, only 1"),
+            ("node = 1\nnodes.1 = '127.0.0.1:7410'", "pass --listen 127.0.0.1:7410"),
             ("node = 2\naddress = 'a:1'\nnodes.1 = 'a:1'", "[nodes] has node 1 at a:1"),
         ] {
             let error = settings(text).err().expect(text).to_string();

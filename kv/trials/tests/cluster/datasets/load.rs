@@ -52,6 +52,20 @@ async fn a_load_that_was_killed_twice_is_completed_while_others_write_and_slots_
 }
 
 #[tokio::test]
+async fn named_cells_stand_for_null() -> Result<()> {
+    let cluster = Cluster::start(1, 1).await?;
+    let folder = Folder::beside(&cluster)?;
+    let file = folder.file("stock.csv", "id,count\n1,5\n2,NA\n")?;
+    cluster
+        .run(&["namespace", "create", "stock", "--like", &file, "--type=Stock", "--key=id", "--null=NA"])
+        .await?;
+    cluster.run(&["load", &file, "-n", "stock", "--null=NA"]).await?;
+    let values: Vec<_> = cluster.contents("stock").await?.into_values().collect();
+    assert_eq!(values, [r#"{"id":1,"count":5}"#, r#"{"id":2,"count":null}"#]);
+    Ok(())
+}
+
+#[tokio::test]
 async fn one_bad_line_keeps_all_from_being_written() -> Result<()> {
     let cluster = Cluster::start(1, 1).await?;
     let folder = Folder::beside(&cluster)?;
