@@ -3,7 +3,7 @@
 use hollowcast::schema::{RecordType, Schema, Type};
 use hollowcast::wire::{StructReader, WireError};
 
-use super::number::{Number, Ranks};
+use super::number::{Number, Ranks, WordTest};
 use super::path::Path;
 use super::route::{Member, Route, Value};
 use super::{Condition, FilterError, Operator};
@@ -105,6 +105,15 @@ impl Comparison {
 }
 
 impl RowComparison {
+    pub(super) fn new(number: Number, ranks: Ranks) -> Self {
+        Self { member: None, number, ranks, matches_null: false }
+    }
+
+    /// Returns the fastest form of this comparison, if it has one.
+    pub(super) fn word_test(self) -> Option<WordTest> {
+        self.number.word_test(self.ranks).filter(|_| self.member.is_none())
+    }
+
     #[inline(always)]
     pub(super) fn holds(&self, record: StructReader<'_>) -> bool {
         let matches = self.ranks.contains(self.number.rank(record));

@@ -58,6 +58,53 @@ impl Number {
     pub(super) fn rank(&self, at: StructReader<'_>) -> u64 {
         self.scale.rank(((at.data_word(self.word) >> self.shift) & self.mask) ^ self.default)
     }
+
+    /// Returns the test whether the rank is among `ranks`, unless the number is a float.
+    pub(super) fn word_test(&self, ranks: Ranks) -> Option<WordTest> {
+        let Self { word, shift, mask, default, scale } = *self;
+        let inside = match ranks.first.saturating_add(ranks.span).min(mask).checked_sub(ranks.first) {
+            Some(span) => WordTest {
+                word,
+                mask: mask << shift,
+                flip: (default ^ scale.sign) << shift,
+                first: ranks.first << shift,
+                span: span << shift,
+            },
+            None => WordTest::NEVER,
+        };
+        (scale.float_sign == 0).then(|| if ranks.is_inside { inside } else { inside.negated() })
+    }
+}
+
+/// Compares an integer, bool or enum at its place in a word. Unlike a [`Number`] with its [`Ranks`], two such tests fit into the registers of a loop.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct WordTest {
+    word: u32,
+    mask: u64,
+    flip: u64,
+    /// The beginning of a range that may wrap around.
+    first: u64,
+    span: u64,
+}
+
+impl WordTest {
+    pub(super) const ALWAYS: Self = Self { word: 0, mask: 0, flip: 0, first: 0, span: 0 };
+    const NEVER: Self = Self { first: 1, ..Self::ALWAYS };
+
+    fn negated(self) -> Self {
+        let first = self.first.wrapping_add(self.span).wrapping_add(1);
+        (!self.span).checked_sub(1).map_or(Self::NEVER, |span| Self { first, span, ..self })
+    }
+
+    #[inline(always)]
+    pub(super) fn holds(self, at: StructReader<'_>) -> bool {
+        self.accepts(at.data_word(self.word))
+    }
+
+    #[inline(always)]
+    fn accepts(self, word: u64) -> bool {
+        ((word & self.mask) ^ self.flip).wrapping_sub(self.first) <= self.span
+    }
 }
 
 /// A range of ranks, or all ranks outside of it.
@@ -99,7 +146,7 @@ impl Ranks {
         }
     }
 
-    fn between(first: i128, last: i128) -> Self {
+    pub(super) fn between(first: i128, last: i128) -> Self {
         u64::try_from(last - first).map_or(Self::NONE, |span| Self {
             first: first as u64,
             span,
@@ -123,6 +170,8 @@ mod tests {
 
     /// Checks all pairs of `values` against the operators of Rust.
     fn check<T: PartialOrd + Copy + std::fmt::Debug>(value_type: Type, values: &[T], bits: fn(T) -> u64) {
+        let (width, is_float) =
+            (8 * size_of::<T>() as u32, matches!(value_type, Type::Float32 | Type::Float64));
         let is_nan = |value: T| value.partial_cmp(&value).is_none();
         for (left, right) in values.iter().flat_map(|left| values.iter().map(|right| (*left, *right))) {
             let is_equal = left == right || is_nan(left) && is_nan(right);
@@ -135,8 +184,16 @@ mod tests {
                 (Operator::AtLeast, left >= right),
             ] {
                 let rank = Scale::of(&value_type).rank(bits(left));
-                let holds = Ranks::new(&value_type, operator, bits(right)).contains(rank);
-                assert_eq!(holds, expected, "{left:?} {operator:?} {right:?} as {value_type:?}");
+                let ranks = Ranks::new(&value_type, operator, bits(right));
+                let case = format!("{left:?} {operator:?} {right:?} as {value_type:?}");
+                assert_eq!(ranks.contains(rank), expected, "{case}");
+                for (offset, default) in (0..64 / width).flat_map(|offset| [(offset, 0), (offset, 5)]) {
+                    let number = Number::new(offset, width, default, Scale::of(&value_type));
+                    // The other fields of the word have all bits set.
+                    let word = !((!(bits(left) ^ default) & number.mask) << number.shift);
+                    let accepts = number.word_test(ranks).map(|test| test.accepts(word));
+                    assert_eq!(accepts, (!is_float).then_some(expected), "{case} at {offset}");
+                }
             }
         }
     }
@@ -147,6 +204,7 @@ mod tests {
         check(Type::Int16, &[i16::MIN, -1, 0, 1, i16::MAX], |value| value.cast_unsigned().into());
         check(Type::Int32, &[i32::MIN, -1, 0, 1, i32::MAX], |value| value.cast_unsigned().into());
         check(Type::Int64, &[i64::MIN, -1, 0, 1, i64::MAX], i64::cast_unsigned);
+        check(Type::UInt16, &[0, 1, 1 << 15, u16::MAX], u64::from);
         check(Type::UInt64, &[0, 1, 1 << 63, u64::MAX], |value| value);
         let floats =
             [0.0, 1e-45, 1.5, f32::MAX, f32::INFINITY, f32::NAN].map(|value| [value, -value]).concat();

@@ -12,6 +12,7 @@ use hollowcast::{Result, State};
 use rayon::prelude::*;
 
 use super::comparison::{Comparison, RowComparison};
+use super::number::WordTest;
 use super::sort::{Sort, Sortable};
 use super::{Condition, FilterError, candidates};
 
@@ -166,16 +167,23 @@ impl<'s> Query<'s> {
     }
 
     fn search(&self, rows: impl Iterator<Item = Row<'s>>, last: u64) -> Result<Matches<'s>, WireError> {
+        let early = self.sort.may_begin_by(last);
+        let may_be_first = holds_if_any(early);
         if !self.beyond_row.is_empty() || !self.tests.is_empty() {
             let mut damage = None;
             let holds = |row| self.holds(row).map_err(|error| damage = Some(error)) == Ok(true);
-            let matches = self.collect(rows, last, holds);
+            let matches = self.collect(rows, holds, may_be_first);
             return damage.map_or(Ok(matches), Err);
         }
         // A single comparison gets a loop of its own, in which it is a constant.
-        Ok(match self.within_row[..] {
-            [only] => self.collect(rows, last, move |row| only.holds(row.reader())),
-            _ => self.collect(rows, last, |row| self.holds_within(row)),
+        let [only] = self.within_row[..] else {
+            return Ok(self.collect(rows, |row| self.holds_within(row), may_be_first));
+        };
+        Ok(match only.word_test().zip(early.map_or(Some(WordTest::ALWAYS), RowComparison::word_test)) {
+            Some((only, early)) => {
+                self.collect(rows, move |row| only.holds(row.reader()), move |row| early.holds(row.reader()))
+            }
+            None => self.collect(rows, move |row| only.holds(row.reader()), may_be_first),
         })
     }
 
@@ -184,26 +192,29 @@ impl<'s> Query<'s> {
     fn collect(
         &self,
         rows: impl Iterator<Item = Row<'s>>,
-        last: u64,
         mut holds: impl FnMut(Row<'s>) -> bool,
+        may_be_first: impl Fn(Row<'s>) -> bool,
     ) -> Matches<'s> {
         let mut kept = Vec::new();
         let (count, searched) = if self.limit == 0 {
             rows.fold((0, 0), |(count, searched), row| (count + u64::from(holds(row)), searched + 1))
         } else {
-            let may_be_first = self.sort.may_begin_by(last);
-            rows.fold((0, 0), |(count, searched), row| {
-                let is_match = holds(row);
-                if may_be_first(row) && is_match {
-                    self.keep(&mut kept, row);
-                }
-                (count + u64::from(is_match), searched + 1)
-            })
+            rows.fold(
+                (0, 0),
+                #[inline(always)]
+                |(count, searched), row| {
+                    let is_match = holds(row);
+                    if may_be_first(row) && is_match {
+                        self.keep(&mut kept, row);
+                    }
+                    (count + u64::from(is_match), searched + 1)
+                },
+            )
         };
         Matches { kept, count, searched }
     }
 
-    /// Stays outside of the inner loop, which would otherwise be too large to be inlined.
+    /// Stays outside of the inner loop, which needs all registers.
     #[cold]
     #[inline(never)]
     fn keep(&self, kept: &mut Vec<Sortable<'s>>, row: Row<'s>) {
@@ -250,4 +261,10 @@ impl<'s> Query<'s> {
         let rows = kept.into_iter().take(self.limit).map(|kept| kept.row).collect();
         Found { rows, matches: count, searched, index: None, next_part }
     }
+}
+
+/// Returns a test that accepts all rows if there is no comparison.
+fn holds_if_any(comparison: Option<RowComparison>) -> impl Fn(Row<'_>) -> bool + Copy {
+    #[inline(always)]
+    move |row| comparison.is_none_or(|comparison| comparison.holds(row.reader()))
 }

@@ -6,6 +6,8 @@ use hollowcast::schema::{RecordType, Schema, Type};
 use hollowcast::state::{Row, Table};
 
 use super::FilterError;
+use super::comparison::RowComparison;
+use super::number::Ranks;
 use super::path::Path;
 use super::route::{Route, Value};
 use crate::sort_key;
@@ -50,13 +52,11 @@ impl Sort {
     }
 
     /// Returns a test that rules out records whose beginning is after `last`, if that takes only a number in the row.
-    pub(super) fn may_begin_by(&self, last: u64) -> impl Fn(Row<'_>) -> bool + Copy {
-        let first = self.0.first().filter(|_| last < u64::MAX).and_then(|first| match first.route {
-            Route::Number(number) => Some((number, if first.is_descending { u64::MAX } else { 0 })),
-            _ => None,
-        });
-        #[inline(always)]
-        move |row| first.is_none_or(|(number, reversal)| number.rank(row.reader()) ^ reversal <= last)
+    pub(super) fn may_begin_by(&self, last: u64) -> Option<RowComparison> {
+        let first = self.0.first().filter(|_| last < u64::MAX)?;
+        let Route::Number(number) = first.route else { return None };
+        let (lowest, highest) = if first.is_descending { (!last, u64::MAX) } else { (0, last) };
+        Some(RowComparison::new(number, Ranks::between(lowest.into(), highest.into())))
     }
 
     pub(super) fn prepare<'s>(&self, row: Row<'s>) -> Sortable<'s> {
