@@ -6,8 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use tokio::task::{AbortHandle, Id, JoinSet};
 
-/// The open connections. At the limit, a new one replaces the one without a request for the longest time, so that idle and slow clients cannot lock
-/// others out.
+/// The open connections. At the limit, the connection whose last request is oldest is closed, so that idle and slow clients cannot lock others out.
 pub(super) struct Connections {
     limit: usize,
     tasks: JoinSet<()>,

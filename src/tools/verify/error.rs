@@ -21,7 +21,7 @@ pub enum VerifyError {
         /// The next entry.
         after: String,
     },
-    /// The newest log entry has another hash than its announcement.
+    /// The hash of the newest log entry differs from the announced one.
     #[error("{object} is not the entry that hints/announced names: one of the two is damaged")]
     NotAsAnnounced {
         /// The entry.
