@@ -7,7 +7,7 @@ use hollowcast::Result;
 use hollowcast::progress::{Progress, Stage, Unit};
 use hollowcast::wire::StructReader;
 use hollowcast_kv_client::{Client, Content, Namespace, Operation};
-use hollowcast_records::ingest::{BytesRead, EncodeOptions, Order, Source, encode_with};
+use hollowcast_records::ingest::{BytesRead, EncodeOptions, Fault, InputError, Order, Source, encode_with};
 
 use crate::analysis::Tally;
 use crate::bulk::write_all;
@@ -58,8 +58,13 @@ fn read(
     bytes_read: &BytesRead<'_>,
     sink: impl Fn(Operation) -> Result<()> + Sync,
 ) -> Result<()> {
-    let converts_to_text = mapping.namespace.content() == Content::Text;
-    let options = EncodeOptions { converts_to_text, ..EncodeOptions::default() };
+    let content = mapping.namespace.content();
+    let options = EncodeOptions {
+        converts_to_text: content == Content::Text,
+        // Only the fields of typed records have defaults. A file of mere keys would empty all their values.
+        needs_all_fields: content != Content::Records,
+        ..EncodeOptions::default()
+    };
     let convert = |words: &[u64]| {
         let operation = MESSAGE.with_borrow_mut(|message| {
             mapping.canonical(StructReader::root(words)?, message)?;
@@ -68,5 +73,18 @@ fn read(
         operation.check().map_err(|error| invalid(error.to_string()))?;
         sink(operation)
     };
-    Ok(encode_with(sources, mapping.schema(), TYPE, Order::Any, options, bytes_read, convert)?)
+    let encoded = encode_with(sources, mapping.schema(), TYPE, Order::Any, options, bytes_read, convert);
+    Ok(encoded.map_err(reword_missing_value)?)
+}
+
+/// Replaces the error about a missing value, whose advice names options that only `hollowcast publish` has.
+fn reword_missing_value(error: InputError) -> InputError {
+    match error {
+        InputError::Refused { file, line, source }
+            if source.to_string().starts_with("the record lacks value:") =>
+        {
+            Fault::value("a column with this name", "none").within("value").at(&file, line)
+        }
+        other => other,
+    }
 }

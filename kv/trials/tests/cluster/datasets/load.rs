@@ -87,6 +87,28 @@ async fn one_bad_line_keeps_all_from_being_written() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_value_may_be_empty_but_not_missing() -> Result<()> {
+    let cluster = Cluster::start(1, 1).await?;
+    let folder = Folder::beside(&cluster)?;
+    cluster.run(&["namespace", "create", "images", "--bytes"]).await?;
+    let keys_only = folder.file("keys.csv", "key\nYQ==\n")?;
+    let mixed = folder.file("mixed.jsonl", "{\"key\":\"Yg==\",\"value\":\"\"}\n{\"key\":\"YQ==\"}\n")?;
+    for namespace in ["default", "images"] {
+        for file in [&keys_only, &mixed] {
+            let refusal = cluster.refusal(&["load", file, "-n", namespace, "--replace"]).await?;
+            assert_has(refusal, ":2: field value: expected a column with this name, found none");
+        }
+        assert!(cluster.contents(namespace).await?.is_empty());
+    }
+    let empty_cell = folder.file("empty.csv", "key,value\na,\n")?;
+    let null = folder.file("null.jsonl", "{\"key\":\"b\",\"value\":null}\n")?;
+    cluster.run(&["load", &empty_cell, &null]).await?;
+    let values: Vec<_> = cluster.contents("default").await?.into_values().collect();
+    assert_eq!(values, ["", ""]);
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_plan_makes_the_shards_even_and_only_replace_overwrites() -> Result<()> {
     let cluster = Cluster::start(1, 2).await?;
     let folder = Folder::beside(&cluster)?;
