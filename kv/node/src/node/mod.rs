@@ -60,18 +60,6 @@ impl Node {
         Host::launch(settings, shutdown).await?.map(Self)
     }
 
-    /// The id of this node.
-    #[must_use]
-    pub fn id(&self) -> NodeId {
-        self.0.id
-    }
-
-    /// The newest topology that this node knows.
-    #[must_use]
-    pub fn topology(&self) -> Arc<Topology> {
-        self.0.client.topology()
-    }
-
     /// The figures of this node and its replicas.
     #[must_use]
     pub fn status(&self) -> NodeStatus {
@@ -81,7 +69,7 @@ impl Node {
     /// The reasons why this node is not ready. Without any, the next node can be restarted.
     #[must_use]
     pub fn obstacles(&self) -> Vec<String> {
-        let (host, topology) = (&self.0, self.topology());
+        let (host, topology) = (&self.0, self.0.client.topology());
         let mut obstacles: Vec<_> = host.replicas().iter().filter_map(|replica| replica.obstacle()).collect();
         if let Some((lost, _)) = topology.nodes.iter().find(|(_, node)| node.successor == host.id) {
             obstacles.push(format!("the node is taking over the replicas of node {lost}"));
