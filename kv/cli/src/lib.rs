@@ -1,6 +1,7 @@
 //! The command line and the server of the key-value store of Hollowcast.
 //!
-//! Each command has a module in `cmd`. Results are printed to standard output and messages to standard error.
+//! The commands are in `cmd`, the planner of `rebalance` is in `balance`, and the configuration and metrics of nodes are in `service`.
+//! Results are printed to standard output and messages to standard error.
 
 #![forbid(unsafe_code)]
 

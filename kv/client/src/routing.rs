@@ -48,7 +48,7 @@ impl Route {
     }
 }
 
-/// The lessons of earlier requests.
+/// The state that outlasts a request: the addresses to prefer, and the failures of each group.
 #[derive(Debug, Default)]
 pub(crate) struct Experience {
     /// The address to try first, by group and by whether the leader is needed.

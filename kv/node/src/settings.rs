@@ -21,7 +21,7 @@ pub struct Settings {
     pub listen: SocketAddr,
     /// The data folder.
     pub data: PathBuf,
-    /// The founding nodes. A node that is not among them joins it.
+    /// The founding nodes. A node that is not among them joins their cluster.
     pub nodes: BTreeMap<NodeId, String>,
     /// The nodes of each shard at the first start.
     pub shards: BTreeMap<GroupId, Vec<NodeId>>,

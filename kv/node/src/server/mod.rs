@@ -1,4 +1,6 @@
 //! The services of gRPC, a file for each.
+//!
+//! Before a request reaches them, `listener` accepts its `connection` and `gate` identifies the caller. `rights` has the right that each request needs.
 
 mod admin;
 mod connection;

@@ -154,7 +154,7 @@ impl Host {
         Ok(replica)
     }
 
-    /// Runs a check, and before it refuses again with the current topology, which may have a new namespace or schema.
+    /// Runs a check on the known topology. A refusal is checked again on the current one, which may have a new namespace or schema.
     async fn check(&self, check: impl Fn(&Topology) -> Result<()>) -> Result<()> {
         let Err(error) = check(&self.client.topology()) else { return Ok(()) };
         match timeout(3 * self.settings.election_timeout, Box::pin(self.client.current_topology())).await {
