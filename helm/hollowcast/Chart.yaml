@@ -1,6 +1,6 @@
 apiVersion: v2
 name: hollowcast
-description: Reference data at memory speed. Readers serve datasets over HTTP, a producer with a standby publishes one.
+description: Reference data at memory speed. Readers serve datasets over HTTP, and a producer or a key-value store publishes one.
 type: application
 version: 0.1.0
 appVersion: 0.1.0

@@ -182,7 +182,7 @@ monitoring:
 # Allows only connections that are needed. Peers are written as in a NetworkPolicy.
 networkPolicy:
   enabled: false
-  # Who may reach the pods: your services, Prometheus, and the ingress controller. Empty: the whole cluster.
+  # The peers that may reach the pods: your services, Prometheus, and the ingress controller. Empty: the whole cluster.
   from: []
-  # What the pods may reach: the store, the bus, the source of the records, and the checks of rollouts. Empty: everything.
+  # The peers that the pods may reach: the store, the bus, the source of the records, and the checks of rollouts. Empty: everything.
   to: []
