@@ -23,7 +23,7 @@ pub struct Get {
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
     /// Keys; a key of several fields is a CSV row
-    #[arg(required = true, value_name = "KEY")]
+    #[arg(required = true, value_name = "KEY", allow_negative_numbers = true)]
     keys: Vec<String>,
     /// The type, if the dataset has several
     #[arg(long = "type", value_name = "TYPE")]

@@ -36,6 +36,7 @@ pub struct History {
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
     /// The key; a key of several fields is a CSV row
+    #[arg(allow_negative_numbers = true)]
     key: String,
     /// The type, if the dataset has several
     #[arg(long = "type", value_name = "TYPE")]

@@ -81,3 +81,11 @@ fn an_invalid_log_filter_is_refused() {
     by_environment(&["--log", "info"]).succeeds();
     assert!(sandbox.run("versions", &["--help"]).stdout.contains("[default: warn"));
 }
+
+#[test]
+fn a_negative_key_is_no_option() {
+    let sandbox = Sandbox::new();
+    sandbox.publish("1.csv", "id,name\n-2,cellar\n", &["--type", "Floor", "--key", "id"]).succeeds();
+    assert_eq!(sandbox.run("get", &["-2"]).json()["name"], "cellar");
+    assert_eq!(sandbox.run("history", &["-2", "--json"]).json()["record"]["name"], "cellar");
+}
