@@ -41,7 +41,9 @@ use crate::exit::Usage;
 
 /// Runs a command and returns its exit status.
 pub async fn run(arguments: Arguments) -> Result<u8> {
-    let Arguments { common, verb } = arguments;
+    let Arguments { mut common, verb } = arguments;
+    // An empty variable means no bus, like an empty key in a configuration.
+    common.bus = common.bus.filter(|url| !url.is_empty());
     if let (true, Some(name)) = (common.json, verb.without_json()) {
         return Err(Usage(format!("`{name}` does not support --json: omit it")).into());
     }

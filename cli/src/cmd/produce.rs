@@ -63,7 +63,7 @@ impl Produce {
     fn configuration(&self, common: &Common) -> Result<ProducerConfiguration, Usage> {
         let loaded = ProducerConfiguration::load(self.config.as_deref());
         let mut configuration = loaded.map_err(|error| Usage(error.to_string()))?;
-        configuration.bus = common.bus.clone().filter(|url| !url.is_empty()).or(configuration.bus);
+        configuration.bus = common.bus.clone().or(configuration.bus);
         configuration.state_dir = common.state_dir.clone().or(configuration.state_dir);
         configuration.store.extend(common.store_options.iter().cloned());
         configuration.check().map_err(|error| Usage(error.to_string()))?;

@@ -80,7 +80,7 @@ impl Serve {
         configuration.ring = self.ring.unwrap_or(configuration.ring);
         configuration.name = self.name.unwrap_or(configuration.name);
         configuration.exec = self.exec.or(configuration.exec);
-        configuration.bus = common.bus.clone().filter(|url| !url.is_empty()).or(configuration.bus);
+        configuration.bus = common.bus.clone().or(configuration.bus);
         configuration.state_dir = common.state_dir.clone().or(configuration.state_dir);
         configuration.store.extend(common.store_options.iter().cloned());
         configuration.sources().map_err(|error| Usage(error.to_string()))?;

@@ -89,3 +89,10 @@ fn a_negative_key_is_no_option() {
     assert_eq!(sandbox.run("get", &["-2"]).json()["name"], "cellar");
     assert_eq!(sandbox.run("history", &["-2", "--json"]).json()["record"]["name"], "cellar");
 }
+
+#[test]
+fn an_empty_variable_names_no_bus() {
+    let sandbox = published();
+    let pinned = sandbox.command("pin").arg("1").env("HOLLOWCAST_BUS", "").output().unwrap();
+    RunResult::from(pinned).succeeds();
+}

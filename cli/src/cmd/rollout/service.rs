@@ -78,6 +78,6 @@ impl ServiceArgs {
 fn with_configuration(common: &Common, configuration: &ControllerConfiguration) -> Common {
     let mut store = configuration.store.clone();
     store.extend(common.store_options.iter().cloned());
-    let bus = common.bus.clone().filter(|url| !url.is_empty()).or_else(|| configuration.bus.clone());
+    let bus = common.bus.clone().or_else(|| configuration.bus.clone());
     Common { bus, store_options: store.into_iter().collect(), ..common.clone() }
 }
