@@ -36,10 +36,10 @@ pub fn print_to_reader(bytes: &[u8]) -> Result<bool> {
     }
 }
 
-/// Prints a line to standard error.
+/// Prints a line to standard error. A failed write is ignored, because it cannot be reported anywhere.
 pub fn message(text: impl Display) {
     progress::clear();
-    eprintln!("{text}");
+    let _ = writeln!(io::stderr(), "{text}");
 }
 
 /// Prints one JSON value and a line break.

@@ -96,3 +96,13 @@ fn an_empty_variable_names_no_bus() {
     let pinned = sandbox.command("pin").arg("1").env("HOLLOWCAST_BUS", "").output().unwrap();
     RunResult::from(pinned).succeeds();
 }
+
+/// As after `2>&1 | head -1`.
+#[test]
+fn a_closed_standard_error_does_not_change_the_exit_status() {
+    let sandbox = published();
+    let (reader, writer) = std::io::pipe().unwrap();
+    drop(reader);
+    let status = sandbox.command("get").arg("EDDM").stderr(writer).status().unwrap();
+    assert_eq!(status.code(), Some(4));
+}
