@@ -17,7 +17,7 @@ use tokio::sync::oneshot;
 
 use super::diff::DiffPrinter;
 use super::holds::{author_of, hold_json, reason_name};
-use crate::arguments::{Common, DatasetUrl, ring_name};
+use crate::arguments::{Common, DatasetUrl, positive_time, ring_name};
 use crate::bus;
 use crate::exit;
 use crate::interrupt::leave_on_signal;
@@ -46,7 +46,7 @@ pub struct Watch {
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
     /// Time between polls of the store [default: 2s, or 60s with --bus]
-    #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
+    #[arg(long, value_name = "TIME", value_parser = positive_time)]
     poll: Option<Duration>,
     /// Follow only this type; can be repeated
     #[arg(long = "type", value_name = "TYPE")]

@@ -106,3 +106,8 @@ fn a_closed_standard_error_does_not_change_the_exit_status() {
     let status = sandbox.command("get").arg("EDDM").stderr(writer).status().unwrap();
     assert_eq!(status.code(), Some(4));
 }
+
+#[test]
+fn polls_need_a_pause() {
+    published().run("watch", &["--poll", "0s", "--until", "2"]).fails(2, &["--poll", "above zero"]);
+}

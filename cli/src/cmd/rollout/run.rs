@@ -11,7 +11,7 @@ use hollowcast::{Dataset, ErrorKind};
 use super::journal::Journal;
 use super::outcome::Outcome;
 use super::words::outlook;
-use crate::arguments::{Common, DatasetUrl};
+use crate::arguments::{Common, DatasetUrl, positive_time};
 use crate::exit::Usage;
 use crate::output::message;
 
@@ -41,11 +41,6 @@ pub(super) struct Run {
     #[cfg(feature = "services")]
     #[command(flatten)]
     service: super::service::ServiceArgs,
-}
-
-fn positive_time(text: &str) -> Result<Duration, &'static str> {
-    let time = humantime::parse_duration(text).ok().filter(|time| !time.is_zero());
-    time.ok_or("expected a time above zero, such as 500ms or 5s")
 }
 
 impl Run {
