@@ -38,17 +38,12 @@ pub(super) async fn of(
     if found.is_empty() && is_complete {
         return Err(ReadError::UnknownKey { type_name: type_name.to_owned(), key: key.to_owned() });
     }
-    let versions: Vec<u64> = found.iter().map(|entry| entry.version.0).collect();
-    let summaries = followed.past.versions(&versions, deadline).await;
-    let changes = found.into_iter().map(|entry| {
-        let summary = summaries.get(&entry.version.0);
-        RecordChange {
-            version: entry.version.0,
-            at: entry.at.into(),
-            writer: summary.map(|version| version.writer.clone()).unwrap_or_default(),
-            message: summary.map(|version| version.message.clone()).unwrap_or_default(),
-            change: change(entry.change),
-        }
+    let changes = found.into_iter().map(|entry| RecordChange {
+        version: entry.version.0,
+        at: entry.at.into(),
+        writer: entry.writer,
+        message: entry.message,
+        change: change(entry.change),
     });
     Ok(RecordHistory { changes: changes.collect(), oldest: followed.past.oldest(), is_complete })
 }

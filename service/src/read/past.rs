@@ -1,8 +1,7 @@
 //! Reads what happened to a dataset.
 
-use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use futures::{StreamExt, TryStreamExt, stream};
 use hollowcast::loader::VersionLoader;
@@ -109,23 +108,6 @@ impl Past {
             Err(_) => tracing::debug!("some versions cannot be read in time"),
         }
         self.known().page(before, limit)
-    }
-
-    /// Returns these versions, and reads those that are not in memory until `deadline`.
-    pub(super) async fn versions(
-        &self,
-        versions: &[u64],
-        deadline: Instant,
-    ) -> BTreeMap<u64, VersionSummary> {
-        let read = stream::iter(versions).for_each_concurrent(REQUESTS, |version| async move {
-            if let Err(error) = self.complete(Some(version + 1), 1).await {
-                tracing::debug!(%error, "version {version} cannot be read");
-            }
-        });
-        // Versions that are read too late are left out.
-        let _ = tokio::time::timeout_at(deadline.into(), read).await;
-        let known = self.known();
-        versions.iter().filter_map(|version| Some((*version, known.version(*version)?))).collect()
     }
 
     /// Returns the hold of a consumer.
