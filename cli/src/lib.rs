@@ -7,6 +7,7 @@
 pub mod arguments;
 pub mod bus;
 pub mod cmd;
+mod describe;
 pub mod exit;
 pub mod interrupt;
 pub mod log;

@@ -7,8 +7,8 @@ use hollowcast::tools::{HistoryEntry, HistoryOptions, RecordChange};
 use serde::Serialize;
 use serde_json::value::RawValue;
 
-use super::authors::author_text;
 use crate::arguments::{Common, DatasetUrl};
+use crate::describe::authors::author_text;
 use crate::exit;
 use crate::output::{message, print, print_json, time};
 use crate::progress::bars;

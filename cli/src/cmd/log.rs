@@ -8,10 +8,10 @@ use hollowcast::log::{EntryKind, LogEntry, last_entries};
 use hollowcast::rollout::ring_label;
 use serde_json::json;
 
-use super::authors::{changes_json, changes_text};
-use super::holds::{DEFAULT_RING, hold_json, reason_name, rings_json};
-use super::rollout::words::{holding_rollout, plan_json, plan_text, rollout_json};
 use crate::arguments::{Common, DatasetUrl};
+use crate::describe::authors::{changes_json, changes_text};
+use crate::describe::holds::{DEFAULT_RING, hold_json, reason_name, rings_json};
+use crate::describe::rollouts::{holding_rollout, plan_json, plan_text, rollout_json};
 use crate::exit;
 use crate::output::{print_json, print_table, time};
 

@@ -12,9 +12,9 @@ use hollowcast::loader::{Chain, VersionLoader};
 use hollowcast::log::LogEntry;
 use serde_json::{Map, Value, json};
 
-use super::holds::{held_elsewhere, held_elsewhere_json, reason_name};
-use super::rollout::words::holding_rollout;
 use crate::arguments::{Common, DatasetUrl};
+use crate::describe::holds::{held_elsewhere, held_elsewhere_json, reason_name};
+use crate::describe::rollouts::holding_rollout;
 use crate::exit;
 use crate::output::{message, print_json, print_table, time};
 

@@ -1,6 +1,5 @@
 //! The commands.
 
-mod authors;
 pub mod bench;
 pub mod check;
 pub mod completions;
@@ -13,7 +12,6 @@ pub mod find;
 pub mod fleet;
 pub mod get;
 pub mod history;
-pub(crate) mod holds;
 pub mod log;
 pub mod ls;
 pub mod man;
@@ -21,7 +19,6 @@ pub mod pin;
 #[cfg(feature = "services")]
 pub mod produce;
 pub mod publish;
-mod refusals;
 pub mod retain;
 pub mod rollback;
 pub mod rollout;

@@ -9,11 +9,11 @@ use hollowcast::operator::OperatorOutcome;
 use hollowcast::rollout::parse_ring;
 use serde_json::json;
 
-use super::holds::{DEFAULT_RING, author_of, held_text};
 use super::rollout::StagingArgs;
-use super::rollout::words::{advise, holding_rollout, rollout_json, situation};
 use crate::arguments::{Common, DatasetUrl};
 use crate::bus;
+use crate::describe::holds::{DEFAULT_RING, author_of, held_text};
+use crate::describe::rollouts::{advise, holding_rollout, rollout_json, situation};
 use crate::exit;
 use crate::output::{message, print, print_json};
 use crate::session::operator;

@@ -12,10 +12,10 @@ use hollowcast::schema::Schema;
 use hollowcast::{Dataset, Version};
 
 use super::fed;
-use super::holds::DEFAULT_RING;
 use super::publish::{report, with_holder};
 use crate::arguments::{Common, DatasetUrl, TakeoverArgs};
 use crate::bus;
+use crate::describe::holds::DEFAULT_RING;
 use crate::exit;
 use crate::output::message;
 use crate::progress::bars;

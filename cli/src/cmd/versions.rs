@@ -11,11 +11,11 @@ use hollowcast::log::{LogEntry, Rollout, RolloutState, SnapshotReference, Target
 use hollowcast::tools::Refusal;
 use serde_json::{Map, Value, json};
 
-use super::authors::{changes_json, changes_text};
-use super::holds::{DEFAULT_RING, hold_json, reason_name};
-use super::refusals::{refusal_json, refusal_text, refusals_of, refused_after};
-use super::rollout::words::rollout_json;
 use crate::arguments::{Common, DatasetUrl};
+use crate::describe::authors::{changes_json, changes_text};
+use crate::describe::holds::{DEFAULT_RING, hold_json, reason_name};
+use crate::describe::refusals::{refusal_json, refusal_text, refusals_of, refused_after};
+use crate::describe::rollouts::rollout_json;
 use crate::exit;
 use crate::output::{bytes, print, print_json, print_table, time};
 

@@ -16,9 +16,9 @@ use serde_json::json;
 use tokio::sync::oneshot;
 
 use super::diff::DiffPrinter;
-use super::holds::{author_of, hold_json, reason_name};
 use crate::arguments::{Common, DatasetUrl, positive_time, ring_name};
 use crate::bus;
+use crate::describe::holds::{author_of, hold_json, reason_name};
 use crate::exit;
 use crate::interrupt::leave_on_signal;
 use crate::output::{bytes, json_line, message, print_to_reader};

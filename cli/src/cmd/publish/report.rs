@@ -10,8 +10,8 @@ use hollowcast::tools::Difference;
 use serde_json::json;
 
 use crate::cmd::diff::{summary_json, summary_text};
-use crate::cmd::holds::{DEFAULT_RING, held_elsewhere_json, report_held_elsewhere};
-use crate::cmd::rollout::words::{holding_rollout, next_plan, rollout_json};
+use crate::describe::holds::{DEFAULT_RING, held_elsewhere_json, report_held_elsewhere};
+use crate::describe::rollouts::{holding_rollout, next_plan, rollout_json};
 use crate::exit;
 use crate::output::{bytes, message, print, print_json};
 

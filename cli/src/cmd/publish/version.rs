@@ -13,7 +13,7 @@ use super::report::{report, report_dry_run, report_inherited, report_unused};
 use crate::arguments::{Common, TakeoverArgs};
 use crate::cmd::fed;
 use crate::cmd::rollout::StagingArgs;
-use crate::cmd::rollout::words::advise;
+use crate::describe::rollouts::advise;
 use crate::progress::bars;
 use crate::session::memory;
 use crate::{bus, exit};

@@ -6,7 +6,7 @@ use anyhow::Result;
 use hollowcast::rollout::Step;
 
 use super::status::{status_json, verdict_text, wait_text};
-use super::words::situation;
+use crate::describe::rollouts::situation;
 use crate::output::{message, print, print_json, time};
 
 /// Prints the differences between each step and the one before.

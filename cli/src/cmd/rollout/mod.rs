@@ -8,7 +8,6 @@ mod run;
 mod service;
 mod status;
 mod steer;
-pub(super) mod words;
 
 use anyhow::Result;
 use clap::{Args, Subcommand};

@@ -5,8 +5,8 @@ use hollowcast::identifiers::Sequence;
 use hollowcast::log::LogEntry;
 use hollowcast::rollout::RolloutState;
 
-use super::words::holding_rollout;
-use crate::cmd::holds::DEFAULT_RING;
+use crate::describe::holds::DEFAULT_RING;
+use crate::describe::rollouts::holding_rollout;
 use crate::exit;
 
 /// Awaits the version that is the newest in the first entry. If it has to wait, a later version may be rolled out in its place.

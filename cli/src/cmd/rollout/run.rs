@@ -10,8 +10,8 @@ use hollowcast::{Dataset, ErrorKind};
 
 use super::journal::Journal;
 use super::outcome::Outcome;
-use super::words::outlook;
 use crate::arguments::{Common, DatasetUrl, positive_time};
+use crate::describe::rollouts::outlook;
 use crate::exit::Usage;
 use crate::output::message;
 

@@ -8,9 +8,9 @@ use hollowcast::log::LogEntry;
 use hollowcast::rollout::{Assessment, Status, Verdict, ring_label};
 use serde_json::{Value, json};
 
-use super::words::{outlook, plan_json, plan_text, rollout_json, situation};
 use crate::arguments::{Common, DatasetUrl};
-use crate::cmd::holds::{DEFAULT_RING, author_of, rings_json};
+use crate::describe::holds::{DEFAULT_RING, author_of, rings_json};
+use crate::describe::rollouts::{outlook, plan_json, plan_text, rollout_json, situation};
 use crate::exit;
 use crate::output::{counted, print, print_json, time};
 

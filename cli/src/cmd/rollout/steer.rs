@@ -9,8 +9,8 @@ use hollowcast::operator::OperatorOutcome;
 
 use super::plan::PlanArgs;
 use super::status::entry_json;
-use super::words::{advise, plan_text, situation};
 use crate::arguments::{Common, DatasetUrl};
+use crate::describe::rollouts::{advise, plan_text, situation};
 use crate::output::{print, print_json};
 use crate::session::operator;
 use crate::{bus, exit};

@@ -8,7 +8,7 @@ use super::authors::author_text;
 use crate::output::{message, time};
 
 /// Reads the newest refusals. They are only information, so a failure is only reported.
-pub(super) async fn refusals_of(dataset: &Dataset) -> Vec<Refusal> {
+pub(crate) async fn refusals_of(dataset: &Dataset) -> Vec<Refusal> {
     let refusals = Refusal::newest(dataset, Refusal::KEPT).await;
     refusals.unwrap_or_else(|error| {
         message(format_args!("refused versions cannot be listed: {error}"));
@@ -17,19 +17,19 @@ pub(super) async fn refusals_of(dataset: &Dataset) -> Vec<Refusal> {
 }
 
 /// Selects the refused attempts to publish the version after `version`.
-pub(super) fn refused_after(refusals: &[Refusal], version: Version) -> impl Iterator<Item = &Refusal> {
+pub(crate) fn refused_after(refusals: &[Refusal], version: Version) -> impl Iterator<Item = &Refusal> {
     refusals.iter().filter(move |refusal| refusal.version == version.next())
 }
 
 /// Describes a refusal, with each reason on a line of its own.
-pub(super) fn refusal_text(refusal: &Refusal) -> String {
+pub(crate) fn refusal_text(refusal: &Refusal) -> String {
     let author = author_text(&refusal.writer, &refusal.message);
     let reasons = refusal.reasons.iter().map(|reason| format!("    {reason}\n"));
     format!("refused {} {author}\n{}", time(refusal.at), reasons.collect::<String>())
 }
 
 /// Returns a refusal as JSON.
-pub(super) fn refusal_json(refusal: &Refusal) -> Value {
+pub(crate) fn refusal_json(refusal: &Refusal) -> Value {
     json!({
         "time": time(refusal.at),
         "writer": refusal.writer,

@@ -4,18 +4,18 @@ use hollowcast::log::LogEntry;
 use hollowcast::rollout::{Plan, Rollout, RolloutState, ring_label};
 use serde_json::{Value, json};
 
-use crate::cmd::authors::author_text;
-use crate::cmd::holds::{DEFAULT_RING, held_text};
+use super::authors::author_text;
+use super::holds::{DEFAULT_RING, held_text};
 use crate::output::message;
 
 /// Returns the rollout if it holds the consumers: it is running, halted, or taken back and not yet replaced.
-pub(in crate::cmd) fn holding_rollout(entry: &LogEntry) -> Option<&Rollout> {
+pub(crate) fn holding_rollout(entry: &LogEntry) -> Option<&Rollout> {
     let hold = entry.target(DEFAULT_RING).hold.as_ref()?;
     entry.rollout.as_ref().filter(|_| hold.reason.is_of_rollout())
 }
 
 /// Says in one line which consumers get which version.
-pub(in crate::cmd) fn situation(entry: &LogEntry) -> String {
+pub(crate) fn situation(entry: &LogEntry) -> String {
     let Some(rollout) = holding_rollout(entry) else {
         let everyone = entry.target(DEFAULT_RING);
         return match &everyone.hold {
@@ -39,7 +39,7 @@ pub(in crate::cmd) fn situation(entry: &LogEntry) -> String {
 }
 
 /// Says what follows the rollout, and what it needs from people.
-pub(super) fn outlook(entry: &LogEntry) -> Vec<String> {
+pub(crate) fn outlook(entry: &LogEntry) -> Vec<String> {
     let Some(rollout) = holding_rollout(entry) else { return Vec::new() };
     if !rollout.is_active() {
         return after_taking_back(entry, rollout);
@@ -82,12 +82,12 @@ fn after_taking_back(entry: &LogEntry, rollout: &Rollout) -> Vec<String> {
 }
 
 /// Returns the plan of the version that waits behind `rollout`.
-pub(in crate::cmd) fn next_plan<'e>(entry: &'e LogEntry, rollout: &'e Rollout) -> &'e Plan {
+pub(crate) fn next_plan<'e>(entry: &'e LogEntry, rollout: &'e Rollout) -> &'e Plan {
     entry.policy.as_ref().unwrap_or(&rollout.plan)
 }
 
 /// Prints to standard error what follows from a command that has changed the log.
-pub(in crate::cmd) fn advise(before: &LogEntry, after: &LogEntry) {
+pub(crate) fn advise(before: &LogEntry, after: &LogEntry) {
     outlook(after).into_iter().for_each(message);
     if let Some(begun) = after.active_rollout().filter(|rollout| rollout.number > before.sequence) {
         let plan = plan_text(&begun.plan);
@@ -103,18 +103,18 @@ pub(in crate::cmd) fn advise(before: &LogEntry, after: &LogEntry) {
     }
 }
 
-pub(in crate::cmd) fn plan_text(plan: &Plan) -> String {
+pub(crate) fn plan_text(plan: &Plan) -> String {
     match plan.checks() {
         [] => format!("{plan} (no checks)"),
         checks => format!("{plan} (checks: {})", checks.join(", ")),
     }
 }
 
-pub(in crate::cmd) fn plan_json(plan: &Plan) -> Value {
+pub(crate) fn plan_json(plan: &Plan) -> Value {
     json!({"plan": plan.to_string(), "checks": plan.checks()})
 }
 
-pub(in crate::cmd) fn rollout_json(rollout: &Rollout) -> Value {
+pub(crate) fn rollout_json(rollout: &Rollout) -> Value {
     json!({
         "number": rollout.number.0,
         "state": rollout.state.to_string(),
