@@ -6,6 +6,7 @@ use anyhow::Result;
 use clap::Args;
 use hollowcast::error::without_secrets;
 use hollowcast::rollout::Controller;
+use hollowcast_records::publication::Checks;
 use hollowcast_service::configuration::Configuration;
 use hollowcast_service::produce::{ProducerConfiguration, produce};
 
@@ -87,21 +88,25 @@ fn summary(configuration: &ProducerConfiguration) -> String {
         }
         None => "all versions".to_owned(),
     };
-    let limits = [
-        ("the removal of more than", if checks.allow_shrink { "" } else { "half of the keys" }.to_owned()),
-        ("fewer records than", listed(&checks.min_count)),
-        ("a loss of more than", listed(&checks.max_shrink)),
-        ("a growth or loss of more than", listed(&checks.max_change)),
-        ("references to missing records", if checks.no_dangling { " ".to_owned() } else { String::new() }),
-    ];
-    let refused = limits.iter().filter(|(_, limit)| !limit.is_empty());
-    let refused: String =
-        refused.map(|(what, limit)| format!("refuses {}\n", format!("{what} {limit}").trim_end())).collect();
+    let refused = refusals(checks);
     let (dataset, rollout) = (without_secrets(dataset), configuration.rollout.summary());
     format!(
         "publishes {from}\nto {dataset}\n{refused}{rollout}keeps {kept}\nlistens on http://{}\n",
         http.listen
     )
+}
+
+/// Returns a line for each check that is turned on.
+fn refusals(checks: &Checks) -> String {
+    let limit = |name: &str, values: String| (!values.is_empty()).then(|| format!("{name} {values}"));
+    let refused = [
+        (!checks.allow_shrink).then(|| "the removal of more than half of the keys".to_owned()),
+        limit("fewer records than", listed(&checks.min_count)),
+        limit("a loss of more than", listed(&checks.max_shrink)),
+        limit("a growth or loss of more than", listed(&checks.max_change)),
+        checks.no_dangling.then(|| "references to missing records".to_owned()),
+    ];
+    refused.into_iter().flatten().map(|case| format!("refuses {case}\n")).collect()
 }
 
 fn listed(values: &[impl ToString]) -> String {
