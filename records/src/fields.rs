@@ -13,11 +13,11 @@ use serde_json::value::RawValue;
 pub struct Field {
     /// The path of the field.
     pub field: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
     /// The value before.
-    pub from: Option<Box<RawValue>>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    pub from: Option<Box<RawValue>>,
     /// The value after.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub to: Option<Box<RawValue>>,
 }
 

@@ -27,7 +27,7 @@ use crate::{bus, log};
   hollowcast serve --config serve.toml --check
   curl http://127.0.0.1:8080/api/airports/Airport/EDDF
 
-The file serve.toml in the repository explains all keys of the configuration. Each key is also an environment variable: http.listen is HOLLOWCAST_HTTP_LISTEN.")]
+The file service/serve.toml in the repository explains all keys of the configuration. Each key is also an environment variable: http.listen is HOLLOWCAST_HTTP_LISTEN.")]
 pub struct Serve {
     /// Datasets; a URL that ends in /* means all datasets below it, also later ones
     #[arg(value_name = "URL")]

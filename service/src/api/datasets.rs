@@ -18,7 +18,7 @@ const RECENT_EVENTS: usize = 20;
 pub(super) struct Overview {
     /// The datasets by name.
     datasets: Vec<DatasetStatus>,
-    /// What happened to them recently, newest first.
+    /// Their recent events, newest first.
     events: Vec<DatasetEvent>,
 }
 
@@ -50,7 +50,7 @@ pub(super) async fn datasets(State(datasets): State<Datasets>) -> Json<Overview>
 pub(super) struct Versions {
     /// Return only versions before this one.
     before: Option<u64>,
-    /// The largest number of versions, at most 1000; 100 by default.
+    /// The largest number of versions, at most 1000; 100 by default. An answer has at most 256; `before` leads to older ones.
     limit: Option<usize>,
 }
 

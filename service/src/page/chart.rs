@@ -14,7 +14,7 @@ const TALLEST: [f64; 3] = [22.0, 34.0, 34.0];
 const LINES: [u32; 3] = [64, 134, 184];
 const HEIGHT: u32 = 208;
 
-/// What a version did, and the bytes that readers fetched for it.
+/// The changes of a version, and the bytes that readers fetched for it.
 struct Column<'a> {
     version: &'a VersionSummary,
     changes: ChangeCounts,

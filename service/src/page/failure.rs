@@ -20,7 +20,7 @@ pub(super) struct Failure {
     page: Markup,
 }
 
-/// What a page says about an error.
+/// The texts of a page about an error.
 struct Told {
     heading: Markup,
     answer: Markup,

@@ -23,7 +23,7 @@ pub(super) fn of_all(datasets: &[DatasetStatus], clock: Clock) -> Markup {
     html! { div.live data-live=(address) { (all_parts(datasets, digest(datasets), clock)) } }
 }
 
-/// Returns the state of a dataset, and a notice if its version is newer than `seen`, unless that is 0.
+/// Returns the state of a dataset, and a notice if its version differs from `seen`, unless that is 0.
 pub(super) fn dataset_parts(dataset: &DatasetStatus, seen: u64, clock: Clock) -> Markup {
     let version = dataset.current.as_ref().map_or(0, |current| current.version);
     let news = (seen != 0 && version != seen).then(|| {

@@ -1,4 +1,4 @@
-//! What all pages of a dataset share: heading, answer, notices and tabs.
+//! The parts that all pages of a dataset share: heading, answer, notices and tabs.
 
 use maud::{Markup, html};
 

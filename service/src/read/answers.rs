@@ -117,7 +117,7 @@ pub struct TypeSummary {
     pub name: String,
     /// Number of records.
     pub records: u64,
-    /// What the version changed; none if an older release published it.
+    /// The changes of the version; none if an older release published it.
     pub changes: Option<ChangeCounts>,
 }
 

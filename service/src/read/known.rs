@@ -11,7 +11,7 @@ use hollowcast::log::LogEntry;
 use super::answers::{ChangeCounts, Event, EventKind, Refusal, Time, TypeSummary, VersionSummary};
 use super::holds;
 
-/// Largest number of holds in memory.
+/// Largest number of events of holds and rollouts in memory.
 const HOLDS: usize = 500;
 
 /// The versions and events that have been read.
@@ -21,7 +21,7 @@ pub(super) struct Known {
     pub(super) entry: Option<Arc<LogEntry>>,
     /// The newest entry whose events are known.
     events_until: Sequence,
-    /// Beginnings and ends of holds, in the order of time.
+    /// Beginnings and ends of holds, and steps of rollouts, in the order of time.
     holds: Vec<Event>,
     /// The refused publishes, newest first.
     refusals: Vec<Refusal>,

@@ -37,7 +37,7 @@ pub(super) struct TypePlan {
 }
 
 impl Prepared {
-    /// Prepares a version. What `other`, another version of the dataset, has compiled is used again if the schema is the same.
+    /// Prepares a version. The plans of `other`, another version of the dataset, are used again if the schema is the same.
     pub(super) fn new(state: Arc<State>, other: Option<&Self>) -> Self {
         let schema = state.schema();
         let known = other.map(|other| &other.plans).filter(|plans| plans.schema == *schema);
