@@ -1,5 +1,5 @@
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-cloud serve examples test test-damage test-faults test-pages test-rollouts test-upgrade simulate simulate-bugs fuzz miri soak bench bench-fleet bench-http bench-indexes bench-python bench-sizes wheel rivals kv-programs kv-demo chaos kv-bench build clean
+.PHONY: help demo demo-cloud serve examples test coverage test-damage test-faults test-pages test-rollouts test-upgrade simulate simulate-bugs fuzz miri soak bench bench-fleet bench-http bench-indexes bench-python bench-sizes wheel rivals kv-programs kv-demo chaos kv-bench build clean
 
 SERVERS := $(or $(HOLLOWCAST_SERVERS),target/servers)
 KV_BUILD := --locked -p hollowcast-kv -p hollowcast-kv-trials --no-default-features --features hollowcast-kv/nats
@@ -34,6 +34,9 @@ examples: ## Run all examples
 test: ## Run all checks: format, lints, generated code, documentation, licences, tests
 	scripts/setup.sh
 	scripts/gate.sh
+
+coverage: ## Print the share of the library's lines that its tests reach, and expect more than 95 %
+	scripts/coverage.sh
 
 test-damage: ## Corrupt each file of a store and a state directory with FLIPS=48 flipped bits and in other ways, and kill KILLS=300 processes
 	HOLLOWCAST_FLIPS=$(or $(FLIPS),48) cargo test --locked --test library rules::damage:: -- --show-output
