@@ -7,7 +7,9 @@ use hollowcast::Result;
 use hollowcast::progress::{Progress, Stage, Unit};
 use hollowcast::wire::StructReader;
 use hollowcast_kv_client::{Client, Content, Namespace, Operation};
-use hollowcast_records::ingest::{BytesRead, EncodeOptions, Fault, InputError, Order, Source, encode_with};
+use hollowcast_records::ingest::{
+    BytesRead, EncodeOptions, Fault, InputError, MissingFields, Order, Source, encode_with,
+};
 
 use crate::analysis::Tally;
 use crate::bulk::write_all;
@@ -74,17 +76,15 @@ fn read(
         sink(operation)
     };
     let encoded = encode_with(sources, mapping.schema(), TYPE, Order::Any, options, bytes_read, convert);
-    Ok(encoded.map_err(reword_missing_value)?)
+    Ok(encoded.map_err(without_advice)?)
 }
 
-/// Replaces the error about a missing value, whose advice names options that only `hollowcast publish` has.
-fn reword_missing_value(error: InputError) -> InputError {
-    match error {
-        InputError::Refused { file, line, source }
-            if source.to_string().starts_with("the record lacks value:") =>
-        {
-            Fault::value("a column with this name", "none").within("value").at(&file, line)
-        }
-        other => other,
+/// Replaces the advice about missing fields, which names options that only `hollowcast publish` has.
+fn without_advice(error: InputError) -> InputError {
+    if let InputError::Refused { file, line, source } = &error
+        && let Some(MissingFields { fields, .. }) = source.downcast_ref()
+    {
+        return Fault::value("a column with this name", "none").within(fields).at(file, *line);
     }
+    error
 }

@@ -164,6 +164,15 @@ impl Classify for InputError {
     }
 }
 
+/// The reason of [`InputError::Refused`] for a record that needs all fields and lacks some.
+#[derive(Debug, thiserror::Error)]
+#[error("the record lacks {fields}: {advice} --allow-missing to store null")]
+pub struct MissingFields {
+    /// The names of the fields, separated by commas.
+    pub fields: String,
+    pub(super) advice: &'static str,
+}
+
 /// An error in a line, without the file and the line number.
 #[derive(Debug)]
 pub enum Fault {

@@ -31,7 +31,7 @@ mod tests;
 pub use delimiter::Delimiter;
 pub(crate) use encode::bytes_of_base64;
 pub use encode::{EncodeOptions, KeyedEncoder, Order, encode, encode_with};
-pub use error::{Fault, InputError};
+pub use error::{Fault, InputError, MissingFields};
 pub use format::Format;
 pub(crate) use keys::cell_bits;
 pub use keys::{KeyParser, read_keys};

@@ -5,7 +5,7 @@ use hollowcast::state::Table;
 use hollowcast::tools::json::JsonPrinter;
 use hollowcast::wire::StructPosition;
 
-use super::super::error::Fault;
+use super::super::error::{Fault, MissingFields};
 use super::super::json_lines::{JsonParser, MAX_LINE, Members, Value};
 use super::record::{RecordEncoder, refused};
 use super::structure::find;
@@ -43,15 +43,14 @@ impl<'s, 'v> Given<'s, 'v> {
     fn refuse_missing(&self, is_merge: bool) -> Result<(), Fault> {
         let missing = (0..self.values.len()).filter(|at| self.lacks(*at));
         let missing: Vec<_> = missing.map(|at| self.definition.fields[at].shown_name()).collect();
+        if missing.is_empty() {
+            return Ok(());
+        }
         let advice = match is_merge {
-            _ if missing.is_empty() => return Ok(()),
             true => "its key is new, so check the key, or pass",
             false => "pass --merge instead of --upsert to keep the stored values, or",
         };
-        Err(invalid(format!(
-            "the record lacks {}: {advice} --allow-missing to store null",
-            missing.join(", ")
-        )))
+        Err(invalid(MissingFields { fields: missing.join(", "), advice }))
     }
 }
 
@@ -137,6 +136,6 @@ impl<'t> RecordEncoder<'t> {
     }
 }
 
-fn invalid(problem: String) -> Fault {
+fn invalid(problem: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> Fault {
     Fault::Refused(hollowcast::Error::new(hollowcast::ErrorKind::Invalid, problem))
 }
