@@ -70,10 +70,10 @@ pub(crate) fn ring_name(text: &str) -> hollowcast::Result<String> {
     hollowcast::rollout::check_ring_name(text).map(|()| text.to_owned())
 }
 
-/// Accepts a time between two polls. Zero would flood the store with requests.
-pub(crate) fn positive_time(text: &str) -> Result<Duration, &'static str> {
+/// Parses a time that is longer than zero.
+pub fn positive_time(text: &str) -> Result<Duration, &'static str> {
     let time = humantime::parse_duration(text).ok().filter(|time| !time.is_zero());
-    time.ok_or("expected a time above zero, such as 500ms or 5s")
+    time.ok_or("expected a time above zero, such as 500ms, 10s or 5m")
 }
 
 fn parse_option(text: &str) -> Result<(String, String), &'static str> {

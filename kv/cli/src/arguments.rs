@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use clap::{Args, Parser};
+use hollowcast_cli::arguments::positive_time;
 use hollowcast_cli::output::{print, print_json};
 use hollowcast_kv_client::{Channels, Client, Options};
 use serde::Serialize;
@@ -82,12 +83,6 @@ impl Common {
         }
         Ok(exit::DONE)
     }
-}
-
-/// Parses a time that is longer than zero.
-pub(crate) fn positive_time(text: &str) -> Result<Duration, &'static str> {
-    let time = humantime::parse_duration(text).ok().filter(|time| !time.is_zero());
-    time.ok_or("expected a time above zero, such as 500ms, 10s or 5m")
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use clap::Args;
+use hollowcast_cli::arguments::positive_time;
 use hollowcast_cli::{bus, log};
 use hollowcast_kv_client::{listed, proto};
 use hollowcast_kv_datasets::{FeedConfiguration, feed};
@@ -15,7 +16,7 @@ use hollowcast_service::shutdown;
 use serde_json::json;
 
 use super::store::StoreOptions;
-use crate::arguments::{Common, positive_time};
+use crate::arguments::Common;
 use crate::exit::{self, NotFound};
 use crate::service::metrics;
 

@@ -5,11 +5,12 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use clap::{Args, ValueEnum};
+use hollowcast_cli::arguments::positive_time;
 use hollowcast_cli::exit::print_error;
 use hollowcast_cli::output::message;
 use hollowcast_kv_client::{Client, Error, ErrorKind, SLOTS};
 
-use crate::arguments::{Common, positive_time};
+use crate::arguments::Common;
 use crate::balance::{Goal, Load, Placement, Shard, plan};
 use crate::exit;
 use crate::step::Step;
