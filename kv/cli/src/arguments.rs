@@ -5,8 +5,10 @@ use std::time::Duration;
 use anyhow::Result;
 use clap::{Args, Parser};
 use hollowcast_cli::arguments::positive_time;
+use hollowcast_cli::log;
 use hollowcast_cli::output::{print, print_json};
 use hollowcast_kv_client::{Channels, Client, Options};
+use hollowcast_service::configuration::{LogConfiguration, LogFormat};
 use serde::Serialize;
 
 use crate::cmd::Verb;
@@ -64,6 +66,15 @@ pub(crate) struct Common {
 }
 
 impl Common {
+    /// Starts the log of a service. `--log` and `--json` prevail over the configuration.
+    pub(crate) fn start_log(&self, configuration: &LogConfiguration) -> Result<()> {
+        let mut configuration = configuration.clone();
+        if self.json {
+            configuration.format = LogFormat::Json;
+        }
+        Ok(log::init_service(self.log.as_deref(), &configuration)?)
+    }
+
     /// Connects to the cluster.
     pub(crate) async fn connect(&self) -> Result<Client> {
         self.connect_by(self.tls.channels()?).await

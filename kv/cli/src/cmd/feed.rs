@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::Result;
 use clap::Args;
 use hollowcast_cli::arguments::positive_time;
-use hollowcast_cli::{bus, log};
+use hollowcast_cli::bus;
 use hollowcast_kv_client::{listed, proto};
 use hollowcast_kv_datasets::{FeedConfiguration, feed};
 use hollowcast_service::configuration::Configuration;
@@ -69,7 +69,7 @@ impl Feed {
         if forgets {
             return forget(configuration.open_dataset()?.url(), common).await;
         }
-        log::init_service(common.log.as_deref(), &configuration.log)?;
+        common.start_log(&configuration.log)?;
         let bus = configuration.bus.as_deref().map(bus::open_url).transpose()?;
         let (channels, metrics) = (common.tls.channels()?, Metrics::new());
         if is_check {

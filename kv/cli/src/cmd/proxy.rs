@@ -13,7 +13,6 @@ use hollowcast_service::configuration::Configuration;
 use hollowcast_service::metrics::Metrics;
 use hollowcast_service::shutdown;
 
-use super::serve::start_log;
 use crate::arguments::Common;
 use crate::exit;
 use crate::service::{NodeConfiguration, metrics, monitor};
@@ -42,7 +41,7 @@ pub(crate) struct Proxy {
 impl Proxy {
     pub(super) async fn run(self, common: &Common) -> Result<u8> {
         let mut configuration = NodeConfiguration::load(self.config.as_deref())?;
-        start_log(common, &configuration)?;
+        common.start_log(&configuration.log)?;
         configuration.tls = common.tls.over(configuration.tls);
         let channels = configuration.channels(self.listen)?;
         let shutdown = shutdown::on_signal()?;

@@ -6,11 +6,10 @@ use std::sync::{Arc, OnceLock};
 
 use anyhow::Result;
 use clap::Args;
-use hollowcast_cli::log;
 use hollowcast_cli::output::print;
 use hollowcast_kv_client::{NodeId, listed};
 use hollowcast_kv_node::{Node, Settings};
-use hollowcast_service::configuration::{Configuration, LogFormat};
+use hollowcast_service::configuration::Configuration;
 use hollowcast_service::metrics::Metrics;
 use hollowcast_service::shutdown;
 
@@ -67,7 +66,7 @@ impl Serve {
         }
         let is_check = self.check;
         let configuration = self.configuration(common)?;
-        start_log(common, &configuration)?;
+        common.start_log(&configuration.log)?;
         let settings = configuration.settings()?;
         match is_check {
             true => print(summary(&settings, configuration.http.listen).as_bytes())?,
@@ -88,15 +87,6 @@ impl Serve {
         configuration.tls = common.tls.over(configuration.tls);
         Ok(configuration)
     }
-}
-
-/// Starts the log. `--log` and `--json` prevail over the configuration.
-pub(super) fn start_log(common: &Common, configuration: &NodeConfiguration) -> Result<()> {
-    let mut configuration = configuration.log.clone();
-    if common.json {
-        configuration.format = LogFormat::Json;
-    }
-    Ok(log::init_service(common.log.as_deref(), &configuration)?)
 }
 
 async fn serve(settings: Settings, http: SocketAddr) -> Result<()> {
