@@ -81,7 +81,7 @@ impl Guard {
     }
 
     async fn admit(&self, request: Request, next: Next) -> Response {
-        let is_api = request.uri().path().starts_with("/api");
+        let is_api = request.uri().path().split('/').nth(1) == Some("api");
         let refuse = |status, error: String| match is_api {
             true => ErrorAnswer::response(status, error),
             false => (status, error).into_response(),
