@@ -45,7 +45,7 @@ impl RetryOptions {
             .build();
         delays.take_while(move |delay| {
             let now = clock.monotonic();
-            now + *delay <= *failing_since.get_or_insert(now) + limit
+            now.saturating_sub(*failing_since.get_or_insert(now)) + *delay <= limit
         })
     }
 }
@@ -109,5 +109,13 @@ mod tests {
         assert!(!dataset.is_transient(missing));
         dataset.put(&ObjectName::HeartbeatHint, Bytes::new()).await.expect("puts");
         assert!(dataset.is_transient(missing));
+    }
+
+    #[test]
+    fn the_largest_limit_retries_without_end() {
+        let environment = Environment::system();
+        std::thread::sleep(Duration::from_millis(1));
+        let options = RetryOptions { limit: Duration::MAX, ..RetryOptions::default() };
+        assert_eq!(options.delays(&environment).take(100).count(), 100);
     }
 }
