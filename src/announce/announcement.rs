@@ -41,10 +41,8 @@ impl Announcement {
 
     /// Reads the last announcement of `dataset` from its store. Returns `None` if there is no valid one.
     pub async fn last(dataset: &Dataset) -> Result<Option<Self>, StoreError> {
-        match dataset.find(&ObjectName::AnnouncedHint, Self::LIMIT).await {
-            Err(StoreError::TooLarge { .. }) => Ok(None),
-            hint => Ok(hint?.and_then(|bytes| Self::decode(&bytes).ok())),
-        }
+        let stored = dataset.find_unless_too_large(&ObjectName::AnnouncedHint, Self::LIMIT).await?;
+        Ok(stored.and_then(|bytes| Self::decode(&bytes).ok()))
     }
 
     /// Encodes the announcement.

@@ -33,7 +33,7 @@ pub use survey::{Standing, Stuck, Survey};
 
 use crate::error::{Error, Result};
 use crate::identity::variable;
-use crate::store::{Dataset, ListedObject, ObjectKind, ObjectName, REQUESTS, Store, StoreError};
+use crate::store::{Dataset, ListedObject, ObjectKind, ObjectName, REQUESTS, Store};
 
 /// A consumer that has not reported for this time is gone.
 const GONE: Duration = Duration::from_secs(24 * 3600);
@@ -111,8 +111,6 @@ impl Fleet {
 }
 
 async fn read(home: &Dataset, object: ListedObject) -> Result<(ListedObject, Option<Report>)> {
-    match home.find(&object.name, Report::LIMIT).await {
-        Err(StoreError::TooLarge { .. }) => Ok((object, None)),
-        found => Ok((object, found?.and_then(|bytes| Report::decode(&bytes)))),
-    }
+    let stored = home.find_unless_too_large(&object.name, Report::LIMIT).await?;
+    Ok((object, stored.and_then(|bytes| Report::decode(&bytes))))
 }

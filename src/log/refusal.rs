@@ -51,7 +51,7 @@ impl Refusal {
     pub async fn newest(dataset: &Dataset, limit: usize) -> Result<Vec<Self>> {
         let objects = newest_first(dataset).await?;
         let reads = objects.into_iter().take(limit).map(|object| async move {
-            let found = dataset.find(&object.name, Self::LIMIT).await?;
+            let found = dataset.find_unless_too_large(&object.name, Self::LIMIT).await?;
             Ok::<_, StoreError>(found.and_then(|bytes| Self::decode(&bytes)))
         });
         let refusals = stream::iter(reads.collect::<Vec<_>>()).buffered(REQUESTS);
@@ -154,6 +154,15 @@ mod tests {
         dataset.put(&damaged, Bytes::from_static(b"damaged")).await.expect("puts");
         let newest = Refusal::newest(&dataset, 3).await.expect("reads");
         assert_eq!(newest, [refusal(10), refusal(3)]);
+    }
+
+    #[tokio::test]
+    async fn an_oversized_refusal_is_left_out() {
+        let dataset = Store::memory().dataset("movies").expect("a name");
+        refusal(1).store(&dataset).await;
+        let name = ObjectName::Refusal { at_ms: u64::MAX, attempt: Attempt(1) };
+        dataset.put(&name, Bytes::from(vec![0_u8; Refusal::LIMIT as usize + 1])).await.expect("puts");
+        assert_eq!(Refusal::newest(&dataset, 9).await.expect("reads"), [refusal(1)]);
     }
 
     #[test]

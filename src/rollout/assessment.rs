@@ -60,7 +60,7 @@ impl Status {
     pub async fn read(dataset: &Dataset) -> Result<Self> {
         let entry = Chain::open(dataset).await?.entry().clone();
         let Some(rollout) = entry.active_rollout() else { return Ok(Self { entry, assessment: None }) };
-        let stored = dataset.find(&ObjectName::ControllerHint, LIMIT).await?;
+        let stored = dataset.find_unless_too_large(&ObjectName::ControllerHint, LIMIT).await?;
         let assessment = stored
             .and_then(|bytes| Assessment::decode(&bytes))
             .filter(|found| (found.rollout, found.reached) == (rollout.number, rollout.reached))

@@ -94,6 +94,18 @@ impl Dataset {
         }
     }
 
+    /// Like [`Dataset::find`], but an object beyond the `limit` counts as missing. For objects whose readers ignore damaged ones, such as hints.
+    pub(crate) async fn find_unless_too_large(
+        &self,
+        name: &ObjectName,
+        limit: u64,
+    ) -> Result<Option<Bytes>, StoreError> {
+        match self.find(name, limit).await {
+            Err(StoreError::TooLarge { .. }) => Ok(None),
+            found => found,
+        }
+    }
+
     /// Reads exactly the bytes of `range`. A shorter object is [`StoreError::Truncated`].
     pub async fn get_range(&self, name: &ObjectName, range: Range<u64>) -> Result<Bytes, StoreError> {
         let path = self.path(name);

@@ -35,11 +35,8 @@ impl Heartbeat {
 
     /// Reads the heartbeat of a dataset. Returns `None` if there is no valid one (rule R10).
     pub(super) async fn find(dataset: &Dataset) -> Result<Option<Self>, StoreError> {
-        match dataset.find(&ObjectName::HeartbeatHint, Self::LIMIT).await {
-            Ok(bytes) => Ok(bytes.and_then(|bytes| Self::decode(&bytes))),
-            Err(StoreError::TooLarge { .. }) => Ok(None),
-            Err(error) => Err(error),
-        }
+        let stored = dataset.find_unless_too_large(&ObjectName::HeartbeatHint, Self::LIMIT).await?;
+        Ok(stored.and_then(|bytes| Self::decode(&bytes)))
     }
 
     /// Encodes the heartbeat.
