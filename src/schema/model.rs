@@ -102,7 +102,7 @@ impl Field {
     }
 
     /// Returns the group or struct that the field holds.
-    pub(super) fn inner_struct(&self) -> Option<StructIndex> {
+    pub(crate) fn inner_struct(&self) -> Option<StructIndex> {
         match &self.kind {
             FieldKind::Group(inner) | FieldKind::Slot { value_type: Type::Struct(inner), .. } => Some(*inner),
             FieldKind::Slot { .. } => None,

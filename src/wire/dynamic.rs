@@ -89,29 +89,31 @@ impl<'a> DynamicStruct<'a> {
 
     /// Returns the value at a dotted path of field names such as `details.rating`, or `None` if the schema has no such field.
     ///
-    /// Both the names in the schema and the names in files (`$name`) can be used. The value is null if a struct on the path is absent, or if the path
-    /// leads through an inactive union member.
+    /// Both the names in the schema and the names in files (`$name`) can be used. The latter may contain dots; the longest matching name wins. The
+    /// value is null if a struct on the path is absent, or if the path leads through an inactive union member.
     pub fn get(self, path: &str) -> Result<Option<DynamicValue<'a>>, WireError> {
         Ok(self.find(path)?.map(|(_, value)| value))
     }
 
     /// Returns the field at a dotted path, and its value.
     pub(crate) fn find(self, path: &str) -> Result<Option<(&'a Field, DynamicValue<'a>)>, WireError> {
-        let mut names = path.split('.').peekable();
-        let (mut structure, mut found) = (self.structure, Some(self));
-        while let Some(name) = names.next() {
-            let Some(field) = find_field(self.schema.structure(structure), name) else { return Ok(None) };
-            let value = found.map_or(Ok(DynamicValue::Null), |found| found.value(field))?;
-            if names.peek().is_none() {
-                return Ok(Some((field, value)));
+        let (mut structure, mut holder, mut rest) = (self.structure, Some(self), path);
+        loop {
+            let definition = self.schema.structure(structure);
+            let read = move |field: &'a Field| holder.map_or(Ok(DynamicValue::Null), |at| at.value(field));
+            if let Some(field) = find_field(definition, rest) {
+                return Ok(Some((field, read(field)?)));
             }
-            structure = match &field.kind {
-                FieldKind::Group(inner) | FieldKind::Slot { value_type: Type::Struct(inner), .. } => *inner,
-                FieldKind::Slot { .. } => return Ok(None),
-            };
-            found = if let DynamicValue::Struct(inner) = value { Some(inner) } else { None };
+            // Names in files may contain dots, so the longest name of a group or struct leads on.
+            let step = rest.rmatch_indices('.').find_map(|(dot, _)| {
+                let field = find_field(definition, &rest[..dot])?;
+                Some((field, field.inner_struct()?, dot))
+            });
+            let Some((field, inner, dot)) = step else { return Ok(None) };
+            holder = if let DynamicValue::Struct(value) = read(field)? { Some(value) } else { None };
+            structure = inner;
+            rest = &rest[dot + 1..];
         }
-        Ok(None)
     }
 
     /// Returns the value at a path of the schema, which is null if a struct on the path is absent.

@@ -4,7 +4,8 @@ use proptest::prelude::*;
 
 use super::random::{Dice, RECORD, Scribe, Value, random_record, random_schema};
 use super::{SAMPLE, plain_struct, record_of, sample_schema, shape_schema, slot};
-use crate::schema::{DefaultValue as Stored, Field, FieldKind, Schema, StructIndex, Type};
+use crate::schema::testing::named;
+use crate::schema::{DefaultValue as Stored, Field, FieldKind, Schema, SchemaDeclaration, StructIndex, Type};
 use crate::wire::{CopyPlans, DynamicStruct, DynamicValue, RecordBuilder, StructReader, WireError};
 
 /// Converts a dynamic value to a value that is independent of any encoding.
@@ -87,6 +88,26 @@ proptest! {
 
 fn sample(schema: &Schema) -> DynamicStruct<'_> {
     DynamicStruct::new(schema, StructIndex(0), StructReader::root(&SAMPLE).unwrap())
+}
+
+#[test]
+fn names_in_files_may_contain_dots() {
+    let mut declaration = SchemaDeclaration::default();
+    let members = vec![
+        named("rank", 0, Type::UInt8, "rank"),
+        named("rank1", 1, Type::UInt8, "rank.1"),
+        named("geoPoint", 2, Type::Struct("Point".to_owned()), "geo.point"),
+    ];
+    declaration.add_type("City", &[], members);
+    declaration.add_struct("Point", vec![named("x", 0, Type::UInt8, "x")]);
+    let schema = Schema::from_declaration(&declaration).unwrap();
+    // The root pointer, both ranks, the pointer to the point, and its x.
+    let words: [u64; 4] = [0x0001_0001_0000_0000, 0x0201, 0x0001_0000_0000, 3];
+    let city = DynamicStruct::new(&schema, schema.types()[0].structure, StructReader::root(&words).unwrap());
+    assert!(matches!(city.get("rank"), Ok(Some(DynamicValue::UInt(1)))));
+    assert!(matches!(city.get("rank.1"), Ok(Some(DynamicValue::UInt(2)))));
+    assert!(matches!(city.get("geo.point.x"), Ok(Some(DynamicValue::UInt(3)))));
+    assert!(matches!(city.get("geo"), Ok(None)));
 }
 
 #[test]
