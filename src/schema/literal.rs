@@ -3,7 +3,7 @@
 //! Cap'n Proto first checks that the message of a pointer default is canonical. As the message may come from an untrusted source, each access
 //! is checked as well.
 
-use super::model::{DefaultValue, Field, FieldKind, Schema, StructIndex, Type};
+use super::model::{Field, FieldKind, Schema, StructIndex, Type};
 use super::{layout, limits};
 
 /// A value as the text of a schema writes it.
@@ -239,8 +239,7 @@ impl Message<'_> {
             layout::Size::None => Ok(is_required.then_some(Literal::Void)),
             layout::Size::Bits(size) => {
                 let stored = self.data(at, size, offset)?;
-                let default = if let DefaultValue::Bits(bits) = default { *bits } else { 0 };
-                let value = Literal::from_bits(self.schema, value_type, stored ^ default)?;
+                let value = Literal::from_bits(self.schema, value_type, stored ^ default.bits())?;
                 Ok((is_required || stored != 0).then_some(value))
             }
             layout::Size::Pointer if offset as usize >= at.pointer_words => {

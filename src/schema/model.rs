@@ -224,6 +224,14 @@ pub enum DefaultValue {
     Pointer(Vec<u64>),
 }
 
+impl DefaultValue {
+    /// Returns the bits that a field of the data section is combined with by exclusive or.
+    #[inline]
+    pub(crate) fn bits(&self) -> u64 {
+        if let Self::Bits(bits) = self { *bits } else { 0 }
+    }
+}
+
 /// An enum.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EnumDefinition {

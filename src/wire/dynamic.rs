@@ -3,12 +3,10 @@
 //! An absent pointer without a default is [`DynamicValue::Null`], which differs from an empty value (keeps semantics 30). Fields that are newer than
 //! the record read as their defaults (keeps semantics 25).
 
-use crate::schema::{
-    DefaultValue as Stored, Field, FieldKind, FieldPath, Schema, StructDefinition, StructIndex, Type,
-};
+use crate::schema::{DefaultValue, Field, FieldKind, FieldPath, Schema, StructDefinition, StructIndex, Type};
 
 use super::dynamic_value::{DynamicList, DynamicValue, EnumValue};
-use super::route::{default_bits, pointer_or_default};
+use super::route::pointer_or_default;
 use super::slot::data_bits;
 use super::{Pointer, StructReader, WireError};
 
@@ -75,12 +73,12 @@ impl<'a> DynamicStruct<'a> {
         self,
         offset: u32,
         value_type: &'a Type,
-        default: &'a Stored,
+        default: &'a DefaultValue,
     ) -> Result<DynamicValue<'a>, WireError> {
         match data_bits(value_type) {
             Some(0) => Ok(DynamicValue::Void),
             Some(width) => {
-                let bits = self.reader.bits(offset, width) ^ default_bits(default);
+                let bits = self.reader.bits(offset, width) ^ default.bits();
                 Ok(data_value(self.schema, value_type, bits))
             }
             None => pointer_value(self.schema, value_type, pointer_or_default(self.reader, offset, default)?),

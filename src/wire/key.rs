@@ -252,10 +252,8 @@ impl KeyPlan {
 
 impl KeyField {
     fn new(schema: &Schema, record: &RecordType, path: &FieldPath) -> Self {
-        let names = (1..=path.0.len())
-            .map(|len| schema.field(record.structure, &FieldPath(path.0[..len].to_vec())).name.as_str());
         Self {
-            name: names.collect::<Vec<_>>().join(".").into(),
+            name: schema.declared_path(record.structure, path).into(),
             route: FieldRoute::new(schema, record.structure, path),
             width: kind_of(schema, record, path).width().unwrap_or(0),
         }

@@ -4,7 +4,7 @@
 //! word, the bits of its live fields. Fields outside unions are always live, and so are the discriminants and the fields of the arm that is set. All
 //! other bits stay zero.
 
-use crate::schema::{DefaultValue as Stored, Field, FieldKind, Schema, StructDefinition, StructIndex, Type};
+use crate::schema::{Field, FieldKind, Schema, StructDefinition, StructIndex, Type};
 
 use super::ElementSize;
 use super::order::ListOrder;
@@ -236,7 +236,7 @@ impl Collector<'_> {
         }
         if let Type::Enum(index) = value_type {
             let enumerants = self.schema.enumeration(*index).enumerants.len() as u32;
-            let default = if let Stored::Bits(bits) = default { *bits as u16 } else { 0 };
+            let default = default.bits() as u16;
             open.enums.push(EnumField { name: scope.name_of(field).into(), offset, default, enumerants });
         }
     }

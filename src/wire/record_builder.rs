@@ -1,7 +1,7 @@
 //! Builds records without generated code.
 
 use crate::error::{Classify, ErrorKind};
-use crate::schema::{DefaultValue as Stored, Field, FieldKind, StructDefinition};
+use crate::schema::{Field, FieldKind, StructDefinition};
 
 use super::limits::{MAX_VALUE_BYTES, MAX_VISITED_WORDS};
 use super::pointer::{EMPTY_STRUCT, composite_pointer, composite_tag, list_pointer, struct_pointer};
@@ -152,9 +152,8 @@ impl RecordBuilder {
             panic!("a group has no bits of its own")
         };
         let width = data_bits(value_type).expect("a pointer field is set through its pointer");
-        let default = if let Stored::Bits(default) = default { *default } else { 0 };
         if width > 0 {
-            self.set_bits_at(structure, *offset, width, bits ^ default);
+            self.set_bits_at(structure, *offset, width, bits ^ default.bits());
         }
     }
 

@@ -2,7 +2,7 @@
 //!
 //! A field can be nested in groups, unions and structs. At run time its path is a list of steps that check a discriminant or follow a pointer.
 
-use crate::schema::{DefaultValue as Stored, Field, FieldKind, FieldPath, Schema, StructIndex, Type};
+use crate::schema::{DefaultValue, Field, FieldKind, FieldPath, Schema, StructIndex, Type};
 
 use super::slot::data_bits;
 use super::{ListReader, Pointer, StructReader, WireError};
@@ -19,15 +19,15 @@ enum Step {
     /// Continues if the discriminant at this offset (in units of 16 bits) has this value.
     Arm { discriminant: u32, value: u16 },
     /// Continues in the struct at this pointer.
-    Follow { pointer: u32, default: Stored },
+    Follow { pointer: u32, default: DefaultValue },
 }
 
 /// Reads the field itself.
 #[derive(Clone, Debug)]
 enum SlotReader {
     Bits { offset: u32, width: u32, default: u64 },
-    Text { pointer: u32, default: Stored },
-    Data { pointer: u32, default: Stored },
+    Text { pointer: u32, default: DefaultValue },
+    Data { pointer: u32, default: DefaultValue },
 }
 
 /// The value of a field.
@@ -105,7 +105,7 @@ impl SlotReader {
             unreachable!("a group has no value of its own")
         };
         match (value_type, data_bits(value_type)) {
-            (_, Some(width)) => Self::Bits { offset: *offset, width, default: default_bits(default) },
+            (_, Some(width)) => Self::Bits { offset: *offset, width, default: default.bits() },
             (Type::Text, _) => Self::Text { pointer: *offset, default: default.clone() },
             (Type::Data, _) => Self::Data { pointer: *offset, default: default.clone() },
             (other, _) => unreachable!("a route leads to a single value, not to {other:?}"),
@@ -130,20 +130,15 @@ impl SlotReader {
     }
 }
 
-/// Returns the bits that are combined with stored data by XOR.
-pub(super) fn default_bits(default: &Stored) -> u64 {
-    if let Stored::Bits(bits) = default { *bits } else { 0 }
-}
-
 /// Follows a pointer, or that of its declared default if it is null.
 #[inline]
 pub(super) fn pointer_or_default<'a>(
     at: StructReader<'a>,
     index: u32,
-    default: &'a Stored,
+    default: &'a DefaultValue,
 ) -> Result<Pointer<'a>, WireError> {
     match (at.pointer(index)?, default) {
-        (Pointer::Null, Stored::Pointer(message)) => Pointer::at(message, 0),
+        (Pointer::Null, DefaultValue::Pointer(message)) => Pointer::at(message, 0),
         (found, _) => Ok(found),
     }
 }

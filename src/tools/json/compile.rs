@@ -171,8 +171,7 @@ impl ValuePlan {
             data => {
                 let (scalar, width) =
                     Scalar::new(data).zip(data_bits(data)).expect("all other types are data");
-                let default = if let DefaultValue::Bits(bits) = default { *bits } else { 0 };
-                Self::Data { offset, width, scalar, default }
+                Self::Data { offset, width, scalar, default: default.bits() }
             }
         }
     }

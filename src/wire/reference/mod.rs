@@ -125,7 +125,7 @@ impl ReferencePlan {
         let FieldKind::Slot { value_type, .. } = &field.kind else { return None };
         let record_type = schema.record_type(target);
         let kinds = record_type.key.iter().map(|path| kind_of(schema, record_type, path));
-        let parts = match without_lists(value_type) {
+        let parts = match value_type.innermost() {
             Type::Struct(holder) => {
                 let paths = schema.held_key(*holder, record_type)?;
                 let routes = paths.iter().map(|path| FieldRoute::new(schema, *holder, path));
@@ -214,19 +214,11 @@ fn field_index(schema: &Schema, at: StructIndex, field: &Field) -> usize {
     fields.iter().position(|known| known.name == field.name).expect("the field is one of this struct")
 }
 
-/// Returns the type of the elements if `value_type` is a list, at any depth.
-fn without_lists(mut value_type: &Type) -> &Type {
-    while let Type::List(element) = value_type {
-        value_type = element;
-    }
-    value_type
-}
-
 /// Returns the group or struct of a field, or of the elements of a list field.
 fn inner_struct(field: &Field) -> Option<StructIndex> {
     match &field.kind {
         FieldKind::Group(inner) => Some(*inner),
-        FieldKind::Slot { value_type, .. } => match without_lists(value_type) {
+        FieldKind::Slot { value_type, .. } => match value_type.innermost() {
             Type::Struct(inner) => Some(*inner),
             _ => None,
         },

@@ -5,7 +5,7 @@ use proptest::prelude::*;
 use super::random::{Dice, RECORD, Scribe, Value, random_record, random_schema};
 use super::{SAMPLE, plain_struct, record_of, sample_schema, shape_schema, slot};
 use crate::schema::testing::named;
-use crate::schema::{DefaultValue as Stored, Field, FieldKind, Schema, SchemaDeclaration, StructIndex, Type};
+use crate::schema::{DefaultValue, Field, FieldKind, Schema, SchemaDeclaration, StructIndex, Type};
 use crate::wire::{CopyPlans, DynamicStruct, DynamicValue, RecordBuilder, StructReader, WireError};
 
 /// Converts a dynamic value to a value that is independent of any encoding.
@@ -175,10 +175,10 @@ fn fields_beyond_the_row_read_as_their_default() {
     let mut builder = RecordBuilder::new();
     let root = builder.root(0, 1).unwrap();
     builder.set_text(builder.pointer(root, 0), "none").unwrap();
-    let none = Stored::Pointer(vec![builder.words()[1], builder.words()[2]]);
+    let none = DefaultValue::Pointer(vec![builder.words()[1], builder.words()[2]]);
     let fields = vec![
-        with_default("number", 0, Type::Int16, Stored::Bits(0xFFFE)),
-        with_default("flag", 16, Type::Bool, Stored::Bits(1)),
+        with_default("number", 0, Type::Int16, DefaultValue::Bits(0xFFFE)),
+        with_default("flag", 16, Type::Bool, DefaultValue::Bits(1)),
         with_default("name", 0, Type::Text, none),
         slot("other", 1, Type::Text),
     ];

@@ -5,9 +5,7 @@ use proptest::prelude::*;
 use super::random::{Dice, RECORD, Scribe, Value, random_record, random_schema};
 use super::{SAMPLE, plain_struct, record_of, sample_schema, shape_schema, slot};
 use crate::identifiers::KeySeed;
-use crate::schema::{
-    DefaultValue as Stored, Field, FieldKind, FieldPath, Schema, StructIndex, Type, TypeIndex,
-};
+use crate::schema::{DefaultValue, Field, FieldKind, FieldPath, Schema, StructIndex, Type, TypeIndex};
 use crate::wire::slot::data_bits;
 use crate::wire::{
     CopyPlans, KeyError, KeyKind, KeyPlan, RecordBuilder, StructReader, WireError, record_hash,
@@ -99,7 +97,7 @@ fn an_absent_text_reads_as_its_default() {
     let mut builder = RecordBuilder::new();
     let root = builder.root(0, 1).unwrap();
     builder.set_text(builder.pointer(root, 0), "none").unwrap();
-    let default = Stored::Pointer(vec![builder.words()[1], builder.words()[2]]);
+    let default = DefaultValue::Pointer(vec![builder.words()[1], builder.words()[2]]);
     let kind = FieldKind::Slot { offset: 0, value_type: Type::Text, default };
     let name = Field { kind, ..slot("name", 0, Type::Text) };
     let types = vec![record_of("Named", StructIndex(0), vec![FieldPath(vec![0])])];

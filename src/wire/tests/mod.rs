@@ -10,7 +10,7 @@ mod record_builder;
 
 use crate::identifiers::TypeId;
 use crate::schema::{
-    DefaultValue as Stored, EnumDefinition, EnumIndex, Field, FieldKind, FieldPath, RecordType, Schema,
+    DefaultValue, EnumDefinition, EnumIndex, Field, FieldKind, FieldPath, RecordType, Schema,
     StructDefinition, StructIndex, Type,
 };
 
@@ -52,7 +52,7 @@ fn slot(name: &str, offset: u32, value_type: Type) -> Field {
         collection: None,
         discriminant: None,
         ordinal: None,
-        kind: FieldKind::Slot { offset, value_type, default: Stored::Zero },
+        kind: FieldKind::Slot { offset, value_type, default: DefaultValue::Zero },
     }
 }
 
@@ -149,7 +149,8 @@ fn shape_schema() -> Schema {
         ],
     );
     shape.discriminant_offset = Some(2);
-    let green = FieldKind::Slot { offset: 4, value_type: Type::Enum(EnumIndex(0)), default: Stored::Bits(1) };
+    let green =
+        FieldKind::Slot { offset: 4, value_type: Type::Enum(EnumIndex(0)), default: DefaultValue::Bits(1) };
     let mut look = plain_struct(
         "Shape.look",
         2,

@@ -3,7 +3,7 @@
 use crate::environment::{Random, SeededRandom};
 use crate::identifiers::TypeId;
 use crate::schema::{
-    DefaultValue as Stored, EnumDefinition, EnumIndex, Field, FieldKind, FieldPath, RecordType, Schema,
+    DefaultValue, EnumDefinition, EnumIndex, Field, FieldKind, FieldPath, RecordType, Schema,
     StructDefinition, StructIndex, Type, TypeIndex,
 };
 use crate::wire::slot::data_bits;
@@ -164,13 +164,13 @@ fn slot(dice: &Dice, schema: &Schema, complete: &[StructIndex], layout: &mut Lay
     let value_type = random_type(dice, complete, 0);
     let Some(width) = data_bits(&value_type) else {
         layout.pointers += 1;
-        return FieldKind::Slot { offset: layout.pointers - 1, value_type, default: Stored::Zero };
+        return FieldKind::Slot { offset: layout.pointers - 1, value_type, default: DefaultValue::Zero };
     };
     let offset = if width == 0 { 0 } else { layout.data(dice, width as usize) };
     let default = match &value_type {
-        Type::Void => Stored::Zero,
-        _ if dice.one_in(2) => Stored::Zero,
-        _ => Stored::Bits(random_bits(dice, schema, &value_type)),
+        Type::Void => DefaultValue::Zero,
+        _ if dice.one_in(2) => DefaultValue::Zero,
+        _ => DefaultValue::Bits(random_bits(dice, schema, &value_type)),
     };
     FieldKind::Slot { offset, value_type, default }
 }

@@ -1,7 +1,7 @@
 //! Limits of the record builder, and replaced values.
 
 use super::{plain_struct, shape_schema, slot};
-use crate::schema::{DefaultValue as Stored, Field, FieldKind, Type};
+use crate::schema::{DefaultValue, Field, FieldKind, Type};
 use crate::wire::{ElementSize, MAX_VALUE_BYTES, RecordBuilder, RecordBuilderError};
 
 #[test]
@@ -75,7 +75,7 @@ fn values_and_union_members_are_set_by_field() {
     );
     builder.set_bits(root, &slot("nothing", 0, Type::Void), 0);
 
-    let negative = FieldKind::Slot { offset: 3, value_type: Type::Int8, default: Stored::Bits(0xFF) };
+    let negative = FieldKind::Slot { offset: 3, value_type: Type::Int8, default: DefaultValue::Bits(0xFF) };
     let narrow = plain_struct("Narrow", 1, 0, vec![Field { kind: negative, ..slot("n", 3, Type::Int8) }]);
     let root = builder.root(1, 0).unwrap();
     builder.set_bits(root, &narrow.fields[0], 0x0F);
