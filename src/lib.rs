@@ -152,6 +152,7 @@ pub mod segment;
 pub mod wire;
 
 mod listeners;
+mod small_message;
 mod workers;
 
 pub mod dynamic {

@@ -8,10 +8,10 @@ use capnp::message::Builder;
 use capnp::serialize::write_message_to_words;
 
 use super::error::AnnounceError;
-use super::message::{MessageFault, read_message};
 use crate::environment::{milliseconds, time_of};
 use crate::generated::announcement_capnp::announcement;
 use crate::identifiers::{Attempt, ContentHash, Sequence, Version};
+use crate::small_message::{MessageFault, read_message};
 use crate::store::{Dataset, ObjectName, StoreError};
 
 /// Announces a new entry in the log of a dataset.

@@ -13,7 +13,6 @@ pub mod conformance;
 mod debounced;
 mod error;
 mod in_process;
-mod message;
 mod store;
 
 use std::sync::Arc;
@@ -24,7 +23,6 @@ pub use announcement::Announcement;
 pub(crate) use beside_bus::watch;
 pub use error::AnnounceError;
 pub use in_process::InProcessBus;
-pub(crate) use message::{MessageFault, read_message};
 pub(crate) use store::announce_in_store;
 pub use store::{PollOptions, StoreWatcher};
 

@@ -7,9 +7,9 @@ use capnp::message::Builder;
 use capnp::serialize::write_message_to_words;
 
 use super::{Report, Trouble, TroubleKind};
-use crate::announce::read_message;
 use crate::generated::report_capnp::journal;
 use crate::identifiers::{DatasetId, Version};
+use crate::small_message::read_message;
 
 /// The number of deaths after which a version is avoided.
 const FATAL_DEATHS: usize = 2;

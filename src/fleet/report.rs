@@ -6,10 +6,10 @@ use std::time::Duration;
 use capnp::message::Builder;
 use capnp::serialize::write_message_to_words;
 
-use crate::announce::read_message;
 use crate::generated::report_capnp::{report, trouble};
 use crate::identifiers::{DatasetId, Version};
 use crate::log::Place;
+use crate::small_message::read_message;
 
 /// Maximum length of a stored text, in characters.
 const TEXT_LENGTH: usize = 512;

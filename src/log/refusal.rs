@@ -9,11 +9,11 @@ use capnp::serialize::write_message_to_words;
 use futures::{StreamExt, TryStreamExt, stream};
 
 use super::announcer::PATIENCE;
-use crate::announce::read_message;
 use crate::environment::{milliseconds, time_of};
 use crate::error::Result;
 use crate::generated::refusal_capnp::refusal;
 use crate::identifiers::{Attempt, Version};
+use crate::small_message::read_message;
 use crate::store::{Dataset, ListedObject, ObjectKind, ObjectName, REQUESTS, StoreError};
 
 /// Maximum number of reasons that are stored.

@@ -6,13 +6,13 @@ use capnp::message::Builder;
 use capnp::serialize::write_message_to_words;
 
 use super::Verdict;
-use crate::announce::read_message;
 use crate::environment::{milliseconds, time_of};
 use crate::error::Result;
 use crate::generated::assessment_capnp::{Answer, assessment, verdict};
 use crate::identifiers::Sequence;
 use crate::loader::Chain;
 use crate::log::{Decision, LogEntry, RolloutState};
+use crate::small_message::read_message;
 use crate::store::{Dataset, ObjectName};
 
 /// An unchanged assessment is stored again after this time, as a sign of life.

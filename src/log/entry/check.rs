@@ -1,8 +1,8 @@
 //! The rules of valid entries, checked before an entry is written and after it is read.
 
 use super::{HoldReason, LogEntry, RolloutState};
-use crate::announce::MessageFault;
 use crate::identifiers::{MAX_NUMBER, Version};
+use crate::small_message::MessageFault;
 
 /// Returns the first violated rule.
 pub(super) fn check(entry: &LogEntry) -> Result<(), MessageFault> {

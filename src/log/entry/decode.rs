@@ -7,11 +7,11 @@ use super::{
     EntryKind, Hold, HoldReason, LogEntry, ManifestReference, Plan, Rollout, RolloutState, Signature,
     SnapshotReference, StoredEntry, Target,
 };
-use crate::announce::{MessageFault, read_message};
 use crate::environment::time_of;
 use crate::generated::log_capnp::{self as schema, entry, staged_entry};
 use crate::identifiers::{Attempt, ContentHash, DatasetId, Epoch, Nonce, Sequence, Version};
 use crate::log::error::LogError;
+use crate::small_message::{MessageFault, read_message};
 use crate::store::ObjectName;
 
 impl LogEntry {

@@ -6,10 +6,10 @@ use capnp::message::Builder;
 use capnp::serialize::write_message_to_words;
 
 use super::process::ProcessIdentity;
-use crate::announce::read_message;
 use crate::environment::{milliseconds, time_of};
 use crate::generated::announcement_capnp::heartbeat;
 use crate::identifiers::{Epoch, Nonce};
+use crate::small_message::read_message;
 use crate::store::{Dataset, ObjectName, StoreError};
 
 /// Shows that a producer is alive. Stored as `hints/heartbeat`.

@@ -1,4 +1,4 @@
-//! Reads small Cap'n Proto messages from untrusted sources: announcements, heartbeats and log entries.
+//! Reads small Cap'n Proto messages from untrusted sources: log entries, hints, refusals, reports and journals.
 
 use capnp::message::{Reader, ReaderOptions};
 use capnp::serialize::{OwnedSegments, read_message as read_framed};
