@@ -31,7 +31,6 @@ use crate::store::Dataset;
 pub struct Operator {
     log: Log,
     announcer: Announcer,
-    by: String,
 }
 
 /// The result of an operator's action.
@@ -55,8 +54,7 @@ impl Operator {
     /// Creates an operator of `dataset`. The log names `by` as the author of each pin.
     #[must_use]
     pub fn new(dataset: &Dataset, by: impl Into<String>) -> Self {
-        let by = by.into();
-        Self { announcer: Announcer::new(dataset), log: Log::new(dataset.clone(), by.clone()), by }
+        Self { announcer: Announcer::new(dataset), log: Log::new(dataset.clone(), by) }
     }
 
     /// Announces each change through `bus`, so that its consumers refresh at once.
@@ -166,7 +164,7 @@ impl Operator {
 
     async fn decide(&mut self, decision: Decision, why: &str) -> Result<OperatorOutcome> {
         let seen = self.tail().await?;
-        self.append(&Decide::on(&seen, decision, &self.by, why)?).await
+        self.append(&Decide::on(&seen, decision, self.log.writer(), why)?).await
     }
 
     async fn add_pin(
@@ -181,7 +179,7 @@ impl Operator {
             dataset: chain.entry().dataset,
             ring: parse_ring(ring)?,
             manifest: chain.find(Some(version)).await?,
-            by: self.by.clone(),
+            by: self.log.writer().to_owned(),
             why: why.to_owned(),
             yields,
         };

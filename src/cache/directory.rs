@@ -295,7 +295,8 @@ impl StateDirectory {
         self.path().join("segments")
     }
 
-    pub(super) fn temporary_folder(&self) -> PathBuf {
+    /// Returns the folder for files that a process is writing.
+    pub(crate) fn temporary_folder(&self) -> PathBuf {
         self.path().join("tmp")
     }
 

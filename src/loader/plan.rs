@@ -83,9 +83,7 @@ pub(super) fn plan(
 /// Returns the route from `snapshot` to `target`, if deltas lead there.
 fn from_snapshot(snapshot: &SnapshotReference, target: &Manifest) -> Option<Route> {
     let deltas = forward(snapshot.version, target)?;
-    let snapshot =
-        BlobReference { name: snapshot.name().to_string(), length: snapshot.bytes, hash: snapshot.hash };
-    Some(Route::Snapshot { snapshot, deltas })
+    Some(Route::Snapshot { snapshot: snapshot.blob(), deltas })
 }
 
 /// Returns the bytes of the deltas after version `from` that `target` lists.

@@ -13,7 +13,7 @@ use bytes::Bytes;
 
 use super::plan::Plan;
 use super::ring::Place;
-use crate::format::MAX_LINKS;
+use crate::format::{BlobReference, MAX_LINKS};
 use crate::identifiers::{Attempt, ContentHash, DatasetId, Epoch, Nonce, Sequence, Version};
 pub use crate::store::ManifestReference;
 use crate::store::ObjectName;
@@ -109,6 +109,11 @@ impl SnapshotReference {
     #[must_use]
     pub fn name(&self) -> ObjectName {
         ObjectName::Snapshot { version: self.version, attempt: self.attempt }
+    }
+
+    /// Returns a reference to the blob.
+    pub(crate) fn blob(&self) -> BlobReference {
+        BlobReference { name: self.name().to_string(), length: self.bytes, hash: self.hash }
     }
 }
 

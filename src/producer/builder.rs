@@ -200,7 +200,7 @@ impl ProducerBuilder {
         dataset.remove_stale_files();
         let segments = self.memory.open(self.state_directory, dataset.environment())?;
         if let (None, Some(directory)) = (&settings.blobs.temporary_folder, segments.state_directory()) {
-            settings.blobs.temporary_folder = Some(directory.path().join("tmp"));
+            settings.blobs.temporary_folder = Some(directory.temporary_folder());
         }
         let loader =
             VersionLoader::new(&dataset, segments).with_transfer(self.transfer).with_progress(self.progress);

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::ProducerError;
 use super::prepare::snapshot_of;
+use crate::cache::StateDirectory;
 use crate::error::Result;
 use crate::format::{BlobWriterOptions, Compression};
 use crate::identifiers::{Attempt, Version};
@@ -56,7 +57,7 @@ impl SnapshotBuilder {
     #[must_use]
     pub fn new(loader: VersionLoader, writer: impl Into<String>, compression: Compression) -> Self {
         let directory = loader.segments().state_directory();
-        let temporary_folder = directory.map(|directory| directory.path().join("tmp"));
+        let temporary_folder = directory.map(StateDirectory::temporary_folder);
         let blobs = BlobWriterOptions { compression, temporary_folder };
         Self { log: Log::new(loader.dataset().clone(), writer), loader, blobs }
     }

@@ -131,8 +131,7 @@ impl<'w> Walk<'w> {
     ) -> Result<Option<Loaded>> {
         let snapshot = self.entry.snapshots.iter().find(|snapshot| snapshot.version == manifest.version);
         let Some(snapshot) = snapshot else { return Ok(None) };
-        let blob =
-            BlobReference { name: snapshot.name().to_string(), length: snapshot.bytes, hash: snapshot.hash };
+        let blob = snapshot.blob();
         self.check_length(&blob).await?;
         let route = Route::Snapshot { snapshot: blob, deltas: Vec::new() };
         let (loaded, _) = self.loader.take(&route, None, manifest, reference).await?;
