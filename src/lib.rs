@@ -85,7 +85,7 @@
 //! | find records by other fields than their key | [`state::IndexDefinition`], [`state::TypedIndex`], [`state::SortedIndex`], [`state::Index`] |
 //! | use references, lists, sets and maps of a record | [`Consumer::reference`], [`collections`] |
 //! | pin consumers to a version, delete old versions | [`Operator`], [`Retention`] |
-//! | release a version ring by ring, see the consumers | [`rollout`], [`fleet`] |
+//! | release a version ring by ring | [`rollout`] |
 //! | compare versions, read a record's history, verify a dataset | [`tools`] |
 //! | see which consumer serves which version | [`fleet`] |
 //! | announce new versions on a bus | [`announce`] |

@@ -10,8 +10,10 @@
 //!        deltas/<from>-<to>-<attempt>
 //!        reverse/<from>-<to>-<attempt>
 //!        hints/announced  hints/heartbeat                plain overwrite
+//!        hints/controller                                plain overwrite
 //!        fleet/<consumer>  fleet/time                    plain overwrite
 //!        refusals/<time>-<attempt>                       unique name, plain put
+//!        probe/<attempt>                                 created and deleted by the test of a store
 //! ```
 //!
 //! Versions have 20 decimal digits and attempts 16 hexadecimal ones, so that names sort as numbers do.

@@ -40,7 +40,7 @@ pub enum Wait {
     /// Until there is one.
     #[default]
     Forever,
-    /// At most this long. Then the start fails with the reason.
+    /// At most this long, and until a running refresh has ended with its [retries](crate::store::RetryOptions). Then the start fails with the reason.
     AtMost(Duration),
     /// Not at all.
     Never,

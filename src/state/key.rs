@@ -11,7 +11,7 @@ use crate::wire::{KeyBytes, KeyKind, KeyPlan};
 /// | an enum | `u16` | `u16` |
 /// | `Text` | `String` | `&str` |
 /// | `Data` | `Vec<u8>` | `&[u8]` |
-/// | several fields | a tuple, such as `(u32, String)` | `(u32, &str)` |
+/// | two to six fields | a tuple, such as `(u32, String)` | `(u32, &str)` |
 pub trait Key: 'static {
     /// The argument of a lookup.
     type Borrowed<'k>: Copy;

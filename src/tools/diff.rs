@@ -78,7 +78,7 @@ pub enum RecordPair<'s> {
     Changed(Row<'s>, Row<'s>),
 }
 
-/// Compares two states without keeping all differences in memory, as [`Difference::between`] does.
+/// Compares two states. Unlike [`Difference::between`], it does not keep all differences in memory.
 pub struct Comparison<'s> {
     older: &'s State,
     newer: &'s State,

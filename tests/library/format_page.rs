@@ -61,6 +61,7 @@ fn the_page_has_the_names_of_objects() {
         ObjectName::ReverseDelta { from: newer, to: older, attempt },
         ObjectName::AnnouncedHint,
         ObjectName::HeartbeatHint,
+        ObjectName::ControllerHint,
         ObjectName::Refusal { at_ms: 1_767_225_600_123, attempt },
         ObjectName::Report(0xab),
         ObjectName::FleetTime,
