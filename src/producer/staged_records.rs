@@ -144,6 +144,11 @@ pub(super) fn stripe_of(hash: KeyHash) -> usize {
     (hash.0 >> (64 - STRIPE_BITS)) as usize
 }
 
+/// A hash table tells entries apart by their highest bits, which are the same in a stripe. Lower bits are therefore mixed into them.
+fn hash_in_stripe(hash: KeyHash) -> u64 {
+    hash.0 ^ (hash.0 << STRIPE_BITS)
+}
+
 impl SeenRows {
     fn none_of(table: &Table) -> Self {
         let clear = |bits: u64| (0..bits.div_ceil(64)).map(|_| AtomicU64::new(0)).collect();
@@ -209,7 +214,7 @@ impl Stripe {
                     Entry::Delete { start, length, .. } => self.deleted_key(*start, *length) == key,
                 }
         };
-        self.by_hash.find(hash.0, has_key).copied()
+        self.by_hash.find(hash_in_stripe(hash), has_key).copied()
     }
 
     /// Adds an entry unless the key has one. Tells whether it was added.
@@ -249,7 +254,7 @@ impl Stripe {
         let at = self.entries.len() as u32;
         self.entries.push(entry);
         let Self { entries, by_hash, .. } = self;
-        by_hash.insert_unique(hash.0, at, |at| entries[*at as usize].hash().0);
+        by_hash.insert_unique(hash_in_stripe(hash), at, |at| hash_in_stripe(entries[*at as usize].hash()));
         Ok(())
     }
 
