@@ -100,7 +100,7 @@ impl ChangeWriter {
     {
         let index = self.0.index_of::<T>()?;
         let table = self.0.table(index);
-        check_key::<K>(table.name(), table.keys())?;
+        check_key::<K>(table.name(), table.keys()).map_err(|error| self.0.refuse(error))?;
         self.delete_bytes(index, K::bytes(key).as_ref())
     }
 
@@ -110,7 +110,8 @@ impl ChangeWriter {
     /// As [`ChangeWriter::delete`].
     pub fn delete_key<'k>(&self, type_name: &str, key: impl NaturalKey<'k>) -> Result<()> {
         let index = self.type_index(type_name)?;
-        let bytes = natural_key_bytes(self.parent().schema(), self.0.table(index), key)?;
+        let bytes = natural_key_bytes(self.parent().schema(), self.0.table(index), key);
+        let bytes = bytes.map_err(|error| self.0.refuse(error))?;
         bytes.map_or(Ok(()), |bytes| self.delete_bytes(index, bytes.as_ref()))
     }
 
@@ -249,7 +250,7 @@ impl CycleWriter {
         deleted.map_err(|error| self.refuse(ProducerError::stage(table.name(), "", error)))
     }
 
-    fn refuse(&self, error: ProducerError) -> crate::Error {
+    fn refuse(&self, error: impl Into<crate::Error>) -> crate::Error {
         self.has_failed.store(true, Ordering::Relaxed);
         error.into()
     }

@@ -204,6 +204,23 @@ async fn a_consumer_refuses_a_break_that_its_handles_cannot_read_semantics_25() 
 }
 
 #[tokio::test]
+async fn a_wrong_key_fails_the_cycle_even_if_the_error_is_ignored() {
+    let mut producer = producer(&dataset(), Schema::of::<item::Owned>().unwrap()).await;
+    producer.cycle(|writer| writer.add::<item::Owned>(|mut item| item.set_id(1))).await.unwrap();
+    for is_typed in [true, false] {
+        let cycle = producer.incremental(|writer| {
+            let _ = match is_typed {
+                true => writer.delete::<item::Owned, i32>(1),
+                false => writer.delete_key("Item", (1, 2)),
+            };
+            writer.upsert::<item::Owned>(|mut item| item.set_id(2))
+        });
+        assert_eq!(cycle.await.err().map(|error| error.kind()), Some(ErrorKind::Invalid));
+    }
+    producer.stop().await;
+}
+
+#[tokio::test]
 async fn a_type_or_key_that_does_not_match_is_refused() {
     let dataset = dataset();
     let mut producer = producer(&dataset, Schema::of::<item::Owned>().unwrap()).await;
