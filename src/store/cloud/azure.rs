@@ -40,7 +40,7 @@ fn configure(
         };
         builder = builder.with_config(USUAL.parse(option, is_fixed)?, *value);
     }
-    let is_emulator = builder.get_config_value(&Key::UseEmulator).is_some_and(|value| value != "false");
+    let is_emulator = builder.get_config_value(&Key::UseEmulator).is_some_and(|value| is_true(&value));
     let account = builder.get_config_value(&Key::AccountName);
     let Some(account) = account.or_else(|| is_emulator.then(|| "devstoreaccount1".to_owned())) else {
         return Err(StoreError::url(
@@ -62,4 +62,9 @@ fn configure(
     // A custom endpoint can serve several accounts.
     let endpoint = endpoint.map(|endpoint| format!("{}/{account}", endpoint.trim_end_matches('/')));
     Bucket::new(name, endpoint.as_deref(), &format!("https://{account}.blob.core.windows.net"), client)
+}
+
+/// Reads a switch as `object_store` does.
+fn is_true(value: &str) -> bool {
+    ["1", "true", "on", "yes", "y"].iter().any(|word| value.eq_ignore_ascii_case(word))
 }

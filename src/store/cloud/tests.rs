@@ -41,6 +41,7 @@ fn datasets_of_one_url_differ_by_their_server_or_account() {
         (1, &[], "https://storage.googleapis.com/b/d"),
         (1, &[("endpoint", "http://10.0.0.1:9000")], "http://10.0.0.1:9000/b/d"),
         (2, &[], "https://shop.blob.core.windows.net/b/d"),
+        (2, &[("use_emulator", "0")], "https://shop.blob.core.windows.net/b/d"),
         (2, &[("account_name", "other")], "https://other.blob.core.windows.net/b/d"),
         (2, &[("endpoint", "https://10.0.0.1")], "https://10.0.0.1/shop/b/d"),
     ] {
