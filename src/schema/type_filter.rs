@@ -40,19 +40,9 @@ impl TypeFilter {
         self.chosen.as_deref()
     }
 
-    /// Returns the first selected type that is not in `present`. If all types are selected, these are the types of `schema`.
-    pub(crate) fn missing_from<'n>(
-        &'n self,
-        present: &BTreeSet<&str>,
-        schema: &'n Schema,
-    ) -> Option<&'n str> {
-        match &self.chosen {
-            Some(chosen) => chosen.iter().map(String::as_str).find(|name| !present.contains(name)),
-            None => {
-                let mut names = schema.types().iter().map(|record_type| record_type.name.as_str());
-                names.find(|name| !present.contains(name))
-            }
-        }
+    /// Returns the selected names that are no types of `schema`.
+    pub(crate) fn unknown_to(&self, schema: &Schema) -> Vec<&String> {
+        self.chosen().into_iter().flatten().filter(|name| schema.find_type(name).is_none()).collect()
     }
 }
 

@@ -71,9 +71,10 @@ impl State {
         find: impl Fn(&[SectionName]) -> Result<Vec<Arc<Section>>, crate::Error>,
     ) -> Result<Self, crate::Error> {
         let schema = Arc::new(Schema::from_stored_bytes(&current.schema).map_err(ReopenError::Schema)?);
-        let recorded = current.types.iter().map(|recorded| recorded.name.as_str()).collect();
-        if let Some(name) = filter.missing_from(&recorded, &schema) {
-            return Err(ReopenError::NotRecorded { name: name.to_owned() }.into());
+        let is_recorded = |name: &String| current.types.iter().any(|recorded| recorded.name == *name);
+        let mut names = schema.types().iter().map(|record_type| &record_type.name);
+        if let Some(name) = names.find(|name| filter.has(name) && !is_recorded(name)) {
+            return Err(ReopenError::NotRecorded { name: name.clone() }.into());
         }
         let types = || current.types.iter().filter(|recorded| filter.has(&recorded.name));
         let in_bases = types().flat_map(|recorded| &recorded.base).flat_map(|shard| [shard.rows, shard.keys]);

@@ -54,6 +54,11 @@ impl StateDirectory {
         self.write_file(&path, &state.encode())
     }
 
+    /// Whether a consumer that loads exactly the types of `filter` has recorded a state for `ring`.
+    pub(crate) fn has_served(&self, dataset: DatasetId, ring: &str, filter: &TypeFilter) -> bool {
+        self.served_state_path(dataset, ring, filter).exists()
+    }
+
     /// Returns the sections that a restart needs, of all datasets.
     pub(in crate::cache) fn needed_sections(&self) -> Result<HashSet<SectionName>, CacheError> {
         let mut sections = HashSet::new();

@@ -95,8 +95,7 @@ impl Follower {
 
     /// Refuses a chosen type that neither this state nor the newest version has.
     async fn check_types(&self, entry: &LogEntry, state: &State) -> Result<()> {
-        let chosen = self.loader.filter().chosen().into_iter().flatten();
-        let missing = chosen.filter(|name| state.schema().find_type(name).is_none()).collect::<Vec<_>>();
+        let missing = self.loader.filter().unknown_to(state.schema());
         let (Some(latest), false) = (&entry.latest, missing.is_empty()) else { return Ok(()) };
         let newest = self.loader.manifest(entry.dataset, latest).await?;
         let known: Vec<String> = newest.types.into_iter().map(|summary| summary.name).collect();

@@ -95,7 +95,14 @@ fn last_served(loader: &VersionLoader, keys: &[String]) -> Result<Option<(Served
     let records: Vec<_> = directory.served_states(dataset)?.into_iter().filter_map(usable).collect();
     let key = records.iter().map(|record| &record.ring).find(|key| keys.contains(key));
     let mut records = records.iter().filter(|record| Some(&record.ring) == key);
-    Ok(records.find_map(|record| Some((record.clone(), usable(loader.reopen(record, true))?))))
+    let types = loader.filter();
+    Ok(records.find_map(|record| {
+        let loaded = usable(loader.reopen(record, true))?;
+        // Only the store can tell a misspelt type from one that a later version adds. An earlier start with these types has asked it.
+        let are_known = types.unknown_to(loaded.state.schema()).is_empty()
+            || directory.has_served(dataset, &record.ring, types);
+        are_known.then(|| (record.clone(), loaded))
+    }))
 }
 
 fn usable<T>(result: Result<T, impl std::fmt::Display>) -> Option<T> {

@@ -5,13 +5,15 @@ use std::collections::BTreeSet;
 use futures::TryStreamExt;
 use hollowcast::consumer::{Memory, RefreshRoute, Wait};
 use hollowcast::producer::{ChangeWriter, Writer};
-use hollowcast::{Consumer, ErrorKind, Producer, Result, State, Version};
+use hollowcast::schema::DeclaredType;
+use hollowcast::{Consumer, ErrorKind, Operator, Producer, Result, State, Version};
 use object_store::path::Path;
 use object_store::{ObjectStore, ObjectStoreExt};
 
 use super::fixture::Fixture;
 use super::store::Answer;
 use crate::support::cities::{city, later_city, later_schema, schema, text_record};
+use crate::support::declarations::{self, fields};
 use crate::support::published;
 
 /// A text that hardly compresses.
@@ -206,6 +208,22 @@ async fn a_warm_start_needs_a_record_of_all_its_types_semantics_22_24() {
     drop(all);
     fixture.store.answer("", Answer::Fail);
     agrees(&start(&["River"]).await.unwrap(), producer.state(), &["River"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_warm_start_accepts_a_type_of_a_later_version_but_no_misspelt_one_semantics_22_24() {
+    let fixture = Fixture::new();
+    publish(&fixture).await.stop().await;
+    Operator::new(&fixture.dataset(), "ada").pin("", Version(1), "").await.unwrap();
+    let lakes = declarations::schema(vec![("Lake", &["name"], fields(&[("name", DeclaredType::Text)]))]);
+    let mut producer = fixture.producer_builder(lakes).start().await.unwrap();
+    let lake = text_record(Some("Chad"));
+    published(producer.incremental(|writer| writer.upsert_words(writer.type_index("Lake")?, &lake)).await);
+    let start = |types: [&str; 2]| fixture.quiet_consumer().memory(fixture.mapped()).types(types).start();
+    drop(start(["River", "Lake"]).await.unwrap());
+    assert_eq!(start(["River", "Lakes"]).await.err().unwrap().kind(), ErrorKind::Invalid);
+    fixture.store.answer("", Answer::Fail);
+    assert_eq!(start(["River", "Lake"]).await.unwrap().read().version(), Version(1));
 }
 
 #[tokio::test(start_paused = true)]
