@@ -68,7 +68,7 @@ async fn obsolete_entries(dataset: &Dataset, tail: &LogEntry) -> Result<Vec<List
     let mut entries = stream::iter(reads).buffered(REQUESTS);
     let mut obsolete = Vec::new();
     while let Some((object, bytes)) = entries.try_next().await? {
-        // Another retention may have deleted the entry already.
+        // Another retention may have deleted the entry already. An oversized entry is damaged, and is kept too.
         let (ObjectName::LogEntry(sequence), Some(bytes)) = (object.name, bytes) else { continue };
         match LogEntry::decode(bytes, sequence) {
             Ok(stored) if stored.entry.latest_version() >= tail.floor => break,
@@ -80,5 +80,5 @@ async fn obsolete_entries(dataset: &Dataset, tail: &LogEntry) -> Result<Vec<List
 }
 
 async fn read(dataset: &Dataset, object: ListedObject) -> Result<(ListedObject, Option<Bytes>)> {
-    Ok((object, dataset.find(&object.name, LogEntry::LIMIT).await?))
+    Ok((object, dataset.find_unless_too_large(&object.name, LogEntry::LIMIT).await?))
 }
