@@ -5,7 +5,7 @@ cd "$(dirname "$0")/.."
 
 least=95
 report=target/coverage.lcov
-uncounted='(^|/)(examples|generated|testdata|tests)/|/(tests|testing)\.rs$|/format/samples\.rs$|/schema/(compiler|random|refusals)\.rs$'
+uncounted='(^|/)(examples|generated|testdata|testing|tests)/|/(tests|testing)\.rs$|/format/samples\.rs$'
 
 cargo llvm-cov --version >/dev/null 2>&1 || cargo install --quiet --locked --debug cargo-llvm-cov
 mkdir -p target

@@ -95,8 +95,8 @@ fn nodes_of(mut queue: Vec<Type>) -> Result<Nodes<'static>, SchemaError> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::schema::compiler;
     use crate::schema::testdata::films_capnp::{actor, award, movie, shelf};
+    use crate::schema::testing::compiler;
 
     fn films() -> Schema {
         let builder = Schema::builder().record::<movie::Owned>().record::<actor::Owned>();

@@ -18,8 +18,6 @@ mod annotations;
 mod assemble;
 mod collection;
 mod compatibility;
-#[cfg(test)]
-mod compiler;
 mod declaration;
 mod default;
 mod equality;
@@ -36,13 +34,11 @@ mod names;
 mod nodes;
 mod order;
 mod path;
-#[cfg(test)]
-mod random;
 mod references;
 #[cfg(test)]
-mod refusals;
-#[cfg(test)]
 pub(crate) mod testing;
+#[cfg(test)]
+mod tests;
 #[cfg(test)]
 #[rustfmt::skip]
 #[allow(missing_docs, unreachable_pub, unsafe_code, clippy::all, clippy::pedantic, rustdoc::all, dead_code)]

@@ -226,8 +226,9 @@ fn quoted(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use crate::schema::testing::compiler;
     use crate::schema::testing::{field, named, optional};
-    use crate::schema::{DeclaredType as T, Schema, SchemaDeclaration, compiler};
+    use crate::schema::{DeclaredType as T, Schema, SchemaDeclaration};
 
     #[test]
     fn the_text_is_complete_and_names_are_short() {

@@ -1,5 +1,5 @@
 use super::Compatibility;
-use crate::schema::random::RandomDeclarations;
+use crate::schema::testing::random::RandomDeclarations;
 use crate::schema::testing::{
     collection, field, group, movie, named, optional, reference, union, with_default,
 };

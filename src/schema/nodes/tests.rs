@@ -6,9 +6,10 @@ use capnp::schema_capnp::{code_generator_request, field, node};
 use super::read::name_of;
 use crate::environment::{Random, SeededRandom};
 use crate::error::{Classify, ErrorKind};
-use crate::schema::random::RandomDeclarations;
 use crate::schema::testdata::films_capnp::{actor, movie};
-use crate::schema::{DefaultValue, FieldKind, Schema, SchemaError, annotations, compiler};
+use crate::schema::testing::compiler;
+use crate::schema::testing::random::RandomDeclarations;
+use crate::schema::{DefaultValue, FieldKind, Schema, SchemaError, annotations};
 
 /// The properties of structs that are the same for every compiler. Ids of groups and positions in the text are not.
 type Facts = BTreeMap<String, Vec<String>>;

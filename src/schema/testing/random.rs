@@ -1,10 +1,10 @@
 //! Random declarations for tests, which use every feature of a schema.
 
-use super::{
+use crate::environment::{Random, SeededRandom};
+use crate::schema::{
     CollectionDeclaration, DeclaredType, DefaultValue, MemberDeclaration, Schema, SchemaDeclaration,
     SchemaError,
 };
-use crate::environment::{Random, SeededRandom};
 
 /// Keywords of Cap'n Proto's language, which are valid field names.
 const AWKWARD_NAMES: [&str; 20] = [
@@ -224,7 +224,7 @@ impl RandomDeclarations {
 
 /// Returns whether a field of this type can be a set.
 fn is_list_of_ordered(value_type: &DeclaredType) -> bool {
-    use super::Type::{Float32, Float64, List, Struct, Void};
+    use crate::schema::Type::{Float32, Float64, List, Struct, Void};
     let List(element) = value_type else { return false };
     !matches!(**element, Void | Float32 | Float64 | List(_) | Struct(_))
 }

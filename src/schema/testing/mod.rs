@@ -1,4 +1,7 @@
-//! Short declarations for tests.
+//! Support for tests: short declarations, random ones, and the compiler.
+
+pub(super) mod compiler;
+pub(super) mod random;
 
 use super::{
     CollectionDeclaration, DeclaredType, DefaultValue, MemberDeclaration, Schema, SchemaDeclaration,
