@@ -153,6 +153,8 @@ impl ProducerMetrics {
 
     fn show(&self, state: &State) {
         self.set(&self.version, state.version().0 as f64);
+        // A type may have been dropped.
+        self.records.reset();
         for table in state.tables() {
             self.records.with_label_values(&[self.dataset.as_str(), table.name()]).set(table.len() as f64);
         }
