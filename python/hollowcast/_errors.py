@@ -46,6 +46,7 @@ _OPTIONS = [
     (r"--drop-type (\w+)", r'drop_types="\1"'),
     (r"--key (\w+)=([^\s:]+)", r'key={"\1": "\2"}'),
     (r"--(key|type)\b", r"`\1`"),
+    (r"`?--(accept-break|schema)\b`?", r"`--\1` on the command line"),
     (r" or TYPE=FILE", ""),
     (r"wait for it \(`--wait`\)", "try again later"),
     (r"\b(correct the|as in the|no) file\b", r"\1 frame"),
