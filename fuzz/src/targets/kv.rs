@@ -51,14 +51,21 @@ pub(super) fn requests() -> Result<Target> {
             let _kept = &folder;
             let answer = tokio::time::timeout(PATIENCE, call(&client, method, &message)).await;
             if !matches!(&answer, Ok(Err(error)) if error.is::<prost::DecodeError>()) {
-                client
-                    .get(DEFAULT_NAMESPACE, "a", Level::Linearizable)
-                    .await
-                    .expect("the node still answers");
+                read(&client).await.expect("the node still answers");
             }
             answer.unwrap_or(Ok(()))
         })
     }))
+}
+
+/// The node runs only during inputs. After a pause of the search, it needs a moment to confirm its majority again.
+async fn read(client: &Client) -> Result<()> {
+    let get = || client.get(DEFAULT_NAMESPACE, "a", Level::Linearizable);
+    if get().await.is_err() {
+        tokio::time::sleep(PATIENCE).await;
+        get().await?;
+    }
+    Ok(())
 }
 
 async fn call(client: &Client, method: &str, message: &[u8]) -> Result<()> {
