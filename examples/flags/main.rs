@@ -146,6 +146,8 @@ impl Service {
         self.operator.pin("", previous, "search-v2 is broken").await?;
         self.wait_for(previous).await?;
         let elapsed = started.elapsed();
+        // Listeners hear of a refresh after readers see its state, but before the next one begins.
+        self.consumer.refresh().await?;
         let refresh = self.refreshes.latest_to(previous).context("the listener missed a refresh")?;
         let is_kept = refresh.route == Some(RefreshRoute::Kept) && refresh.fetched_bytes == 0;
         ensure!(is_kept, "expected a kept state without a fetch, found {refresh:?}");
