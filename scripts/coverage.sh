@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the tests of the library, and prints the share of its lines that they reach. Test code and generated code do not count.
+# Runs the tests of the library, and prints the share of its lines that they reach. Tests, generated code and the features of the clouds do not count.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -9,7 +9,9 @@ uncounted='(^|/)(examples|generated|testdata|testing|tests)/|/(tests|testing)\.r
 
 cargo llvm-cov --version >/dev/null 2>&1 || cargo install --quiet --locked --debug cargo-llvm-cov
 mkdir -p target
-cargo llvm-cov --locked -p hollowcast --features serde --no-fail-fast --ignore-filename-regex "$uncounted" --lcov --output-path "$report"
+# Processes that tests kill leave damaged profiles. Examples are built only as tests here, not as programs.
+cargo llvm-cov --locked -p hollowcast --features serde --no-fail-fast --failure-mode all \
+    --ignore-filename-regex "$uncounted" --lcov --output-path "$report" -- --skip examples::
 
 awk -F '[:,]' -v root="$PWD/src/" -v least="$least" '
     # Unit tests are the last part of their file.
@@ -29,5 +31,5 @@ awk -F '[:,]' -v root="$PWD/src/" -v least="$least" '
         for (module in lines) print row(module, reached[module], lines[module]) | "sort"
         close("sort")
         print row("all", all_reached, all)
-        if (100 * all_reached <= least * all) { print "expected more than " least " %; see `cargo llvm-cov report --open`"; exit 1 }
+        if (100 * all_reached <= least * all) { print "expected more than " least " %; " FILENAME " has the count of each line"; exit 1 }
     }' "$report"
