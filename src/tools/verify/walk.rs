@@ -15,6 +15,8 @@ use crate::store::{ObjectName, REQUESTS};
 
 /// Maximum size of the deltas that are fetched together, in bytes. They lie in a temporary folder until they are applied.
 const TOGETHER_BYTES: u64 = 256 << 20;
+/// Maximum sum of the types of these versions. Each changed type keeps files open until its deltas are applied.
+const TOGETHER_TYPES: usize = 128;
 
 /// The fetched delta and reverse delta of a version.
 type Deltas = [Result<Option<Blob>>; 2];
@@ -176,15 +178,30 @@ impl<'w> Walk<'w> {
     }
 }
 
-/// The number of versions whose deltas are fetched together: as many as have [`TOGETHER_BYTES`], and at least one.
+/// The number of versions whose deltas are fetched together: as many as the limits allow, and at least one.
 fn fetched_together(manifests: &[(ManifestReference, Manifest)]) -> usize {
-    let bytes = manifests.iter().scan(0, |sum, (_, manifest)| {
-        *sum += [&manifest.delta, &manifest.reverse_delta]
-            .into_iter()
-            .flatten()
-            .map(|blob| blob.length)
-            .sum::<u64>();
-        Some(*sum)
+    let (mut bytes, mut types) = (0, 0);
+    let together = manifests.iter().take_while(|(_, manifest)| {
+        bytes += manifest.delta.iter().chain(&manifest.reverse_delta).map(|blob| blob.length).sum::<u64>();
+        types += manifest.types.len();
+        bytes <= TOGETHER_BYTES && types <= TOGETHER_TYPES
     });
-    bytes.take_while(|bytes| *bytes <= TOGETHER_BYTES).count().max(1)
+    together.count().max(1)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::format::samples;
+
+    #[test]
+    fn small_deltas_are_limited_by_their_number_and_large_ones_by_their_bytes() {
+        let together = |length| {
+            let mut manifest = samples::manifest(2);
+            manifest.delta.as_mut().unwrap().length = length;
+            fetched_together(&vec![(manifest.parent.unwrap(), manifest); 1000])
+        };
+        // The sample has two types.
+        assert_eq!([together(1000), together(100 << 20), together(1 << 30)], [64, 2, 1]);
+    }
 }
