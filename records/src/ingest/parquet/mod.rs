@@ -4,6 +4,7 @@
 //! for Arrow needs six more crates.
 
 mod column;
+mod deltas;
 mod meaning;
 mod node;
 mod pages;
@@ -58,7 +59,8 @@ impl<'a> ParquetLines<'a> {
                     "Brotli and LZO are not supported: compress with Snappy, zstd, gzip or LZ4",
                 ));
             }
-            let pages = CheckedPages(decode(|| group.get_column_page_reader(index))?);
+            let pages = decode(|| group.get_column_page_reader(index))?;
+            let pages = CheckedPages { pages, column: chunk.column_descr_ptr() };
             let reader = get_column_reader(chunk.column_descr_ptr(), Box::new(pages));
             self.columns.push(Column::new(chunk.column_descr_ptr(), reader, self.only_types)?);
             self.bytes_left = self.bytes_left.saturating_add_signed(chunk.compressed_size());

@@ -1,34 +1,88 @@
-//! Checks pages before they are decoded.
+//! Checks pages before they are decoded. The decoders allocate all values that a page claims before they read the first.
 
+use parquet::basic::Encoding;
 use parquet::column::page::{Page, PageMetadata, PageReader};
 use parquet::errors::{ParquetError, Result};
+use parquet::schema::types::ColumnDescPtr;
 
-/// Refuses a dictionary with more values than bits. The decoder would allocate all of them before it reads the first.
-pub(super) struct CheckedPages(pub(super) Box<dyn PageReader>);
+use super::deltas;
 
-impl PageReader for CheckedPages {
-    fn get_next_page(&mut self) -> Result<Option<Page>> {
-        match self.0.get_next_page()? {
-            Some(Page::DictionaryPage { buf, num_values, .. }) if num_values as usize > 8 * buf.len() => {
-                Err(ParquetError::General(format!(
-                    "a dictionary of {} bytes claims {num_values} values",
-                    buf.len()
-                )))
+/// A byte of a delta encoding stands for at most this many values. Blocks of 2,048 equal values reach 228.
+const DELTAS_PER_BYTE: u64 = 1024;
+
+/// Refuses pages that claim more values than they can have.
+pub(super) struct CheckedPages {
+    pub(super) pages: Box<dyn PageReader>,
+    pub(super) column: ColumnDescPtr,
+}
+
+impl CheckedPages {
+    fn check(&self, page: &Page) -> Result<()> {
+        let (bytes, entries) = (page.buffer().len() as u64, u64::from(page.num_values()));
+        let (claimed, most) = match page {
+            Page::DictionaryPage { .. } => (entries, 8 * bytes),
+            _ => (self.claimed_lengths(page).unwrap_or(0), entries.min(DELTAS_PER_BYTE * bytes)),
+        };
+        if claimed > most {
+            return Err(ParquetError::General(format!("a page of {bytes} bytes claims {claimed} values")));
+        }
+        Ok(())
+    }
+
+    /// Returns the largest count in the lists of lengths that precede texts in a delta encoding. Other damage is left to the decoder.
+    fn claimed_lengths(&self, page: &Page) -> Option<u64> {
+        match page.encoding() {
+            Encoding::DELTA_LENGTH_BYTE_ARRAY => deltas::count(self.after_levels(page)?),
+            Encoding::DELTA_BYTE_ARRAY => {
+                let prefixes = self.after_levels(page)?;
+                deltas::count(prefixes).max(deltas::after(prefixes).and_then(deltas::count))
             }
-            page => Ok(page),
+            _ => None,
         }
     }
 
+    /// Returns the encoded values of a data page.
+    fn after_levels<'p>(&self, page: &'p Page) -> Option<&'p [u8]> {
+        match page {
+            Page::DataPage { buf, num_values, rep_level_encoding, def_level_encoding, .. } => {
+                let rest = skip_levels(buf, *num_values, self.column.max_rep_level(), *rep_level_encoding)?;
+                skip_levels(rest, *num_values, self.column.max_def_level(), *def_level_encoding)
+            }
+            Page::DataPageV2 { buf, rep_levels_byte_len, def_levels_byte_len, .. } => {
+                buf.get(*rep_levels_byte_len as usize + *def_levels_byte_len as usize..)
+            }
+            Page::DictionaryPage { .. } => None,
+        }
+    }
+}
+
+/// Levels are absent if all are 0. Otherwise they are runs behind their length, or just bits.
+fn skip_levels(bytes: &[u8], entries: u32, highest: i16, encoding: Encoding) -> Option<&[u8]> {
+    let length = match (highest, encoding) {
+        (0, _) => 0,
+        (_, Encoding::RLE) => 4 + u32::from_le_bytes(*bytes.first_chunk()?) as usize,
+        _ => (entries as usize * (highest.ilog2() as usize + 1)).div_ceil(8),
+    };
+    bytes.get(length..)
+}
+
+impl PageReader for CheckedPages {
+    fn get_next_page(&mut self) -> Result<Option<Page>> {
+        let page = self.pages.get_next_page()?;
+        page.iter().try_for_each(|page| self.check(page))?;
+        Ok(page)
+    }
+
     fn peek_next_page(&mut self) -> Result<Option<PageMetadata>> {
-        self.0.peek_next_page()
+        self.pages.peek_next_page()
     }
 
     fn skip_next_page(&mut self) -> Result<()> {
-        self.0.skip_next_page()
+        self.pages.skip_next_page()
     }
 
     fn at_record_boundary(&mut self) -> Result<bool> {
-        self.0.at_record_boundary()
+        self.pages.at_record_boundary()
     }
 }
 
