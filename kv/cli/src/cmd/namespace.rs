@@ -1,6 +1,6 @@
 //! `namespace` creates, extends and shows namespaces.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
@@ -10,7 +10,7 @@ use hollowcast_cli::progress::bars;
 use hollowcast_cli::schema_file::read_schema;
 use hollowcast_kv_client::{Client, Content, Error, ErrorKind, Namespace, Topology, listed};
 use hollowcast_kv_datasets::{Mapping, typed_namespace};
-use hollowcast_records::ingest::Source;
+use hollowcast_records::ingest::{Delimiter, Source};
 use hollowcast_records::publication::{ColumnType, Input, InputOptions, Typed, TypedKey};
 use serde::Serialize;
 use serde_json::json;
@@ -88,6 +88,9 @@ struct SchemaSource {
     /// A cell of --like that stands for null, such as NA; can be repeated
     #[arg(long, value_name = "CELL", requires = "like", conflicts_with = "schema")]
     null: Vec<String>,
+    /// Character between the cells of --like, or `tab` [default: a comma, semicolon, tab or | is detected]
+    #[arg(long, value_name = "CHARACTER", requires = "like", conflicts_with = "schema")]
+    delimiter: Option<Delimiter>,
 }
 
 /// A namespace as the user sees it.
@@ -161,20 +164,14 @@ impl SchemaSource {
     ) -> hollowcast::Result<Option<Schema>> {
         let Some(path) = self.like else { return Ok(self.schema.as_deref().map(read_schema).transpose()?) };
         let (keys, columns, nulls) = (Vec::from_iter(key), self.column, self.null);
-        infer(
-            &path,
-            &InputOptions { type_name, keys, columns, nulls, allow_missing: true, ..InputOptions::default() },
-            old,
-        )
-        .map(Some)
+        let options =
+            InputOptions { type_name, keys, columns, nulls, allow_missing: true, ..InputOptions::default() };
+        infer(Source::open(&path, None)?.delimited_by(self.delimiter), &options, old).map(Some)
     }
 }
 
-fn infer(path: &Path, options: &InputOptions, old: Option<&Schema>) -> hollowcast::Result<Schema> {
-    let input = Input {
-        sources: vec![Typed { type_name: None, value: Source::open(path, None)? }],
-        deletes: Vec::new(),
-    };
+fn infer(source: Source, options: &InputOptions, old: Option<&Schema>) -> hollowcast::Result<Schema> {
+    let input = Input { sources: vec![Typed { type_name: None, value: source }], deletes: Vec::new() };
     let notice = |text: &str| message(text.replace("hollowcast schema", "hollowcast-kv namespace schema"));
     let records = input.prepare(options, old, &*bars(), &notice).map_err(|error| {
         if !error.to_string().contains("--widen") {

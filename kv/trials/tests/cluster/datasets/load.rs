@@ -66,6 +66,20 @@ async fn named_cells_stand_for_null() -> Result<()> {
 }
 
 #[tokio::test]
+async fn an_ambiguous_delimiter_can_be_named() -> Result<()> {
+    let cluster = Cluster::start(1, 1).await?;
+    let folder = Folder::beside(&cluster)?;
+    let file = folder.file("teas.csv", "name;price, EUR\ngreen;1,5\n")?;
+    let create = ["namespace", "create", "teas", "--like", &file, "--type=Tea", "--key=name"];
+    assert_has(cluster.refusal(&create).await?, "pass --delimiter");
+    cluster.run(&[&create[..], &["--delimiter=;"]].concat()).await?;
+    cluster.run(&["load", &file, "-n", "teas", "--delimiter=;"]).await?;
+    let values: Vec<_> = cluster.contents("teas").await?.into_values().collect();
+    assert_eq!(values, [r#"{"name":"green","price, EUR":"1,5"}"#]);
+    Ok(())
+}
+
+#[tokio::test]
 async fn one_bad_line_keeps_all_from_being_written() -> Result<()> {
     let cluster = Cluster::start(1, 1).await?;
     let folder = Folder::beside(&cluster)?;
