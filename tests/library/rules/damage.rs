@@ -258,7 +258,11 @@ async fn outcome(site: &Site, object: &str, damage: &Damage) -> String {
     judge(verified, object, is_tail, context);
     let next = match judge(site.goes_on(false, context).await, object, is_tail, context) {
         Some(()) => "goes on",
-        None if is_tail => "needs the entry restored or deleted",
+        None if is_tail => {
+            site.inflict(object, &Damage::Removed).await;
+            site.goes_on(false, context).await.expect(context);
+            "goes on once the entry is deleted"
+        }
         None => {
             site.goes_on(true, context).await.expect(context);
             "goes on with an accepted break"
