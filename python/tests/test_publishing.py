@@ -160,6 +160,12 @@ def test_a_refusal_names_its_remedy(publish_items, rows, options, advice, remedy
     assert (result.version, result.published) == (2, True)
 
 
+def test_a_refusal_tells_which_remedy_needs_the_command_line(publish_items):
+    publish_items(1)
+    with refused('drop_types="Item" to replace this type, or `--accept-break` on the command line'):
+        publish("items", [{"id": "a", "price": 1}], columns={"id": "Text"})
+
+
 def test_a_uuid_becomes_text():
     key = uuid.uuid4()
     publish("items", pa.table({"id": pa.array([key.bytes], pa.uuid())}), key="id")

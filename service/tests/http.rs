@@ -163,6 +163,9 @@ async fn only_requests_with_the_token_are_answered() {
         assert_eq!(service.get("/api/unknown/path/of/some/length", headers).await.0 == 401, status == 401);
     }
     assert!(service.get("/api", "").await.1.contains("www-authenticate: basic"));
+    for (path, format) in [("/api", "application/json"), ("/apiary", "text/plain")] {
+        assert!(service.get(path, "").await.1.contains(format), "{path}");
+    }
     for path in ["/healthz", "/readyz", "/metrics"] {
         assert_eq!(service.get(path, "").await.0, 200, "{path}");
     }

@@ -207,6 +207,9 @@ fn now() -> f64 {
 
 #[cfg(test)]
 mod tests {
+    use hollowcast::producer::Memory;
+    use hollowcast::{Schema, Store};
+
     use super::*;
     use crate::metrics::assert_documented;
 
@@ -215,5 +218,16 @@ mod tests {
         let metrics = Metrics::default();
         let _ = ProducerMetrics::new(&metrics, &Dataset::open("./data/airports").unwrap());
         assert_documented("Producer service", &metrics);
+    }
+
+    #[tokio::test]
+    async fn a_type_that_the_version_lacks_is_not_reported() {
+        let (metrics, dataset) = (Metrics::default(), Store::memory().dataset("airports").unwrap());
+        let reported = ProducerMetrics::new(&metrics, &dataset);
+        reported.records.with_label_values(&["airports", "Runway"]).set(7.0);
+        assert!(metrics.text().contains("Runway"));
+        let producer = Producer::builder(&dataset, Schema::default()).memory(Memory::Heap);
+        reported.begins_turn(&producer.start().await.unwrap());
+        assert!(!metrics.text().contains("Runway"));
     }
 }

@@ -109,6 +109,19 @@ async fn log_entries_are_deleted_last_r6() {
     assert_eq!(deleted, names, "the planned objects, in the planned order");
 }
 
+#[tokio::test]
+async fn damaged_log_entries_are_kept_and_do_not_stop_retention() {
+    let fixture = Fixture::new();
+    let _producer = chain(&fixture, 11).await;
+    let log = fixture.objects("log").await;
+    for (entry, length) in log.iter().zip([8, LogEntry::LIMIT as usize + 8]) {
+        fixture.store.inner().put(&entry.as_str().into(), vec![7; length].into()).await.unwrap();
+    }
+    fixture.retention(3).run(&()).await.unwrap();
+    let kept = fixture.objects("log").await;
+    assert!(kept[..2] == log[..2] && !kept.contains(&log[2]), "{kept:?}");
+}
+
 /// The objects deleted since the last call, in order.
 fn deleted_names(fixture: &Fixture) -> Vec<String> {
     let requests = fixture.store.requests().into_iter();

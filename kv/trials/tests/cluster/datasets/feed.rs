@@ -47,6 +47,21 @@ async fn a_feed_that_was_killed_ten_times_equals_a_scan() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_feed_can_log_json() -> Result<()> {
+    let cluster = Cluster::start(1, 1).await?;
+    let folder = Folder::beside(&cluster)?;
+    let mut feed = cluster.feed(&folder.url, &[QUICKLY, &["--json"]].concat()).await?;
+    folder.consumer().await?;
+    feed.process.terminate().await?;
+    let log = feed.process.log()?;
+    for line in log.lines() {
+        assert!(serde_json::from_str::<serde_json::Value>(line).is_ok(), "{line}");
+    }
+    assert_has(log, "scanning all keys");
+    Ok(())
+}
+
+#[tokio::test]
 async fn each_write_makes_a_version_and_an_idle_cluster_none_semantics_2() -> Result<()> {
     let cluster = Cluster::start(1, 2).await?;
     let (folder, client) = (Folder::beside(&cluster)?, &cluster.client);
