@@ -60,7 +60,7 @@ impl Producer {
             loader: self.loader.clone().with_progress(Arc::new(())),
             blobs: self.settings.blobs.clone(),
         };
-        let task = tokio::spawn(async move { builder.build_of(&loaded).await });
+        let task = tokio::spawn(async move { builder.build_of(&loaded, None).await });
         self.background_snapshot.0 = Some(AbortOnDropHandle::new(task));
     }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::ProducerError;
 use super::prepare::snapshot_of;
 use crate::cache::StateDirectory;
-use crate::error::Result;
+use crate::error::{Classify, ErrorKind, Result};
 use crate::format::{BlobWriterOptions, Compression};
 use crate::identifiers::{Attempt, Version};
 use crate::loader::transfer::upload;
@@ -70,7 +70,7 @@ impl SnapshotBuilder {
         Ok(Self { log: self.log.with_message(message)?, ..self })
     }
 
-    /// Adds a snapshot to `version`, or to the newest version.
+    /// Adds a snapshot to `version`, or to the newest version. A snapshot that has been deleted from the store is replaced.
     ///
     /// # Errors
     /// `NotFound` if there is no such dataset or version, or if retention has deleted the version meanwhile; otherwise the reason why the version
@@ -78,15 +78,24 @@ impl SnapshotBuilder {
     pub async fn build(&mut self, version: Option<Version>) -> Result<SnapshotOutcome> {
         let chain = Chain::read(self.log.tail()).await?;
         let version = chain.find(version).await?.version;
-        if let Some(known) = snapshot_in(chain.entry(), version) {
-            return Ok(SnapshotOutcome::Known(known));
+        let named = snapshot_in(chain.entry(), version);
+        if let Some(known) = named {
+            match self.log.dataset().length(&known.name()).await {
+                Ok(_) => return Ok(SnapshotOutcome::Known(known)),
+                Err(error) if error.kind() == ErrorKind::NotFound => {}
+                Err(error) => return Err(error.into()),
+            }
         }
         let loaded = self.loader.load(&chain, Some(version), None).await?;
-        Ok(self.build_of(&loaded).await?.outcome)
+        Ok(self.build_of(&loaded, named).await?.outcome)
     }
 
-    /// Adds a snapshot to a version that is in memory.
-    pub(super) async fn build_of(&mut self, loaded: &Loaded) -> Result<AddedSnapshot> {
+    /// Adds a snapshot to a version that is in memory, or `replaces` a deleted one.
+    pub(super) async fn build_of(
+        &mut self,
+        loaded: &Loaded,
+        replaces: Option<SnapshotReference>,
+    ) -> Result<AddedSnapshot> {
         let progress = self.loader.progress();
         progress.stage(Stage { name: "writing the snapshot", unit: Unit::Records, total: None });
         let (state, segments) = (Arc::clone(&loaded.state), self.loader.segments().clone());
@@ -108,9 +117,9 @@ impl SnapshotBuilder {
             hash: stored.hash,
             bytes: stored.length,
             // Versions without a delta were published with a snapshot.
-            begins: false,
+            begins: replaces.is_some_and(|deleted| deleted.begins),
         };
-        let appended = self.log.append(&AddSnapshot { dataset, snapshot }).await?;
+        let appended = self.log.append(&AddSnapshot { dataset, snapshot, replaces }).await?;
         let outcome = match appended.entry {
             Some(_) => SnapshotOutcome::Added(snapshot),
             None => {

@@ -17,6 +17,8 @@ use crate::session::Session;
 ///
 /// A new consumer fetches the newest snapshot and all deltas after it. `publish` adds a snapshot after 32 versions, or when the deltas are larger than
 /// half of the snapshot. This command adds one now, without a new version. It is safe beside a live producer, from any host.
+///
+/// A snapshot that has been deleted from the store is replaced. If the version no longer loads from the store, pass the --state-dir of a consumer that has it.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast snapshot ./data/airports

@@ -13,13 +13,16 @@ pub struct AddSnapshot {
     pub dataset: DatasetId,
     /// The snapshot. Its blob is in the store already.
     pub snapshot: SnapshotReference,
+    /// The snapshot of the same version that it replaces, because that blob has been deleted.
+    pub replaces: Option<SnapshotReference>,
 }
 
 impl Operation for AddSnapshot {
     fn apply(&self, tail: Option<&LogEntry>, _nonce: Nonce) -> Result<Option<LogEntry>, LogError> {
         let tail = tail_of(self.dataset, tail)?;
         check_kept(self.snapshot.version, tail)?;
-        if tail.snapshots.iter().any(|known| known.version == self.snapshot.version) {
+        let known = tail.snapshots.iter().find(|known| known.version == self.snapshot.version);
+        if known.is_some_and(|known| Some(*known) != self.replaces) {
             return Ok(None);
         }
         let next = LogEntry { kind: EntryKind::Snapshot, ..tail.clone() };
@@ -43,7 +46,7 @@ mod tests {
             bytes: 7,
             begins: false,
         };
-        AddSnapshot { dataset: entry().dataset, snapshot }
+        AddSnapshot { dataset: entry().dataset, snapshot, replaces: None }
     }
 
     /// The example has versions 5 to 9.
@@ -76,6 +79,16 @@ mod tests {
             assert!(next.snapshots.contains(&add.snapshot));
         }
         assert_eq!(add(150).apply(Some(&tail), nonce(5)).unwrap(), None, "the version has a snapshot");
+    }
+
+    #[test]
+    fn a_deleted_snapshot_is_replaced_only_once() {
+        let deleted = SnapshotReference { attempt: Attempt(69), ..add(7).snapshot };
+        let tail = LogEntry { snapshots: vec![deleted], ..entry() };
+        let replace = AddSnapshot { replaces: Some(deleted), ..add(7) };
+        let next = replace.apply(Some(&tail), nonce(5)).unwrap().unwrap();
+        assert_eq!(next.snapshots, [replace.snapshot]);
+        assert_eq!(replace.apply(Some(&next), nonce(6)).unwrap(), None);
     }
 
     #[test]
