@@ -25,4 +25,5 @@ mod self_pin;
 mod snapshots;
 mod standby;
 mod store;
+mod successors;
 mod validators;

@@ -1,16 +1,19 @@
-//! Snapshots that are added after their version was published (semantics 11).
+//! Snapshots that are published with their version, or added later (semantics 11).
 
-use hollowcast::dynamic::RecordBuilder;
-use hollowcast::operator::EntryKind;
-use hollowcast::{Consumer, ErrorKind, Producer, Version};
 use std::time::Duration;
 
-use hollowcast::producer::{SnapshotOutcome, Writer};
+use object_store::ObjectStoreExt;
+
+use hollowcast::dynamic::RecordBuilder;
+use hollowcast::loader::VersionLoader;
+use hollowcast::operator::EntryKind;
+use hollowcast::producer::{Compression, SnapshotBuilder, SnapshotOutcome, Writer};
 use hollowcast::tools::TypeStats;
+use hollowcast::{Consumer, ErrorKind, Producer, Version};
 
 use super::fixture::{Fixture, grow};
 use super::store::Answer;
-use crate::support::cities::{add, cities, schema, wide_schema};
+use crate::support::cities::{add, add_many, cities, city, city_map, schema, upsert, wide_schema};
 use crate::support::{newest_entry, published};
 
 /// The versions of the snapshots in the newest log entry.
@@ -28,6 +31,44 @@ async fn producer(fixture: &Fixture, every: u64, in_background: bool) -> Produce
     let pairs: Vec<(u32, &str)> = names.iter().map(|(id, name)| (*id, name.as_str())).collect();
     published(producer.cycle(|writer| add(writer, &pairs)).await);
     producer
+}
+
+/// Publishes `versions` versions, each of which renames one city. Returns all versions that have a snapshot.
+async fn snapshots_of(producer: &mut Producer, fixture: &Fixture, versions: u32) -> Vec<u64> {
+    for turn in 0..versions {
+        published(producer.incremental(|writer| upsert(writer, &[(1, &format!("Rome {turn}"))])).await);
+    }
+    let number = |name: &String| name.rsplit('/').next().unwrap().split('-').next().unwrap().parse().unwrap();
+    fixture.objects("snapshots").await.iter().map(number).collect()
+}
+
+#[tokio::test]
+async fn the_first_version_and_every_nth_have_a_snapshot_semantics_11() {
+    let fixture = Fixture::new();
+    let mut producer = fixture.producer_builder(schema()).snapshot_every(4).start().await.unwrap();
+    published(producer.cycle(|writer| add_many(writer, 2000)).await);
+    assert_eq!(snapshots_of(&mut producer, &fixture, 9).await, [1, 5, 9]);
+}
+
+#[tokio::test]
+async fn a_snapshot_is_due_when_deltas_outweigh_half_of_it_semantics_11() {
+    let fixture = Fixture::new();
+    let mut producer = fixture.producer_builder(schema()).snapshot_every(200).start().await.unwrap();
+    let of = |turn: u32| -> Vec<(u32, String)> {
+        (0..2000).map(|id| (id, format!("City {} of turn {turn}", id * 7919 + turn * 104_729))).collect()
+    };
+    let state = |turn| {
+        let pairs = of(turn);
+        move |writer: &Writer| {
+            let index = writer.type_index("City")?;
+            pairs.iter().try_for_each(|(id, name)| writer.add_words(index, &city(*id, name)))
+        }
+    };
+    published(producer.cycle(state(0)).await);
+    // All records differ, so the delta alone is larger than half a snapshot.
+    let second = published(producer.cycle(state(1)).await);
+    assert!(second.bytes.delta.unwrap() > second.bytes.snapshot.unwrap() / 2);
+    assert_eq!(snapshots_of(&mut producer, &fixture, 3).await, [1, 2]);
 }
 
 /// A row always takes the full width of its type. 2,100 rows of 16 KiB are more than one section of 32 MiB holds.
@@ -89,6 +130,24 @@ async fn a_snapshot_can_be_added_to_a_published_version_semantics_11() {
     assert_eq!(fixture.verify().await.unwrap().versions, 6);
     assert_eq!(grow(&mut producer, 1).await, Vec::<u64>::new(), "the producer continues without one");
     assert_eq!(named_snapshots(&fixture).await, [1, 4, 6]);
+}
+
+/// As after a lifecycle rule of the bucket. Only the state directory still has the records.
+#[tokio::test]
+async fn a_deleted_snapshot_is_replaced_from_a_state_directory() {
+    let fixture = Fixture::new();
+    fixture.producer_with(&[(1, "Rome")]).await.stop().await;
+    drop(fixture.consumer_builder().memory(fixture.mapped()).start().await.unwrap());
+    let deleted = fixture.objects("snapshots").await.remove(0);
+    fixture.store.inner().delete(&deleted.as_str().into()).await.unwrap();
+    let error = fixture.snapshot_builder().build(None).await.unwrap_err();
+    assert!(error.to_string().contains(deleted.strip_prefix("places/").unwrap()), "{error}");
+
+    let loader = VersionLoader::open(&fixture.dataset(), &fixture.mapped()).unwrap();
+    let built = SnapshotBuilder::new(loader, "builder", Compression::default()).build(None).await.unwrap();
+    assert!(matches!(built, SnapshotOutcome::Added(snapshot) if snapshot.begins), "{built:?}");
+    assert_eq!(cities(&fixture.consumer().await.read()), city_map(&[(1, "Rome")]));
+    fixture.verify().await.unwrap();
 }
 
 #[tokio::test]
