@@ -134,6 +134,15 @@ impl Site {
         self.objects.keys().rfind(|object| object.contains("/log/")).unwrap()
     }
 
+    /// Follows the runbook after a producer has failed. Its claim may have copied the damage.
+    async fn cut_damaged_tail(&self, context: &str) {
+        let error = self.fixture.verify().await.expect_err(context).to_string();
+        assert!(error.contains(self.tail().strip_prefix("places/").unwrap()), "{context}: {error}");
+        for entry in self.fixture.objects("log").await.iter().filter(|entry| entry.as_str() >= self.tail()) {
+            self.fixture.store.inner().delete(&Path::from(entry.as_str())).await.unwrap();
+        }
+    }
+
     async fn put(&self, object: &str, bytes: Vec<u8>) {
         self.fixture.store.inner().put(&Path::from(object), bytes.into()).await.unwrap();
     }
@@ -259,9 +268,9 @@ async fn outcome(site: &Site, object: &str, damage: &Damage) -> String {
     let next = match judge(site.goes_on(false, context).await, object, is_tail, context) {
         Some(()) => "goes on",
         None if is_tail => {
-            site.inflict(object, &Damage::Removed).await;
+            site.cut_damaged_tail(context).await;
             site.goes_on(false, context).await.expect(context);
-            "goes on once the entry is deleted"
+            "goes on once the end of the log is deleted"
         }
         None => {
             site.goes_on(true, context).await.expect(context);
