@@ -21,7 +21,7 @@ pub enum VerifyError {
         /// The next entry.
         after: String,
     },
-    /// The hash of the newest log entry differs from the announced one.
+    /// The hash of a log entry differs from the announced one.
     #[error("{object} is not the entry that hints/announced names: one of the two is damaged")]
     NotAsAnnounced {
         /// The entry.

@@ -1,6 +1,7 @@
 //! Verifies the entries of the log.
 //!
-//! Each entry has the hash of the one before it. The hash of the newest one is in the last announcement, unless that entry concerns no consumer.
+//! Each entry has the hash of the one before it. The last announcement has the hash of the newest entry that concerns consumers, which also reveals
+//! damage that happened before a claim was appended.
 
 use std::pin::pin;
 
@@ -24,8 +25,6 @@ pub(super) async fn verify(
     if let Some(lost) = announced.filter(|announced| announced.sequence > tail.sequence) {
         damage.add(VerifyError::LostEnd { object: ObjectName::LogEntry(lost.sequence).to_string() });
     }
-    let announced = announced.filter(|announced| announced.sequence == tail.sequence);
-    let tail_hash = announced.and_then(|announced| announced.entry_hash);
     let mut entries = pin!(newest_first(dataset, usize::MAX).await?);
     let (mut checked, mut gaps, mut after) = (0, Vec::new(), None::<StoredEntry>);
     while let Some(stored) = entries.next().await {
@@ -36,12 +35,15 @@ pub(super) async fn verify(
         // An entry below a gap is void: a delayed request created it again after retention had deleted it.
         let next = after.take_if(|after| sequence.0 + 1 == after.entry.sequence.0);
         gaps.extend(after.and_then(|after| gap_below(&after.entry, tail)));
-        let decoded =
-            if sequence == tail.sequence && tail_hash.is_some_and(|hash| hash != ContentHash::of(&bytes)) {
-                Err(VerifyError::NotAsAnnounced { object: tail.name().to_string() }.into())
-            } else {
-                decode_before(next.as_ref(), sequence, bytes)
-            };
+        let is_linked = sequence == tail.sequence || next.is_some();
+        let hash = announced
+            .filter(|announced| announced.sequence == sequence)
+            .and_then(|announced| announced.entry_hash);
+        let decoded = if is_linked && hash.is_some_and(|hash| hash != ContentHash::of(&bytes)) {
+            Err(VerifyError::NotAsAnnounced { object: ObjectName::LogEntry(sequence).to_string() }.into())
+        } else {
+            decode_before(next.as_ref(), sequence, bytes)
+        };
         after = damage.note(decoded)?;
         checked += 1;
     }
