@@ -295,6 +295,8 @@ impl Consumer {
 
     /// Refreshes now instead of waiting for the next announcement.
     ///
+    /// A background refresh may have reached the target already, and the result then has no route. A [`RefreshListener`] learns of every move.
+    ///
     /// # Errors
     /// The reason why the refresh failed. The current state stays in use (keeps semantics 17).
     pub async fn refresh(&self) -> Result<Refresh> {

@@ -1,10 +1,13 @@
 //! A dataset from its first version to a reader, with the clock and the threads of the machine.
 
+use std::sync::Arc;
+
 use hollowcast::consumer::{Memory, RefreshRoute, Wait};
 use hollowcast::producer::CycleOutcome;
 use hollowcast::{Consumer, Producer, Store};
 
 use crate::support::cities::{later_city, later_schema};
+use crate::support::moves::Moves;
 use crate::support::published;
 
 #[tokio::test(flavor = "multi_thread")]
@@ -20,10 +23,14 @@ async fn a_consumer_follows_full_and_incremental_cycles() {
     });
     assert_eq!(published(outcome.await).version.0, 1);
 
-    let builder = || Consumer::builder(&dataset).wait(Wait::Never);
-    let on_disk = builder().memory(mapped()).start().await.unwrap();
-    assert_eq!(on_disk.read().len(), 10_000);
-    let on_heap = builder().memory(Memory::Heap).start().await.unwrap();
+    let start = async |memory| {
+        let moves = Arc::new(Moves::default());
+        let consumer = Consumer::builder(&dataset).wait(Wait::Never).memory(memory);
+        let consumer = consumer.listener(Arc::clone(&moves) as _).start().await.unwrap();
+        assert_eq!(consumer.read().len(), 10_000);
+        (consumer, moves)
+    };
+    let consumers = [start(mapped()).await, start(Memory::Heap).await];
 
     let outcome = producer.incremental(|writer| {
         let index = writer.type_index("City")?;
@@ -37,9 +44,9 @@ async fn a_consumer_follows_full_and_incremental_cycles() {
     let (_, records, counts) = &publication.types[0];
     assert_eq!((*records, counts.added, counts.removed, counts.changed), (10_000, 1, 1, 1));
 
-    for consumer in [&on_disk, &on_heap] {
-        let refresh = consumer.refresh().await.unwrap();
-        assert_eq!((refresh.from.0, refresh.to.0, refresh.route), (1, 2, Some(RefreshRoute::Delta)));
+    for (consumer, moves) in &consumers {
+        assert_eq!(consumer.refresh().await.unwrap().to.0, 2);
+        assert_eq!(moves.take(), [(0, 1, RefreshRoute::Snapshot), (1, 2, RefreshRoute::Delta)]);
         let state = consumer.state();
         assert_eq!(state.fingerprint(), producer.state().fingerprint());
         let table = state.table("City").unwrap();

@@ -1,12 +1,12 @@
 //! Fifty versions, each with one more field or type, read by code that was generated from the first schema, the one in the middle, and the last.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use capnp::introspect::Introspect;
 use capnp::traits::OwnedStruct;
 use capnp::{dynamic_struct, dynamic_value};
-use hollowcast::consumer::{Memory, Refresh, RefreshListener, RefreshRoute};
+use hollowcast::consumer::{Memory, RefreshRoute};
 use hollowcast::dynamic::RecordBuilder;
 use hollowcast::schema::{DeclaredType, DefaultValue};
 use hollowcast::state::TypedTable;
@@ -17,6 +17,7 @@ use crate::generated::{
     growth_first_capnp as first, growth_last_capnp as last, growth_middle_capnp as middle,
 };
 use crate::support::declarations::{self, field, fields};
+use crate::support::moves::Moves;
 use crate::support::published;
 
 const VERSIONS: u32 = 50;
@@ -117,19 +118,6 @@ fn read<'a>(record: impl Into<dynamic_value::Reader<'a>>) -> BTreeMap<String, St
         .collect()
 }
 
-/// Records every move of a consumer: from which version, to which, and by which route.
-#[derive(Default)]
-struct Moves(Mutex<Vec<(u64, u64, RefreshRoute)>>);
-
-impl RefreshListener for Moves {
-    fn refreshed(&self, refresh: &Refresh) {
-        let moved = refresh.route.map(|route| (refresh.from.0, refresh.to.0, route));
-        self.0.lock().unwrap().extend(moved);
-    }
-
-    fn failed(&self, _: &hollowcast::Error) {}
-}
-
 /// A consumer whose code was generated from the schema of one version.
 struct Reader<T: OwnedStruct + Introspect + 'static> {
     /// The version of the schema.
@@ -155,8 +143,7 @@ where
     async fn refresh(&self, version: u32, route: RefreshRoute) {
         self.consumer.refresh().await.unwrap();
         let before = if route == RefreshRoute::Delta { version - 1 } else { 0 };
-        let moves = std::mem::take(&mut *self.moves.0.lock().unwrap());
-        assert_eq!(moves, [(before.into(), version.into(), route)], "schema {}", self.schema);
+        assert_eq!(self.moves.take(), [(before.into(), version.into(), route)], "schema {}", self.schema);
     }
 
     /// Checks all items.

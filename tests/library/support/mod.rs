@@ -3,6 +3,7 @@
 pub(crate) mod cities;
 pub(crate) mod declarations;
 pub(crate) mod documents;
+pub(crate) mod moves;
 
 use hollowcast::log::Tail;
 use hollowcast::operator::LogEntry;
