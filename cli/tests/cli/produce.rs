@@ -9,6 +9,7 @@ use hollowcast::loader::Chain;
 use hollowcast::producer::{Memory, Producer};
 use hollowcast::{Dataset, Schema};
 
+use crate::support::nobody::{allow, as_nobody};
 use crate::support::service::Service;
 use crate::support::waiting::{WithDeadline, until};
 use crate::support::{Sandbox, hollowcast};
@@ -94,6 +95,36 @@ fn files_are_published_when_they_change_and_refused_if_half_is_missing() {
     // The dataset is released, so another producer is no conflict.
     sandbox.publish("fourth.csv", &String::from_utf8(release(4)).unwrap(), &[]).succeeds();
     sandbox.run("verify", &[]).succeeds();
+}
+
+#[test]
+fn a_folder_that_cannot_be_listed_removes_no_records() {
+    // The second folder can be listed, but not entered.
+    for (pattern, mode) in [("*/*.csv", 0o300), ("*/airports.csv", 0o600)] {
+        let sandbox = Sandbox::new();
+        allow(sandbox.folder(), 0o777);
+        for (folder, rows) in [("north", "icao\nENGM\nESSA\n"), ("south", "icao\nLIRF\n")] {
+            let path = sandbox.folder().join("in").join(folder);
+            fs::create_dir_all(&path).unwrap();
+            allow(&path, 0o755);
+            allow(&sandbox.file(&format!("in/{folder}/airports.csv"), rows), 0o644);
+        }
+        allow(&sandbox.folder().join("in"), 0o755);
+        let source = format!("files = ['in/{pattern}']\ntype = 'Airport'\nkey = ['icao']");
+        allow(&sandbox.file("producer.toml", configuration(&sandbox, &source)), 0o644);
+        let mut command = as_nobody(&sandbox);
+        command.args(["produce", "--config", "producer.toml"]).current_dir(sandbox.folder());
+        command.env("HOLLOWCAST_STATE_DIR", sandbox.state_directory()).env_remove("RUST_LOG");
+        let service = Service::spawn(&sandbox, "producer", &mut command);
+        service.logs("published version 1, Airport: 3 records");
+
+        let south = sandbox.folder().join("in/south");
+        allow(&south, mode);
+        service.logs("in/south: cannot be listed: Permission denied");
+        service.measures("hollowcast_cycle_failing{dataset=\"airports\",reason=\"failed\"} 1");
+        allow(&south, 0o755);
+        service.logs("unchanged, version 1");
+    }
 }
 
 #[test]

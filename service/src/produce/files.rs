@@ -1,10 +1,11 @@
 //! Files that are published when they change.
 //!
-//! Modification times and sizes are compared from time to time. This works on every file system, and for volumes of Kubernetes, which replace links.
+//! The metadata of the files is compared from time to time. This works on every file system, and for volumes of Kubernetes, which replace links.
 
 use std::fs;
-use std::path::{Path, PathBuf};
-use std::time::{Duration, SystemTime};
+use std::os::unix::fs::MetadataExt;
+use std::path::Path;
+use std::time::Duration;
 
 use hollowcast::Result;
 use hollowcast_records::ingest::{self, Delimiter, Format};
@@ -12,6 +13,7 @@ use hollowcast_records::publication::{Typed, TypedPath};
 use tokio::time::{Instant, sleep};
 
 use super::configuration::SourceConfiguration;
+use super::pattern::{Unlisted, matches};
 
 /// The time between two looks at the files. Files that have not changed for this time are complete.
 const LOOK: Duration = Duration::from_secs(2);
@@ -32,16 +34,43 @@ pub(super) struct FileSource {
     /// The last input could not be published.
     is_failing: bool,
     /// The files as they were at the last look.
-    seen: Option<Vec<FileState>>,
+    seen: Option<Look>,
     /// The files as they were when they were opened.
-    taken: Option<Vec<FileState>>,
+    taken: Option<Look>,
 }
 
-/// A file, and what changes when it is written to. A missing file has no modification time and size.
+/// The result of a look at the files.
+type Look = Result<Vec<FileState>, Unlisted>;
+
+/// A file with its stamp. A missing file has none.
 #[derive(Clone, Debug, PartialEq)]
 struct FileState {
     file: TypedPath,
-    written: Option<(SystemTime, u64)>,
+    stamp: Option<Stamp>,
+}
+
+/// What changes when a file is written to or replaced.
+#[derive(Clone, Debug, PartialEq)]
+struct Stamp {
+    device: u64,
+    inode: u64,
+    size: u64,
+    modified: (i64, i64),
+    /// The time of the last change of status. Unlike the modification time, a program cannot set it.
+    changed: (i64, i64),
+}
+
+impl Stamp {
+    fn of(path: &Path) -> Option<Self> {
+        let file = fs::metadata(path).ok()?;
+        Some(Self {
+            device: file.dev(),
+            inode: file.ino(),
+            size: file.len(),
+            modified: (file.mtime(), file.mtime_nsec()),
+            changed: (file.ctime(), file.ctime_nsec()),
+        })
+    }
 }
 
 impl FileSource {
@@ -75,53 +104,47 @@ impl FileSource {
 
     /// Waits until the files have changed and are complete. Returns them with their names.
     pub(super) async fn next(&mut self) -> Result<(Vec<Typed<ingest::Source>>, String)> {
-        loop {
+        let look = loop {
             let now = self.look();
             let is_complete = self.seen.as_ref() == Some(&now);
             if is_complete && self.is_due(&now) {
-                break;
+                break now;
             }
             self.seen = Some(now);
             sleep(LOOK).await;
-        }
+        };
         (self.due, self.is_failing) = (Instant::now() + self.every, false);
-        let files = self.taken.insert(self.seen.clone().unwrap_or_default());
+        self.taken = Some(look.clone());
+        let files = look?;
         let open = |file: &FileState| {
             file.file.try_map(|path| {
                 ingest::Source::open(path, self.format).map(|source| source.delimited_by(self.delimiter))
             })
         };
         let sources = files.iter().map(open).collect::<Result<_, _>>()?;
-        Ok((sources, names(files)))
+        Ok((sources, names(&files)))
     }
 
-    fn is_due(&self, now: &[FileState]) -> bool {
-        let has_changed = self.taken.as_deref() != Some(now);
+    fn is_due(&self, now: &Look) -> bool {
+        let has_changed = self.taken.as_ref() != Some(now);
         let is_time = Instant::now() >= self.due;
         has_changed && (self.on_change || is_time) || self.is_failing && is_time
     }
 
     /// Returns the state of all files, in the order of the configuration and then by name.
-    fn look(&self) -> Vec<FileState> {
-        let state = |type_name: &Option<String>, path: PathBuf| {
-            let metadata = fs::metadata(&path).ok();
-            let written = metadata.and_then(|metadata| Some((metadata.modified().ok()?, metadata.len())));
-            FileState { file: Typed { type_name: type_name.clone(), value: path }, written }
-        };
-        let states = |file: &TypedPath| {
-            matches(&file.value).into_iter().map(|path| state(&file.type_name, path)).collect::<Vec<_>>()
-        };
-        self.files.iter().flat_map(states).collect()
+    fn look(&self) -> Look {
+        let mut states = Vec::new();
+        for file in &self.files {
+            for path in matches(&file.value)? {
+                let stamp = Stamp::of(&path);
+                states.push(FileState {
+                    file: Typed { type_name: file.type_name.clone(), value: path },
+                    stamp,
+                });
+            }
+        }
+        Ok(states)
     }
-}
-
-/// Returns the files that match a path or a pattern. If there are none, the pattern itself, which is reported as a missing file.
-fn matches(path: &Path) -> Vec<PathBuf> {
-    // As in a shell. Hidden files are mostly those of editors and unfinished copies.
-    let options = glob::MatchOptions { require_literal_leading_dot: true, ..glob::MatchOptions::new() };
-    let found = path.to_str().and_then(|pattern| glob::glob_with(pattern, options).ok());
-    let found: Vec<PathBuf> = found.into_iter().flatten().filter_map(Result::ok).collect();
-    if found.is_empty() { vec![path.to_owned()] } else { found }
 }
 
 /// Returns the names of the files for people.
@@ -137,11 +160,15 @@ fn names(files: &[FileState]) -> String {
 
 #[cfg(test)]
 mod tests {
+    use std::os::unix::fs::symlink;
+    use std::time::UNIX_EPOCH;
+
     use tokio::time::timeout;
 
     use super::*;
     use crate::configuration::Configuration;
     use crate::produce::ProducerConfiguration;
+    use crate::waiting::until;
 
     /// The names of the files that are ready within five looks.
     async fn ready(source: &mut FileSource) -> Option<String> {
@@ -176,5 +203,40 @@ mod tests {
         source.retry_in(Duration::from_secs(3600));
         fs::remove_file(folder.path().join("b.csv")).unwrap();
         assert_eq!(ready(&mut source).await.as_deref(), Some("a.csv"), "a change ends the pause");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_replaced_file_is_ready_whatever_its_time_and_size() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = |name: &str| folder.path().join(name);
+        let write = |name: &str, content: &str| {
+            fs::write(path(name), content).unwrap();
+            fs::File::options().write(true).open(path(name)).unwrap().set_modified(UNIX_EPOCH).unwrap();
+        };
+        for (name, content) in [("a", "id\n1\n"), ("b", "id\n2\n"), ("c", "id\n3\n")] {
+            write(name, content);
+        }
+        symlink("a", path("ids.csv")).unwrap();
+        let mut configuration = ProducerConfiguration::load(None).unwrap().source;
+        configuration.files = vec![path("ids.csv").into_os_string().into()];
+        let mut source = FileSource::new(&configuration);
+        assert!(ready(&mut source).await.is_some());
+
+        fs::remove_file(path("ids.csv")).unwrap();
+        symlink("b", path("ids.csv")).unwrap();
+        assert!(ready(&mut source).await.is_some(), "the link leads to another file");
+        fs::rename(path("c"), path("b")).unwrap();
+        assert!(ready(&mut source).await.is_some(), "another file has the name");
+
+        // The clock of the file system is coarse, and is not paused.
+        let changed = || fs::metadata(path("b")).map(|file| (file.ctime(), file.ctime_nsec())).unwrap();
+        let before = changed();
+        until(|| {
+            write("b", "id\n4\n");
+            changed() != before
+        })
+        .await;
+        assert!(ready(&mut source).await.is_some(), "the file is overwritten");
+        assert_eq!(ready(&mut source).await, None);
     }
 }

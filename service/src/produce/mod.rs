@@ -9,6 +9,7 @@ mod command;
 mod configuration;
 mod ending;
 mod files;
+mod pattern;
 mod publisher;
 mod rollouts;
 mod source;
