@@ -8,6 +8,8 @@ pub mod arguments;
 pub mod bus;
 pub mod cmd;
 mod describe;
+#[cfg(target_os = "linux")]
+mod orphans;
 pub mod schema_file;
 pub mod session;
 
@@ -47,7 +49,11 @@ pub fn run() -> ExitCode {
     let command = cmd::run(arguments);
     let result = match is_service {
         // A service ends by itself when it has answered all requests.
-        true => runtime.block_on(command),
+        true => {
+            #[cfg(target_os = "linux")]
+            let command = orphans::collected_during(Box::pin(command));
+            runtime.block_on(command)
+        }
         false => runtime.block_on(interrupt::unless_interrupted(follows, command)),
     };
     progress::clear();

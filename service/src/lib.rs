@@ -12,6 +12,7 @@ pub mod produce;
 pub mod read;
 pub mod rollout;
 pub mod serve;
+mod shell;
 #[cfg(test)]
 mod waiting;
 

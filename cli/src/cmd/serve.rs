@@ -2,14 +2,15 @@
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use anyhow::Result;
 use clap::Args;
 use hollowcast::error::without_secrets;
 use hollowcast_service::configuration::Configuration;
-use hollowcast_service::serve::{ServeConfiguration, serve};
+use hollowcast_service::serve::{EXEC_TIMEOUT, ServeConfiguration, serve_with_exec_timeout};
 
-use crate::arguments::{Common, ring_name};
+use crate::arguments::{Common, positive_time, ring_name};
 use crate::exit::{self, Usage};
 use crate::output::print;
 use crate::{bus, log};
@@ -44,9 +45,12 @@ pub struct Serve {
     /// Report under this name to `fleet` and to rollouts; "" for no reports [default: serve]
     #[arg(long)]
     name: Option<String>,
-    /// Shell command that runs after each refresh, with `HOLLOWCAST_DATASET`, `HOLLOWCAST_VERSION` and `HOLLOWCAST_PREVIOUS_VERSION`
+    /// Shell command that runs after each refresh, with `HOLLOWCAST_DATASET`, `HOLLOWCAST_VERSION` and `HOLLOWCAST_PREVIOUS_VERSION`; it is repeated until it succeeds
     #[arg(long, value_name = "CMD")]
     exec: Option<String>,
+    /// End a run of that command after this time, and repeat it [default: 5m]
+    #[arg(long, value_name = "TIME", value_parser = positive_time)]
+    exec_timeout: Option<Duration>,
     /// Only check the configuration and print what it means
     #[arg(long)]
     check: bool,
@@ -56,13 +60,14 @@ impl Serve {
     /// Serves until the process is told to end.
     pub async fn run(self, common: &Common) -> Result<u8> {
         let is_check = self.check;
+        let exec_timeout = self.exec_timeout.unwrap_or(EXEC_TIMEOUT);
         let configuration = self.configuration(common)?;
         log::init_service(common.log.as_deref(), &configuration.log)?;
         let bus = configuration.bus.as_deref().map(bus::open_url).transpose()?;
         if is_check {
             print(summary(&configuration)?.as_bytes())?;
         } else {
-            serve(configuration, bus).await?;
+            serve_with_exec_timeout(configuration, bus, exec_timeout).await?;
         }
         Ok(exit::DONE)
     }

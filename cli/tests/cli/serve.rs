@@ -8,6 +8,7 @@ use std::process::Stdio;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
+use crate::support::service::Service;
 use crate::support::waiting::{PATIENCE, WithDeadline, until};
 use crate::support::{RunResult, Sandbox, hollowcast};
 
@@ -45,6 +46,75 @@ fn serve_answers_until_it_is_told_to_end() {
     kill_process(Pid::from_child(&child), Signal::TERM).unwrap();
     assert!(child.status().success());
     assert_eq!(log.last().unwrap(), "shutting down");
+}
+
+fn publish_airports(sandbox: &Sandbox) {
+    sandbox.publish("1.csv", "icao\nEDDF\n", &["--type", "Airport", "--key", "icao"]).succeeds();
+}
+
+#[test]
+fn a_command_that_hangs_is_ended_counted_and_repeated() {
+    let sandbox = Sandbox::new();
+    publish_airports(&sandbox);
+    let mut command = sandbox.command("serve");
+    command.args(["--listen=127.0.0.1:0", "--exec-timeout=1s", "--exec", "test -e flag || sleep 100 | cat"]);
+    let service = Service::spawn(&sandbox, "serve", command.current_dir(sandbox.folder()));
+    service.logs("airports version 1: it was ended after 1s");
+    sandbox.file("flag", "");
+    service.answers("/metrics", "hollowcast_exec_runs_total{dataset=\"airports\",outcome=\"succeeded\"} 1");
+    service.measures("hollowcast_exec_runs_total{dataset=\"airports\",outcome=\"failed\"} 0");
+    assert!(!service.get("/metrics").contains("outcome=\"timed_out\"} 0"));
+}
+
+#[test]
+fn a_command_that_hangs_holds_up_no_other_dataset() {
+    let (sandbox, other) = (Sandbox::new(), Sandbox::new());
+    publish_airports(&sandbox);
+    publish_airports(&other);
+    let heliports = other.folder().join("data/heliports");
+    fs::rename(other.dataset(), &heliports).unwrap();
+    let mut command = sandbox.command("serve");
+    command.arg(heliports).args(["--listen=127.0.0.1:0", "--exec"]);
+    command.arg("echo begun for $HOLLOWCAST_DATASET; sleep 100");
+    let service = Service::spawn(&sandbox, "serve", &mut command);
+    service.logs("begun for airports");
+    service.logs("begun for heliports");
+    assert_eq!(service.terminate(), Some(0));
+}
+
+/// The children of a shell that becomes the service are inherited like the orphans of a container.
+#[cfg(target_os = "linux")]
+#[test]
+fn inherited_processes_leave_no_zombies_and_commands_keep_their_status() {
+    const SCRIPT: &str = r#"
+        for _ in 1 2 3 4 5; do
+            (while test -e hold; do sleep 0.05; done) &
+            echo $! >> inherited
+        done
+        exec "$@""#;
+    let serve = ["serve", "data/airports", "--listen=127.0.0.1:0", "--exec=exit 7"];
+    for arguments in [&serve[..], &["produce", "--config=produce.toml"]] {
+        let sandbox = Sandbox::new();
+        publish_airports(&sandbox);
+        let configuration =
+            "dataset = 'data/airports'\nsource.command = 'exit 7'\nhttp.listen = '127.0.0.1:0'";
+        sandbox.file("produce.toml", configuration);
+        let hold = sandbox.file("hold", "");
+        let mut command = std::process::Command::new("sh");
+        command.args(["-c", SCRIPT, "sh"]).arg(hollowcast().get_program()).args(arguments);
+        command.env("HOLLOWCAST_STATE_DIR", sandbox.state_directory()).env_remove("RUST_LOG");
+        let service = Service::spawn(&sandbox, "service", command.current_dir(sandbox.folder()));
+        service.logs("exit status: 7");
+        fs::remove_file(hold).unwrap();
+        let inherited = fs::read_to_string(sandbox.folder().join("inherited")).unwrap();
+        assert_eq!(inherited.lines().count(), 5);
+        until(|| match inherited.lines().find(|id| fs::exists(format!("/proc/{id}")).unwrap_or(true)) {
+            Some(id) => Err(format!("process {id} is left")),
+            None => Ok(()),
+        });
+        assert!(!service.log().contains("cannot be run"), "{}", service.log());
+        assert_eq!(service.terminate(), Some(0));
+    }
 }
 
 #[test]

@@ -2,18 +2,17 @@
 
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
-use std::process::{ExitStatus, Stdio};
+use std::process::ExitStatus;
 use std::time::Duration;
 
 use hollowcast::Result;
 use hollowcast::error::{Classify, ErrorKind};
 use hollowcast_records::ingest::{self, Delimiter, Format};
 use hollowcast_records::publication::Typed;
-use rustix::process::{Pid, Signal, kill_process_group};
-use tokio::process::Command;
-use tokio::time::{Instant, sleep_until, timeout};
+use tokio::time::{Instant, sleep_until};
 
 use super::configuration::SourceConfiguration;
+use crate::shell;
 
 /// The end of the messages of a failed command that is logged.
 const SHOWN_BYTES: u64 = 2000;
@@ -66,9 +65,7 @@ impl CommandSource {
     pub(super) async fn next(&mut self) -> Result<(Vec<Typed<ingest::Source>>, String)> {
         sleep_until(self.due).await;
         self.due = Instant::now() + self.every;
-        let output = timeout(self.timeout, self.run())
-            .await
-            .map_err(|_| CommandError::TooSlow(self.timeout.into()))??;
+        let output = self.run().await?;
         let name = "the output of source.command".to_owned();
         let source = ingest::Source::new(name.clone(), output, self.format)?.delimited_by(self.delimiter);
         Ok((vec![Typed { type_name: None, value: source }], name))
@@ -77,31 +74,15 @@ impl CommandSource {
     /// Runs the command in a shell. Returns the file with its output.
     async fn run(&self) -> Result<File, CommandError> {
         let (output, messages) = (tempfile::tempfile()?, tempfile::tempfile()?);
-        let mut command = Command::new("sh");
-        command.arg("-c").arg(&self.command).stdin(Stdio::null());
+        let mut command = shell::command(&self.command);
         command.stdout(output.try_clone()?).stderr(messages.try_clone()?);
-        // The group contains all processes of a pipe.
-        let mut shell = command.process_group(0).spawn()?;
-        let mut group = Group(shell.id().and_then(|id| Pid::from_raw(id as i32)));
-        let status = shell.wait().await?;
-        group.0 = None;
+        let status =
+            shell::run(command, self.timeout).await?.ok_or(CommandError::TooSlow(self.timeout.into()))?;
         if status.success() {
             return Ok(output);
         }
         let messages = end_of(messages)?;
         Err(CommandError::Failed { status, messages })
-    }
-}
-
-/// The processes of a running command, which end when this is dropped.
-struct Group(Option<Pid>);
-
-impl Drop for Group {
-    fn drop(&mut self) {
-        if let Some(group) = self.0 {
-            // Fails if they have just ended.
-            let _ = kill_process_group(group, Signal::TERM);
-        }
     }
 }
 

@@ -9,6 +9,7 @@ mod ready;
 mod refreshes;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::{Context, Result};
 use hollowcast::announce::Bus;
@@ -26,17 +27,32 @@ use crate::metrics::Metrics;
 use crate::read::{Datasets, Options, Source};
 use crate::{api, page, shutdown};
 
+/// The longest run of the command of `exec`, unless [`serve_with_exec_timeout`] sets another one.
+pub const EXEC_TIMEOUT: Duration = Duration::from_secs(300);
+
 /// Serves until the process is told to end.
 ///
 /// # Errors
 /// The configuration is wrong, or the address is in use. Everything else is repeated until it succeeds.
 pub async fn serve(configuration: ServeConfiguration, bus: Option<Arc<dyn Bus>>) -> Result<()> {
+    serve_with_exec_timeout(configuration, bus, EXEC_TIMEOUT).await
+}
+
+/// Like [`serve`], but ends each run of the command of `exec` after `exec_timeout`.
+///
+/// # Errors
+/// Those of [`serve`].
+pub async fn serve_with_exec_timeout(
+    configuration: ServeConfiguration,
+    bus: Option<Arc<dyn Bus>>,
+    exec_timeout: Duration,
+) -> Result<()> {
     let sources = configuration.sources()?;
     let shutdown = shutdown::on_signal().context("signals cannot be received")?;
     let server = Server::bind(configuration.http.listen).await?;
     let metrics = Metrics::new();
     let mut listeners = vec![journal::listeners(), refreshes::listeners(&metrics)];
-    listeners.extend(configuration.exec.clone().map(command::listeners));
+    listeners.extend(configuration.exec.clone().map(|line| command::listeners(line, exec_timeout, &metrics)));
     let datasets = Datasets::start(Options {
         sources,
         state_directory: configuration.state_dir.clone(),
@@ -112,6 +128,7 @@ mod tests {
         let metrics = Metrics::default();
         let configuration = ServeConfiguration::load(None).unwrap();
         let _ = (Gauges::new(&metrics), refreshes::listeners(&metrics));
+        let _ = command::listeners(String::new(), EXEC_TIMEOUT, &metrics);
         let _ = Guard::new(&configuration.http, &metrics).unwrap();
         assert_documented("Read service", &metrics);
     }
