@@ -27,8 +27,8 @@ use crate::configuration::ConfigurationError;
 const MAX_CONNECTIONS: usize = 4096;
 /// The largest head of a request, and the size of the buffer of a connection.
 const MAX_HEAD_BYTES: usize = 64 << 10;
-/// The longest time until the head of the next request is complete. Load balancers keep idle connections for 60 s, and must be the first to close them.
-const MAX_IDLE: Duration = Duration::from_secs(75);
+/// The longest time until the head of the next request is complete. Load balancers must be the first to close idle connections, and Google's keeps them for 600 s.
+const MAX_IDLE: Duration = Duration::from_secs(620);
 /// The longest time in which a client accepts nothing of its answer.
 #[cfg(target_os = "linux")]
 const MAX_STALL: Duration = Duration::from_secs(30);
