@@ -51,6 +51,7 @@ fn name(term: &Term) -> String {
         Term::KeyOption => "--key".into(),
         Term::Key { type_name: Some(name), columns } => format!("--key {name}={}", columns.join(",")),
         Term::Key { type_name: None, columns } => format!("--key {}", columns.join(",")),
+        Term::PlanOption => "--plan".into(),
         Term::Type(name) => format!("--type {name}"),
     }
 }

@@ -109,6 +109,8 @@ pub enum Term {
         /// The columns, in key order.
         columns: Vec<String>,
     },
+    /// The option that names the plan of a rollout.
+    PlanOption,
     /// The option that names the type, with this value.
     Type(String),
 }

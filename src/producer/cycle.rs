@@ -8,7 +8,7 @@ use futures::future::BoxFuture;
 use super::newest::Baseline;
 use super::prepare::Preparation;
 use super::rollback::RestoredContent;
-use super::validate::{Validator, Verdict, judge};
+use super::validate::{Validator, Verdict, judge, judge_unchanged};
 use super::writer::CycleWriter;
 use super::{ChangeWriter, CycleKind, CycleOutcome, CycleStep, Producer, ProducerError, Writer};
 use crate::error::Result;
@@ -181,6 +181,7 @@ impl Producer {
         restored: Option<RestoredContent>,
     ) -> BoxFuture<'_, Result<CycleOutcome>> {
         async move {
+            let kind = writer.kind;
             let (baseline, records) = writer.finish()?;
             self.tracker.reach(CycleStep::Populated);
             let progress = self.loader.progress();
@@ -189,7 +190,7 @@ impl Producer {
             let preparation =
                 Preparation::new(&self.settings, &self.loader, &self.newest, baseline, &options, due);
             let Some((prepared, changes)) = workers::run(move || preparation.run(records)).await? else {
-                return self.confirm_unchanged().await;
+                return self.confirm_unchanged(kind).await;
             };
             self.tracker.reach(CycleStep::Prepared {
                 changes: &prepared.counts,
@@ -199,7 +200,7 @@ impl Producer {
             let same_content = restored.map(|restored| Arc::new(restored) as Arc<dyn Validator>);
             let validators = self.settings.validators.iter().cloned().chain(same_content).collect();
             let (before, after) = (Arc::clone(self.state()), Arc::clone(&prepared.state));
-            let verdicts = judge(validators, before, after, changes).await;
+            let verdicts = judge(validators, kind, before, after, changes).await;
             self.tracker.reach(CycleStep::Validated { verdicts: &verdicts });
             if !verdicts.iter().all(Verdict::passed) {
                 return Err(ProducerError::refused(verdicts).into());
@@ -214,8 +215,13 @@ impl Producer {
         .boxed()
     }
 
-    /// Ends a cycle without changes, unless another producer has claimed the dataset or a delayed commit has arrived meanwhile.
-    async fn confirm_unchanged(&mut self) -> Result<CycleOutcome> {
+    /// Ends a cycle without changes, unless a validator objects, another producer has claimed the dataset or a delayed commit has arrived meanwhile.
+    async fn confirm_unchanged(&mut self, kind: CycleKind) -> Result<CycleOutcome> {
+        let verdicts =
+            judge_unchanged(self.settings.validators.clone(), kind, Arc::clone(self.state())).await;
+        if !verdicts.iter().all(Verdict::passed) {
+            return Err(ProducerError::refused(verdicts).into());
+        }
         let parent = self.version();
         self.restore().await?;
         let found = self.version();

@@ -9,7 +9,7 @@ use super::error::findings;
 use super::newest::{self, Newest};
 use super::prepare::Preparation;
 use super::snapshot_policy::SnapshotDue;
-use super::validate::judge;
+use super::validate::{judge, judge_unchanged};
 use super::writer::CycleWriter;
 use super::{ChangeWriter, CycleKind, CycleOptions, Standby, Writer};
 use crate::advice::Message;
@@ -84,6 +84,8 @@ impl Standby {
         writer: CycleWriter,
     ) -> BoxFuture<'_, Result<DryRun>> {
         async move {
+            let (kind, validators) = (writer.kind, self.settings.validators.clone());
+            let worded = |finding: Message| finding.worded(self.settings.wording).to_string();
             let (baseline, records) = writer.finish()?;
             let never = SnapshotDue::BeyondDelta(u64::MAX);
             let preparation =
@@ -93,14 +95,14 @@ impl Standby {
             let (prepared, preparation) = workers::run(move || (preparation.run(records), preparation)).await;
             let before = newest.state;
             let Some((prepared, changes)) = prepared? else {
-                return Ok(DryRun { after: Arc::clone(&before), before, findings: Vec::new() });
+                let verdicts = judge_unchanged(validators, kind, Arc::clone(&before)).await;
+                let findings = findings(&verdicts).map(worded).collect();
+                return Ok(DryRun { after: Arc::clone(&before), before, findings });
             };
             let emptied = preparation.refuse_emptied(&changes.types).err().filter(|_| !options.allow_empty);
-            let (validators, after) = (self.settings.validators.clone(), prepared.state);
-            let verdicts = judge(validators, Arc::clone(&before), Arc::clone(&after), changes).await;
-            let findings = emptied.iter().map(Message::of).chain(findings(&verdicts));
-            let findings =
-                findings.map(|finding| finding.worded(self.settings.wording).to_string()).collect();
+            let after = prepared.state;
+            let verdicts = judge(validators, kind, Arc::clone(&before), Arc::clone(&after), changes).await;
+            let findings = emptied.iter().map(Message::of).chain(findings(&verdicts)).map(worded).collect();
             Ok(DryRun { before, after, findings })
         }
         .boxed()

@@ -149,6 +149,7 @@ pub(super) struct CycleWriter {
     is_unknown: Vec<AtomicBool>,
     /// Whether a record was refused. The cycle fails then, even if the closure ignores the error.
     has_failed: AtomicBool,
+    pub(super) kind: CycleKind,
 }
 
 #[derive(Default)]
@@ -185,6 +186,7 @@ impl CycleWriter {
             is_unknown: is_unknown.map(AtomicBool::new).collect(),
             has_failed: AtomicBool::new(false),
             baseline,
+            kind,
         }
     }
 

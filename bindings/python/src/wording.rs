@@ -51,6 +51,7 @@ fn name(term: &Term) -> Option<String> {
             Some(name) => format!("key={{{name:?}: {columns:?}}}"),
             None => format!("key={columns:?}"),
         },
+        Term::PlanOption => "`plan`".into(),
         Term::Type(name) => format!("type={name:?}"),
         Term::DeleteOption => return None,
         _ => return None,

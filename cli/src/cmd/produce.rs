@@ -6,7 +6,7 @@ use anyhow::Result;
 use clap::Args;
 use hollowcast::error::without_secrets;
 use hollowcast::rollout::Controller;
-use hollowcast_records::publication::Checks;
+use hollowcast_records::publication::{Checks, Rules};
 use hollowcast_service::configuration::Configuration;
 use hollowcast_service::produce::{ProducerConfiguration, produce};
 
@@ -88,7 +88,7 @@ fn summary(configuration: &ProducerConfiguration) -> String {
         }
         None => "all versions".to_owned(),
     };
-    let refused = refusals(checks);
+    let refused = refusals(checks, &source.rules);
     let (dataset, rollout) = (without_secrets(dataset), configuration.rollout.summary());
     format!(
         "publishes {from}\nto {dataset}\n{refused}{rollout}keeps {kept}\nlistens on http://{}\n",
@@ -97,7 +97,7 @@ fn summary(configuration: &ProducerConfiguration) -> String {
 }
 
 /// Returns a line for each check that is turned on.
-fn refusals(checks: &Checks) -> String {
+fn refusals(checks: &Checks, rules: &Rules) -> String {
     let limit = |name: &str, values: String| (!values.is_empty()).then(|| format!("{name} {values}"));
     let raised = if checks.max_shrink.is_empty() { "" } else { ", unless checks.max_shrink allows more" };
     let refused = [
@@ -106,6 +106,9 @@ fn refusals(checks: &Checks) -> String {
         limit("a loss of more than", listed(&checks.max_shrink)),
         limit("a growth or loss of more than", listed(&checks.max_change)),
         checks.no_dangling.then(|| "references to missing records".to_owned()),
+        limit("records that break", listed(&rules.require)),
+        limit("more changes of a field than", listed(&rules.max_field_change)),
+        limit("duplicates of", listed(&rules.unique)),
     ];
     refused.into_iter().flatten().map(|case| format!("refuses {case}\n")).collect()
 }

@@ -26,6 +26,7 @@ mod race;
 mod released;
 mod rollouts;
 mod round_trip;
+mod rules;
 mod schemas;
 #[cfg(feature = "services")]
 mod serve;

@@ -12,7 +12,7 @@ use hollowcast::{Dataset, Schema};
 use crate::support::nobody::{allow, as_nobody};
 use crate::support::service::Service;
 use crate::support::waiting::{WithDeadline, until};
-use crate::support::{Sandbox, hollowcast};
+use crate::support::{RunResult, Sandbox, hollowcast};
 
 fn release(number: u32) -> Vec<u8> {
     let path = format!("{}/airports/0{number}.csv.zst", env!("CARGO_MANIFEST_DIR"));
@@ -140,6 +140,29 @@ fn a_limit_above_half_lets_the_service_remove_that_many_keys() {
     service.logs("81 of 100 records would be removed, more than the limit of 80");
     sandbox.file("airports.csv", keys(20));
     service.logs("published version 2, Airport: 20 records (0 added, 80 removed, 0 changed)");
+}
+
+#[test]
+fn the_service_obeys_the_rules_for_values() {
+    let sandbox = Sandbox::new();
+    sandbox.file("airports.csv", "icao,iata,runways\nEDDF,FRA,4\nEGLL,LHR,2\n");
+    let rules = "require = ['runways>0']\nmax_field_change = ['Airport:runways=50%']\nunique = ['iata']";
+    let source = format!("{}\n[checks]\n{rules}", airports(&sandbox));
+    let summary = RunResult::from(produce(&sandbox, "check", &source).arg("--check").run_to_end()).succeeds();
+    for line in ["break runways>0\n", "than Airport:runways=50%\n", "duplicates of iata\n"] {
+        assert!(summary.stdout.contains(line), "{summary:?}");
+    }
+    let mut malformed = produce(&sandbox, "check", &source.replace(">0", ""));
+    RunResult::from(malformed.arg("--check").run_to_end()).fails(2, &["checks.require", "expected a field"]);
+
+    let service = start(&sandbox, "producer", &source);
+    service.logs("published version 1");
+    sandbox.file("airports.csv", "icao,iata,runways\nEDDF,FRA,0\nEGLL,FRA,0\n");
+    service.logs("records break the rule runways>0, 2 in all");
+    service.logs("runways changes in too many records");
+    service.logs("records have the same iata, 2 in all");
+    service.measures("hollowcast_cycle_failing{dataset=\"airports\",reason=\"refused\"} 1");
+    assert_eq!(sandbox.versions(), [1]);
 }
 
 #[test]

@@ -16,7 +16,14 @@ producer:
       no_key: false
       widen: false
       on_change: true
-    checks: { min_count: ["Airport=20000"], max_shrink: ["10%"], no_dangling: true, allow_shrink: false }
+    checks:
+      min_count: ["Airport=20000"]
+      max_shrink: ["10%"]
+      no_dangling: true
+      allow_shrink: false
+      require: ["lat>=-90", "Airport:name!=null"]
+      max_field_change: ["elevation=20%"]
+      unique: ["icao"]
     rollout: { plan: "10%:20m,100%", checks: [] }
     retention: { versions: 100, max_age: 30d }
   volumes:

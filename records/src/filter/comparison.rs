@@ -81,11 +81,21 @@ impl Comparison {
 
     #[inline]
     pub(super) fn holds(&self, record: StructReader<'_>) -> Result<bool, WireError> {
-        self.route.any(record, &mut |value| match value {
+        self.route.any(record, &mut |value| self.matches(value))
+    }
+
+    /// Whether all values at the path match. An empty list has none that does not.
+    pub(super) fn holds_for_all(&self, record: StructReader<'_>) -> Result<bool, WireError> {
+        Ok(!self.route.any(record, &mut |value| !self.matches(value))?)
+    }
+
+    #[inline(always)]
+    fn matches(&self, value: Value<'_>) -> bool {
+        match value {
             Value::Rank(rank) => self.ranks.contains(rank),
             Value::Bytes(bytes) => self.matches_bytes(bytes),
             Value::Null => self.matches_null,
-        })
+        }
     }
 
     #[inline(always)]

@@ -28,6 +28,7 @@ mod query;
 mod route;
 mod selection;
 mod sort;
+pub(crate) mod values;
 
 pub use condition::{Condition, Operator, conditions_and_words};
 pub use error::FilterError;

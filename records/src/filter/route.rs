@@ -7,7 +7,7 @@ use super::number::{Number, Scale};
 use super::path::Path;
 
 /// A value in a record. Values of the same field compare in their natural order, with null last.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum Value<'a> {
     /// The rank of a number, bool or enum; 0 for a struct or `Void`.
     Rank(u64),

@@ -3,8 +3,8 @@
 //! A [`Publisher`] takes all steps, for the command line, the producer service and Python alike.
 //!
 //! [`Input`] is a set of open files. [`Input::prepare`] groups them by type and finds their schema: that of the dataset, extended by new columns, or an
-//! inferred one. [`Records::publish`] then reads the files again and publishes their records. [`Checks`] are the usual checks of a new version.
-//! An [`Edit`] changes single records without a file.
+//! inferred one. [`Records::publish`] then reads the files again and publishes their records. [`Checks`] are the usual checks of a new version,
+//! and [`Rules`] those of its values. An [`Edit`] changes single records without a file.
 
 mod checks;
 mod column;
@@ -17,6 +17,7 @@ mod known;
 mod publisher;
 mod records;
 mod removal;
+mod rules;
 mod schema;
 mod summary;
 mod typed;
@@ -42,6 +43,7 @@ pub use error::OptionsError;
 pub use fed::{mark_fed, refuse_fed};
 pub use publisher::Publisher;
 pub use records::Records;
+pub use rules::{MaxFieldChange, Require, Rules, Unique};
 pub use typed::{Typed, TypedKey, TypedPath};
 
 /// Files to publish as a version.

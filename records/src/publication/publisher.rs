@@ -7,7 +7,7 @@ use hollowcast::producer::{ProducerBuilder, Standby, TakeoverPolicy};
 use hollowcast::progress::Progress;
 use hollowcast::{Error, Result, State};
 
-use super::{Checks, Content, Draft, Input, InputOptions, Records, refuse_fed};
+use super::{Checks, Content, Draft, Input, InputOptions, Records, Rules, refuse_fed};
 
 /// Publishes files with the same steps and checks in every program.
 ///
@@ -33,6 +33,7 @@ use super::{Checks, Content, Draft, Input, InputOptions, Records, refuse_fed};
 pub struct Publisher {
     options: InputOptions,
     checks: Checks,
+    rules: Rules,
     takeover: TakeoverPolicy,
     progress: Arc<dyn Progress>,
     notice: Box<dyn Fn(&str) + Send + Sync>,
@@ -47,6 +48,7 @@ impl Publisher {
         Self {
             options,
             checks: Checks::default(),
+            rules: Rules::default(),
             takeover: TakeoverPolicy::default(),
             progress: Arc::new(()),
             notice: Box::new(|_| ()),
@@ -59,6 +61,12 @@ impl Publisher {
     #[must_use]
     pub fn checks(self, checks: Checks) -> Self {
         Self { checks, ..self }
+    }
+
+    /// Sets the rules for the values of each version. Default: none.
+    #[must_use]
+    pub fn rules(self, rules: Rules) -> Self {
+        Self { rules, ..self }
     }
 
     /// Sets what happens if another producer is live. Default: an error. [`TakeoverPolicy::TakeOver`] also takes the dataset from a feed.
@@ -110,11 +118,16 @@ impl Publisher {
         records: impl FnOnce(Option<&State>) -> Result<Records, E>,
     ) -> Result<Draft, E> {
         let mut standby = self.stand_by(producer)?;
-        let records = records(self.newest(&mut standby).await?)?;
+        let newest = self.newest(&mut standby).await?;
+        let records = records(newest)?;
+        // An edit has no schema of its own.
+        if let Some(newest) = newest.filter(|_| records.schema().types().is_empty()) {
+            self.rules.refuse_misfits(newest.schema())?;
+        }
         Ok(Draft { standby, records, progress: Arc::clone(&self.progress) })
     }
 
-    /// Creates a producer that has not claimed the dataset yet. It gets the checks, the takeover policy and the progress of this publisher.
+    /// Creates a producer that has not claimed the dataset yet. It gets the checks, the rules, the takeover policy and the progress of this publisher.
     ///
     /// # Errors
     /// As [`ProducerBuilder::stand_by`].
@@ -122,7 +135,7 @@ impl Publisher {
         // Changes name each key that they remove.
         let allow_shrink = self.checks.allow_shrink || self.options.content != Content::Complete;
         Checks { allow_shrink, ..self.checks.clone() }
-            .add_to(producer)
+            .add_to(self.rules.add_to(producer))
             .takeover(self.takeover)
             .wording(self.wording)
             .break_if_unreadable(self.options.accept_break)
@@ -141,11 +154,12 @@ impl Publisher {
     /// Finds the schema of the files for the version after `newest`, which is `None` before the first version.
     ///
     /// # Errors
-    /// As [`Input::prepare`].
+    /// As [`Input::prepare`], and an [`OptionsError`](super::OptionsError) if a rule does not fit the schema.
     pub fn prepare(&self, input: Input, newest: Option<&State>) -> Result<Records> {
         let stored = newest.map(|newest| &**newest.schema());
         let tell = |notice: Message| (self.notice)(&notice.worded(self.wording).to_string());
         let records = input.prepare_with_advice(&self.options, stored, &*self.progress, &tell)?;
+        self.rules.refuse_misfits(records.schema())?;
         for absent in newest.iter().flat_map(|newest| records.absent_keys(newest)) {
             tell(
                 Message::new(format!("warning: {absent}; "))

@@ -1,7 +1,7 @@
 //! The check of removed keys, with the limits that the user has set.
 
 use hollowcast::producer::{Candidate, CountChange, Finding, Limit, RemovedKeys, Validator};
-use hollowcast::state::State;
+use hollowcast::state::{State, Table};
 
 use super::{CountLimit, OfType};
 
@@ -64,8 +64,12 @@ fn allowed(limit: Limit, records: u64) -> u64 {
     }
 }
 
-/// Counts the keys of a type that `after` lacks, and all that `before` has. Returns `None` unless both have records with the same key fields.
-fn count_removed(before: &State, after: &State, name: &str) -> Option<(u64, u64)> {
+/// Returns the tables of a type, if both states have records of it with the same key fields.
+pub(super) fn comparable_tables<'s>(
+    before: &'s State,
+    after: &'s State,
+    name: &str,
+) -> Option<(&'s Table, &'s Table)> {
     let key_of = |state: &State| {
         let keys = state.table(name).filter(|table| !table.is_empty() && !table.keys().is_keyless())?.keys();
         Some((state.schema().key_names(state.schema().find_type(name)?), keys.kinds().to_vec()))
@@ -73,7 +77,12 @@ fn count_removed(before: &State, after: &State, name: &str) -> Option<(u64, u64)
     if key_of(before)? != key_of(after)? {
         return None;
     }
-    let (before, after, mut key) = (before.table(name)?, after.table(name)?, Vec::new());
+    before.table(name).zip(after.table(name))
+}
+
+/// Counts the keys of a type that `after` lacks, and all that `before` has. Returns `None` unless the tables are comparable.
+fn count_removed(before: &State, after: &State, name: &str) -> Option<(u64, u64)> {
+    let ((before, after), mut key) = (comparable_tables(before, after, name)?, Vec::new());
     let removed = before.rows().filter(|row| {
         key.clear();
         before.keys().write_bytes(row.reader(), &mut key).is_ok() && after.get_bytes(&key).is_none()

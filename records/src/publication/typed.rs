@@ -64,9 +64,12 @@ impl FromStr for TypedKey {
 /// Splits `TYPE=REST`. Returns `None` if there is no type or no rest.
 pub(super) fn split(text: &str) -> Option<(&str, &str)> {
     let (name, rest) = text.split_once('=')?;
-    let is_type = name.starts_with(|first: char| first.is_ascii_uppercase())
-        && name.bytes().all(|byte| byte.is_ascii_alphanumeric());
-    (is_type && !rest.is_empty()).then_some((name, rest))
+    (is_type_name(name) && !rest.is_empty()).then_some((name, rest))
+}
+
+pub(super) fn is_type_name(name: &str) -> bool {
+    name.starts_with(|first: char| first.is_ascii_uppercase())
+        && name.bytes().all(|byte| byte.is_ascii_alphanumeric())
 }
 
 #[cfg(test)]

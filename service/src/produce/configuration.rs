@@ -6,30 +6,28 @@ use std::time::Duration;
 
 use hollowcast::{Dataset, Result};
 use hollowcast_records::ingest::{Delimiter, Format};
-use hollowcast_records::publication::{Checks, ColumnType, TypedKey, TypedPath};
+use hollowcast_records::publication::{Checks, ColumnType, Rules, TypedKey, TypedPath};
 use hollowcast_runtime::http::MonitoringConfiguration;
 use hollowcast_runtime::producing::RetentionConfiguration;
 use serde::{Deserialize, Deserializer};
 
+use super::tables::Tables;
 use crate::configuration::{Configuration, ConfigurationError, LogConfiguration, optional, time_limit};
 use crate::rollout::RolloutConfiguration;
 
 /// The configuration of the producer service. `produce.toml` explains the keys.
 #[derive(Clone, Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(from = "Tables")]
 pub struct ProducerConfiguration {
     /// The URL of the dataset.
     pub dataset: String,
     /// The URL of the message bus.
-    #[serde(deserialize_with = "optional")]
     pub bus: Option<String>,
     /// The state directory; none for the default one.
-    #[serde(deserialize_with = "optional")]
     pub state_dir: Option<PathBuf>,
     /// The message of each version; empty for the name of the source.
     pub message: String,
     /// The longest time for a shutdown.
-    #[serde(with = "humantime_serde")]
     pub shutdown_timeout: Duration,
     /// Options of the store.
     pub store: BTreeMap<String, String>,
@@ -91,6 +89,9 @@ pub struct SourceConfiguration {
     /// The longest run of the command.
     #[serde(deserialize_with = "time_limit")]
     pub timeout: Duration,
+    /// The rules for values, whose keys are in the table `[checks]`.
+    #[serde(skip)]
+    pub rules: Rules,
 }
 
 impl Configuration for ProducerConfiguration {

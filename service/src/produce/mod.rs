@@ -13,6 +13,7 @@ mod pattern;
 mod publisher;
 mod rollouts;
 mod source;
+mod tables;
 mod turn;
 mod wording;
 

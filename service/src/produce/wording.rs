@@ -52,6 +52,7 @@ fn name(term: &Term) -> Option<String> {
             let of_type = type_name.as_ref().map(|name| format!("{name}=")).unwrap_or_default();
             format!("source.key = [{:?}]", of_type + &columns.join(","))
         }
+        Term::PlanOption => "rollout.plan".into(),
         Term::Type(name) => format!("source.type = {name:?}"),
         Term::DeleteOption | Term::File | Term::Files => return None,
         _ => return None,

@@ -2,6 +2,7 @@
 
 use rayon::prelude::*;
 
+use super::super::CycleKind;
 use super::super::compare::{Changes, TypeChange};
 use crate::schema::{Schema, StructIndex};
 use crate::state::{Row, State, Table};
@@ -10,15 +11,22 @@ use crate::wire::{DynamicStruct, StructReader, key_text};
 /// A version that is ready to be published, with its changes.
 #[derive(Clone, Copy)]
 pub struct Candidate<'c> {
+    kind: CycleKind,
     before: &'c State,
     after: &'c State,
     changes: &'c Changes,
 }
 
 impl<'c> Candidate<'c> {
-    pub(super) fn new(before: &'c State, after: &'c State, changes: &'c Changes) -> Self {
+    pub(super) fn new(kind: CycleKind, before: &'c State, after: &'c State, changes: &'c Changes) -> Self {
         assert_eq!(after.tables().len(), changes.types.len(), "all types were compared");
-        Self { before, after, changes }
+        Self { kind, before, after, changes }
+    }
+
+    /// The kind of the cycle. In an incremental one, a validator should take time only for the [changes](Candidate::changes).
+    #[must_use]
+    pub fn kind(&self) -> CycleKind {
+        self.kind
     }
 
     /// The state of the previous version. It has no records if there was none, or if it cannot be read.

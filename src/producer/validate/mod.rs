@@ -12,6 +12,7 @@ use std::sync::Arc;
 
 use rayon::prelude::*;
 
+use super::CycleKind;
 use super::compare::Changes;
 use crate::listeners::panic_text;
 use crate::state::State;
@@ -36,25 +37,51 @@ pub trait Validator: Send + Sync {
 
     /// Returns all problems of the candidate. It is published if no validator returns any.
     fn judge(&self, candidate: &Candidate<'_>) -> Vec<Finding>;
+
+    /// Returns all problems of the newest version, when a full cycle has stated the same records again. Any problem fails the cycle.
+    ///
+    /// Such a cycle has no candidate. A validator that may be newer than the records implements this, so that they do not seem to pass. Default: none.
+    fn judge_unchanged(&self, _newest: &State) -> Vec<Finding> {
+        Vec::new()
+    }
 }
 
 /// Runs all validators. Returns their verdicts in the same order.
 pub(super) async fn judge(
     validators: Vec<Arc<dyn Validator>>,
+    kind: CycleKind,
     before: Arc<State>,
     after: Arc<State>,
     changes: Changes,
 ) -> Vec<Verdict> {
     workers::run(move || {
-        let candidate = Candidate::new(&before, &after, &changes);
-        validators.par_iter().map(|validator| verdict(&**validator, &candidate)).collect()
+        let candidate = Candidate::new(kind, &before, &after, &changes);
+        validators.par_iter().map(|validator| verdict(&**validator, || validator.judge(&candidate))).collect()
     })
     .await
 }
 
-fn verdict(validator: &dyn Validator, candidate: &Candidate<'_>) -> Verdict {
+/// Runs all validators for a cycle that has changed nothing.
+pub(super) async fn judge_unchanged(
+    validators: Vec<Arc<dyn Validator>>,
+    kind: CycleKind,
+    newest: Arc<State>,
+) -> Vec<Verdict> {
+    if kind != CycleKind::Full || validators.is_empty() {
+        return Vec::new();
+    }
+    workers::run(move || {
+        validators
+            .par_iter()
+            .map(|validator| verdict(&**validator, || validator.judge_unchanged(&newest)))
+            .collect()
+    })
+    .await
+}
+
+fn verdict(validator: &dyn Validator, judge: impl FnOnce() -> Vec<Finding>) -> Verdict {
     let name = catch_unwind(AssertUnwindSafe(|| validator.name().to_owned()));
-    let findings = catch_unwind(AssertUnwindSafe(|| validator.judge(candidate)));
+    let findings = catch_unwind(AssertUnwindSafe(judge));
     Verdict {
         validator: name.unwrap_or_else(|_| "a validator".to_owned()),
         findings: findings

@@ -7,7 +7,7 @@ use clap::Args;
 use hollowcast::log::{EntryKind, LogError, last_entries};
 use hollowcast::producer::{CycleOptions, Producer, ProducerBuilder};
 use hollowcast::{Dataset, Schema};
-use hollowcast_records::publication::{Checks, Content, Draft, InputOptions, Publisher, Receipt};
+use hollowcast_records::publication::{Checks, Content, Draft, InputOptions, Publisher, Receipt, Rules};
 
 use super::report::{report, report_dry_run, report_inherited, report_unused};
 use crate::arguments::{Common, TakeoverArgs};
@@ -43,6 +43,8 @@ pub(in crate::cmd) struct VersionArgs {
     takeover: TakeoverArgs,
     #[command(flatten)]
     checks: Checks,
+    #[command(flatten)]
+    rules: Rules,
 }
 
 /// Parses `NAME=VALUE`.
@@ -61,6 +63,7 @@ impl VersionArgs {
     pub(in crate::cmd) fn publisher(&self, options: InputOptions) -> Publisher {
         Publisher::new(options)
             .checks(self.checks.clone())
+            .rules(self.rules.clone())
             .takeover(self.takeover.policy())
             .progress(bars())
             .notices(|text| message(text))

@@ -1,0 +1,67 @@
+//! All values of a field, for the rules of a publication. A query stops at the first one that matches.
+
+use hollowcast::schema::{RecordType, Schema, Type};
+use hollowcast::state::Row;
+use hollowcast::wire::WireError;
+
+use super::comparison::Comparison;
+use super::path::Path;
+use super::route::{Route, Value};
+use super::{Condition, FilterError};
+
+/// A condition that must hold for all values of its field.
+pub(crate) struct Requirement(Comparison);
+
+impl Requirement {
+    pub(crate) fn new(
+        schema: &Schema,
+        record: &RecordType,
+        condition: &Condition,
+    ) -> Result<Self, FilterError> {
+        Comparison::new(schema, record, condition).map(Self)
+    }
+
+    pub(crate) fn holds(&self, row: Row<'_>) -> Result<bool, WireError> {
+        self.0.holds_for_all(row.reader())
+    }
+}
+
+/// Reads the values of a field.
+pub(crate) struct FieldReader {
+    route: Route,
+    /// Whether a record can have several values.
+    pub(crate) is_in_list: bool,
+    /// Whether the values are structs, which all read as the same value.
+    pub(crate) has_structs: bool,
+}
+
+/// A value that can be compared with others of the same field.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) struct FieldValue<'a>(Value<'a>);
+
+impl FieldValue<'_> {
+    pub(crate) fn is_null(self) -> bool {
+        self.0 == Value::Null
+    }
+}
+
+impl FieldReader {
+    pub(crate) fn new(schema: &Schema, record: &RecordType, field: &str) -> Result<Self, FilterError> {
+        let path = Path::find(schema, record, field)?;
+        let has_structs = matches!(path.value_type(), Type::Struct(_));
+        Ok(Self { route: Route::new(&path), is_in_list: path.is_in_list(), has_structs })
+    }
+
+    /// Appends the values of a record to `values`.
+    pub(crate) fn read<'a>(
+        &'a self,
+        row: Row<'a>,
+        values: &mut Vec<FieldValue<'a>>,
+    ) -> Result<(), WireError> {
+        let mut add = |value| {
+            values.push(FieldValue(value));
+            false
+        };
+        self.route.any(row.reader(), &mut add).map(drop)
+    }
+}

@@ -1,0 +1,174 @@
+//! The rule that a field changes in few records.
+
+use std::str::FromStr;
+
+use hollowcast::producer::{Candidate, Finding, Limit, Validator};
+use hollowcast::schema::RecordType;
+use hollowcast::state::{Row, Table};
+use hollowcast::{Result, Schema, State};
+use serde_json::Value;
+
+use super::offenders::{Excerpt, Offenders, shown};
+use super::rule::{Rule, field_names, rule_as_text, split_type};
+use crate::filter::FilterError;
+use crate::filter::values::FieldReader;
+use crate::publication::CountLimit;
+use crate::publication::removal::comparable_tables;
+
+/// Refuses a version in which a field changes in too many records: `price=20%`, or `Item:price=1000` for one type.
+///
+/// A percentage is of the records that both versions have. A new type or field passes. Only the changes of a cycle are read.
+#[derive(Clone, Debug)]
+pub struct MaxFieldChange {
+    text: String,
+    type_name: Option<String>,
+    field: String,
+    limit: Limit,
+}
+
+rule_as_text!(MaxFieldChange);
+
+impl FromStr for MaxFieldChange {
+    type Err = FilterError;
+
+    fn from_str(text: &str) -> Result<Self, FilterError> {
+        let malformed = |expected| FilterError::Malformed { text: text.to_owned(), expected };
+        let (type_name, rest) = split_type(text);
+        let parts = rest
+            .rsplit_once('=')
+            .and_then(|(field, limit)| Some((field_names(field)?.try_into().ok()?, limit)));
+        let ([field], limit): ([String; 1], _) =
+            parts.ok_or_else(|| malformed("one field and a limit, as in price=20% or Item:price=1000"))?;
+        let limit = limit
+            .trim()
+            .parse::<CountLimit>()
+            .map_err(|_| malformed("a limit such as 20% or 1000 after the ="))?;
+        Ok(Self { text: text.to_owned(), type_name, field, limit: limit.0 })
+    }
+}
+
+impl Rule for MaxFieldChange {
+    type Compiled = FieldReader;
+
+    fn type_name(&self) -> Option<&str> {
+        self.type_name.as_deref()
+    }
+
+    fn compile(&self, schema: &Schema, record: &RecordType) -> Result<FieldReader, FilterError> {
+        let reader = FieldReader::new(schema, record, &self.field)?;
+        let expected = "a type with a key, by which the records of two versions are matched";
+        match record.key.is_empty() {
+            true => Err(FilterError::Malformed { text: self.field.clone(), expected }),
+            false => Ok(reader),
+        }
+    }
+}
+
+impl Validator for MaxFieldChange {
+    fn name(&self) -> &'static str {
+        "field change"
+    }
+
+    fn judge(&self, candidate: &Candidate<'_>) -> Vec<Finding> {
+        self.findings(candidate.after(), |table, reader| self.judge_type(candidate, table, reader))
+    }
+
+    fn judge_unchanged(&self, newest: &State) -> Vec<Finding> {
+        self.findings(newest, |_, _| Ok(None))
+    }
+}
+
+impl MaxFieldChange {
+    fn judge_type(
+        &self,
+        candidate: &Candidate<'_>,
+        table: &Table,
+        reader: &FieldReader,
+    ) -> Result<Option<Finding>> {
+        let (before, after, field) = (candidate.before(), candidate.after(), &self.field);
+        let old_table = before.table(table.name()).filter(|old| !old.is_empty() && !table.is_empty());
+        let Some(older) = old_table.and_then(|old| Excerpt::new(before.schema(), old, &[field]).ok()) else {
+            return Ok(None);
+        };
+        let Some((old_table, _)) = comparable_tables(before, after, table.name()) else {
+            let reason = format!(
+                "the key changes, so the changes of {field} cannot be counted: omit the rule for this version"
+            );
+            return Ok(Some(Finding::new(reason)));
+        };
+        let newer = Excerpt::new(after.schema(), table, &[field])?;
+        let (mut changed, mut kept) = (Offenders::new(), table.len());
+        let (mut key, mut old_values, mut new_values) = (Vec::new(), Vec::new(), Vec::new());
+        for record in candidate.changes(table.name()) {
+            let Some(new) = record.after() else { continue };
+            // All records of a type that is replaced count as added, and may have another layout.
+            let Some(old) = record.before().or_else(|| with_key_of(new, table, old_table, &mut key)) else {
+                kept -= 1;
+                continue;
+            };
+            let is_same = if record.before().is_some() && !reader.has_structs {
+                old_values.clear();
+                new_values.clear();
+                reader.read(old, &mut old_values)?;
+                reader.read(new, &mut new_values)?;
+                old_values == new_values
+            } else {
+                is_same_json(older.values(old)?.get(), newer.values(new)?.get())
+            };
+            if !is_same {
+                changed.add(table, new, (old, new))?;
+            }
+        }
+        let is_allowed = match self.limit {
+            Limit::Records(most) => changed.count <= most,
+            Limit::Percent(most) => changed.count == 0 || changed.count as f64 * 100.0 <= most * kept as f64,
+        };
+        if is_allowed {
+            return Ok(None);
+        }
+        let example = |(old, new): &(_, _)| {
+            Ok(format!("{} to {}", older.line(*old)?, shown(newer.values(*new)?.get())))
+        };
+        let examples = changed.examples().map(example).collect::<Result<Vec<_>>>()?;
+        let found = format!("{:.1} %", changed.count as f64 * 100.0 / kept as f64);
+        let finding = Finding::new(format!("{field} changes in too many records"));
+        Ok(Some(
+            finding
+                .expected(format_args!("at most {} of {kept}", self.limit), found)
+                .records(changed.count, examples),
+        ))
+    }
+}
+
+/// Finds the record of `other` that has the key of a row of `table`. `key` is overwritten.
+fn with_key_of<'o>(row: Row<'_>, table: &Table, other: &'o Table, key: &mut Vec<u8>) -> Option<Row<'o>> {
+    key.clear();
+    table.keys().write_bytes(row.reader(), key).ok()?;
+    other.get_bytes(key)
+}
+
+fn is_same_json(older: &str, newer: &str) -> bool {
+    let read = serde_json::from_str::<Value>;
+    older == newer || matches!((read(older), read(newer)), (Ok(older), Ok(newer)) if is_same(&older, &newer))
+}
+
+/// Compares values across a change of their type: 5 equals 5.0 and "5", and an absent member equals null.
+fn is_same(older: &Value, newer: &Value) -> bool {
+    match (older, newer) {
+        (Value::Array(older), Value::Array(newer)) => {
+            older.len() == newer.len() && older.iter().zip(newer).all(|(older, newer)| is_same(older, newer))
+        }
+        (Value::Object(left), Value::Object(right)) => {
+            left.keys().chain(right.keys()).all(|name| is_same(&older[name], &newer[name]))
+        }
+        (Value::Number(older), Value::Number(newer)) if older.is_f64() != newer.is_f64() => {
+            older.as_f64() == newer.as_f64()
+        }
+        (Value::String(text), plain @ (Value::Number(_) | Value::Bool(_)))
+        | (plain @ (Value::Number(_) | Value::Bool(_)), Value::String(text)) => {
+            serde_json::from_str::<Value>(&text.to_lowercase())
+                .is_ok_and(|read| !read.is_string() && is_same(&read, plain))
+        }
+        _ => older == newer,
+    }
+}

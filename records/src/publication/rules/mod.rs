@@ -1,0 +1,63 @@
+//! Rules for the values of records.
+
+mod field_change;
+mod offenders;
+mod require;
+mod rule;
+mod unique;
+
+use hollowcast::producer::ProducerBuilder;
+use hollowcast::{Result, Schema};
+use serde::Deserialize;
+
+use super::OptionsError;
+pub use field_change::MaxFieldChange;
+pub use require::Require;
+use rule::Rule;
+pub use unique::Unique;
+
+/// Rules for the values of the new version; if one is broken, nothing is published.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+#[cfg_attr(feature = "clap", derive(clap::Args))]
+#[cfg_attr(feature = "clap", command(next_help_heading = "Checks before anything is published"))]
+#[non_exhaustive]
+pub struct Rules {
+    /// Refuse records for which this filter of `find` does not hold: `price>0`, `Item:name!=null`; can be repeated
+    ///
+    /// The filter must hold for every element of a list, so an empty list passes. Null breaks `price>0`, but not `price!=0`. With complete files, all
+    /// records are checked; with changes, only the added and changed ones. A rule without a type applies to each type that has the field.
+    #[cfg_attr(feature = "clap", arg(long, value_name = "[TYPE:]FILTER"))]
+    pub require: Vec<Require>,
+    /// Refuse a version in which a field changes in more records than this: `price=20%`, `Item:price=1000`; can be repeated
+    ///
+    /// Only records that both versions have count.
+    #[cfg_attr(feature = "clap", arg(long, value_name = "[TYPE:]FIELD=LIMIT"))]
+    pub max_field_change: Vec<MaxFieldChange>,
+    /// Refuse records with the same value in a field, or in all of several fields: `sku`, `Item:shop,sku`; can be repeated
+    ///
+    /// Null is no duplicate. All records are read, also for a change of a few.
+    #[cfg_attr(feature = "clap", arg(long, value_name = "[TYPE:]FIELD,..."))]
+    pub unique: Vec<Unique>,
+}
+
+impl Rules {
+    /// Adds the rules to `producer`.
+    #[must_use]
+    pub fn add_to(&self, producer: ProducerBuilder) -> ProducerBuilder {
+        let producer = self.require.iter().cloned().fold(producer, ProducerBuilder::validator);
+        let producer = self.max_field_change.iter().cloned().fold(producer, ProducerBuilder::validator);
+        self.unique.iter().cloned().fold(producer, ProducerBuilder::validator)
+    }
+
+    /// Refuses rules that do not fit `schema`. A validator does so too, but only after all records were read, and not for changes without an effect.
+    pub(super) fn refuse_misfits(&self, schema: &Schema) -> Result<()> {
+        refuse_misfits(&self.require, schema)?;
+        refuse_misfits(&self.max_field_change, schema)?;
+        refuse_misfits(&self.unique, schema)
+    }
+}
+
+fn refuse_misfits(rules: &[impl Rule], schema: &Schema) -> Result<()> {
+    Ok(rules.iter().try_for_each(|rule| rule.for_types(schema).map(drop)).map_err(OptionsError)?)
+}

@@ -1,0 +1,111 @@
+//! The rule that a filter holds for every record.
+
+use std::str::FromStr;
+
+use hollowcast::producer::{Candidate, CycleKind, Finding, Validator};
+use hollowcast::schema::RecordType;
+use hollowcast::state::{Row, Table};
+use hollowcast::{Result, Schema, State};
+use rayon::prelude::*;
+
+use super::offenders::{Excerpt, Offenders};
+use super::rule::{Rule, rule_as_text, split_type};
+use crate::filter::values::Requirement;
+use crate::filter::{Condition, FilterError};
+
+/// Refuses records for which a [`Condition`] does not hold: `price>0`, or `Item:price>0` for one type.
+///
+/// The condition must hold for every element of a list, so an empty list passes. Null is neither less nor greater than a value. A full cycle checks all
+/// records, and an incremental one only those that it adds or changes.
+///
+/// ```
+/// use hollowcast::{Producer, Schema, Store};
+/// use hollowcast_records::publication::{MaxFieldChange, Require, Unique};
+///
+/// let producer = Producer::builder(&Store::memory().dataset("items")?, Schema::default())
+///     .validator("price>0".parse::<Require>()?)
+///     .validator("price=20%".parse::<MaxFieldChange>()?)
+///     .validator("Item:sku".parse::<Unique>()?);
+/// # Ok::<(), hollowcast::Error>(())
+/// ```
+#[derive(Clone, Debug)]
+pub struct Require {
+    text: String,
+    type_name: Option<String>,
+    condition: Condition,
+}
+
+rule_as_text!(Require);
+
+impl FromStr for Require {
+    type Err = FilterError;
+
+    fn from_str(text: &str) -> Result<Self, FilterError> {
+        let (type_name, condition) = split_type(text);
+        Ok(Self { text: text.to_owned(), type_name, condition: condition.parse()? })
+    }
+}
+
+impl Rule for Require {
+    type Compiled = Requirement;
+
+    fn type_name(&self) -> Option<&str> {
+        self.type_name.as_deref()
+    }
+
+    fn compile(&self, schema: &Schema, record: &RecordType) -> Result<Requirement, FilterError> {
+        Requirement::new(schema, record, &self.condition)
+    }
+}
+
+impl Validator for Require {
+    fn name(&self) -> &'static str {
+        "require"
+    }
+
+    fn judge(&self, candidate: &Candidate<'_>) -> Vec<Finding> {
+        let after = candidate.after();
+        if candidate.kind() != CycleKind::Incremental {
+            return self.judge_unchanged(after);
+        }
+        self.findings(after, |table, requirement| {
+            let written = candidate.changes(table.name()).filter_map(|record| record.after());
+            self.finding(after, table, &search(table, written, requirement)?)
+        })
+    }
+
+    fn judge_unchanged(&self, newest: &State) -> Vec<Finding> {
+        self.findings(newest, |table, requirement| {
+            let parts: Vec<_> = table.parts().collect();
+            let found = parts.into_par_iter().map(|rows| search(table, rows, requirement));
+            self.finding(newest, table, &found.try_reduce(Offenders::new, |left, right| Ok(left.and(right)))?)
+        })
+    }
+}
+
+impl Require {
+    fn finding(&self, state: &State, table: &Table, found: &Offenders<Row<'_>>) -> Result<Option<Finding>> {
+        if found.count == 0 {
+            return Ok(None);
+        }
+        let excerpt = Excerpt::new(state.schema(), table, &[&self.condition.field])?;
+        let examples = found.examples().map(|row| excerpt.line(*row)).collect::<Result<Vec<_>>>()?;
+        Ok(Some(
+            Finding::new(format!("records break the rule {}", self.condition)).records(found.count, examples),
+        ))
+    }
+}
+
+fn search<'s>(
+    table: &Table,
+    rows: impl Iterator<Item = Row<'s>>,
+    requirement: &Requirement,
+) -> Result<Offenders<Row<'s>>> {
+    let mut found = Offenders::new();
+    for row in rows {
+        if !requirement.holds(row)? {
+            found.add(table, row, row)?;
+        }
+    }
+    Ok(found)
+}
