@@ -11,7 +11,7 @@ use hollowcast::state::Table;
 use hollowcast::{Dataset, Operator, State, Version};
 
 use crate::arguments::Common;
-use crate::describe::holds::report_reading_ahead;
+use crate::describe::report_reading_ahead;
 use crate::exit::{NotFound, Usage};
 use crate::progress::bars;
 

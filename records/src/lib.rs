@@ -5,6 +5,8 @@
 
 #![forbid(unsafe_code)]
 
+#[doc(hidden)]
+pub mod describe;
 pub mod export;
 mod field_lines;
 mod fields;

@@ -6,20 +6,15 @@ use anyhow::Result;
 use clap::Args;
 use hollowcast::Version;
 use hollowcast::log::LogEntry;
-use hollowcast::schema::{Schema, StructIndex};
-use hollowcast::state::{Row, State};
+use hollowcast::state::State;
 use hollowcast::tools::Difference;
-use hollowcast::tools::json::FieldComparison;
-use serde::Serialize;
-use serde_json::value::RawValue;
 use serde_json::{Map, Value, json};
 
 use crate::arguments::{Common, DatasetUrl};
+use crate::describe::differences::{Differences, RecordDifference, summary_text};
 use crate::exit::{self, NotFound};
 use crate::output::{counted, message, print, print_json};
 use crate::session::{Session, no_type};
-use hollowcast_records::sort_key;
-use hollowcast_records::{Field, RecordKey, record_json};
 
 /// Print the differences between two versions, sorted by key
 ///
@@ -117,48 +112,15 @@ pub(super) fn summary_json(differences: &[Difference<'_>]) -> Map<String, Value>
     types.collect()
 }
 
-/// Returns a line for each type, with its numbers of added, removed and changed records.
-pub(super) fn summary_text(differences: &[Difference<'_>]) -> String {
-    let lines = differences.iter().map(|difference| {
-        let (name, counts) = (difference.name, difference.counts());
-        format!("{name}: {} added, {} removed, {} changed\n", counts.added, counts.removed, counts.changed)
-    });
-    lines.collect()
-}
-
-/// The difference of a record.
-#[derive(Clone, Copy)]
-enum Change<'s> {
-    Added(Row<'s>),
-    Removed(Row<'s>),
-    Changed(Row<'s>, Row<'s>),
-}
-
-/// A line of JSON output.
-#[derive(Serialize)]
-struct Line<'l> {
-    #[serde(rename = "type")]
-    type_name: &'l str,
-    change: &'static str,
-    key: Value,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    record: Option<&'l RawValue>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    fields: Option<&'l [Field]>,
-}
-
 /// Prints the records in which two states differ.
 pub(super) struct DiffPrinter<'s> {
-    older: &'s State,
-    newer: &'s State,
-    comparison: FieldComparison,
+    differences: Differences<'s>,
     as_json: bool,
 }
 
 impl<'s> DiffPrinter<'s> {
     pub(super) fn new(older: &'s State, newer: &'s State, as_json: bool) -> Self {
-        let comparison = FieldComparison::new(older.schema(), newer.schema());
-        Self { older, newer, comparison, as_json }
+        Self { differences: Differences::new(older, newer), as_json }
     }
 
     /// Prints the first `limit` changed records, or all of them.
@@ -166,10 +128,10 @@ impl<'s> DiffPrinter<'s> {
         let mut left = limit.unwrap_or(usize::MAX);
         let mut omitted = 0;
         for difference in differences {
-            let changes = self.by_key(difference)?;
+            let changes = self.differences.by_key(difference)?;
             let printed = changes.len().min(left);
             for change in &changes[..printed] {
-                self.print(difference.name, change)?;
+                self.print(&self.differences.describe(difference.name, *change)?)?;
             }
             left -= printed;
             omitted += changes.len() - printed;
@@ -180,69 +142,17 @@ impl<'s> DiffPrinter<'s> {
         Ok(())
     }
 
-    /// Returns the changes sorted by key.
-    fn by_key<'d>(&self, difference: &Difference<'d>) -> Result<Vec<Change<'d>>> {
-        let added = difference.added.iter().map(|row| Change::Added(*row));
-        let removed = difference.removed.iter().map(|row| Change::Removed(*row));
-        let changed = difference.changed.iter().map(|(older, newer)| Change::Changed(*older, *newer));
-        let all = added.chain(removed).chain(changed);
-        let mut keyed = all
-            .map(|change| Ok((self.sort_key(difference.name, change)?, change)))
-            .collect::<Result<Vec<_>>>()?;
-        keyed.sort_by(|(left, _), (right, _)| left.cmp(right));
-        Ok(keyed.into_iter().map(|(_, change)| change).collect())
-    }
-
-    fn sort_key(&self, name: &str, change: Change<'_>) -> Result<Vec<u8>> {
-        let (state, row) = match change {
-            Change::Added(row) | Change::Changed(_, row) => (self.newer, row),
-            Change::Removed(row) => (self.older, row),
-        };
-        Ok(sort_key(state.table(name).expect("a row belongs to a table of its state"), row)?)
-    }
-
-    fn print(&self, name: &str, change: &Change<'_>) -> Result<()> {
-        let (older, newer) = (&**self.older.schema(), &**self.newer.schema());
-        let (what, sign, schema, record) = match *change {
-            Change::Added(row) => {
-                ("added", '+', newer, record_json(newer, self.comparison.newer(), name, row)?)
-            }
-            Change::Removed(row) => {
-                ("removed", '-', older, record_json(older, self.comparison.older(), name, row)?)
-            }
-            Change::Changed(_, row) => {
-                ("changed", '~', newer, record_json(newer, self.comparison.newer(), name, row)?)
-            }
-        };
-        let key = RecordKey::of(schema, name, &record);
-        let fields = match *change {
-            Change::Changed(before, after) => Some(self.fields(name, before, after)?),
-            _ => None,
-        };
+    fn print(&self, record: &RecordDifference<'_>) -> Result<()> {
         if self.as_json {
-            let record = fields.is_none().then_some(&*record);
-            return print_json(&Line {
-                type_name: name,
-                change: what,
-                key: key.json(),
-                record,
-                fields: fields.as_deref(),
-            });
+            return print_json(record);
         }
-        let mut text = format!("{sign} {name} {}\n", key.shown());
-        fields.iter().flatten().for_each(|field| text += &field.lines());
+        let sign = match record.change {
+            "added" => '+',
+            "removed" => '-',
+            _ => '~',
+        };
+        let mut text = format!("{sign} {} {}\n", record.type_name, record.key.shown());
+        record.fields.iter().flatten().for_each(|field| text += &field.lines());
         print(text.as_bytes())
     }
-
-    fn fields(&self, name: &str, before: Row<'_>, after: Row<'_>) -> Result<Vec<Field>> {
-        let before = (structure_of(self.older.schema(), name), before.reader());
-        let after = (structure_of(self.newer.schema(), name), after.reader());
-        let found = self.comparison.differences(before, after).map_err(hollowcast::Error::from)?;
-        Ok(found.into_iter().map(Field::new).collect())
-    }
-}
-
-fn structure_of(schema: &Schema, name: &str) -> StructIndex {
-    let index = schema.find_type(name).expect("a difference has a type of both schemas");
-    schema.record_type(index).structure
 }

@@ -7,7 +7,6 @@ pub mod demo;
 pub mod diff;
 pub mod edit;
 pub mod export;
-mod fed;
 pub mod find;
 pub mod fleet;
 pub mod get;

@@ -12,8 +12,9 @@ use serde_json::json;
 use super::rollout::StagingArgs;
 use crate::arguments::{Common, DatasetUrl};
 use crate::bus;
-use crate::describe::holds::{DEFAULT_RING, author_of, held_text};
-use crate::describe::rollouts::{advise, holding_rollout, rollout_json, situation};
+use crate::describe::holds::{DEFAULT_RING, author_of};
+use crate::describe::rollouts::{holding_rollout, rollout_json, situation};
+use crate::describe::{advise, notes};
 use crate::exit;
 use crate::output::{message, print, print_json};
 use crate::session::operator;
@@ -114,9 +115,7 @@ fn report(
     common: &Common,
     text: impl Fn(&Target, bool) -> String,
 ) -> Result<u8> {
-    for other in decided.entry.targets.iter().filter(|other| other.ring != ring && other.is_pinned()) {
-        other.hold.iter().for_each(|hold| message(held_text(other, hold)));
-    }
+    notes::of_other_pins(&decided.entry, ring).into_iter().for_each(message);
     let target = decided.entry.target(ring);
     if common.json {
         print_json(&json!({

@@ -1,21 +1,18 @@
 //! `rollback` publishes the content of an older version again.
 
-use std::sync::Arc;
+use std::future::pending;
 use std::time::Instant;
 
 use anyhow::Result;
 use clap::Args;
-use hollowcast::announce::Bus;
-use hollowcast::log::LogEntry;
-use hollowcast::producer::{CycleOptions, CycleOutcome, Producer};
+use hollowcast::Version;
+use hollowcast::producer::{CycleOptions, Producer};
 use hollowcast::schema::Schema;
-use hollowcast::{Dataset, Version};
+use hollowcast_records::publication;
 
-use super::fed;
 use super::publish::{report, with_holder};
 use crate::arguments::{Common, DatasetUrl, TakeoverArgs};
 use crate::bus;
-use crate::describe::holds::DEFAULT_RING;
 use crate::exit;
 use crate::output::message;
 use crate::progress::bars;
@@ -52,49 +49,25 @@ impl Rollback {
     pub async fn run(&self, common: &Common) -> Result<u8> {
         let started = Instant::now();
         let (dataset, bus) = (self.dataset.open(common)?, bus::open(common)?);
-        fed::refuse_rollback(&dataset, self.version).await?;
-        let mut operator = operator(&dataset).bus(&bus);
-        // The reason identifies the pin of this command, also after an interrupted run.
-        let why = format!("rollback to version {}", self.version);
-        let pinned = operator.pin_unless_held(DEFAULT_RING, Version(self.version), &why).await?;
-        let is_own_pin = is_held_for(&pinned.entry, &why);
-        let published = async {
-            let outcome = self.publish(common, &dataset, &bus).await?;
-            Ok::<_, anyhow::Error>((outcome, operator.unpin_if_held(DEFAULT_RING, &why).await?))
-        };
-        let (outcome, released) = published.await.inspect_err(|_| {
-            if is_own_pin {
-                message(format_args!(
-                    "consumers are pinned at version {} now: correct the error below and run the command again, or release them with `hollowcast unpin`",
-                    self.version
-                ));
-            }
-        })?;
-        bus::warn_if_missing(common, &dataset);
-        report(&outcome, &released.entry, started.elapsed(), common.json)?;
-        Ok(exit::DONE)
-    }
-
-    async fn publish(&self, common: &Common, dataset: &Dataset, bus: &Arc<dyn Bus>) -> Result<CycleOutcome> {
-        let producer = Producer::builder(dataset, Schema::default())
+        let producer = Producer::builder(&dataset, Schema::default())
             .memory(memory(common))
-            .bus(bus)
+            .bus(&bus)
             .takeover(self.takeover.policy())
             .break_if_unreadable(self.accept_break)
             .progress(bars());
-        let (message, accept_break) = (self.message.clone(), self.accept_break);
-        let options = CycleOptions { message, accept_break, ..CycleOptions::default() };
-        let mut producer = match producer.start().await {
-            Ok(producer) => producer,
-            Err(error) => return Err(with_holder(error, dataset).await),
+        let options = CycleOptions {
+            message: self.message.clone(),
+            accept_break: self.accept_break,
+            ..CycleOptions::default()
         };
-        let outcome = producer.rollback_with(Version(self.version), options).await;
-        producer.stop().await;
-        Ok(outcome?)
+        let rollback = publication::Rollback::new(&dataset, operator(&dataset).bus(&bus), producer);
+        let receipt =
+            match rollback.run(Version(self.version), options, pending(), |text| message(text)).await {
+                Ok(receipt) => receipt,
+                Err(error) => return Err(with_holder(error, &dataset).await),
+            };
+        bus::warn_if_missing(common, &dataset);
+        report(&receipt.outcome, &receipt.after, started.elapsed(), common.json)?;
+        Ok(exit::DONE)
     }
-}
-
-/// Whether consumers are held for the reason `why`.
-fn is_held_for(entry: &LogEntry, why: &str) -> bool {
-    entry.target(DEFAULT_RING).hold.as_ref().is_some_and(|hold| hold.why == why)
 }

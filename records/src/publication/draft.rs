@@ -21,7 +21,7 @@ pub struct Draft {
     pub(super) progress: Arc<dyn Progress>,
 }
 
-/// The result of [`Draft::publish`].
+/// The result of [`Draft::publish`] or of a [`Rollback`](super::Rollback).
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Receipt {

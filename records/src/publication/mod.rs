@@ -8,6 +8,7 @@
 
 mod checks;
 mod column;
+mod deletes;
 mod draft;
 mod edit;
 mod error;
@@ -17,6 +18,7 @@ mod known;
 mod publisher;
 mod records;
 mod removal;
+mod rollback;
 mod rules;
 mod schema;
 mod summary;
@@ -43,6 +45,7 @@ pub use error::OptionsError;
 pub use fed::{mark_fed, refuse_fed};
 pub use publisher::Publisher;
 pub use records::Records;
+pub use rollback::Rollback;
 pub use rules::{MaxFieldChange, Require, Rules, Unique};
 pub use typed::{Typed, TypedKey, TypedPath};
 

@@ -7,6 +7,7 @@ use hollowcast::producer::{ProducerBuilder, Standby, TakeoverPolicy};
 use hollowcast::progress::Progress;
 use hollowcast::{Error, Result, State};
 
+use super::summary::describes_schema;
 use super::{Checks, Content, Draft, Input, InputOptions, Records, Rules, refuse_fed};
 
 /// Publishes files with the same steps and checks in every program.
@@ -37,6 +38,7 @@ pub struct Publisher {
     takeover: TakeoverPolicy,
     progress: Arc<dyn Progress>,
     notice: Box<dyn Fn(&str) + Send + Sync>,
+    tells_schema: bool,
     wording: Wording,
     fed_advice: &'static str,
 }
@@ -52,6 +54,7 @@ impl Publisher {
             takeover: TakeoverPolicy::default(),
             progress: Arc::new(()),
             notice: Box::new(|_| ()),
+            tells_schema: true,
             wording: command_line,
             fed_advice: "change the records there",
         }
@@ -85,6 +88,12 @@ impl Publisher {
     #[must_use]
     pub fn notices(self, notice: impl Fn(&str) + Send + Sync + 'static) -> Self {
         Self { notice: Box::new(notice), ..self }
+    }
+
+    /// Passes the same messages as [`Publisher::notices`] to `warn`, except for the description of an inferred schema, which is no cause for concern.
+    #[must_use]
+    pub fn warnings(self, warn: impl Fn(&str) + Send + Sync + 'static) -> Self {
+        Self { tells_schema: false, ..self.notices(warn) }
     }
 
     /// Sets the wording of advice in notices and in stored refusals. Default: [`command_line`]. Errors get theirs from [`Error::worded`].
@@ -157,7 +166,11 @@ impl Publisher {
     /// As [`Input::prepare`], and an [`OptionsError`](super::OptionsError) if a rule does not fit the schema.
     pub fn prepare(&self, input: Input, newest: Option<&State>) -> Result<Records> {
         let stored = newest.map(|newest| &**newest.schema());
-        let tell = |notice: Message| (self.notice)(&notice.worded(self.wording).to_string());
+        let tell = |notice: Message| {
+            if self.tells_schema || !describes_schema(&notice) {
+                (self.notice)(&notice.worded(self.wording).to_string());
+            }
+        };
         let records = input.prepare_with_advice(&self.options, stored, &*self.progress, &tell)?;
         self.rules.refuse_misfits(records.schema())?;
         for absent in newest.iter().flat_map(|newest| records.absent_keys(newest)) {

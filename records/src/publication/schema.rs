@@ -12,7 +12,7 @@ use hollowcast::{Error, ErrorKind, Result};
 
 use super::error::Mismatch;
 use super::key_advice::key_advice;
-use super::summary::summary;
+use super::summary::{INFERRED, summary};
 use super::types::TypeInput;
 use super::{ColumnType, Content, InputOptions, OptionsError, reading};
 use crate::ingest::{Format, InputError, joined, observe_each};
@@ -122,7 +122,7 @@ impl SchemaSearch<'_> {
         let nothing = || OptionsError("the dataset has no version to delete from".to_owned());
         let schema = schema.ok_or_else(nothing)?;
         for index in new_types.iter().filter_map(|name| schema.find_type(name)) {
-            self.tell(format!("inferred schema: {}", summary(&schema, index)));
+            self.tell(format!("{INFERRED}{}", summary(&schema, index)));
         }
         if !new_types.is_empty() {
             self.tell(Advice::ShowSchema);

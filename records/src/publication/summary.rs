@@ -1,9 +1,18 @@
 //! A short description of an inferred schema.
 
+use hollowcast::advice::{Advice, Message};
 use hollowcast::schema::{Field, FieldKind, Schema, Type, TypeIndex};
 
 /// Number of fields in a description.
 const MAX_FIELDS: usize = 12;
+
+/// Begins the notice with a [`summary`].
+pub(super) const INFERRED: &str = "inferred schema: ";
+
+/// Whether a notice only describes an inferred schema.
+pub(super) fn describes_schema(notice: &Message) -> bool {
+    notice.to_string().starts_with(INFERRED) || notice.advice().eq([&Advice::ShowSchema])
+}
 
 /// Describes a record type in one line: `Airport (key icao): icao Text, elevation Int64?`. A question mark stands for an optional value.
 pub(super) fn summary(schema: &Schema, index: TypeIndex) -> String {

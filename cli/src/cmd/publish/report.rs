@@ -5,13 +5,14 @@ use std::time::Duration;
 use anyhow::Result;
 use hollowcast::log::LogEntry;
 use hollowcast::producer::{CycleOutcome, DryRun};
-use hollowcast::rollout::Staging;
 use hollowcast::tools::Difference;
 use serde_json::json;
 
-use crate::cmd::diff::{summary_json, summary_text};
-use crate::describe::holds::{DEFAULT_RING, held_elsewhere_json, report_held_elsewhere};
-use crate::describe::rollouts::{holding_rollout, next_plan, rollout_json};
+use crate::cmd::diff::summary_json;
+use crate::describe::differences::summary_text;
+use crate::describe::holds::held_elsewhere_json;
+use crate::describe::notes;
+use crate::describe::rollouts::{holding_rollout, rollout_json};
 use crate::exit;
 use crate::output::{bytes, message, print, print_json};
 
@@ -22,7 +23,7 @@ pub(in crate::cmd) fn report(
     elapsed: Duration,
     as_json: bool,
 ) -> Result<()> {
-    report_held_elsewhere(entry);
+    notes::of_holds(entry).into_iter().for_each(message);
     match (outcome, as_json) {
         (CycleOutcome::Unchanged(version), false) => {
             print(format!("unchanged, version {version}\n").as_bytes())
@@ -76,41 +77,6 @@ pub(in crate::cmd) fn report(
             }))
         }
     }
-}
-
-/// Warns if a change of some records was built on a version that was taken back.
-pub(super) fn report_inherited(before: &LogEntry, after: &LogEntry) {
-    if let Some(failed) =
-        holding_rollout(before).filter(|rollout| !rollout.is_active() && before.latest != after.latest)
-    {
-        let (new, bad, good) = (after.latest_version(), failed.version.version, failed.before.version);
-        message(format_args!(
-            "warning: version {new} builds on version {bad}, which was taken back; check it with `hollowcast diff URL {good} {new}`, \
-             or return with `hollowcast rollback URL {good}`"
-        ));
-    }
-}
-
-/// Tells why --plan or --now had no effect on a cycle, if so.
-pub(super) fn report_unused(staging: &Staging, before: &LogEntry, after: &LogEntry) {
-    let is_held = after.target(DEFAULT_RING).hold.is_some();
-    message(match (staging, after.active_rollout()) {
-        (Staging::Now, _) if is_held => {
-            "--now has no effect: release the consumers with `hollowcast unpin --now`"
-        }
-        (Staging::Now | Staging::ByPolicy, _) => return,
-        _ if before.latest == after.latest => "--plan has no effect without a new version",
-        _ if before.latest.is_none() => {
-            "--plan has no effect: the first version goes to all consumers at once"
-        }
-        (Staging::Plan(plan), Some(rollout))
-            if Some(rollout.version) == after.latest || next_plan(after, rollout) == plan =>
-        {
-            return;
-        }
-        _ if is_held => "--plan has no effect on a version that has to wait",
-        _ => return,
-    });
 }
 
 /// Prints the result of a dry run. Returns the exit status that the publication would have.

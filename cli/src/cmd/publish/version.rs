@@ -7,13 +7,12 @@ use clap::Args;
 use hollowcast::log::{EntryKind, LogError, last_entries};
 use hollowcast::producer::{CycleOptions, Producer, ProducerBuilder};
 use hollowcast::{Dataset, Schema};
-use hollowcast_records::publication::{Checks, Content, Draft, InputOptions, Publisher, Receipt, Rules};
+use hollowcast_records::publication::{Checks, Draft, InputOptions, Publisher, Rules};
 
-use super::report::{report, report_dry_run, report_inherited, report_unused};
+use super::report::{report, report_dry_run};
 use crate::arguments::{Common, TakeoverArgs};
-use crate::cmd::fed;
 use crate::cmd::rollout::StagingArgs;
-use crate::describe::rollouts::advise;
+use crate::describe::notes;
 use crate::output::message;
 use crate::progress::bars;
 use crate::session::memory;
@@ -21,6 +20,10 @@ use crate::{bus, exit};
 
 /// The number of log entries that are searched for the name of a live producer.
 const SEARCHED_ENTRIES: usize = 32;
+
+/// What to do instead of changing records that `hollowcast-kv feed` publishes.
+const FED_ADVICE: &str =
+    "change the records there, with `hollowcast-kv set`, `delete` or `load`; --take-over ends the feeding";
 
 /// Options of the new version.
 #[derive(Args, Debug)]
@@ -67,7 +70,7 @@ impl VersionArgs {
             .takeover(self.takeover.policy())
             .progress(bars())
             .notices(|text| message(text))
-            .fed_advice(fed::CHANGE_ADVICE)
+            .fed_advice(FED_ADVICE)
     }
 
     pub(in crate::cmd) fn cycle_options(&self) -> Result<CycleOptions> {
@@ -93,16 +96,12 @@ impl VersionArgs {
             return report_dry_run(&draft.dry_run(options).await?, common.json);
         }
         let (content, staging) = (draft.records.content(), options.staging.clone());
-        let Receipt { outcome, before, after, .. } = match Box::pin(draft.publish(options)).await {
+        let receipt = match Box::pin(draft.publish(options)).await {
             Ok(receipt) => receipt,
             Err(error) => return Err(with_holder(error, &dataset).await),
         };
-        report(&outcome, &after, started.elapsed(), common.json)?;
-        advise(&before, &after);
-        if content != Content::Complete {
-            report_inherited(&before, &after);
-        }
-        report_unused(&staging, &before, &after);
+        report(&receipt.outcome, &receipt.after, started.elapsed(), common.json)?;
+        notes::of_publication(&receipt, content, &staging).into_iter().for_each(message);
         Ok(exit::DONE)
     }
 }

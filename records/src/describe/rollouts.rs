@@ -6,16 +6,15 @@ use serde_json::{Value, json};
 
 use super::authors::author_text;
 use super::holds::{DEFAULT_RING, held_text};
-use crate::output::message;
 
 /// Returns the rollout if it holds the consumers: it is running, halted, or taken back and not yet replaced.
-pub(crate) fn holding_rollout(entry: &LogEntry) -> Option<&Rollout> {
+pub fn holding_rollout(entry: &LogEntry) -> Option<&Rollout> {
     let hold = entry.target(DEFAULT_RING).hold.as_ref()?;
     entry.rollout.as_ref().filter(|_| hold.reason.is_of_rollout())
 }
 
 /// Says in one line which consumers get which version.
-pub(crate) fn situation(entry: &LogEntry) -> String {
+pub fn situation(entry: &LogEntry) -> String {
     let Some(rollout) = holding_rollout(entry) else {
         let everyone = entry.target(DEFAULT_RING);
         return match &everyone.hold {
@@ -39,7 +38,7 @@ pub(crate) fn situation(entry: &LogEntry) -> String {
 }
 
 /// Says what follows the rollout, and what it needs from people.
-pub(crate) fn outlook(entry: &LogEntry) -> Vec<String> {
+pub fn outlook(entry: &LogEntry) -> Vec<String> {
     let Some(rollout) = holding_rollout(entry) else { return Vec::new() };
     if !rollout.is_active() {
         return after_taking_back(entry, rollout);
@@ -82,33 +81,22 @@ fn after_taking_back(entry: &LogEntry, rollout: &Rollout) -> Vec<String> {
 }
 
 /// Returns the plan of the version that waits behind `rollout`.
-pub(crate) fn next_plan<'e>(entry: &'e LogEntry, rollout: &'e Rollout) -> &'e Plan {
+pub fn next_plan<'e>(entry: &'e LogEntry, rollout: &'e Rollout) -> &'e Plan {
     entry.policy.as_ref().unwrap_or(&rollout.plan)
 }
 
-/// Prints to standard error what follows from a command that has changed the log.
-pub(crate) fn advise(before: &LogEntry, after: &LogEntry) {
-    outlook(after).into_iter().for_each(message);
-    if let Some(begun) = after.active_rollout().filter(|rollout| rollout.number > before.sequence) {
-        let plan = plan_text(&begun.plan);
-        message(format_args!(
-            "the plan {plan} advances only while `hollowcast rollout run` or `produce` runs"
-        ));
-    }
-}
-
-pub(crate) fn plan_text(plan: &Plan) -> String {
+pub fn plan_text(plan: &Plan) -> String {
     match plan.checks() {
         [] => format!("{plan} (no checks)"),
         checks => format!("{plan} (checks: {})", checks.join(", ")),
     }
 }
 
-pub(crate) fn plan_json(plan: &Plan) -> Value {
+pub fn plan_json(plan: &Plan) -> Value {
     json!({"plan": plan.to_string(), "checks": plan.checks()})
 }
 
-pub(crate) fn rollout_json(rollout: &Rollout) -> Value {
+pub fn rollout_json(rollout: &Rollout) -> Value {
     json!({
         "number": rollout.number.0,
         "state": rollout.state.to_string(),

@@ -1,16 +1,14 @@
 //! Text and JSON for consumers that are held at a version.
 
 use super::authors::author_text;
-use super::rollouts::{holding_rollout, situation};
-use crate::output::message;
 use hollowcast::log::{Hold, HoldReason, LogEntry, Target};
 use serde_json::{Value, json};
 
 /// The ring of all consumers that follow no other one.
-pub(crate) const DEFAULT_RING: &str = "";
+pub const DEFAULT_RING: &str = "";
 
 /// Returns the name of a reason.
-pub(crate) fn reason_name(reason: HoldReason) -> &'static str {
+pub fn reason_name(reason: HoldReason) -> &'static str {
     match reason {
         HoldReason::Pinned => "pinned",
         HoldReason::HeldBack => "held back",
@@ -21,23 +19,23 @@ pub(crate) fn reason_name(reason: HoldReason) -> &'static str {
 }
 
 /// Describes the author of a hold and the reason.
-pub(crate) fn author_of(hold: &Hold) -> String {
+pub fn author_of(hold: &Hold) -> String {
     author_text(&hold.by, &hold.why)
 }
 
 /// Returns a hold as JSON.
-pub(crate) fn hold_json(hold: &Hold) -> Value {
+pub fn hold_json(hold: &Hold) -> Value {
     json!({"reason": reason_name(hold.reason), "by": hold.by, "why": hold.why})
 }
 
 /// Lists the rings that are held at another version than the newest.
-pub(crate) fn held_elsewhere(entry: &LogEntry) -> impl Iterator<Item = (&Target, &Hold)> {
+pub fn held_elsewhere(entry: &LogEntry) -> impl Iterator<Item = (&Target, &Hold)> {
     let elsewhere = entry.targets.iter().filter(|target| target.version() != entry.latest_version());
     elsewhere.filter_map(|target| Some((target, target.hold.as_ref()?)))
 }
 
 /// Lists the same rings as JSON.
-pub(crate) fn held_elsewhere_json(entry: &LogEntry) -> Vec<Value> {
+pub fn held_elsewhere_json(entry: &LogEntry) -> Vec<Value> {
     let held = held_elsewhere(entry).map(|(target, hold)| {
         let mut json = hold_json(hold);
         json["ring"] = target.ring.as_str().into();
@@ -48,35 +46,16 @@ pub(crate) fn held_elsewhere_json(entry: &LogEntry) -> Vec<Value> {
 }
 
 /// Lists all rings as JSON.
-pub(crate) fn rings_json(entry: &LogEntry) -> Vec<Value> {
+pub fn rings_json(entry: &LogEntry) -> Vec<Value> {
     let ring = |target: &Target| json!({"ring": target.ring, "version": target.version().0, "hold": target.hold.as_ref().map(hold_json)});
     entry.targets.iter().map(ring).collect()
 }
 
 /// Describes a ring that a person holds.
-pub(crate) fn held_text(target: &Target, hold: &Hold) -> String {
+pub fn held_text(target: &Target, hold: &Hold) -> String {
     let who = match target.ring.as_str() {
         DEFAULT_RING => "consumers stay".to_owned(),
         ring => format!("ring {ring} stays"),
     };
     format!("{who} at version {}, {} {}", target.version(), reason_name(hold.reason), author_of(hold))
-}
-
-/// Prints the rollout, and the rings that people hold at another version than the newest, to standard error.
-pub(crate) fn report_held_elsewhere(entry: &LogEntry) {
-    if holding_rollout(entry).is_some() {
-        message(situation(entry));
-    }
-    for (target, hold) in held_elsewhere(entry).filter(|(_, hold)| !hold.reason.is_of_rollout()) {
-        message(held_text(target, hold));
-    }
-}
-
-/// Tells a reader of the newest version if consumers have another one.
-pub(crate) fn report_reading_ahead(entry: &LogEntry) {
-    report_held_elsewhere(entry);
-    if let Some((target, _)) = held_elsewhere(entry).find(|(target, _)| !target.version().is_none()) {
-        let (newest, held) = (entry.latest_version(), target.version());
-        message(format_args!("reading version {newest}, the newest; pass --version {held} to read theirs"));
-    }
 }

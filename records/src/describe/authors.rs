@@ -4,13 +4,13 @@ use hollowcast::format::Manifest;
 use serde_json::{Map, Value, json};
 
 /// Describes an author and the reason: `by ada@jobs-2: wrong prices`. An older release may have named no author.
-pub(crate) fn author_text(by: &str, why: &str) -> String {
+pub fn author_text(by: &str, why: &str) -> String {
     let by = if by.is_empty() { String::new() } else { format!("by {by}") };
     if why.is_empty() { by } else { format!("{by}: {why}") }
 }
 
 /// Sums the changes of all types: `+1 -3 ~2` for 1 added, 3 removed and 2 changed records. `-` if an older release published the version.
-pub(crate) fn changes_text(manifest: &Manifest) -> String {
+pub fn changes_text(manifest: &Manifest) -> String {
     let Some(changes) = manifest.types.iter().map(|summary| summary.changes).collect::<Option<Vec<_>>>()
     else {
         return "-".to_owned();
@@ -25,7 +25,7 @@ pub(crate) fn changes_text(manifest: &Manifest) -> String {
 }
 
 /// Returns the changes of each type. `null` if an older release published the version.
-pub(crate) fn changes_json(manifest: &Manifest) -> Value {
+pub fn changes_json(manifest: &Manifest) -> Value {
     let changes = manifest.types.iter().map(|summary| {
         let counts = summary.changes?;
         let counts = json!({"added": counts.added, "removed": counts.removed, "changed": counts.changed});

@@ -1,0 +1,102 @@
+//! The records in which two versions differ, with their changed fields.
+
+use hollowcast::schema::{Schema, StructIndex};
+use hollowcast::state::Row;
+use hollowcast::tools::json::FieldComparison;
+use hollowcast::tools::{Difference, RecordPair};
+use hollowcast::{Result, State};
+use serde::{Serialize, Serializer};
+use serde_json::value::RawValue;
+
+use crate::{Field, RecordKey, record_json, sort_key};
+
+/// Describes the differences between two states.
+pub struct Differences<'s> {
+    older: &'s State,
+    newer: &'s State,
+    comparison: FieldComparison,
+}
+
+/// The difference of a record. Its JSON is a line of `hollowcast diff`.
+#[derive(Serialize)]
+pub struct RecordDifference<'d> {
+    #[serde(rename = "type")]
+    pub type_name: &'d str,
+    /// `added`, `removed` or `changed`.
+    pub change: &'static str,
+    #[serde(serialize_with = "key_json")]
+    pub key: RecordKey,
+    /// The record, if it was added or removed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub record: Option<Box<RawValue>>,
+    /// The fields that differ, if the record has changed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub fields: Option<Vec<Field>>,
+}
+
+/// Returns a line for each type, with its numbers of added, removed and changed records.
+pub fn summary_text(differences: &[Difference<'_>]) -> String {
+    let lines = differences.iter().map(|difference| {
+        let (name, counts) = (difference.name, difference.counts());
+        format!("{name}: {} added, {} removed, {} changed\n", counts.added, counts.removed, counts.changed)
+    });
+    lines.collect()
+}
+
+fn key_json<S: Serializer>(key: &RecordKey, serializer: S) -> Result<S::Ok, S::Error> {
+    key.json().serialize(serializer)
+}
+
+impl<'s> Differences<'s> {
+    #[must_use]
+    pub fn new(older: &'s State, newer: &'s State) -> Self {
+        Self { older, newer, comparison: FieldComparison::new(older.schema(), newer.schema()) }
+    }
+
+    /// Returns the records of a type that differ, sorted by key.
+    pub fn by_key<'d>(&self, difference: &Difference<'d>) -> Result<Vec<RecordPair<'d>>> {
+        let added = difference.added.iter().map(|row| RecordPair::Added(*row));
+        let removed = difference.removed.iter().map(|row| RecordPair::Removed(*row));
+        let changed = difference.changed.iter().map(|(older, newer)| RecordPair::Changed(*older, *newer));
+        let all = added.chain(removed).chain(changed);
+        let mut keyed =
+            all.map(|pair| Ok((self.sort_key(difference.name, pair)?, pair))).collect::<Result<Vec<_>>>()?;
+        keyed.sort_by(|(left, _), (right, _)| left.cmp(right));
+        Ok(keyed.into_iter().map(|(_, pair)| pair).collect())
+    }
+
+    /// Describes a record of the type called `name`.
+    pub fn describe<'d>(&self, name: &'d str, pair: RecordPair<'_>) -> Result<RecordDifference<'d>> {
+        let (change, state, printer, row) = match pair {
+            RecordPair::Added(row) => ("added", self.newer, self.comparison.newer(), row),
+            RecordPair::Removed(row) => ("removed", self.older, self.comparison.older(), row),
+            RecordPair::Changed(_, row) => ("changed", self.newer, self.comparison.newer(), row),
+        };
+        let record = record_json(state.schema(), printer, name, row)?;
+        let key = RecordKey::of(state.schema(), name, &record);
+        let (record, fields) = match pair {
+            RecordPair::Changed(before, after) => (None, Some(self.fields(name, before, after)?)),
+            _ => (Some(record), None),
+        };
+        Ok(RecordDifference { type_name: name, change, key, record, fields })
+    }
+
+    fn sort_key(&self, name: &str, pair: RecordPair<'_>) -> Result<Vec<u8>> {
+        let (state, row) = match pair {
+            RecordPair::Added(row) | RecordPair::Changed(_, row) => (self.newer, row),
+            RecordPair::Removed(row) => (self.older, row),
+        };
+        sort_key(state.table(name).expect("a row belongs to a table of its state"), row)
+    }
+
+    fn fields(&self, name: &str, before: Row<'_>, after: Row<'_>) -> Result<Vec<Field>> {
+        let before = (structure_of(self.older.schema(), name), before.reader());
+        let after = (structure_of(self.newer.schema(), name), after.reader());
+        Ok(self.comparison.differences(before, after)?.into_iter().map(Field::new).collect())
+    }
+}
+
+fn structure_of(schema: &Schema, name: &str) -> StructIndex {
+    let index = schema.find_type(name).expect("a difference has a type of both schemas");
+    schema.record_type(index).structure
+}

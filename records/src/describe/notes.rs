@@ -1,0 +1,76 @@
+//! What people must know after they have changed the log. The command line prints these notes, and Python turns them into warnings.
+
+use hollowcast::advice::{Message, Term};
+use hollowcast::log::LogEntry;
+use hollowcast::rollout::Staging;
+
+use super::holds::{DEFAULT_RING, held_elsewhere, held_text};
+use super::rollouts::{holding_rollout, next_plan, outlook, plan_text, situation};
+use crate::publication::{Content, Receipt};
+
+/// Describes the rollout, and the rings that people hold at another version than the newest.
+#[must_use]
+pub fn of_holds(entry: &LogEntry) -> Vec<String> {
+    let by_people = held_elsewhere(entry).filter(|(_, hold)| !hold.reason.is_of_rollout());
+    let rollout = holding_rollout(entry).map(|_| situation(entry));
+    rollout.into_iter().chain(by_people.map(|(target, hold)| held_text(target, hold))).collect()
+}
+
+/// Describes the pins of all rings but one.
+#[must_use]
+pub fn of_other_pins(entry: &LogEntry, ring: &str) -> Vec<String> {
+    let pinned = entry.targets.iter().filter(|other| other.ring != ring && other.is_pinned());
+    pinned.filter_map(|other| Some(held_text(other, other.hold.as_ref()?))).collect()
+}
+
+/// Says what follows for a rollout from a change of the log.
+#[must_use]
+pub fn of_rollout(before: &LogEntry, after: &LogEntry) -> Vec<String> {
+    let mut notes = outlook(after);
+    if let Some(begun) = after.active_rollout().filter(|rollout| rollout.number > before.sequence) {
+        let plan = plan_text(&begun.plan);
+        notes.push(format!("the plan {plan} advances only while `hollowcast rollout run` or `produce` runs"));
+    }
+    notes
+}
+
+/// Returns the notes that follow the result of a publication. Those [of holds](of_holds) precede it.
+#[must_use]
+pub fn of_publication(receipt: &Receipt, content: Content, staging: &Staging) -> Vec<Message> {
+    let Receipt { before, after, .. } = receipt;
+    let inherited = inherited(before, after).filter(|_| content != Content::Complete);
+    let notes = of_rollout(before, after).into_iter().chain(inherited).map(Message::new);
+    notes.chain(unused(staging, before, after)).collect()
+}
+
+/// Warns if a change of some records was built on a version that was taken back.
+fn inherited(before: &LogEntry, after: &LogEntry) -> Option<String> {
+    let failed =
+        holding_rollout(before).filter(|rollout| !rollout.is_active() && before.latest != after.latest)?;
+    let (new, bad, good) = (after.latest_version(), failed.version.version, failed.before.version);
+    Some(format!(
+        "warning: version {new} builds on version {bad}, which was taken back; check it with `hollowcast diff URL {good} {new}`, \
+         or return with `hollowcast rollback URL {good}`"
+    ))
+}
+
+/// Tells why the staging had no effect on a cycle, if so.
+fn unused(staging: &Staging, before: &LogEntry, after: &LogEntry) -> Option<Message> {
+    let is_held = after.target(DEFAULT_RING).hold.is_some();
+    let reason = match (staging, after.active_rollout()) {
+        (Staging::Now, _) if is_held => {
+            return Some("--now has no effect: release the consumers with `hollowcast unpin --now`".into());
+        }
+        (Staging::Now | Staging::ByPolicy, _) => return None,
+        _ if before.latest == after.latest => " without a new version",
+        _ if before.latest.is_none() => ": the first version goes to all consumers at once",
+        (Staging::Plan(plan), Some(rollout))
+            if Some(rollout.version) == after.latest || next_plan(after, rollout) == plan =>
+        {
+            return None;
+        }
+        _ if is_held => " on a version that has to wait",
+        _ => return None,
+    };
+    Some(Message::from(Term::PlanOption) + " has no effect" + reason)
+}

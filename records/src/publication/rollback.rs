@@ -1,0 +1,87 @@
+//! The steps of a rollback, for every program that has one.
+
+use std::pin::pin;
+
+use futures::future::{Either, select};
+use hollowcast::loader::Chain;
+use hollowcast::producer::{CycleOptions, CycleOutcome, ProducerBuilder};
+use hollowcast::{Dataset, Error, Operator, Result, Version};
+
+use super::{Receipt, refuse_fed};
+use crate::describe::holds::DEFAULT_RING;
+
+/// Pins the consumers at an older version, publishes its content as a new version, and releases the consumers.
+///
+/// Consumers that are pinned already stay so. After a failure, consumers stay at the older version, and the same rollback can run again.
+pub struct Rollback {
+    dataset: Dataset,
+    operator: Operator,
+    producer: ProducerBuilder,
+}
+
+impl Rollback {
+    /// Prepares a rollback of `dataset`. `operator` and `producer` must be of the same dataset.
+    #[must_use]
+    pub fn new(dataset: &Dataset, operator: Operator, producer: ProducerBuilder) -> Self {
+        Self { dataset: dataset.clone(), operator, producer }
+    }
+
+    /// Returns to `version`. Gives the cycle up as soon as `interrupt` returns an error. `notice` is told if a failure leaves consumers pinned.
+    ///
+    /// # Errors
+    /// `Conflict` if a feed publishes the dataset; otherwise as [`Producer::rollback`](hollowcast::Producer::rollback).
+    pub async fn run(
+        self,
+        version: Version,
+        options: CycleOptions,
+        interrupt: impl Future<Output = Error>,
+        notice: impl FnOnce(&str),
+    ) -> Result<Receipt> {
+        let Self { dataset, mut operator, producer } = self;
+        refuse_rollback_of_fed(&dataset, version).await?;
+        // The reason identifies the pin of this rollback, also after an interrupted run.
+        let why = format!("rollback to version {version}");
+        let before = operator.pin_unless_held(DEFAULT_RING, version, &why).await?.entry;
+        let published = async {
+            let outcome = publish(producer, version, options, interrupt).await?;
+            Ok::<_, Error>((outcome, operator.unpin_if_held(DEFAULT_RING, &why).await?.entry))
+        };
+        let published = Box::pin(published).await;
+        if published.is_err() && before.target(DEFAULT_RING).hold.as_ref().is_some_and(|hold| hold.why == why)
+        {
+            notice(&format!(
+                "consumers are pinned at version {version} now: correct the error below and run the command again, or release them with `hollowcast unpin`"
+            ));
+        }
+        let (outcome, after) = published?;
+        Ok(Receipt { outcome, before, after })
+    }
+}
+
+async fn publish(
+    producer: ProducerBuilder,
+    version: Version,
+    options: CycleOptions,
+    interrupt: impl Future<Output = Error>,
+) -> Result<CycleOutcome> {
+    let mut producer = producer.start().await?;
+    let outcome = match select(pin!(interrupt), Box::pin(producer.rollback_with(version, options))).await {
+        Either::Left((error, _)) => Err(error),
+        Either::Right((outcome, _)) => outcome,
+    };
+    producer.stop().await;
+    outcome
+}
+
+/// Fails if a feed has published the newest version of `dataset`.
+async fn refuse_rollback_of_fed(dataset: &Dataset, version: Version) -> Result<()> {
+    let chain = Chain::open(dataset).await?;
+    let advice = format!(
+        "send consumers back with `hollowcast pin URL {version}`, correct the keys with `hollowcast-kv`, and then run `hollowcast unpin`"
+    );
+    chain
+        .readable(chain.entry().latest)
+        .await
+        .values()
+        .try_for_each(|newest| refuse_fed(&newest.tags, &advice))
+}
