@@ -8,7 +8,10 @@ Example:
 
 from ._consumer import Consumer, open
 from ._errors import ConflictError, CorruptError, Error, InvalidError, NotFoundError, UnavailableError
+from ._history import Version, diff, versions
 from ._native import VERSION as __version__
+from ._notes import NoteWarning
+from ._operator import pin, rollback, unpin
 from ._publish import Counts, Publication, publish
 from ._state import Change, ChangedKeys, State
 from ._table import Key, Record, Table
@@ -24,12 +27,19 @@ __all__ = [
     "InvalidError",
     "Key",
     "NotFoundError",
+    "NoteWarning",
     "Publication",
     "Record",
     "State",
     "Table",
     "UnavailableError",
+    "Version",
     "__version__",
+    "diff",
     "open",
+    "pin",
     "publish",
+    "rollback",
+    "unpin",
+    "versions",
 ]

@@ -6,7 +6,19 @@ from typing_extensions import Self
 
 from ._table import Key, Record
 
-__all__ = ["VERSION", "Batches", "Consumer", "State", "publish"]
+__all__ = [
+    "VERSION",
+    "Batches",
+    "Consumer",
+    "Notes",
+    "State",
+    "diff",
+    "pin",
+    "publish",
+    "rollback",
+    "unpin",
+    "versions",
+]
 
 VERSION: str
 
@@ -43,8 +55,25 @@ class Consumer:
     def close(self) -> None: ...
     def abandon(self) -> None: ...
 
+@final
+class Notes:
+    def take(self) -> list[str]: ...
+
 def publish(
     location: dict[str, Any],
     frames: Sequence[tuple[str | None, Callable[[], object]]],
     options: dict[str, Any],
-) -> tuple[int, list[tuple[str, list[int]]]]: ...
+    notes: Notes,
+) -> dict[str, Any]: ...
+def versions(location: dict[str, Any]) -> str: ...
+def diff(
+    location: dict[str, Any],
+    versions: tuple[int | None, int | None],
+    type_name: str | None,
+    limit: int | None,
+) -> list[str]: ...
+def pin(location: dict[str, Any], version: int, ring: str, message: str, notes: Notes) -> None: ...
+def unpin(location: dict[str, Any], ring: str, plan: str | None, message: str, notes: Notes) -> int: ...
+def rollback(
+    location: dict[str, Any], version: int, message: str, accept_break: bool, take_over: bool, notes: Notes
+) -> dict[str, Any]: ...

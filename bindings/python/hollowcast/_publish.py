@@ -9,8 +9,10 @@ from typing import Any, Literal, NamedTuple, TypeAlias
 
 from . import _native
 from ._arguments import Names, Path, location, names
+from ._deletes import Keys, cells_of
 from ._errors import InvalidError
 from ._frames import Frame, rows_of
+from ._notes import warning_of_notes
 
 Limit: TypeAlias = int | str | Mapping[str, int | str] | None
 
@@ -26,11 +28,11 @@ class Counts(NamedTuple):
 
 @dataclass(frozen=True)
 class Publication:
-    """The result of `publish`.
+    """The result of `publish` or `rollback`. That of a dry run has the version and the counts that would result.
 
     Attributes:
         version: The newest version.
-        published: False if no record has changed, so that there is no new version.
+        published: False if no record has changed, so that there is no new version, and after a dry run.
         types: The counts of each type in a new version.
     """
 
@@ -41,19 +43,27 @@ class Publication:
 
 def publish(
     url: Path,
-    frame: Frame | Mapping[str, Frame],
+    frame: Frame | Mapping[str, Frame] | None = None,
     *,
     key: Names | Mapping[str, Names] | None = None,
     type: str | None = None,
     mode: Literal["replace", "upsert", "merge"] = "replace",
+    delete: Keys | Mapping[str, Keys] | None = None,
+    dry_run: bool = False,
     message: str = "",
     tags: Mapping[str, object] | None = None,
     plan: str | None = None,
+    hold_back: str | None = None,
     columns: Mapping[str, str] | None = None,
     drop_types: Names = (),
     min_count: int | Mapping[str, int] | None = None,
     max_shrink: Limit = None,
     max_change: Limit = None,
+    no_dangling: bool = False,
+    require: Names = (),
+    max_field_change: Names | Mapping[str, int | str] = (),
+    unique: Names = (),
+    accept_break: bool = False,
     allow_shrink: bool = False,
     allow_empty: bool = False,
     allow_missing: bool = False,
@@ -68,6 +78,7 @@ def publish(
     """Publishes a data frame as the next version, and creates the dataset if it does not exist.
 
     A version is published as a whole or not at all, also after Ctrl-C. Types without a frame do not change.
+    What the command line prints as a note is a `NoteWarning`, such as that consumers are pinned.
 
     Dates become text such as `2026-03-04`, and timestamps such as `2026-03-04T00:00:00`. Keys and filters
     compare that text, so convert days in pandas with `.dt.date` first.
@@ -81,16 +92,27 @@ def publish(
             after it: `airports` gets `Airport`.
         mode: `"replace"` removes the records that the frame lacks. `"upsert"` keeps them, and `"merge"` also
             keeps the fields that the frame lacks.
+        delete: Keys to remove after all other changes: `["EDDT", "EDDI"]`, `[("Bonn", 7)]` for a key of two
+            fields, or `{"Airport": keys}`. It needs no frame, or one with the mode `"upsert"` or `"merge"`.
+        dry_run: Publishes nothing, but has the same result or exception. It works beside a running producer.
         message: Why the version is published; `hollowcast versions` shows it.
         tags: Stored with the version, as text.
         plan: Releases the version ring by ring, such as `"canary:10m,10%:20m,100%"`, which needs a running
             controller; `"100%"` releases it at once. Default: the policy of the dataset.
+        hold_back: Keeps consumers at their version until `unpin`, for this reason.
         columns: Types of fields instead of those of the frame: `{"price": "Float64", "zip": "Text"}`.
         drop_types: Types to remove. A type that has a frame is replaced, with its fields and its key.
         min_count: Refuses fewer records: `100` for each type, or `{"Airport": 100}`.
         max_shrink: Refuses to lose more records: `1000`, `"10%"`, or `{"Airport": "10%"}`. A limit above
             half also allows to remove that many keys.
         max_change: Refuses a number of records that grows or shrinks by more.
+        no_dangling: Refuses references to records that do not exist.
+        require: Filters of `Table.find` that must hold for every record and every element of a list:
+            `"price>0"`, which null breaks. `"Item:"` in front of any rule chooses a type.
+        max_field_change: Refuses a field that changes in more records: `{"price": "20%"}`, `{"price": 1000}`.
+        unique: Fields whose values no two records may share: `"sku"`, or `["sku", "ean"]` for each of two.
+            `"shop,sku"` is a combination.
+        accept_break: Accepts frames that are incompatible with the dataset. All types must be published again.
         allow_shrink: Allows to remove more than half of the keys of a type with 100 records or more.
         allow_empty: Allows a frame without rows.
         allow_missing: Allows a frame without all columns of its type; their values become null.
@@ -106,11 +128,25 @@ def publish(
     """
     if type and isinstance(frame, Mapping):
         raise InvalidError(f"type={type!r} has no effect because every frame has a type: omit it")
+    if frame is None:
+        if delete is None and not drop_types:
+            raise TypeError("expected a data frame, `delete` or `drop_types`, found None")
+        frame, mode = {}, "upsert"
+    if delete is not None and mode == "replace":
+        raise InvalidError('a frame with all records needs no `delete`: pass mode="upsert" or mode="merge"')
+    if hold_back is not None and plan:
+        raise InvalidError("a version that is held back has no rollout yet: pass `plan` to `unpin`")
     frames = [(name or type, partial(rows_of, rows)) for name, rows in _by_type(frame)]
+    deletes = [(name or type, cells_of(keys)) for name, keys in _by_type(delete) if keys is not None]
+    if isinstance(max_field_change, Mapping):
+        max_field_change = [f"{field}={limit}" for field, limit in max_field_change.items()]
     options = {
         "first_type": _type_of_dataset(url),
         "keys": [(name, names(fields)) for name, fields in _by_type(key or {})],
         "mode": mode,
+        "deletes": deletes,
+        "dry_run": dry_run,
+        "hold_back": hold_back,
         "message": message,
         "tags": {name: str(value) for name, value in (tags or {}).items()},
         "plan": plan,
@@ -119,6 +155,11 @@ def publish(
         "min_count": _assignments(min_count),
         "max_shrink": _assignments(max_shrink),
         "max_change": _assignments(max_change),
+        "no_dangling": no_dangling,
+        "require": names(require),
+        "max_field_change": names(max_field_change),
+        "unique": names(unique),
+        "accept_break": accept_break,
         "allow_shrink": allow_shrink,
         "allow_empty": allow_empty,
         "allow_missing": allow_missing,
@@ -128,8 +169,13 @@ def publish(
         "widen": widen,
         "take_over": take_over,
     }
-    version, types = _native.publish(location(url, storage_options, state_dir), frames, options)
-    return Publication(version, bool(types), {name: Counts(*counts) for name, counts in types})
+    with warning_of_notes() as notes:
+        return publication(_native.publish(location(url, storage_options, state_dir), frames, options, notes))
+
+
+def publication(outcome: dict[str, Any]) -> Publication:
+    types = {name: Counts(*counts) for name, counts in outcome["types"]}
+    return Publication(outcome["version"], outcome["published"], types)
 
 
 def _by_type(given: Any) -> list[tuple[str | None, Any]]:

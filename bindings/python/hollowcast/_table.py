@@ -8,11 +8,17 @@ from . import _native
 from ._arguments import Names, names
 
 if TYPE_CHECKING:
+    import pandas
     import pyarrow
 
 Key: TypeAlias = str | int | bytes | tuple[str | int | bytes, ...]
 Record: TypeAlias = dict[str, Any]
 T = TypeVar("T")
+
+# The types of pandas that can hold null, by those of Arrow.
+_NULLABLE = {"bool": "boolean"} | {
+    f"{kind.lower()}{bits}": f"{kind}{bits}" for kind in ("Int", "UInt") for bits in (8, 16, 32, 64)
+}
 
 
 class Table:
@@ -117,6 +123,18 @@ class Table:
             advice = "run `pip install pyarrow`, or pass the table itself, as in `polars.DataFrame(table)`"
             raise ImportError(f"to_arrow() needs pyarrow: {advice}") from error
         return pyarrow.table(self._read().batches(self.name, _search(filters, select, sort, limit)))
+
+    def to_pandas(
+        self, *filters: str, select: Names = (), sort: Names = (), limit: int | None = None
+    ) -> "pandas.DataFrame":
+        """Copies the records into a `pandas.DataFrame`, by way of `to_arrow`.
+
+        A column of integers or bools that has a null gets a nullable type such as `Int64`, so no digit is lost.
+        """
+        table = self.to_arrow(*filters, select=select, sort=sort, limit=limit)
+        with_null = {field.name: str(field.type) for field in table.schema if table[field.name].null_count}
+        nullable = {name: _NULLABLE[kind] for name, kind in with_null.items() if kind in _NULLABLE}
+        return table.to_pandas(integer_object_nulls=True).astype(nullable)
 
     def __arrow_c_stream__(self, requested_schema: object = None) -> object:
         """Copies all records for any library that reads the Arrow C interface."""

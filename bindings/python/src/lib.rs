@@ -7,8 +7,12 @@ mod consumer;
 mod dicts;
 mod error;
 mod frame;
+mod history;
 mod key;
 mod location;
+mod notes;
+mod operator;
+mod outcome;
 mod publish;
 mod state;
 mod stream;
@@ -19,7 +23,15 @@ mod wording;
 #[pyo3::pymodule(gil_used = true)]
 mod _native {
     #[pymodule_export]
-    use crate::{consumer::Consumer, publish::publish, state::State, stream::Batches};
+    use crate::{
+        consumer::Consumer,
+        history::{diff, versions},
+        notes::Notes,
+        operator::{pin, rollback, unpin},
+        publish::publish,
+        state::State,
+        stream::Batches,
+    };
 
     #[pymodule_export]
     const VERSION: &str = env!("CARGO_PKG_VERSION");

@@ -5,26 +5,27 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use hollowcast::format::Tags;
-use hollowcast::producer::{CycleOptions, CycleOutcome, TakeoverPolicy};
+use hollowcast::producer::{CycleOptions, TakeoverPolicy};
 use hollowcast::rollout::Staging;
 use hollowcast::store::uploads_aborted;
 use hollowcast::{Producer, Result, Schema, State};
+use hollowcast_records::describe::notes::{of_holds, of_publication};
 use hollowcast_records::publication::{
-    Checks, ColumnType, Content, Input, InputOptions, OptionsError, Publisher, Typed,
+    Checks, ColumnType, Content, Input, InputOptions, OptionsError, Publisher, Rules, Typed,
 };
 use pyo3::prelude::*;
 
 use crate::error::Failure;
 use crate::frame::Frame;
 use crate::location::Location;
-use crate::threads::{Interrupt, Threads, compute_in, new_pool};
+use crate::notes::Notes;
+use crate::outcome::Outcome;
+use crate::threads::{Interrupt, run};
 use crate::wording::keywords;
 
 /// The longest time after Ctrl-C in which the dataset is released, so that the next producer need not wait.
-const RELEASE: Duration = Duration::from_secs(5);
+pub(crate) const RELEASE: Duration = Duration::from_secs(5);
 
-/// The name of a type, and the numbers of all its records and of the added, removed and changed ones.
-type Counts = (String, [u64; 4]);
 /// Values for record types. A value without a name is for the only type.
 type ByType<V> = Vec<(Option<String>, V)>;
 
@@ -40,12 +41,21 @@ pub(crate) struct Options {
     mode: String,
     columns: Vec<String>,
     drop_types: Vec<String>,
+    /// The keys to remove, each as the texts of its fields.
+    deletes: ByType<Vec<Vec<String>>>,
+    dry_run: bool,
+    hold_back: Option<String>,
     message: String,
     tags: Tags,
     plan: Option<String>,
     min_count: Vec<String>,
     max_shrink: Vec<String>,
     max_change: Vec<String>,
+    no_dangling: bool,
+    require: Vec<String>,
+    max_field_change: Vec<String>,
+    unique: Vec<String>,
+    accept_break: bool,
     allow_shrink: bool,
     allow_empty: bool,
     allow_missing: bool,
@@ -55,28 +65,18 @@ pub(crate) struct Options {
     take_over: bool,
 }
 
-/// Returns the newest version, and the counts of its types if this call has published it.
 #[pyfunction]
 pub(crate) fn publish(
     py: Python<'_>,
     location: Location,
     frames: ByType<Bound<'_, PyAny>>,
     options: Options,
-) -> Result<(u64, Vec<Counts>), Failure> {
+    notes: &Notes,
+) -> Result<Outcome, Failure> {
     // A connection of DuckDB has one open stream at most, so each is requested just before it is read.
     let frames = frames.into_iter().map(|(name, rows)| Ok((name, Frame::read(&rows.call0()?)?)));
-    let (frames, runtime) = (frames.collect::<Result<_, Failure>>()?, &Threads::get(py).runtime);
-    // A thread waits for the store, which must not delay the searches in the pool of the process.
-    let outcome = compute_in(py, &new_pool(), |interrupt| {
-        Ok(runtime
-            .block_on(interrupt.limit(RELEASE, Box::pin(options.publish(&location, frames, interrupt))))?)
-    })?;
-    let CycleOutcome::Published(published) = outcome else { return Ok((outcome.version().0, Vec::new())) };
-    let counts = published
-        .types
-        .into_iter()
-        .map(|(name, all, new)| (name, [all, new.added, new.removed, new.changed]));
-    Ok((published.version.0, counts.collect()))
+    let frames = frames.collect::<Result<_, Failure>>()?;
+    run(py, RELEASE, async |interrupt| options.publish(&location, frames, notes, interrupt).await)
 }
 
 impl Options {
@@ -84,17 +84,34 @@ impl Options {
         &self,
         location: &Location,
         frames: ByType<Frame>,
+        notes: &Notes,
         interrupt: &Interrupt,
-    ) -> Result<CycleOutcome> {
-        let (publisher, options) = (self.publisher(&frames)?, self.cycle_options()?);
+    ) -> Result<Outcome> {
+        let sink = notes.clone();
+        let (publisher, options) =
+            (self.publisher(&frames)?.warnings(move |note| sink.add([note])), self.cycle_options()?);
         let producer = Producer::builder(&location.dataset()?, Schema::default()).memory(location.memory());
-        let draft = publisher.draft(producer, |newest| self.input(frames, newest, interrupt));
-        let draft = interrupt.limit(Duration::ZERO, draft).await?;
+        let draft = publisher.draft_records(producer, |newest| {
+            let mut records = publisher.prepare(self.input(frames, newest, interrupt)?, newest)?;
+            for (type_name, value) in self.deletes.iter().cloned() {
+                records.delete(&Typed { type_name, value })?;
+            }
+            notes.add(newest.iter().flat_map(|newest| records.absent_keys(newest)));
+            Ok(records)
+        });
+        let mut draft = interrupt.limit(Duration::ZERO, draft).await?;
+        if self.dry_run {
+            return Outcome::of_dry_run(&interrupt.limit(Duration::ZERO, draft.dry_run(options)).await?);
+        }
+        let (content, staging) = (draft.records.content(), options.staging.clone());
         let receipt = draft.publish_until(options, interrupt.arrives()).await;
         if receipt.is_err() {
             uploads_aborted().await;
         }
-        Ok(receipt?.outcome)
+        let receipt = receipt?;
+        notes.add(of_holds(&receipt.after));
+        notes.add(of_publication(&receipt, content, &staging).into_iter().map(|note| note.worded(keywords)));
+        Ok(Outcome::of_cycle(&receipt.outcome))
     }
 
     fn publisher(&self, frames: &ByType<Frame>) -> Result<Publisher> {
@@ -103,20 +120,25 @@ impl Options {
             min_count: parse("min_count", &self.min_count)?,
             max_shrink: parse("max_shrink", &self.max_shrink)?,
             max_change: parse("max_change", &self.max_change)?,
-            no_dangling: false,
+            no_dangling: self.no_dangling,
         };
-        let takeover = if self.take_over { TakeoverPolicy::TakeOver } else { TakeoverPolicy::Refuse };
+        let mut rules = Rules::default();
+        rules.require = parse("require", &self.require)?;
+        rules.max_field_change = parse("max_field_change", &self.max_field_change)?;
+        rules.unique = parse("unique", &self.unique)?;
         Ok(Publisher::new(self.input_options(frames)?)
             .checks(checks)
-            .takeover(takeover)
+            .rules(rules)
+            .takeover(takeover(self.take_over))
             .wording(keywords)
             .fed_advice("change the records there, or end the feeding with take_over=True"))
     }
 
     fn cycle_options(&self) -> Result<CycleOptions> {
-        let plan = self.plan.as_deref().map(str::parse).transpose()?;
         Ok(CycleOptions {
-            staging: plan.map_or(Staging::ByPolicy, Staging::Plan),
+            staging: staging(self.plan.as_deref())?,
+            hold_back: self.hold_back.clone(),
+            accept_break: self.accept_break,
             message: self.message.clone(),
             tags: self.tags.clone(),
             allow_empty: self.allow_empty,
@@ -157,9 +179,18 @@ impl Options {
             new_column: self.new_column,
             widen: self.widen,
             allow_missing: self.allow_missing,
+            accept_break: self.accept_break,
             ..InputOptions::default()
         })
     }
+}
+
+pub(crate) fn staging(plan: Option<&str>) -> Result<Staging> {
+    Ok(plan.map(str::parse).transpose()?.map_or(Staging::ByPolicy, Staging::Plan))
+}
+
+pub(crate) fn takeover(take_over: bool) -> TakeoverPolicy {
+    if take_over { TakeoverPolicy::TakeOver } else { TakeoverPolicy::Refuse }
 }
 
 fn parse<T: FromStr<Err: Display>>(option: &str, texts: &[String]) -> Result<Vec<T>, OptionsError> {

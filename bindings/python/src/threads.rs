@@ -47,7 +47,7 @@ impl Threads {
     }
 }
 
-pub(crate) fn new_pool() -> ThreadPool {
+fn new_pool() -> ThreadPool {
     let builder = ThreadPoolBuilder::new().thread_name(|number| format!("hollowcast-py-{number}"));
     builder.build().expect("a process can start a thread for each processor")
 }
@@ -72,7 +72,7 @@ pub(crate) fn compute<T: Send>(
 }
 
 /// Runs `work` in `pool`. An exception of a signal handler interrupts the work, and is returned when the work has ended.
-pub(crate) fn compute_in<T: Send>(
+fn compute_in<T: Send>(
     py: Python<'_>,
     pool: &ThreadPool,
     work: impl FnOnce(&Interrupt) -> Result<T> + Send,
@@ -94,6 +94,19 @@ pub(crate) fn compute_in<T: Send>(
         }
     });
     raised.map_or_else(|| result.expect("the scope passes a panic on"), |exception| Err(exception.into()))
+}
+
+/// Runs `work`, which both waits and computes. After an interrupt, it has the time `grace` to end.
+pub(crate) fn run<T: Send>(
+    py: Python<'_>,
+    grace: Duration,
+    work: impl AsyncFnOnce(&Interrupt) -> hollowcast::Result<T> + Send,
+) -> Result<T> {
+    let runtime = &Threads::get(py).runtime;
+    // A thread waits for the store, which must not delay the searches in the pool of the process.
+    compute_in(py, &new_pool(), |interrupt| {
+        Ok(runtime.block_on(interrupt.limit(grace, Box::pin(work(interrupt))))?)
+    })
 }
 
 /// Tells work to end early.

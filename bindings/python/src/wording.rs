@@ -8,7 +8,7 @@ use hollowcast::advice::{Advice, Term, command_line};
 /// Words advice for those who program in Python.
 pub(crate) fn keywords(advice: &Advice) -> String {
     match advice {
-        Advice::AcceptBreak => "pass `--accept-break` on the command line".into(),
+        Advice::AcceptBreak => "pass accept_break=True".into(),
         Advice::AddKey(name) => format!("publish all records with drop_types={name:?} and `key`"),
         Advice::AllowEmpty => "pass allow_empty=True".into(),
         Advice::AllowMissing => "pass allow_missing=True".into(),
@@ -20,7 +20,7 @@ pub(crate) fn keywords(advice: &Advice) -> String {
         Advice::ColumnAsText(column) => format!("pass columns={{{column:?}: \"Text\"}}"),
         Advice::DropType(name) => format!("pass drop_types={name:?}"),
         Advice::DropTypeOrAcceptBreak(name) => format!(
-            "pass drop_types={name:?} to replace this type, or `--accept-break` on the command line to replace all types"
+            "pass drop_types={name:?} to replace this type, or accept_break=True to replace all types"
         ),
         Advice::MergeOrAllowMissing => {
             r#"pass mode="merge" instead of mode="upsert" to keep the stored values, or allow_missing=True to store null"#.into()
@@ -34,7 +34,7 @@ pub(crate) fn keywords(advice: &Advice) -> String {
             "pass widen=True with all records to make the field {to} (in a first version: columns={{{column:?}: {to:?}}})"
         ),
         Advice::Term(term) => name(term).unwrap_or_else(|| command_line(advice)),
-        // Python reads no CSV, edits no single fields, and shows no notices.
+        // Python reads no CSV, edits no single fields, and does not show an inferred schema.
         Advice::Delimiter | Advice::ExportAndWiden(_) | Advice::Null | Advice::ShowSchema => command_line(advice),
         _ => command_line(advice),
     }

@@ -161,10 +161,14 @@ def test_a_refusal_names_its_remedy(publish_items, rows, options, advice, remedy
     assert (result.version, result.published) == (2, True)
 
 
-def test_a_refusal_tells_which_remedy_needs_the_command_line(publish_items):
+def test_an_incompatible_frame_needs_a_break(publish_items):
     publish_items(1)
-    with refused('drop_types="Item" to replace this type, or `--accept-break` on the command line'):
-        publish("items", [{"id": "a", "price": 1}], columns={"id": "Text"})
+    rows = [{"id": f"a{id}", "price": 1} for id in range(100)]
+    with refused('drop_types="Item" to replace this type, or accept_break=True'):
+        publish("items", rows, columns={"id": "Text"})
+    with pytest.warns(hollowcast.NoteWarning, match="accepting a break"):
+        publish("items", rows, key="id", columns={"id": "Text"}, accept_break=True)
+    assert "a7" in hollowcast.open("items")["Item"]
 
 
 def test_data_that_looks_like_advice_stays_as_it_is():

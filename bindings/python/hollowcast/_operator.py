@@ -1,0 +1,85 @@
+"""Pins and releases consumers, and returns to older versions."""
+
+from collections.abc import Mapping
+
+from . import _native
+from ._arguments import Path, location
+from ._errors import InvalidError
+from ._notes import warning_of_notes
+from ._publish import Publication, publication
+
+
+def pin(
+    url: Path,
+    version: int,
+    *,
+    ring: str = "",
+    message: str = "",
+    storage_options: Mapping[str, str] | None = None,
+) -> None:
+    """Moves consumers to a version, also to an older one, and holds them there until `unpin`.
+
+    Args:
+        url: As for `open`, like `storage_options`.
+        version: The version.
+        ring: Holds only this ring, such as `"canary"` or `"10%"`. Default: all consumers, which ends a rollout.
+        message: Why consumers are held. Each publication warns with it.
+
+    Raises:
+        NotFoundError: The dataset or the version does not exist.
+    """
+    with warning_of_notes() as notes:
+        _native.pin(location(url, storage_options, None), version, ring, message, notes)
+
+
+def unpin(
+    url: Path,
+    *,
+    ring: str = "",
+    plan: str | None = None,
+    message: str = "",
+    storage_options: Mapping[str, str] | None = None,
+) -> int:
+    """Releases consumers that are pinned or held back, and returns the version that they go to.
+
+    Args:
+        url: As for `open`, like `storage_options`.
+        ring: Releases only this ring, which joins the other consumers.
+        plan: As for `publish`. During a rollout, the result is the version of the rings that still wait.
+        message: Why consumers are released; `hollowcast log` shows it.
+    """
+    if ring and plan:
+        raise InvalidError("a single ring is released without a rollout: omit ring or plan")
+    with warning_of_notes() as notes:
+        return _native.unpin(location(url, storage_options, None), ring, plan, message, notes)
+
+
+def rollback(
+    url: Path,
+    version: int,
+    *,
+    message: str = "",
+    accept_break: bool = False,
+    take_over: bool = False,
+    storage_options: Mapping[str, str] | None = None,
+    state_dir: Path | None = None,
+) -> Publication:
+    """Publishes the content of an older version as a new version, and ends a rollout.
+
+    Consumers are pinned at the older version first, and released at the end; those that were pinned before
+    stay so. After an exception, they stay at the older version until `unpin` or a second call.
+
+    Args:
+        url: As for `open`, like `storage_options` and `state_dir`.
+        version: The version to publish again.
+        message: Why it is published again. Default: `back to version N`.
+        accept_break: Accepts another schema, or a newest version that cannot be read.
+        take_over: Takes the dataset from another producer that is running.
+
+    Raises:
+        NotFoundError: The dataset or the version does not exist.
+        ConflictError: Another producer owns the dataset.
+    """
+    with warning_of_notes() as notes:
+        place = location(url, storage_options, state_dir)
+        return publication(_native.rollback(place, version, message, accept_break, take_over, notes))
