@@ -42,7 +42,8 @@ pub(super) use version::{VersionArgs, name_and_value, producer, with_holder};
   hollowcast publish ./data/shop Item=items.csv Sale=sales.csv --key Item=id --key Sale=shop,day
   hollowcast publish ./data/shop Item=items.jsonl --schema shop.capnp
   hollowcast publish ./data/airports airports.csv --min-count 5000 --max-shrink 10%
-  hollowcast publish ./data/items items.csv --require 'price>0' --max-field-change price=20% --unique sku
+  hollowcast publish ./data/items items.csv --require 'price>0' --unique sku
+  hollowcast publish ./data/items items.csv --max-field-change price=20%
   hollowcast publish ./data/airports airports.csv --dry-run
   hollowcast publish ./data/airports airports.csv --plan canary:10m,10%:20m,100%
   hollowcast publish ./data/items items.csv --type Item --key id --column price=Float64
