@@ -187,7 +187,7 @@ impl Chain {
     /// Returns the oldest kept version if all are newer, and [`Version::NONE`] if there is none. A version whose manifest is missing or damaged
     /// counts as newer than `time`; if only this manifest leads to older versions, it counts as the oldest one.
     ///
-    /// Costs a request for every 256 versions, and about eight more.
+    /// Takes the dates of the versions to be in order. Costs a request for every 256 versions, and about eight more.
     ///
     /// # Errors
     /// Any other error of fetching a manifest.

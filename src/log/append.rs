@@ -1,5 +1,7 @@
 //! Appends entries to the log. No other code writes to `log/`.
 
+use std::time::SystemTime;
+
 use futures::FutureExt;
 use futures::future::BoxFuture;
 
@@ -60,6 +62,11 @@ impl Log {
     /// The tail of the log.
     pub fn tail(&mut self) -> &mut Tail {
         &mut self.tail
+    }
+
+    /// Returns when the last known tail was written, by the store's clock.
+    pub(crate) fn written_at(&self) -> Option<SystemTime> {
+        self.tail.written_at()
     }
 
     /// Applies `operation` to the last known tail and appends the resulting entry (keeps R1, R2 and R4).
@@ -148,6 +155,13 @@ impl Log {
             }
             tracing::debug!(%object, tries, %error, "the log entry does not exist after a create");
             let failure = Failure::of(&error);
+            // Only entries that let retention delete may use the reserve.
+            let frees_space = matches!(next.entry.kind, EntryKind::Floor | EntryKind::Unpin);
+            if failure == Failure::Full && frees_space && dataset.draw_on_reserve() {
+                // A local write that has failed cannot arrive later.
+                tries -= 1;
+                continue;
+            }
             let is_transient = dataset.is_transient(failure);
             let error = StoreError::new(dataset.place(&object), tries, error);
             // After a refusal of a later try, an earlier one can still create the entry. A lost one can do so at any time.

@@ -216,6 +216,13 @@ pub enum RolloutError {
     MovedOn(String),
 }
 
+impl LogError {
+    /// Whether the store had no space for an entry.
+    pub(crate) fn is_full(&self) -> bool {
+        matches!(self, Self::Store(StoreError::Full { .. }))
+    }
+}
+
 impl Classify for LogError {
     fn kind(&self) -> ErrorKind {
         match self {

@@ -44,6 +44,7 @@ mod append;
 mod entries;
 mod entry;
 mod error;
+pub(crate) mod idle;
 pub mod liveness;
 mod operations;
 mod ownership;

@@ -72,6 +72,7 @@ impl Log {
                 match self.append(&Claim { new_dataset, fences }).await {
                     Ok(appended) => {
                         let claim = appended.entry.expect("a claim always appends an entry");
+                        self.dataset().fill_reserve();
                         let (epoch, holder) = (claim.epoch, claim.holder);
                         let heartbeat = HeartbeatTask::start(self.dataset().clone(), epoch, holder);
                         return Ok(Ownership { epoch, holder, claim, heartbeat });

@@ -7,6 +7,8 @@
 //!
 //! The entry that is expected to be the tail is read while the log is listed. It counts only if the LIST confirms it.
 
+use std::time::SystemTime;
+
 use bytes::Bytes;
 use futures::FutureExt;
 use futures::future::BoxFuture;
@@ -51,6 +53,11 @@ impl Tail {
     #[must_use]
     pub fn known(&self) -> Option<&StoredEntry> {
         self.known.as_ref().map(|(_, entry)| &**entry)
+    }
+
+    /// Returns when the last known tail was written, by the store's clock.
+    pub(super) fn written_at(&self) -> Option<SystemTime> {
+        self.known.as_ref().map(|(object, _)| object.modified)
     }
 
     /// Expects that entry `sequence` is the tail, because it was announced.

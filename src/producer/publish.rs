@@ -112,11 +112,16 @@ impl Producer {
         }
     }
 
-    /// Returns the current time, but never a time before that of the previous version: retention needs the times in order, and clocks of hosts
-    /// differ.
+    /// Returns the current time. If the previous version has a later date, one of two clocks is wrong, and the one nearer to the store's counts.
+    ///
+    /// So a slow clock does not make versions look old to retention, and later versions do not inherit the date of a fast one.
     fn created_at_ms(&self) -> u64 {
         let before = self.newest.manifest.as_ref().map_or(0, |manifest| manifest.created_at_ms);
-        milliseconds(self.log.dataset().environment().clock.now()).max(before)
+        let now = milliseconds(self.log.dataset().environment().clock.now());
+        match self.log.written_at().map(milliseconds) {
+            Some(store) if now.abs_diff(store) < before.abs_diff(store) => now,
+            _ => now.max(before),
+        }
     }
 
     /// Returns the links from the new version to its ancestors. If the manifest of the parent cannot be read, only the parent is known.

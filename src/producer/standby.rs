@@ -73,13 +73,24 @@ impl Standby {
     /// # Errors
     /// As [`ProducerBuilder::start`](super::ProducerBuilder::start), except that a live producer is no error.
     #[must_use]
-    pub fn take_over(mut self) -> BoxFuture<'static, Result<Producer>> {
+    pub fn take_over(self) -> BoxFuture<'static, Result<Producer>> {
+        self.take_over_unless(|_| false)
+    }
+
+    /// Like [`Standby::take_over`], but fails if the store has no space for the claim, so that the caller can delete old versions.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn take_over_unless_full(self) -> BoxFuture<'static, Result<Producer>> {
+        self.take_over_unless(LogError::is_full)
+    }
+
+    fn take_over_unless(mut self, gives_up: fn(&LogError) -> bool) -> BoxFuture<'static, Result<Producer>> {
         async move {
             let ownership = {
                 let Self { settings, log, loader, loaded } = &mut self;
                 tokio::select! {
                     biased;
-                    ownership = claim_in_turn(log, settings.writers) => ownership?,
+                    ownership = claim_in_turn(log, settings.writers, gives_up) => ownership?,
                     never = follow(loader, loaded) => match never {},
                 }
             };
@@ -166,12 +177,16 @@ impl Standby {
 }
 
 /// Claims the dataset as soon as no other producer is live.
-async fn claim_in_turn(log: &mut Log, writers: Writers) -> Result<Ownership, LogError> {
+async fn claim_in_turn(
+    log: &mut Log,
+    writers: Writers,
+    gives_up: fn(&LogError) -> bool,
+) -> Result<Ownership, LogError> {
     let mut backoff = Backoff::new(FIRST_RETRY, LONGEST_RETRY);
     loop {
         match log.claim(TakeoverPolicy::Wait(None), writers).await {
             Err(LogError::Overtaken { .. }) => backoff.reset(),
-            Err(error) if error.kind() == ErrorKind::Unavailable => {
+            Err(error) if error.kind() == ErrorKind::Unavailable && !gives_up(&error) => {
                 pause(&mut backoff, log.dataset().environment(), &error).await;
             }
             claimed => return claimed,

@@ -15,6 +15,7 @@
 //! # }
 //! ```
 
+mod age;
 mod obsolete;
 mod policy;
 
@@ -22,12 +23,11 @@ use futures::{StreamExt, TryStreamExt, stream};
 
 pub use policy::RetentionPolicy;
 
-use crate::environment::milliseconds;
 use crate::error::Result;
 use crate::fleet::Fleet;
 use crate::identifiers::Version;
 use crate::loader::Chain;
-use crate::log::{Log, LogEntry, RaiseFloor};
+use crate::log::{Log, LogEntry, LogError, RaiseFloor};
 use crate::progress::{Progress, Stage, Unit};
 use crate::store::{Dataset, ListedObject, ObjectName, REQUESTS};
 
@@ -101,14 +101,9 @@ impl Retention {
     /// # Errors
     /// `NotFound` if the dataset does not exist; otherwise the error of the store. The next run deletes the remaining objects.
     pub async fn run(&mut self, progress: &dyn Progress) -> Result<RetentionReport> {
-        let this = &*self;
-        let raised = Chain::despite_retention(self.log.dataset(), |chain| async move {
-            let raise = this.new_floor(&chain).await?;
-            let after = this.log.clone().append(&raise).await?.tail;
-            this.report(&raise, chain.entry(), &after).await
-        });
-        let report = raised.await?;
-        self.delete(&report.objects, progress).await?;
+        let report = self.raise_and_delete(progress).await;
+        self.log.dataset().fill_reserve();
+        let report = report?;
         // The right to delete reports may belong to consumers alone.
         if let Err(error) = async { Fleet::open(self.log.dataset())?.sweep().await }.await {
             tracing::warn!(%error, "the reports of consumers that are gone cannot be deleted");
@@ -116,9 +111,32 @@ impl Retention {
         Ok(report)
     }
 
+    async fn raise_and_delete(&self, progress: &dyn Progress) -> Result<RetentionReport> {
+        let (mut raised, mut deleted) = (self.raise_floor().await, Vec::new());
+        // What is obsolete under the old floor can make room for the entry with the new one.
+        if raised.as_ref().is_err_and(|error| error.downcast_ref().is_some_and(LogError::is_full)) {
+            let dataset = self.log.dataset();
+            deleted = obsolete::find(dataset, Chain::open(dataset).await?.entry()).await?;
+            self.delete(&deleted, progress).await?;
+            raised = self.raise_floor().await;
+        }
+        let mut report = raised?;
+        self.delete(&report.objects, progress).await?;
+        report.objects.append(&mut deleted);
+        Ok(report)
+    }
+
+    async fn raise_floor(&self) -> Result<RetentionReport> {
+        let raised = Chain::despite_retention(self.log.dataset(), |chain| async move {
+            let raise = self.new_floor(&chain).await?;
+            let after = self.log.clone().append(&raise).await?.tail;
+            self.report(&raise, chain.entry(), &after).await
+        });
+        raised.await
+    }
+
     async fn new_floor(&self, chain: &Chain) -> Result<RaiseFloor> {
-        let now = milliseconds(self.log.dataset().environment().clock.now());
-        let keep_from = self.policy.keep_from(chain, now).await?;
+        let keep_from = self.policy.keep_from(self.log.dataset(), chain).await?;
         Ok(RaiseFloor { dataset: chain.entry().dataset, keep_from })
     }
 

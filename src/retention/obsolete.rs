@@ -9,7 +9,7 @@ use futures::{StreamExt, TryFutureExt, TryStreamExt, stream};
 use crate::error::Result;
 use crate::identifiers::{Attempt, Version};
 use crate::loader::Chain;
-use crate::log::{LogEntry, Refusal};
+use crate::log::{LogEntry, Refusal, idle};
 use crate::store::{Dataset, ListedObject, ObjectKind, ObjectName, REQUESTS};
 
 /// Returns the objects that may be deleted after the log entry `tail`, in ascending order of versions, with log entries last.
@@ -59,24 +59,43 @@ fn is_obsolete(name: &ObjectName, tail: &LogEntry, chain: &HashMap<Version, Atte
     version < tail.floor || is_failed
 }
 
-/// Returns the log entries before `tail` whose newest version is below the floor.
+/// Returns the log entries before `tail` whose newest version is below the floor, and [idle claims](idle) if there are many.
 async fn obsolete_entries(dataset: &Dataset, tail: &LogEntry) -> Result<Vec<ListedObject>> {
     let mut listed = dataset.list(ObjectKind::Log, None).await?;
     listed.sort_unstable_by_key(|entry| entry.name);
     let before_tail = listed.into_iter().filter(|object| object.name < tail.name());
     let reads: Vec<_> = before_tail.map(|object| read(dataset, object)).collect();
+    let mut unread = reads.len() as u64;
     let mut entries = stream::iter(reads).buffered(REQUESTS);
-    let mut obsolete = Vec::new();
+    let (mut obsolete, mut previous) = (Vec::new(), None::<(ListedObject, LogEntry)>);
     while let Some((object, bytes)) = entries.try_next().await? {
+        unread -= 1;
         // Another retention may have deleted the entry already. An oversized entry is damaged, and is kept too.
         let (ObjectName::LogEntry(sequence), Some(bytes)) = (object.name, bytes) else { continue };
-        match LogEntry::decode(bytes, sequence) {
-            Ok(stored) if stored.entry.latest_version() >= tail.floor => break,
-            Ok(_) => obsolete.push(object),
+        match LogEntry::decode(bytes, sequence).map(|stored| stored.entry) {
+            Ok(entry) if entry.latest_version() < tail.floor => obsolete.push(object),
+            Ok(entry) if previous.is_none() && !has_many_claims(&entry, unread, tail) => break,
+            Ok(entry) => {
+                if let Some((object, before)) = &previous
+                    && idle::is_idle(before, &entry)
+                    && idle::is_old(before.sequence, tail.sequence)
+                {
+                    obsolete.push(*object);
+                }
+                previous = Some((object, entry));
+            }
             Err(error) => tracing::warn!(%error, "a damaged log entry is kept"),
         }
     }
     Ok(obsolete)
+}
+
+/// Tells whether it pays to read the `stored` entries between `first` and `tail`, because at least a third of them are idle claims.
+fn has_many_claims(first: &LogEntry, stored: u64, tail: &LogEntry) -> bool {
+    let claims = tail.epoch.0.saturating_sub(first.epoch.0);
+    let others = (tail.sequence.0 - first.sequence.0).saturating_sub(claims);
+    // Each of the others can follow a claim that is not idle.
+    stored.saturating_sub(idle::KEPT) / 3 > others
 }
 
 async fn read(dataset: &Dataset, object: ListedObject) -> Result<(ListedObject, Option<Bytes>)> {

@@ -2,10 +2,12 @@
 
 use std::time::Duration;
 
+use super::age::oldest_within;
 use crate::error::Result;
 use crate::identifiers::Version;
 use crate::loader::Chain;
 use crate::log::LogEntry;
+use crate::store::Dataset;
 
 /// The versions that [`Retention`](super::Retention) keeps.
 ///
@@ -25,15 +27,14 @@ impl Default for RetentionPolicy {
 }
 
 impl RetentionPolicy {
-    /// Returns the oldest version of `chain` to keep. `now` is in milliseconds since 1970.
-    pub(super) async fn keep_from(&self, chain: &Chain, now: u64) -> Result<Version> {
+    /// Returns the oldest version of `chain` to keep.
+    pub(super) async fn keep_from(&self, dataset: &Dataset, chain: &Chain) -> Result<Version> {
         let by_number = self.by_number(chain.entry());
         // If the number keeps all versions, their ages need not be fetched.
         if by_number <= chain.entry().floor.max(Version(1)) {
             return Ok(by_number);
         }
-        let max_age = self.max_age.as_millis().try_into().unwrap_or(u64::MAX);
-        Ok(by_number.min(chain.newest_at(now.saturating_sub(max_age)).await?))
+        oldest_within(dataset, chain, self.max_age, by_number).await
     }
 
     /// Returns the oldest version that the number of versions requires.

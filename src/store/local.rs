@@ -5,6 +5,7 @@
 //! file is synced before it is published, its folder after, and new folders up to the first that existed.
 
 mod listing;
+mod reserve;
 mod sweep;
 
 use std::io;

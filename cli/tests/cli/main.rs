@@ -12,6 +12,7 @@ mod failures;
 mod find;
 mod fleet;
 mod formats;
+mod full_disk;
 mod generated;
 mod generators;
 mod guide;

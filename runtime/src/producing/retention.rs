@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hollowcast::identity::user_and_host;
-use hollowcast::{Dataset, Retention, RetentionPolicy};
+use hollowcast::{Dataset, Result, Retention, RetentionPolicy};
 use humantime_serde::Serde;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer};
@@ -46,24 +46,13 @@ pub fn begin(
     metrics: &Arc<ProducerMetrics>,
 ) -> Option<AbortOnDropHandle<()>> {
     let every = configuration.every?.into_inner();
-    let policy = RetentionPolicy { versions: configuration.versions, max_age: configuration.max_age };
-    let mut retention = Retention::new(dataset, user_and_host(), policy);
     let mut outage = Outage::new("deleting old versions", dataset);
-    let metrics = Arc::clone(metrics);
+    let (dataset, configuration, metrics) = (dataset.clone(), configuration.clone(), Arc::clone(metrics));
     let task = tokio::spawn(async move {
         loop {
-            let result = retention.run(&()).await;
-            metrics.retained(&result);
-            let pause = match result {
-                Ok(report) => {
+            let pause = match run(&dataset, &configuration, &metrics).await {
+                Ok(()) => {
                     outage.ends();
-                    if !report.objects.is_empty() {
-                        tracing::info!(
-                            "deleted {} objects, the oldest version is {}",
-                            report.objects.len(),
-                            report.oldest
-                        );
-                    }
                     every
                 }
                 Err(error) => outage.fails(&error),
@@ -72,4 +61,29 @@ pub fn begin(
         }
     });
     Some(AbortOnDropHandle::new(task))
+}
+
+/// Deletes old versions now, unless all are to be kept. A failure is logged.
+#[doc(hidden)]
+pub async fn once(dataset: &Dataset, configuration: &RetentionConfiguration, metrics: &ProducerMetrics) {
+    if configuration.every.is_some()
+        && let Err(error) = run(dataset, configuration, metrics).await
+    {
+        tracing::warn!("deleting old versions fails: {error}");
+    }
+}
+
+async fn run(
+    dataset: &Dataset,
+    configuration: &RetentionConfiguration,
+    metrics: &ProducerMetrics,
+) -> Result<()> {
+    let policy = RetentionPolicy { versions: configuration.versions, max_age: configuration.max_age };
+    let result = Retention::new(dataset, user_and_host(), policy).run(&()).await;
+    metrics.retained(&result);
+    let report = result?;
+    if !report.objects.is_empty() {
+        tracing::info!("deleted {} objects, the oldest version is {}", report.objects.len(), report.oldest);
+    }
+    Ok(())
 }

@@ -21,9 +21,10 @@ use std::sync::Arc;
 
 use hollowcast::announce::Bus;
 use hollowcast::identity::user_and_host;
+use hollowcast::log::LogError;
 use hollowcast::producer::{Memory, Producer, Standby};
 use hollowcast::rollout::Controller;
-use hollowcast::store::uploads_aborted;
+use hollowcast::store::{StoreError, uploads_aborted};
 use hollowcast::{Dataset, Operator, Result, Schema};
 use hollowcast_records::publication::Publisher;
 use tokio::runtime::Handle;
@@ -157,7 +158,14 @@ impl ProducerService {
         };
         tracing::info!("standing by for {}", self.dataset);
         self.metrics.stands_by();
-        standby.take_over().await
+        let taken = standby.take_over_unless_full().await;
+        // Retention belongs to a turn, which cannot begin without space for the claim.
+        if let Err(error) = &taken
+            && let Some(LogError::Store(StoreError::Full { .. })) = error.downcast_ref()
+        {
+            retention::once(&self.dataset, &self.configuration.retention, &self.metrics).await;
+        }
+        taken
     }
 
     fn stand_by(&self) -> Result<Standby> {

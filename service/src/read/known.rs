@@ -64,10 +64,11 @@ impl Known {
         self.entry.as_ref().map_or(0, |entry| entry.sequence.0.saturating_sub(self.events_until.0))
     }
 
-    /// Adds the events of these log entries, of which the first is known already.
+    /// Adds the events of these log entries, of which the first is known already. If the log has gaps, more may be known.
     pub(super) fn add_entries(&mut self, entries: &[LogEntry]) {
         let Some(last) = entries.last() else { return };
-        self.holds.extend(holds::events(entries));
+        let known = entries.iter().rposition(|entry| entry.sequence <= self.events_until).unwrap_or(0);
+        self.holds.extend(holds::events(&entries[known..]));
         holds::add_ends(&mut self.holds);
         self.holds.drain(..self.holds.len().saturating_sub(HOLDS));
         self.events_until = last.sequence;

@@ -12,7 +12,8 @@ use super::{Damage, VerifyError};
 use crate::announce::Announcement;
 use crate::error::Result;
 use crate::identifiers::{ContentHash, Sequence};
-use crate::log::{EntryKind, LogEntry, StoredEntry, newest_first};
+use crate::loader::Chain;
+use crate::log::{EntryKind, LogEntry, StoredEntry, idle, newest_first};
 use crate::store::{Dataset, ObjectName};
 
 /// Reads all entries from the newest back, and returns their number.
@@ -32,9 +33,16 @@ pub(super) async fn verify(
             after = None;
             continue;
         };
-        // An entry below a gap is void: a delayed request created it again after retention had deleted it.
+        let entry = LogEntry::decode(bytes.clone(), sequence).ok().map(|stored| stored.entry);
+        if let (Some(entry), Some(after)) = (&entry, &after)
+            && replaces_idle_claim(entry, &after.entry, tail)
+        {
+            checked += 1;
+            continue;
+        }
+        // An entry below a gap may be void: a delayed request created it again after retention had deleted it.
         let next = after.take_if(|after| sequence.0 + 1 == after.entry.sequence.0);
-        gaps.extend(after.and_then(|after| gap_below(&after.entry, tail)));
+        gaps.extend(after.and_then(|after| gap_below(&after.entry, entry.as_ref(), tail)));
         let is_linked = sequence == tail.sequence || next.is_some();
         let hash = announced
             .filter(|announced| announced.sequence == sequence)
@@ -47,8 +55,15 @@ pub(super) async fn verify(
         after = damage.note(decoded)?;
         checked += 1;
     }
-    gaps.extend(after.and_then(|after| gap_below(&after.entry, tail)));
-    gaps.into_iter().for_each(|gap| damage.add(gap));
+    gaps.extend(after.and_then(|after| gap_below(&after.entry, None, tail)));
+    if !gaps.is_empty() {
+        // Retention may have deleted idle claims after a later tail.
+        let newest = Chain::open(dataset).await?.entry().sequence;
+        gaps.retain(|gap| !(gap.is_of_idle_claims && idle::is_old(gap.last, newest)));
+    }
+    for gap in gaps {
+        damage.add(VerifyError::LogGap { object: ObjectName::LogEntry(gap.last).to_string() });
+    }
     Ok(checked)
 }
 
@@ -68,13 +83,26 @@ fn decode_before(next: Option<&StoredEntry>, sequence: Sequence, bytes: Bytes) -
     Ok(entry)
 }
 
-/// Returns an error unless the entry before `entry` may be absent: retention deletes only entries whose newest version is below the floor.
-fn gap_below(entry: &LogEntry, tail: &LogEntry) -> Option<VerifyError> {
+/// Tells whether `entry` has the number of an idle claim that retention may have deleted, and `after` does not build on it.
+fn replaces_idle_claim(entry: &LogEntry, after: &LogEntry, tail: &LogEntry) -> bool {
+    idle::is_idle(entry, after)
+        && idle::is_old(entry.sequence, tail.sequence)
+        && !after.builds_on(entry.nonce)
+}
+
+/// Missing entries of kept versions.
+struct Gap {
+    last: Sequence,
+    is_of_idle_claims: bool,
+}
+
+/// Returns the gap between `before` and `entry`, unless the newest version of the missing entries is below the floor.
+fn gap_below(entry: &LogEntry, before: Option<&LogEntry>, tail: &LogEntry) -> Option<Gap> {
     let newest_before = entry.latest_version().0.saturating_sub(u64::from(entry.kind == EntryKind::Commit));
     // A LIST can miss entries that are appended while it runs.
-    if (2..=tail.sequence.0).contains(&entry.sequence.0) && newest_before >= tail.floor.0 {
-        let object = ObjectName::LogEntry(Sequence(entry.sequence.0 - 1)).to_string();
-        return Some(VerifyError::LogGap { object });
-    }
-    None
+    let is_kept = (2..=tail.sequence.0).contains(&entry.sequence.0) && newest_before >= tail.floor.0;
+    is_kept.then(|| Gap {
+        last: Sequence(entry.sequence.0 - 1),
+        is_of_idle_claims: idle::are_between(before, entry),
+    })
 }

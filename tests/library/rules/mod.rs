@@ -20,6 +20,7 @@ mod parcels;
 mod producer;
 mod references;
 mod retention;
+mod retention_hazards;
 mod rollouts;
 mod self_pin;
 mod snapshots;
