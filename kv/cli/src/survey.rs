@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use hollowcast_kv_client::proto::{NodeStatus, ReplicaChange, ReplicaStatus};
+use hollowcast_kv_client::proto::{Group, NodeStatus, ReplicaChange, ReplicaStatus};
 use hollowcast_kv_client::{
     Client, ErrorKind, GroupId, NodeId, Result, Topology, group_name, listed, node_of,
 };
@@ -53,18 +53,30 @@ impl Survey {
         let silent = self.answers.iter().filter_map(|(id, answer)| {
             answer.as_ref().err().map(|error| format!("node {id} does not answer ({error})"))
         });
-        let leaderless = self.topology.groups.iter().filter(|(id, _)| self.leader(**id).is_none());
-        let leaderless = leaderless.map(|(id, group)| {
-            let (name, needed) = (group_name(*id), group.replicas.len() / 2 + 1);
-            match group.nodes().filter_map(|node| self.node(node)).count() < needed {
-                true => format!(
+        let leaderless = self.without_majority().map(|id| {
+            let group = &self.topology.groups[&id];
+            let (name, needed) = (group_name(id), group.replicas.len() / 2 + 1);
+            match self.most_answer(group) {
+                false => format!(
                     "{name} has no majority: it needs {needed} of the nodes {}",
                     listed(group.nodes().collect::<BTreeSet<_>>())
                 ),
-                false => format!("{name} has no leader; if this lasts, check the links between its nodes"),
+                true => format!("{name} has no leader; if this lasts, check the links between its nodes"),
             }
         });
         silent.chain(leaderless).collect()
+    }
+
+    /// The groups that lack a leader with a majority, or a majority that answers. A leader misses its majority only after seconds.
+    pub(crate) fn without_majority(&self) -> impl Iterator<Item = GroupId> {
+        let groups = self.topology.groups.iter();
+        groups
+            .filter(|(id, group)| self.leader(**id).is_none() || !self.most_answer(group))
+            .map(|(id, _)| *id)
+    }
+
+    fn most_answer(&self, group: &Group) -> bool {
+        group.nodes().filter_map(|node| self.node(node)).count() > group.replicas.len() / 2
     }
 
     /// Describes the changes of the cluster that are under way.

@@ -66,6 +66,26 @@ async fn status_and_metrics_name_a_shard_without_a_majority() -> Result<()> {
 }
 
 #[tokio::test]
+async fn status_with_check_fails_while_a_shard_has_no_majority() -> Result<()> {
+    let mut cluster = Layout::with_shards(3, &[&[1, 2, 3], &[2, 3]]).start().await?;
+    let passes = async |cluster: &Cluster| eventually(async || run(cluster, "status --check").await).await;
+    cluster.kill(&[1])?;
+    assert!(passes(&cluster).await?.contains("node 1 does not answer"));
+    cluster.restart(&[1]).await?;
+    // The leader of shard 2 has not missed its only follower yet.
+    let follower = 5 - cluster.leader(2).await?;
+    cluster.kill(&[follower])?;
+    let checked = cluster.command(&["status", "--check", "--json"])?.output().await?;
+    assert_eq!(checked.status.code(), Some(6), "{checked:?}");
+    assert!(String::from_utf8(checked.stderr)?.contains("shard 2"));
+    let report: Value = serde_json::from_slice(&checked.stdout)?;
+    assert!(report["problems"].to_string().contains("shard 2 has no majority"), "{report}");
+    run(&cluster, "status").await?;
+    cluster.restart(&[follower]).await?;
+    passes(&cluster).await.map(drop)
+}
+
+#[tokio::test]
 async fn a_node_that_waits_for_its_peers_is_alive_but_not_ready() -> Result<()> {
     let mut cluster = Cluster::start(2, 1).await?;
     cluster.kill(&[1, 2])?;

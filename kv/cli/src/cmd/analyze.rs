@@ -2,14 +2,16 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use anyhow::{Context, Result};
 use clap::Args;
-use hollowcast_kv_client::{GroupId, Topology, quoted};
-use hollowcast_kv_datasets::{Plan, Share};
+use hollowcast_kv_client::{Content, GroupId, Topology, quoted};
+use hollowcast_kv_datasets::{Analysis, Plan, Share};
 use hollowcast_runtime::output::{bytes, counted, json_line, print_table};
 use serde_json::json;
 
+use super::future_cluster::FutureCluster;
 use super::load::Files;
 use crate::arguments::Common;
 
@@ -19,6 +21,7 @@ use crate::arguments::Common;
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast-kv analyze products.csv -n products -o plan.json
+  hollowcast-kv analyze products.csv -n products --shards 12 --key id -o plan.json
   hollowcast-kv load products.csv -n products --plan plan.json")]
 pub(crate) struct Analyze {
     #[command(flatten)]
@@ -26,12 +29,13 @@ pub(crate) struct Analyze {
     /// Write the plan to this file
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
+    #[command(flatten)]
+    future: FutureCluster,
 }
 
 impl Analyze {
     pub(super) async fn run(self, common: &Common) -> Result<u8> {
-        let client = common.connect().await?;
-        let (analysis, topology) = (self.files.check(&client).await?.analysis, client.topology());
+        let (analysis, topology) = self.analyze(common).await?;
         let plan = Plan::new(&analysis, &topology);
         let advice = match &self.output {
             Some(path) => {
@@ -50,6 +54,20 @@ impl Analyze {
             format!("the plan moves {}; {advice}", counted(moves as u64, "slot", "slots")),
             json!({ "shards": now, "planned": planned, "moves": moves }),
         )
+    }
+
+    async fn analyze(&self, common: &Common) -> Result<(Analysis, Arc<Topology>)> {
+        let Some(topology) = self.future.topology() else {
+            let client = common.connect().await.context("without --shards, `analyze` needs a cluster")?;
+            return Ok((self.files.check(&client).await?.analysis, client.topology()));
+        };
+        let namespace = self.future.namespace(&self.files)?;
+        let mut checked = self.files.check_against(&namespace);
+        if namespace.content() == Content::Text {
+            checked = checked
+                .context("without --key or --schema, the files are read as the columns `key` and `value`");
+        }
+        Ok((checked?.analysis, Arc::new(topology)))
     }
 }
 

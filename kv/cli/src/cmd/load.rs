@@ -5,7 +5,7 @@ use std::time::Instant;
 
 use anyhow::{Context, Result};
 use clap::Args;
-use hollowcast_kv_client::{Client, DEFAULT_NAMESPACE};
+use hollowcast_kv_client::{Client, DEFAULT_NAMESPACE, Namespace};
 use hollowcast_kv_datasets::{self as datasets, Existing, Plan};
 use hollowcast_records::ingest::{Delimiter, Format, Source};
 use hollowcast_runtime::output::counted;
@@ -40,10 +40,10 @@ pub(crate) struct Load {
 pub(super) struct Files {
     /// CSV, TSV, JSON lines, JSON arrays or Parquet, optionally compressed; `-` reads standard input
     #[arg(required = true, value_name = "FILE")]
-    files: Vec<PathBuf>,
+    pub(super) files: Vec<PathBuf>,
     /// The namespace; for text and bytes (as base64), the files have the columns `key` and `value`
     #[arg(short, long, default_value = DEFAULT_NAMESPACE)]
-    namespace: String,
+    pub(super) namespace: String,
     /// Format of the files [default: detected from their names and content]
     #[arg(long, value_enum)]
     format: Option<Format>,
@@ -52,7 +52,7 @@ pub(super) struct Files {
     delimiter: Option<Delimiter>,
     /// A cell of CSV that stands for null in all columns, such as NA; can be repeated
     #[arg(long, value_name = "CELL")]
-    null: Vec<String>,
+    pub(super) null: Vec<String>,
 }
 
 impl Load {
@@ -85,12 +85,19 @@ impl Load {
 impl Files {
     /// Reads and checks all records.
     pub(super) async fn check(&self, client: &Client) -> Result<datasets::Load> {
-        let topology = client.current_topology().await?;
-        let namespace = topology.namespace(&self.namespace)?;
+        self.check_against(client.current_topology().await?.namespace(&self.namespace)?)
+    }
+
+    /// Reads all records, and checks that they fit `namespace`.
+    pub(super) fn check_against(&self, namespace: &Namespace) -> Result<datasets::Load> {
+        Ok(datasets::Load::check(namespace, self.open()?, &*bars())?)
+    }
+
+    pub(super) fn open(&self) -> Result<Vec<Source>> {
         let sources = self.files.iter().map(|path| {
             Ok(Source::open(path, self.format)?.delimited_by(self.delimiter).with_nulls(&self.null))
         });
-        Ok(datasets::Load::check(namespace, sources.collect::<Result<_>>()?, &*bars())?)
+        sources.collect()
     }
 }
 

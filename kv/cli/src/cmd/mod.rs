@@ -4,6 +4,7 @@ mod analyze;
 mod batch;
 mod edit;
 mod feed;
+mod future_cluster;
 mod get;
 mod input;
 mod layout;

@@ -168,18 +168,23 @@ impl SchemaSource {
         let (keys, columns, nulls) = (Vec::from_iter(key), self.column, self.null);
         let options =
             InputOptions { type_name, keys, columns, nulls, allow_missing: true, ..InputOptions::default() };
-        infer(Source::open(&path, None)?.delimited_by(self.delimiter), &options, old).map(Some)
+        infer(vec![Source::open(&path, None)?.delimited_by(self.delimiter)], &options, old).map(Some)
     }
 }
 
-fn infer(source: Source, options: &InputOptions, old: Option<&Schema>) -> hollowcast::Result<Schema> {
-    let input = Input { sources: vec![Typed { type_name: None, value: source }], deletes: Vec::new() };
+pub(super) fn infer(
+    sources: Vec<Source>,
+    options: &InputOptions,
+    old: Option<&Schema>,
+) -> hollowcast::Result<Schema> {
+    let sources = sources.into_iter().map(|value| Typed { type_name: None, value }).collect();
+    let input = Input { sources, deletes: Vec::new() };
     let notice = |notice: Message| message(notice.worded(namespaces));
     let records = input.prepare_with_advice(options, old, &*bars(), &notice);
     Ok(records.map_err(|error| error.worded(namespaces))?.schema().clone())
 }
 
-fn only_type(schema: &Schema) -> Result<String, Usage> {
+pub(super) fn only_type(schema: &Schema) -> Result<String, Usage> {
     match schema.types() {
         [only] => Ok(only.name.clone()),
         all => Err(Usage(format!(

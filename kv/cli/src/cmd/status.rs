@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::Result;
 use clap::Args;
 use hollowcast_kv_client::proto::{Group, Node};
-use hollowcast_kv_client::{GroupId, METADATA, Namespace, NodeId, Topology, group_name, listed};
+use hollowcast_kv_client::{
+    Error, ErrorKind, GroupId, METADATA, Namespace, NodeId, Topology, group_name, listed,
+};
 use hollowcast_runtime::output::{bytes, print, print_json, print_table};
 use serde::Serialize;
 
@@ -20,8 +22,13 @@ use crate::survey::Survey;
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast-kv status
+  hollowcast-kv status --check >/dev/null || echo 'writes fail'
   hollowcast-kv status --json | jq -e '.problems == []'")]
-pub(crate) struct Status;
+pub(crate) struct Status {
+    /// Exit with status 6 while a shard or the metadata group has no majority, or elects a leader
+    #[arg(long)]
+    check: bool,
+}
 
 #[derive(Serialize)]
 struct Report {
@@ -68,8 +75,16 @@ struct NamespaceRow {
 
 impl Status {
     pub(super) async fn run(self, common: &Common) -> Result<u8> {
-        let report = Report::new(&Survey::take(&common.connect().await?).await?);
-        if common.json { print_json(&report) } else { report.print() }.map(|()| exit::DONE)
+        let survey = Survey::take(&common.connect().await?).await?;
+        let report = Report::new(&survey);
+        if common.json { print_json(&report) } else { report.print() }?;
+        let failing = listed(survey.without_majority().map(group_name));
+        if self.check && !failing.is_empty() {
+            let text =
+                format!("no majority in {failing}; start the nodes that are down, or mend the network");
+            return Err(Error::new(ErrorKind::NoMajority, text).into());
+        }
+        Ok(exit::DONE)
     }
 }
 

@@ -1,4 +1,4 @@
-//! The service for clients that cannot route. It is a client itself.
+//! The service for clients that cannot route. It is a client itself, except for the reads that the replicas of its node can answer.
 
 use std::sync::{Arc, OnceLock};
 
@@ -10,17 +10,26 @@ use tonic::{Request, Response};
 
 use super::rights::permitted;
 use super::{Messages, Reply, starting};
+use crate::node::Host;
 
 #[derive(Clone, Default)]
-pub(super) struct Proxy(Arc<OnceLock<Client>>);
+pub(super) struct Proxy {
+    client: Arc<OnceLock<Client>>,
+    /// Stays empty in a process that is only a proxy.
+    host: Arc<OnceLock<Arc<Host>>>,
+}
 
 impl Proxy {
+    pub(super) fn of_node(host: Arc<OnceLock<Arc<Host>>>) -> Self {
+        Self { client: Arc::default(), host }
+    }
+
     pub(super) fn open(&self, client: Client) {
-        self.0.get_or_init(|| client);
+        self.client.get_or_init(|| client);
     }
 
     pub(super) fn client(&self) -> Result<&Client> {
-        self.0.get().ok_or_else(starting)
+        self.client.get().ok_or_else(starting)
     }
 }
 
@@ -30,7 +39,13 @@ impl Kv for Proxy {
     type WatchStream = Messages<Changes>;
 
     async fn get(&self, request: Request<GetRequest>) -> Reply<GetReply> {
-        Ok(Response::new(GetReply { entry: self.client()?.read(&permitted(request)?).await? }))
+        let (client, request) = (self.client()?, permitted(request)?);
+        if let Some(host) = self.host.get()
+            && let Some(reply) = host.get_without_peers(&request).await
+        {
+            return Ok(Response::new(reply));
+        }
+        Ok(Response::new(GetReply { entry: client.read(&request).await? }))
     }
 
     async fn set(&self, request: Request<SetRequest>) -> Reply<Written> {

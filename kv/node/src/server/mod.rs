@@ -48,7 +48,8 @@ pub(crate) struct Services {
 
 impl Services {
     pub(crate) fn new(store: Arc<Store>, plan: Topology) -> Self {
-        Self { store, plan: Arc::new(plan), host: Arc::default(), proxy: Proxy::default() }
+        let host = Arc::default();
+        Self { store, plan: Arc::new(plan), proxy: Proxy::of_node(Arc::clone(&host)), host }
     }
 
     pub(crate) fn open(&self, host: Arc<Host>) {

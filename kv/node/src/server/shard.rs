@@ -53,6 +53,19 @@ impl Shard for Services {
 }
 
 impl Host {
+    /// Answers a default read from a replica of this node. Returns `None` for other reads, and if no voting replica here has the slot.
+    pub(super) async fn get_without_peers(&self, request: &GetRequest) -> Option<GetReply> {
+        let topology = self.client.topology();
+        let group = topology.group(topology.shard_of(&request.namespace, &request.key)).ok()?;
+        let is_default = !request.linearizable && request.at_least.is_none();
+        // The leader may have to confirm a namespace that this node does not know.
+        let is_known = topology.namespaces.contains_key(&request.namespace);
+        if !is_default || !is_known || group.nodes().all(|node| node != self.id) {
+            return None;
+        }
+        self.get(request.clone()).await.ok()
+    }
+
     async fn get(&self, request: GetRequest) -> Result<GetReply> {
         let GetRequest { namespace, key, at_least, .. } = &request;
         Operation::check_key(key)?;

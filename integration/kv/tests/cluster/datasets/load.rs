@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::process::Stdio;
 
 use anyhow::{Context, Result};
-use hollowcast_kv_trials::{Cluster, eventually};
+use hollowcast_kv_trials::{Cluster, eventually, free_address};
 use tokio::io::AsyncWriteExt;
 
 use super::{Folder, assert_has, run_json};
@@ -144,5 +144,45 @@ async fn a_plan_makes_the_shards_even_and_only_replace_overwrites() -> Result<()
     assert_eq!(run_json(&cluster, &load).await?["kept"], 200);
     cluster.run(&["load", &file, "--replace"]).await?;
     assert_eq!(cluster.contents("default").await?["key100"], "file");
+    Ok(())
+}
+
+#[tokio::test]
+async fn files_are_analyzed_without_a_cluster_as_with_one() -> Result<()> {
+    let cluster = Cluster::start(1, 3).await?;
+    let folder = Folder::beside(&cluster)?;
+    let (records, plan) = (folder.file("products.csv", &products(300))?, folder.file("plan.json", "")?);
+    let pairs = folder.file("pairs.csv", "key,value\nYQ==,YQ==\nYg==,YWJj\nYw==,\n")?;
+    let nowhere = format!("--cluster={}", free_address());
+    cluster.run(&["namespace", "create", "images", "--bytes"]).await?;
+    cluster
+        .run(&["namespace", "create", "products", "--like", &records, "--type=Product", "--key=id"])
+        .await?;
+    for (file, namespace, content) in [
+        (&pairs, "default", &[][..]),
+        (&pairs, "images", &["--bytes"]),
+        (&records, "products", &["--key=id"]),
+    ] {
+        let analyze = ["analyze", file, "-n", namespace];
+        let alone = [&analyze[..], &["--shards=3", &nowhere, "-o", &plan], content].concat();
+        assert_eq!(run_json(&cluster, &alone).await?, run_json(&cluster, &analyze).await?, "{namespace}");
+    }
+    let load = ["load", &records, "-n", "products", "--plan", &plan];
+    assert_eq!(run_json(&cluster, &load).await?["written"], 300);
+
+    for (arguments, advice) in [
+        (&["--shards=3", "-n", "products"][..], "without --key or --schema"),
+        (&["--shards=3", "--key=id"], "pass --namespace"),
+        (&["--shards=3", "--key=id", "-n", "Products"], "cannot name a namespace"),
+        (&["--shards=3", "--key=id", "-n", "products", "-"], "instead of a stream"),
+        (&["--shards=0"], "1..=4096"),
+        (&["--key=id"], "--shards"),
+        (&[], "without --shards"),
+    ] {
+        let refusal = cluster
+            .refusal(&[&["analyze", &nowhere, "--timeout=300ms", &records], arguments].concat())
+            .await?;
+        assert_has(refusal, advice);
+    }
     Ok(())
 }

@@ -6,11 +6,11 @@ use anyhow::{Context, Result, ensure};
 use futures::{StreamExt, TryStreamExt, stream};
 use hollowcast_kv_client::proto::kv_client::KvClient;
 use hollowcast_kv_client::proto::shard_client::ShardClient;
-use hollowcast_kv_client::proto::{DeleteRequest, Expectation, SetRequest};
+use hollowcast_kv_client::proto::{DeleteRequest, Expectation, GetRequest, SetRequest};
 use hollowcast_kv_client::{
-    Batch, Channels, Client, Error, ErrorKind, Level, Operation, Options, Selection, Token,
+    Batch, Channels, Client, Error, ErrorKind, Level, Operation, Options, Selection, Token, within,
 };
-use hollowcast_kv_trials::{Cluster, Layout, Signal, eventually, numbered_key};
+use hollowcast_kv_trials::{Cluster, Layout, Signal, eventually, numbered_key, text};
 use rustix::process::{WaitOptions, waitpid};
 
 use super::{DEFAULT, assert_refused, set, value};
@@ -178,5 +178,53 @@ async fn a_node_of_another_cluster_at_a_known_address_answers_no_request() -> Re
     }
     let names = [other.topology().cluster, token.cluster].map(|id| format!("{id:08x}"));
     assert_refused(cluster.client.node_status(1).await, ErrorKind::Unavailable, &[&names[0], &names[1]]);
+    Ok(())
+}
+
+/// Reads a key as a client that cannot route.
+async fn get_through(cluster: &Cluster, node: u32, key: &str, linearizable: bool) -> Result<String> {
+    let request = GetRequest {
+        namespace: DEFAULT.to_owned(),
+        key: key.to_owned().into(),
+        linearizable,
+        at_least: None,
+    };
+    let reply = within(Duration::from_secs(10), KvClient::new(cluster.channel(node)?).get(request)).await?;
+    Ok(reply.into_inner().entry.map(|entry| text(&entry.value)).unwrap_or_default())
+}
+
+/// With four shards, some leader would choose another replica than its own by chance.
+#[tokio::test]
+async fn a_default_read_at_the_leader_sees_the_last_write() -> Result<()> {
+    let cluster = Layout::new(3, 4).configure("election_timeout = '4s'").start().await?;
+    let (mut stale, mut forwarded) = (0, 0);
+    let counts =
+        async |node| cluster.client.node_status(node).await.map(|status| status.requests.iter().sum::<u64>());
+    for round in 0..100 {
+        let (key, new) = (numbered_key(round), round.to_string());
+        let leader = cluster.leader(cluster.client.topology().shard_of(DEFAULT, key.as_bytes())).await?;
+        let before = counts(leader).await?;
+        set(&cluster, &key, &new).await?;
+        stale += u32::from(get_through(&cluster, leader, &key, false).await? != new);
+        forwarded += u32::from(counts(leader).await? < before + 2);
+    }
+    assert_eq!((stale, forwarded), (0, 0), "of 100 reads");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_node_answers_default_reads_from_its_own_replica_and_passes_the_others_on() -> Result<()> {
+    let cluster = Layout::with_shards(4, &[&[1, 2, 3]]).relayed().start().await?;
+    let old = Level::AtLeast(set(&cluster, "key", "old").await?);
+    let follower = cluster.leader(1).await? % 3 + 1;
+    for node in 1..=3 {
+        eventually(async || Ok(cluster.get_at(node, "key", old).await?)).await?;
+    }
+    assert_eq!(get_through(&cluster, 4, "key", false).await?, "old", "node 4 has no replica");
+    // The follower still reaches the others, but gets no entries from them.
+    (1..=3).filter(|node| *node != follower).for_each(|node| cluster.cut(node, follower));
+    set(&cluster, "key", "new").await?;
+    assert_eq!(get_through(&cluster, follower, "key", false).await?, "old");
+    assert_eq!(eventually(async || get_through(&cluster, follower, "key", true).await).await?, "new");
     Ok(())
 }
