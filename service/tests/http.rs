@@ -270,3 +270,20 @@ async fn the_description_covers_the_api() {
         assert!(!record["responses"][status].is_null(), "{status} is missing");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_examples_of_filters_have_the_fields_of_the_type_and_find_records() {
+    let service = Service::start(|_, _| {}).await;
+    // With records, without any, and after a mistake.
+    for search in ["", "?q=year%3D1", "?q=country%3DIS"] {
+        let (_, _, page) = service.get(&format!("/movies/Movie{search}"), "").await;
+        let hint = page.split_once("such as").unwrap().1.split_once("</small>").unwrap().0;
+        let examples = hint.split("<code>").skip(1).map(|code| code.trim_end().trim_end_matches("</code>"));
+        let examples: Vec<_> =
+            examples.map(|text| text.replace("&gt;", ">").replace("&quot;", "\"")).collect();
+        assert!(examples.last().is_some_and(|last| last.starts_with("year>=")), "{examples:?}");
+        let escaped: Vec<_> = examples.join(" ").bytes().map(|byte| format!("%{byte:02x}")).collect();
+        let (_, _, found) = service.get(&format!("/api/movies/Movie?q={}", escaped.concat()), "").await;
+        assert!(parse(&found)["matches"].as_u64() > Some(0), "{examples:?}: {found}");
+    }
+}

@@ -12,6 +12,7 @@ mod counts;
 mod datasets;
 mod difference;
 mod events;
+mod examples;
 mod failure;
 mod fleet;
 mod frame;
@@ -46,6 +47,7 @@ use self::failure::Failure;
 use self::records::Search;
 use self::visit::{Parameters, Visit};
 use self::words::Clock;
+use crate::read::answers::RecordPage;
 use crate::read::{Datasets, ReadError, RecordQuery, View};
 
 /// Only files of this server, and nothing inline.
@@ -148,8 +150,20 @@ async fn records(visit: Visit) -> Answer {
         after: parameters.after.clone(),
         ..RecordQuery::new(parameters.q.trim(), records::LIMIT, Instant::now() + PATIENCE)
     };
-    let search = Search { subject, type_name: &names.type_name, query: &query };
-    match view.records(&names.type_name, query.clone()).await {
+    let found = view.records(&names.type_name, query.clone()).await;
+    let examples_of = |page: &RecordPage| Some(examples::filters(page.records.first()?, &page.key));
+    let mut examples = found.as_ref().ok().and_then(examples_of);
+    if examples.is_none() {
+        let any = view.records(&names.type_name, RecordQuery::new("", 1, Instant::now() + PATIENCE)).await;
+        examples = any.as_ref().ok().and_then(examples_of);
+    }
+    let search = Search {
+        subject,
+        type_name: &names.type_name,
+        query: &query,
+        examples: examples.unwrap_or_default(),
+    };
+    match found {
         Ok(found) => Ok(search.page(&found)),
         Err(ReadError::Filter(error)) => Err(Failure::mistake(search.mistake(&error))),
         Err(error) => Err(visit.failure(&error)),

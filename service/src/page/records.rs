@@ -1,6 +1,6 @@
 //! The records of a type: which ones match?
 
-use hollowcast_records::filter::FilterError;
+use hollowcast_records::filter::{Condition, FilterError};
 use maud::{Markup, html};
 
 use super::address::Address;
@@ -13,13 +13,14 @@ use crate::read::answers::RecordPage;
 
 /// Records on a page.
 pub(super) const LIMIT: usize = 50;
-const EXAMPLES: [&str; 5] = ["country=IS", "elevation>1000", "name^=Kef", "iata!=null", "city=\"New York\""];
 
 /// A search as the address names it.
 pub(super) struct Search<'a> {
     pub(super) subject: &'a Subject,
     pub(super) type_name: &'a str,
     pub(super) query: &'a RecordQuery,
+    /// Filters on the fields of this type.
+    pub(super) examples: Vec<Condition>,
 }
 
 impl Search<'_> {
@@ -109,7 +110,11 @@ impl Search<'_> {
                     @if !sort.is_empty() { input type="hidden" name="sort" value=(sort); }
                     button { "Search" }
                 }
-                small id="how" { "A key, words, or filters such as" @for example in EXAMPLES { " " code { (example) } } }
+                small id="how" {
+                    "A key, words, or filters with " code { "= != < <= > >= ^=" }
+                    @if !self.examples.is_empty() { ", such as" }
+                    @for example in &self.examples { " " code { (example) } }
+                }
             }
         }
     }

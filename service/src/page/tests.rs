@@ -191,3 +191,11 @@ fn hostile_records_stay_text() {
     assert!(!html.contains("alert(1)</script"), "{html}");
     assert!(!html.contains("href=\"javascript"), "{html}");
 }
+
+#[test]
+fn examples_of_filters_prefer_short_values_outside_the_key() {
+    let record = r#"{"id":1,"a.b":2,"note":"far too long to be shown as a hint","tags":[],"last name":"De Wit","kg":7.5,"pet":null}"#;
+    let filters = super::examples::filters(serde_json::from_str(record).unwrap(), &["id".to_owned()]);
+    let filters: Vec<_> = filters.iter().map(ToString::to_string).collect();
+    assert_eq!(filters, [r#""last name"="De Wit""#, "kg>=7.5", "pet=null"]);
+}

@@ -1,0 +1,29 @@
+//! Filters that show visitors how to search a type.
+
+use hollowcast_records::filter::{Condition, Operator};
+use serde_json::value::RawValue;
+
+use super::json::Json;
+
+/// Longer texts would crowd the line.
+const LONGEST_TEXT: usize = 24;
+
+/// Returns up to three filters that `record` matches: one on a text, one on a number, and one on a missing value.
+pub(super) fn filters(record: &RawValue, key: &[String]) -> Vec<Condition> {
+    let mut fields = Vec::from_iter(Json::fields(record));
+    // A key needs no filter.
+    fields.sort_by_key(|(name, _)| key.contains(name));
+    let mut examples = [None, None, None];
+    // A filter would take a name with a dot for a path.
+    for (field, value) in fields.into_iter().filter(|(name, _)| !name.contains('.')) {
+        let (kind, operator, value) = match Json::parse(value) {
+            Json::Text(text) if (1..=LONGEST_TEXT).contains(&text.len()) => (0, Operator::Equal, Some(text)),
+            Json::Literal(truth @ ("true" | "false")) => (0, Operator::Equal, Some(truth.to_owned())),
+            Json::Literal(number) => (1, Operator::AtLeast, Some(number.to_owned())),
+            Json::Null => (2, Operator::Equal, None),
+            _ => continue,
+        };
+        examples[kind].get_or_insert(Condition { field, operator, value });
+    }
+    examples.into_iter().flatten().collect()
+}
