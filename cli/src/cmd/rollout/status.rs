@@ -14,6 +14,9 @@ use crate::describe::rollouts::{outlook, plan_json, plan_text, rollout_json, sit
 use crate::exit;
 use crate::output::{counted, print, print_json, time};
 
+/// The time in which a controller judges a new ring: its pause of 5 s, and 10 s for its checks.
+const NOTICE: Duration = Duration::from_secs(15);
+
 /// Show the version of each ring, and what the rollout waits for
 ///
 /// With --json, "controller" is null unless a controller judges an active rollout.
@@ -38,15 +41,23 @@ impl ShowStatus {
         lines.extend(facts(&entry).iter().map(|(name, value)| format!("  {name:<13} {value}")));
         match &assessment {
             Some(assessment) => lines.extend(assessment_lines(assessment)),
-            None if entry.active_rollout().is_some() => lines.push(format!(
-                "no controller has looked at this ring lately, and nothing advances without one: run `hollowcast rollout run {}`",
-                self.dataset
-            )),
+            None if entry.active_rollout().is_some() => {
+                let age = entry.at.elapsed().unwrap_or_default();
+                lines.push(format!("{} `hollowcast rollout run {}`", unjudged_text(age), self.dataset));
+            }
             None => {}
         }
         lines.extend(outlook(&entry));
         print((lines.join("\n") + "\n").as_bytes())?;
         Ok(exit::DONE)
+    }
+}
+
+/// Explains a ring without an assessment, `age` after the last entry of the log. The command of a controller follows.
+fn unjudged_text(age: Duration) -> &'static str {
+    match age < NOTICE {
+        true => "controllers take a few seconds to notice a new ring; if you have none, run",
+        false => "no controller has looked at this ring lately, and nothing advances without one: run",
     }
 }
 
@@ -139,4 +150,15 @@ fn assessment_json(assessment: &Assessment) -> Value {
         "remaining_ms": assessment.remaining.map(|remaining| remaining.as_millis() as u64),
         "verdicts": verdicts.collect::<Vec<_>>(),
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_controller_is_missed_only_when_it_has_had_time_to_notice() {
+        let is_missed = |seconds| unjudged_text(Duration::from_secs(seconds)).starts_with("no controller");
+        assert_eq!([0, 6, 16, 3600].map(is_missed), [false, false, true, true]);
+    }
 }
