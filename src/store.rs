@@ -45,6 +45,7 @@ mod url;
 use std::ffi::OsStr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 use object_store::ObjectStore;
 use object_store::memory::InMemory;
@@ -67,6 +68,7 @@ pub use reference::ManifestReference;
 pub use retry::RetryOptions;
 
 use crate::error::Result;
+use crate::identity::variable;
 use outage::Outage;
 use url::Place;
 
@@ -86,6 +88,10 @@ pub struct Store {
     is_local: bool,
     /// Whether it is known to have the properties that the log needs.
     is_known: bool,
+    /// Whether it is a bucket, and this process runs in Kubernetes.
+    is_used_by_pod: bool,
+    /// The shortest time between two writes of one object.
+    pub(crate) write_interval: Duration,
     outage: Arc<Outage>,
 }
 
@@ -113,6 +119,8 @@ impl Store {
             url: join(&format!("{}://{name}", cloud.scheme()), &prefix).into(),
             identity: join(&bucket.identity, &prefix).into(),
             is_known: bucket.is_own,
+            is_used_by_pod: variable("KUBERNETES_SERVICE_HOST").is_some(),
+            write_interval: cloud.write_interval(),
             prefix,
             ..Self::new("", bucket.client)
         })
@@ -142,6 +150,8 @@ impl Store {
             prefix: Path::default(),
             is_local: false,
             is_known: false,
+            is_used_by_pod: false,
+            write_interval: Duration::ZERO,
             outage: Arc::default(),
         }
     }

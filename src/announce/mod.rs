@@ -12,21 +12,28 @@ mod beside_bus;
 pub mod conformance;
 mod debounced;
 mod error;
+mod hint_writer;
 mod in_process;
 mod store;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use async_trait::async_trait;
 
 pub use announcement::Announcement;
 pub(crate) use beside_bus::watch;
 pub use error::AnnounceError;
+pub(crate) use hint_writer::HintWriter;
 pub use in_process::InProcessBus;
 pub(crate) use store::announce_in_store;
 pub use store::{PollOptions, StoreWatcher};
 
 use crate::store::Dataset;
+
+/// The longest time that a producer waits for an announcement, or for a note about a refusal. Both are only information.
+/// The version is released already, and consumers also poll.
+pub(crate) const PATIENCE: Duration = Duration::from_secs(5);
 
 /// Carries announcements from producers to consumers.
 #[async_trait]
@@ -66,5 +73,23 @@ pub trait AnnouncementWatcher: Send {
     /// Whether announcements arrive at the moment. While they do not, the store is polled more often. A watcher also wakes when this changes.
     fn is_connected(&self) -> bool {
         true
+    }
+}
+
+/// Waits until `announcement` was `sent`, or gives up. A failure is only logged, because consumers also poll the log (rule R10).
+pub(crate) async fn within_limit(
+    dataset: &Dataset,
+    announcement: &Announcement,
+    sent: impl Future<Output = Result<(), AnnounceError>>,
+) {
+    let sequence = announcement.sequence;
+    tokio::select! {
+        biased;
+        sent = sent => if let Err(error) = sent {
+            tracing::warn!(%error, "log entry {sequence} could not be announced");
+        },
+        () = dataset.environment().clock.sleep(PATIENCE) => {
+            tracing::warn!("log entry {sequence} could not be announced in {PATIENCE:?}");
+        }
     }
 }

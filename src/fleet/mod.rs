@@ -73,6 +73,13 @@ impl Fleet {
         Ok(Self { home, known: BTreeMap::new() })
     }
 
+    /// The dataset whose folder `fleet/` has the reports.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn home(&self) -> &Dataset {
+        &self.home
+    }
+
     /// Reads all reports, also those of consumers that are gone. Damaged ones are left out.
     ///
     /// Costs a LIST, and a request for each report that has changed since the last call.

@@ -8,7 +8,7 @@ use capnp::message::Builder;
 use capnp::serialize::write_message_to_words;
 use futures::{StreamExt, TryStreamExt, stream};
 
-use super::announcer::PATIENCE;
+use crate::announce::PATIENCE;
 use crate::environment::{milliseconds, time_of};
 use crate::error::Result;
 use crate::generated::refusal_capnp::refusal;

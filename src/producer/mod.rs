@@ -87,6 +87,7 @@ pub use validate::{
 };
 pub use writer::{ChangeWriter, Writer};
 
+use crate::announce::{HintWriter, PATIENCE};
 use crate::error::Result;
 use crate::identifiers::{Epoch, Version};
 use crate::loader::VersionLoader;
@@ -104,6 +105,7 @@ pub struct Producer {
     settings: Settings,
     tracker: CycleTracker,
     log: Log,
+    hints: HintWriter,
     loader: VersionLoader,
     ownership: Ownership,
     newest: Newest,
@@ -190,18 +192,18 @@ impl Producer {
 
     /// Stops the producer and releases the dataset, so that the next producer need not wait.
     ///
-    /// Waits until a [background snapshot](ProducerBuilder::background_snapshots) is finished. If a producer is dropped instead, one on another
-    /// host waits until its last heartbeat is old.
+    /// Waits until a [background snapshot](ProducerBuilder::background_snapshots) is finished, and until the newest version is announced in the
+    /// store. If a producer is dropped instead, one on another host waits until its last heartbeat is old.
     pub async fn stop(self) {
-        let Self { background_snapshot, mut log, ownership, .. } = self;
+        let Self { background_snapshot, mut log, mut hints, ownership, .. } = self;
         background_snapshot.finish().await;
-        log.release(ownership).await;
+        futures::join!(hints.wait(PATIENCE), log.release(ownership));
     }
 
     /// Releases the dataset and waits for another turn, for example after this producer was fenced.
     pub async fn stand_by(self) -> Standby {
-        let Self { settings, mut log, loader, newest, ownership, .. } = self;
-        log.release(ownership).await;
+        let Self { settings, mut log, mut hints, loader, newest, ownership, .. } = self;
+        futures::join!(hints.wait(PATIENCE), log.release(ownership));
         Standby { settings, log, loader, loaded: newest.loaded() }
     }
 }

@@ -50,7 +50,7 @@ impl Producer {
         let types = types.map(|(table, (name, counts))| (name, table.len(), counts)).collect();
         self.newest = Loaded { state, reference, manifest: Some(Arc::new(manifest)) }.into();
         self.tracker.reach(CycleStep::Committed { version });
-        self.settings.announcer.tell(self.log.tail()).await;
+        self.settings.announcer.tell_with(self.log.tail(), &mut self.hints).await;
         Ok(Publication { version, manifest: reference, types, dropped_types, bytes })
     }
 

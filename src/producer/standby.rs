@@ -12,7 +12,7 @@ use super::background_snapshot::BackgroundSnapshot;
 use super::builder::Settings;
 use super::newest::{self, Newest};
 use super::tracker::CycleTracker;
-use crate::announce::{AnnouncementWatcher, PollOptions, StoreWatcher};
+use crate::announce::{AnnouncementWatcher, HintWriter, PollOptions, StoreWatcher};
 use crate::environment::{Backoff, Environment};
 use crate::error::{Classify, ErrorKind, Result};
 use crate::identifiers::Version;
@@ -164,6 +164,7 @@ impl Standby {
         let clock = Arc::clone(&log.dataset().environment().clock);
         Ok(Producer {
             tracker: CycleTracker::new(settings.listeners.clone(), clock),
+            hints: HintWriter::start(log.dataset()),
             settings,
             log,
             loader,

@@ -23,8 +23,11 @@ impl Answer {
         let status = after(&text, "non-2xx status code: ").and_then(|rest| rest.get(..3)?.parse().ok());
         // S3 redirects requests to a bucket of another region, but not to an address.
         let status = status.or_else(|| text.contains("redirect without LOCATION").then_some(301));
-        // An entry in the answer to a request that deletes several objects has a code, but no status.
-        let listed = || Some(after(&text, "(code: ")?.split_once(')')?.0.to_owned());
+        // An entry in the answer to a request that deletes several objects has a code on S3, and a status on Azure.
+        let listed = after(&text, "(code: ").and_then(|rest| Some(rest.split_once(')')?.0));
+        let listed_status = listed.and_then(|listed| listed.parse::<u16>().ok());
+        let status = status.or(listed_status);
+        let listed = || listed.filter(|_| listed_status.is_none()).map(str::to_owned);
         // JSON is how servers refuse credentials that are exchanged for a token.
         let code = element(&text, "Code").or_else(|| member(&text, "error")).or_else(listed);
         if status.is_none() && code.is_none() {

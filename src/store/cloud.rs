@@ -12,6 +12,7 @@ mod options;
 mod s3;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use object_store::ObjectStore;
 
@@ -65,6 +66,11 @@ impl Cloud {
             Self::Gcs => "gs",
             Self::Azure => "az",
         }
+    }
+
+    /// The shortest time between two writes of one object. Google refuses faster ones.
+    pub(super) fn write_interval(self) -> Duration {
+        if self == Self::Gcs { Duration::from_secs(1) } else { Duration::ZERO }
     }
 
     /// The bucket called `name`, with the settings of the environment under `options`. Sends no request.

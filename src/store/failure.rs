@@ -45,7 +45,7 @@ const CODES: &[(&[&str], Failure)] = &[
         Failure::Refused("the secret key does not belong to the access key; check AWS_SECRET_ACCESS_KEY"),
     ),
     (&["ExpiredToken", "ExpiredTokenException", "TokenRefreshRequired"], Failure::Refused(EXPIRED)),
-    (&["InvalidToken", "InvalidIdentityToken"], Failure::Refused(CREDENTIALS)),
+    (&["InvalidToken"], Failure::Refused(CREDENTIALS)),
     (
         &["RequestTimeTooSkewed", "RequestExpired"],
         Failure::Refused("the clock of this host differs from the store's by minutes; synchronise it"),
@@ -62,6 +62,18 @@ const CODES: &[(&[&str], Failure)] = &[
     ),
     (&["AccessDenied", "AuthorizationFailure", "AuthorizationPermissionMismatch"], Failure::Refused(DENIED)),
     (&["RequestTimeout", "SlowDown", "InternalError", "ServerBusy", "OperationAborted"], Failure::Transient),
+    // Services that issue tokens send these with the status 400. Amazon's also calls a token invalid while it cannot reach the token's issuer.
+    (
+        &[
+            "Throttling",
+            "ThrottlingException",
+            "RequestLimitExceeded",
+            "IDPCommunicationError",
+            "InvalidIdentityToken",
+            "temporarily_unavailable",
+        ],
+        Failure::Transient,
+    ),
     (&["XMinioStorageFull", "InsufficientStorage"], Failure::Full),
 ];
 
@@ -154,8 +166,9 @@ const METADATA: [&str; 4] = [
 fn no_credentials(error: &object_store::Error) -> Option<Failure> {
     let text = text_of(error);
     let is_metadata = METADATA.iter().any(|path| text.contains(path));
-    let is_overloaded = Answer::of(error).is_some_and(|answer| answer.status == 429 || answer.status >= 500);
-    if !is_metadata || is_overloaded {
+    // Azure's service answers 410 while it is updated.
+    let is_busy = Answer::of(error).is_some_and(|answer| matches!(answer.status, 408 | 410 | 429 | 500..));
+    if !is_metadata || is_busy {
         return None;
     }
     let object_store::Error::Generic { store, .. } = error else { return None };

@@ -56,8 +56,8 @@ impl Dataset {
         match failure {
             // A request that creates nothing fails with `Exists` only on S3: another one for the object is under way.
             Failure::Transient | Failure::Exists => true,
-            // The machine had credentials before, so the service that renews them is interrupted.
-            Failure::NoCredentials(_) => self.store().outage.has_served(),
+            // The service that issues credentials does not know a new pod yet, or it is interrupted.
+            Failure::NoCredentials(_) => self.store().is_used_by_pod || self.store().outage.has_served(),
             _ => false,
         }
     }

@@ -3,6 +3,7 @@
 mod breaks;
 mod check;
 mod checks;
+mod clouds;
 mod collections;
 mod commands;
 mod demo;

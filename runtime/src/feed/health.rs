@@ -7,11 +7,12 @@ use hollowcast::Dataset;
 use parking_lot::Mutex;
 
 use crate::metrics::Metrics;
-use crate::producing::ProducerMetrics;
+use crate::producing::{ProducerMetrics, StoreRights};
 
 /// The state of a feed, for `/metrics` and `/readyz`.
 pub struct Health {
     pub(super) producer: Arc<ProducerMetrics>,
+    pub(super) rights: StoreRights,
     lag: Mutex<Lag>,
 }
 
@@ -29,7 +30,11 @@ impl Health {
     /// Registers the metrics of a producer. The source registers those of the [lag](Self::lag) under its own names.
     #[must_use]
     pub fn new(metrics: &Metrics, dataset: &Dataset) -> Self {
-        Self { producer: Arc::new(ProducerMetrics::new(metrics, dataset)), lag: Mutex::default() }
+        Self {
+            producer: Arc::new(ProducerMetrics::new(metrics, dataset)),
+            rights: StoreRights::default(),
+            lag: Mutex::default(),
+        }
     }
 
     /// Returns the number of known writes that are not published yet, and the time since there were none and nothing failed.
@@ -38,10 +43,10 @@ impl Health {
         (lag.writes, lag.since.map_or(Duration::ZERO, |since| since.elapsed()))
     }
 
-    /// Returns the reasons why the feed is not ready. A standby is ready.
+    /// Returns the reasons why the feed is not ready. A standby is ready once it has tried its rights.
     pub fn obstacles(&self) -> Vec<String> {
         let lag = self.lag.lock();
-        lag.failure.iter().chain(&lag.silence).cloned().collect()
+        lag.failure.iter().chain(&lag.silence).cloned().chain(self.rights.obstacle()).collect()
     }
 
     /// Writes are waiting to be published.

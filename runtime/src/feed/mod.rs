@@ -56,6 +56,7 @@ impl Feed {
     /// # Errors
     /// The state directory cannot be used. Other errors are logged and retried.
     pub async fn run(&self, mut source: impl ChangeSource) -> Result<()> {
+        let _trial = self.health.rights.try_on(&self.dataset);
         let mut outage = Outage::new("taking over the dataset", &self.dataset);
         while !self.shutdown.is_cancelled() {
             let taken = Box::pin(self.take_over(&mut source, self.standby()?));
@@ -109,6 +110,7 @@ impl Feed {
     /// Publishes until another producer takes over, or until the source may no longer continue the dataset.
     async fn turn(&self, source: &mut impl ChangeSource, producer: &mut Producer) {
         tracing::info!("active in epoch {}", producer.epoch());
+        self.health.rights.are_proven();
         self.health.producer.begins_turn(producer);
         let mut outage = Outage::new("feeding", &self.dataset);
         loop {

@@ -1,9 +1,11 @@
-//! What all services that publish have: metrics, the deletion of old versions, and pauses after errors.
+//! What all services that publish have: metrics, a trial of their rights, the deletion of old versions, and pauses after errors.
 
 mod metrics;
 mod outage;
 pub mod retention;
+mod rights;
 
 pub use metrics::ProducerMetrics;
 pub use outage::Outage;
 pub use retention::RetentionConfiguration;
+pub use rights::StoreRights;

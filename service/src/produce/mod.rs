@@ -27,6 +27,7 @@ use hollowcast::rollout::Controller;
 use hollowcast::store::{StoreError, uploads_aborted};
 use hollowcast::{Dataset, Operator, Result, Schema};
 use hollowcast_records::publication::Publisher;
+use hollowcast_runtime::producing::StoreRights;
 use tokio::runtime::Handle;
 use tokio_util::sync::CancellationToken;
 
@@ -49,6 +50,7 @@ pub struct ProducerService {
     publisher: Publisher,
     bus: Option<Arc<dyn Bus>>,
     metrics: Arc<ProducerMetrics>,
+    rights: StoreRights,
 }
 
 /// Runs the producer service until the process is told to end.
@@ -59,8 +61,10 @@ pub async fn produce(configuration: ProducerConfiguration, bus: Option<Arc<dyn B
     let shutdown = shutdown::on_signal()?;
     let metrics = Metrics::new();
     let service = ProducerService::new(configuration, bus, &metrics)?;
+    let (_trial, rights) = (service.rights.try_on(&service.dataset), service.rights.clone());
+    let obstacles = move || Vec::from_iter(rights.obstacle());
     // Metrics are useful until the end.
-    let _answers = monitor(service.configuration.http.listen, &metrics, Vec::new).await?;
+    let _answers = monitor(service.configuration.http.listen, &metrics, obstacles).await?;
     let dataset = &service.dataset;
     let _rollouts = rollouts::begin(dataset, service.controller()?, RolloutMetrics::new(&metrics, dataset));
     Ok(service.run(shutdown).await?)
@@ -84,7 +88,8 @@ impl ProducerService {
         let dataset = configuration.open_dataset()?;
         let metrics = Arc::new(ProducerMetrics::new(metrics, &dataset));
         let publisher = publisher::configured(&configuration);
-        let service = Self { configuration, dataset, publisher, bus, metrics };
+        let service =
+            Self { configuration, dataset, publisher, bus, metrics, rights: StoreRights::default() };
         service.stand_by()?;
         Ok(service)
     }
@@ -197,6 +202,7 @@ impl ProducerService {
             return Err(error);
         }
         tracing::info!("active in epoch {}", producer.epoch());
+        self.rights.are_proven();
         self.metrics.begins_turn(&producer);
         source.begin_turn();
         let _retention = retention::begin(&self.dataset, &self.configuration.retention, &self.metrics);

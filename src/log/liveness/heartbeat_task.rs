@@ -98,11 +98,18 @@ async fn run(
         if heartbeat.stopped {
             return;
         }
+        let clock = &dataset.environment().clock;
+        let free_at = clock.monotonic() + dataset.store().write_interval;
         tokio::select! {
             biased;
             // If the sender was dropped without a message, this task is about to be aborted.
             _ = &mut stop => heartbeat.stopped = true,
-            () = dataset.environment().clock.sleep(HEARTBEAT_INTERVAL) => {}
+            () = clock.sleep(HEARTBEAT_INTERVAL) => {}
+        }
+        // The store would refuse an earlier write, and the retries would take longer than this.
+        let rest = free_at.saturating_sub(clock.monotonic());
+        if !rest.is_zero() {
+            clock.sleep(rest).await;
         }
     }
 }

@@ -17,7 +17,8 @@ const USUAL: Usual = Usual {
 /// The bucket called `name`. Credentials come from the variables `AWS_*`, which include the web identity of a Kubernetes service account, or
 /// from the metadata of the machine.
 pub(super) fn open(name: &str, options: &[(&str, &str)]) -> Result<Bucket, StoreError> {
-    configure(AmazonS3Builder::from_env(), name, options)
+    // Objects are deleted one by one, and not every server or policy allows the request for several.
+    configure(AmazonS3Builder::from_env().with_disable_bulk_delete(true), name, options)
 }
 
 fn configure(

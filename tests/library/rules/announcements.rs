@@ -161,3 +161,34 @@ async fn the_store_is_polled_less_often_beside_a_bus_semantics_18() {
     assert!((280..=460).contains(&hints[0]), "every 10 s, give or take a fifth: {hints:?}");
     assert!((45..=80).contains(&hints[1]), "every 60 s: {hints:?}");
 }
+
+/// The version that the hint in the store names.
+async fn hinted(fixture: &Fixture) -> u64 {
+    let hint = fixture.store.inner().get(&Path::from("places/hints/announced")).await.unwrap();
+    Announcement::decode(&hint.bytes().await.unwrap()).unwrap().target.0
+}
+
+#[tokio::test(start_paused = true)]
+async fn cycles_go_on_while_a_hint_is_under_way_and_only_the_newest_follows_semantics_18() {
+    for stands_by in [false, true] {
+        let fixture = Fixture::new();
+        let mut producer = fixture.producer_with(&FIRST).await;
+        assert_eq!(hinted(&fixture).await, 1);
+        fixture.store.answer("PUT places/hints/announced", Answer::Block);
+        fixture.store.requests();
+        for id in 4..9 {
+            published(producer.incremental(move |writer| upsert(writer, &[(id, "Cairo")])).await);
+        }
+        assert_eq!(hinted(&fixture).await, 1);
+        fixture.store.unblock();
+        fixture.store.answer("PUT places/hints/announced", Answer::Delay(Duration::from_secs(1)));
+        if stands_by {
+            drop(producer.stand_by().await)
+        } else {
+            producer.stop().await
+        }
+        assert_eq!(hinted(&fixture).await, 6);
+        let hints = fixture.store.requests().into_iter().filter(|each| each == "PUT places/hints/announced");
+        assert_eq!(hints.count(), 2, "those of versions 2 and 6");
+    }
+}

@@ -1,6 +1,7 @@
 //! `check` tries the rights that a dataset needs.
 
 mod bus;
+mod reports;
 mod right;
 mod store;
 mod trials;
@@ -9,13 +10,14 @@ use std::time::Duration;
 
 use anyhow::Result;
 use clap::Args;
+use hollowcast::fleet::Fleet;
 use hollowcast::store::RetryOptions;
 use serde_json::json;
 
 use self::trials::Trials;
 use crate::arguments::{Common, DatasetUrl};
 use crate::exit;
-use crate::output::{print, print_json, print_table};
+use crate::output::{message, print, print_json, print_table};
 
 /// Try each right that a dataset needs on its store and bus
 ///
@@ -28,12 +30,13 @@ use crate::output::{print, print_json, print_table};
   hollowcast check s3://bucket/airports --bus nats://localhost
   hollowcast check s3://bucket/airports --read-only
 
-The exit status is 3 if a right is missing.")]
+The exit status is 3 if a right is missing. Rights on reports count only if HOLLOWCAST_FLEET is set, or if a
+policy or a rollout waits for reports.")]
 pub struct Check {
     /// The dataset, there or yet to be made
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
-    /// Try only the rights of consumers, and write nothing
+    /// Try only the rights of consumers, and write nothing but a trial report
     #[arg(long)]
     read_only: bool,
 }
@@ -46,13 +49,23 @@ impl Check {
     pub async fn run(&self, common: &Common) -> Result<u8> {
         let retries = RetryOptions { limit: PATIENCE, ..RetryOptions::default() };
         let mut trials = Trials::new(self.dataset.open(common)?.with_retries(retries));
-        let tried = self.attempt(&mut trials, common).await;
+        let mut reports = Trials::new(Fleet::open(&trials.dataset)?.home().clone());
+        let tried = self.attempt(&mut trials, &mut reports, common).await;
+        let (lacks_right, lacks_reports) = (trials.is_any_missing(), reports.is_any_missing());
+        let has_own_store = reports.dataset.url() != trials.dataset.url();
+        trials.extend(reports);
         print_results(&trials, common.json)?;
         tried?;
-        Ok(if trials.is_any_missing() { exit::INVALID } else { exit::DONE })
+        if lacks_right || lacks_reports && (has_own_store || reports::are_awaited(&trials.dataset).await) {
+            return Ok(exit::INVALID);
+        }
+        if lacks_reports {
+            message("consumers work without reports, but `hollowcast fleet` and rollouts need them");
+        }
+        Ok(exit::DONE)
     }
 
-    async fn attempt(&self, trials: &mut Trials, common: &Common) -> Result<()> {
+    async fn attempt(&self, trials: &mut Trials, reports: &mut Trials, common: &Common) -> Result<()> {
         let bus = common.bus.is_some().then(|| crate::bus::open(common)).transpose()?;
         store::check_reading(trials).await?;
         if !self.read_only {
@@ -62,6 +75,10 @@ impl Check {
             Some(bus) if self.read_only => bus::check_receiving(trials, &*bus).await,
             Some(bus) => bus::check_announcing(trials, &*bus).await?,
             None => {}
+        }
+        reports::check_reporting(reports).await?;
+        if !self.read_only {
+            reports::check_reading(reports).await?;
         }
         Ok(())
     }

@@ -14,6 +14,8 @@ pub(super) struct Right {
 
 const CONSUMERS: &str = "consumers";
 const PRODUCERS: &str = "producers";
+const NAMED: &str = "named consumers";
+const CONTROLLERS: &str = "controllers";
 const READER: &str = "the role Storage Blob Data Reader";
 const CONTRIBUTOR: &str = "the role Storage Blob Data Contributor";
 
@@ -47,6 +49,14 @@ pub(super) const REPLACE: Right = right(
 pub(super) const CREATE: Right =
     right("create if absent", PRODUCERS, ["s3:PutObject", "storage.objects.create", CONTRIBUTOR]);
 
+pub(super) const WRITE_REPORTS: Right = right("write reports", NAMED, REPLACE.permissions);
+pub(super) const DELETE_REPORTS: Right = right("delete reports", NAMED, DELETE.permissions);
+pub(super) const READ_REPORTS: Right = right(
+    "read reports",
+    CONTROLLERS,
+    ["s3:ListBucket and s3:GetObject", "storage.objects.list and storage.objects.get", READER],
+);
+
 pub(super) const ANNOUNCE: Right = right("announce", PRODUCERS, [""; 3]);
 pub(super) const RECEIVE: Right = right("receive announcements", CONSUMERS, [""; 3]);
 
@@ -55,7 +65,14 @@ impl Right {
     pub(super) fn remedy(&self, dataset: &Dataset) -> String {
         let url = dataset.url();
         let cloud = ["s3:", "gs:", "az:"].iter().position(|scheme| url.starts_with(scheme));
+        let is_for_reports = [NAMED, CONTROLLERS].contains(&self.needed_by);
         match cloud {
+            Some(cloud) if is_for_reports => format!(
+                "grant {} for {dataset}/fleet/ alone, or name another store in HOLLOWCAST_FLEET",
+                self.permissions[cloud]
+            ),
+            None if self.needed_by == NAMED => format!("allow this user to write to {dataset}/fleet"),
+            None if is_for_reports => format!("allow this user to read {dataset}/fleet"),
             Some(cloud) => format!("grant {}", self.permissions[cloud]),
             None if self.needed_by == CONSUMERS => format!("allow this user to read {dataset}"),
             None => format!("allow this user to write to {dataset}"),
@@ -75,7 +92,7 @@ mod tests {
         for (cloud, page) in ["aws", "google-cloud", "azure"].iter().enumerate() {
             let page = format!("{}/../docs/clouds/{page}.md", env!("CARGO_MANIFEST_DIR"));
             let text = fs::read_to_string(&page).unwrap();
-            for right in [LIST, READ, WRITE, ABORT, DELETE, REPLACE, CREATE] {
+            for right in [LIST, READ, WRITE, ABORT, DELETE, REPLACE, CREATE, READ_REPORTS] {
                 let permissions = right.permissions[cloud].trim_start_matches("the role ");
                 for permission in permissions.split(" and ") {
                     assert!(text.contains(permission), "{page} does not grant {permission}");

@@ -16,7 +16,7 @@ use super::trials::Trials;
 
 /// The number of requests whose median is the round trip.
 const READS: usize = 5;
-const CONTENT: &str = "written by hollowcast check";
+pub(super) const CONTENT: &str = "written by hollowcast check";
 
 /// Tries the rights of consumers.
 pub(super) async fn check_reading(trials: &mut Trials) -> Result<()> {
@@ -49,7 +49,7 @@ async fn read(dataset: &Dataset, object: &ObjectName) -> Result<Duration, StoreE
 
 /// Tries the rights of producers, after those of consumers. Leaves no object behind.
 pub(super) async fn check_writing(trials: &mut Trials) -> Result<()> {
-    let folders = NewFolders::of(&trials.dataset);
+    let folders = NewFolders::of(&trials.dataset, ObjectKind::Probe);
     let tried = try_writing(trials).await;
     folders.remove();
     tried
@@ -122,19 +122,19 @@ fn failed(dataset: &Dataset, name: &ObjectName, source: object_store::Error) -> 
 }
 
 /// The folders of a local dataset that did not exist before the trials.
-struct NewFolders(Vec<PathBuf>);
+pub(super) struct NewFolders(Vec<PathBuf>);
 
 impl NewFolders {
-    fn of(dataset: &Dataset) -> Self {
+    pub(super) fn of(dataset: &Dataset, kind: ObjectKind) -> Self {
         if !dataset.url().starts_with("file:") {
             return Self(Vec::new());
         }
-        let probes = PathBuf::from(dataset.to_string()).join(ObjectKind::Probe.folder());
-        Self(probes.ancestors().take_while(|folder| !folder.exists()).map(PathBuf::from).collect())
+        let innermost = PathBuf::from(dataset.to_string()).join(kind.folder());
+        Self(innermost.ancestors().take_while(|folder| !folder.exists()).map(PathBuf::from).collect())
     }
 
     /// Removes the folders, innermost first, up to one that another process uses by now.
-    fn remove(self) {
+    pub(super) fn remove(self) {
         _ = self.0.iter().try_for_each(fs::remove_dir);
     }
 }

@@ -64,6 +64,11 @@ impl Trials {
         Ok(None)
     }
 
+    /// Appends the results of trials on another store.
+    pub(super) fn extend(&mut self, other: Self) {
+        self.results.extend(other.results);
+    }
+
     pub(super) fn add(&mut self, right: &Right, result: Outcome, advice: Option<String>) {
         self.results.push(Trial { right: right.name, needed_by: right.needed_by, result, advice });
     }

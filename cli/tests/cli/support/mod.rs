@@ -10,6 +10,8 @@ use serde_json::Value;
 use tempfile::TempDir;
 
 pub(crate) mod airports;
+#[cfg(all(target_os = "linux", feature = "s3", feature = "gcs", feature = "azure", feature = "services"))]
+pub(crate) mod cloud;
 #[cfg(target_os = "linux")]
 pub(crate) mod nobody;
 pub(crate) mod service;
