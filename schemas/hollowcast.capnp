@@ -18,3 +18,7 @@ annotation references @0xd4b86e31f92a0c57 (field) :Text;
 
 annotation name @0xe6072c94ab5d81f3 (field, group, union) :Text;
 # The name in files and output, where it cannot be a Cap'n Proto name.
+
+annotation logical @0xc81d4f7a3b96e205 (field) :Text;
+# What the values of this field mean, or the elements of its list: "timestamp(us,utc)", "date", "decimal(9,2)", "uuid"
+# and others. Writers check the values and give each one spelling; filters and indexes compare them by value.

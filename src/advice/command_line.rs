@@ -16,6 +16,12 @@ pub fn command_line(advice: &Advice) -> String {
         Advice::AllowShrink => "pass --allow-shrink".into(),
         Advice::ChooseType => "pass --type or TYPE=FILE".into(),
         Advice::ColumnAsText(column) => format!("pass --column {column}=Text"),
+        Advice::ColumnType { column, to } => match format!("{column}={to}") {
+            plain if plain.chars().all(|letter| letter.is_alphanumeric() || "=_-.".contains(letter)) => {
+                format!("pass --column {plain}")
+            }
+            special => format!("pass --column '{}'", special.replace('\'', r"'\''")),
+        },
         Advice::Delimiter => "pass --delimiter".into(),
         Advice::DropType(name) => format!("pass --drop-type {name}"),
         Advice::DropTypeOrAcceptBreak(name) => {

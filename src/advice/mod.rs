@@ -53,6 +53,13 @@ pub enum Advice {
     ChooseType,
     /// Store this column as text.
     ColumnAsText(String),
+    /// Give a type to a column.
+    ColumnType {
+        /// The column.
+        column: String,
+        /// The name of a type or of a logical type.
+        to: String,
+    },
     /// Name the delimiter of CSV.
     Delimiter,
     /// Drop this type, so that the input replaces it.

@@ -24,3 +24,7 @@ pub mod name {
     pub const ID: u64 = 0xe6072c94ab5d81f3;
     pub fn get_type() -> ::capnp::introspect::Type { <::capnp::text::Owned as ::capnp::introspect::Introspect>::introspect() }
 }
+pub mod logical {
+    pub const ID: u64 = 0xc81d4f7a3b96e205;
+    pub fn get_type() -> ::capnp::introspect::Type { <::capnp::text::Owned as ::capnp::introspect::Introspect>::introspect() }
+}

@@ -41,6 +41,14 @@ pub enum ProducerError {
         /// The problem, and the field that has it.
         reason: String,
     },
+    /// A full cycle keeps the records of a type whose fields get logical types, so that nothing would check their values.
+    #[error(
+        "a field of type {type_name} gets a logical type, but its records are kept unchecked; publish them too"
+    )]
+    Relabelled {
+        /// The type.
+        type_name: String,
+    },
     /// A record was refused, but the closure ignored the error.
     #[error("a record was refused, but the closure did not return the error; return it to see the reason")]
     RefusedRecord,

@@ -30,6 +30,37 @@ pub(super) struct Baseline {
     pub(super) parent: Arc<State>,
     /// The reason why no delta can lead to the next version, if it has to be a break.
     pub(super) break_reason: Option<String>,
+    /// The types with records whose fields get labels. The cycle must state these records.
+    pub(super) relabelled: Vec<String>,
+}
+
+impl Baseline {
+    fn new(parent: Arc<State>, break_reason: Option<String>) -> Self {
+        Self { parent, break_reason, relabelled: Vec::new() }
+    }
+
+    /// Keeps only the labels that hold for the records of the schema `checked`.
+    fn keep_checked_labels(&mut self, checked: &Schema, published: &Arc<Schema>) {
+        if let Some(schema) = self.parent.schema().without_unchecked_labels(checked) {
+            tracing::warn!("existing fields get their logical types only in a full cycle");
+            // A delta repeats a schema that is another object.
+            let schema = if schema == **published { Arc::clone(published) } else { Arc::new(schema) };
+            self.parent = Arc::new(State::clone(&self.parent).with_schema(schema));
+        }
+    }
+
+    /// Finds the types whose records, which have the schema `checked`, must be checked against new labels.
+    fn find_relabelled(&mut self, checked: &Schema) -> Result<()> {
+        let schema = self.parent.schema();
+        if schema.relabels(checked) {
+            for table in self.parent.tables().iter().filter(|table| !table.is_empty()) {
+                let unchecked =
+                    schema.with_types(|name| name == table.name())?.without_unchecked_labels(checked);
+                self.relabelled.extend(unchecked.map(|_| table.name().to_owned()));
+            }
+        }
+        Ok(())
+    }
 }
 
 impl From<Loaded> for Newest {
@@ -74,6 +105,12 @@ impl Newest {
         if !dropped.is_empty() && baseline.parent.tables().is_empty() {
             return Err(ProducerError::NoTypeLeft.into());
         }
+        let published = self.state.schema();
+        match kind {
+            CycleKind::Full => baseline.find_relabelled(published)?,
+            CycleKind::Incremental => baseline.keep_checked_labels(published, published),
+            CycleKind::Rollback(_) => baseline.keep_checked_labels(schema, published),
+        }
         Ok(baseline)
     }
 
@@ -95,10 +132,10 @@ impl Newest {
         let version = state.version();
         let reason = match state.schema().compatibility(schema) {
             _ if self.is_unreadable => format!("the newest version, {version}, cannot be read"),
-            Compatibility::Same => return Ok(Baseline { parent: state, break_reason: None }),
+            Compatibility::Same => return Ok(Baseline::new(state, None)),
             Compatibility::Extends(schema) => {
                 let parent = State::clone(&state).with_schema(Arc::new(schema));
-                return Ok(Baseline { parent: Arc::new(parent), break_reason: None });
+                return Ok(Baseline::new(Arc::new(parent), None));
             }
             Compatibility::Break(reasons) => format!("incompatible schema: {}", reasons.join("; ")),
         };
@@ -107,7 +144,7 @@ impl Newest {
         }
         let schema = Arc::new(schema.clone());
         let parent = State::without_records(state.dataset(), version, state.seed(), schema);
-        Ok(Baseline { parent: Arc::new(parent), break_reason: Some(reason) })
+        Ok(Baseline::new(Arc::new(parent), Some(reason)))
     }
 }
 

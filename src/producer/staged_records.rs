@@ -98,6 +98,10 @@ impl StagedRecords {
         self.is_carried_over.store(true, Ordering::Relaxed);
     }
 
+    pub(super) fn is_carried_over(&self) -> bool {
+        self.is_carried_over.load(Ordering::Relaxed)
+    }
+
     /// Adds the record `message`, which must be canonical. `key` is overwritten with the bytes of its key.
     pub(super) fn put(&self, parent: &Table, message: &[u64], key: &mut Vec<u8>) -> Result<(), StageError> {
         key.clear();

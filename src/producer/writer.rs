@@ -15,7 +15,7 @@ use super::newest::Baseline;
 use super::staged_records::{StageError, StagedRecords};
 use super::{CycleKind, ProducerError};
 use crate::error::Result;
-use crate::schema::{Schema, StructIndex, TypeIndex, node_id_of};
+use crate::schema::{Labels, Schema, StructIndex, TypeIndex, node_id_of};
 use crate::state::{Key, NaturalKey, State, Table, check_key, natural_key_bytes};
 use crate::wire::{CopyError, CopyPlans, key_text};
 
@@ -179,8 +179,13 @@ impl CycleWriter {
         if kind == CycleKind::Full {
             warn_of_unknown_fields(own, schema);
         }
+        let plans = match kind {
+            // A rollback restores the very same bytes.
+            CycleKind::Rollback(_) => CopyPlans::new(&Schema::clone(schema).with_labels(&Labels::default())),
+            _ => CopyPlans::new(schema),
+        };
         Self {
-            plans: CopyPlans::new(schema),
+            plans,
             types: tables.iter().map(|table| StagedRecords::new(kind, table, spool_folder)).collect(),
             generated: generated.collect(),
             is_unknown: is_unknown.map(AtomicBool::new).collect(),
@@ -196,6 +201,18 @@ impl CycleWriter {
             if is_unknown.into_inner() {
                 records.carry_over();
             }
+        }
+        let mut carried = self
+            .baseline
+            .parent
+            .tables()
+            .iter()
+            .zip(&self.types)
+            .filter(|(_, records)| records.is_carried_over());
+        if let Some((table, _)) =
+            carried.find(|(table, _)| self.baseline.relabelled.iter().any(|name| name == table.name()))
+        {
+            return Err(ProducerError::Relabelled { type_name: table.name().to_owned() });
         }
         match self.has_failed.into_inner() {
             true => Err(ProducerError::RefusedRecord),
@@ -248,7 +265,8 @@ impl CycleWriter {
         if table.keys.is_keyless() {
             return Err(self.refuse(ProducerError::Keyless { type_name: table.name().to_owned() }));
         }
-        let deleted = self.types[index.0 as usize].delete(table, key);
+        let delete = |key: &[u8]| self.types[index.0 as usize].delete(table, key);
+        let deleted = delete(key).and_then(|()| table.keys.respelled(key).map_or(Ok(()), |key| delete(&key)));
         deleted.map_err(|error| self.refuse(ProducerError::stage(table.name(), "", error)))
     }
 

@@ -1,4 +1,4 @@
-//! The annotations of `schemas/hollowcast.capnp`, which mark keys, references, collections and original names.
+//! The annotations of `schemas/hollowcast.capnp`, which mark keys, references, collections, original names and logical types.
 
 use capnp::schema_capnp::{annotation, value};
 use capnp::text_list;
@@ -20,6 +20,8 @@ pub(super) const NAME: u64 = 0xe607_2c94_ab5d_81f3;
 pub(super) const SET: u64 = 0xb5f3_ab16_4f88_c9cf;
 /// `$map("language")` on a list of structs: the values of this field are distinct, and the structs are sorted by them.
 pub(super) const MAP: u64 = 0xffb3_ce0a_c26d_7ab6;
+/// `$logical("date")` on a field: the meaning of its values.
+pub(super) const LOGICAL: u64 = 0xc81d_4f7a_3b96_e205;
 
 /// The type of an annotation's value.
 pub(super) enum Value {
@@ -38,8 +40,9 @@ pub(super) struct Declaration {
 }
 
 /// All annotations, by name.
-pub(super) const ALL: [Declaration; 5] = [
+pub(super) const ALL: [Declaration; 6] = [
     Declaration { id: KEY, name: "key", targets: &["struct"], value: Value::Texts },
+    Declaration { id: LOGICAL, name: "logical", targets: &["field"], value: Value::Text },
     Declaration { id: MAP, name: "map", targets: &["field"], value: Value::Text },
     Declaration { id: NAME, name: "name", targets: &["field", "group", "union"], value: Value::Text },
     Declaration { id: REFERENCES, name: "references", targets: &["field"], value: Value::Text },
@@ -48,12 +51,14 @@ pub(super) const ALL: [Declaration; 5] = [
 
 /// Returns the annotations that the text and the compiled form of a schema declare.
 ///
-/// `$set` and `$map` are only declared if the schema uses them, which keeps the stored bytes of schemas without collections.
+/// `$set`, `$map` and `$logical` are only declared if the schema uses them, which keeps the stored bytes of schemas without them.
 pub(super) fn used_by(schema: &Schema) -> impl Iterator<Item = &'static Declaration> + use<> {
     let fields = || schema.structs.iter().flat_map(|definition| &definition.fields);
     let has_sets = fields().any(|field| matches!(field.collection, Some(Collection::Set)));
     let has_maps = fields().any(|field| matches!(field.collection, Some(Collection::Map { .. })));
+    let has_labels = !schema.labels.is_empty();
     ALL.iter().filter(move |annotation| match annotation.id {
+        LOGICAL => has_labels,
         SET => has_sets,
         MAP => has_maps,
         _ => true,

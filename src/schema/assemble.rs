@@ -22,7 +22,7 @@ impl Schema {
         reached.check_names()?;
         let enums = reached.enums.values().map(|declared| define_enum(declared)).collect::<Result<_, _>>()?;
         let indexes: HashMap<_, _> = reached.structs.keys().copied().zip((0..).map(StructIndex)).collect();
-        let mut schema = Self { types: Vec::new(), structs: Vec::new(), enums };
+        let mut schema = Self { enums, ..Self::default() };
         let collections = lay_out(&reached, &indexes, &mut schema)?;
         default::check(&mut schema)?;
         for (structure, field, declared) in collections {

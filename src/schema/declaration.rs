@@ -217,7 +217,8 @@ pub(super) fn with_union(all: impl IntoIterator<Item = (MemberDeclaration, bool)
 impl Schema {
     /// Returns the declaration of this schema.
     ///
-    /// Types are in topological order, structs and enums in the order of their names. Ids that are derived from names are left out.
+    /// Types are in topological order, structs and enums in the order of their names. Ids that are derived from names are left out, and so are
+    /// [logical types](Schema::logical).
     #[must_use]
     pub fn to_declaration(&self) -> SchemaDeclaration {
         let id_of = |id, name: &str| (id != names::derived_id(name)).then_some(id);
@@ -248,7 +249,7 @@ impl Schema {
     pub(crate) fn with_types(&self, is_chosen: impl Fn(&str) -> bool) -> Result<Self, SchemaError> {
         let mut declaration = self.to_declaration();
         declaration.types.retain(|declared| is_chosen(names::last_part(&declared.name)));
-        Self::from_declaration(&declaration)
+        Ok(Self::from_declaration(&declaration)?.with_labels(&self.labels))
     }
 
     /// Returns the names of the fields at each step of `path`, joined by dots.

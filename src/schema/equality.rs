@@ -6,7 +6,7 @@ use super::model::Schema;
 impl PartialEq for Schema {
     /// Compares what the schemas declare. Node ids and the order of declarations do not count.
     fn eq(&self, other: &Self) -> bool {
-        normalized(self) == normalized(other)
+        self.labels == other.labels && normalized(self) == normalized(other)
     }
 }
 

@@ -60,7 +60,7 @@ impl SchemaBuilder {
             };
             types.push(StructSchema::from(structure).get_proto().get_id());
         }
-        nodes_of(self.records)?.schema_of(&types)
+        nodes_of(self.records)?.schema_of(&types)?.checked()
     }
 }
 

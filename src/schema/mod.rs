@@ -26,9 +26,11 @@ mod file;
 pub mod infer;
 mod introspect;
 mod key;
+mod labels;
 mod layout;
 pub mod limits;
 mod literal;
+mod logical;
 mod model;
 mod names;
 mod nodes;
@@ -56,6 +58,9 @@ pub use declaration::{
 pub use error::SchemaError;
 pub use introspect::SchemaBuilder;
 pub(crate) use introspect::node_id_of;
+pub(crate) use labels::Labels;
+pub(crate) use logical::is_compact_json;
+pub use logical::{Logical, LogicalError, TimeUnit};
 pub use model::{
     Collection, DefaultValue, EnumDefinition, EnumIndex, Field, FieldKind, FieldPath, RecordType, Schema,
     StructDefinition, StructIndex, Type, TypeIndex,

@@ -4,6 +4,7 @@ use std::convert::Infallible;
 use std::fmt;
 
 use super::declaration::DeclaredType;
+use super::labels::Labels;
 use crate::identifiers::TypeId;
 
 /// Index of a struct or group in [`Schema::structs`].
@@ -28,6 +29,7 @@ pub struct Schema {
     pub(crate) types: Vec<RecordType>,
     pub(crate) structs: Vec<StructDefinition>,
     pub(crate) enums: Vec<EnumDefinition>,
+    pub(crate) labels: Labels,
 }
 
 /// A record type: a struct whose records a dataset publishes.

@@ -111,15 +111,17 @@ impl Text<'_> {
         let mut has_union = false;
         for field in &definition.fields {
             if field.discriminant.is_none() {
-                self.field(scope, field);
+                self.field(scope, definition, field);
             } else if !std::mem::replace(&mut has_union, true) {
                 let members = definition.fields.iter().filter(|field| field.discriminant.is_some());
-                self.block(format_args!("union"), |text| members.for_each(|field| text.field(scope, field)));
+                self.block(format_args!("union"), |text| {
+                    members.for_each(|field| text.field(scope, definition, field));
+                });
             }
         }
     }
 
-    fn field(&mut self, scope: &str, field: &Field) {
+    fn field(&mut self, scope: &str, parent: &StructDefinition, field: &Field) {
         let name = &field.name;
         let annotation = |name: &str, value: &Option<String>| {
             value.as_ref().map(|value| format!(" ${name}({})", quoted(value))).unwrap_or_default()
@@ -143,8 +145,10 @@ impl Text<'_> {
                 let references = annotation("references", &field.references);
                 let collection = self.schema.declared_collection(field);
                 let collection = collection.map(|collection| format!(" {collection}")).unwrap_or_default();
+                let label =
+                    annotation("logical", &self.schema.logical(parent, field).map(ToString::to_string));
                 self.line(format_args!(
-                    "{name} @{ordinal} :{type_name}{default}{original}{references}{collection};"
+                    "{name} @{ordinal} :{type_name}{default}{original}{references}{collection}{label};"
                 ));
             }
         }

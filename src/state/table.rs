@@ -176,12 +176,21 @@ impl Table {
     /// Finds a record by the bytes of its key.
     ///
     /// Numbers, bools and enums are little-endian at their declared width; text and data follow their length as a `u32`. The fields of a composite
-    /// key follow each other. The key of a record without a primary key is its canonical message.
+    /// key follow each other. The key of a record without a primary key is its canonical message. A text with a
+    /// [logical type](crate::schema::Logical) may have any spelling of its value; the stored one is fastest.
     ///
     /// A lookup costs one cache miss, or a few if the record was changed since the base was written.
     #[inline(always)]
     #[must_use]
     pub fn get_bytes(&self, key: &[u8]) -> Option<Row<'_>> {
+        match self.locate(KeyPlan::hash(self.seed, key), key) {
+            Some((_, row)) => Some(row),
+            None => self.get_respelled(&self.keys.respelled(key)?),
+        }
+    }
+
+    #[cold]
+    fn get_respelled(&self, key: &[u8]) -> Option<Row<'_>> {
         self.locate(KeyPlan::hash(self.seed, key), key).map(|(_, row)| row)
     }
 

@@ -90,7 +90,7 @@ impl Copier<'_, '_> {
         depth: u32,
     ) -> CopyResult<Vec<u64>> {
         let mut out = vec![0];
-        let mut copier = Copier { plans: self.plans, out: &mut out, base: 0, visits_left: self.visits_left };
+        let mut copier = Copier { out: &mut out, base: 0, ..*self };
         let copied = copier.structure(0, structure, list.struct_within(index), depth);
         self.visits_left = copier.visits_left;
         copied.map_err(|failure| failure.in_element(index))?;

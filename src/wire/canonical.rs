@@ -10,7 +10,9 @@
 //! Keeps semantics 4 (a record that does not fit the schema or the limits is refused by type and field) and
 //! semantics 30 (null and empty differ).
 
-use crate::schema::StructIndex;
+use std::borrow::Cow;
+
+use crate::schema::{Logical, StructIndex};
 
 use super::copy_error::{CopyError, CopyProblem, CopyResult, Failure};
 use super::limits::{MAX_NESTING, MAX_RECORD_BYTES, MAX_RECORD_WORDS, MAX_VALUE_BYTES, MAX_VISITED_WORDS};
@@ -32,12 +34,32 @@ impl CopyPlans {
         out: &mut Vec<u64>,
     ) -> Result<(), CopyError> {
         let base = out.len();
-        out.push(0);
-        let mut copier = Copier { plans: &self.structs, out, base, visits_left: MAX_VISITED_WORDS };
-        copier.structure(0, structure, source, 1).map_err(|failure| {
+        let mut copied = self.copy_once(structure, source, out);
+        if self.has_collections && matches!(copied, Ok(true)) {
+            // Sets and maps were sorted by the spelling in the source.
+            let respelled = out.split_off(base);
+            let source = StructReader::root(&respelled).map_err(Failure::new);
+            copied = source.and_then(|source| self.copy_once(structure, source, out));
+        }
+        copied.map(drop).map_err(|failure| {
             out.truncate(base);
             failure.in_type(&self.structs[structure.0 as usize].name)
         })
+    }
+
+    /// Copies a record. Returns whether a labelled text got another spelling.
+    #[inline]
+    fn copy_once(
+        &self,
+        structure: StructIndex,
+        source: StructReader<'_>,
+        out: &mut Vec<u64>,
+    ) -> CopyResult<bool> {
+        let base = out.len();
+        out.push(0);
+        let mut copier =
+            Copier { plans: &self.structs, out, base, visits_left: MAX_VISITED_WORDS, has_respelled: false };
+        copier.structure(0, structure, source, 1).map(|()| copier.has_respelled)
     }
 }
 
@@ -47,6 +69,7 @@ pub(super) struct Copier<'p, 'o> {
     pub(super) out: &'o mut Vec<u64>,
     pub(super) base: usize,
     pub(super) visits_left: u64,
+    pub(super) has_respelled: bool,
 }
 
 impl<'p> Copier<'p, '_> {
@@ -126,6 +149,11 @@ impl<'p> Copier<'p, '_> {
         match pointee {
             Pointee::Text => self.text(at, list),
             Pointee::Data => self.value(at, list, list.len()),
+            Pointee::LabelledText(label) => self.labelled_text(at, label, list),
+            Pointee::LabelledData(label) => {
+                label.check_length(list.len() as usize).map_err(Failure::new)?;
+                self.value(at, list, list.len())
+            }
             Pointee::List(elements) => self.list(at, elements, list, Choice::All(list.len()), depth),
             Pointee::Collection(elements, order) => self.collection(at, elements, order, list, depth),
             Pointee::Struct(_) => unreachable!("structs were copied above"),
@@ -137,12 +165,26 @@ impl<'p> Copier<'p, '_> {
         self.value(at, text, bytes)
     }
 
+    /// Copies a text in the spelling of its label.
+    fn labelled_text(&mut self, at: u32, label: &Logical, list: ListReader<'_>) -> CopyResult<()> {
+        let text = list.text().map_err(Failure::new)?;
+        check_size(text.len() as u32)?;
+        let Cow::Owned(spelling) = label.normalized(text).map_err(Failure::new)? else {
+            return self.plain(at, ElementSize::Byte, list);
+        };
+        self.visit(1, list.words().len() as u64)?;
+        let length = spelling.len() as u32 + 1;
+        let start = self.allocate(length.div_ceil(8).into())?;
+        let bytes: &mut [u8] = bytemuck::cast_slice_mut(&mut self.out[self.base + start as usize..]);
+        bytes[..spelling.len()].copy_from_slice(spelling.as_bytes());
+        self.point_to_list(at, ElementSize::Byte, length, start);
+        self.has_respelled = true;
+        Ok(())
+    }
+
     /// Copies text or data with a value of `bytes` bytes.
     fn value(&mut self, at: u32, list: ListReader<'_>, bytes: u32) -> CopyResult<()> {
-        if bytes > MAX_VALUE_BYTES {
-            let (found, limit) = (bytes.into(), MAX_VALUE_BYTES.into());
-            return Err(Failure::new(CopyProblem::ValueTooLarge { found, limit }));
-        }
+        check_size(bytes)?;
         self.plain(at, ElementSize::Byte, list)
     }
 
@@ -158,6 +200,14 @@ impl<'p> Copier<'p, '_> {
         match elements {
             Elements::Plain(element) => self.data(at, *element, list, chosen),
             Elements::Enum(enumerants) => self.enums(at, *enumerants, list, chosen),
+            Elements::Labelled(value_type, label) => {
+                let list = list.expect(ElementSize::EightBytes).map_err(Failure::new)?;
+                for index in 0..list.len() {
+                    let checked = label.check_number(value_type, list.bits(index));
+                    checked.map_err(|error| Failure::new(error).in_element(index))?;
+                }
+                self.data(at, ElementSize::EightBytes, list, chosen)
+            }
             Elements::Pointers(pointee) => self.pointers(at, pointee, list, chosen, depth),
             Elements::Structs(structure) => self.structs(at, *structure, list, chosen, depth),
         }
@@ -306,6 +356,14 @@ impl<'p> Copier<'p, '_> {
         }
         Ok(start as u32)
     }
+}
+
+fn check_size(bytes: u32) -> CopyResult<()> {
+    if bytes > MAX_VALUE_BYTES {
+        let (found, limit) = (bytes.into(), MAX_VALUE_BYTES.into());
+        return Err(Failure::new(CopyProblem::ValueTooLarge { found, limit }));
+    }
+    Ok(())
 }
 
 fn width_of(source: StructReader<'_>) -> u64 {

@@ -1,6 +1,7 @@
 //! Errors of the canonical copy, with the path to the value that caused them.
 
 use crate::error::{Classify, ErrorKind};
+use crate::schema::LogicalError;
 
 use super::WireError;
 
@@ -62,6 +63,9 @@ pub enum CopyProblem {
         /// The unknown bits.
         found: u64,
     },
+    /// A value is not of the logical type of its field.
+    #[error(transparent)]
+    Logical(#[from] LogicalError),
     /// A set contains a null.
     #[error("an element of a set is null: omit it")]
     NullElement,

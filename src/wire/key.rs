@@ -4,13 +4,13 @@
 //! texts and data as a `u32` length and their bytes. A type without a key is a set of records; the canonical message itself is the key there (keeps
 //! semantics 5).
 //!
-//! Text is compared bytewise and never normalised, an empty key is valid, and a null in a key is refused by type and field (keeps semantics 4, 27).
+//! Text is compared bytewise and normalised only by a logical type, an empty key is valid, and a null in a key is refused by type and field (keeps semantics 4, 27).
 
 use xxhash_rust::xxh3::{Xxh3, xxh3_64_with_seed};
 
 use crate::error::{Classify, ErrorKind};
 use crate::identifiers::{KeyHash, KeySeed};
-use crate::schema::{EnumIndex, FieldKind, FieldPath, RecordType, Schema, Type, TypeIndex};
+use crate::schema::{EnumIndex, FieldKind, FieldPath, Logical, RecordType, Schema, Type, TypeIndex};
 
 use super::route::{FieldRoute, RouteValue};
 use super::words::words_of;
@@ -25,6 +25,8 @@ pub struct KeyPlan {
     type_name: Box<str>,
     fields: Box<[KeyField]>,
     kinds: Box<[KeyKind]>,
+    /// Whether a text of the key has a logical type.
+    has_labels: bool,
     /// Set if the key is a single number, bool or enum of the record itself. Such keys are common and compared faster.
     number: Option<NumberKey>,
 }
@@ -49,6 +51,8 @@ struct KeyField {
     route: FieldRoute,
     /// Length of a number, bool or enum in key bytes.
     width: usize,
+    /// The logical type of a text.
+    label: Option<Logical>,
 }
 
 /// The type of a key field. Floats, lists and structs cannot be keys.
@@ -143,7 +147,40 @@ impl KeyPlan {
         let kinds = record.key.iter().map(|path| kind_of(schema, record, path));
         let (fields, kinds) = (fields.collect::<Box<[KeyField]>>(), kinds.collect());
         let number = if let [field] = &*fields { NumberKey::of(field) } else { None };
-        Self { type_name: record.name.as_str().into(), fields, kinds, number }
+        let has_labels = fields.iter().any(|field| field.label.is_some());
+        Self { type_name: record.name.as_str().into(), fields, kinds, has_labels, number }
+    }
+
+    /// Returns the logical type of each key field that is a text and has one.
+    pub fn logicals(&self) -> impl Iterator<Item = Option<&Logical>> {
+        self.fields.iter().map(|field| field.label.as_ref())
+    }
+
+    /// Returns key bytes with their texts in the spelling of their logical types; `None` if these are the same bytes, or no key.
+    #[inline(always)]
+    #[must_use]
+    pub fn respelled(&self, key_bytes: &[u8]) -> Option<Vec<u8>> {
+        if self.has_labels { self.spelling(key_bytes).filter(|spelling| spelling != key_bytes) } else { None }
+    }
+
+    #[cold]
+    fn spelling(&self, mut rest: &[u8]) -> Option<Vec<u8>> {
+        let mut out = Vec::with_capacity(rest.len());
+        for field in &self.fields {
+            if field.width > 0 {
+                out.extend_from_slice(rest.split_off(..field.width)?);
+                continue;
+            }
+            let length = u32::from_le_bytes(rest.split_off(..4)?.try_into().ok()?);
+            let value = rest.split_off(..length as usize)?;
+            let text = match &field.label {
+                Some(label) => Some(label.searched(str::from_utf8(value).ok()?).ok()?),
+                None => None,
+            };
+            let value = text.as_deref().map_or(value, str::as_bytes);
+            out.extend((value.len() as u32).to_le_bytes().iter().chain(value));
+        }
+        rest.is_empty().then_some(out)
     }
 
     /// Returns the types of the key fields in key order; none for a type without a key.
@@ -252,7 +289,9 @@ impl KeyPlan {
 
 impl KeyField {
     fn new(schema: &Schema, record: &RecordType, path: &FieldPath) -> Self {
+        let (parent, field) = schema.holder(record.structure, path);
         Self {
+            label: schema.logical(parent, field).filter(|_| field.value_type() == Some(&Type::Text)).cloned(),
             name: schema.declared_path(record.structure, path).into(),
             route: FieldRoute::new(schema, record.structure, path),
             width: kind_of(schema, record, path).width().unwrap_or(0),

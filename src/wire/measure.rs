@@ -5,7 +5,7 @@
 
 use super::StructReader;
 use super::copy_error::{CopyProblem, CopyResult, Failure};
-use super::plan::{EnumField, Members, PointerField, StructPlan, UnionPlan};
+use super::plan::{EnumField, LabelledNumber, Members, PointerField, StructPlan, UnionPlan};
 
 /// The widths of a struct in canonical form, in words.
 #[derive(Clone, Copy, Debug, Default)]
@@ -28,7 +28,7 @@ impl StructPlan {
         self.refuse_unknown_data(source)?;
         if self.is_plain {
             raise(&mut widths.data, source.data_section());
-            self.members.check_enums(source)?;
+            self.members.check_values(source)?;
         } else {
             self.members.measure(source, &mut widths.data)?;
         }
@@ -134,7 +134,7 @@ impl Members {
                 break;
             }
         }
-        self.check_enums(source)?;
+        self.check_values(source)?;
         for union in &self.unions {
             union.live_arm(source)?.measure(source, width)?;
         }
@@ -142,7 +142,11 @@ impl Members {
     }
 
     #[inline]
-    fn check_enums(&self, source: StructReader<'_>) -> CopyResult<()> {
+    fn check_values(&self, source: StructReader<'_>) -> CopyResult<()> {
+        for LabelledNumber { name, word, default, value_type, label } in &self.labelled {
+            let checked = label.check_number(value_type, source.data_word(*word) ^ default);
+            checked.map_err(|error| Failure::new(error).in_field(name))?;
+        }
         self.enums.iter().try_for_each(|field| field.check(source))
     }
 

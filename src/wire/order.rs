@@ -70,7 +70,7 @@ impl ListOrder {
         })
     }
 
-    fn entries(schema: &Schema, entry: StructIndex, key: &FieldPath) -> Self {
+    pub(super) fn entries(schema: &Schema, entry: StructIndex, key: &FieldPath) -> Self {
         let number = schema.field(entry, key).value_type().map_or(Number { sign: 0 }, Number::of);
         let route = FieldRoute::new(schema, entry, key);
         Self::Entries { entry, name: schema.path_name(entry, key).into(), route, number }

@@ -4,7 +4,7 @@
 //! word, the bits of its live fields. Fields outside unions are always live, and so are the discriminants and the fields of the arm that is set. All
 //! other bits stay zero.
 
-use crate::schema::{Field, FieldKind, Schema, StructDefinition, StructIndex, Type};
+use crate::schema::{Field, FieldKind, FieldPath, Logical, Schema, StructDefinition, StructIndex, Type};
 
 use super::ElementSize;
 use super::order::ListOrder;
@@ -15,6 +15,8 @@ use super::slot::{data_bits, element_size};
 pub struct CopyPlans {
     /// A plan for each struct of the schema, at the same index. Those of groups are unused.
     pub(super) structs: Vec<StructPlan>,
+    /// Whether the schema has sets or maps, whose order depends on the spelling of their keys.
+    pub(super) has_collections: bool,
 }
 
 /// The plan for a struct.
@@ -38,6 +40,7 @@ pub(super) struct Members {
     /// The live bits of each data word.
     pub(super) masks: Box<[u64]>,
     pub(super) enums: Box<[EnumField]>,
+    pub(super) labelled: Box<[LabelledNumber]>,
     pub(super) unions: Box<[UnionPlan]>,
 }
 
@@ -62,6 +65,16 @@ pub(super) struct EnumField {
     pub(super) enumerants: u32,
 }
 
+/// A field of 64 bits whose label limits its values.
+#[derive(Clone, Debug)]
+pub(super) struct LabelledNumber {
+    pub(super) name: Box<str>,
+    pub(super) word: u32,
+    pub(super) default: u64,
+    pub(super) value_type: Type,
+    pub(super) label: Logical,
+}
+
 /// A pointer field. It is live if all its conditions hold.
 #[derive(Clone, Debug)]
 pub(super) struct PointerField {
@@ -83,6 +96,8 @@ pub(super) struct Condition {
 pub(super) enum Pointee {
     Text,
     Data,
+    LabelledText(Logical),
+    LabelledData(Logical),
     Struct(StructIndex),
     List(Elements),
     /// A set or map, and the order of its elements.
@@ -96,6 +111,8 @@ pub(super) enum Elements {
     Plain(ElementSize),
     /// Enum values below this number.
     Enum(u32),
+    /// Numbers of 64 bits whose label limits their values.
+    Labelled(Type, Logical),
     Pointers(Box<Pointee>),
     Structs(StructIndex),
 }
@@ -106,6 +123,7 @@ impl Elements {
         match self {
             Self::Plain(size) => *size,
             Self::Enum(_) => ElementSize::TwoBytes,
+            Self::Labelled(..) => ElementSize::EightBytes,
             Self::Pointers(_) => ElementSize::Pointer,
             Self::Structs(_) => ElementSize::Composite { data_words: 0, pointer_words: 0 },
         }
@@ -116,8 +134,13 @@ impl CopyPlans {
     /// Compiles plans for all structs of `schema`.
     #[must_use]
     pub fn new(schema: &Schema) -> Self {
+        let has_collection = |parent: &StructDefinition| {
+            let is_map = |field| schema.logical(parent, field) == Some(&Logical::Map);
+            parent.fields.iter().any(|field| field.collection.is_some() || is_map(field))
+        };
         Self {
             structs: schema.structs().iter().map(|definition| StructPlan::new(schema, definition)).collect(),
+            has_collections: schema.structs().iter().any(has_collection),
         }
     }
 }
@@ -167,6 +190,7 @@ impl Scope {
 struct Open {
     masks: Vec<u64>,
     enums: Vec<EnumField>,
+    labelled: Vec<LabelledNumber>,
     unions: Vec<UnionPlan>,
 }
 
@@ -178,6 +202,7 @@ impl Open {
             first_word: first as u16,
             masks: self.masks[first..end].into(),
             enums: self.enums.into(),
+            labelled: self.labelled.into(),
             unions: self.unions.into(),
         }
     }
@@ -192,13 +217,13 @@ struct Collector<'s> {
 
 impl Collector<'_> {
     fn open(&self) -> Open {
-        Open { masks: vec![0; self.known.len()], enums: Vec::new(), unions: Vec::new() }
+        Open { masks: vec![0; self.known.len()], enums: Vec::new(), labelled: Vec::new(), unions: Vec::new() }
     }
 
     /// Adds the fields of a struct or group to `open`.
     fn collect(&mut self, definition: &StructDefinition, scope: &Scope, open: &mut Open) {
         for field in definition.fields.iter().filter(|field| field.discriminant.is_none()) {
-            self.field(field, scope, open);
+            self.field(definition, field, scope, open);
         }
         if let Some(discriminant) = definition.discriminant_offset {
             self.data(discriminant, 16, open);
@@ -213,24 +238,40 @@ impl Collector<'_> {
         fields.sort_by_key(|(value, _)| *value);
         let arm = |(value, field): (u16, &Field)| {
             let mut open = self.open();
-            self.field(field, &scope.arm(Condition { discriminant, value }), &mut open);
+            self.field(definition, field, &scope.arm(Condition { discriminant, value }), &mut open);
             open.close()
         };
         fields.into_iter().map(arm).collect()
     }
 
-    fn field(&mut self, field: &Field, scope: &Scope, open: &mut Open) {
+    fn field(&mut self, parent: &StructDefinition, field: &Field, scope: &Scope, open: &mut Open) {
         let (offset, value_type, default) = match &field.kind {
             FieldKind::Group(group) => {
                 return self.collect(self.schema.structure(*group), &scope.group(field), open);
             }
             FieldKind::Slot { offset, value_type, default } => (*offset, value_type, default),
         };
+        let label = self.schema.logical(parent, field);
         if let Some(width) = data_bits(value_type) {
             self.data(offset, width, open);
+            open.labelled.extend(label.map(|label| {
+                LabelledNumber {
+                    // The value of an optional group has no name of its own in files.
+                    name: if field.name == "value" && parent.is_group {
+                        scope.name.clone()
+                    } else {
+                        scope.name_of(field)
+                    }
+                    .into(),
+                    word: offset,
+                    default: default.bits(),
+                    value_type: value_type.clone(),
+                    label: label.clone(),
+                }
+            }));
         } else {
             let conditions = scope.conditions.as_slice().into();
-            let pointee = self.pointee_of(field, value_type);
+            let pointee = self.pointee_of(field, value_type, label);
             let name = scope.name_of(field).into();
             self.slots[offset as usize].push(PointerField { name, conditions, pointee });
         }
@@ -250,31 +291,42 @@ impl Collector<'_> {
         }
     }
 
-    fn pointee_of(&self, field: &Field, value_type: &Type) -> Pointee {
+    fn pointee_of(&self, field: &Field, value_type: &Type, label: Option<&Logical>) -> Pointee {
         if let Type::List(element) = value_type
             && let Some(order) = ListOrder::of(self.schema, field, element)
         {
-            return Pointee::Collection(self.elements(element), order);
+            return Pointee::Collection(self.elements(element, label), order);
         }
-        self.pointee(value_type)
+        self.pointee(value_type, label)
     }
 
-    fn pointee(&self, value_type: &Type) -> Pointee {
+    fn pointee(&self, value_type: &Type, label: Option<&Logical>) -> Pointee {
         match value_type {
-            Type::Text => Pointee::Text,
-            Type::Data => Pointee::Data,
+            Type::Text => label.cloned().map_or(Pointee::Text, Pointee::LabelledText),
+            Type::Data => label.cloned().map_or(Pointee::Data, Pointee::LabelledData),
             Type::Struct(index) => Pointee::Struct(*index),
-            Type::List(element) => Pointee::List(self.elements(element)),
+            Type::List(element) => match (&**element, label) {
+                (Type::Struct(entry), Some(Logical::Map)) => {
+                    let order = ListOrder::entries(self.schema, *entry, &FieldPath(vec![0]));
+                    Pointee::Collection(Elements::Structs(*entry), order)
+                }
+                _ => Pointee::List(self.elements(element, label)),
+            },
             data => unreachable!("{data:?} lies in the data section"),
         }
     }
 
-    fn elements(&self, element: &Type) -> Elements {
+    fn elements(&self, element: &Type, label: Option<&Logical>) -> Elements {
         match element {
             Type::Struct(index) => Elements::Structs(*index),
             Type::Enum(index) => Elements::Enum(self.schema.enumeration(*index).enumerants.len() as u32),
-            Type::Text | Type::Data | Type::List(_) => Elements::Pointers(Box::new(self.pointee(element))),
-            data => Elements::Plain(element_size(self.schema, data)),
+            Type::Text | Type::Data | Type::List(_) => {
+                Elements::Pointers(Box::new(self.pointee(element, label)))
+            }
+            data => match label {
+                Some(label) => Elements::Labelled(data.clone(), label.clone()),
+                None => Elements::Plain(element_size(self.schema, data)),
+            },
         }
     }
 }

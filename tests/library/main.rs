@@ -9,6 +9,7 @@ mod end_to_end;
 mod examples;
 mod format_page;
 mod golden;
+mod logical;
 mod pages;
 mod round_trips;
 mod rules;

@@ -18,6 +18,7 @@ pub(crate) fn keywords(advice: &Advice) -> String {
         Advice::AllowShrink => "pass allow_shrink=True".into(),
         Advice::ChooseType => "pass `type`".into(),
         Advice::ColumnAsText(column) => format!("pass columns={{{column:?}: \"Text\"}}"),
+        Advice::ColumnType { column, to } => format!("pass columns={{{column:?}: {to:?}}}"),
         Advice::DropType(name) => format!("pass drop_types={name:?}"),
         Advice::DropTypeOrAcceptBreak(name) => format!(
             "pass drop_types={name:?} to replace this type, or accept_break=True to replace all types"

@@ -3,6 +3,7 @@
 mod files;
 mod http;
 mod kv;
+mod logical;
 mod objects;
 mod schema;
 mod sections;
@@ -13,7 +14,7 @@ use anyhow::{Context, Result};
 /// Parses an input and uses the result. An error means that the input was refused, which is no failure.
 pub(crate) type Target = Box<dyn FnMut(&[u8]) -> Result<()>>;
 
-pub(crate) const TARGETS: [(&str, fn() -> Result<Target>); 15] = [
+pub(crate) const TARGETS: [(&str, fn() -> Result<Target>); 16] = [
     ("announcement", || Ok(Box::new(objects::announcement))),
     ("blob", || Ok(Box::new(objects::blob))),
     ("csv", || files::start("input.csv")),
@@ -22,6 +23,7 @@ pub(crate) const TARGETS: [(&str, fn() -> Result<Target>); 15] = [
     ("kv-entry", kv::entries),
     ("kv-request", kv::requests),
     ("log-entry", || Ok(Box::new(objects::log_entry))),
+    ("logical", || Ok(Box::new(logical::value))),
     ("manifest", || Ok(Box::new(objects::manifest))),
     ("notes", || Ok(Box::new(objects::notes))),
     ("parquet", || files::start("input.parquet")),

@@ -12,9 +12,12 @@ pub(crate) fn namespaces(advice: &Advice) -> String {
         Advice::ShowSchema => "`hollowcast-kv namespace schema` prints it in full".into(),
         Advice::Widen { column, to } => format!("create another namespace with --column {column}={to}"),
         // `namespace` has the same flags.
-        Advice::ColumnAsText(_) | Advice::Delimiter | Advice::Null | Advice::Schema | Advice::Term(_) => {
-            command_line(advice)
-        }
+        Advice::ColumnAsText(_)
+        | Advice::ColumnType { .. }
+        | Advice::Delimiter
+        | Advice::Null
+        | Advice::Schema
+        | Advice::Term(_) => command_line(advice),
         // These concern only the publication of a version.
         Advice::AcceptBreak
         | Advice::AddKey(_)

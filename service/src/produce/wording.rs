@@ -19,6 +19,7 @@ pub(super) fn settings(advice: &Advice) -> String {
         Advice::AllowShrink => "set checks.allow_shrink".into(),
         Advice::ChooseType => "set source.type, or write TYPE=FILE in source.files".into(),
         Advice::ColumnAsText(column) => format!("add {:?} to source.columns", format!("{column}=Text")),
+        Advice::ColumnType { column, to } => format!("add {:?} to source.columns", format!("{column}={to}")),
         Advice::Delimiter => "set source.delimiter".into(),
         Advice::DropType(name) => by_hand(&format!("--drop-type {name}")),
         Advice::DropTypeOrAcceptBreak(name) => by_hand(&format!(

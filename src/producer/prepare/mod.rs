@@ -81,7 +81,7 @@ impl Preparation {
         options: &CycleOptions,
         snapshot: SnapshotDue,
     ) -> Self {
-        let Baseline { parent, break_reason } = baseline;
+        let Baseline { parent, break_reason, .. } = baseline;
         let mut counts_before = newest.counts();
         counts_before.retain(|(name, _)| parent.table(name).is_some() || !options.drop_types.contains(name));
         let random = &loader.dataset().environment().random;
@@ -107,7 +107,13 @@ impl Preparation {
     ) -> Result<Option<(Prepared, Changes)>, ProducerError> {
         let changes = self.compare(stated)?;
         let has_same_records = changes.iter().all(TypeChange::is_empty) && self.dropped().next().is_none();
-        if has_same_records && !self.is_break && !self.has_new_tags {
+        let (before, after) = (self.published.schema(), self.parent.schema());
+        if has_same_records
+            && !self.is_break
+            && !self.has_new_tags
+            && !after.relabels(before)
+            && !before.relabels(after)
+        {
             return Ok(None);
         }
         if !self.allow_empty {

@@ -8,6 +8,7 @@ use crate::schema::model::Schema;
 
 /// Returns a schema with the types, fields and enumerants of both schemas, and with the ids of `stored`.
 pub(super) fn merge(stored: &Schema, new: &Schema) -> Result<Schema, SchemaError> {
+    let labels = stored.labels.clone().joined(&new.labels);
     let (mut merged, new) = (stored.to_declaration(), new.to_declaration());
     let SchemaDeclaration { types, structs, enums } = new;
     for declared in types {
@@ -32,7 +33,7 @@ pub(super) fn merge(stored: &Schema, new: &Schema) -> Result<Schema, SchemaError
             None => merged.enums.push(declared),
         }
     }
-    Schema::from_declaration(&merged)
+    Ok(Schema::from_declaration(&merged)?.with_labels(&labels))
 }
 
 /// Keeps the members of the struct with more fields, which has all fields of the other one because ordinals have no gaps. References of

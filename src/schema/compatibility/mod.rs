@@ -1,7 +1,7 @@
 //! Compares the schema of a dataset with the schema of a writer.
 //!
-//! New types, fields, enumerants and union members are compatible, and so is a new `$references`. The writer's schema may also lack parts of
-//! the dataset's schema: the dataset continues with the union of both (keeps semantics 9, 25). Every other difference would change the
+//! New types, fields, enumerants and union members are compatible, and so are a new `$references`, a new `$logical`, and one with more
+//! precision. The writer's schema may also lack parts of the dataset's schema: the dataset continues with the union of both (keeps semantics 9, 25). Every other difference would change the
 //! meaning of stored records, so it is a break.
 //!
 //! Structs and enums are matched by name, fields by ordinal and enumerants by value. Node ids and the order of declarations do not count.
@@ -16,6 +16,7 @@ mod tests;
 
 use std::collections::HashMap;
 
+use super::logical::Logical;
 use super::model::{EnumDefinition, Field, FieldKind, RecordType, Schema, StructDefinition};
 
 /// The result of a comparison.
@@ -113,6 +114,12 @@ impl<'a> Comparison<'a> {
                 self.compare(&place, "name", &name(old_path), &name(new_path));
             }
             self.values(&place, old_path[old_path.len() - 1], new_path[new_path.len() - 1]);
+            if let (Some(from), Some(to)) =
+                (label(self.stored, old, old_path), label(self.new, new, new_path))
+                && from.joined(to).is_none()
+            {
+                self.compare(&place, "logical type", &from.to_string(), &to.to_string());
+            }
         }
     }
 
@@ -159,6 +166,13 @@ fn slots<'a>(schema: &'a Schema, definition: &'a StructDefinition) -> Vec<Vec<&'
     }
     slots.sort_unstable_by_key(|path| path[path.len() - 1].ordinal);
     slots
+}
+
+/// Returns the label of a slot with the groups around it.
+fn label<'a>(schema: &'a Schema, structure: &StructDefinition, path: &[&Field]) -> Option<&'a Logical> {
+    let (slot, groups) = path.split_last()?;
+    let group = groups.last().and_then(|group| group.inner_struct());
+    schema.logical(group.map_or(structure, |group| schema.structure(group)), slot)
 }
 
 /// Describes the unions that a slot or a group around it is in.

@@ -1,10 +1,13 @@
 //! Determines the type of a column from its shape, and checks a shape against the type of a field.
 
+use super::label::{ColumnLabel, labelled_misfit};
 use super::rejection::Rejection;
 use super::shape::{ListShape, ObjectShape, Place, Shape, Side};
 use super::{InferenceError, InferenceOptions, MAX_MEMBERS, Observed};
 use crate::advice::{Advice, Message, Term};
-use crate::schema::{DeclaredType, Type};
+use crate::schema::{DeclaredType, Logical, Type};
+
+const HUGE: &str = "an integer of more than 64 bits";
 
 /// The kind of all values of a column.
 pub(super) enum Kind<'a> {
@@ -17,9 +20,11 @@ pub(super) enum Kind<'a> {
 }
 
 /// The column that is being examined.
+#[derive(Clone)]
 pub(super) struct Column<'a> {
     pub(super) observed: &'a Observed<'a>,
     pub(super) options: &'a InferenceOptions,
+    pub(super) labels: &'a [(String, ColumnLabel)],
     /// Names of the members that lead from a record to the column; `[]` stands for the elements of a list.
     pub(super) path: Vec<String>,
 }
@@ -57,6 +62,15 @@ impl Kinds {
 }
 
 impl<'a> Column<'a> {
+    /// Returns the records themselves, which have an empty path.
+    pub(super) fn of_records(
+        observed: &'a Observed<'a>,
+        options: &'a InferenceOptions,
+        labels: &'a [(String, ColumnLabel)],
+    ) -> Self {
+        Self { observed, options, labels, path: Vec::new() }
+    }
+
     /// Returns the dotted path of the column.
     pub(super) fn name(&self) -> String {
         if self.path.is_empty() { "(record)".into() } else { self.path.join(".").replace(".[]", "[]") }
@@ -78,7 +92,17 @@ impl<'a> Column<'a> {
     /// Returns the kind of the column's values, or an error with two values of different kinds.
     pub(super) fn kind<'s>(&self, shape: &'s Shape) -> Result<Kind<'s>, Rejection> {
         if let Some(given) = self.given_type(shape)? {
-            return Ok(Kind::Scalar(given.clone()));
+            return Ok(Kind::Scalar(given));
+        }
+        if let Some(declared) = shape.declared_kind() {
+            return Ok(declared);
+        }
+        if shape.huge.seen() {
+            let advice = Advice::ColumnType { column: self.name(), to: Logical::AnyDecimal.to_string() };
+            return Err(self.error(
+                shape.huge.first,
+                Message::new(format!("found {HUGE}: write it as a string, or ")) + advice,
+            ));
         }
         let Kinds { boolean, integer, negative, large, inexact, float, text, list, object } =
             Kinds::of(shape);
@@ -127,20 +151,28 @@ impl<'a> Column<'a> {
             second.count,
             first.count
         ));
-        if is_scalar(shape) {
-            problem = problem + ", or " + Advice::ColumnAsText(self.name());
-        }
+        problem = problem
+            + ", or "
+            + if is_scalar(shape) { Advice::ColumnAsText(self.name()) } else { as_json(self.name()) };
         self.error(second.first, problem)
     }
 
+    /// Returns the type without a label that the options give to the column.
+    pub(super) fn plain_type(&self) -> Option<&'a DeclaredType> {
+        self.options.columns.iter().rfind(|(column, _)| *column == self.name()).map(|(_, given)| given)
+    }
+
     /// Returns the type that the options give to the column. Fails at the first value that this type cannot hold.
-    pub(super) fn given_type(&self, shape: &Shape) -> Result<Option<&'a DeclaredType>, Rejection> {
-        let name = self.name();
-        let Some((_, given)) = self.options.columns.iter().rfind(|(column, _)| *column == name) else {
+    pub(super) fn given_type(&self, shape: &Shape) -> Result<Option<DeclaredType>, Rejection> {
+        let label = self.given_label(shape, None);
+        let Some(given) = label.as_ref().map_or_else(|| self.plain_type().cloned(), Logical::stored_type)
+        else {
             return Ok(None);
         };
-        match misfit(shape, given).filter(|_| !(*given == Type::Text && is_scalar(shape))) {
+        let takes_all = given == Type::Text && (label.is_none() || is_scalar(shape));
+        match labelled_misfit(shape, &given, label.as_ref()).filter(|_| !takes_all) {
             Some((side, found)) => {
+                let given = label.map_or_else(|| given.to_string(), |label| label.to_string());
                 let problem = Message::new(format!("expected {given}, as "))
                     + Term::ColumnOption
                     + format!(" says, found {found}: correct the ")
@@ -155,6 +187,13 @@ impl<'a> Column<'a> {
     /// Fails if an object has too many members for a struct.
     pub(super) fn check_members(&self, object: &ObjectShape) -> Result<(), Rejection> {
         let Some((place, member)) = object.overflow() else { return Ok(()) };
+        if object.values.is_some() {
+            let facts = format!(
+                "the objects have too many different members for the struct of the dataset, such as `{member}`: "
+            );
+            let drop = Advice::DropType(self.observed.type_name.into());
+            return Err(self.error(place, Message::new(facts) + drop + " to replace the struct by a map"));
+        }
         let problem = format!(
             "the object has more than {MAX_MEMBERS} different members, `{member}` is the next one: \
              use a list of entries, [{{\"key\": …, \"value\": …}}]"
@@ -165,8 +204,20 @@ impl<'a> Column<'a> {
     /// Fails if a list contains a null.
     pub(super) fn check_elements(&self, list: &ListShape) -> Result<(), Rejection> {
         let null = list.element.null;
-        if null.seen() { Err(self.error(null.first, "found null in a list: remove it")) } else { Ok(()) }
+        if !null.seen() {
+            return Ok(());
+        }
+        let advice = as_json(self.name().trim_end_matches("[]").to_owned());
+        Err(self.error(
+            null.first,
+            Message::new("found null in a list: remove it, or ") + advice + " to keep the list as it is",
+        ))
     }
+}
+
+/// Returns the advice that lets a column take values of any shape.
+pub(super) fn as_json(column: String) -> Advice {
+    Advice::ColumnType { column, to: Logical::Json.to_string() }
 }
 
 /// Returns whether a column has neither lists nor objects, so that all of its values can be stored as text.
@@ -179,17 +230,21 @@ pub(super) fn is_scalar(shape: &Shape) -> bool {
 /// Only kinds are checked here; whether an integer is in range or a string is an enumerant is checked when the records are created.
 pub(super) fn misfit<S, E>(shape: &Shape, declared: &Type<S, E>) -> Option<Seen> {
     let Kinds { boolean, integer, negative, large, inexact, float, text, list, object } = Kinds::of(shape);
+    if shape.huge.seen() && is_number_or_bool(declared) {
+        return Some((shape.huge, HUGE));
+    }
     // A JSON string may contain an integer, but a CSV cell that contains one is not a text.
     let no_integer = if shape.cells { text } else { (shape.no_integer, text.1) };
     let no_float = (shape.no_float, text.1);
+    let fraction = (shape.fraction, float.1);
     let refused: &[Seen] = match declared {
         Type::Void => &[boolean, integer, float, text, list, object],
         Type::Bool => &[integer, float, text, list, object],
         Type::Int8 | Type::Int16 | Type::Int32 | Type::Int64 => {
-            &[boolean, float, large, no_integer, list, object]
+            &[boolean, fraction, large, no_integer, list, object]
         }
         Type::UInt8 | Type::UInt16 | Type::UInt32 | Type::UInt64 => {
-            &[boolean, float, negative, no_integer, list, object]
+            &[boolean, fraction, negative, no_integer, list, object]
         }
         Type::Float32 => &[boolean, no_float, list, object],
         Type::Float64 => &[boolean, inexact, no_float, list, object],

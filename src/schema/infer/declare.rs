@@ -1,41 +1,54 @@
 //! Declares types and fields for columns.
 
-use super::column::{Column, Kind, is_number_or_bool};
-use super::names::{field_name, is_type_name, struct_name};
+use std::collections::HashMap;
+
+use super::Inference;
+use super::column::{Column, Kind, as_json, is_number_or_bool, misfit};
+use super::names::{field_name, field_names, is_type_name, struct_name};
 use super::rejection::Rejection;
 use super::shape::{ObjectShape, Shape};
-use super::{Inference, InferenceOptions, Observed};
 use crate::advice::{Advice, Message, Term};
 use crate::schema::{
-    DeclaredType, MemberDeclaration, Schema, SchemaDeclaration, StructDeclaration, TypeDeclaration, limits,
+    DeclaredType, Labels, Logical, MemberDeclaration, Schema, SchemaDeclaration, StructDeclaration,
+    TypeDeclaration, limits,
 };
 
 /// Adds declarations to a schema.
 pub(super) struct Declarer<'a> {
     column: Column<'a>,
     declaration: SchemaDeclaration,
+    labels: Labels,
+    /// Whether sparse objects are maps.
+    prefers_maps: bool,
+    /// The names of the fields of columns that are in the key, or lead to it.
+    key_names: HashMap<Vec<String>, String>,
     /// Paths of the key columns, whose fields are never optional.
     key: Vec<Vec<String>>,
     waiting_columns: Vec<String>,
 }
 
 impl<'a> Declarer<'a> {
-    pub(super) fn new(
-        observed: &'a Observed<'a>,
-        options: &'a InferenceOptions,
-        declaration: SchemaDeclaration,
-    ) -> Self {
-        let column = Column { observed, options, path: Vec::new() };
-        Self { column, declaration, key: Vec::new(), waiting_columns: Vec::new() }
+    pub(super) fn new(column: Column<'a>, declaration: SchemaDeclaration, labels: Labels) -> Self {
+        let (prefers_maps, key_names) = (column.observed.records.has_many_columns(), HashMap::new());
+        Self {
+            column,
+            declaration,
+            labels,
+            prefers_maps,
+            key_names,
+            key: Vec::new(),
+            waiting_columns: Vec::new(),
+        }
     }
 
     pub(super) fn finish(self, missing: Vec<String>, new: Vec<String>) -> Result<Inference, Rejection> {
         Ok(Inference {
-            schema: Schema::from_declaration(&self.declaration)?,
+            schema: Schema::from_declaration(&self.declaration)?.with_labels(&self.labels),
             missing_columns: missing,
             new_columns: new,
             widened_columns: Vec::new(),
             waiting_columns: self.waiting_columns,
+            label_changes: Vec::new(),
         })
     }
 
@@ -56,10 +69,13 @@ impl<'a> Declarer<'a> {
         if !self.declare_struct(name, observed.records)? {
             return Err(observed.error("no column has a value, so there is no field to declare: add a value"));
         }
+        let name_of = |path: &[String]| {
+            self.key_names.get(path).cloned().unwrap_or_else(|| field_name(&path[path.len() - 1]))
+        };
         let key = self
             .key
             .iter()
-            .map(|path| path.iter().map(|name| field_name(name)).collect::<Vec<_>>().join("."));
+            .map(|path| (1..=path.len()).map(|end| name_of(&path[..end])).collect::<Vec<_>>().join("."));
         self.declaration.types.push(TypeDeclaration { name: name.into(), key: key.collect() });
         Ok(())
     }
@@ -93,11 +109,21 @@ impl<'a> Declarer<'a> {
         let scope = self.declaration.structs[structure].name.clone();
         let mut ordinal = next_ordinal(&self.declaration.structs[structure].members);
         let mut added = Vec::new();
-        for member in object.members() {
+        let names = field_names(&self.declaration.structs[structure].members, object);
+        for (member, name) in object.members().iter().zip(names) {
             self.column.path.push(member.name.clone());
-            let name = field_name(&member.name);
-            if let Some(value_type) = self.declare_value(&scope, &name, &member.shape)? {
+            if self.key.iter().any(|path| path.starts_with(&self.column.path)) {
+                self.key_names.insert(self.column.path.clone(), name.clone());
+            }
+            if let Some((value_type, label)) = self.declare_value(&scope, &name, &member.shape)? {
                 let is_optional = is_number_or_bool(&value_type) && !self.key.contains(&self.column.path);
+                match label {
+                    Some(label) if is_optional => {
+                        self.labels.set(&format!("{scope}.{name}"), ordinal + 1, label);
+                    }
+                    Some(label) => self.labels.set(&scope, ordinal, label),
+                    None => {}
+                }
                 let mut declared = if is_optional {
                     MemberDeclaration::optional(&name, ordinal, value_type)
                 } else {
@@ -115,31 +141,79 @@ impl<'a> Declarer<'a> {
         Ok(added)
     }
 
-    /// Returns the type of a column and declares the structs in it; `None` if no value has a type.
+    /// Returns the type and the label of a column, and declares the structs in it; `None` if no value has a type.
     fn declare_value(
         &mut self,
         scope: &str,
         field: &str,
         shape: &Shape,
-    ) -> Result<Option<DeclaredType>, Rejection> {
+    ) -> Result<Option<(DeclaredType, Option<Logical>)>, Rejection> {
         let (depth, place) = (self.column.path.len(), || format!("type {}", self.column.observed.type_name));
         limits::at_most(limits::INFERRED_NESTING, depth, "levels of objects and lists", place)?;
+        let label = self.column.label(shape);
+        if self.is_map(shape) {
+            return self.declare_map(scope, field, shape);
+        }
         match self.column.kind(shape)? {
             Kind::Unknown => Ok(None),
-            Kind::Scalar(scalar) => Ok(Some(scalar)),
+            // Only a decimal gets here, because no key has floats.
+            Kind::Scalar(DeclaredType::Float64) if self.key.contains(&self.column.path) => {
+                Ok(Some((DeclaredType::Text, label)))
+            }
+            Kind::Scalar(scalar) => Ok(Some((scalar, label))),
             Kind::List(list) => {
                 self.column.path.push("[]".into());
-                self.column.check_elements(list)?;
+                if self.column.label(&list.element) != Some(Logical::Json) {
+                    self.column.check_elements(list)?;
+                }
                 let element = self.declare_value(scope, field, &list.element)?;
                 self.column.path.pop();
-                Ok(element.map(|element| DeclaredType::List(Box::new(element))))
+                Ok(element.map(|(element, inner)| (DeclaredType::List(Box::new(element)), label.or(inner))))
             }
             Kind::Object(object) => {
                 let name = struct_name(field, |name| self.is_taken(&format!("{scope}.{name}")));
                 let name = format!("{scope}.{name}");
-                Ok(self.declare_struct(&name, object)?.then_some(DeclaredType::Struct(name)))
+                Ok(self.declare_struct(&name, object)?.then_some((DeclaredType::Struct(name), None)))
             }
         }
+    }
+
+    /// Returns whether the objects of a column are stored as lists of entries.
+    fn is_map(&self, shape: &Shape) -> bool {
+        match self.column.given_label(shape, None) {
+            Some(label) => label == Logical::Map && (shape.object().is_some() || shape.list().is_none()),
+            None => {
+                let holds_key = self.key.iter().any(|path| path.starts_with(&self.column.path));
+                !holds_key && self.column.plain_type().is_none() && shape.is_map(self.prefers_maps)
+            }
+        }
+    }
+
+    /// Declares a list of entries for the objects of a column. Values without a common type are JSON.
+    fn declare_map(
+        &mut self,
+        scope: &str,
+        field: &str,
+        shape: &Shape,
+    ) -> Result<Option<(DeclaredType, Option<Logical>)>, Rejection> {
+        let mut objects = shape.clone();
+        objects.observe_object(shape.first());
+        let mut entries = objects.as_entries();
+        if let Some((side, found)) = misfit(&entries, &DeclaredType::List(Box::new(DeclaredType::Void))) {
+            let facts = Message::new(format!("expected an object for a map, found {found}: correct the "))
+                + Term::File;
+            return Err(self.column.error(side.first, facts + ", or " + as_json(self.column.name())));
+        }
+        let prefers_maps = std::mem::replace(&mut self.prefers_maps, true);
+        let values = entries.values_of_entries().expect("an entry has a value");
+        self.column.path.extend(["[]".into(), "value".into()]);
+        if values.is_void() || self.column.kind(values).is_err() {
+            values.declare(DeclaredType::Text, Some(Logical::Json), shape.first());
+        }
+        self.column.path.truncate(self.column.path.len() - 2);
+        let list = self.declare_value(scope, field, &entries)?;
+        self.prefers_maps = prefers_maps;
+        Ok(list.map(|(list, _)| (list, Some(Logical::Map))))
     }
 
     fn is_taken(&self, name: &str) -> bool {
@@ -166,7 +240,11 @@ impl<'a> Declarer<'a> {
         self.column.path.clone_from(&path);
         let found = match self.column.kind(shape)? {
             Kind::Unknown => return Err(refused("has no value")),
-            Kind::Scalar(DeclaredType::Float64) => "a number with a point or exponent",
+            Kind::Scalar(DeclaredType::Float64)
+                if !self.column.label(shape).is_some_and(|label| label.is_decimal()) =>
+            {
+                "a number with a point or exponent"
+            }
             Kind::Scalar(_) => {
                 self.column.path.clear();
                 return Ok(path);

@@ -2,14 +2,17 @@
 
 use std::collections::HashSet;
 
-use super::column::{Column, is_number_or_bool, is_scalar, misfit};
+use super::Observed;
+use super::column::{Column, is_number_or_bool, is_scalar};
+use super::label::{LabelChange, labelled_misfit};
 use super::names::field_name;
 use super::rejection::Rejection;
 use super::shape::{Member, ObjectShape, Shape};
 use super::widen::{FieldPlace, Widening, wider_type};
-use super::{InferenceOptions, Observed};
 use crate::advice::{Advice, Message, Term};
-use crate::schema::{DeclaredType, Field, FieldKind, Schema, StructDefinition, StructIndex, Type, TypeIndex};
+use crate::schema::{
+    DeclaredType, Field, FieldKind, Labels, Logical, Schema, StructDefinition, StructIndex, Type, TypeIndex,
+};
 
 /// Number of fields that an error lists.
 const LISTED_FIELDS: usize = 20;
@@ -24,6 +27,9 @@ pub(super) struct Comparison<'a> {
     fields: Vec<FieldPlace<'a>>,
     pub(super) new_members: Vec<NewMembers>,
     pub(super) widenings: Vec<Widening<'a>>,
+    /// The labels of the schema, with the changes.
+    pub(super) labels: Labels,
+    pub(super) label_changes: Vec<(String, Logical, LabelChange)>,
 }
 
 /// Members without a field.
@@ -36,14 +42,17 @@ pub(super) struct NewMembers {
 }
 
 impl<'a> Comparison<'a> {
-    pub(super) fn new(
-        observed: &'a Observed<'a>,
-        options: &'a InferenceOptions,
-        schema: &'a Schema,
-        is_closed: bool,
-    ) -> Self {
-        let column = Column { observed, options, path: Vec::new() };
-        Self { column, schema, is_closed, fields: Vec::new(), new_members: Vec::new(), widenings: Vec::new() }
+    pub(super) fn new(column: Column<'a>, schema: &'a Schema, is_closed: bool) -> Self {
+        Self {
+            column,
+            schema,
+            is_closed,
+            fields: Vec::new(),
+            new_members: Vec::new(),
+            widenings: Vec::new(),
+            labels: schema.labels.clone(),
+            label_changes: Vec::new(),
+        }
     }
 
     /// Checks that all columns match their fields. Returns the columns that the files lack.
@@ -83,7 +92,7 @@ impl<'a> Comparison<'a> {
             self.column.path.push(member.name.clone());
             match definition.fields.iter().find(|field| field.shown_name() == member.name) {
                 Some(field) => self.compare_field(structure, field, &member.shape)?,
-                None => self.add_new(definition, member)?,
+                None => self.add_new(definition, object, member)?,
             }
             self.column.path.pop();
         }
@@ -109,12 +118,23 @@ impl<'a> Comparison<'a> {
     }
 
     /// Checks that the current field can hold the values of its column, or widens it.
-    fn compare_type(&mut self, declared: &DeclaredType, shape: &Shape) -> Result<(), Rejection> {
-        let (place, found, wider) = match (self.column.given_type(shape)?, misfit(shape, declared)) {
-            (Some(given), _) if given != declared => {
-                let found =
-                    Message::new("but ") + Term::ColumnOption + format!(" says {given}: correct that");
-                (shape.first(), found, given.clone())
+    fn compare_type(
+        &mut self,
+        declared: &DeclaredType,
+        label: Option<&Logical>,
+        shape: &Shape,
+    ) -> Result<(), Rejection> {
+        let (given, given_label) = (self.column.given_type(shape)?, self.column.given_label(shape, None));
+        let (place, found, wider) = match (given, labelled_misfit(shape, declared, label)) {
+            (Some(_), _) if given_label.as_ref().is_some_and(|given| given.applies_to_scalar(declared)) => {
+                return Ok(());
+            }
+            (Some(given), _) if given != *declared => {
+                let says = given_label
+                    .as_ref()
+                    .map_or_else(|| given.to_string(), |label| format!("{label}, which is {given}"));
+                let found = Message::new("but ") + Term::ColumnOption + format!(" says {says}: correct that");
+                (shape.first(), found, given)
             }
             (None, Some((side, found))) => {
                 let found = Message::new(format!("found {found}: correct the ")) + Term::File;
@@ -129,30 +149,61 @@ impl<'a> Comparison<'a> {
         let column = self.column.name();
         let solution = match self.fields.last() {
             Some(&place) if may_widen && self.column.options.widen => {
+                if given_label.is_none() {
+                    self.labels.remove(&self.schema.structure(place.structure).name, place.field);
+                }
                 self.widenings.push(Widening { place, column, to: wider });
                 return Ok(());
             }
             _ if may_widen => Advice::Widen { column, to: wider.to_string() }.into(),
-            _ if may_convert && *declared == Type::Text && self.column.given_type(shape)?.is_none() => {
+            _ if !self.is_closed
+                && label.is_none()
+                && *declared == Type::Text
+                && self.column.given_type(shape)?.is_none() =>
+            {
                 // The files that have widened a field to text can be published again.
-                if self.column.options.widen {
+                if self.column.options.widen && may_convert {
                     return Ok(());
                 }
                 Message::from(Advice::ColumnAsText(column)) + " to store such values as text"
             }
             _ => Advice::DropTypeOrAcceptBreak(self.column.observed.type_name.into()).into(),
         };
+        let declared = label.map_or_else(|| declared.to_string(), Logical::to_string);
         let problem = Message::new(format!("the dataset declares {declared}, ")) + found + ", or " + solution;
         Err(self.column.error(place, problem))
     }
 
+    /// Returns the label that the values of this type in the current field have in the new schema.
+    fn compare_label(&mut self, value_type: &Type, shape: &Shape) -> Result<Option<Logical>, Rejection> {
+        let Some(&FieldPlace { structure, field }) = self.fields.last() else { return Ok(None) };
+        let (schema, parent) = (self.schema, self.schema.structure(structure));
+        let applies = |label: &Logical| label.applies_to(schema, value_type);
+        let mut label = schema.logical(parent, field).cloned().filter(applies);
+        if let Some((new, change)) = self.column.label_change(schema, (value_type, label.as_ref()), shape)? {
+            self.label_changes.push((self.column.name(), new.clone(), change));
+            if let Some(ordinal) = field.ordinal.filter(|_| change != LabelChange::Suggested) {
+                self.labels.set(&parent.name, ordinal, new.clone());
+                label = Some(new).filter(applies);
+            }
+        }
+        Ok(label)
+    }
+
     fn compare_value(&mut self, value_type: &Type, shape: &Shape) -> Result<(), Rejection> {
-        self.compare_type(&self.schema.declared_type(value_type), shape)?;
+        let label = self.compare_label(value_type, shape)?;
+        let entries = (label == Some(Logical::Map)).then(|| shape.as_entries());
+        let shape = entries.as_ref().unwrap_or(shape);
+        self.compare_type(&self.schema.declared_type(value_type), label.as_ref(), shape)?;
         match (value_type, shape.list(), shape.object()) {
             (Type::List(element), Some(list), _) => {
                 self.column.path.push("[]".into());
                 // Lists of an unchanged schema may contain null texts; other nulls are refused when the records are created.
-                if !self.is_closed {
+                let holds_json = |place: &FieldPlace<'_>| {
+                    self.schema.logical(self.schema.structure(place.structure), place.field)
+                        == Some(&Logical::Json)
+                };
+                if !self.is_closed && !self.fields.last().is_some_and(holds_json) {
                     self.column.check_elements(list)?;
                 }
                 self.compare_value(element, &list.element)?;
@@ -165,7 +216,12 @@ impl<'a> Comparison<'a> {
     }
 
     /// Records a member without a field. Groups and unions get no new members.
-    fn add_new(&mut self, definition: &StructDefinition, member: &Member) -> Result<(), Rejection> {
+    fn add_new(
+        &mut self,
+        definition: &StructDefinition,
+        object: &ObjectShape,
+        member: &Member,
+    ) -> Result<(), Rejection> {
         let is_union = definition.fields.iter().all(|field| field.discriminant.is_some());
         if self.is_closed || definition.is_group || is_union {
             let solution = match definition.fields.iter().find(|field| field.name == member.name) {
@@ -180,8 +236,13 @@ impl<'a> Comparison<'a> {
             return Err(self.column.error(member.shape.first(), problem));
         }
         let name = field_name(&member.name);
-        if let Some(stored) = definition.fields.iter().find(|field| field.name == name).map(Field::shown_name)
-        {
+        // Beside the stored spelling, a similar name is another column. It cannot be the name of a field in the schema.
+        let is_other = |stored: &str| object.members().iter().any(|known| known.name == stored);
+        let similar = definition
+            .fields
+            .iter()
+            .find(|field| field.name == member.name || field.name == name && !is_other(field.shown_name()));
+        if let Some(stored) = similar.map(Field::shown_name) {
             let type_name = self.column.observed.type_name;
             let problem =
                 Message::new(format!("the dataset spells this column `{stored}`: rename it in the "))

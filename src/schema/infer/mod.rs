@@ -12,6 +12,7 @@
 //! | strings, and cells of different kinds | `Text` |
 //! | arrays | `List` |
 //! | objects | a struct with the members of all objects |
+//! | objects with too many different members for a struct | a list of entries with the label [`Logical::Map`] |
 //! | only `null`, `[]` or `{}` | none: the column gets a field when it has a value |
 //!
 //! Numbers and bools outside of the key become optional groups, `elevation :group { union { none @0 :Void; value @1 :Float64; } }`, so a
@@ -23,6 +24,8 @@
 mod column;
 mod declare;
 mod extend;
+mod label;
+mod maps;
 mod names;
 mod rejection;
 mod shape;
@@ -30,12 +33,14 @@ mod shape;
 mod tests;
 mod widen;
 
+pub use label::{ColumnLabel, LabelChange};
 pub use names::field_name;
 pub use shape::{ListShape, MAX_MEMBERS, Member, ObjectShape, Place, Shape, Side};
 
-use super::{DeclaredType, Schema, SchemaError};
+use super::{DeclaredType, Logical, Schema, SchemaError};
 use crate::advice::Message;
 use crate::error::{Classify, ErrorKind};
+use column::Column;
 use declare::Declarer;
 use extend::Comparison;
 use rejection::Rejection;
@@ -57,7 +62,7 @@ pub struct Observed<'a> {
 /// Options of [`infer_with`].
 #[derive(Clone, Debug, Default)]
 pub struct InferenceOptions {
-    /// Types of columns, instead of inferred ones: numbers, `Bool`, `Text` or `Data`. `Text` also accepts numbers and bools.
+    /// Types of columns, instead of inferred ones: numbers, `Bool`, `Text` or `Data`. `Text` accepts values of any kind.
     ///
     /// Names are dotted, and `[]` stands for the elements of a list.
     pub columns: Vec<(String, DeclaredType)>,
@@ -81,6 +86,8 @@ pub struct Inference {
     pub widened_columns: Vec<(String, DeclaredType)>,
     /// Columns without a field, because no value has a type yet.
     pub waiting_columns: Vec<String>,
+    /// Columns of existing fields whose labels change, or could.
+    pub label_changes: Vec<(String, Logical, LabelChange)>,
 }
 
 /// Infers the schema of a type's records and adds it to the existing schema.
@@ -94,7 +101,7 @@ pub fn infer_with(
     existing: Option<&Schema>,
     options: &InferenceOptions,
 ) -> Result<Inference, InferenceError> {
-    inference(observed, existing, options).map_err(|rejection| rejection.error)
+    inference(Column::of_records(observed, options, &[]), existing).map_err(|rejection| rejection.error)
 }
 
 /// Runs [`infer_with`]. The error holds an [`InferenceError`], and can [word its advice](crate::Error::worded).
@@ -103,30 +110,46 @@ pub fn infer_with_advice(
     existing: Option<&Schema>,
     options: &InferenceOptions,
 ) -> crate::Result<Inference> {
-    Ok(inference(observed, existing, options)?)
+    infer_with_labels(observed, existing, options, &[])
 }
 
-fn inference(
+/// Runs [`infer_with_advice`], and gives logical types to columns, which are named as in [`InferenceOptions::columns`] and prevail over those.
+pub fn infer_with_labels(
     observed: &Observed<'_>,
     existing: Option<&Schema>,
     options: &InferenceOptions,
-) -> Result<Inference, Rejection> {
+    labels: &[(String, ColumnLabel)],
+) -> crate::Result<Inference> {
+    Ok(inference(Column::of_records(observed, options, labels), existing)?)
+}
+
+fn inference(records: Column<'_>, existing: Option<&Schema>) -> Result<Inference, Rejection> {
+    let observed = records.observed;
     let known = existing.and_then(|schema| Some((schema, schema.find_type(observed.type_name)?)));
     let Some((schema, known)) = known else {
         let declaration = existing.map(Schema::to_declaration).unwrap_or_default();
-        let mut declarer = Declarer::new(observed, options, declaration);
+        let mut declarer = Declarer::new(
+            records,
+            declaration,
+            existing.map(|schema| schema.labels.clone()).unwrap_or_default(),
+        );
         declarer.declare_type()?;
         return declarer.finish(Vec::new(), Vec::new());
     };
-    let mut comparison = Comparison::new(observed, options, schema, false);
+    let mut comparison = Comparison::new(records.clone(), schema, false);
     let missing_columns = comparison.compare(known)?;
-    let mut declarer = Declarer::new(observed, options, widen::widened(schema, &comparison.widenings));
+    let mut declarer =
+        Declarer::new(records, widen::widened(schema, &comparison.widenings), comparison.labels);
     let mut new_columns = Vec::new();
     for new in comparison.new_members {
         new_columns.extend(declarer.extend_struct(&new.structure, new.path, &new.members)?);
     }
     let widened_columns = comparison.widenings.into_iter().map(|field| (field.column, field.to)).collect();
-    Ok(Inference { widened_columns, ..declarer.finish(missing_columns, new_columns)? })
+    Ok(Inference {
+        widened_columns,
+        label_changes: comparison.label_changes,
+        ..declarer.finish(missing_columns, new_columns)?
+    })
 }
 
 /// Checks that the records of a type match a schema, which stays as it is. Returns the missing columns, as [`Inference::missing_columns`].
@@ -148,7 +171,8 @@ fn conformance(observed: &Observed<'_>, schema: &Schema) -> Result<Vec<String>, 
             format!("the schema has no such record type, only {}; declare it with `$key`", names.join(", "));
         return Err(observed.error(problem));
     };
-    Comparison::new(observed, &InferenceOptions::default(), schema, true).compare(known)
+    Comparison::new(Column::of_records(observed, &InferenceOptions::default(), &[]), schema, true)
+        .compare(known)
 }
 
 impl Observed<'_> {

@@ -1,5 +1,9 @@
 //! Turns column names into names that Cap'n Proto allows.
 
+use std::collections::HashSet;
+
+use super::shape::{Member, ObjectShape};
+use crate::schema::MemberDeclaration;
 use crate::schema::names::BUILT_IN;
 
 /// Further names that Cap'n Proto's compiler declares. A nested struct of the same name would hide them.
@@ -25,6 +29,34 @@ pub fn field_name(column: &str) -> String {
     }
     name.extend(others.iter().map(|word| capitalised(word)));
     name
+}
+
+/// Returns distinct names for new fields beside the `existing` ones: `id` and `_id` become `id` and `idAlt`, and `@id` then `idAlt2`.
+///
+/// No field may have the name that another one has in files, so a column that is a valid name keeps it.
+pub(super) fn field_names(existing: &[MemberDeclaration], new: &ObjectShape) -> Vec<String> {
+    let with_values = new.members().iter().filter(|member| !member.shape.is_void());
+    let mut taken: HashSet<String> = with_values.map(|member| member.name.clone()).collect();
+    let mut members: Vec<_> = existing.iter().collect();
+    while let Some(member) = members.pop() {
+        match member {
+            MemberDeclaration::Field { name, original_name, .. }
+            | MemberDeclaration::Group { name, original_name, .. } => {
+                taken.extend(original_name.iter().chain([name]).cloned());
+            }
+            MemberDeclaration::Union { members: inner } => members.extend(inner),
+        }
+    }
+    let name = |Member { name: column, shape }: &Member| {
+        let plain = field_name(column);
+        let (mut name, mut tries) = (plain.clone(), 0);
+        while name != *column && !shape.is_void() && !taken.insert(name.clone()) {
+            tries += 1;
+            name = if tries == 1 { format!("{plain}Alt") } else { format!("{plain}Alt{tries}") };
+        }
+        name
+    };
+    new.members().iter().map(name).collect()
 }
 
 /// Returns the name for the struct of a field. `Value` is appended if the name is reserved or `taken`.

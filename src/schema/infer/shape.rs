@@ -1,10 +1,16 @@
 //! The shape of a column: which kinds of value it has, how often, and where first.
 
+use super::label::Declared;
+use crate::schema::{DeclaredType, Logical, Type};
+
 /// Maximum number of different members in the objects of a column. Larger objects are really maps.
 pub const MAX_MEMBERS: usize = 512;
 
 /// Largest integer up to which a `Float64` represents every integer exactly.
 const EXACT_FLOAT: u64 = 1 << 53;
+
+/// The longest first string that a shape keeps, which is enough for a timestamp.
+const KEPT_TEXT_BYTES: usize = 64;
 
 /// The place of a value in the files, in reading order.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -49,8 +55,8 @@ impl Side {
 
 /// The values of a column, or the elements of a list.
 ///
-/// The shapes of the parts of a file, merged in order, equal the shape of the whole file. Memory is allocated only for the first list, the first
-/// object and each new member.
+/// The shapes of the parts of a file, merged in order, equal the shape of the whole file. Memory is allocated only for the first string, the first
+/// list, the first object and each new member.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Shape {
     /// `null`, or an empty cell.
@@ -75,8 +81,14 @@ pub struct Shape {
     pub no_float: Side,
     /// Whether values are cells of a CSV file, which have no types of their own. Cells of different kinds are texts.
     pub cells: bool,
-    list: Option<Box<ListShape>>,
-    object: Option<Box<ObjectShape>>,
+    /// Integers beyond 64 bits that no `Float64` represents exactly. They also count as floats.
+    pub(super) huge: Side,
+    /// Floats that no integer field can hold: all but those like `5.0`.
+    pub(super) fraction: Side,
+    pub(super) first_text: Option<Box<str>>,
+    pub(super) declared: Option<Box<Declared>>,
+    pub(super) list: Option<Box<ListShape>>,
+    pub(super) object: Option<Box<ObjectShape>>,
 }
 
 /// The lists of a column.
@@ -93,8 +105,10 @@ pub struct ListShape {
 pub struct ObjectShape {
     /// The objects.
     pub side: Side,
-    members: Vec<Member>,
-    overflow: Option<(Place, String)>,
+    pub(super) members: Vec<Member>,
+    pub(super) overflow: Option<(Place, String)>,
+    /// For a map, the values of all members.
+    pub(super) values: Option<Box<Shape>>,
 }
 
 /// A member of the objects of a column.
@@ -142,11 +156,27 @@ impl Shape {
     #[inline]
     pub fn observe_float(&mut self, place: Place) {
         self.float.observe(place);
+        self.fraction.observe(place);
+    }
+
+    /// Records a number such as `5.0`. A new field for it has floats, but an existing one may have integers.
+    #[inline]
+    pub fn observe_whole_float(&mut self, place: Place) {
+        self.float.observe(place);
+    }
+
+    /// Records an integer beyond 64 bits that no `Float64` represents exactly.
+    pub fn observe_huge_integer(&mut self, place: Place) {
+        self.huge.observe(place);
+        self.float.observe(place);
     }
 
     /// Records a string.
     #[inline]
     pub fn observe_text(&mut self, text: &str, place: Place) {
+        if !self.text.seen() || place < self.text.first {
+            self.first_text = (text.len() <= KEPT_TEXT_BYTES).then(|| text.into());
+        }
         self.text.observe(place);
         if !is_integer(text) {
             self.no_integer.observe(place);
@@ -172,6 +202,30 @@ impl Shape {
         object
     }
 
+    /// Records that a file declares the column as numbers, bools, texts or bytes. A new field gets this type and label, even without a value.
+    ///
+    /// An existing field keeps its type, and gets no label; one that it has may be widened. The declaration does not count if the column has values
+    /// that do not fit it.
+    pub fn declare(&mut self, value_type: DeclaredType, label: Option<Logical>, place: Place) {
+        let declared = Declared { value_type, label, place };
+        match &mut self.declared {
+            Some(earlier) => earlier.merge(&declared),
+            none => *none = Some(Box::new(declared)),
+        }
+    }
+
+    /// [Declares](Shape::declare) the column as lists, and returns the shape for their elements. The label is that of a map, or none.
+    pub fn declare_list(&mut self, label: Option<Logical>, place: Place) -> &mut Shape {
+        self.declare(Type::List(Box::new(Type::Void)), label, place);
+        &mut self.list.get_or_insert_default().element
+    }
+
+    /// [Declares](Shape::declare) the column as objects, and returns the shape for their members.
+    pub fn declare_object(&mut self, place: Place) -> &mut ObjectShape {
+        self.declare(Type::Struct(String::new()), None, place);
+        self.object.get_or_insert_default()
+    }
+
     /// Returns the lists.
     #[must_use]
     pub fn list(&self) -> Option<&ListShape> {
@@ -193,6 +247,14 @@ impl Shape {
         self.large.merge(later.large);
         self.inexact.merge(later.inexact);
         self.float.merge(later.float);
+        self.huge.merge(later.huge);
+        self.fraction.merge(later.fraction);
+        if later.text.seen() && (!self.text.seen() || later.text.first < self.text.first) {
+            self.first_text = later.first_text;
+        }
+        if let Some(declared) = later.declared {
+            self.declare(declared.value_type, declared.label, declared.place);
+        }
         self.text.merge(later.text);
         self.no_integer.merge(later.no_integer);
         self.no_float.merge(later.no_float);
@@ -205,7 +267,7 @@ impl Shape {
             (list, other) => *list = list.take().or(other),
         }
         match (&mut self.object, later.object) {
-            (Some(object), Some(other)) => object.merge(*other),
+            (Some(object), Some(other)) => object.merge_within_record(*other),
             (object, other) => *object = object.take().or(other),
         }
     }
@@ -259,7 +321,7 @@ impl ObjectShape {
         }
     }
 
-    fn find(&self, from: usize, name: &str) -> Option<usize> {
+    pub(super) fn find(&self, from: usize, name: &str) -> Option<usize> {
         let from = from.min(self.members.len());
         let matches = |member: &Member| member.name == name;
         let after = self.members[from..].iter().position(matches).map(|at| at + from);
@@ -281,10 +343,15 @@ impl Shape {
     /// Returns the place of the first value of any kind.
     #[must_use]
     pub fn first(&self) -> Place {
+        let first = self.sides().filter(Side::seen).map(|side| side.first).min();
+        first.or(self.declared.as_ref().map(|declared| declared.place)).unwrap_or_default()
+    }
+
+    /// Iterates over the values by their kinds.
+    pub(super) fn sides(&self) -> impl Iterator<Item = Side> {
         let own = [self.null, self.boolean, self.integer, self.float, self.text];
         let below = [self.list().map(|list| list.side), self.object().map(|object| object.side)];
-        let sides = own.into_iter().chain(below.into_iter().flatten());
-        sides.filter(Side::seen).map(|side| side.first).min().unwrap_or_default()
+        own.into_iter().chain(below.into_iter().flatten())
     }
 }
 

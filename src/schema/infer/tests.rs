@@ -285,8 +285,8 @@ fn columns_get_valid_and_unique_names() {
         "Movie[]{empty$\"\"@0:Text n2024$\"2024\"@1:Text u540d$\"名\"@2:Text union@3:Text text@4:Movie.TextValue} \
          Movie.TextValue{x@0:Text}"
     );
-    let message = refused(&[&[("icao_code", Text), ("icaoCode", Text)]], &[]);
-    assert!(message.contains("`Movie` has the name `icaoCode` twice"), "{message}");
+    let similar = [("icao_code", Text), ("icaoCode", Text)];
+    assert_eq!(inferred(&[&similar], &[]), "Movie[]{icaoCodeAlt$\"icao_code\"@0:Text icaoCode@1:Text}");
     let waiting = [("icao_code", Text), ("icaoCode", Null)];
     assert_eq!(inferred(&[&waiting], &[]), "Movie[]{icaoCode$\"icao_code\"@0:Text}", "no value, no name");
 }

@@ -9,7 +9,8 @@ use crate::schema::error::SchemaError;
 use crate::schema::{annotations, limits};
 
 /// Annotations of fields.
-const OF_FIELDS: [u64; 4] = [annotations::NAME, annotations::REFERENCES, annotations::SET, annotations::MAP];
+const OF_FIELDS: [u64; 5] =
+    [annotations::NAME, annotations::REFERENCES, annotations::SET, annotations::MAP, annotations::LOGICAL];
 
 impl Reader<'_, '_> {
     /// Reads the members of a struct or group, in code order.
@@ -59,6 +60,14 @@ impl Reader<'_, '_> {
             }
             (field::Slot(slot), Some(ordinal)) => {
                 let value_type = slot.get_type().reading(&place)?;
+                match text_of(field, annotations::LOGICAL, &OF_FIELDS, &place)?.map(|text| text.parse()) {
+                    Some(Ok(label)) => self.labels.set(scope, ordinal, label),
+                    Some(Err(error)) => {
+                        let problem = format!("has an unknown logical type: {error}");
+                        self.wrong_labels.push(SchemaError::invalid(&place, problem));
+                    }
+                    None => {}
+                }
                 Ok(MemberDeclaration::Field {
                     name: name.into(),
                     original_name: text_of(field, annotations::NAME, &OF_FIELDS, &place)?,

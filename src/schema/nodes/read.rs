@@ -12,7 +12,7 @@ use super::Context;
 use crate::schema::declaration::{EnumDeclaration, SchemaDeclaration, StructDeclaration, TypeDeclaration};
 use crate::schema::error::SchemaError;
 use crate::schema::model::Schema;
-use crate::schema::{annotations, limits, names};
+use crate::schema::{Labels, annotations, limits, names};
 
 /// Number of times that each word of a compiled schema may be read.
 const TRAVERSALS: usize = 8;
@@ -23,6 +23,10 @@ impl Schema {
     /// `types` names the structs that are record types: by the dotted name, or by its last part if only one struct has it. Without `types`,
     /// all structs with a `$key` are record types. Everything that no record contains is ignored.
     pub fn from_code_generator_request(bytes: &[u8], types: &[&str]) -> Result<Self, SchemaError> {
+        Self::read(bytes, types)?.checked()
+    }
+
+    fn read(bytes: &[u8], types: &[&str]) -> Result<ReadSchema, SchemaError> {
         limits::at_most(limits::COMPILED_BYTES, bytes.len(), "bytes", || "the compiled schema".into())?;
         let options = ReaderOptions {
             traversal_limit_in_words: Some(bytes.len() * TRAVERSALS / 8 + limits::DEFAULT_WORDS),
@@ -45,11 +49,25 @@ impl Schema {
 
     /// Reads the bytes that [`Schema::stored_bytes`] returned. Every error is [`SchemaError::Stored`].
     pub fn from_stored_bytes(bytes: &[u8]) -> Result<Self, SchemaError> {
-        match Self::from_code_generator_request(bytes, &[]) {
+        // A later release may have written other labels. The values can be read without them.
+        match Self::read(bytes, &[]).map(|read| read.schema) {
             // The schema of a dataset without types.
             Err(SchemaError::NoRecordType) => Self::from_declaration(&SchemaDeclaration::default()),
             read => read.map_err(|source| SchemaError::Stored { source: Box::new(source) }),
         }
+    }
+}
+
+/// A schema without the labels that are unknown or do not fit their fields.
+pub(in crate::schema) struct ReadSchema {
+    schema: Schema,
+    wrong_labels: Vec<SchemaError>,
+}
+
+impl ReadSchema {
+    /// Fails if a label was left out.
+    pub(in crate::schema) fn checked(self) -> Result<Schema, SchemaError> {
+        self.wrong_labels.into_iter().next().map_or(Ok(self.schema), Err)
     }
 }
 
@@ -85,8 +103,15 @@ impl<'a> Nodes<'a> {
     }
 
     /// Creates the schema whose record types are the structs with the ids `types`.
-    pub(in crate::schema) fn schema_of(&self, types: &[u64]) -> Result<Schema, SchemaError> {
-        let mut reader = Reader { nodes: self, seen: HashSet::new(), queue: types.to_vec(), fields: 0 };
+    pub(in crate::schema) fn schema_of(&self, types: &[u64]) -> Result<ReadSchema, SchemaError> {
+        let mut reader = Reader {
+            nodes: self,
+            seen: HashSet::new(),
+            queue: types.to_vec(),
+            fields: 0,
+            labels: Labels::default(),
+            wrong_labels: Vec::new(),
+        };
         let mut declaration = SchemaDeclaration::default();
         for id in types {
             declaration.types.push(reader.record_type(*id)?);
@@ -96,9 +121,10 @@ impl<'a> Nodes<'a> {
                 reader.declare(id, &mut declaration)?;
             }
         }
-        let schema = Schema::from_declaration(&declaration)?;
+        let mut schema = Schema::from_declaration(&declaration)?;
         self.check_layout(&schema)?;
-        Ok(schema)
+        reader.wrong_labels.extend(schema.take_labels(&reader.labels));
+        Ok(ReadSchema { schema, wrong_labels: reader.wrong_labels })
     }
 
     /// Returns the structs with a `$key`.
@@ -163,6 +189,8 @@ pub(super) struct Reader<'a, 'n> {
     pub(super) queue: Vec<u64>,
     /// Number of fields read.
     pub(super) fields: usize,
+    pub(super) labels: Labels,
+    pub(super) wrong_labels: Vec<SchemaError>,
 }
 
 impl Reader<'_, '_> {

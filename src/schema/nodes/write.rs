@@ -137,7 +137,7 @@ impl<'a> Writer<'a> {
         for ((_, code_order), at) in in_order.into_iter().zip(0..) {
             let mut out = fields.reborrow().get(at);
             out.set_code_order(code_order as u16);
-            self.field(&definition.fields[code_order], out);
+            self.field(definition, &definition.fields[code_order], out);
         }
     }
 
@@ -152,10 +152,10 @@ impl<'a> Writer<'a> {
         }
     }
 
-    fn field(&self, field: &Field, mut out: field::Builder<'_>) {
+    fn field(&self, parent: &StructDefinition, field: &Field, mut out: field::Builder<'_>) {
         out.set_name(&field.name);
         out.set_discriminant_value(field.discriminant.unwrap_or(field::NO_DISCRIMINANT));
-        let values = self.annotations_of(field);
+        let values = self.annotations_of(parent, field);
         if !values.is_empty() {
             let mut annotations = out.reborrow().init_annotations(values.len() as u32);
             for ((id, text), at) in values.into_iter().zip(0..) {
@@ -181,14 +181,16 @@ impl<'a> Writer<'a> {
     }
 
     /// Returns the ids and texts of a field's annotations.
-    fn annotations_of(&self, field: &Field) -> Vec<(u64, Option<String>)> {
+    fn annotations_of(&self, parent: &StructDefinition, field: &Field) -> Vec<(u64, Option<String>)> {
         let collection = self.schema.declared_collection(field).map(|collection| match collection {
             CollectionDeclaration::Set => (annotations::SET, None),
             CollectionDeclaration::Map { key } => (annotations::MAP, Some(key)),
         });
         let texts = [(annotations::NAME, &field.original_name), (annotations::REFERENCES, &field.references)];
         let texts = texts.into_iter().filter(|(_, text)| text.is_some());
-        texts.map(|(id, text)| (id, text.clone())).chain(collection).collect()
+        let label = self.schema.labels.get(&parent.name, field);
+        let label = label.map(|label| (annotations::LOGICAL, Some(label.to_string())));
+        texts.map(|(id, text)| (id, text.clone())).chain(collection).chain(label).collect()
     }
 
     fn type_of(&self, value_type: &Type, mut out: type_::Builder<'_>) {

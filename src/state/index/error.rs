@@ -5,7 +5,7 @@ use super::plan::MAX_RECORD_KEYS;
 use crate::cache::CacheError;
 use crate::error::{Classify, ErrorKind};
 use crate::format::sections::message::SectionError;
-use crate::schema::SchemaError;
+use crate::schema::{LogicalError, SchemaError};
 use crate::state::TableMismatch;
 use crate::wire::WireError;
 
@@ -59,6 +59,8 @@ pub(super) enum Problem {
     Values { fields: String, found: usize },
     #[error("expected a value of type {expected} for {field}, found {found}")]
     Value { field: String, expected: String, found: String },
+    #[error("{field}: {source}")]
+    Logical { field: String, source: LogicalError },
     #[error("it finds {declared}, not {asked}")]
     Handle { declared: String, asked: String },
     #[error("a record cannot be read: {0}")]

@@ -2,13 +2,16 @@
 
 use super::IndexValue;
 use super::error::Problem;
-use crate::schema::{Field, FieldKind, Schema, StructIndex, Type};
+use crate::schema::{Field, FieldKind, Logical, Schema, StructIndex, Type};
+use crate::wire::KeyBytes;
 
 /// A field of an [`Index`](super::Index).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IndexField {
     name: String,
     value_type: Type,
+    /// The logical type of a text.
+    pub(super) label: Option<Logical>,
     pub(super) steps: Vec<Step>,
     /// Describes everything in the schema that decides which values the steps read from the words of a record.
     pub(super) layout: String,
@@ -27,7 +30,8 @@ impl IndexField {
     /// Finds the field at the dotted `path` in a struct.
     pub(super) fn new(schema: &Schema, structure: StructIndex, path: &str) -> Result<Self, Problem> {
         let (name, layout) = (String::new(), String::new());
-        let mut found = Self { name, value_type: Type::Struct(structure), steps: Vec::new(), layout };
+        let mut found =
+            Self { name, value_type: Type::Struct(structure), label: None, steps: Vec::new(), layout };
         let (mut rest, mut names) = (Some(path), Vec::new());
         while let Type::Struct(parent) = found.value_type {
             let is_optional = schema.optional_value(parent).is_some();
@@ -63,6 +67,8 @@ impl IndexField {
             self.steps.push(Step::Elements);
             self.value_type = Type::clone(element);
         }
+        self.label = schema.logical(parent, field).filter(|_| self.value_type == Type::Text).cloned();
+        self.layout.extend(self.label.iter().map(|label| format!(" {label}")));
         field
     }
 
@@ -84,13 +90,27 @@ impl IndexField {
         self.steps.contains(&Step::Elements)
     }
 
-    /// Converts a value to the type of this field.
+    /// Returns the bytes that stand for a searched text in keys, if the field has a label.
+    pub(super) fn search_key(&self, value: IndexValue<'_>) -> Option<KeyBytes> {
+        let (label, text) = (self.label.as_ref()?, str::from_utf8(value.bytes()?).ok()?);
+        let mut key = KeyBytes::default();
+        key.push(&label.sort_key(label.searched(text).unwrap_or(text.into()).as_bytes()));
+        Some(key)
+    }
+
+    /// Converts a value, or the beginning of one, to the type of this field.
     pub(super) fn convert<'v>(
         &self,
         schema: &Schema,
         value: IndexValue<'v>,
+        is_prefix: bool,
     ) -> Result<IndexValue<'v>, Problem> {
         use IndexValue::{Bool, Data, Float, Int, Null, Text};
+        if let (Some(label), Text(text)) = (&self.label, value)
+            && !is_prefix
+        {
+            label.searched(text).map_err(|source| Problem::Logical { field: self.name.clone(), source })?;
+        }
         let converted = match (&self.value_type, value) {
             (Type::Bool, Text(text)) => text.parse().ok().map(Bool),
             (Type::Float32, Text(text)) => text.parse::<f32>().ok().map(Into::into),

@@ -42,7 +42,8 @@ use value::Values;
 /// Searches take no lock and do not allocate, except for keys of more than 256 bytes. They fail if a value does not fit its field, or if they need an
 /// order and the index is not sorted. With generated code, use a [`TypedIndex`].
 ///
-/// A record has a key for each element of an indexed list, and is returned once for each distinct key that matches.
+/// A record has a key for each element of an indexed list, and is returned once for each distinct key that matches. Texts with a
+/// [logical type](crate::schema::Logical) are found and ordered by value; a search for one of them may allocate.
 ///
 /// ```no_run
 /// use hollowcast::state::IndexDefinition;
@@ -103,7 +104,7 @@ impl Index {
 
     /// Returns the first record that [`Index::find`] would return.
     pub fn get(&self, values: &[IndexValue<'_>]) -> Result<Option<Row<'_>>, IndexError> {
-        Ok(self.first_equal(&self.convert(values)?))
+        Ok(self.first_equal(&self.convert(values, false)?))
     }
 
     /// Finds the records whose fields have these values, in no particular order. A sorted index needs only the values of its leading fields.
@@ -111,7 +112,7 @@ impl Index {
         &'s self,
         values: &[IndexValue<'_>],
     ) -> Result<impl Iterator<Item = Row<'s>> + use<'s>, IndexError> {
-        Ok(self.equal(&self.convert(values)?))
+        Ok(self.equal(&self.convert(values, false)?))
     }
 
     /// Finds the records between two bounds, in ascending order.
@@ -132,7 +133,7 @@ impl Index {
         values: &[IndexValue<'_>],
     ) -> Result<impl DoubleEndedIterator<Item = Row<'s>> + use<'s>, IndexError> {
         self.expect_sorted()?;
-        Ok(self.beginning(&self.convert(values)?))
+        Ok(self.beginning(&self.convert(values, true)?))
     }
 
     /// Iterates over all records in ascending order, nulls first.
@@ -142,15 +143,15 @@ impl Index {
 
     fn bound(&self, bound: Bound<&[IndexValue<'_>]>) -> Result<Bound<Pattern>, IndexError> {
         let (Bound::Included(values) | Bound::Excluded(values)) = bound else { return Ok(Bound::Unbounded) };
-        let values = self.convert(values)?;
+        let values = self.convert(values, false)?;
         Ok(bound.map(|_| self.pattern(&values)))
     }
 
     /// Converts values to the types of the fields.
-    fn convert<'v>(&self, values: &[IndexValue<'v>]) -> Result<Values<'v>, IndexError> {
+    fn convert<'v>(&self, values: &[IndexValue<'v>], is_prefix: bool) -> Result<Values<'v>, IndexError> {
         let pairs = self.fields().iter().zip(values);
         let converted = match self.accepts(values.len()) {
-            true => pairs.map(|(field, value)| field.convert(&self.plan.schema, *value)).collect(),
+            true => pairs.map(|(field, value)| field.convert(&self.plan.schema, *value, is_prefix)).collect(),
             false => Err(Problem::Values { fields: self.plan.fields_text(), found: values.len() }),
         };
         converted.map_err(|problem| problem.of(&self.definition.name))

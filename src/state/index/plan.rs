@@ -25,6 +25,7 @@ pub(super) struct Plan {
     pub(super) structure: StructIndex,
     pub(super) fields: Vec<IndexField>,
     pub(super) order: KeyOrder,
+    pub(super) has_labels: bool,
 }
 
 impl Plan {
@@ -37,12 +38,13 @@ impl Plan {
         let record_type = schema.find_type(&definition.type_name).expect("a table has a type");
         let structure = schema.record_type(record_type).structure;
         let fields = definition.fields.iter().map(|path| IndexField::new(&schema, structure, path));
-        let fields = fields.collect::<Result<_, _>>()?;
+        let fields = fields.collect::<Result<Vec<_>, _>>()?;
+        let has_labels = fields.iter().any(|field| field.label.is_some());
         let order = match definition.kind {
             IndexKind::Unique | IndexKind::Hash => KeyOrder::Hashed(state.seed()),
             IndexKind::Sorted => KeyOrder::Sorted,
         };
-        Ok(Self { schema, structure, fields, order })
+        Ok(Self { schema, structure, fields, order, has_labels })
     }
 
     /// Names the result of this plan for `input`. Other fields of the schema and the name of the index do not count.
@@ -118,7 +120,14 @@ impl KeyReader<'_> {
         each: &mut impl FnMut(&[u8], bool),
     ) -> Result<(), Problem> {
         let (length, nulls, is_last) = (self.key.len(), self.nulls, field + 1 == self.plan.fields.len());
-        encode(value, is_last, &mut |bytes| self.key.extend_from_slice(bytes));
+        let key = self.plan.fields[field]
+            .label
+            .as_ref()
+            .zip(value.bytes())
+            .map(|(label, text)| label.sort_key(text));
+        encode(key.as_deref().map_or(value, IndexValue::Data), is_last, &mut |bytes| {
+            self.key.extend_from_slice(bytes);
+        });
         self.nulls += u8::from(value == IndexValue::Null);
         if !is_last {
             self.follow(record, (field + 1, 0), DynamicValue::Struct(record), each)?;

@@ -2,20 +2,24 @@
 
 use std::ops::Bound::{self, Excluded, Included, Unbounded};
 
+use arrayvec::ArrayVec;
 use either::Either;
 
+use super::definition::MAX_FIELDS;
 use super::key::{Pattern, verbatim};
 use super::scan::Scan;
+use super::value::Values;
 use super::{Index, IndexField, IndexValue};
 use crate::format::sections::index::KeyOrder;
+use crate::schema::Logical;
 use crate::state::Row;
-use crate::wire::KeyKind;
+use crate::wire::{KeyBytes, KeyKind};
 
 impl Index {
     /// Finds the first record whose leading fields have these values.
     #[inline(always)]
     pub(super) fn first_equal(&self, values: &[IndexValue<'_>]) -> Option<Row<'_>> {
-        match (self.plan.order, verbatim(values)) {
+        match (self.plan.order, verbatim(values).filter(|_| !self.plan.has_labels)) {
             (KeyOrder::Hashed(_), Some(key)) => self.first_hashed(key),
             (KeyOrder::Hashed(_), None) => self.first_hashed(self.pattern(values).as_ref()),
             (KeyOrder::Sorted, _) => self.equal(values).next(),
@@ -64,15 +68,34 @@ impl Index {
         &'s self,
         values: &[IndexValue<'_>],
     ) -> impl DoubleEndedIterator<Item = Row<'s>> + use<'s> {
-        self.between(
-            Included(self.pattern(values)),
-            Included(Pattern::beginning(values, self.fields().len())),
-        )
+        let keys = self.search_keys(&values[..values.len().saturating_sub(1)]);
+        let mut values = with_keys(values, &keys);
+        // Keys lack the last letter of a timestamp.
+        if let Some((IndexValue::Text(prefix), field)) = values.iter_mut().zip(self.fields()).next_back()
+            && matches!(field.label, Some(Logical::Timestamp { .. }))
+        {
+            *prefix = prefix.trim_end_matches('Z');
+        }
+        let fields = self.fields().len();
+        self.between(Included(Pattern::equal(&values, fields)), Included(Pattern::beginning(&values, fields)))
     }
 
     #[inline]
     pub(super) fn pattern(&self, values: &[IndexValue<'_>]) -> Pattern {
-        Pattern::equal(values, self.fields().len())
+        if self.plan.has_labels {
+            self.labelled_pattern(values)
+        } else {
+            Pattern::equal(values, self.fields().len())
+        }
+    }
+
+    #[inline(never)]
+    fn labelled_pattern(&self, values: &[IndexValue<'_>]) -> Pattern {
+        Pattern::equal(&with_keys(values, &self.search_keys(values)), self.fields().len())
+    }
+
+    fn search_keys(&self, values: &[IndexValue<'_>]) -> ArrayVec<Option<KeyBytes>, MAX_FIELDS> {
+        self.fields().iter().zip(values).map(|(field, value)| field.search_key(*value)).collect()
     }
 
     /// Tells whether this index is on exactly these fields of a type.
@@ -90,4 +113,10 @@ impl Index {
     ) -> Option<impl Iterator<Item = Row<'s>> + use<'s>> {
         IndexValue::of_primary_key(kinds, key).map(|values| self.equal(&values))
     }
+}
+
+/// Replaces the leading values that have search keys by these.
+fn with_keys<'v>(values: &[IndexValue<'v>], keys: &'v [Option<KeyBytes>]) -> Values<'v> {
+    let key = |at| keys.get(at).and_then(Option::as_ref).map(|key: &KeyBytes| IndexValue::Data(key.as_ref()));
+    values.iter().enumerate().map(|(at, value)| key(at).unwrap_or(*value)).collect()
 }

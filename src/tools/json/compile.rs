@@ -1,6 +1,8 @@
 //! Compiles a schema for the printer.
 
-use crate::schema::{DefaultValue, EnumIndex, Field, FieldKind, Schema, StructDefinition, StructIndex, Type};
+use crate::schema::{
+    DefaultValue, EnumIndex, Field, FieldKind, Logical, Schema, StructDefinition, StructIndex, Type,
+};
 use crate::wire::{ElementSize, data_bits, element_size};
 
 /// Prints records of a schema as JSON.
@@ -48,6 +50,9 @@ pub(super) enum ValuePlan {
     Text {
         pointer: u32,
     },
+    Json {
+        pointer: u32,
+    },
     Bytes {
         pointer: u32,
     },
@@ -81,8 +86,11 @@ pub(super) enum ElementPlan {
     Void,
     Data(Scalar),
     Text,
+    Json,
     Bytes,
     Struct(StructIndex),
+    /// The struct of a key and a value, which is printed as a member of an object.
+    Entry(StructIndex),
     List(Box<ListPlan>),
 }
 
@@ -125,49 +133,62 @@ impl StructPlan {
             name: definition.name.clone(),
             discriminant_offset: definition.discriminant_offset,
             union_members: arms.count() as u16,
-            members: definition.fields.iter().map(|field| MemberPlan::new(schema, field)).collect(),
+            members: definition
+                .fields
+                .iter()
+                .map(|field| MemberPlan::new(schema, definition, field))
+                .collect(),
         }
     }
 }
 
 impl MemberPlan {
-    fn new(schema: &Schema, field: &Field) -> Self {
+    fn new(schema: &Schema, parent: &StructDefinition, field: &Field) -> Self {
         let prefix = [b",", &*json_string(field.shown_name()), b":"].concat();
         Self {
             name: field.shown_name().into(),
             prefix: prefix.into(),
             discriminant: field.discriminant,
-            value: ValuePlan::new(schema, &field.kind),
+            value: ValuePlan::new(schema, &field.kind, schema.logical(parent, field)),
         }
     }
 }
 
 impl ValuePlan {
-    fn new(schema: &Schema, kind: &FieldKind) -> Self {
+    fn new(schema: &Schema, kind: &FieldKind, label: Option<&Logical>) -> Self {
         match kind {
-            FieldKind::Group(group) => Self::group(schema, *group),
+            FieldKind::Group(group) => Self::group(schema, *group, label),
             FieldKind::Slot { offset, value_type, default } => {
-                Self::slot(schema, *offset, value_type, default)
+                Self::slot(schema, *offset, value_type, default, label)
             }
         }
     }
 
-    fn group(schema: &Schema, group: StructIndex) -> Self {
+    fn group(schema: &Schema, group: StructIndex, label: Option<&Logical>) -> Self {
         match (schema.optional_value(group), schema.structure(group).discriminant_offset) {
             (Some(value), Some(discriminant_offset)) => {
-                Self::Optional { discriminant_offset, value: Box::new(Self::new(schema, &value.kind)) }
+                Self::Optional { discriminant_offset, value: Box::new(Self::new(schema, &value.kind, label)) }
             }
             _ => Self::Group(group),
         }
     }
 
-    fn slot(schema: &Schema, offset: u32, value_type: &Type, default: &DefaultValue) -> Self {
+    fn slot(
+        schema: &Schema,
+        offset: u32,
+        value_type: &Type,
+        default: &DefaultValue,
+        label: Option<&Logical>,
+    ) -> Self {
         match value_type {
             Type::Void => Self::Void,
+            Type::Text if label == Some(&Logical::Json) => Self::Json { pointer: offset },
             Type::Text => Self::Text { pointer: offset },
             Type::Data => Self::Bytes { pointer: offset },
             Type::Struct(structure) => Self::Struct { pointer: offset, structure: *structure },
-            Type::List(element) => Self::List { pointer: offset, list: ListPlan::new(schema, element) },
+            Type::List(element) => {
+                Self::List { pointer: offset, list: ListPlan::new(schema, element, label) }
+            }
             data => {
                 let (scalar, width) =
                     Scalar::new(data).zip(data_bits(data)).expect("all other types are data");
@@ -178,14 +199,16 @@ impl ValuePlan {
 }
 
 impl ListPlan {
-    fn new(schema: &Schema, element: &Type) -> Self {
+    fn new(schema: &Schema, element: &Type, label: Option<&Logical>) -> Self {
         let size = element_size(schema, element);
         let element = match element {
             Type::Void => ElementPlan::Void,
+            Type::Text if label == Some(&Logical::Json) => ElementPlan::Json,
             Type::Text => ElementPlan::Text,
             Type::Data => ElementPlan::Bytes,
+            Type::Struct(entry) if label == Some(&Logical::Map) => ElementPlan::Entry(*entry),
             Type::Struct(structure) => ElementPlan::Struct(*structure),
-            Type::List(inner) => ElementPlan::List(Box::new(Self::new(schema, inner))),
+            Type::List(inner) => ElementPlan::List(Box::new(Self::new(schema, inner, label))),
             data => ElementPlan::Data(Scalar::new(data).expect("all other types are data")),
         };
         Self { size, element }
@@ -213,7 +236,5 @@ impl Scalar {
 }
 
 fn json_string(text: &str) -> Box<[u8]> {
-    let mut out = Vec::new();
-    super::text::write_text(text, &mut out);
-    out.into()
+    super::quoted(text).into_bytes().into()
 }

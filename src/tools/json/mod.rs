@@ -12,6 +12,8 @@
 //! | `Data` | a string in base64 with padding |
 //! | an enum | the name of the value, or its number if the schema has no name for it |
 //! | a list, a set, a map | an array; input can state sets and maps in any order |
+//! | `Text` with the label `json` | the value in it |
+//! | a list with the label `map` | an object |
 //! | a struct, a group | an object with the fields in code order, under their names in files (`$name`) |
 //! | a union | the active member, in the object of its struct or group |
 //! | an optional group | the value, or `null` |
@@ -27,6 +29,7 @@ mod text;
 pub use compare::{FieldComparison, FieldDifference};
 pub use compile::JsonPrinter;
 pub use text::plain_length;
+pub(crate) use text::quoted;
 
 use crate::error::{Classify, ErrorKind};
 use crate::wire::{MAX_NESTING, WireError};

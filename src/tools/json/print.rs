@@ -6,7 +6,7 @@ use base64::engine::general_purpose::STANDARD;
 use super::compile::{ElementPlan, ListPlan, MemberPlan, Scalar, StructPlan, ValuePlan};
 use super::text::write_text;
 use super::{JsonError, JsonPrinter, MAX_RECORD};
-use crate::schema::StructIndex;
+use crate::schema::{StructIndex, is_compact_json};
 use crate::wire::{ListReader, MAX_NESTING, StructReader};
 
 impl JsonPrinter {
@@ -113,6 +113,7 @@ impl<'a> Printing<'a> {
                 self.scalar(*scalar, reader.bits(*offset, *width) ^ default);
             }
             ValuePlan::Text { pointer } => self.text(reader.text(*pointer)?)?,
+            ValuePlan::Json { pointer } => self.json(reader.text(*pointer)?)?,
             ValuePlan::Bytes { pointer } => self.bytes(reader.data(*pointer)?)?,
             ValuePlan::Struct { pointer, structure } => match reader.structure(*pointer)? {
                 Some(inner) => {
@@ -140,7 +141,8 @@ impl<'a> Printing<'a> {
         };
         self.enter()?;
         let list = list.expect(plan.size)?;
-        self.out.push(b'[');
+        let [open, close] = if matches!(plan.element, ElementPlan::Entry(_)) { *b"{}" } else { *b"[]" };
+        self.out.push(open);
         for index in 0..list.len() {
             if index > 0 {
                 self.out.push(b',');
@@ -148,7 +150,7 @@ impl<'a> Printing<'a> {
             self.element(&plan.element, list, index)?;
             self.room(0)?;
         }
-        self.out.push(b']');
+        self.out.push(close);
         self.depth -= 1;
         Ok(())
     }
@@ -159,10 +161,33 @@ impl<'a> Printing<'a> {
             ElementPlan::Void => self.null(),
             ElementPlan::Data(scalar) => self.scalar(*scalar, list.bits(index)),
             ElementPlan::Text => self.text(list.pointer(index)?.text()?)?,
+            ElementPlan::Json => self.json(list.pointer(index)?.text()?)?,
+            ElementPlan::Entry(entry) => self.entry(*entry, list.structure(index)?)?,
             ElementPlan::Bytes => self.bytes(list.pointer(index)?.data()?)?,
             ElementPlan::Struct(structure) => self.structure(*structure, list.structure(index)?)?,
             ElementPlan::List(inner) => self.list(inner, list.pointer(index)?.list()?)?,
         }
+        Ok(())
+    }
+
+    fn entry(&mut self, entry: StructIndex, reader: StructReader<'_>) -> Result<(), JsonError> {
+        let printer = self.printer;
+        let [key, value] = &printer.structs[entry.0 as usize].members[..] else {
+            unreachable!("an entry has two fields")
+        };
+        let (ValuePlan::Text { pointer } | ValuePlan::Json { pointer }) = key.value else {
+            unreachable!("a key is a text")
+        };
+        self.text(Some(reader.text(pointer)?.unwrap_or_default()))?;
+        self.out.push(b':');
+        self.value(&value.value, reader)
+    }
+
+    /// Prints the value in a text. A writer that does not know the label may have stored any text, which stays a string.
+    fn json(&mut self, text: Option<&str>) -> Result<(), JsonError> {
+        let Some(json) = text.filter(|text| is_compact_json(text)) else { return self.text(text) };
+        self.room(json.len())?;
+        self.out.extend_from_slice(json.as_bytes());
         Ok(())
     }
 

@@ -18,6 +18,13 @@ pub fn plain_length(bytes: &[u8]) -> usize {
     rest + bytes[rest..].iter().take_while(|byte| is_plain(**byte)).count()
 }
 
+/// Returns `text` as a JSON string.
+pub(crate) fn quoted(text: &str) -> String {
+    let mut out = Vec::new();
+    write_text(text, &mut out);
+    String::from_utf8(out).expect("JSON is text")
+}
+
 /// Appends `text` as a JSON string.
 #[inline]
 pub(super) fn write_text(text: &str, out: &mut Vec<u8>) {

@@ -183,7 +183,7 @@ fn fields_beyond_the_row_read_as_their_default() {
         slot("other", 1, Type::Text),
     ];
     let types = vec![record_of("New", StructIndex(0), Vec::new())];
-    let schema = Schema { types, structs: vec![plain_struct("New", 1, 2, fields)], enums: Vec::new() };
+    let schema = Schema { types, structs: vec![plain_struct("New", 1, 2, fields)], ..Schema::default() };
     let row = DynamicStruct::new(&schema, StructIndex(0), StructReader::root(&[0xFFFF_FFFC]).unwrap());
     assert!(matches!(row.get("number"), Ok(Some(DynamicValue::Int(-2)))));
     assert!(matches!(row.get("flag"), Ok(Some(DynamicValue::Bool(true)))));
@@ -203,7 +203,7 @@ fn optional_values_are_read_by_path_and_from_their_group() {
         (FieldKind::Group(StructIndex(1)), Some("elevation_ft".into()));
     let types = vec![record_of("Row", StructIndex(0), Vec::new())];
     let structs = vec![plain_struct("Row", 2, 0, vec![elevation]), group];
-    let schema = Schema { types, structs, enums: Vec::new() };
+    let schema = Schema { types, structs, ..Schema::default() };
     let mut builder = RecordBuilder::new();
     let root = builder.root(2, 0).unwrap();
     builder.set_bits_at(root, 1, 64, 1.5_f64.to_bits());

@@ -102,7 +102,7 @@ fn an_absent_text_reads_as_its_default() {
     let name = Field { kind, ..slot("name", 0, Type::Text) };
     let types = vec![record_of("Named", StructIndex(0), vec![FieldPath(vec![0])])];
     let structs = vec![plain_struct("Named", 0, 1, vec![name])];
-    let plan = KeyPlan::new(&Schema { types, structs, enums: Vec::new() }, TypeIndex(0));
+    let plan = KeyPlan::new(&Schema { types, structs, ..Schema::default() }, TypeIndex(0));
     assert_eq!(bytes_of(&plan, StructReader::root(&[0xFFFF_FFFC]).unwrap()), b"\x04\0\0\0none");
 }
 

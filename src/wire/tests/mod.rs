@@ -115,7 +115,7 @@ fn sample_schema() -> Schema {
     let key = vec![FieldPath(vec![2]), FieldPath(vec![5])];
     let record =
         RecordType { name: "Sample".into(), id: TypeId::of("Sample"), structure: StructIndex(0), key };
-    Schema { types: vec![record], structs: vec![sample, point], enums: Vec::new() }
+    Schema { types: vec![record], structs: vec![sample, point], ..Schema::default() }
 }
 
 fn record_of(name: &str, structure: StructIndex, key: Vec<FieldPath>) -> RecordType {
@@ -159,7 +159,7 @@ fn shape_schema() -> Schema {
     );
     look.is_group = true;
     let types = vec![record_of("Shape", StructIndex(0), vec![FieldPath(vec![0])])];
-    Schema { types, structs: vec![shape, look], enums: vec![color] }
+    Schema { types, structs: vec![shape, look], enums: vec![color], ..Schema::default() }
 }
 
 /// `struct Chain { next @0 :Chain; }`
@@ -168,6 +168,6 @@ fn chain_schema() -> Schema {
     Schema {
         types: vec![record_of("Chain", StructIndex(0), Vec::new())],
         structs: vec![chain],
-        enums: Vec::new(),
+        ..Schema::default()
     }
 }

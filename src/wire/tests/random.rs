@@ -60,7 +60,7 @@ impl Layout {
 /// Returns a schema of a few structs with groups, nested unions, defaults and holes. Its record type is the last struct.
 pub(crate) fn random_schema(dice: &Dice) -> Schema {
     let enums = (1..4).map(|size| enumeration(size + dice.below(3))).collect();
-    let mut schema = Schema { types: Vec::new(), structs: Vec::new(), enums };
+    let mut schema = Schema { enums, ..Schema::default() };
     let mut complete = Vec::new();
     for number in 0..=dice.below(4) {
         let at = structure(dice, &mut schema, &complete, number);
