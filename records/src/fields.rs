@@ -1,5 +1,7 @@
 //! Text and JSON for records, keys and changed fields.
 
+use std::collections::BTreeMap;
+
 use hollowcast::Result;
 use hollowcast::schema::{FieldPath, Schema};
 use hollowcast::state::Row;
@@ -37,6 +39,10 @@ impl Field {
     }
 }
 
+fn member<'j>(object: &'j RawValue, name: &str) -> Option<&'j RawValue> {
+    serde_json::from_str::<BTreeMap<String, &RawValue>>(object.get()).ok()?.remove(name)
+}
+
 fn raw_json(text: String) -> Box<RawValue> {
     RawValue::from_string(text).expect("the library prints valid JSON")
 }
@@ -64,17 +70,19 @@ impl RecordKey {
     /// Returns the key of `record`, a printed record of the type called `name`.
     #[must_use]
     pub fn of(schema: &Schema, name: &str, record: &RawValue) -> Self {
-        let record: Value = serde_json::from_str(record.get()).expect("a printed record is valid JSON");
+        // A field with any JSON may have numbers and depths that no `Value` holds.
+        let parsed =
+            |json: &RawValue| serde_json::from_str(json.get()).unwrap_or_else(|_| Value::from(json.get()));
         let index = schema.find_type(name).expect("a record has a type of its schema");
         let record_type = schema.record_type(index);
         if record_type.key.is_empty() {
-            return Self(vec![(String::new(), record)]);
+            return Self(vec![(String::new(), parsed(record))]);
         }
         // Names may contain dots, so a dotted path would be ambiguous.
         let value = |path: &FieldPath| {
             let steps = (1..=path.0.len()).map(|steps| FieldPath(path.0[..steps].to_vec()));
             let mut names = steps.map(|path| schema.field(record_type.structure, &path).shown_name());
-            names.try_fold(&record, |value, name| value.get(name)).cloned().unwrap_or(Value::Null)
+            names.try_fold(record, member).map_or(Value::Null, parsed)
         };
         Self(schema.key_names(index).into_iter().zip(record_type.key.iter().map(value)).collect())
     }

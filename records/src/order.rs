@@ -1,23 +1,29 @@
 //! The order of records by key.
 
 use hollowcast::Result;
+use hollowcast::schema::Logical;
 use hollowcast::state::{Row, Table};
 use hollowcast::wire::KeyKind;
 
-/// Returns the sort key of a record: numbers sort by value and texts by their bytes, field after field.
+/// Returns the sort key of a record: numbers and logical types sort by value and other texts by their bytes, field after field.
 ///
 /// # Errors
 /// `Corrupt` for a malformed record.
 pub fn sort_key(table: &Table, row: Row<'_>) -> Result<Vec<u8>> {
     let mut key = Vec::new();
     table.keys().write_bytes(row.reader(), &mut key)?;
-    Ok(sortable(table.keys().kinds(), &key))
+    Ok(sortable(table.keys().kinds(), table.keys().logicals(), &key))
 }
 
 /// Converts key bytes so that they compare like the fields of the key.
-fn sortable(kinds: &[KeyKind], mut key: &[u8]) -> Vec<u8> {
+fn sortable<'l>(
+    kinds: &[KeyKind],
+    mut labels: impl Iterator<Item = Option<&'l Logical>>,
+    mut key: &[u8],
+) -> Vec<u8> {
     let mut sortable = Vec::with_capacity(key.len() + 1);
     for kind in kinds {
+        let label = labels.next().flatten();
         if let Some(width) = kind.width() {
             let (number, rest) = key.split_at(width);
             let signed = matches!(kind, KeyKind::Int8 | KeyKind::Int16 | KeyKind::Int32 | KeyKind::Int64);
@@ -30,7 +36,7 @@ fn sortable(kinds: &[KeyKind], mut key: &[u8]) -> Vec<u8> {
             let length = u32::from_le_bytes(length.try_into().expect("four bytes")) as usize;
             let (bytes, rest) = rest.split_at(length);
             // A zero byte is escaped, because two zero bytes end a text.
-            for byte in bytes {
+            for byte in &*label.map_or(bytes.into(), |label| label.sort_key(bytes)) {
                 sortable.extend(if *byte == 0 { &[0, 1][..] } else { std::slice::from_ref(byte) });
             }
             sortable.extend([0, 0]);
@@ -43,6 +49,10 @@ fn sortable(kinds: &[KeyKind], mut key: &[u8]) -> Vec<u8> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn sortable(kinds: &[KeyKind], key: &[u8]) -> Vec<u8> {
+        super::sortable(kinds, std::iter::empty(), key)
+    }
 
     fn counted(bytes: &[u8], out: &mut Vec<u8>) {
         out.extend((bytes.len() as u32).to_le_bytes());

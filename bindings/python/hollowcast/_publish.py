@@ -101,6 +101,7 @@ def publish(
             controller; `"100%"` releases it at once. Default: the policy of the dataset.
         hold_back: Keeps consumers at their version until `unpin`, for this reason.
         columns: Types of fields instead of those of the frame: `{"price": "Float64", "zip": "Text"}`.
+            Logical types such as `"timestamp"`, `"decimal(9,2)"`, `"map"` and `"json"` are remembered.
         drop_types: Types to remove. A type that has a frame is replaced, with its fields and its key.
         min_count: Refuses fewer records: `100` for each type, or `{"Airport": 100}`.
         max_shrink: Refuses to lose more records: `1000`, `"10%"`, or `{"Airport": "10%"}`. A limit above

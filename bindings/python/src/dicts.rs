@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use hollowcast::dynamic::{DynamicStruct, DynamicValue};
-use hollowcast::schema::{Field, FieldKind, Schema, StructIndex, Type};
+use hollowcast::dynamic::{DynamicList, DynamicStruct, DynamicValue};
+use hollowcast::schema::{Field, FieldKind, Logical, Schema, StructDefinition, StructIndex, Type};
 use hollowcast::tools::json::JsonError;
 use hollowcast::wire::MAX_NESTING;
 use pyo3::IntoPyObjectExt;
@@ -23,18 +23,23 @@ struct Member {
     name: Py<PyString>,
     /// The struct or group in the value, or in its elements.
     inner: Option<StructIndex>,
+    label: Option<Logical>,
 }
 
 impl Dicts {
     pub(crate) fn new(py: Python<'_>, schema: &Arc<Schema>) -> Arc<Self> {
-        let member = |field: &Field| Member {
+        let member = |parent: &StructDefinition, field: &Field| Member {
+            label: schema.logical(parent, field).cloned(),
             name: PyString::intern(py, field.shown_name()).unbind(),
             inner: match value_type(schema, field).innermost() {
                 Type::Struct(inner) => Some(*inner),
                 _ => None,
             },
         };
-        let structs = schema.structs().iter().map(|known| known.fields.iter().map(member).collect());
+        let structs = schema
+            .structs()
+            .iter()
+            .map(|known| known.fields.iter().map(|field| member(known, field)).collect());
         Arc::new(Self { schema: Arc::clone(schema), structs: structs.collect() })
     }
 
@@ -62,6 +67,24 @@ impl Dicts {
         Ok(dict)
     }
 
+    fn map<'py>(
+        &self,
+        py: Python<'py>,
+        entries: DynamicList<'_>,
+        member: &Member,
+        depth: u32,
+    ) -> Result<Bound<'py, PyDict>> {
+        let (structure, map) = (member.inner.expect("a map has entries"), PyDict::new(py));
+        for entry in entries.iter() {
+            let DynamicValue::Struct(entry) = entry.map_err(Failure::of)? else {
+                unreachable!("an entry is a struct")
+            };
+            let entry = self.dict(py, (structure, entry), 0..2, depth)?;
+            map.set_item(entry.get_item("key")?, entry.get_item("value")?)?;
+        }
+        Ok(map)
+    }
+
     fn object<'py>(
         &self,
         py: Python<'py>,
@@ -76,6 +99,11 @@ impl Dicts {
             DynamicValue::UInt(value) => value.into_bound_py_any(py)?,
             DynamicValue::Float32(value) => value.into_bound_py_any(py)?,
             DynamicValue::Float64(value) => value.into_bound_py_any(py)?,
+            DynamicValue::Text(json)
+                if member.label == Some(Logical::Json) && Logical::Json.normalized(json).is_ok() =>
+            {
+                py.import("json")?.call_method1("loads", (json,))?
+            }
             DynamicValue::Text(value) => value.into_bound_py_any(py)?,
             DynamicValue::Data(value) => value.into_bound_py_any(py)?,
             DynamicValue::Enum(value) => match value.name() {
@@ -90,6 +118,12 @@ impl Dicts {
                     self.dict(py, (structure, inner), 0..known.fields.len(), depth)?.into_any()
                 }
             },
+            DynamicValue::List(entries)
+                if member.label == Some(Logical::Map)
+                    && matches!(entries.element_type(), Type::Struct(_)) =>
+            {
+                self.map(py, entries, member, depth + 1)?.into_any()
+            }
             DynamicValue::List(elements) => {
                 let list = PyList::empty(py);
                 for element in elements.iter() {

@@ -25,7 +25,7 @@ fn columns_get_the_given_types() {
     let with = |column: &str| sandbox.publish("2.csv", TOMORROW, &["--column", column]);
     with("prize=Float64").fails(2, &["`prize`"]);
     with("Sale=price=Float64").fails(2, &["`price`"]);
-    with("price=Decimal").fails(2, &["Float64", "found Decimal"]);
+    with("price=Money").fails(2, &["Float64", "decimal", "found Money"]);
     with("price=Int32").fails(3, &["2.csv:2: field price: expected Int32"]);
     with("price=Text").fails(3, &["declares Float64, but --column says Text", "--widen"]);
 }

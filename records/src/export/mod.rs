@@ -9,7 +9,7 @@ mod parquet;
 
 use std::io::{self, Write};
 
-use hollowcast::schema::{Field, Schema, StructIndex, Type};
+use hollowcast::schema::{Field, Logical, Schema, StructIndex, Type};
 use hollowcast::state::{Row, Table};
 use hollowcast::tools::json::JsonPrinter;
 use rayon::prelude::*;
@@ -46,6 +46,8 @@ pub struct Exporter<'s> {
     schema: &'s Schema,
     structure: StructIndex,
     printer: JsonPrinter,
+    /// Prints a field with any JSON as a string, so that its cell has the quotes of a string in it.
+    cell_printer: JsonPrinter,
 }
 
 impl<'s> Exporter<'s> {
@@ -53,7 +55,19 @@ impl<'s> Exporter<'s> {
     #[must_use]
     pub fn new(schema: &'s Schema, table: &Table) -> Self {
         let index = schema.find_type(table.name()).expect("a table is of a type of its schema");
-        Self { schema, structure: schema.record_type(index).structure, printer: JsonPrinter::new(schema) }
+        let (structure, mut of_cells) = (schema.record_type(index).structure, schema.clone());
+        let parent = schema.structure(structure);
+        for field in parent.fields.iter().filter(|field| field.value_type() == Some(&Type::Text)) {
+            if schema.logical(parent, field) == Some(&Logical::Json) {
+                of_cells.set_logical(structure, &field.name, Logical::JsonText).expect("the field is a text");
+            }
+        }
+        Self {
+            schema,
+            structure,
+            printer: JsonPrinter::new(schema),
+            cell_printer: JsonPrinter::new(&of_cells),
+        }
     }
 
     /// Writes a line of JSON for each record.
@@ -96,7 +110,9 @@ impl<'s> Exporter<'s> {
         let (mut text, mut parser) = (Vec::new(), JsonParser::default());
         for row in rows {
             text.clear();
-            self.print(*row, &mut text)?;
+            self.cell_printer
+                .print(self.structure, row.reader(), &mut text)
+                .map_err(hollowcast::Error::from)?;
             let document = if text.len() <= MAX_LINE { parser.parse(&text).ok().flatten() } else { None };
             each(document.ok_or(ExportError::TooLarge)?.members());
         }

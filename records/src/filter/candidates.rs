@@ -103,6 +103,8 @@ fn value<'c>(
 
 /// Returns the value with which `operator` compares `field`.
 fn operand<'c>(comparisons: &'c [Comparison], field: &str, operator: Operator) -> Option<&'c Operand> {
-    let found = comparisons.iter().find(|known| known.field == field && known.operator == operator);
+    let found = comparisons
+        .iter()
+        .find(|known| known.field == field && known.operator == operator && known.suits_index());
     found.map(|comparison| &comparison.operand)
 }

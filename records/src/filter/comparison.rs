@@ -1,6 +1,6 @@
 //! A condition that is compiled for a schema.
 
-use hollowcast::schema::{RecordType, Schema, Type};
+use hollowcast::schema::{Logical, RecordType, Schema, Type};
 use hollowcast::wire::{StructReader, WireError};
 
 use super::number::{Number, Ranks, WordTest};
@@ -17,6 +17,8 @@ pub(super) struct Comparison {
     pub(super) operator: Operator,
     pub(super) operand: Operand,
     route: Route,
+    /// The logical type of texts that are compared by value, and the sort key of the operand.
+    by_value: Option<(Logical, Vec<u8>)>,
     /// The numbers that match.
     ranks: Ranks,
     matches_null: bool,
@@ -53,12 +55,18 @@ impl Comparison {
     ) -> Result<Self, FilterError> {
         let path = Path::find(schema, record, &condition.field)?;
         let (value_type, operator) = (path.value_type(), condition.operator);
-        let operand =
-            Operand::new(schema, &value_type, condition).map_err(|expected| FilterError::Misfit {
+        let label = path.text_label();
+        let operand = Operand::new(schema, (&value_type, label.as_ref()), condition).map_err(|expected| {
+            FilterError::Misfit {
                 condition: condition.clone(),
-                value_type: schema.type_name(&value_type),
+                value_type: label.as_ref().map_or_else(|| schema.type_name(&value_type), Logical::to_string),
                 expected,
-            })?;
+            }
+        })?;
+        let by_value = match (label, &operand) {
+            (Some(label), Operand::Bytes(text)) => Some((label.clone(), label.sort_key(text).into_owned())),
+            _ => None,
+        };
         let is_negated = operator == Operator::NotEqual;
         let ranks = match operand {
             Operand::Number { bits, .. } => Ranks::new(&value_type, operator, bits),
@@ -66,7 +74,23 @@ impl Comparison {
             _ => Ranks::NONE,
         };
         let matches_null = (operand == Operand::Null) != is_negated;
-        Ok(Self { field: path.name(), operator, operand, route: Route::new(&path), ranks, matches_null })
+        Ok(Self {
+            field: path.name(),
+            operator,
+            operand,
+            route: Route::new(&path),
+            by_value,
+            ranks,
+            matches_null,
+        })
+    }
+
+    /// Whether an index can answer this. Its keys may not begin like their texts.
+    pub(super) fn suits_index(&self) -> bool {
+        match (&self.by_value, &self.operand, self.operator) {
+            (Some((_, key)), Operand::Bytes(text), Operator::BeginsWith) => text.starts_with(key),
+            _ => true,
+        }
     }
 
     /// Returns the faster form of this comparison, if it has one.
@@ -101,7 +125,16 @@ impl Comparison {
     #[inline(always)]
     fn matches_bytes(&self, bytes: &[u8]) -> bool {
         let Operand::Bytes(operand) = &self.operand else { return !self.matches_null };
-        let operand = operand.as_slice();
+        match &self.by_value {
+            Some((label, key)) if self.operator != Operator::BeginsWith => {
+                self.compare(&label.sort_key(bytes), key)
+            }
+            _ => self.compare(bytes, operand),
+        }
+    }
+
+    #[inline(always)]
+    fn compare(&self, bytes: &[u8], operand: &[u8]) -> bool {
         match self.operator {
             Operator::Equal => bytes == operand,
             Operator::NotEqual => bytes != operand,
@@ -135,12 +168,28 @@ impl RowComparison {
 
 impl Operand {
     /// Reads the value of a condition. The error describes the values or operators that would fit.
-    fn new(schema: &Schema, value_type: &Type, condition: &Condition) -> Result<Self, String> {
+    fn new(
+        schema: &Schema,
+        (value_type, label): (&Type, Option<&Logical>),
+        condition: &Condition,
+    ) -> Result<Self, String> {
         let Condition { field, operator, value } = condition;
+        let is_equality = matches!(operator, Operator::Equal | Operator::NotEqual);
         let Some(text) = value else {
-            let is_equality = matches!(operator, Operator::Equal | Operator::NotEqual);
             return if is_equality { Ok(Self::Null) } else { Err("= or != before null".to_owned()) };
         };
+        match label.filter(|_| *operator != Operator::BeginsWith) {
+            Some(Logical::Json) if !is_equality => {
+                return Err("one of = != ^=, because JSON has no order".to_owned());
+            }
+            Some(label) => {
+                return label
+                    .searched(text)
+                    .map(|text| Self::Bytes(text.as_bytes().into()))
+                    .map_err(|error| error.expected);
+            }
+            None => {}
+        }
         let number = |bits| Self::Number { bits, text: text.clone() };
         let operand = match value_type {
             Type::Text => Ok(Self::Bytes(text.clone().into_bytes())),

@@ -105,18 +105,30 @@ impl fmt::Display for Condition {
     }
 }
 
-/// Splits a line such as `country=US city="New York" heliport` into its conditions and its other words.
+/// Splits a line such as `country=US city="New York" heliport` into its conditions and its other words. A time belongs to the date
+/// before it.
 pub fn conditions_and_words(line: &str) -> Result<(Vec<Condition>, Vec<String>), FilterError> {
     let (mut conditions, mut words) = (Vec::new(), Vec::new());
     let mut quotes = Quotes::default();
     let terms = line.split(|letter| quotes.is_outside(letter) && letter.is_whitespace());
-    for term in terms.filter(|term| !term.is_empty()) {
+    let mut terms = terms.filter(|term| !term.is_empty()).peekable();
+    while let Some(term) = terms.next() {
         match Operator::split(term) {
-            Some(_) => conditions.push(term.parse()?),
+            Some((.., value)) => {
+                let time = terms.next_if(|next| {
+                    value.len() == 10 && has_form(value, "0000-00-00") && has_form(next, "00:00")
+                });
+                conditions.push(time.map_or_else(|| term.parse(), |time| format!("{term} {time}").parse())?);
+            }
             None => words.push(unquoted(term).unwrap_or_else(|| term.to_owned())),
         }
     }
     Ok((conditions, words))
+}
+
+/// Whether a text begins like `form`, in which `0` stands for any digit.
+fn has_form(text: &str, form: &str) -> bool {
+    text.bytes().map(|byte| if byte.is_ascii_digit() { b'0' } else { byte }).take(form.len()).eq(form.bytes())
 }
 
 fn unquoted(text: &str) -> Option<String> {

@@ -16,6 +16,8 @@
 //! # }
 //! ```
 //!
+//! Texts with a [logical type](hollowcast::schema::Logical) compare by value. The path `prices.DE` leads to the value of the key `DE` in a map.
+//!
 //! A condition holds if any value at its path matches, so an empty list matches none. Null differs from every value, and is neither less nor greater.
 
 mod candidates;

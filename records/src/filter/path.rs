@@ -1,7 +1,7 @@
 //! Finds fields by their dotted names, also within lists.
 
 use hollowcast::schema::{
-    Field, FieldKind, FieldPath, RecordType, Schema, StructDefinition, StructIndex, Type,
+    Field, FieldKind, FieldPath, Logical, RecordType, Schema, StructDefinition, StructIndex, Type,
 };
 
 use super::FilterError;
@@ -17,18 +17,42 @@ pub(super) struct Path<'s> {
     /// Each field with its struct or group. The group of an optional field is followed by its value.
     pub(super) steps: Vec<(&'s StructDefinition, &'s Field)>,
     /// The names as a printed record has them.
-    pub(super) names: Vec<&'s str>,
+    pub(super) names: Vec<Name>,
+    /// The keys of the chosen entries of maps, each after the index of the step to its map.
+    pub(super) keys: Vec<(usize, String)>,
+}
+
+/// A part of a path.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Name {
+    pub(super) text: String,
+    /// Whether this is `key` or `value` in all entries of a map, which a printed record does not name.
+    pub(super) is_of_entries: bool,
 }
 
 impl<'s> Path<'s> {
+    fn empty(schema: &'s Schema) -> Self {
+        Self { schema, steps: Vec::new(), names: Vec::new(), keys: Vec::new() }
+    }
+
     /// Finds a field by names in files or in the schema. Names in files may contain dots; the longest matching name wins.
     pub(super) fn find(schema: &'s Schema, record: &RecordType, text: &str) -> Result<Self, FilterError> {
-        let mut path = Self { schema, steps: Vec::new(), names: Vec::new() };
+        let mut path = Self::empty(schema);
         let (mut parent, mut rest) = (schema.structure(record.structure), text);
         while path.names.len() < MAX_NAMES {
-            let (field, behind) =
-                first_field(schema, parent, rest).ok_or_else(|| unknown(record, parent, text, rest))?;
-            path.names.push(field.shown_name());
+            let is_of_entries = path.label() == Some(&Logical::Map);
+            let (field, behind, name) = match first_field(schema, parent, rest) {
+                Some((field, behind)) => {
+                    (field, behind, Name { text: field.shown_name().into(), is_of_entries })
+                }
+                None if is_of_entries => {
+                    let (key, behind) = split_key(schema, parent, rest);
+                    path.keys.push((path.steps.len() - 1, key.to_owned()));
+                    (&parent.fields[1], behind, Name { text: key.into(), is_of_entries: false })
+                }
+                None => return Err(unknown(record, parent, text, rest)),
+            };
+            path.names.push(name);
             path.steps.push((parent, field));
             path.steps.extend(optional_value(schema, field));
             let Some((inner, behind)) = inner_struct(schema, field).zip(behind.strip_prefix('.')) else {
@@ -41,11 +65,11 @@ impl<'s> Path<'s> {
 
     /// Returns the path of a field of the key.
     pub(super) fn of_key(schema: &'s Schema, record: &RecordType, key: &FieldPath) -> Self {
-        let mut path = Self { schema, steps: Vec::new(), names: Vec::new() };
+        let mut path = Self::empty(schema);
         let mut parent = schema.structure(record.structure);
         for index in &key.0 {
             let field = &parent.fields[usize::from(*index)];
-            path.names.push(field.shown_name());
+            path.names.push(Name { text: field.shown_name().into(), is_of_entries: false });
             path.steps.push((parent, field));
             parent = held_struct(field).map_or(parent, |inner| schema.structure(inner));
         }
@@ -54,7 +78,22 @@ impl<'s> Path<'s> {
 
     /// Returns the dotted name in files and output.
     pub(super) fn name(&self) -> String {
-        self.names.join(".")
+        self.names.iter().map(|name| name.text.as_str()).collect::<Vec<_>>().join(".")
+    }
+
+    fn label(&self) -> Option<&'s Logical> {
+        let (parent, field) = self.steps.last()?;
+        self.schema.logical(parent, field)
+    }
+
+    /// Returns the logical type of the values, if they are texts.
+    pub(super) fn text_label(&self) -> Option<Logical> {
+        self.label().filter(|_| self.value_type() == Type::Text).cloned()
+    }
+
+    /// Returns the key of the entry that is chosen from the map at a step.
+    pub(super) fn key_at(&self, step: usize) -> Option<&str> {
+        self.keys.iter().find(|(at, _)| *at == step).map(|(_, key)| key.as_str())
     }
 
     /// Returns the type of the field, or of its elements. A group counts as a struct.
@@ -64,8 +103,22 @@ impl<'s> Path<'s> {
 
     /// Whether a record can have several values at this path.
     pub(super) fn is_in_list(&self) -> bool {
-        self.steps.iter().any(|(_, field)| matches!(field.value_type(), Some(Type::List(_))))
+        self.steps.iter().enumerate().any(|(step, (_, field))| match field.value_type() {
+            Some(Type::List(element)) => self.key_at(step).is_none() || matches!(**element, Type::List(_)),
+            _ => false,
+        })
     }
+}
+
+/// Splits a path in a map into a key, which may contain dots, and the path in its value.
+fn split_key<'p>(schema: &Schema, entry: &StructDefinition, path: &'p str) -> (&'p str, &'p str) {
+    let value = &entry.fields[1];
+    let leads_on = |dot: &usize| {
+        let has_field = |inner| first_field(schema, schema.structure(inner), &path[dot + 1..]).is_some();
+        schema.logical(entry, value) == Some(&Logical::Map)
+            || inner_struct(schema, value).is_some_and(has_field)
+    };
+    path.split_at(path.match_indices('.').map(|(dot, _)| dot).find(leads_on).unwrap_or(path.len()))
 }
 
 /// Finds the field with which `path` begins. Returns it with the rest of the path.

@@ -48,12 +48,19 @@ pub(super) enum Target {
     Data,
     Struct(Box<Route>),
     List(ElementSize, Box<Target>),
+    /// The entry of a map that has this key, in the pointer at `key_index`.
+    Entry {
+        size: ElementSize,
+        key_index: u32,
+        key: Box<str>,
+        rest: Box<Route>,
+    },
 }
 
 impl Route {
     pub(super) fn new(path: &Path<'_>) -> Self {
-        path.steps.iter().rfold(Self::End, |rest, (parent, field)| {
-            let route = Self::through(path.schema, field, rest);
+        path.steps.iter().enumerate().rfold(Self::End, |rest, (step, (parent, field))| {
+            let route = Self::through(path.schema, field, path.key_at(step), rest);
             match parent.discriminant_offset.zip(field.discriminant) {
                 Some((offset, discriminant)) => {
                     Self::Member(Member { offset, discriminant }, Box::new(route))
@@ -63,9 +70,9 @@ impl Route {
         })
     }
 
-    fn through(schema: &Schema, field: &Field, rest: Self) -> Self {
+    fn through(schema: &Schema, field: &Field, key: Option<&str>, rest: Self) -> Self {
         let FieldKind::Slot { offset, value_type, default } = &field.kind else { return rest };
-        match Target::new(schema, value_type, rest) {
+        match Target::new(schema, value_type, key, rest) {
             Target::Number(scale) => {
                 let default = if let DefaultValue::Bits(bits) = default { *bits } else { 0 };
                 Self::Number(Number::new(*offset, element_size(schema, value_type).bits(), default, scale))
@@ -104,13 +111,19 @@ impl Member {
 }
 
 impl Target {
-    fn new(schema: &Schema, value_type: &Type, rest: Route) -> Self {
+    fn new(schema: &Schema, value_type: &Type, key: Option<&str>, rest: Route) -> Self {
         match value_type {
             Type::Text => Self::Text,
             Type::Data => Self::Data,
             Type::Struct(_) => Self::Struct(Box::new(rest)),
             Type::List(element) => {
-                Self::List(element_size(schema, element), Box::new(Self::new(schema, element, rest)))
+                let size = element_size(schema, element);
+                if let (Type::Struct(entry), Some(key)) = (&**element, key)
+                    && let FieldKind::Slot { offset, .. } = schema.structure(*entry).fields[0].kind
+                {
+                    return Self::Entry { size, key_index: offset, key: key.into(), rest: Box::new(rest) };
+                }
+                Self::List(size, Box::new(Self::new(schema, element, key, rest)))
             }
             number => Self::Number(Scale::of(number)),
         }
@@ -133,6 +146,12 @@ impl Target {
                 Some(list) => return element.any_element(list.expect(*size)?, test),
                 None => None,
             },
+            Self::Entry { size, key_index, key, rest } => {
+                match find_entry(pointer, *size, *key_index, key)? {
+                    Some(entry) => return rest.any(entry, test),
+                    None => None,
+                }
+            }
             Self::Number(_) => unreachable!("no pointer leads to a number"),
         };
         Ok(test(bytes.map_or(Value::Null, Value::Bytes)))
@@ -155,4 +174,21 @@ impl Target {
         }
         Ok(false)
     }
+}
+
+fn find_entry<'a>(
+    map: Pointer<'a>,
+    size: ElementSize,
+    key_index: u32,
+    key: &str,
+) -> Result<Option<StructReader<'a>>, WireError> {
+    let Some(entries) = map.list()?.map(|list| list.expect(size)).transpose()? else { return Ok(None) };
+    for index in 0..entries.len() {
+        let entry = entries.structure(index)?;
+        if entry.pointer(key_index)?.list()?.map(ListReader::text_bytes).transpose()? == Some(key.as_bytes())
+        {
+            return Ok(Some(entry));
+        }
+    }
+    Ok(None)
 }

@@ -7,7 +7,7 @@ use serde::{Serialize, Serializer};
 use serde_json::value::RawValue;
 
 use super::FilterError;
-use super::path::Path;
+use super::path::{Name, Path};
 
 type Members<'a> = BTreeMap<String, &'a RawValue>;
 
@@ -15,7 +15,7 @@ type Members<'a> = BTreeMap<String, &'a RawValue>;
 ///
 /// The result is flat, like a row of a table: `{"title":"Solaris","released.year":1972}`. A path through a list selects a list.
 #[derive(Clone, Debug)]
-pub struct Selection(Vec<Vec<String>>);
+pub struct Selection(Vec<(String, Vec<Name>)>);
 
 impl Selection {
     /// Selects the fields at these dotted paths, in this order.
@@ -27,7 +27,7 @@ impl Selection {
         let mut paths = Vec::new();
         for field in fields {
             let path = Path::find(schema, schema.record_type(record_type), field.as_ref())?;
-            let names: Vec<String> = path.names.into_iter().map(str::to_owned).collect();
+            let names = (path.name(), path.names);
             if !paths.contains(&names) {
                 paths.push(names);
             }
@@ -39,7 +39,7 @@ impl Selection {
     #[must_use]
     pub fn apply(&self, record: &RawValue) -> Box<RawValue> {
         let members = serde_json::from_str(record.get()).unwrap_or_default();
-        let fields = self.0.iter().map(|names| (names.join("."), Selected::of_members(&members, names)));
+        let fields = self.0.iter().map(|(path, names)| (path.clone(), Selected::of_members(&members, names)));
         serde_json::value::to_raw_value(&Object(fields.collect())).expect("all names are text")
     }
 }
@@ -58,15 +58,21 @@ impl Serialize for Object<'_> {
 enum Selected<'a> {
     Null,
     Value(&'a RawValue),
+    Key(String),
     List(Vec<Selected<'a>>),
 }
 
 impl<'a> Selected<'a> {
-    fn of_members(members: &Members<'a>, names: &[String]) -> Self {
-        members.get(&names[0]).map_or(Self::Null, |value| Self::of_value(value, &names[1..]))
+    fn of_members(members: &Members<'a>, names: &[Name]) -> Self {
+        let within = |value: &&'a RawValue| Self::of_value(value, &names[1..]);
+        match (names[0].is_of_entries, names[0].text.as_str()) {
+            (true, "key") => Self::List(members.keys().cloned().map(Self::Key).collect()),
+            (true, _) => Self::List(members.values().map(within).collect()),
+            (false, name) => members.get(name).map_or(Self::Null, within),
+        }
     }
 
-    fn of_value(value: &'a RawValue, names: &[String]) -> Self {
+    fn of_value(value: &'a RawValue, names: &[Name]) -> Self {
         if names.is_empty() {
             Self::Value(value)
         } else if let Ok(members) = serde_json::from_str(value.get()) {

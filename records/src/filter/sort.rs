@@ -1,8 +1,9 @@
 //! The order of found records.
 
+use std::borrow::Cow;
 use std::cmp::Ordering;
 
-use hollowcast::schema::{RecordType, Schema, Type};
+use hollowcast::schema::{Logical, RecordType, Schema, Type};
 use hollowcast::state::{Row, Table};
 
 use super::FilterError;
@@ -19,6 +20,7 @@ pub(super) struct Sort(Vec<SortField>);
 #[derive(Clone, Debug)]
 struct SortField {
     route: Route,
+    label: Option<Logical>,
     is_descending: bool,
 }
 
@@ -31,8 +33,7 @@ pub(super) struct Sortable<'s> {
 
 impl Sort {
     pub(super) fn by_key(schema: &Schema, record: &RecordType) -> Self {
-        let routes = record.key.iter().map(|key| Route::new(&Path::of_key(schema, record, key)));
-        Self(routes.map(|route| SortField { route, is_descending: false }).collect())
+        Self(record.key.iter().map(|key| SortField::new(&Path::of_key(schema, record, key), false)).collect())
     }
 
     /// Makes a field the most significant one. A leading `-` reverses its order.
@@ -47,7 +48,7 @@ impl Sort {
         if path.is_in_list() || matches!(path.value_type(), Type::Struct(_)) {
             return Err(FilterError::Unsortable { path: path.name() });
         }
-        self.0.insert(0, SortField { route: Route::new(&path), is_descending: descending.is_some() });
+        self.0.insert(0, SortField::new(&path, descending.is_some()));
         Ok(())
     }
 
@@ -76,6 +77,16 @@ impl Sort {
 }
 
 impl SortField {
+    fn new(path: &Path<'_>, is_descending: bool) -> Self {
+        Self { route: Route::new(path), label: path.text_label(), is_descending }
+    }
+
+    /// Returns bytes in the order of the values.
+    #[inline]
+    fn sort_key<'b>(&self, bytes: &'b [u8]) -> Cow<'b, [u8]> {
+        self.label.as_ref().map_or(bytes.into(), |label| label.sort_key(bytes))
+    }
+
     /// Returns the value of a record. A damaged value sorts like null, and is reported when the record is printed.
     fn value<'a>(&'a self, row: Row<'a>) -> Value<'a> {
         let mut found = Value::Null;
@@ -90,6 +101,7 @@ impl SortField {
         let ascending = match self.value(row) {
             Value::Rank(rank) => rank,
             Value::Bytes(bytes) => {
+                let bytes = self.sort_key(bytes);
                 u64::from_be_bytes(std::array::from_fn(|at| bytes.get(at).copied().unwrap_or(0)))
             }
             Value::Null => return u64::MAX,
@@ -99,10 +111,14 @@ impl SortField {
 
     fn compare(&self, left: Row<'_>, right: Row<'_>) -> Ordering {
         let (left, right) = (self.value(left), self.value(right));
+        let order = match (left, right) {
+            (Value::Bytes(left), Value::Bytes(right)) => self.sort_key(left).cmp(&self.sort_key(right)),
+            _ => left.cmp(&right),
+        };
         if self.is_descending && left != Value::Null && right != Value::Null {
-            right.cmp(&left)
+            order.reverse()
         } else {
-            left.cmp(&right)
+            order
         }
     }
 }

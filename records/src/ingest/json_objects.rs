@@ -5,6 +5,7 @@
 use std::ops::Range;
 
 use super::error::Fault;
+use super::json_lines::COMMENT;
 
 /// The place of an object.
 #[derive(Clone, Debug, Default)]
@@ -130,6 +131,7 @@ impl ObjectCutter {
             (Between::AfterBracket | Between::AfterComma, b'{') => Between::AfterElement,
             (Between::AfterElement, b',') => Between::AfterComma,
             (Between::AfterBracket | Between::AfterElement, b']') => Between::OutsideArray,
+            (_, b'/') => return Err(self.unexpected(COMMENT.to_owned())),
             (_, b'!'..=b'~') => return Err(self.unexpected(format!("`{}`", char::from(byte)))),
             _ => return Err(self.unexpected(format!("byte 0x{byte:02x}"))),
         };

@@ -8,7 +8,7 @@ use std::path::Path;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use hollowcast::schema::{FieldKind, Schema, Type, TypeIndex};
+use hollowcast::schema::{FieldKind, Logical, Schema, Type, TypeIndex};
 use hollowcast::wire::KeyPlan;
 
 use super::chunks::{Chunk, ChunkReader};
@@ -32,6 +32,7 @@ struct KeyField {
     /// Dotted name in files.
     name: String,
     value_type: Type,
+    label: Option<Logical>,
     /// The names of the values of an enum.
     enumerants: Vec<String>,
     /// Size in bytes of a number, bool or enum; `None` for text and data.
@@ -48,14 +49,16 @@ impl KeyParser {
         let plan = KeyPlan::new(schema, record_type);
         let names = schema.key_names(record_type);
         let fields = record.key.iter().zip(names).zip(plan.kinds()).map(|((path, name), kind)| {
-            let FieldKind::Slot { value_type, .. } = &schema.field(record.structure, path).kind else {
+            let (parent, field) = schema.holder(record.structure, path);
+            let FieldKind::Slot { value_type, .. } = &field.kind else {
                 unreachable!("a group cannot be a key")
             };
             let enumerants = match value_type {
                 Type::Enum(index) => schema.enumeration(*index).enumerants.clone(),
                 _ => Vec::new(),
             };
-            KeyField { name, value_type: value_type.clone(), enumerants, width: kind.width() }
+            let label = schema.logical(parent, field).cloned();
+            KeyField { name, value_type: value_type.clone(), label, enumerants, width: kind.width() }
         });
         Ok(Self { fields: fields.collect() })
     }
@@ -151,12 +154,13 @@ impl KeyField {
             bytes.extend_from_slice(&bits.to_le_bytes()[..width]);
             return Ok(());
         }
+        let spelled = self.label.as_ref().and_then(|label| label.searched(cell).ok());
         let decoded;
         let value = if matches!(self.value_type, Type::Data) {
             decoded = bytes_of_base64(cell).map_err(within)?;
             decoded.as_slice()
         } else {
-            cell.as_bytes()
+            spelled.as_deref().unwrap_or(cell).as_bytes()
         };
         let len = u32::try_from(value.len()).map_err(|_| within(Fault::value("at most 4 GiB", "more")))?;
         bytes.extend_from_slice(&len.to_le_bytes());

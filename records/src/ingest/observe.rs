@@ -1,13 +1,14 @@
 //! The first pass, which collects the names and types of all values.
 
 use hollowcast::schema::infer::{ObjectShape, Place, Shape};
+use hollowcast::schema::limits::NODES;
 
 use super::BytesRead;
 use super::chunks::{Chunk, process};
 use super::csv_rows::{CellKind, Header, utf8};
 use super::error::{Fault, InputError};
 use super::format::Format;
-use super::json_lines::{JsonParser, MAX_LINE, Members, Number, Value};
+use super::json_lines::{JsonParser, MAX_LINE, Number, Value};
 use super::source::Source;
 
 /// Returns the shape of the records in these files.
@@ -20,7 +21,10 @@ pub fn observe(sources: &[Source], bytes_read: &BytesRead<'_>) -> Result<ObjectS
 /// Returns the shape of the records of all `files`.
 pub(crate) fn joined(files: Vec<ObjectShape>) -> ObjectShape {
     let mut records = ObjectShape::default();
-    files.into_iter().for_each(|file| records.merge(file));
+    for file in files {
+        records.merge(file);
+        records.shrink();
+    }
     records
 }
 
@@ -48,17 +52,28 @@ fn observe_lines(
     records: &mut ObjectShape,
 ) -> Result<(), InputError> {
     let work = |parser: &mut JsonParser, chunk: &Chunk| {
-        let mut shape = ObjectShape::default();
+        let (mut shape, mut room) = (ObjectShape::default(), 2 * NODES);
         for_each_line(source, chunk, |line, bytes| {
             let Some(document) = parser.parse(bytes)? else { return Ok(()) };
             let place = Place { file, line };
             shape.observe(place);
-            observe_members(&mut shape, document.members(), place)
+            let mut cursor = 0;
+            for (name, value) in document.members() {
+                if let Some(column) = shape.member(&mut cursor, name, place) {
+                    observe_value(column, value, place, &mut room);
+                }
+            }
+            if room < NODES {
+                shape.shrink();
+                room = 2 * NODES;
+            }
+            Ok(())
         })?;
         Ok(shape)
     };
     let merge = |shape| {
         records.merge(shape);
+        records.shrink();
         Ok(())
     };
     process(source, bytes_read, JsonParser::default, work, merge)
@@ -99,43 +114,33 @@ fn refuse_too_long(source: &Source, line: u64, bytes: usize) -> Result<(), Input
     Err(InputError::TooLong { file, line, limit: MAX_LINE, advice: ": split the record" })
 }
 
-fn observe_members(object: &mut ObjectShape, members: Members<'_>, place: Place) -> Result<(), Fault> {
-    let mut cursor = 0;
-    for (name, value) in members {
-        if let Some(shape) = object.member(&mut cursor, name, place) {
-            observe_value(shape, value, place).map_err(|fault| fault.within(name))?;
-        }
-    }
-    Ok(())
-}
-
-fn observe_value(shape: &mut Shape, value: Value<'_>, place: Place) -> Result<(), Fault> {
+/// `room` is the number of members that may still be added to the shape of the records.
+fn observe_value(shape: &mut Shape, value: Value<'_>, place: Place, room: &mut usize) {
     match value {
         Value::Null => shape.observe_null(place),
         Value::Bool(_) => shape.observe_bool(place),
         Value::Text(text) => shape.observe_text(text, place),
-        Value::Number(number) => observe_number(shape, number, place)?,
-        Value::Object(members) => observe_members(shape.observe_object(place), members, place)?,
-        Value::List(elements) => {
-            let element = shape.observe_list(place);
-            for (index, value) in elements.into_iter().enumerate() {
-                observe_value(element, value, place).map_err(|fault| fault.within(&index))?;
+        Value::Number(number) => observe_number(shape, number, place),
+        Value::Object(members) => {
+            let (object, mut cursor) = (shape.observe_object(place), 0);
+            for (name, value) in members {
+                observe_value(object.member_or_values(&mut cursor, name, place, room), value, place, room);
             }
         }
+        Value::List(elements) => {
+            let element = shape.observe_list(place);
+            elements.into_iter().for_each(|value| observe_value(element, value, place, room));
+        }
     }
-    Ok(())
 }
 
-fn observe_number(shape: &mut Shape, number: Number<'_>, place: Place) -> Result<(), Fault> {
+fn observe_number(shape: &mut Shape, number: Number<'_>, place: Place) {
     match number.integer() {
         Some(integer) => shape.observe_integer(integer.negative, integer.magnitude, place),
-        None if number.is_integer() && number.float64().is_none() => {
-            let expected = "an integer of 64 bits, or a string";
-            return Err(Fault::value(expected, Value::Number(number).describe()));
-        }
+        None if number.is_integer() && number.float64().is_none() => shape.observe_huge_integer(place),
+        None if number.whole().is_some() => shape.observe_whole_float(place),
         None => shape.observe_float(place),
     }
-    Ok(())
 }
 
 fn observe_rows(

@@ -2,7 +2,7 @@
 
 use std::str::FromStr;
 
-use hollowcast::schema::infer::{ObjectShape, Shape};
+use hollowcast::schema::infer::{ColumnLabel, ObjectShape, Shape};
 use hollowcast::schema::{DeclaredType, FieldKind, Schema, Type};
 use serde::Deserialize;
 
@@ -16,20 +16,24 @@ const VALUE_TYPES: [DeclaredType; 13] = {
 };
 
 /// The type of a column: `price=Float64` in all record types, or `Item=price=Float64` in one of them.
+///
+/// The type may be a [logical](hollowcast::schema::Logical) one: `at=timestamp`, `price=decimal(9,2)`.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "String")]
 pub struct ColumnType {
     type_name: Option<String>,
     /// Dotted, with `[]` for the elements of a list.
     pub(super) column: String,
+    /// With a label, the type of a new field for its values.
     pub(super) value_type: DeclaredType,
+    pub(super) label: Option<ColumnLabel>,
 }
 
 impl ColumnType {
     /// Gives a type to a column of one record type, or of all.
     #[must_use]
     pub fn new(type_name: Option<String>, column: String, value_type: DeclaredType) -> Self {
-        Self { type_name, column, value_type }
+        Self { type_name, column, value_type, label: None }
     }
 
     /// Whether the type `type_name` has a field for the column.
@@ -59,7 +63,7 @@ fn leads_to_field(schema: &Schema, from: &Type, path: &str) -> bool {
     }
 }
 
-fn has_member(object: &ObjectShape, path: &str) -> bool {
+pub(super) fn has_member(object: &ObjectShape, path: &str) -> bool {
     object
         .members()
         .iter()
@@ -68,7 +72,8 @@ fn has_member(object: &ObjectShape, path: &str) -> bool {
 
 fn has_path(shape: &Shape, path: &str) -> bool {
     match (path.strip_prefix("[]"), path.strip_prefix('.')) {
-        (Some(rest), _) => shape.list().is_some_and(|list| has_path(&list.element, rest)),
+        // The values of a map are `[].value`.
+        (Some(rest), _) => shape.as_entries().list().is_some_and(|list| has_path(&list.element, rest)),
         (_, Some(rest)) => shape.object().is_some_and(|object| has_member(object, rest)),
         _ => path.is_empty(),
     }
@@ -81,10 +86,16 @@ impl FromStr for ColumnType {
         let (column, name) =
             text.rsplit_once('=').ok_or("expected a column and its type, such as price=Float64")?;
         let value_type = VALUE_TYPES.into_iter().find(|known| known.to_string().eq_ignore_ascii_case(name));
-        let known = VALUE_TYPES.map(|known| known.to_string()).join(", ");
-        let value_type = value_type.ok_or_else(|| format!("expected one of {known}, found {name}"))?;
+        let (value_type, label) = match (value_type, name.parse::<ColumnLabel>()) {
+            (Some(value_type), _) => (value_type, None),
+            (None, Ok(label)) => (label.stored_type().unwrap_or(Type::Text), Some(label)),
+            (None, Err(error)) => {
+                let known = VALUE_TYPES.map(|known| known.to_string()).join(", ");
+                return Err(format!("expected one of {known}, or {}; found {name}", error.expected));
+            }
+        };
         let (type_name, column) = split(column).map_or((None, column), |(name, rest)| (Some(name), rest));
-        Ok(Self::new(type_name.map(str::to_owned), column.to_owned(), value_type))
+        Ok(Self { label, ..Self::new(type_name.map(str::to_owned), column.to_owned(), value_type) })
     }
 }
 

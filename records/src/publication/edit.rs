@@ -1,7 +1,7 @@
 //! Changes of single records, as a command line states them.
 
 use hollowcast::advice::{Advice, Message};
-use hollowcast::schema::{FieldKind, FieldPath, Schema, Type, TypeIndex};
+use hollowcast::schema::{FieldKind, FieldPath, Logical, Schema, Type, TypeIndex};
 use hollowcast::state::{Row, Table};
 use hollowcast::tools::json::JsonPrinter;
 use hollowcast::{Error, ErrorKind, Result};
@@ -88,13 +88,15 @@ impl<'s> Edit<'s> {
 
     /// Converts a text to a value for the field at `path`. An unsuitable text becomes a string, which the field refuses.
     fn value(&self, path: &FieldPath, name: &str, text: &str) -> Result<Value> {
-        let field = self.schema.field(self.schema.record_type(self.index).structure, path);
+        let (parent, field) = self.schema.holder(self.schema.record_type(self.index).structure, path);
+        let label = self.schema.logical(parent, field);
         let field = match field.kind {
             FieldKind::Group(group) => self.schema.optional_value(group).unwrap_or(field),
             FieldKind::Slot { .. } => field,
         };
         let value: Value = serde_json::from_str(text).unwrap_or_else(|_| text.into());
         match field.value_type() {
+            Some(Type::Text) if label == Some(&Logical::Json) => Ok(value),
             Some(Type::Text | Type::Data | Type::Enum(_)) if text != "null" => Ok(text.into()),
             Some(Type::Int64) if value.as_f64().is_some_and(|number| number.fract() != 0.0) => {
                 let facts = Message::new(format!("field {name} holds integers, found {text}: first "));

@@ -15,6 +15,8 @@ mod error;
 mod fed;
 mod key_advice;
 mod known;
+mod labels;
+mod members;
 mod publisher;
 mod records;
 mod removal;
@@ -27,10 +29,10 @@ mod types;
 
 use std::path::PathBuf;
 
-use hollowcast::Result;
 use hollowcast::advice::Message;
 use hollowcast::progress::{Progress, Stage, Unit};
 use hollowcast::schema::Schema;
+use hollowcast::{Result, State};
 
 use crate::ingest::Source;
 use known::{known_schema, refuse_new_types, refuse_references};
@@ -130,6 +132,17 @@ impl Input {
         progress: &dyn Progress,
         notice: &dyn Fn(Message),
     ) -> Result<Records> {
+        self.prepare_after(options, (stored, None), progress, notice)
+    }
+
+    /// Runs [`Input::prepare_with_advice`]. With the `newest` version, JSON may lack the members that few of its records have.
+    fn prepare_after(
+        self,
+        options: &InputOptions,
+        (stored, newest): (Option<&Schema>, Option<&State>),
+        progress: &dyn Progress,
+        notice: &dyn Fn(Message),
+    ) -> Result<Records> {
         let known = known_schema(stored, options)?;
         // A file without a type may replace a type that is dropped.
         let all_types = if options.schema.is_some() { known.as_ref() } else { stored };
@@ -139,7 +152,7 @@ impl Input {
             let in_schema = options.schema.iter().flat_map(Schema::types).map(|given| &given.name);
             refuse_new_types(stored, in_files.chain(in_schema))?;
         }
-        let search = SchemaSearch { types: &types, options, stored, progress, notice };
+        let search = SchemaSearch { types: &types, options, stored, newest, progress, notice };
         let FoundSchema { schema, widened } = search.find(known)?;
         refuse_references(&schema, &options.drop_types)?;
         types.iter_mut().try_for_each(|input| input.read_deletes(&schema))?;

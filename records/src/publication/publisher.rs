@@ -171,7 +171,7 @@ impl Publisher {
                 (self.notice)(&notice.worded(self.wording).to_string());
             }
         };
-        let records = input.prepare_with_advice(&self.options, stored, &*self.progress, &tell)?;
+        let records = input.prepare_after(&self.options, (stored, newest), &*self.progress, &tell)?;
         self.rules.refuse_misfits(records.schema())?;
         for absent in newest.iter().flat_map(|newest| records.absent_keys(newest)) {
             tell(

@@ -1,17 +1,18 @@
 //! The schema of the next version: the known schema, extended by the types and columns of the files.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use hollowcast::advice::{Advice, Message, Term};
 use hollowcast::progress::Progress;
 use hollowcast::schema::infer::{
-    Inference, InferenceOptions, Member, ObjectShape, Observed, conform_with_advice, infer_with_advice,
+    Inference, InferenceOptions, Member, ObjectShape, Observed, conform_with_advice, infer_with_labels,
 };
 use hollowcast::schema::{DeclaredType, Field, Schema, Type};
-use hollowcast::{Error, ErrorKind, Result};
+use hollowcast::{Error, ErrorKind, Result, State};
 
 use super::error::Mismatch;
 use super::key_advice::key_advice;
+use super::labels::label_notes;
 use super::summary::{INFERRED, summary};
 use super::types::TypeInput;
 use super::{ColumnType, Content, InputOptions, OptionsError, reading};
@@ -23,6 +24,7 @@ pub(super) struct SchemaSearch<'s> {
     pub(super) options: &'s InputOptions,
     /// The schema of the dataset. Types without a key in the options keep their key from it.
     pub(super) stored: Option<&'s Schema>,
+    pub(super) newest: Option<&'s State>,
     pub(super) progress: &'s dyn Progress,
     /// Receives messages about inferred types and new columns.
     pub(super) notice: &'s dyn Fn(Message),
@@ -100,6 +102,7 @@ impl SchemaSearch<'_> {
     ) -> Result<FoundSchema> {
         let (mut new_types, mut widened) = (Vec::new(), Vec::new());
         for (input, records) in shapes {
+            input.refuse_wrapper(&input.key_or_known(schema.as_ref()), records)?;
             let is_new = schema.as_ref().is_none_or(|known| known.find_type(&input.name).is_none());
             if let (Some(given), Some(_)) = (&schema, &self.options.schema) {
                 self.conform(input, records, given)?;
@@ -144,17 +147,25 @@ impl SchemaSearch<'_> {
         let observed = Observed { type_name: &input.name, key: &key, records, files: &files };
         let declared = declared_columns.iter().filter(|declared| !declared.has_field(&input.name, schema));
         let columns = declared.chain(columns).filter(|given| given.is_in(&input.name, records));
-        let columns = columns.map(|given| (given.column.clone(), given.value_type.clone()));
+        // The last type of a column counts.
+        let last: BTreeMap<_, _> = columns.map(|given| (&given.column, given)).collect();
+        let labels: Vec<_> =
+            last.values().filter_map(|given| Some((given.column.clone(), given.label.clone()?))).collect();
+        let columns = last.values().map(|given| (given.column.clone(), given.value_type.clone()));
         let mut columns: Vec<_> = columns.collect();
         if schema.is_none_or(|known| known.find_type(&input.name).is_none()) {
             let mut texts = self.stored_texts(&input.name, records);
             texts.retain(|text| columns.iter().all(|(given, _)| given != text));
             columns.extend(texts.into_iter().map(|column| (column, DeclaredType::Text)));
         }
-        let inference = infer_with_advice(&observed, schema, &InferenceOptions { columns, widen: *widen })?;
+        let inference =
+            infer_with_labels(&observed, schema, &InferenceOptions { columns, widen: *widen }, &labels)?;
         self.refuse_forgotten_key(input, &inference.schema)?;
         self.refuse_new(input, &inference.new_columns)?;
         self.refuse_missing(input, &inference.missing_columns, &inference.new_columns)?;
+        label_notes(&input.name, &inference, self.options.content)?
+            .into_iter()
+            .for_each(|note| self.tell(note));
         Ok(inference)
     }
 
@@ -228,11 +239,26 @@ impl SchemaSearch<'_> {
         Err(Mismatch::NewColumns { type_name: input.name.clone(), columns: new.join(", ") }.into())
     }
 
-    /// Refuses complete files that lack columns. Changes are checked record by record, when they are encoded.
+    /// Refuses complete files that lack columns, except rare members of JSON. Changes are checked record by record, when they are encoded.
     fn refuse_missing(&self, input: &TypeInput, missing: &[String], new: &[String]) -> Result<()> {
         if missing.is_empty() || self.options.allow_missing || self.options.content != Content::Complete {
             return Ok(());
         }
+        let rare = |name: &String| input.rare_member(name, self.newest?);
+        let (rare, missing): (Vec<_>, Vec<_>) =
+            missing.iter().map(|name| (name.as_str(), rare(name))).partition(|(_, rare)| rare.is_some());
+        if missing.is_empty() {
+            for (name, counts) in rare {
+                if let Some((count @ 1.., all)) = counts {
+                    self.tell(format!(
+                        "no record of {} has the member {name} any more; {count} of {all} had it",
+                        input.name
+                    ));
+                }
+            }
+            return Ok(());
+        }
+        let missing: Vec<_> = missing.into_iter().map(|(name, _)| name).collect();
         let (type_name, missing) = (input.name.clone(), missing.join(", "));
         match new {
             [] => Err(Mismatch::MissingColumns { type_name, columns: missing }.into()),

@@ -1,7 +1,7 @@
 //! A short description of an inferred schema.
 
 use hollowcast::advice::{Advice, Message};
-use hollowcast::schema::{Field, FieldKind, Schema, Type, TypeIndex};
+use hollowcast::schema::{Field, FieldKind, Logical, Schema, Type, TypeIndex};
 
 /// Number of fields in a description.
 const MAX_FIELDS: usize = 12;
@@ -21,31 +21,38 @@ pub(super) fn summary(schema: &Schema, index: TypeIndex) -> String {
         names if names.is_empty() => "no key".to_owned(),
         names => format!("key {}", names.join(", ")),
     };
-    let fields = &schema.structure(record_type.structure).fields;
-    let mut shown: Vec<String> =
-        fields.iter().take(MAX_FIELDS).map(|field| field_text(schema, field)).collect();
+    let parent = schema.structure(record_type.structure);
+    let fields = &parent.fields;
+    let mut shown: Vec<String> = fields
+        .iter()
+        .take(MAX_FIELDS)
+        .map(|field| field_text(schema, field, schema.logical(parent, field)))
+        .collect();
     if fields.len() > MAX_FIELDS {
         shown.push(format!("and {} more", fields.len() - MAX_FIELDS));
     }
     format!("{} ({key}): {}", record_type.name, shown.join(", "))
 }
 
-fn field_text(schema: &Schema, field: &Field) -> String {
+fn field_text(schema: &Schema, field: &Field, label: Option<&Logical>) -> String {
     let value_type = match &field.kind {
-        FieldKind::Slot { value_type, .. } => type_text(schema, value_type),
+        FieldKind::Slot { value_type, .. } => type_text(schema, value_type, label),
         FieldKind::Group(group) => match schema.optional_value(*group).and_then(Field::value_type) {
-            Some(value_type) => format!("{}?", type_text(schema, value_type)),
+            Some(value_type) => format!("{}?", type_text(schema, value_type, label)),
             None => "group".to_owned(),
         },
     };
     format!("{} {value_type}", field.shown_name())
 }
 
-fn type_text(schema: &Schema, value_type: &Type) -> String {
+fn type_text(schema: &Schema, value_type: &Type, label: Option<&Logical>) -> String {
+    if let Some(label) = label.filter(|label| label.applies_to(schema, value_type)) {
+        return label.to_string();
+    }
     match value_type {
         Type::Struct(index) => schema.structure(*index).name.clone(),
         Type::Enum(index) => schema.enumeration(*index).name.clone(),
-        Type::List(element) => format!("List({})", type_text(schema, element)),
+        Type::List(element) => format!("List({})", type_text(schema, element, label)),
         plain => format!("{plain:?}"),
     }
 }

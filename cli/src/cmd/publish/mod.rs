@@ -76,7 +76,10 @@ pub struct Publish {
     /// Type of a column instead of the inferred one, such as price=Float64 or zip=Text; can be repeated
     ///
     /// The kinds are Text, Bool, Float32, Float64, Int8 to Int64, UInt8 to UInt64, and Data (base64). Write `address.zip` for a member of an object, and
-    /// `prices[]` for the elements of a list.
+    /// `prices[]` for the elements of a list. Text takes any value as its text.
+    ///
+    /// The logical types timestamp, date, time, duration(ms), decimal(9,2), decimal and uuid are checked, and compared by value: at=timestamp. The kind map
+    /// stores an object with any keys, and json a value of any shape. Later files need not repeat these.
     #[allow(clippy::doc_markdown)]
     #[arg(long, value_name = "[TYPE=]COLUMN=KIND", conflicts_with = "schema")]
     column: Vec<ColumnType>,

@@ -85,6 +85,12 @@ impl Sandbox {
         self.run("publish", &[&[path.as_str()], rest].concat())
     }
 
+    /// Publishes changes. `how` is `--upsert` or `--merge`.
+    pub(crate) fn change(&self, how: &str, name: &str, content: &str, rest: &[&str]) -> RunResult {
+        let path = self.file(name, content).display().to_string();
+        self.run("publish", &[&[how, path.as_str()], rest].concat())
+    }
+
     /// Checks that `export` prints the lines of `csv`, in any order.
     #[track_caller]
     pub(crate) fn exports(&self, csv: &str, rest: &[&str]) {

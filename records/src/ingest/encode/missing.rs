@@ -126,7 +126,8 @@ impl<'t> RecordEncoder<'t> {
                 let pointer = self.builder.pointer(position, offset);
                 (self.structure(pointer, structure, members)?, structure)
             }
-            FieldKind::Slot { .. } => unreachable!("only structs and groups are printed as objects"),
+            // A map or a value of JSON is replaced as a whole.
+            FieldKind::Slot { .. } => return Ok(()),
         };
         self.keep(position, &Given::new(schema.structure(structure), members.into_iter()), stored)
     }

@@ -4,6 +4,7 @@
 //! has its default. No data is lost: unknown members with a value, integers that a float cannot represent exactly, and `null` for a plain number are refused.
 
 mod keyed;
+mod labelled;
 mod missing;
 mod record;
 mod scalar;
@@ -42,7 +43,7 @@ pub struct EncodeOptions<'t> {
     pub merge_into: Option<&'t Table>,
     /// Refuses a record that lacks top-level fields, unless it is merged into another one.
     pub needs_all_fields: bool,
-    /// Text fields also accept numbers and bools, as the file writes them.
+    /// Text fields also accept other values, as their JSON.
     pub converts_to_text: bool,
     /// Refuses unknown members also if they are null or empty.
     pub needs_known_members: bool,

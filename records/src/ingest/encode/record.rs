@@ -180,6 +180,9 @@ impl<'t> RecordEncoder<'t> {
                 continue;
             }
             let Some(field) = column.field else { return Err(within(unknown(&definition.name, cell))) };
+            if self.json_cell(root, definition, field, cell).map_err(within)? {
+                continue;
+            }
             let value =
                 self.target.cell_type(field).map_or(Value::Text(cell), |known| cell_value(known, cell));
             if field.discriminant.is_some() {

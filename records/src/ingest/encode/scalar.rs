@@ -15,6 +15,8 @@ impl Target<'_> {
     pub(super) fn bits(&self, value_type: &Type, value: Value<'_>) -> Result<u64, Fault> {
         let bits = match (value_type, value) {
             (Type::Enum(index), Value::Text(name)) => self.enumerant(*index, name),
+            (_, Value::Number(number)) => plain_bits(value_type, value)
+                .or_else(|| plain_bits(value_type, Value::Number(number.whole()?))),
             _ => plain_bits(value_type, value),
         };
         bits.ok_or_else(|| self.misfit(value_type, value))

@@ -1,12 +1,15 @@
 //! Encodes structs, groups, unions and lists.
 
-use hollowcast::schema::{Field, FieldKind, StructDefinition, StructIndex, Type};
+use hollowcast::schema::{Field, FieldKind, Logical, StructDefinition, StructIndex, Type};
 use hollowcast::wire::{ElementSize, ListPosition, PointerPosition, StructPosition, element_size};
 
 use super::super::error::Fault;
 use super::super::json_lines::{Elements, Members, Value};
 use super::record::{RecordEncoder, refused, unknown};
 use super::scalar::decode_base64;
+
+/// A type with the label of its field.
+type Labelled<'t> = (&'t Type, Option<&'t Logical>);
 
 /// The members of a union that occur in an object.
 #[derive(Default)]
@@ -93,14 +96,15 @@ impl<'t> RecordEncoder<'t> {
         value: Value<'_>,
     ) -> Result<(), Fault> {
         self.builder.select_arm(position, definition, field);
+        let label = || self.target.schema().logical(definition, field);
         match &field.kind {
             FieldKind::Group(group) => self.group(position, *group, value),
             FieldKind::Slot { offset, value_type, .. } if is_pointer(value_type) => {
                 let pointer = self.builder.pointer(position, *offset);
-                self.pointer(pointer, value_type, value)
+                self.pointer(pointer, (value_type, label()), value)
             }
             FieldKind::Slot { value_type, .. } => {
-                let bits = self.target.bits(value_type, value)?;
+                let bits = self.target.labelled_bits(value_type, label(), value)?;
                 self.builder.set_bits(position, field, bits);
                 Ok(())
             }
@@ -119,23 +123,30 @@ impl<'t> RecordEncoder<'t> {
     fn pointer(
         &mut self,
         pointer: PointerPosition,
-        value_type: &'t Type,
+        (value_type, label): Labelled<'t>,
         value: Value<'_>,
     ) -> Result<(), Fault> {
+        match (value_type, label, value) {
+            (_, None, _) | (.., Value::Null) => {}
+            (Type::Text, Some(label), _) => return self.labelled_text(pointer, label, value),
+            (Type::List(element), Some(Logical::Map), Value::Object(members)) => {
+                if let Type::Struct(entry) = **element {
+                    return self.map(pointer, entry, members);
+                }
+            }
+            _ => {}
+        }
         match (value_type, value) {
             (_, Value::Null) => Ok(()),
             (Type::Text, Value::Text(text)) => self.builder.set_text(pointer, text).map_err(refused),
-            (Type::Text, Value::Number(number)) if self.target.options.converts_to_text => {
-                self.builder.set_text(pointer, number.text()).map_err(refused)
-            }
-            (Type::Text, Value::Bool(value)) if self.target.options.converts_to_text => {
-                self.builder.set_text(pointer, &value.to_string()).map_err(refused)
+            (Type::Text, _) if self.target.options.converts_to_text => {
+                self.builder.set_text(pointer, &value.json()).map_err(refused)
             }
             (Type::Data, Value::Text(text)) => self.base64(pointer, text),
             (Type::Struct(structure), Value::Object(members)) => {
                 self.structure(pointer, *structure, members).map(|_| ())
             }
-            (Type::List(element), Value::List(elements)) => self.list(pointer, element, elements),
+            (Type::List(element), Value::List(elements)) => self.list(pointer, (element, label), elements),
             (_, other) => Err(self.target.misfit(value_type, other)),
         }
     }
@@ -163,10 +174,10 @@ impl<'t> RecordEncoder<'t> {
     fn list(
         &mut self,
         pointer: PointerPosition,
-        element: &'t Type,
+        element: Labelled<'t>,
         elements: Elements<'_>,
     ) -> Result<(), Fault> {
-        let size = element_size(self.target.schema(), element);
+        let size = element_size(self.target.schema(), element.0);
         let list = self.builder.init_list(pointer, size, elements.count()).map_err(refused)?;
         for (index, value) in (0..).zip(elements) {
             self.element(list, size, element, index, value).map_err(|fault| fault.within(&index))?;
@@ -178,14 +189,14 @@ impl<'t> RecordEncoder<'t> {
         &mut self,
         list: ListPosition,
         size: ElementSize,
-        element: &'t Type,
+        (element, label): Labelled<'t>,
         index: u32,
         value: Value<'_>,
     ) -> Result<(), Fault> {
         match (size, element, value) {
             (ElementSize::Pointer, ..) => {
                 let pointer = self.builder.element_pointer(list, index);
-                self.pointer(pointer, element, value)
+                self.pointer(pointer, (element, label), value)
             }
             (_, Type::Struct(structure), Value::Object(members)) => {
                 let position = self.builder.element_struct(list, index);
@@ -193,7 +204,7 @@ impl<'t> RecordEncoder<'t> {
             }
             (_, Type::Struct(_), other) => Err(Fault::value("an object", other.describe())),
             _ => {
-                let bits = self.target.bits(element, value)?;
+                let bits = self.target.labelled_bits(element, label, value)?;
                 self.builder.set_element(list, index, bits);
                 Ok(())
             }

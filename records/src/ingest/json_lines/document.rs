@@ -59,6 +59,40 @@ impl Value<'_> {
         }
     }
 
+    /// Returns the value as JSON without spaces. Numbers keep their spelling, and members their order.
+    pub(crate) fn json(self) -> String {
+        let mut out = Vec::new();
+        self.write_json(&mut out);
+        String::from_utf8(out).expect("JSON is text")
+    }
+
+    fn write_json(self, out: &mut Vec<u8>) {
+        match self {
+            Self::Null => out.extend(b"null"),
+            Self::Bool(value) => out.extend(if value { "true" } else { "false" }.bytes()),
+            Self::Number(number) => out.extend(number.text().bytes()),
+            Self::Text(text) => serde_json::to_writer(out, text).expect("a text can be written to memory"),
+            Self::List(elements) => {
+                out.push(b'[');
+                for (index, element) in elements.into_iter().enumerate() {
+                    out.extend((index > 0).then_some(b','));
+                    element.write_json(out);
+                }
+                out.push(b']');
+            }
+            Self::Object(members) => {
+                out.push(b'{');
+                for (index, (name, value)) in members.into_iter().enumerate() {
+                    out.extend((index > 0).then_some(b','));
+                    Value::Text(name).write_json(out);
+                    out.push(b':');
+                    value.write_json(out);
+                }
+                out.push(b'}');
+            }
+        }
+    }
+
     /// Whether the value contains no data: null, or a list or object of such values. A column of such values has no type, and so no field.
     #[must_use]
     pub fn is_void(&self) -> bool {
@@ -117,6 +151,13 @@ impl<'a> Number<'a> {
         let magnitude = digits.unwrap_or(self.text).parse().ok()?;
         let negative = digits.is_some() && magnitude > 0;
         (!negative || magnitude <= 1 << 63).then_some(Integer { negative, magnitude })
+    }
+
+    /// Returns the integer in a number such as `5.0`, as pandas writes integers in a column with gaps. Longer ones may have been rounded.
+    #[inline]
+    pub(crate) fn whole(self) -> Option<Self> {
+        let text = self.text.strip_suffix(".0")?;
+        (text.len() <= f64::DIGITS as usize).then_some(Self { text, is_integer: true })
     }
 
     /// Returns the nearest `Float64`. Returns `None` if the number is out of range, or is an integer that `Float64` cannot represent exactly.

@@ -16,3 +16,6 @@ pub const MAX_LINE: usize = 64 << 20;
 
 /// Deepest nesting of objects and lists, including the record.
 pub const MAX_DEPTH: u32 = 128;
+
+/// Describes a slash outside of strings.
+pub(super) const COMMENT: &str = "a comment, which JSON does not have";

@@ -4,7 +4,7 @@ use hollowcast::tools::json::plain_length;
 
 use super::super::error::{Fault, shown};
 use super::document::{Document, Piece, Token};
-use super::{MAX_DEPTH, MAX_LINE};
+use super::{COMMENT, MAX_DEPTH, MAX_LINE};
 
 /// Above this number of members, duplicates are found by sorting.
 const FEW_MEMBERS: usize = 16;
@@ -331,8 +331,21 @@ impl Cursor<'_, '_> {
 
     #[cold]
     fn expected(&self, expected: &'static str) -> Fault {
-        let found = match self.line[self.at..].chars().next() {
+        let rest = &self.line[self.at..];
+        // Python writes these words unless it is told not to.
+        if let Some(word) = ["NaN", "Infinity", "-Infinity"].into_iter().find(|word| rest.starts_with(word)) {
+            return Fault::syntax(
+                self.at,
+                expected,
+                format!("{word}, which JSON does not have: write null instead"),
+            );
+        }
+        let found = match rest.chars().next() {
             None => "the end of the line".to_owned(),
+            Some('/') => COMMENT.to_owned(),
+            Some('{') if self.line[..self.at].ends_with('\r') => {
+                "a carriage return without a line feed".to_owned()
+            }
             Some(letter) if letter.is_control() => format!("the control character {letter:?}"),
             Some(letter) => format!("`{letter}`"),
         };

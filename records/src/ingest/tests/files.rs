@@ -78,10 +78,6 @@ fn quotes_inside_unquoted_cells_are_characters() {
 fn invalid_lines_are_refused_with_line_and_byte() {
     let cases = [
         ("{\"a\":1}\n\n{\"a\":}\n", "file:3:6: expected a value, found `}`"),
-        (
-            "{\"a\":[{\"b\":123456789012345678901}]}",
-            "file:1: field a.0.b: expected an integer of 64 bits, or a string, found 123456789012345678901",
-        ),
         ("[1,2]", "file:1:1: expected one object per line (the format `json` reads arrays), found `[`"),
     ];
     for (content, expected) in cases {

@@ -75,9 +75,11 @@ fn errors_in_json_have_their_place() {
         ("[{}]]", "file:1:5: expected an object or an array of objects, found `]`"),
         ("[{},{\"a\":}]", "file:1:10: expected a value, found `}`"),
         ("[{},\n {\n  \"a\": 1\n {}\n]", "file:4:2: expected `,` or `}`, found `{`"),
-        ("[{},\n\n\n{\"a\":123456789012345678901}]", "file:4: field a"),
-        ("[{},{},{\"a\":123456789012345678901}]", "file:3: field a"),
     ];
+    for (content, line) in [("[{},\n\n\n{\"a\":1}]", 4), ("[{},{},{\"a\":1}]", 3)] {
+        let records = observed(recognised(content).in_chunks_of(5)).unwrap();
+        assert_eq!(records.members()[0].shape.first().line, line, "{content}");
+    }
     for (content, expected) in cases {
         for chunk in [1, 5, 1000] {
             let error = message(observed(recognised(content).in_chunks_of(chunk)));

@@ -114,7 +114,7 @@ fn unsuitable_values_are_refused_with_their_field() {
         (T::UInt8, "-1", "expected an integer from 0 to 255, found -1"),
         (T::Int64, "9223372036854775808", "found 9223372036854775808"),
         (T::UInt64, "18446744073709551616", "found 18446744073709551616"),
-        (T::Int64, "1.0", "found 1.0"),
+        (T::Int64, "1.5", "found 1.5"),
         (T::Int64, "\"x\"", "found \"x\""),
         (T::Int64, "true", "found true"),
         (T::Int64, "null", "because only optional fields may be null, found null"),
