@@ -46,4 +46,6 @@ struct Journal {
   deaths @5 :List(UInt64);
   # The blamed version of each recent death.
   trouble @6 :Trouble;
+  attempts @7 :List(UInt64);
+  # Pairs of a version and the attempt that created it. After a restore from a backup, another attempt can have the number.
 }

@@ -62,7 +62,7 @@ pub enum ConsumerError {
     },
     /// The log ends before an entry that the consumer has followed, so it does not confirm the consumer's version.
     #[error(
-        "the log ends at entry {found}, but this consumer has followed entry {followed}; if the dataset was restored from a backup, restart the consumer with an empty state directory"
+        "the log ends at entry {found}, but this consumer has followed entry {followed}; it stays at its version, and follows the shorter log only if that entry stays missing, as after a restore from a backup"
     )]
     LogBehind {
         /// The newest entry in the store.

@@ -1,6 +1,7 @@
 //! Moves a consumer to the versions that the log names.
 
 mod admission;
+mod history;
 mod transfer;
 mod warm;
 
@@ -27,6 +28,7 @@ use crate::log::position::LogPosition;
 use crate::log::{Hold, LogEntry, Tail};
 use crate::state::{Indexer, State};
 pub(super) use admission::Test;
+use history::History;
 use transfer::Transfer;
 
 /// Follows the log of one dataset.
@@ -48,6 +50,7 @@ pub(super) struct Follower {
     /// The hold on the consumer's ring in the log.
     hold: Option<Hold>,
     position: LogPosition,
+    history: History,
     /// The newest log entry that was read.
     entry: Arc<ArcSwapOption<LogEntry>>,
     confirmed_at: SystemTime,
@@ -100,6 +103,7 @@ impl Follower {
             pinned,
             hold,
             position,
+            history: History::default(),
             entry: Arc::default(),
             confirmed_at,
             handles,
@@ -215,10 +219,8 @@ impl Follower {
     fn tell_fleet(&self, error: Option<&Error>) {
         let Some(membership) = &self.membership else { return };
         let entry = self.entry.load();
-        let served =
-            self.loaded.as_ref().filter(|loaded| entry.as_ref().is_none_or(|entry| is_of(loaded, entry)));
         membership.observe(
-            served.map_or(Version::NONE, |loaded| loaded.state.version()),
+            self.own().map_or(Version::NONE, |loaded| loaded.state.version()),
             entry.as_deref(),
             error,
         );
@@ -230,8 +232,9 @@ impl Follower {
             let mut replans = 0;
             loop {
                 let entry = self.tail.find().await?.map(|found| found.entry.clone());
-                let entry = entry.ok_or_else(|| self.no_version())?;
-                self.entry.store(Some(Arc::new(entry.clone())));
+                let entry = Arc::new(entry.ok_or_else(|| self.no_version())?);
+                self.entry.store(Some(Arc::clone(&entry)));
+                self.check_history(&entry).await?;
                 let result = self.follow(&entry, pin, started).await;
                 let overtaken = match &result {
                     Err(error) if error.kind() == ErrorKind::NotFound && replans < REPLANS => {
@@ -251,13 +254,8 @@ impl Follower {
 
     /// Moves to the target of `entry`, or to the version `pin`.
     async fn follow(&mut self, entry: &LogEntry, pin: Option<Version>, started: Duration) -> Result<Refresh> {
-        let from = self.loaded.as_ref().filter(|loaded| is_of(loaded, entry));
-        let from = from.map_or(Version::NONE, |loaded| loaded.state.version());
+        let from = self.own().map_or(Version::NONE, |loaded| loaded.state.version());
         if self.stays(entry, pin) {
-            let (found, followed) = (entry.sequence, self.position.followed());
-            if pin.is_none() && found < followed {
-                return Err(ConsumerError::LogBehind { found, followed }.into());
-            }
             self.arrive(entry, pin);
             return Ok(self.report(from, Transfer::default(), started));
         }
@@ -268,6 +266,7 @@ impl Follower {
             }
             moved => moved.inspect(|_| self.arrive(entry, pin))?,
         };
+        self.replace_lost_records(entry).await;
         Ok(self.report(from, transfer, started))
     }
 
@@ -284,18 +283,12 @@ impl Follower {
         self.go(entry, &before).await
     }
 
-    /// Whether the current state stays: because it is the pinned version, or because the consumer has followed `entry` or a later one.
+    /// Whether the current state stays because it is the pinned version.
     fn stays(&self, entry: &LogEntry, pin: Option<Version>) -> bool {
         let Some(loaded) = &self.loaded else { return false };
-        let same = is_of(loaded, entry);
-        match pin {
-            // After a restart, the recorded state may belong to a dataset that was replaced since.
-            Some(version) => {
-                let is_there = self.pinned == pin && loaded.state.version() == version;
-                is_there && (same || self.position.is_pinned())
-            }
-            None => same && !self.position.may_follow(entry),
-        }
+        // A pin names a version of one dataset, and outlasts it. A state that was only recorded was never pinned.
+        let outlasts = self.position.is_pinned() && loaded.state.dataset() != entry.dataset;
+        pin == Some(loaded.state.version()) && self.pinned == pin && (self.own().is_some() || outlasts)
     }
 
     /// Finds the version to move to.
@@ -304,9 +297,9 @@ impl Follower {
             let target = self.identity.target(entry).manifest;
             return target.ok_or_else(|| self.no_version());
         };
-        let own = self.loaded.as_ref().filter(|own| is_of(own, entry) && own.state.version() == version);
+        let own = self.own().filter(|own| own.state.version() == version);
         match own.or_else(|| self.kept.find(entry.dataset, version)) {
-            Some(own) if version >= entry.floor => Ok(own.reference),
+            Some(own) if (entry.floor..=entry.latest_version()).contains(&version) => Ok(own.reference),
             _ => {
                 let chain = Chain::at(self.loader.dataset(), entry.clone());
                 chain.find(Some(version)).await
@@ -318,9 +311,9 @@ impl Follower {
     fn arrive(&mut self, entry: &LogEntry, pin: Option<Version>) {
         self.pinned = pin;
         self.hold.clone_from(&self.identity.target(entry).hold);
-        self.confirmed_at = self.loader.dataset().environment().clock.now();
-        // A pinned consumer may still have a state of a dataset that was replaced, whose log had other numbers.
-        if self.loaded.as_ref().is_some_and(|loaded| is_of(loaded, entry)) {
+        // A pinned consumer may still have a state of a dataset that was replaced, which this log does not confirm.
+        if self.own().is_some() {
+            self.confirmed_at = self.loader.dataset().environment().clock.now();
             if self.position.may_follow(entry) {
                 self.record_key = self.key_after(entry);
             }
@@ -355,9 +348,4 @@ impl Follower {
     fn now(&self) -> Duration {
         self.loader.dataset().environment().clock.monotonic()
     }
-}
-
-/// Whether a state belongs to the dataset of `entry`, and not to one that it replaced.
-fn is_of(loaded: &Loaded, entry: &LogEntry) -> bool {
-    loaded.state.dataset() == entry.dataset
 }

@@ -12,7 +12,7 @@ use crate::log::Hold;
 /// The result of a refresh.
 #[derive(Clone, Debug)]
 pub struct Refresh {
-    /// The version before the refresh.
+    /// The version before the refresh; [`Version::NONE`] at the start, and if the store has [lost](Replacement::is_lost) that version.
     pub from: Version,
     /// The version after the refresh.
     pub to: Version,
@@ -91,17 +91,52 @@ pub struct Compacted {
     pub elapsed: Duration,
 }
 
+/// The discovery that a dataset was restored from a backup, or deleted and created again. Its numbers may stand for other content since.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Replacement {
+    /// The version that readers see.
+    pub served: Version,
+    /// The newest version that the store has.
+    pub newest: Version,
+    /// Whether the dataset was created again, and not restored.
+    pub is_other_dataset: bool,
+    /// Whether the store has lost the served version. It may have another one with the same number.
+    pub is_lost: bool,
+}
+
+impl fmt::Display for Replacement {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { served, newest, is_other_dataset, is_lost } = self;
+        let cause = if *is_other_dataset { "deleted and created again" } else { "restored from a backup" };
+        let has = if *is_lost { "has lost" } else { "still has" };
+        write!(
+            out,
+            "the dataset was replaced: it was {cause}; the store {has} the served version {served}, "
+        )?;
+        write!(out, "and its newest version is {newest}")
+    }
+}
+
 /// Receives a report of every refresh and compaction, for logs, metrics, and data that is derived from the records.
 ///
 /// The methods run on a task of the consumer after readers see the new state, and delay the next refresh, so they must return quickly. A panic is logged
 /// and counted ([`Consumer::listener_panics`](super::Consumer::listener_panics)) and has no other effect (keeps semantics 13).
 pub trait RefreshListener: Send + Sync {
-    /// Readers see another version: the first one, a newer one, or an older one after a pin.
+    /// Readers see another version: the first one, a newer one, or an older one after a pin. After a [`Replacement`], it can have any number,
+    /// also that of the version before.
     ///
     /// Each change begins at the version with which the one before ended. [`StateChange::keys`] finds the changed keys. Except at the start,
     /// [`RefreshListener::refreshed`] follows.
     fn changed(&self, change: &StateChange) {
         let _ = change;
+    }
+
+    /// The dataset was replaced in the store (keeps semantics 35). Whatever the program remembers by the numbers of versions may be wrong.
+    ///
+    /// Readers still see the old state. The refresh goes on, and ends with [`RefreshListener::refreshed`] or [`RefreshListener::failed`].
+    fn replaced(&self, replacement: &Replacement) {
+        let _ = replacement;
     }
 
     /// A refresh succeeded, whether the version changed or not.

@@ -53,7 +53,7 @@ pub use crate::state::CompactionThresholds;
 pub use builder::{ConsumerBuilder, Objection, Wait};
 pub use change::{ChangedKeys, StateChange};
 pub use error::ConsumerError;
-pub use listener::{Compacted, Refresh, RefreshListener, RefreshRoute};
+pub use listener::{Compacted, Refresh, RefreshListener, RefreshRoute, Replacement};
 pub use reaper::RetiredStates;
 
 use crate::announce::Announcement;

@@ -3,13 +3,16 @@
 //! A version is *on probation* from just before it is shown until it has been served for a minute. A clean stop ends the probation too, so a start that
 //! finds a version on probation knows that the process before it died.
 
+use std::collections::BTreeMap;
+
 use capnp::message::Builder;
 use capnp::serialize::write_message_to_words;
 
 use super::{Report, Trouble, TroubleKind};
 use crate::generated::report_capnp::journal;
-use crate::identifiers::{DatasetId, Version};
+use crate::identifiers::{Attempt, DatasetId, Version};
 use crate::small_message::read_message;
+use crate::store::ManifestReference;
 
 /// The number of deaths after which a version is avoided. A single death may be chance.
 const FATAL_DEATHS: usize = 2;
@@ -26,6 +29,7 @@ pub(super) struct Journal {
     proven: Version,
     deaths: Vec<Version>,
     pub(super) trouble: Option<Trouble>,
+    attempts: BTreeMap<Version, Attempt>,
 }
 
 impl Journal {
@@ -54,6 +58,38 @@ impl Journal {
     pub(super) fn turn_to(&mut self, dataset: DatasetId) {
         if self.dataset != Some(dataset) {
             *self = Self { dataset: Some(dataset), ..Self::new(self.id, self.program) };
+        }
+    }
+
+    /// Notes the attempt that a number stands for. Returns whether it stood for another one, which is forgotten.
+    pub(super) fn meet(&mut self, met: &ManifestReference) -> bool {
+        let is_other = self.attempts.get(&met.version).is_some_and(|known| *known != met.attempt);
+        if is_other {
+            self.forget(|version| version == met.version);
+        }
+        let mut attempts = std::mem::take(&mut self.attempts);
+        attempts.retain(|version, _| {
+            [self.on_probation, self.proven].contains(version) || self.is_suspect(*version)
+        });
+        attempts.insert(met.version, met.attempt);
+        self.attempts = attempts;
+        is_other
+    }
+
+    /// Forgets all versions but those that are `named` by the log of a dataset that was restored from a backup.
+    pub(super) fn keep_only(&mut self, named: impl Iterator<Item = ManifestReference>) {
+        let is_known = |named: &ManifestReference| self.attempts.get(&named.version) == Some(&named.attempt);
+        let kept: Vec<_> = named.filter(is_known).map(|named| named.version).collect();
+        self.forget(|version| !kept.contains(&version));
+    }
+
+    fn forget(&mut self, is_lost: impl Fn(Version) -> bool) {
+        // It vouches for all numbers up to its own, which the lost ones may be among.
+        self.proven = Version::NONE;
+        self.deaths.retain(|version| !is_lost(*version));
+        self.trouble.take_if(|trouble| is_lost(trouble.version));
+        if is_lost(self.on_probation) {
+            self.on_probation = Version::NONE;
         }
     }
 
@@ -98,6 +134,9 @@ impl Journal {
         root.set_proven(self.proven.0);
         let mut deaths = root.reborrow().init_deaths(self.deaths.len() as u32);
         (0..).zip(&self.deaths).for_each(|(at, version)| deaths.set(at, version.0));
+        let mut attempts = root.reborrow().init_attempts(2 * self.attempts.len() as u32);
+        let numbers = self.attempts.iter().flat_map(|(version, attempt)| [version.0, attempt.0]);
+        (0..).zip(numbers).for_each(|(at, number)| attempts.set(at, number));
         if let Some(dataset) = self.dataset {
             root.set_dataset(&dataset.0);
         }
@@ -111,7 +150,11 @@ impl Journal {
     pub(super) fn decode(bytes: &[u8]) -> Option<Self> {
         let message = read_message(bytes, Report::LIMIT as usize).ok()?;
         let root = message.get_root::<journal::Reader<'_>>().ok()?;
+        let numbers: Vec<u64> = root.get_attempts().ok()?.iter().collect();
+        let attempts =
+            numbers.as_chunks::<2>().0.iter().map(|&[version, attempt]| (Version(version), Attempt(attempt)));
         Some(Self {
+            attempts: attempts.collect(),
             id: root.get_id(),
             program: root.get_program(),
             dataset: DatasetId::from_slice(root.get_dataset().ok()?),

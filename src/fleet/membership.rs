@@ -13,7 +13,7 @@ use crate::environment::{Environment, milliseconds};
 use crate::error::Error;
 use crate::identifiers::{DatasetId, Version};
 use crate::log::{LogEntry, Target};
-use crate::store::{Dataset, ObjectName};
+use crate::store::{Dataset, ManifestReference, ObjectName};
 
 /// A version that was served for this time is not blamed for a death. Later deaths mostly have other causes.
 const PROBATION: Duration = Duration::from_secs(60);
@@ -83,6 +83,21 @@ impl Membership {
     /// Tells whether there was trouble with a version, or a single death.
     pub(crate) fn is_suspect(&self, version: Version) -> bool {
         self.facts().journal.is_suspect(version)
+    }
+
+    /// Notes which content the number of `version` stands for. What is known of other content with this number is forgotten.
+    pub(crate) fn meet(&self, dataset: DatasetId, version: &ManifestReference) {
+        let mut facts = self.facts();
+        facts.journal.turn_to(dataset);
+        // Otherwise, the journal is written with the first fact about the version.
+        if facts.journal.meet(version) {
+            facts.save();
+        }
+    }
+
+    /// Notes that the dataset was replaced by that of `entry`.
+    pub(crate) fn change_history(&self, entry: &LogEntry) {
+        self.update(|facts| facts.journal.keep_only(entry.named_versions()));
     }
 
     /// Notes that the program is about to see a version.

@@ -240,6 +240,12 @@ impl VersionLoader {
             let loaded = Loaded { manifest: Some(manifest), ..loaded };
             return Ok(Moved { loaded, route: Route::Recorded, fetched_bytes: 0, refused: Vec::new() });
         }
+        // After a restore from a backup, the current version may belong to another chain. No delta of this one fits it.
+        let is_related = |loaded: &&Loaded| {
+            may_descend(&manifest, &loaded.reference)
+                && newer.as_ref().is_none_or(|newer| may_descend(newer, target))
+        };
+        let version = version.filter(|_| current.as_ref().is_some_and(is_related));
         let mut refused = Vec::new();
         let (mut failure, mut skipped) = (None, None);
         for route in plan(version, newer.as_deref(), &manifest, &entry.snapshots, entry.floor) {
@@ -346,6 +352,12 @@ impl VersionLoader {
             .ok()
             .map(Arc::new)
     }
+}
+
+/// Whether `manifest` names no other ancestor under the number of `ancestor`.
+fn may_descend(manifest: &Manifest, ancestor: &ManifestReference) -> bool {
+    let link = manifest.links.iter().find(|link| link.version == ancestor.version);
+    link.is_none_or(|link| link.manifest_reference() == *ancestor)
 }
 
 /// Applies deltas to `start`, or to the snapshot that comes first. Refuses the blob that does not fit.

@@ -237,6 +237,19 @@ impl LogEntry {
         self.nonce == nonce || self.recent.contains(&nonce)
     }
 
+    /// Tells whether one of the two entries builds on the other. Returns `None` if they are too far apart to tell.
+    pub(crate) fn shares_history(&self, other: &Self) -> Option<bool> {
+        let (earlier, later) = if self.sequence <= other.sequence { (self, other) } else { (other, self) };
+        let is_near = later.sequence.0 - earlier.sequence.0 <= later.recent.len() as u64;
+        is_near.then(|| later.builds_on(earlier.nonce))
+    }
+
+    /// Lists the versions that the entry names itself: the newest, the targets, and those of the latest rollout.
+    pub(crate) fn named_versions(&self) -> impl Iterator<Item = ManifestReference> {
+        let of_rollout = self.rollout.iter().flat_map(|rollout| [rollout.before, rollout.version]);
+        self.targets.iter().filter_map(|target| target.manifest).chain(self.latest).chain(of_rollout)
+    }
+
     /// Returns [`LogEntry::recent`] of the next entry.
     pub(super) fn recent_of_next(&self) -> Vec<Nonce> {
         std::iter::once(self.nonce).chain(self.recent.iter().copied()).take(Self::RECENT).collect()

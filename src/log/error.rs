@@ -93,6 +93,14 @@ pub enum LogError {
         /// The number of the tail.
         sequence: Sequence,
     },
+    /// The dataset was restored from a backup while something was prepared for it.
+    #[error(
+        "the dataset was restored from a backup meanwhile, and its version {version} may have other content; try again"
+    )]
+    Restored {
+        /// The version that the work was for.
+        version: Version,
+    },
     /// The version does not exist, or is no longer kept (rule R6).
     #[error("there is no version {version}: those from {oldest} to {latest} are kept")]
     NoVersion {
@@ -239,6 +247,7 @@ impl Classify for LogError {
             Self::Fenced { .. } => ErrorKind::Fenced,
             Self::Rollout(_)
             | Self::OtherDataset { .. }
+            | Self::Restored { .. }
             | Self::Conflict { .. }
             | Self::Overtaken { .. }
             | Self::Live { .. }

@@ -7,7 +7,7 @@
 //!
 //! The entry that is expected to be the tail is read while the log is listed. It counts only if the LIST confirms it.
 
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
 use futures::FutureExt;
@@ -19,6 +19,9 @@ use crate::identifiers::Sequence;
 use crate::log::entry::{LogEntry, StoredEntry};
 use crate::log::error::LogError;
 use crate::store::{Dataset, ListedObject, ObjectKind, ObjectName, StoreError};
+
+/// An entry that was read beside a LIST is read again if both took longer. A restore from a backup may have given its number to another entry.
+const TOGETHER: Duration = Duration::from_secs(5);
 
 /// Finds the tail of the log. Each search starts at the last known tail.
 #[derive(Clone, Debug)]
@@ -126,8 +129,10 @@ impl Tail {
             let bytes = self.dataset.find(&ObjectName::LogEntry(sequence), LogEntry::LIMIT).await.ok()??;
             Some((sequence, bytes))
         };
+        let clock = &self.dataset.environment().clock;
+        let started = clock.monotonic();
         let (listed, read) = tokio::join!(self.highest_from(known.or(expected)), read);
-        Ok((listed?, read))
+        Ok((listed?, read.filter(|_| clock.monotonic().saturating_sub(started) < TOGETHER)))
     }
 
     async fn highest_from(

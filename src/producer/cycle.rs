@@ -222,10 +222,10 @@ impl Producer {
         if !verdicts.iter().all(Verdict::passed) {
             return Err(ProducerError::refused(verdicts).into());
         }
-        let parent = self.version();
+        let (parent, compared) = (self.version(), self.newest.reference);
         self.restore().await?;
         let found = self.version();
-        if found == parent {
+        if self.newest.reference == compared {
             return Ok(CycleOutcome::Unchanged(parent));
         }
         let (sequence, writer) = (self.entry.sequence, self.entry.writer.clone());

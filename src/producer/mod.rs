@@ -180,6 +180,12 @@ impl Producer {
             let found = self.log.tail().find().await?.map(|found| found.entry.clone());
             let entry =
                 found.ok_or_else(|| ProducerError::LogGone { dataset: self.log.dataset().to_string() })?;
+            if entry.sequence < self.entry.sequence || entry.shares_history(&self.entry) == Some(false) {
+                let (dataset, newest) = (self.log.dataset(), entry.latest_version());
+                tracing::warn!(
+                    "{dataset} was replaced, as by a restore from a backup; its newest version is {newest}"
+                );
+            }
             let (loaded, tail) = (self.newest.loaded(), self.log.tail());
             let restored =
                 newest::restore(&self.settings, &self.loader, loaded.as_ref(), tail, &self.ownership, entry);

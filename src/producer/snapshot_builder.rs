@@ -10,7 +10,7 @@ use crate::format::{BlobWriterOptions, Compression};
 use crate::identifiers::{Attempt, Version};
 use crate::loader::transfer::upload;
 use crate::loader::{Chain, Loaded, VersionLoader};
-use crate::log::{AddSnapshot, Log, LogEntry, SnapshotReference};
+use crate::log::{AddSnapshot, Log, LogEntry, LogError, SnapshotReference};
 use crate::progress::{Stage, Unit};
 use crate::state::Compaction;
 use crate::store::ObjectName;
@@ -110,7 +110,14 @@ impl SnapshotBuilder {
         let object = ObjectName::Snapshot { version, attempt };
         progress.stage(Stage { name: "uploading", unit: Unit::Bytes, total: Some(blob.length()) });
         let stored = upload(self.log.dataset(), &object, &blob, self.loader.options(), progress).await?;
-        self.log.tail().find().await?;
+        let before = self.log.tail().known().map(|known| known.entry.clone());
+        let tail =
+            self.log.tail().find().await?.map(|found| &found.entry).filter(|tail| tail.dataset == dataset);
+        if before.zip(tail).is_some_and(|(before, tail)| {
+            tail.sequence < before.sequence || tail.shares_history(&before) == Some(false)
+        }) {
+            return Err(LogError::Restored { version }.into());
+        }
         let snapshot = SnapshotReference {
             version,
             attempt,

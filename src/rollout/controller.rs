@@ -11,10 +11,10 @@ use super::{Assessment, Check, Trial, Verdict};
 use crate::announce::Bus;
 use crate::error::Result;
 use crate::fleet::{Fleet, Member};
-use crate::identifiers::{DatasetId, Sequence};
+use crate::identifiers::Sequence;
 use crate::loader::Chain;
 use crate::log::{Announcer, Decide, Decision, Log, LogEntry, LogError, Plan, Rollout};
-use crate::store::{Dataset, ObjectName};
+use crate::store::{Dataset, ManifestReference, ObjectName};
 
 /// The longest pause between two steps, each of which costs a LIST. Waits below 50 s get ten steps.
 const LONGEST_PAUSE: Duration = Duration::from_secs(5);
@@ -62,7 +62,7 @@ impl Step {
 
 /// The memory of a controller about one ring of one rollout.
 struct Watch {
-    ring: (DatasetId, Sequence, usize),
+    ring: (ManifestReference, Sequence, usize),
     /// The monotonic time of the first step.
     since: Duration,
     /// The monotonic time at which the wait began.
@@ -139,7 +139,7 @@ impl Controller {
             let Some(rollout) = entry.active_rollout() else {
                 return Ok(Step { entry, assessment: None, decision: None });
             };
-            let mut watch = self.take_watch(&entry, rollout);
+            let mut watch = self.take_watch(rollout);
             let assessment = self.assess(&entry, rollout, &mut watch).await;
             let due = assessment.decision(rollout.state);
             if due.is_none() {
@@ -156,8 +156,8 @@ impl Controller {
         .boxed()
     }
 
-    fn take_watch(&mut self, entry: &LogEntry, rollout: &Rollout) -> Watch {
-        let (ring, since) = ((entry.dataset, rollout.number, rollout.reached), self.now());
+    fn take_watch(&mut self, rollout: &Rollout) -> Watch {
+        let (ring, since) = ((rollout.version, rollout.number, rollout.reached), self.now());
         let waits_since = (!reads_reports(rollout)).then_some(since);
         let known = self.watch.take().filter(|watch| watch.ring == ring);
         known.unwrap_or(Watch { ring, since, waits_since, first_served: None, stored: None })

@@ -66,7 +66,7 @@ pub use typed::{TableMismatch, TypedTable};
 pub use typed_reference::TypedReference;
 
 use crate::format::Tags;
-use crate::identifiers::{DatasetId, Fingerprint, KeySeed, Version};
+use crate::identifiers::{ContentHash, DatasetId, Fingerprint, KeySeed, Version};
 use crate::schema::{Schema, TypeFilter, TypeIndex};
 pub use crate::wire::KeyBytes;
 
@@ -189,6 +189,16 @@ impl State {
     #[must_use]
     pub fn fingerprint(&self) -> Fingerprint {
         self.tables.iter().map(|table| table.fingerprint()).sum()
+    }
+
+    /// Returns a hash of the schema and the records. It tells two versions with the same number apart, as after a restore from a backup.
+    ///
+    /// Reads no record, but encodes the schema.
+    #[must_use]
+    pub fn content_hash(&self) -> ContentHash {
+        let mut bytes = self.schema.stored_bytes();
+        bytes.extend(self.tables.iter().flat_map(|table| table.fingerprint().0.to_le_bytes()));
+        ContentHash::of(&bytes)
     }
 
     /// Returns the number of records in all tables.

@@ -5,18 +5,20 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use bytes::Bytes;
 use futures::TryStreamExt;
 use hollowcast::announce::{Announcement, Bus};
 use hollowcast::identifiers::{Attempt, Sequence};
 use hollowcast::store::ObjectName;
 use hollowcast::store::faulty::{self, Faults, FaultyStore};
+use object_store::path::Path;
 use object_store::{ObjectStore, ObjectStoreExt};
 use tokio::sync::Notify;
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use crate::bus::OrderedBus;
-use crate::judge::SharedJudge;
+use crate::judge::{Backup, SharedJudge};
 use crate::model::choices::Choices;
 use crate::process::{self, Process};
 use crate::roles::{self, Role};
@@ -36,7 +38,7 @@ pub(crate) struct World {
     pub(crate) settings: Settings,
     /// The clients of all writers so far. Their late creates outlive them.
     pub(crate) writers: RefCell<Vec<FaultyStore>>,
-    /// Ends all writers when the dataset is replaced.
+    /// Ends all writers when the dataset is deleted or restored.
     pub(crate) replaced: Notify,
     calm: CancellationToken,
     choices: RefCell<Choices>,
@@ -112,6 +114,9 @@ impl World {
 
     async fn cause_faults(&self) {
         let (replace_at, landing) = (self.below(6 * FAULTY_SECONDS), self.pick(&[2, 10, 50]));
+        let (backup_at, mut backup) = (self.below(2 * FAULTY_SECONDS), None);
+        // A young backup lacks few entries, so that the new log soon has as many as consumers have seen.
+        let restore_at = backup_at + 1 + self.below(self.pick(&[10, 30, 100]));
         for second in 0..FAULTY_SECONDS {
             sleep(Duration::from_secs(1)).await;
             let writers = self.writers.borrow().clone();
@@ -122,7 +127,14 @@ impl World {
                 self.forge_announcement().await;
             }
             if second == replace_at {
-                self.replace_dataset().await;
+                self.delete_dataset().await;
+                self.judge.lock().dataset_deleted();
+            }
+            if second == backup_at {
+                backup = Some(self.backup().await);
+            }
+            if let Some(backup) = backup.take_if(|_| second == restore_at) {
+                self.restore(backup).await;
             }
         }
     }
@@ -146,15 +158,33 @@ impl World {
         self.bus.announce(&forged).await.unwrap();
     }
 
-    /// Ends all writers and deletes all objects. Consumers go on, and meet another dataset under the same name.
-    async fn replace_dataset(&self) {
+    /// Ends all writers and deletes all objects. Consumers go on, and meet another log under the same name.
+    async fn delete_dataset(&self) {
         self.writers.take().iter().for_each(|writer| writer.set_frozen(true));
         self.replaced.notify_waiters();
         let objects: Vec<_> = self.store.inner().list(None).try_collect().await.unwrap();
         for object in objects {
             self.store.inner().delete(&object.location).await.unwrap();
         }
-        self.judge.lock().dataset_deleted();
+    }
+
+    async fn backup(&self) -> (Vec<(Path, Bytes)>, Backup) {
+        let (store, mut objects) = (self.store.inner(), Vec::new());
+        for object in store.list(None).try_collect::<Vec<_>>().await.unwrap() {
+            let bytes = store.get(&object.location).await.unwrap().bytes().await.unwrap();
+            objects.push((object.location, bytes));
+        }
+        (objects, self.judge.lock().backup())
+    }
+
+    async fn restore(&self, (objects, truth): (Vec<(Path, Bytes)>, Backup)) {
+        self.delete_dataset().await;
+        for (path, bytes) in objects {
+            self.store.inner().put(&path, bytes.into()).await.unwrap();
+        }
+        let mut judge = self.judge.lock();
+        judge.trace.count("world", "fault: backup restored");
+        judge.restore(&truth);
     }
 
     async fn expect_recovery(&self) {

@@ -122,6 +122,7 @@ class Consumer(Tables):
         """Yields a `Change` for each move to another version, until the consumer is closed.
 
         Each change begins where the one before ended, so a slow reader gets several versions in one change.
+        After a restore from a backup, both states of a change can have the same number.
 
         Args:
             since: The beginning of the first change. Default: the version at the time of this call.
@@ -130,7 +131,7 @@ class Consumer(Tables):
         return self._changes(since or self.state(), timeout)
 
     def _changes(self, previous: State, timeout: float) -> Iterator[Change]:
-        while self in _open_consumers and (state := self._consumer().state_after(previous.version, timeout)):
+        while self in _open_consumers and (state := self._consumer().state_after(previous._read(), timeout)):
             yield Change(previous, State(state))
             previous = State(state)
 

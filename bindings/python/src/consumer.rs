@@ -113,10 +113,14 @@ impl Consumer {
         Ok(wait(py, refresh)?.expect("a refresh does not panic")?.to.0)
     }
 
-    /// Waits for another version than `version`. Returns `None` after `limit` seconds, or when the consumer is closed.
-    fn state_after(&self, py: Python<'_>, version: u64, limit: f64) -> PyResult<Option<State>> {
+    /// Waits for another version than `previous`. Returns `None` after `limit` seconds, or when the consumer is closed.
+    fn state_after(&self, py: Python<'_>, previous: &State, limit: f64) -> PyResult<Option<State>> {
         let (mut refreshes, mut is_closed) = (self.last_refresh.0.subscribe(), self.is_closed.subscribe());
-        let moved = refreshes.wait_for(|_| self.consumer.read().version() != Version(version));
+        // After a restore from a backup, another version can have the same number.
+        let identity =
+            |state: &hollowcast::State| (state.version(), state.content_hash(), state.tags().clone());
+        let previous = identity(&previous.state);
+        let moved = refreshes.wait_for(|_| identity(&self.consumer.read()) != previous);
         let has_moved = wait(py, async {
             tokio::select! {
                 moved = timeout(seconds(limit), moved) => moved.is_ok(),

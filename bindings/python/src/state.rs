@@ -41,7 +41,7 @@ struct Search {
 /// The methods take the name of a type.
 #[pyclass(frozen, module = "hollowcast._native")]
 pub(crate) struct State {
-    state: Arc<hollowcast::State>,
+    pub(crate) state: Arc<hollowcast::State>,
     dicts: Arc<Dicts>,
 }
 

@@ -60,3 +60,16 @@ def test_mistakes_are_errors(publish_items):
     assert repr(state) == "<hollowcast.State at version 1: Item (100 records)>"
     with pytest.raises(hollowcast.InvalidError, match="closed"):
         table[7]
+
+
+def test_other_content_under_the_same_number_is_a_change(publish_items):
+    publish_items(1)
+    shutil.copytree("items", "backup")
+    publish_items(2)
+    consumer = hollowcast.open("items", poll=3600)
+    changes = consumer.changes(timeout=0)
+    shutil.rmtree("items")
+    shutil.move("backup", "items")
+    assert publish_items(3).version == consumer.refresh() == 2
+    prices = [(change.previous["Item"][7]["price"], change.state["Item"][7]["price"]) for change in changes]
+    assert prices == [(2, 3)]

@@ -28,6 +28,7 @@ mod operations;
 mod produce;
 mod race;
 mod released;
+mod restored;
 mod rollouts;
 mod round_trip;
 mod rules;

@@ -22,6 +22,18 @@ groups:
           summary: '{{ $labels.instance }} cannot refresh {{ $labels.dataset }}: {{ $labels.kind }}'
           description: The reader answers from its last version and tries again at least every 30 seconds.
 
+      # Has the store lost versions? A reader that notices it at its start has no sample of 0.
+      - alert: HollowcastDatasetReplaced
+        expr: |
+          max by (dataset) (
+            increase(hollowcast_dataset_replaced_total[1h]) > 0
+              or (hollowcast_dataset_replaced_total > 0 unless last_over_time(hollowcast_dataset_replaced_total[1h] offset 1h))
+          )
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.dataset }} was restored from a backup, or deleted and created again'
+          description: Readers move to what the store has, which may be older data.
+
       # Is a reader behind the log?
       - alert: HollowcastReaderBehind
         expr: hollowcast_dataset_version != hollowcast_dataset_target_version

@@ -39,6 +39,28 @@ tests:
               summary: 'a cannot refresh airports: unavailable'
               description: The reader answers from its last version and tries again at least every 30 seconds.
 
+  - name: one dataset is replaced while its reader runs, another before its reader starts
+    interval: 1m
+    input_series:
+      - { series: 'hollowcast_dataset_replaced_total{dataset="airports", instance="a"}', values: 0+0x100 1+0x100 }
+      - { series: 'hollowcast_dataset_replaced_total{dataset="movies", instance="b"}', values: _x100 1+0x100 }
+    alert_rule_test:
+      - alertname: HollowcastDatasetReplaced
+        eval_time: 95m
+      - alertname: HollowcastDatasetReplaced
+        eval_time: 105m
+        exp_alerts:
+          - exp_labels: { severity: warning, dataset: airports }
+            exp_annotations:
+              summary: airports was restored from a backup, or deleted and created again
+              description: Readers move to what the store has, which may be older data.
+          - exp_labels: { severity: warning, dataset: movies }
+            exp_annotations:
+              summary: movies was restored from a backup, or deleted and created again
+              description: Readers move to what the store has, which may be older data.
+      - alertname: HollowcastDatasetReplaced
+        eval_time: 170m
+
   - name: a reader does not reach the version that the log wants, another takes five minutes
     interval: 1m
     input_series:

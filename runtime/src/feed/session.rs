@@ -90,13 +90,23 @@ impl<S: ChangeSource> Session<'_, S> {
             if matches!(outcome, CycleOutcome::Published(_)) {
                 (due, confirmed_at) = (began + self.feed.interval.max(pace::pause(self.producer)), began);
             } else if confirmed_at.elapsed() > CONFIRMATION {
-                self.producer.restore().await?;
+                self.confirm().await?;
                 confirmed_at = began;
             }
             self.feed.health.producer.succeeded(&outcome, self.producer.state());
             self.feed.health.works(pending.behind);
             outage.ends();
         }
+    }
+
+    /// Reads the log. Fails if its newest version has another position, as after a restore from a backup: the next changes would leave a gap.
+    async fn confirm(&mut self) -> Result<()> {
+        let tags = self.producer.state().tags().clone();
+        self.producer.restore().await?;
+        if *self.producer.state().tags() != tags {
+            return Err(Error::new(ErrorKind::Conflict, "the store has another newest version").into());
+        }
+        Ok(())
     }
 
     /// Publishes a version if the position or another tag has changed.

@@ -2,11 +2,13 @@
 
 use axum::Json;
 use axum::extract::State;
+use axum::response::Response;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
 use super::error::{ApiError, Errors};
 use super::extract::{AtVersion, Path, Query, limit};
+use super::revision::numbered;
 use crate::read::Datasets;
 use crate::read::answers::{DatasetStatus, Difference, Event, Fleet, SchemaAnswer, Timeline};
 
@@ -84,8 +86,9 @@ pub(super) async fn schema(
     State(datasets): State<Datasets>,
     Path(dataset): Path<String>,
     Query(at): Query<AtVersion>,
-) -> Result<Json<SchemaAnswer>, ApiError> {
-    Ok(Json(datasets.find(&dataset)?.at(at.version).await?.schema()))
+) -> Result<Response, ApiError> {
+    let view = datasets.find(&dataset)?.at(at.version).await?;
+    Ok(numbered(&view, Json(view.schema())))
 }
 
 /// Selects a part of the fleet.

@@ -19,7 +19,7 @@ use crate::read::{Datasets, Followed};
 /// Each refresh of a dataset
 ///
 /// An event called `refreshed` follows when readers see another version. A client that reads slowly misses older events, never the newest.
-/// If `Last-Event-ID` is not the current version, the first event comes at once.
+/// Its id is the `ETag` without quotes. If `Last-Event-ID` is not that of the current version, the first event comes at once.
 #[utoipa::path(
     get, path = "/{dataset}/events", tag = "datasets",
     params(("dataset" = String, Path, description = "The name of the dataset", example = "airports")),
@@ -33,11 +33,11 @@ pub(super) async fn events(
 ) -> Result<Sse<impl Stream<Item = Result<Event, Infallible>>>, ApiError> {
     let followed = datasets.find(&dataset)?;
     let refreshes = followed.refreshes();
-    let missed = stream::iter(missed(&followed, &headers).as_ref().map(event));
+    let missed = stream::iter(missed(&followed, &headers));
     let events = stream::unfold(refreshes, async |mut refreshes| {
         loop {
             match refreshes.recv().await {
-                Ok(refreshed) => return Some((event(&refreshed), refreshes)),
+                Ok(refreshed) => return Some((refreshed, refreshes)),
                 Err(RecvError::Lagged(_)) => {}
                 Err(RecvError::Closed) => return None,
             }
@@ -45,17 +45,19 @@ pub(super) async fn events(
     });
     // The shutdown waits for all answers.
     let events = missed.chain(events).take_until(shutdown.cancelled_owned());
-    Ok(Sse::new(events.map(Ok)).keep_alive(KeepAlive::default()))
+    Ok(Sse::new(events.map(move |refreshed| Ok(event(&followed, &refreshed))))
+        .keep_alive(KeepAlive::default()))
 }
 
 /// Returns the refreshes since the last event of a client that reconnects, as a single one.
 fn missed(followed: &Followed, headers: &HeaderMap) -> Option<Refreshed> {
-    let from = headers.get("last-event-id")?.to_str().ok()?.parse().ok()?;
-    let (dataset, version) = (followed.name().to_owned(), followed.current().ok()?.version());
-    (from != version).then(|| Refreshed { dataset, from, version, at: SystemTime::now().into() })
+    let (last, current) = (headers.get("last-event-id")?.to_str().ok()?, followed.current().ok()?);
+    let from = last.split('-').next()?.parse().ok()?;
+    let (dataset, version) = (followed.name().to_owned(), current.version());
+    (last != current.revision()).then(|| Refreshed { dataset, from, version, at: SystemTime::now().into() })
 }
 
-fn event(refreshed: &Refreshed) -> Event {
-    let event = Event::default().event("refreshed").id(refreshed.version.to_string());
+fn event(followed: &Followed, refreshed: &Refreshed) -> Event {
+    let event = Event::default().event("refreshed").id(followed.revision(refreshed.version));
     event.json_data(refreshed).expect("a refresh is valid JSON")
 }

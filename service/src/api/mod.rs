@@ -31,7 +31,7 @@ use crate::read::Datasets;
 #[openapi(
     info(
         title = "Hollowcast",
-        description = "Reads records of datasets by key, from memory, in the current or an older version.\n\nAnswers about one version have an `ETag`; a request with `If-None-Match` is answered with 304 until the version changes. If the service has a token, send it as `Authorization: Bearer TOKEN`.",
+        description = "Reads records of datasets by key, from memory, in the current or an older version.\n\nAnswers about one version have its number in `Hollowcast-Version`, and an `ETag`; a request with `If-None-Match` is answered with 304 until the version changes. If the service has a token, send it as `Authorization: Bearer TOKEN`.",
     ),
     components(schemas(ErrorAnswer))
 )]

@@ -14,7 +14,7 @@ use utoipa::IntoParams;
 use super::budget::{Budget, LargeAnswer};
 use super::error::{ApiError, Errors};
 use super::extract::{AtVersion, Json, Path, Query, limit};
-use super::revision::{KnownVersions, tagged};
+use super::revision::{KnownVersions, numbered, tagged};
 use crate::read::answers::{RecordHistory, RecordPage};
 use crate::read::{Datasets, ReadError, RecordQuery, View};
 
@@ -72,15 +72,15 @@ pub(super) async fn record(
     known: KnownVersions,
 ) -> Result<Response, ApiError> {
     let view = view(&datasets, &dataset, at.version).await?;
-    if let Some(unchanged) = known.unchanged(view.version()) {
+    if let Some(unchanged) = known.unchanged(&view) {
         return Ok(unchanged);
     }
     let mut text = Vec::new();
     if !view.print_record(&type_name, &key, &mut text)? {
         let error = format!("version {} of {dataset} has no {type_name} with the key {key}", view.version());
-        return Err(ApiError::new(StatusCode::NOT_FOUND, error));
+        return Ok(numbered(&view, ApiError::new(StatusCode::NOT_FOUND, error)));
     }
-    Ok(tagged(view.version(), json(text)))
+    Ok(tagged(&view, json(text)))
 }
 
 /// Selects records of a type.
@@ -129,7 +129,7 @@ pub(super) async fn search(
     known: KnownVersions,
 ) -> Result<Response, ApiError> {
     let view = view(&datasets, &dataset, search.version).await?;
-    if let Some(unchanged) = known.unchanged(view.version()) {
+    if let Some(unchanged) = known.unchanged(&view) {
         return Ok(unchanged);
     }
     let limit = limit(search.limit)?;
@@ -139,7 +139,7 @@ pub(super) async fn search(
     // The next search can find more if the time has ended.
     let is_complete = page.matches.is_some();
     let answer = axum::Json(page);
-    Ok(if is_complete { tagged(view.version(), answer) } else { answer.into_response() })
+    Ok(if is_complete { tagged(&view, answer) } else { numbered(&view, answer) })
 }
 
 /// A key in a list.
@@ -171,10 +171,10 @@ pub(super) async fn batch(
     Json(keys): Json<Vec<Key>>,
 ) -> Result<Response, ApiError> {
     let view = view(&datasets, &dataset, at.version).await?;
-    let version = view.version();
+    let read = view.clone();
     // Thousands of lookups would delay the other requests of this thread.
-    let printed = spawn_blocking(move || print_all(&view, &type_name, &keys)).await;
-    Ok(tagged(version, json(printed.expect("lookups do not panic")?)))
+    let printed = spawn_blocking(move || print_all(&read, &type_name, &keys)).await;
+    Ok(tagged(&view, json(printed.expect("lookups do not panic")?)))
 }
 
 fn print_all(view: &View, type_name: &str, keys: &[Key]) -> Result<Bytes, ApiError> {

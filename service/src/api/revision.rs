@@ -5,8 +5,13 @@ use std::convert::Infallible;
 use axum::extract::FromRequestParts;
 use axum::http::header::{ETAG, IF_NONE_MATCH};
 use axum::http::request::Parts;
-use axum::http::{HeaderValue, StatusCode};
+use axum::http::{HeaderName, HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
+
+use crate::read::View;
+
+/// The header with the number of the version. Unlike the `ETag`, it never has a suffix, and proxies leave it as it is.
+const VERSION: HeaderName = HeaderName::from_static("hollowcast-version");
 
 /// The header `If-None-Match`: versions whose answer the client has already.
 pub(super) struct KnownVersions(Option<HeaderValue>);
@@ -20,18 +25,30 @@ impl<S: Sync> FromRequestParts<S> for KnownVersions {
 }
 
 impl KnownVersions {
-    /// Returns 304 if the client has the answer of `version`.
-    pub(super) fn unchanged(&self, version: u64) -> Option<Response> {
+    /// Returns 304 if the client has the answer of `view`.
+    pub(super) fn unchanged(&self, view: &View) -> Option<Response> {
         let known = self.0.as_ref()?.to_str().ok()?;
-        let tag = format!("\"{version}\"");
+        let tag = tag(view);
         // A proxy that compresses an answer marks its tag as weak.
         let mut tags = known.split(',').map(|known| known.trim().trim_start_matches("W/"));
-        tags.any(|known| known == tag).then(|| tagged(version, StatusCode::NOT_MODIFIED))
+        tags.any(|known| known == tag).then(|| tagged(view, StatusCode::NOT_MODIFIED))
     }
 }
 
-/// Returns an answer of `version`.
-pub(super) fn tagged(version: u64, answer: impl IntoResponse) -> Response {
-    let tag = HeaderValue::from_str(&format!("\"{version}\"")).expect("digits are valid");
-    ([(ETAG, tag)], answer).into_response()
+/// Returns an answer that is the same as long as `view` is current.
+pub(super) fn tagged(view: &View, answer: impl IntoResponse) -> Response {
+    let mut answer = numbered(view, answer);
+    answer
+        .headers_mut()
+        .insert(ETAG, HeaderValue::try_from(tag(view)).expect("digits and letters are valid"));
+    answer
+}
+
+/// Returns an answer that comes from `view`.
+pub(super) fn numbered(view: &View, answer: impl IntoResponse) -> Response {
+    ([(VERSION, HeaderValue::from(view.version()))], answer).into_response()
+}
+
+fn tag(view: &View) -> String {
+    format!("\"{}\"", view.revision())
 }

@@ -35,7 +35,7 @@ pub fn shortcut(datasets: Datasets, guard: &Guard) -> Shortcut {
         // Most records fit without a second allocation.
         let mut text = Vec::with_capacity(1024);
         let is_found = view.print_record(type_name, key, &mut text).ok()?;
-        let answer = is_found.then(|| tagged(view.version(), json(text)))?;
+        let answer = is_found.then(|| tagged(&view, json(text)))?;
         counter.count(begun);
         Some(answer)
     })

@@ -107,11 +107,14 @@ async fn set_policy(service: &ProducerService) {
     outage.ends();
 }
 
-/// Reads the log from time to time until another producer has taken over. Meanwhile, `metrics` show that the newest version is up to date.
+/// Reads the log from time to time until another producer has taken over, or the newest version is lost. Meanwhile, `metrics` show that the newest version is up to date.
 async fn until_fenced(producer: &mut Producer, metrics: Option<&ProducerMetrics>) -> Over {
     loop {
         sleep(CONFIRMATION).await;
+        let (published, version) = (producer.entry().latest, producer.version());
         match producer.restore().await {
+            // The store was restored from a backup. The next turn publishes the source again.
+            Ok(()) if producer.entry().latest != published && producer.version() <= version => return Over,
             Ok(()) => metrics.into_iter().for_each(ProducerMetrics::checked),
             Err(error) if error.kind() == ErrorKind::Fenced => {
                 tracing::warn!("{error}");

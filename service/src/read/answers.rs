@@ -246,7 +246,7 @@ pub enum EventKind {
 pub struct Refreshed {
     /// The dataset.
     pub dataset: String,
-    /// The version before; 0 for the first one.
+    /// The version before; 0 for the first one. After a restore from a backup, it can have the same number as the new one.
     pub from: u64,
     /// The version now.
     pub version: u64,

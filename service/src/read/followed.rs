@@ -20,6 +20,7 @@ use super::known::Page;
 use super::older::OlderVersions;
 use super::past::Past;
 use super::prepared::Prepared;
+use super::revisions::Revisions;
 use super::view::blocking;
 use super::{Options, ReadError, View, difference, history};
 
@@ -38,6 +39,7 @@ pub struct Followed {
     /// States that the consumer keeps for a while, so that they need not be loaded.
     replaced: Mutex<Vec<Weak<State>>>,
     older: Arc<OlderVersions>,
+    revisions: Mutex<Revisions>,
     pub(super) past: Past,
     problem: Mutex<Option<Problem>>,
     refreshes: broadcast::Sender<Refreshed>,
@@ -60,6 +62,7 @@ impl Followed {
             current: ArcSwapOption::empty(),
             replaced: Mutex::default(),
             older: Arc::clone(older),
+            revisions: Mutex::default(),
             problem: Mutex::default(),
             refreshes: broadcast::Sender::new(REFRESHES),
             dataset,
@@ -171,7 +174,12 @@ impl Followed {
         history::of(self, type_name, key, deadline).await
     }
 
-    /// Reports each refresh that changes the version, from now on.
+    /// Returns the number `version`, with a suffix if the service has seen it with other content than the last one.
+    pub(crate) fn revision(&self, version: u64) -> String {
+        self.revisions.lock().unwrap_or_else(PoisonError::into_inner).of(version)
+    }
+
+    /// Reports each refresh that changes the version or its content, from now on.
     #[must_use]
     pub fn refreshes(&self) -> broadcast::Receiver<Refreshed> {
         self.refreshes.subscribe()

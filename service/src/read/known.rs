@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use hollowcast::format::{Manifest, ManifestReference};
-use hollowcast::identifiers::{DatasetId, Sequence};
+use hollowcast::identifiers::Sequence;
 use hollowcast::log::LogEntry;
 
 use super::answers::{ChangeCounts, Event, EventKind, Refusal, Time, TypeSummary, VersionSummary};
@@ -43,14 +43,14 @@ pub(super) struct Page {
 }
 
 impl Known {
-    /// Returns the identity of the dataset, which another one with the same URL can replace.
-    pub(super) fn dataset(&self) -> Option<DatasetId> {
-        self.entry.as_ref().map(|entry| entry.dataset)
+    /// Whether the log still contains `entry`, so that what was read for it holds.
+    pub(super) fn continues(&self, entry: &LogEntry) -> bool {
+        self.entry.as_ref().is_some_and(|newest| newest.builds_on(entry.nonce))
     }
 
-    /// Moves to a new entry of the log.
+    /// Moves to a new entry of the log. Unless it builds on the last one, the numbers may stand for other versions, and all is read again.
     pub(super) fn follow(&mut self, entry: Arc<LogEntry>) {
-        if self.dataset() != Some(entry.dataset) {
+        if !self.entry.as_ref().is_some_and(|known| entry.builds_on(known.nonce)) {
             *self = Self::default();
         }
         self.references.extend(entry.latest.map(|latest| (latest.version.0, latest)));

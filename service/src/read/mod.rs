@@ -15,6 +15,7 @@ mod known;
 mod older;
 mod past;
 mod prepared;
+mod revisions;
 mod schema;
 mod search;
 mod sorted;

@@ -54,6 +54,12 @@ impl OlderVersions {
         Ok(leases)
     }
 
+    /// Forgets the versions of a dataset whose numbers may stand for other content. Requests that read them go on.
+    pub(super) fn forget(&self, dataset: &str) {
+        let lost = self.list().extract_if(.., |older| older.dataset == dataset).collect();
+        free(lost);
+    }
+
     /// Frees versions that nobody has used for a while, until the task is dropped.
     pub(super) async fn free_idle(&self) {
         loop {

@@ -54,11 +54,17 @@ impl Past {
 
     async fn read(&self) -> hollowcast::Result<()> {
         self.complete(None, VERSIONS).await?;
-        let unread = self.known().unread_entries();
-        if unread > 0 {
+        let (entry, unread) = {
+            let known = self.known();
+            (known.entry.clone(), known.unread_entries())
+        };
+        if let Some(entry) = entry.filter(|_| unread > 0) {
             // An event is the difference to the entry before.
             let entries = last_entries(self.loader.dataset(), unread.min(ENTRIES) as usize + 1).await?;
-            self.known().add_entries(&entries);
+            let mut known = self.known();
+            if known.continues(&entry) {
+                known.add_entries(&entries);
+            }
         }
         self.read_refusals().await
     }
@@ -77,11 +83,12 @@ impl Past {
     /// Reads the manifests of a page that have not been read yet.
     async fn complete(&self, before: Option<u64>, limit: usize) -> hollowcast::Result<()> {
         loop {
-            let (dataset, unread) = {
+            let (entry, unread) = {
                 let known = self.known();
-                (known.dataset(), known.unread_manifests(before, limit))
+                (known.entry.clone(), known.unread_manifests(before, limit))
             };
-            let Some(dataset) = dataset.filter(|_| !unread.is_empty()) else { return Ok(()) };
+            let Some(entry) = entry.filter(|_| !unread.is_empty()) else { return Ok(()) };
+            let dataset = entry.dataset;
             let read = stream::iter(unread).map(|reference| async move {
                 match self.loader.manifest(dataset, &reference).await {
                     Ok(manifest) => Ok((reference, Some(manifest))),
@@ -91,7 +98,7 @@ impl Past {
             });
             let manifests: Vec<_> = read.buffer_unordered(REQUESTS).try_collect().await?;
             let mut known = self.known();
-            if known.dataset() == Some(dataset) {
+            if known.continues(&entry) {
                 let mut add =
                     |(reference, manifest): &(_, Option<_>)| known.add_manifest(reference, manifest.as_ref());
                 manifests.iter().for_each(&mut add);

@@ -1,20 +1,25 @@
 //! A version in memory, prepared for reading by names and texts.
 
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use hollowcast::State;
+use hollowcast::identifiers::ContentHash;
 use hollowcast::schema::{Schema, StructIndex, TypeIndex};
 use hollowcast::state::Table;
 use hollowcast::tools::json::JsonPrinter;
 use hollowcast_records::ingest::{InputError, KeyParser};
 
 use super::ReadError;
+use super::revisions::Revisions;
 use super::schema::Sizes;
 use super::sorted::SortedKeys;
 
 /// A version with everything that is compiled once, so that a lookup only parses its key, reads the record and prints it.
 pub(super) struct Prepared {
     pub(super) state: Arc<State>,
+    pub(super) content: ContentHash,
+    /// The number, with a suffix if the service has seen it with other content.
+    pub(super) revision: String,
     pub(super) plans: Arc<Plans>,
     /// The keys of each type, in the order of the schema. They are sorted when somebody browses the type.
     sorted: Vec<OnceLock<SortedKeys>>,
@@ -38,13 +43,16 @@ pub(super) struct TypePlan {
 
 impl Prepared {
     /// Prepares a version. The plans of `other`, another version of the dataset, are used again if the schema is the same.
-    pub(super) fn new(state: Arc<State>, other: Option<&Self>) -> Self {
+    pub(super) fn new(state: Arc<State>, other: Option<&Self>, revisions: &Mutex<Revisions>) -> Self {
+        let content = state.content_hash();
+        let revision =
+            revisions.lock().unwrap_or_else(PoisonError::into_inner).note(state.version().0, content);
         let schema = state.schema();
         let known = other.map(|other| &other.plans).filter(|plans| plans.schema == *schema);
         let plans = known.map_or_else(|| Arc::new(Plans::new(schema)), Arc::clone);
         let sorted = plans.types.iter().map(|_| OnceLock::new()).collect();
         let sizes = other.map(|other| Arc::clone(&other.sizes)).unwrap_or_default();
-        Self { state, plans, sorted, sizes }
+        Self { state, content, revision, plans, sorted, sizes }
     }
 
     pub(super) fn version(&self) -> u64 {

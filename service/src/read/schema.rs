@@ -4,6 +4,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use hollowcast::State;
+use hollowcast::identifiers::ContentHash;
 use hollowcast::schema::{Field, FieldKind, RecordType, Schema, StructIndex, Type, TypeIndex};
 use hollowcast::state::Table;
 use hollowcast::tools::TypeStats;
@@ -14,26 +15,26 @@ use super::prepared::Prepared;
 /// The sizes of a dataset's fields. Measuring reads all records, so it happens in the background and only if somebody looks at the schema.
 #[derive(Default)]
 pub(super) struct Sizes {
-    last: Mutex<Option<(u64, Arc<Vec<TypeStats>>)>>,
+    last: Mutex<Option<(ContentHash, Arc<Vec<TypeStats>>)>>,
     is_measuring: AtomicBool,
 }
 
 impl Sizes {
     /// Returns the last sizes, and measures those of `state` for the next call if they are of another version.
-    fn of(self: &Arc<Self>, state: &Arc<State>) -> Arc<Vec<TypeStats>> {
+    fn of(self: &Arc<Self>, state: &Arc<State>, content: ContentHash) -> Arc<Vec<TypeStats>> {
         let last = self.last.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        let is_current = last.as_ref().is_some_and(|(version, _)| *version == state.version().0);
+        let is_current = last.as_ref().is_some_and(|(measured, _)| *measured == content);
         if !is_current && !self.is_measuring.swap(true, Ordering::AcqRel) {
             let (sizes, state) = (Arc::clone(self), Arc::clone(state));
-            rayon::spawn(move || sizes.measure(&state));
+            rayon::spawn(move || sizes.measure(&state, content));
         }
         last.map(|(_, stats)| stats).unwrap_or_default()
     }
 
-    fn measure(&self, state: &State) {
+    fn measure(&self, state: &State, content: ContentHash) {
         match TypeStats::of_state(state) {
             Ok(stats) => {
-                let measured = Some((state.version().0, Arc::new(stats)));
+                let measured = Some((content, Arc::new(stats)));
                 *self.last.lock().unwrap_or_else(PoisonError::into_inner) = measured;
             }
             Err(error) => {
@@ -46,7 +47,7 @@ impl Sizes {
 
 /// Describes the schema of a version.
 pub(super) fn answer(version: &Prepared) -> SchemaAnswer {
-    let (state, sizes) = (&version.state, version.sizes.of(&version.state));
+    let (state, sizes) = (&version.state, version.sizes.of(&version.state, version.content));
     let schema = state.schema();
     let types = schema.types().iter().zip(0..).map(|(record_type, index)| {
         let sizes = sizes.iter().find(|sizes| sizes.name == record_type.name);

@@ -54,6 +54,11 @@ impl View {
         self.version.version()
     }
 
+    /// Returns the number of the version, with a suffix if the service has seen that number with other content.
+    pub(crate) fn revision(&self) -> &str {
+        &self.version.revision
+    }
+
     /// Returns the record with this key as JSON, `None` if there is none.
     ///
     /// # Errors

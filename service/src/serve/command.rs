@@ -42,7 +42,11 @@ struct Listener {
 
 impl RefreshListener for Listener {
     fn refreshed(&self, refresh: &Refresh) {
-        self.version.send_if_modified(|version| std::mem::replace(version, refresh.to.0) != refresh.to.0);
+        // After a restore from a backup, a route can lead to another version with the same number.
+        let has_moved = refresh.route.is_some();
+        self.version.send_if_modified(|version| {
+            std::mem::replace(version, refresh.to.0) != refresh.to.0 || has_moved
+        });
     }
 
     fn failed(&self, _: &Error) {}

@@ -34,7 +34,7 @@ impl RefreshListener for Journal {
         if last.error.take().is_some() {
             tracing::info!("{}: refreshes succeed again", self.dataset);
         }
-        if std::mem::replace(&mut last.version, refresh.to.0) != refresh.to.0 {
+        if std::mem::replace(&mut last.version, refresh.to.0) != refresh.to.0 || refresh.route.is_some() {
             let Refresh { to, records, elapsed, fetched_bytes, .. } = refresh;
             let seconds = elapsed.as_secs_f64();
             tracing::info!(

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hollowcast::consumer::{Refresh, RefreshListener};
+use hollowcast::consumer::{Refresh, RefreshListener, Replacement};
 use hollowcast::{Dataset, Error};
 use prometheus::{GaugeVec, HistogramVec, IntCounterVec};
 
@@ -17,6 +17,7 @@ struct Refreshes {
     failing: GaugeVec,
     durations: HistogramVec,
     bytes: IntCounterVec,
+    replacements: IntCounterVec,
 }
 
 /// Returns the listeners that count the refreshes of all datasets.
@@ -47,9 +48,15 @@ pub(super) fn listeners(metrics: &Metrics) -> ListenerOf {
             &["dataset"],
             "Bytes fetched from the store.",
         ),
+        replacements: metrics.counter(
+            "hollowcast_dataset_replaced_total",
+            &["dataset"],
+            "How often the dataset was found restored from a backup, or deleted and created again.",
+        ),
     };
     Arc::new(move |dataset: &Dataset| {
         let dataset = dataset.name().to_owned();
+        refreshes.replacements.with_label_values(&[&dataset]).inc_by(0);
         Arc::new(Listener { refreshes: refreshes.clone(), dataset }) as Arc<dyn RefreshListener>
     })
 }
@@ -74,6 +81,10 @@ impl RefreshListener for Listener {
             refreshes.succeeded.with_label_values(&[dataset.as_str(), &route.name().replace(' ', "_")]).inc();
             refreshes.durations.with_label_values(&[dataset]).observe(refresh.elapsed.as_secs_f64());
         }
+    }
+
+    fn replaced(&self, _: &Replacement) {
+        self.refreshes.replacements.with_label_values(&[&self.dataset]).inc();
     }
 
     fn failed(&self, error: &Error) {

@@ -57,6 +57,23 @@ impl StateDirectory {
         self.write_file(&path, &state.encode())
     }
 
+    /// Deletes the records of `dataset` for which `is_lost` holds, whatever their ring and types.
+    pub(crate) fn forget_served_states(
+        &self,
+        dataset: DatasetId,
+        is_lost: impl Fn(&ServedState) -> bool,
+    ) -> Result<(), CacheError> {
+        for path in self.served_state_paths()? {
+            if read(&path).ok().flatten().is_some_and(|state| state.dataset == dataset && is_lost(&state))
+                && let Err(source) = fs::remove_file(&path)
+                && source.kind() != io::ErrorKind::NotFound
+            {
+                return Err(CacheError::io("delete", &path, source));
+            }
+        }
+        Ok(())
+    }
+
     /// Whether a consumer that loads exactly the types of `filter` has recorded a state for `ring`.
     pub(crate) fn has_served(&self, dataset: DatasetId, ring: &str, filter: &TypeFilter) -> bool {
         self.served_state_path(dataset, ring, filter).exists()

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::super::builder::Objection;
 use super::super::error::ConsumerError;
-use super::{Follower, is_of};
+use super::Follower;
 use crate::error::{Error, Result};
 use crate::fleet::{Trouble, TroubleKind};
 use crate::format::ManifestReference;
@@ -26,6 +26,7 @@ pub(in crate::consumer) type Test =
 impl Follower {
     /// Fails if `target` was refused before, or if the program died of it and has an older version to serve.
     pub(super) fn check_past(&self, entry: &LogEntry, target: &ManifestReference) -> Result<()> {
+        self.meet(entry.dataset, target);
         if let Some((_, refusal)) = self.refusals.iter().find(|(refused, _)| refused == target) {
             return Err(refusal.clone().into());
         }
@@ -35,6 +36,13 @@ impl Follower {
             return Err(ConsumerError::Fatal { version: target.version }.into());
         }
         Ok(())
+    }
+
+    /// Tells the journal which content the number of `version` stands for.
+    pub(super) fn meet(&self, dataset: DatasetId, version: &ManifestReference) {
+        if let Some(membership) = &self.membership {
+            membership.meet(dataset, version);
+        }
     }
 
     pub(super) fn is_fatal(&self, dataset: DatasetId, version: Version) -> bool {
@@ -107,18 +115,16 @@ impl Follower {
         entry: &LogEntry,
         target: &ManifestReference,
     ) -> Option<ManifestReference> {
-        version_before(entry, target).filter(|before| !self.serves(entry, before))
+        version_before(entry, target).filter(|before| !self.serves(before))
     }
 
-    pub(super) fn serves(&self, entry: &LogEntry, version: &ManifestReference) -> bool {
-        self.loaded.as_ref().is_some_and(|loaded| loaded.reference == *version && is_of(loaded, entry))
+    pub(super) fn serves(&self, version: &ManifestReference) -> bool {
+        self.own().is_some_and(|loaded| loaded.reference == *version)
     }
 
     /// The current state, if it comes before `version` of `dataset`.
     fn older_than(&self, dataset: DatasetId, version: Version) -> Option<&Loaded> {
-        self.loaded
-            .as_ref()
-            .filter(|loaded| loaded.state.dataset() == dataset && loaded.state.version() < version)
+        self.own().filter(|loaded| loaded.state.dataset() == dataset && loaded.state.version() < version)
     }
 }
 

@@ -4,12 +4,11 @@ use std::sync::Arc;
 
 use super::super::error::ConsumerError;
 use super::super::listener::RefreshRoute;
-use super::{Follower, is_of};
+use super::Follower;
 use crate::error::Result;
 use crate::format::ManifestReference;
 use crate::loader::{Loaded, Moved, RouteFailure};
 use crate::log::LogEntry;
-use crate::log::position::LogPosition;
 use crate::state::{IndexError, State};
 use crate::workers;
 
@@ -40,7 +39,7 @@ impl Transfer {
 impl Follower {
     /// Moves to `target`, with a kept state if there is one, otherwise with blobs from the store.
     pub(super) async fn go(&mut self, entry: &LogEntry, target: &ManifestReference) -> Result<Transfer> {
-        if self.serves(entry, target) {
+        if self.serves(target) {
             return Ok(Transfer::default());
         }
         self.check_past(entry, target)?;
@@ -51,11 +50,11 @@ impl Follower {
                 return Err(error);
             }
             self.expose(&kept).await;
-            self.replace(kept, entry);
+            self.replace(kept);
             return Ok(Transfer::kept());
         }
         let (mut new, transfer) = self.load(entry, target).await?;
-        if !self.loaded.as_ref().is_some_and(|loaded| is_of(loaded, entry)) {
+        if self.own().is_none() {
             self.check_types(entry, &new.state).await?;
         }
         let has_choice = self.loaded.is_some() || self.substitute(entry, target).is_some();
@@ -68,7 +67,7 @@ impl Follower {
         };
         self.check_handles(&new)?;
         self.test(&new).await?;
-        self.replace(new, entry);
+        self.replace(new);
         Ok(transfer)
     }
 
@@ -79,7 +78,7 @@ impl Follower {
         {
             return Ok((recorded, Transfer::kept()));
         }
-        let moved = self.loader.move_to(self.loaded.as_ref(), entry, target).await?;
+        let moved = self.loader.move_to(self.own(), entry, target).await?;
         let transfer = Transfer::of(&moved);
         Ok((moved.loaded, transfer))
     }
@@ -107,16 +106,15 @@ impl Follower {
         }
     }
 
-    /// Makes `loaded` the current state, and keeps the previous one unless it belongs to a dataset that was replaced.
-    fn replace(&mut self, loaded: Loaded, entry: &LogEntry) {
+    /// Makes `loaded` the current state, and keeps the previous one unless it belongs to a history that was replaced.
+    fn replace(&mut self, loaded: Loaded) {
+        let was_own = self.own().is_some();
         let Some(left) = self.loaded.replace(loaded) else { return };
-        let gone = if is_of(&left, entry) {
-            self.kept.keep(left).into_iter().collect()
+        let gone = if was_own {
+            self.kept.keep(left)
         } else {
-            self.position = LogPosition::default();
-            let mut gone = self.kept.clear();
-            gone.push(left);
-            gone
+            self.join_history();
+            Some(left)
         };
         gone.into_iter().for_each(|gone| self.reaper.retire(gone.state));
     }

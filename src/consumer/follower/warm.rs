@@ -31,6 +31,7 @@ impl Follower {
 
     /// Serves a recorded state if the program accepts it. Returns whether it does.
     async fn resume(&mut self, record: &ServedState, loaded: Loaded) -> Result<bool> {
+        self.meet(record.dataset, &record.manifest);
         if self.is_fatal(record.dataset, record.manifest.version) {
             return Ok(false);
         }
@@ -56,9 +57,28 @@ impl Follower {
 
     /// Records the current state, so that the next start needs no network.
     pub(in crate::consumer) async fn record(&self) {
-        if let Some(loaded) = &self.loaded {
+        if let Some(loaded) = self.own() {
             self.record_as(loaded, &self.record_key).await;
         }
+    }
+
+    /// Deletes the records of a history that was replaced. Their higher numbers would make them prevail over all new ones.
+    pub(super) async fn replace_lost_records(&mut self, entry: &LogEntry) {
+        if !std::mem::take(&mut self.history.has_lost_records) {
+            return;
+        }
+        let Some(directory) = self.loader.segments().state_directory().cloned() else { return };
+        let entry = entry.clone();
+        let forgotten = workers::run(move || {
+            directory.forget_served_states(entry.dataset, |record| {
+                record.sequence > entry.sequence
+                    || entry.named_versions().all(|named| named != record.manifest)
+            })
+        });
+        if let Err(error) = forgotten.await {
+            tracing::warn!(%error, "a state that the store has lost stays recorded in the state directory");
+        }
+        self.record().await;
     }
 
     /// A consumer's own pin ends with its process, so a state that it led to is not recorded. A failure only costs the next start its shortcut.

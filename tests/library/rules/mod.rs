@@ -19,6 +19,7 @@ mod overtaken;
 mod parcels;
 mod producer;
 mod references;
+mod restored;
 mod retention;
 mod retention_hazards;
 mod rollouts;

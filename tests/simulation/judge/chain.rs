@@ -6,6 +6,7 @@ use tokio::time::Instant;
 use super::Judge;
 
 /// An entry, and the true time of its creation.
+#[derive(Clone)]
 pub(super) struct Link {
     stored: StoredEntry,
     at: Instant,

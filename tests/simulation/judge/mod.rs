@@ -1,6 +1,7 @@
 //! Sees every write, every deletion, every state and every answer at the moment when it happens, and panics if a promise is broken.
 
 mod answers;
+mod backup;
 mod chain;
 mod readers;
 mod versions;
@@ -14,6 +15,7 @@ use hollowcast::store::ObjectName;
 use hollowcast::store::faulty::Event;
 use object_store::path::Path;
 
+pub(crate) use backup::Backup;
 pub(crate) use readers::Reader;
 pub(crate) use versions::{Intent, Quality};
 
@@ -32,7 +34,7 @@ pub(crate) struct Judge {
     objects: BTreeMap<ObjectName, Bytes>,
     /// All entries that ever were the tail. A *position* is an index of this list.
     chain: Vec<chain::Link>,
-    /// The position of the first entry of the current dataset.
+    /// The position of the first entry of the current log. A restore adds the entries of its backup again.
     first: usize,
     versions: Vec<versions::Published>,
     intents: BTreeMap<String, Intent>,
@@ -104,8 +106,7 @@ impl Judge {
     /// Expects a new log.
     pub(crate) fn dataset_deleted(&mut self) {
         self.trace.count("world", "fault: dataset replaced");
-        self.objects.clear();
-        self.first = self.chain.len();
+        self.restore(&Backup::default());
     }
 
     /// Describes a part that has not recovered yet.

@@ -1,7 +1,6 @@
 //! Each version has the content that its producer stated, and stays loadable while it is kept.
 
 use hollowcast::format::{Manifest, Tags};
-use hollowcast::identifiers::DatasetId;
 use hollowcast::log::LogEntry;
 use hollowcast::producer::CycleOptions;
 use hollowcast::store::ObjectName;
@@ -33,19 +32,21 @@ pub(crate) enum Quality {
 }
 
 impl Quality {
-    pub(crate) fn tags(self) -> Tags {
-        Tags::from([("quality".to_owned(), format!("{self:?}"))])
+    /// The tags of a version. The `label` of its cycle tells it from others with the same number.
+    pub(crate) fn tags(self, label: &str) -> Tags {
+        Tags::from([("quality".to_owned(), format!("{self:?}")), ("cycle".to_owned(), label.to_owned())])
     }
 
     pub(crate) fn is_in(self, tags: &Tags) -> bool {
-        *tags == self.tags()
+        tags.get("quality") == Some(&format!("{self:?}"))
     }
 }
 
 /// A version in the chain.
 pub(super) struct Published {
-    dataset: DatasetId,
-    known: KnownVersion,
+    /// The position from which on the store lacks it, because the dataset was deleted or restored from a backup.
+    pub(super) lost_at: Option<usize>,
+    pub(super) known: KnownVersion,
     /// Its manifest and its deltas.
     objects: Vec<ObjectName>,
 }
@@ -53,12 +54,16 @@ pub(super) struct Published {
 impl Judge {
     /// Finds a version of the current dataset.
     pub(crate) fn current(&self, version: Version) -> Option<&KnownVersion> {
-        self.known(self.tail()?.dataset, version)
+        let in_chain = self.versions.iter().filter(|published| published.lost_at.is_none());
+        in_chain.map(|published| &published.known).rfind(|known| known.number == version.0)
     }
 
-    pub(super) fn known(&self, dataset: DatasetId, version: Version) -> Option<&KnownVersion> {
-        let of_dataset = self.versions.iter().filter(|published| published.dataset == dataset);
-        of_dataset.map(|published| &published.known).rfind(|known| known.number == version.0)
+    /// Finds the version that a state claims to be, by its number and the label of its cycle.
+    pub(super) fn published(&self, host: &str, state: &State) -> &Published {
+        let is_it = |known: &KnownVersion| known.number == state.version().0 && known.tags == *state.tags();
+        let published = self.versions.iter().rfind(|published| is_it(&published.known));
+        published
+            .unwrap_or_else(|| panic!("{host} shows version {}, which is not in the log", state.version()))
     }
 
     /// Whether a producer has published since the faults stopped.
@@ -73,10 +78,7 @@ impl Judge {
 
     /// Compares a state with the plain maps of its version, by a scan and by lookups of all keys.
     pub(crate) fn check_state(&self, host: &str, state: &State) {
-        let known = self.known(state.dataset(), state.version());
-        let known = known
-            .unwrap_or_else(|| panic!("{host} shows version {}, which is not in the log", state.version()));
-        self.editions.check(state, known, host);
+        self.editions.check(state, &self.published(host, state).known, host);
     }
 
     /// Checks the commit that follows the tail, and records its version.
@@ -111,7 +113,10 @@ impl Judge {
         let deltas = manifest.delta.iter().chain(&manifest.reverse_delta);
         let objects =
             deltas.map(|blob| ObjectName::parse(&blob.name).unwrap()).chain([reference.name()]).collect();
-        self.versions.push(Published { dataset: entry.dataset, known, objects });
+        if self.versions.iter().any(|published| published.known.number == version.0) {
+            self.trace.count(&entry.writer, "log: number repeated");
+        }
+        self.versions.push(Published { lost_at: None, known, objects });
         self.took_effect(&manifest.message);
         if manifest.restores.is_some() {
             self.trace.count(&entry.writer, "log: rollback");
@@ -124,7 +129,7 @@ impl Judge {
         self.expect_object(tail.name());
         tail.snapshots.iter().for_each(|snapshot| self.expect_object(snapshot.name()));
         let is_kept =
-            |version: &&Published| version.dataset == tail.dataset && version.known.number >= tail.floor.0;
+            |version: &&Published| version.lost_at.is_none() && version.known.number >= tail.floor.0;
         for Published { known, objects, .. } in self.versions.iter().filter(is_kept) {
             objects.iter().for_each(|name| self.expect_object(*name));
             if known.is_break || known.number == tail.floor.0 {

@@ -1,11 +1,11 @@
 //! Follows the dataset with random settings, reads it, refuses and complains about bad versions, and sometimes pins itself.
 
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use hollowcast::consumer::{
     Compacted, CompactionThresholds, ConsumerBuilder, Memory, PollOptions, Refresh, RefreshListener,
-    StateChange,
+    Replacement, StateChange,
 };
 use hollowcast::{Consumer, Error};
 
@@ -17,7 +17,7 @@ pub(super) async fn play(process: &Process) {
         Ok(consumer) => consumer,
         Err(error) => return process.judge().failed(&process.name, &error),
     };
-    let mut held = consumer.state();
+    let (mut held, mut last) = (consumer.state(), None);
     while process.world.rest(10).await {
         match process.world.below(30) {
             0 => pin_for_a_while(process, &consumer).await,
@@ -25,7 +25,7 @@ pub(super) async fn play(process: &Process) {
                 process.judge().check_state(&process.host, &held);
                 held = consumer.state();
             }
-            _ => refresh(process, &consumer).await,
+            _ => last = Some(refresh(process, &consumer, last).await),
         }
         if Quality::Harmful.is_in(consumer.read().tags()) {
             process.count("consumer: complaint");
@@ -64,11 +64,19 @@ fn builder(process: &Process) -> ConsumerBuilder {
     }
 }
 
-async fn refresh(process: &Process, consumer: &Consumer) {
+/// The position of the tail before a refresh, and the time of the last confirmation after it.
+type Refreshed = (usize, SystemTime);
+
+async fn refresh(process: &Process, consumer: &Consumer, last: Option<Refreshed>) -> Refreshed {
     let position = process.judge().position();
     if consumer.refresh().await.is_ok() {
         process.judge().caught_up(&process.host, position, &consumer.read());
     }
+    // Refreshes run one after the other, so a later confirmation comes from one that began after the last.
+    if let Some((position, _)) = last.filter(|(_, confirmed_at)| consumer.confirmed_at() > *confirmed_at) {
+        process.judge().confirms(&process.host, position, &consumer.read());
+    }
+    (position, consumer.confirmed_at())
 }
 
 async fn pin_for_a_while(process: &Process, consumer: &Consumer) {
@@ -77,6 +85,8 @@ async fn pin_for_a_while(process: &Process, consumer: &Consumer) {
     if consumer.pin(version).await.is_ok() {
         process.count("consumer: own pin");
         process.world.rest(30).await;
+        let first = refresh(process, consumer, None).await;
+        refresh(process, consumer, Some(first)).await;
         assert_eq!(consumer.read().version(), version, "{} left its own pin", process.host);
     }
     // The listener gets the error.
@@ -93,6 +103,10 @@ struct Witness {
 impl RefreshListener for Witness {
     fn changed(&self, change: &StateChange) {
         self.judge.lock().shows(&self.host, &change.state);
+    }
+
+    fn replaced(&self, _: &Replacement) {
+        self.judge.lock().told_of_replacement(&self.host);
     }
 
     fn refreshed(&self, refresh: &Refresh) {

@@ -87,9 +87,10 @@ impl Publisher<'_> {
             _ => Quality::Good,
         };
         let has_plan = world.settings.has_rollouts && world.chance(25);
+        let message = self.process.judge().label("cycle");
         CycleOptions {
-            message: self.process.judge().label("cycle"),
-            tags: quality.tags(),
+            tags: quality.tags(&message),
+            message,
             publish_tags: world.is_calm(),
             allow_empty: true,
             accept_break: true,

@@ -5,7 +5,10 @@ use std::sync::{Arc, PoisonError, Weak};
 use std::time::{Duration, SystemTime};
 
 use hollowcast::Consumer;
-use hollowcast::consumer::{Compacted, ConsumerBuilder, ConsumerError, Refresh, RefreshListener};
+use hollowcast::consumer::{
+    Compacted, ConsumerBuilder, ConsumerError, Refresh, RefreshListener, Replacement, StateChange,
+};
+use hollowcast::identifiers::ContentHash;
 
 use super::Followed;
 use crate::read::Options;
@@ -34,7 +37,7 @@ impl Followed {
             unreachable!("a dataset is followed by one task");
         }
         self.show();
-        let mut told = self.tell(0);
+        let mut told = self.tell(None);
         loop {
             self.past.update().await;
             told = self.tell(told);
@@ -59,22 +62,23 @@ impl Followed {
         let mut replaced = self.replaced.lock().unwrap_or_else(PoisonError::into_inner);
         let (state, before) = (consumer.state(), self.current.load_full());
         if before.as_ref().is_none_or(|before| !Arc::ptr_eq(&before.state, &state)) {
-            self.current.store(Some(Arc::new(Prepared::new(state, before.as_deref()))));
+            self.current.store(Some(Arc::new(Prepared::new(state, before.as_deref(), &self.revisions))));
             replaced.retain(|state| state.strong_count() > 0);
             replaced.extend(before.map(|before| Arc::downgrade(&before.state)));
         }
         self.past.follow(consumer.entry());
     }
 
-    /// Tells receivers about the current version, unless it is `told` already. Its description has been read by now. Returns the version.
-    fn tell(&self, told: u64) -> u64 {
-        let version = self.current.load().as_ref().map_or(0, |current| current.version());
-        if version != told {
+    /// Tells receivers about the current version, unless it is `told` already. Its description has been read by now. Returns its number and content.
+    fn tell(&self, told: Option<(u64, ContentHash)>) -> Option<(u64, ContentHash)> {
+        let current = self.current.load().as_ref().map(|current| (current.version(), current.content));
+        if current != told {
+            let [from, version] = [told, current].map(|known| known.map_or(0, |(version, _)| version));
             let (dataset, at) = (self.name().to_owned(), SystemTime::now().into());
             // Without receivers, nobody needs it.
-            let _ = self.refreshes.send(Refreshed { dataset, from: told, version, at });
+            let _ = self.refreshes.send(Refreshed { dataset, from, version, at });
         }
-        version
+        current
     }
 
     fn fail(&self, error: &hollowcast::Error) {
@@ -90,10 +94,28 @@ impl Followed {
 struct Listener(Weak<Followed>);
 
 impl RefreshListener for Listener {
-    fn refreshed(&self, _refresh: &Refresh) {
+    fn changed(&self, change: &StateChange) {
+        // The first refresh may replace a recorded state before it is shown. Clients can have it from the process before.
+        if let Some(followed) = self.0.upgrade().filter(|_| change.previous.version().is_none()) {
+            let mut revisions = followed.revisions.lock().unwrap_or_else(PoisonError::into_inner);
+            revisions.note(change.state.version().0, change.state.content_hash());
+        }
+    }
+
+    fn replaced(&self, _replacement: &Replacement) {
+        if let Some(followed) = self.0.upgrade() {
+            followed.forget_others();
+        }
+    }
+
+    fn refreshed(&self, refresh: &Refresh) {
         if let Some(followed) = self.0.upgrade() {
             followed.problem.lock().unwrap_or_else(PoisonError::into_inner).take();
             followed.show();
+            // The state before belongs to a history that was replaced.
+            if refresh.from.is_none() && refresh.route.is_some() {
+                followed.forget_others();
+            }
         }
     }
 

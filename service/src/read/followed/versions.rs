@@ -4,7 +4,7 @@ use std::sync::{Arc, PoisonError, Weak};
 
 use hollowcast::identifiers::DatasetId;
 use hollowcast::loader::{Chain, Loaded};
-use hollowcast::{State, Version};
+use hollowcast::{Consumer, State, Version};
 
 use super::Followed;
 use crate::read::prepared::Prepared;
@@ -28,7 +28,7 @@ impl Followed {
     async fn load(&self, version: u64, current: &View) -> Result<Prepared, ReadError> {
         let current = &current.version;
         if let Some(state) = self.replaced(version, current.state.dataset()) {
-            return Ok(Prepared::new(state, Some(current)));
+            return Ok(Prepared::new(state, Some(current), &self.revisions));
         }
         let chain = Chain::open(&self.dataset).await?;
         let (oldest, newest) = (chain.entry().oldest_version().0, chain.entry().latest_version().0);
@@ -40,15 +40,24 @@ impl Followed {
                 newest,
             });
         }
-        // Without this reference, the version is loaded from a snapshot.
-        let reference = chain.find(Some(current.state.version())).await.ok();
+        // Without this reference, the version is loaded from a snapshot. In a log that was replaced, it would name other content.
+        let followed = self.consumer.get().and_then(Consumer::entry);
+        let is_confirmed = followed.is_some_and(|followed| chain.entry().builds_on(followed.nonce))
+            && self.problem.lock().unwrap_or_else(PoisonError::into_inner).is_none();
+        let reference = chain.find(Some(current.state.version())).await.ok().filter(|_| is_confirmed);
         let from = reference.map(|reference| Loaded {
             state: Arc::clone(&current.state),
             reference,
             manifest: None,
         });
         let loaded = self.loader.load(&chain, Some(Version(version)), from.as_ref()).await?;
-        Ok(Prepared::new(loaded.state, Some(current)))
+        Ok(Prepared::new(loaded.state, Some(current), &self.revisions))
+    }
+
+    /// Forgets all versions but the current one, because their numbers may stand for other content.
+    pub(super) fn forget_others(&self) {
+        self.replaced.lock().unwrap_or_else(PoisonError::into_inner).clear();
+        self.older.forget(self.name());
     }
 
     /// Returns a state that the consumer still keeps.
