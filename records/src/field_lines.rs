@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
+use hollowcast::advice::escaped;
 use serde_json::value::RawValue;
 use similar::{Algorithm, DiffOp, DiffTag, capture_diff_slices_deadline};
 
@@ -16,7 +17,11 @@ pub(crate) fn lines(path: &str, from: Option<&str>, to: Option<&str>) -> String 
     // Values that differ only in the bits of a NaN have the same JSON.
     parts
         .filter(|lines| !lines.is_empty())
-        .unwrap_or_else(|| format!("    {path}: {} -> {}\n", from.unwrap_or("unset"), to.unwrap_or("unset")))
+        .unwrap_or_else(|| line(&format!("{path}: {} -> {}", from.unwrap_or("unset"), to.unwrap_or("unset"))))
+}
+
+fn line(text: &str) -> String {
+    format!("    {}\n", escaped(text))
 }
 
 /// Describes the elements that differ. A removed element has its index in the older list, any other its index in the newer one.
@@ -36,8 +41,8 @@ fn of_lists(path: &str, from: &str, to: &str) -> Option<String> {
                 changed.map(|(old, new)| lines(&format!("{path}[{new}]"), Some(from[old]), Some(to[new]))),
             );
         } else {
-            text.extend(older.map(|old| format!("    {path}[{old}]: removed {}\n", from[old])));
-            text.extend(newer.map(|new| format!("    {path}[{new}]: added {}\n", to[new])));
+            text.extend(older.map(|old| line(&format!("{path}[{old}]: removed {}", from[old]))));
+            text.extend(newer.map(|new| line(&format!("{path}[{new}]: added {}", to[new]))));
         }
     }
     Some(text)

@@ -7,6 +7,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use anyhow::{Context, Result};
 use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, Table};
+use hollowcast::advice::escaped;
 use serde::Serialize;
 
 use crate::progress;
@@ -36,10 +37,11 @@ pub fn print_to_reader(bytes: &[u8]) -> Result<bool> {
     }
 }
 
-/// Prints a line to standard error. A failed write is ignored, because it cannot be reported anywhere.
+/// Prints lines to standard error, with other control characters escaped. A failed write is ignored, because it cannot be reported anywhere.
 pub fn message(text: impl Display) {
     progress::clear();
-    let _ = writeln!(io::stderr(), "{text}");
+    let text: String = text.to_string().split('\n').map(|line| format!("{}\n", escaped(line))).collect();
+    let _ = io::stderr().write_all(text.as_bytes());
 }
 
 /// Prints one JSON value and a line break.
@@ -49,17 +51,26 @@ pub fn print_json(value: &impl Serialize) -> Result<()> {
 
 /// Returns a JSON value with a line break.
 pub fn json_line(value: &impl Serialize) -> Result<Vec<u8>> {
-    let mut text = serde_json::to_vec(value)?;
-    text.push(b'\n');
-    Ok(text)
+    let mut text = serde_json::to_string(value)?;
+    // JSON allows the control characters above the space, which terminals obey too.
+    let is_control = |letter: char| letter > ' ' && letter.is_control();
+    if text.contains(is_control) {
+        let escape = |letter: char| match is_control(letter) {
+            true => format!("\\u{:04x}", u32::from(letter)),
+            false => letter.to_string(),
+        };
+        text = text.chars().map(escape).collect();
+    }
+    text.push('\n');
+    Ok(text.into_bytes())
 }
 
-/// Prints a table. The columns in `numbers` are aligned to the right.
+/// Prints a table, with control characters escaped. The columns in `numbers` are aligned to the right.
 pub fn print_table(headings: &[&str], numbers: &[usize], rows: Vec<Vec<String>>) -> Result<()> {
     let mut table = Table::new();
     table.load_style(NOTHING).set_header(headings.to_vec());
     for row in rows {
-        table.add_row(row);
+        table.add_row(row.iter().map(|cell| escaped(cell)));
     }
     for column in numbers {
         if let Some(column) = table.column_mut(*column) {

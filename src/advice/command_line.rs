@@ -15,18 +15,15 @@ pub fn command_line(advice: &Advice) -> String {
         }
         Advice::AllowShrink => "pass --allow-shrink".into(),
         Advice::ChooseType => "pass --type or TYPE=FILE".into(),
+        Advice::ColumnType { column, to } => format!("pass --column {}", argument(&format!("{column}={to}"))),
         Advice::ColumnAsText(column) => format!("pass --column {column}=Text"),
-        Advice::ColumnType { column, to } => match format!("{column}={to}") {
-            plain if plain.chars().all(|letter| letter.is_alphanumeric() || "=_-.".contains(letter)) => {
-                format!("pass --column {plain}")
-            }
-            special => format!("pass --column '{}'", special.replace('\'', r"'\''")),
-        },
+        Advice::DecimalComma => "pass --decimal-comma".into(),
         Advice::Delimiter => "pass --delimiter".into(),
         Advice::DropType(name) => format!("pass --drop-type {name}"),
         Advice::DropTypeOrAcceptBreak(name) => {
             format!("pass --drop-type {name} to replace this type, or --accept-break to replace all types")
         }
+        Advice::Encoding(name) => format!("pass --encoding {name}"),
         Advice::ExportAndWiden(column) => {
             format!("export the records, and publish them with --column {column}=Float64 --widen")
         }
@@ -37,14 +34,27 @@ pub fn command_line(advice: &Advice) -> String {
         Advice::NewColumn => "pass --new-column".into(),
         Advice::NewType => "pass --new-type".into(),
         Advice::NoKey => "pass --no-key".into(),
+        Advice::NoQuotes => "pass --no-quotes".into(),
         Advice::Null => "name it with --null".into(),
+        Advice::NullWord(word) if word.starts_with('-') => format!("pass --null={}", argument(word)),
+        Advice::NullWord(word) => format!("pass --null {}", argument(word)),
         Advice::Schema => "pass --schema".into(),
+        Advice::Sheet => "pass --sheet".into(),
         Advice::ShowSchema => "`hollowcast schema` prints it in full".into(),
+        Advice::SkipLines(lines) => format!("pass --skip-lines {lines}"),
         Advice::WaitOrTakeOver => "wait for it (`--wait`), or take over (`--take-over`)".into(),
         Advice::Widen { column, to } => format!(
             "pass --widen with all records to make the field {to} (in a first version: --column {column}={to})"
         ),
         Advice::Term(term) => name(term),
+    }
+}
+
+/// Quotes a value if a shell needs that.
+fn argument(value: &str) -> String {
+    match value.chars().all(|letter| letter.is_alphanumeric() || "=/._-".contains(letter)) {
+        true => value.to_owned(),
+        false => format!("'{}'", value.replace('\'', r"'\''")),
     }
 }
 

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::ops::Add;
 
-use super::{Advice, Term, Wording, command_line};
+use super::{Advice, Term, Wording, command_line, escaped};
 use crate::error::Classify;
 
 /// The text of an error or a notice. `+` appends facts, advice, or another message.
@@ -38,12 +38,21 @@ impl Message {
         advice.filter(|advice| !matches!(advice, Advice::Term(_)))
     }
 
+    /// [Escapes](escaped) the control characters in the facts, which may contain names and values from files.
+    #[must_use]
+    pub fn on_one_line(mut self) -> Self {
+        for Part { text, .. } in &mut self.parts {
+            *text = escaped(text).into_owned();
+        }
+        self
+    }
+
     /// Words the advice for a front end. The facts stay as they are.
     #[must_use]
     pub fn worded(mut self, wording: Wording) -> Self {
         for Part { text, advice } in &mut self.parts {
             if let Some(advice) = advice {
-                *text = wording(advice);
+                *text = escaped(&wording(advice)).into_owned();
             }
         }
         self
@@ -64,7 +73,9 @@ impl From<&str> for Message {
 
 impl From<Advice> for Message {
     fn from(advice: Advice) -> Self {
-        Self { parts: vec![Part { text: command_line(&advice), advice: Some(advice) }] }
+        Self {
+            parts: vec![Part { text: escaped(&command_line(&advice)).into_owned(), advice: Some(advice) }],
+        }
     }
 }
 

@@ -21,9 +21,11 @@
 //! A remedy that is the same everywhere, such as "create the file again" or a command for operators, is plain text.
 
 mod command_line;
+mod escape;
 mod message;
 
 pub use command_line::command_line;
+pub use escape::escaped;
 pub use message::Message;
 
 /// Words advice for the users of one front end.
@@ -51,21 +53,25 @@ pub enum Advice {
     AllowShrink,
     /// Name one of several types.
     ChooseType,
-    /// Store this column as text.
-    ColumnAsText(String),
     /// Give a type to a column.
     ColumnType {
         /// The column.
         column: String,
-        /// The name of a type or of a logical type.
+        /// The name of the type.
         to: String,
     },
+    /// Store this column as text.
+    ColumnAsText(String),
+    /// Read numbers with a decimal comma.
+    DecimalComma,
     /// Name the delimiter of CSV.
     Delimiter,
     /// Drop this type, so that the input replaces it.
     DropType(String),
     /// Replace this type, or all types. The words state both purposes.
     DropTypeOrAcceptBreak(String),
+    /// Read text files in this encoding.
+    Encoding(String),
     /// Export the records, and publish them with floats in this column.
     ExportAndWiden(String),
     /// Merge records instead of replacing them, or allow records without all fields. The words state both purposes.
@@ -76,12 +82,20 @@ pub enum Advice {
     NewType,
     /// Allow a type without a key.
     NoKey,
+    /// Read double quotes as ordinary characters.
+    NoQuotes,
     /// Declare that the cell which the message names stands for null.
     Null,
+    /// Declare that this cell stands for null: `WORD`, or `COLUMN=WORD`.
+    NullWord(String),
     /// Give a schema instead of an inferred one.
     Schema,
+    /// Name the sheet of a workbook.
+    Sheet,
     /// Print the whole schema that the previous notice sums up. The words are a whole notice.
     ShowSchema,
+    /// Skip this many lines above the header.
+    SkipLines(u64),
     /// Wait for the producer that the message names, or take the dataset from it.
     WaitOrTakeOver,
     /// Widen a field. The words state the purpose.

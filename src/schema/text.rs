@@ -220,7 +220,9 @@ fn quoted(text: &str) -> String {
         match letter {
             '"' | '\\' => out.extend(['\\', letter]),
             '\n' => out.push_str("\\n"),
-            letter if letter.is_ascii_control() => out.push_str(&format!("\\x{:02x}", u32::from(letter))),
+            letter if letter.is_control() => {
+                out.extend(letter.to_string().bytes().map(|byte| format!("\\x{byte:02x}")));
+            }
             letter => out.push(letter),
         }
     }

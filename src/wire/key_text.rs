@@ -23,7 +23,8 @@ fn field_text(kind: KeyKind, bytes: &mut &[u8]) -> String {
         KeyKind::UInt16 | KeyKind::Enum(_) => take(bytes).map(|raw| u16::from_le_bytes(raw).to_string()),
         KeyKind::UInt32 => take(bytes).map(|raw| u32::from_le_bytes(raw).to_string()),
         KeyKind::UInt64 => take(bytes).map(|raw| u64::from_le_bytes(raw).to_string()),
-        KeyKind::Text => take_counted(bytes).map(|text| String::from_utf8_lossy(text).into_owned()),
+        KeyKind::Text => take_counted(bytes)
+            .map(|text| crate::advice::escaped(&String::from_utf8_lossy(text)).into_owned()),
         KeyKind::Data => {
             take_counted(bytes).map(|data| data.iter().map(|byte| format!("{byte:02x}")).collect())
         }

@@ -17,8 +17,8 @@ pub(crate) fn keywords(advice: &Advice) -> String {
         }
         Advice::AllowShrink => "pass allow_shrink=True".into(),
         Advice::ChooseType => "pass `type`".into(),
-        Advice::ColumnAsText(column) => format!("pass columns={{{column:?}: \"Text\"}}"),
         Advice::ColumnType { column, to } => format!("pass columns={{{column:?}: {to:?}}}"),
+        Advice::ColumnAsText(column) => format!("pass columns={{{column:?}: \"Text\"}}"),
         Advice::DropType(name) => format!("pass drop_types={name:?}"),
         Advice::DropTypeOrAcceptBreak(name) => format!(
             "pass drop_types={name:?} to replace this type, or accept_break=True to replace all types"
@@ -37,6 +37,8 @@ pub(crate) fn keywords(advice: &Advice) -> String {
         Advice::Term(term) => name(term).unwrap_or_else(|| command_line(advice)),
         // Python reads no CSV, edits no single fields, and does not show an inferred schema.
         Advice::Delimiter | Advice::ExportAndWiden(_) | Advice::Null | Advice::ShowSchema => command_line(advice),
+        Advice::DecimalComma | Advice::Encoding(_) | Advice::NoQuotes
+        | Advice::NullWord(_) | Advice::Sheet | Advice::SkipLines(_) => command_line(advice),
         _ => command_line(advice),
     }
 }

@@ -5,6 +5,7 @@ use std::str::FromStr;
 use anyhow::Result;
 use clap::Args;
 use hollowcast::Version;
+use hollowcast::advice::escaped;
 use hollowcast::log::LogEntry;
 use hollowcast::state::State;
 use hollowcast::tools::Difference;
@@ -151,7 +152,7 @@ impl<'s> DiffPrinter<'s> {
             "removed" => '-',
             _ => '~',
         };
-        let mut text = format!("{sign} {} {}\n", record.type_name, record.key.shown());
+        let mut text = format!("{sign} {} {}\n", record.type_name, escaped(&record.key.shown()));
         record.fields.iter().flatten().for_each(|field| text += &field.lines());
         print(text.as_bytes())
     }

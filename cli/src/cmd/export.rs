@@ -23,8 +23,10 @@ use crate::session::{Session, table_of};
   hollowcast export ./data/airports > airports.jsonl
   hollowcast export ./data/airports --version 3 --sorted
   hollowcast export ./data/airports --out airports.parquet
-  hollowcast export ./data/airports --format csv --delimiter ';' --bom > for-excel.csv
+  hollowcast export ./data/airports --spreadsheet --delimiter ';' --bom > for-excel.csv
   hollowcast export ./data/shop --out ./shop-export")]
+// The flags are independent of each other.
+#[allow(clippy::struct_excessive_bools)]
 pub struct Export {
     /// The dataset
     #[arg(value_name = "URL")]
@@ -47,6 +49,9 @@ pub struct Export {
     /// Begin CSV with a byte order mark, by which Excel recognises UTF-8
     #[arg(long)]
     bom: bool,
+    /// Write CSV that is safe to open in a spreadsheet: a text that begins with =, +, - or @ gets a ' in front
+    #[arg(long)]
+    spreadsheet: bool,
     /// Write to a file NAME.FORMAT, or a file TYPE.FORMAT for each type to a folder, which is created if it does not exist
     #[arg(long, value_name = "FILE|DIR")]
     out: Option<PathBuf>,
@@ -96,7 +101,11 @@ impl Export {
     }
 
     fn format(&self) -> Format {
-        self.format.or(self.format_of_out()).unwrap_or(Format::Jsonl)
+        self.format.or(self.format_of_out()).unwrap_or(if self.spreadsheet {
+            Format::Csv
+        } else {
+            Format::Jsonl
+        })
     }
 
     /// Returns the format that the extension of `--out` names; `None` for a folder.
@@ -124,6 +133,7 @@ impl Export {
             (format, _) if format != Format::Csv && (self.bom || self.delimiter.is_some()) => {
                 "--delimiter and --bom need --format csv"
             }
+            (format, _) if format != Format::Csv && self.spreadsheet => "--spreadsheet needs --format csv",
             (format, _) if format != Format::Jsonl && common.json => "--json needs --format jsonl",
             (Format::Parquet, _) if self.out.is_none() && io::stdout().is_terminal() => {
                 "Parquet is not text: redirect the output, or pass --out"
@@ -171,7 +181,11 @@ impl Export {
             Format::Parquet => exporter.parquet(rows, out)?,
             Format::Csv => {
                 let delimiter = self.delimiter.unwrap_or(Delimiter::COMMA);
-                exporter.csv(rows, CsvOptions { delimiter, byte_order_mark: self.bom }, out)?;
+                let options = CsvOptions { delimiter, byte_order_mark: self.bom };
+                match self.spreadsheet {
+                    true => exporter.spreadsheet(rows, options, out)?,
+                    false => exporter.csv(rows, options, out)?,
+                }
             }
         }
         Ok(out.flush()?)

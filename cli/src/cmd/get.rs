@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 use clap::Args;
+use hollowcast::advice::escaped;
 use hollowcast::tools::json::JsonPrinter;
 
 use crate::arguments::{Common, DatasetUrl};
@@ -47,7 +48,7 @@ impl Get {
         let mut code = exit::DONE;
         for key in &self.keys {
             let Some(row) = table.get_bytes(&parser.parse(key).map_err(hollowcast::Error::from)?) else {
-                message(format_args!("not found: {key}"));
+                message(format_args!("not found: {}", escaped(key)));
                 code = exit::NOT_FOUND;
                 continue;
             };

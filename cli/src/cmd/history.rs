@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 use clap::Args;
+use hollowcast::advice::escaped;
 use hollowcast::schema::{Schema, TypeFilter};
 use hollowcast::tools::{HistoryEntry, HistoryOptions, RecordChange};
 use serde::Serialize;
@@ -66,7 +67,7 @@ impl History {
             printed += 1;
         }
         if printed == 0 {
-            message(format_args!("not found in any kept version: {}", self.key));
+            message(format_args!("not found in any kept version: {}", escaped(&self.key)));
             return Ok(exit::NOT_FOUND);
         }
         Ok(exit::DONE)
@@ -104,7 +105,7 @@ fn show(entry: HistoryEntry, as_json: bool) -> Result<()> {
     let author =
         if change == "oldest" { String::new() } else { format!(" {}", author_text(&writer, &message)) };
     let mut text = format!("version {version}, {time}: {change}{}\n", author.trim_end());
-    record.iter().for_each(|record| text += &format!("    {record}\n"));
+    record.iter().for_each(|record| text += &format!("    {}\n", escaped(record)));
     fields.iter().flatten().for_each(|field| text += &field.lines());
     print(text.as_bytes())
 }

@@ -1,5 +1,6 @@
 //! Text and JSON for refused versions.
 
+use hollowcast::advice::escaped;
 use hollowcast::tools::Refusal;
 use hollowcast::{Dataset, Version};
 use serde_json::{Value, json};
@@ -24,7 +25,7 @@ pub(crate) fn refused_after(refusals: &[Refusal], version: Version) -> impl Iter
 /// Describes a refusal, with each reason on a line of its own.
 pub(crate) fn refusal_text(refusal: &Refusal) -> String {
     let author = author_text(&refusal.writer, &refusal.message);
-    let reasons = refusal.reasons.iter().map(|reason| format!("    {reason}\n"));
+    let reasons = refusal.reasons.iter().map(|reason| format!("    {}\n", escaped(reason)));
     format!("refused {} {author}\n{}", time(refusal.at), reasons.collect::<String>())
 }
 

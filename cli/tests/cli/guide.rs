@@ -152,7 +152,7 @@ fn the_output_in_the_tutorial_is_right() {
 
 #[test]
 fn the_output_on_the_pages_on_files_checks_and_filters_is_right() {
-    for path in ["docs/files.md", "docs/checks.md", "docs/filters.md"] {
+    for path in ["docs/files.md", "docs/tables.md", "docs/checks.md", "docs/filters.md"] {
         follow(&page(path));
     }
 }

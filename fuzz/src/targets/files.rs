@@ -1,28 +1,49 @@
-//! CSV, JSON and Parquet, on their way to records.
+//! CSV, workbooks, JSON and Parquet, on their way to records.
 
 use anyhow::Result;
 use hollowcast::Schema;
 use hollowcast::schema::infer::{Observed, infer};
 use hollowcast::tools::json::JsonPrinter;
 use hollowcast::wire::{CopyPlans, StructReader};
-use hollowcast_records::ingest::{Order, Source, encode, observe};
+use hollowcast_records::ingest::{Order, Source, TextOptions, encode, observe};
 
-use super::{Target, schema};
+use super::{Target, labelled, schema};
 use crate::sample::TYPE;
 
 /// Reads each input as a file of this name: by the schema of the sample, and by an inferred one.
 pub(super) fn start(name: &'static str) -> Result<Target> {
     let known = schema::of_sample()?;
-    Ok(Box::new(move |mut input| {
-        let sources = [Source::spooled(name, &mut input, None)?];
-        hollowcast::on_one_thread(|| {
-            let _ = convert(&sources, &known).map_err(|error| error.to_string());
-            let (records, files) = (&observe(&sources, &|_| {})?, &[name.to_owned()]);
-            let observed = Observed { type_name: TYPE, key: &[], records, files };
-            let _ = infer(&Observed { key: &["id".to_owned()], ..observed }, Some(&known));
-            convert(&sources, &infer(&observed, None)?.schema)
-        })
+    Ok(Box::new(move |mut input| read(Source::spooled(name, &mut input, None)?, &known)))
+}
+
+/// Reads each input as a text file, with the options that the words of its first line name.
+pub(super) fn dialects() -> Result<Target> {
+    let known = schema::of_sample()?;
+    Ok(Box::new(move |input| {
+        let (words, mut text) = labelled(input)?;
+        let (mut options, mut nulls) = (TextOptions::default(), Vec::new());
+        for word in words.split(' ').take(8) {
+            match (word, word.parse(), word.parse()) {
+                ("decimal-comma", ..) => options.decimal_comma = true,
+                ("no-quotes", ..) => options.no_quotes = true,
+                (_, Ok(lines), _) => options.skip_lines = lines,
+                (_, _, Ok(encoding)) => options.encoding = Some(encoding),
+                _ => nulls.push(word.to_owned()),
+            }
+        }
+        read(Source::spooled("input.csv", &mut text, None)?.with_options(&options).with_nulls(&nulls), &known)
     }))
+}
+
+fn read(source: Source, known: &Schema) -> Result<()> {
+    let (files, sources) = (&[source.name().to_owned()], [source]);
+    hollowcast::on_one_thread(|| {
+        let _ = convert(&sources, known).map_err(|error| error.to_string());
+        let records = &observe(&sources, &|_| {})?;
+        let observed = Observed { type_name: TYPE, key: &[], records, files };
+        let _ = infer(&Observed { key: &["id".to_owned()], ..observed }, Some(known));
+        convert(&sources, &infer(&observed, None)?.schema)
+    })
 }
 
 fn convert(sources: &[Source], schema: &Schema) -> Result<()> {

@@ -14,10 +14,11 @@ use anyhow::{Context, Result};
 /// Parses an input and uses the result. An error means that the input was refused, which is no failure.
 pub(crate) type Target = Box<dyn FnMut(&[u8]) -> Result<()>>;
 
-pub(crate) const TARGETS: [(&str, fn() -> Result<Target>); 16] = [
+pub(crate) const TARGETS: [(&str, fn() -> Result<Target>); 18] = [
     ("announcement", || Ok(Box::new(objects::announcement))),
     ("blob", || Ok(Box::new(objects::blob))),
     ("csv", || files::start("input.csv")),
+    ("dialect", files::dialects),
     ("http", http::start),
     ("json", || files::start("input.json")),
     ("kv-entry", kv::entries),
@@ -31,6 +32,7 @@ pub(crate) const TARGETS: [(&str, fn() -> Result<Target>); 16] = [
     ("schema", schema::start),
     ("sections", sections::start),
     ("state-directory", || Ok(Box::new(state_directory::restart))),
+    ("workbook", || files::start("input.xlsx")),
 ];
 
 /// Splits off the first line, which tells a target what the rest is.

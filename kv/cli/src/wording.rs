@@ -14,9 +14,15 @@ pub(crate) fn namespaces(advice: &Advice) -> String {
         // `namespace` has the same flags.
         Advice::ColumnAsText(_)
         | Advice::ColumnType { .. }
+        | Advice::DecimalComma
         | Advice::Delimiter
+        | Advice::Encoding(_)
+        | Advice::NoQuotes
         | Advice::Null
+        | Advice::NullWord(_)
         | Advice::Schema
+        | Advice::Sheet
+        | Advice::SkipLines(_)
         | Advice::Term(_) => command_line(advice),
         // These concern only the publication of a version.
         Advice::AcceptBreak

@@ -1,10 +1,12 @@
 //! Text and JSON for the authors of versions and holds, and for what they changed.
 
+use hollowcast::advice::escaped;
 use hollowcast::format::Manifest;
 use serde_json::{Map, Value, json};
 
 /// Describes an author and the reason: `by ada@jobs-2: wrong prices`. An older release may have named no author.
 pub fn author_text(by: &str, why: &str) -> String {
+    let (by, why) = (escaped(by), escaped(why));
     let by = if by.is_empty() { String::new() } else { format!("by {by}") };
     if why.is_empty() { by } else { format!("{by}: {why}") }
 }

@@ -19,6 +19,9 @@ pub struct CsvOptions {
     pub byte_order_mark: bool,
 }
 
+/// Appends a text as a cell, for a delimiter.
+type WriteText = fn(&str, u8, &mut Vec<u8>);
+
 impl Exporter<'_> {
     /// Writes a header and a row for each record. A list or struct is a cell with JSON.
     pub fn csv(
@@ -27,26 +30,58 @@ impl Exporter<'_> {
         options: CsvOptions,
         out: &mut dyn Write,
     ) -> Result<(), ExportError> {
+        self.write_csv(rows, options, write_cell, out)
+    }
+
+    /// Runs [`Exporter::csv`], but puts an apostrophe before each text that a spreadsheet would run as a formula.
+    pub fn spreadsheet(
+        &self,
+        rows: &mut dyn Iterator<Item = Row<'_>>,
+        options: CsvOptions,
+        out: &mut dyn Write,
+    ) -> Result<(), ExportError> {
+        self.write_csv(rows, options, write_inert, out)
+    }
+
+    fn write_csv(
+        &self,
+        rows: &mut dyn Iterator<Item = Row<'_>>,
+        options: CsvOptions,
+        write_text: WriteText,
+        out: &mut dyn Write,
+    ) -> Result<(), ExportError> {
         let (fields, delimiter) = (&self.schema.structure(self.structure).fields, options.delimiter.byte());
         let mut header = if options.byte_order_mark { BYTE_ORDER_MARK.to_vec() } else { Vec::new() };
-        write_row(fields.iter().map(|field| Value::Text(field.shown_name())), delimiter, &mut header);
+        write_row(
+            fields.iter().map(|field| Value::Text(field.shown_name())),
+            delimiter,
+            write_text,
+            &mut header,
+        );
         out.write_all(&header)?;
         let convert = |batch: &[Row<'_>]| {
             let mut text = Vec::new();
-            self.for_each_record(batch, |members| write_row(values(fields, members), delimiter, &mut text))?;
+            self.for_each_record(batch, |members| {
+                write_row(values(fields, members), delimiter, write_text, &mut text);
+            })?;
             Ok(text)
         };
         in_batches(rows, convert, |texts| texts.iter().try_for_each(|text| out.write_all(text)))
     }
 }
 
-fn write_row<'v>(values: impl Iterator<Item = Value<'v>>, delimiter: u8, out: &mut Vec<u8>) {
+fn write_row<'v>(
+    values: impl Iterator<Item = Value<'v>>,
+    delimiter: u8,
+    write_text: WriteText,
+    out: &mut Vec<u8>,
+) {
     let start = out.len();
     for (column, value) in values.enumerate() {
         out.extend((column > 0).then_some(delimiter));
         match value {
             Value::Null => {}
-            Value::Text(text) => write_cell(text, delimiter, out),
+            Value::Text(text) => write_text(text, delimiter, out),
             Value::Number(number) => write_cell(number.text(), delimiter, out),
             other => write_cell(&json(other), delimiter, out),
         }
@@ -60,10 +95,25 @@ fn write_row<'v>(values: impl Iterator<Item = Value<'v>>, delimiter: u8, out: &m
 
 fn write_cell(text: &str, delimiter: u8, out: &mut Vec<u8>) {
     if text.is_empty() || text.bytes().any(|byte| byte == delimiter || matches!(byte, b'"' | b'\r' | b'\n')) {
-        out.push(b'"');
-        out.extend_from_slice(text.replace('"', "\"\"").as_bytes());
-        out.push(b'"');
+        write_quoted(text, out);
     } else {
         out.extend_from_slice(text.as_bytes());
     }
+}
+
+/// Writes a text that is no formula. It is quoted for each delimiter that a spreadsheet may choose, so that no part of it begins a cell.
+fn write_inert(text: &str, delimiter: u8, out: &mut Vec<u8>) {
+    let is_formula = text.starts_with(['\t', '\r', '\n'])
+        || text.trim_start().starts_with(['=', '+', '-', '@', '＝', '＋', '－', '＠']);
+    match (is_formula, text.contains([',', ';', '\t'])) {
+        (true, _) => write_quoted(&format!("'{text}"), out),
+        (false, true) => write_quoted(text, out),
+        (false, false) => write_cell(text, delimiter, out),
+    }
+}
+
+fn write_quoted(text: &str, out: &mut Vec<u8>) {
+    out.push(b'"');
+    out.extend_from_slice(text.replace('"', "\"\"").as_bytes());
+    out.push(b'"');
 }

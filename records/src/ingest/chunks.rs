@@ -3,17 +3,17 @@
 //! A chunk has about one megabyte, or more for a long line. Each thread has one chunk in memory.
 
 use std::collections::BTreeMap;
-use std::io::{Cursor, Read};
+use std::io::{self, Read};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::BytesRead;
-use super::csv_rows::RowCutter;
-use super::error::InputError;
+use super::error::{Fault, InputError};
 use super::format::Format;
 use super::json_lines::MAX_LINE;
 use super::json_objects::{Object, ObjectCutter};
-use super::source::{BYTE_ORDER_MARK, Source};
+use super::source::Source;
+use super::table::{Dialect, RowCutter, if_plain_quotes};
 
 /// Whole records of a source.
 #[derive(Debug, Default)]
@@ -144,25 +144,25 @@ enum Cutter {
 }
 
 impl<'a> ChunkReader<'a> {
-    /// Opens a source and skips a byte order mark.
+    /// Opens a source, and skips a byte order mark and the lines above a table.
     pub(super) fn new(source: &'a Source, bytes_read: &'a BytesRead<'a>) -> Result<Self, InputError> {
-        let mut reader = source.read(bytes_read)?;
-        let mut beginning = Vec::new();
-        let read = (&mut reader).take(BYTE_ORDER_MARK.len() as u64).read_to_end(&mut beginning);
-        read.map_err(|error| source.read_error(0, error))?;
-        if beginning == BYTE_ORDER_MARK {
-            beginning.clear();
-        }
+        let (cutter, skipped_bytes, line) = match source.format() {
+            Format::JsonLines | Format::Parquet => (Cutter::Lines, 0, 1),
+            Format::Json => (Cutter::Objects(ObjectCutter::default()), 0, 1),
+            Format::Csv | Format::Tsv => {
+                let dialect = Dialect::of(source)?;
+                (Cutter::Rows(RowCutter::new(dialect)), dialect.skipped_bytes, dialect.first_line)
+            }
+        };
+        let mut reader = source.read_text(bytes_read)?;
+        let skipped = io::copy(&mut (&mut reader).take(skipped_bytes), &mut io::sink());
+        skipped.map_err(|error| source.read_error(0, error))?;
         Ok(Self {
             source,
-            reader: Box::new(Cursor::new(beginning).chain(reader)),
-            cutter: match source.format() {
-                Format::JsonLines | Format::Parquet => Cutter::Lines,
-                Format::Json => Cutter::Objects(ObjectCutter::default()),
-                Format::Csv | Format::Tsv => Cutter::Rows(RowCutter::new(source.delimiter()?)),
-            },
+            reader,
+            cutter,
             number: 0,
-            line: 1,
+            line,
             rest: Vec::new(),
             failure: None,
             has_ended: false,
@@ -195,13 +195,16 @@ impl<'a> ChunkReader<'a> {
             Cutter::Rows(rows) => rows.finish(),
             Cutter::Objects(cutter) => cutter.finish(&mut chunk.objects),
         };
-        finished.map_err(|(line, fault)| self.source.error(line, fault))?;
+        finished.map_err(|(line, fault)| self.error(line, fault))?;
         Ok(!chunk.bytes.is_empty() && self.hand_out(chunk))
     }
 
     fn hand_out(&mut self, chunk: &mut Chunk) -> bool {
         self.number += 1;
-        self.line += memchr::memchr_iter(b'\n', &chunk.bytes).count() as u64;
+        self.line = match &self.cutter {
+            Cutter::Rows(rows) => rows.row_line(),
+            _ => self.line + memchr::memchr_iter(b'\n', &chunk.bytes).count() as u64,
+        };
         true
     }
 
@@ -224,9 +227,20 @@ impl<'a> ChunkReader<'a> {
             Cutter::Objects(cutter) => cutter.scan(bytes, objects),
         };
         if let Some((line, fault)) = fault {
-            self.fail(self.source.error(line, fault));
+            self.fail(self.error(line, fault));
         }
         end
+    }
+
+    /// Returns the error of a fault that the cutter has found.
+    fn error(&self, line: u64, fault: Fault) -> InputError {
+        let error = self.source.error(line, fault);
+        match &self.cutter {
+            Cutter::Rows(rows) if !rows.is_too_wide() && !self.source.table().is_keys => {
+                error.advising(if_plain_quotes())
+            }
+            _ => error,
+        }
     }
 
     /// Keeps the first error and stops reading.

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::{fmt, io};
 
-use hollowcast::advice::{Advice, Message};
+use hollowcast::advice::{Advice, Message, escaped};
 use hollowcast::error::{Classify, ErrorKind};
 
 use super::Delimiter;
@@ -110,6 +110,22 @@ pub enum InputError {
         /// The found value or text.
         found: String,
     },
+    /// An Excel workbook cannot be read.
+    #[error("{file}: cannot be read as a workbook: {problem}")]
+    Workbook {
+        /// The file.
+        file: String,
+        /// The problem, and the way to a readable file.
+        problem: String,
+    },
+    /// An error whose probable cause is known.
+    #[error("{}", Message::of(self))]
+    Advised {
+        /// The error.
+        error: Box<InputError>,
+        /// The cause and its remedy.
+        advice: Message,
+    },
     /// A line or a CSV row is too long.
     #[error("{file}:{line}: longer than {limit} bytes{advice}")]
     TooLong {
@@ -152,6 +168,13 @@ pub enum InputError {
     },
 }
 
+impl InputError {
+    /// Adds the probable cause and its remedy.
+    pub(super) fn advising(self, advice: Message) -> Self {
+        Self::Advised { error: Box::new(self), advice }
+    }
+}
+
 impl Classify for InputError {
     fn kind(&self) -> ErrorKind {
         match self {
@@ -174,6 +197,7 @@ impl Classify for InputError {
                 let facts = format!("{type_name} has no key, so single records cannot be selected; ");
                 Message::new(facts) + Advice::AddKey(type_name.clone()) + " to give it one"
             }
+            Self::Advised { error, advice } => Message::of(&**error) + ": " + advice.clone(),
             Self::Refused { file, line, source } => {
                 Message::new(format!("{file}:{line}: ")) + source.message()
             }
@@ -197,7 +221,7 @@ impl Classify for MissingFields {
     }
 
     fn advised(&self) -> Option<Message> {
-        let facts = Message::new(format!("the record lacks {}: ", self.fields));
+        let facts = Message::new(format!("the record lacks {}: ", escaped(&self.fields)));
         Some(match self.is_merge {
             true => facts + "its key is new, so check the key, or " + Advice::AllowMissing + " to store null",
             false => facts + Advice::MergeOrAllowMissing,
@@ -292,7 +316,8 @@ impl fmt::Display for Fault {
 }
 
 fn dotted(path: Vec<String>, whole: &str) -> String {
-    if path.is_empty() { whole.to_owned() } else { path.into_iter().rev().collect::<Vec<_>>().join(".") }
+    let names: Vec<_> = path.iter().rev().map(|name| escaped(name)).collect();
+    if names.is_empty() { whole.to_owned() } else { names.join(".") }
 }
 
 /// Quotes and shortens a text for a message.

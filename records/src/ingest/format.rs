@@ -9,7 +9,7 @@ use serde::Deserialize;
 #[serde(rename_all = "lowercase")]
 #[cfg_attr(feature = "clap", derive(clap::ValueEnum))]
 pub enum Format {
-    /// Rows as in RFC 4180, with any delimiter. The first row contains the names of the columns.
+    /// Rows as in RFC 4180, with any delimiter. The first row contains the names of the columns. Also a sheet of an Excel workbook.
     Csv,
     /// CSV with tabs.
     Tsv,
@@ -26,10 +26,9 @@ pub enum Format {
 /// A format that cannot be read: its name, and the way to a readable file.
 pub(super) type Foreign = (&'static str, &'static str);
 
-const SAVE: &str = "save the sheet as \"CSV UTF-8\"";
+const SAVE: &str = "save it as .xlsx without a password, or as CSV";
 const UNPACK: &str = "unpack it first; only gzip and zstd are read directly";
 const CONVERT: &str = "convert it to CSV, JSON or Parquet";
-const UTF_16: Foreign = ("text in UTF-16", "save it as UTF-8, or convert it with `iconv -f UTF-16 -t UTF-8`");
 const UTF_32: Foreign = ("text in UTF-32", "convert it with `iconv -f UTF-32 -t UTF-8`");
 const ZIP: &[u8] = b"PK\x03\x04";
 
@@ -37,9 +36,7 @@ const ZIP: &[u8] = b"PK\x03\x04";
 const SIGNATURES: &[(usize, &[u8], Foreign)] = &[
     (0, b"\xff\xfe\0\0", UTF_32),
     (0, b"\0\0\xfe\xff", UTF_32),
-    (0, b"\xff\xfe", UTF_16),
-    (0, b"\xfe\xff", UTF_16),
-    (0, b"\xd0\xcf\x11\xe0", ("an Excel workbook or another Office file", SAVE)),
+    (0, b"\xd0\xcf\x11\xe0", ("an old or protected Excel workbook, or another Office file", SAVE)),
     (38, b"application/vnd.oasis.opendocument.spreadsheet", ("an OpenDocument spreadsheet", SAVE)),
     (0, ZIP, ("a zip archive", UNPACK)),
     (257, b"ustar", ("a tar archive", UNPACK)),
@@ -87,7 +84,6 @@ impl Format {
         let line = text.split(|byte| *byte == b'\n').next().unwrap_or_default().trim_ascii_end();
         let begins = |start: &[u8]| line.get(..start.len()).is_some_and(|it| it.eq_ignore_ascii_case(start));
         match (extension, line) {
-            (_, [1..=255, 0, 1..=255, 0, ..] | [0, 1..=255, 0, 1..=255, ..]) => Err(UTF_16),
             _ if begins(b"<!doctype html") || begins(b"<html") => {
                 Err(("an HTML page", "check that the download returned the data itself"))
             }
@@ -107,10 +103,14 @@ impl Format {
     }
 }
 
+/// Whether a file is an archive with the name or the parts of an Excel workbook.
+pub(super) fn is_workbook(name: &str, beginning: &[u8]) -> bool {
+    let parts = ["xl/work", "xl/_rels", "xl/theme", "xl/styles", "xl/sharedStrings", "xl/drawings"];
+    let has = |part: &&str| memchr::memmem::find(beginning, part.as_bytes()).is_some();
+    beginning.starts_with(ZIP) && (matches!(&*extension(name), "xlsx" | "xlsm") || parts.iter().any(has))
+}
+
 fn binary_format(beginning: &[u8]) -> Option<Foreign> {
-    if beginning.starts_with(ZIP) && memchr::memmem::find(beginning, b"xl/work").is_some() {
-        return Some(("an Excel workbook", SAVE));
-    }
     let has =
         |offset, signature| beginning.get(offset..).is_some_and(|rest: &[u8]| rest.starts_with(signature));
     SIGNATURES.iter().find(|(offset, signature, _)| has(*offset, signature)).map(|(.., foreign)| *foreign)

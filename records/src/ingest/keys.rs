@@ -12,14 +12,13 @@ use hollowcast::schema::{FieldKind, Logical, Schema, Type, TypeIndex};
 use hollowcast::wire::KeyPlan;
 
 use super::chunks::{Chunk, ChunkReader};
-use super::csv_rows::{RowCutter, for_each_row, utf8};
-use super::delimiter::Delimiter;
 use super::encode::{bytes_of_base64, cell_value, misfit, plain_bits};
 use super::error::{Fault, InputError};
 use super::format::Format;
 use super::json_lines::Value;
 use super::observe::for_each_line;
 use super::source::Source;
+use super::table::{Cell, Dialect, RowCutter, Rows, for_each_row, utf8};
 
 /// Converts the text of keys to key bytes.
 #[derive(Debug)]
@@ -93,32 +92,26 @@ impl KeyParser {
     }
 
     fn row(&self, text: &str) -> Result<Vec<u8>, Fault> {
-        // Creating a reader of CSV takes much longer than parsing a key.
-        if !text.is_empty() && !text.contains(['"', '\r', '\n']) {
-            return self.cells(&text.split(',').collect());
-        }
-        let mut cutter = RowCutter::new(Delimiter::COMMA);
+        let mut cutter = RowCutter::new(Dialect::KEYS);
         let (end, fault) = cutter.scan(text.as_bytes());
         fault.map_or(Ok(()), |(_, fault)| Err(fault))?;
         cutter.finish().map_err(|(_, fault)| fault)?;
         if end.is_some_and(|end| end < text.len()) {
             return Err(Fault::value("one row", "more"));
         }
-        let mut reader =
-            csv::ReaderBuilder::new().has_headers(false).flexible(true).from_reader(text.as_bytes());
-        let mut row = csv::ByteRecord::new();
-        reader.read_byte_record(&mut row).map_err(|error| Fault::value("a CSV row", error.to_string()))?;
-        self.cells(&row)
+        let mut rows = Rows::new(text.as_bytes(), 1, Dialect::KEYS);
+        rows.advance();
+        self.cells(&rows.cells)
     }
 
-    fn cells(&self, row: &csv::ByteRecord) -> Result<Vec<u8>, Fault> {
+    fn cells(&self, row: &[Cell<'_>]) -> Result<Vec<u8>, Fault> {
         if row.len() != self.fields.len() {
             let names = self.fields.iter().map(|field| field.name.as_str()).collect::<Vec<_>>().join(",");
             return Err(Fault::value(format!("{} cells: {names}", self.fields.len()), row.len().to_string()));
         }
         let mut bytes = Vec::new();
         for (field, cell) in self.fields.iter().zip(row) {
-            field.write(utf8(cell)?, &mut bytes)?;
+            field.write(&cell.text, &mut bytes)?;
         }
         Ok(bytes)
     }
@@ -189,15 +182,14 @@ pub(crate) fn cell_bits(value_type: &Type, enumerants: &[String], cell: &str) ->
 /// Passes the bytes of all keys in a file, or in standard input for `-`, to `sink`, in order. Empty lines are skipped.
 pub fn read_keys(path: &Path, parser: &KeyParser, mut sink: impl FnMut(Vec<u8>)) -> Result<(), InputError> {
     let is_single = parser.fields.len() == 1;
-    let source = Source::open(path, Some(if is_single { Format::JsonLines } else { Format::Csv }))?
-        .delimited_by(Some(Delimiter::COMMA));
+    let source = Source::open(path, Some(if is_single { Format::JsonLines } else { Format::Csv }))?.of_keys();
     let mut reader = ChunkReader::new(&source, &|_| {})?;
     let mut chunk = Chunk::default();
     while reader.next(&mut chunk)? {
         if is_single {
             for_each_line(&source, &chunk, |_, line| read_key(parser, line, &mut sink))?;
         } else {
-            for_each_row(&source, &chunk, |_, row| {
+            for_each_row(&source, &chunk, |row| {
                 sink(parser.cells(row)?);
                 Ok(())
             })?;

@@ -13,9 +13,8 @@
 mod chunks;
 #[cfg(feature = "columnar")]
 pub mod columnar;
-mod csv_rows;
-mod delimiter;
 mod encode;
+mod encoding;
 mod error;
 mod format;
 pub mod json_lines;
@@ -25,12 +24,13 @@ mod observe;
 #[cfg(feature = "parquet")]
 mod parquet;
 mod source;
+mod table;
 #[cfg(test)]
 mod tests;
 
-pub use delimiter::Delimiter;
 pub(crate) use encode::bytes_of_base64;
 pub use encode::{EncodeOptions, KeyedEncoder, Order, encode, encode_with};
+pub use encoding::Encoding;
 pub use error::{Fault, InputError, MissingFields};
 pub use format::Format;
 pub(crate) use keys::cell_bits;
@@ -39,6 +39,8 @@ pub use observe::observe;
 pub(crate) use observe::{joined, observe_each};
 pub(crate) use source::BYTE_ORDER_MARK;
 pub use source::Source;
+pub use table::{Delimiter, TextOptions};
+pub(crate) use table::{Expected, Remarks};
 
 /// Receives the number of bytes that were read from a file since the last call. Compressed files count in their compressed size.
 pub type BytesRead<'a> = dyn Fn(u64) + Sync + 'a;

@@ -5,17 +5,17 @@ use hollowcast::schema::limits::NODES;
 
 use super::BytesRead;
 use super::chunks::{Chunk, process};
-use super::csv_rows::{CellKind, Header, utf8};
 use super::error::{Fault, InputError};
 use super::format::Format;
 use super::json_lines::{JsonParser, MAX_LINE, Number, Value};
 use super::source::Source;
+use super::table::{Remarks, survey};
 
 /// Returns the shape of the records in these files.
 ///
 /// A `Place` in the shape has the index of its file in `sources`. The shape contains all columns of a CSV file, in order, also columns without values.
 pub fn observe(sources: &[Source], bytes_read: &BytesRead<'_>) -> Result<ObjectShape, InputError> {
-    Ok(joined(observe_each(sources, bytes_read)?))
+    Ok(joined(observe_each(sources, bytes_read, &mut Remarks::default())?))
 }
 
 /// Returns the shape of the records of all `files`.
@@ -32,13 +32,14 @@ pub(crate) fn joined(files: Vec<ObjectShape>) -> ObjectShape {
 pub(crate) fn observe_each(
     sources: &[Source],
     bytes_read: &BytesRead<'_>,
+    remarks: &mut Remarks,
 ) -> Result<Vec<ObjectShape>, InputError> {
     let shape_of = |(source, file): (&Source, u32)| {
         let mut records = ObjectShape::default();
         match source.format() {
             Format::JsonLines | Format::Json => observe_lines(source, file, bytes_read, &mut records)?,
             Format::Parquet => observe_lines(&source.for_types()?, file, bytes_read, &mut records)?,
-            Format::Csv | Format::Tsv => observe_rows(source, file, bytes_read, &mut records)?,
+            Format::Csv | Format::Tsv => records = survey(source, file, bytes_read, remarks)?,
         }
         Ok(records)
     };
@@ -141,50 +142,4 @@ fn observe_number(shape: &mut Shape, number: Number<'_>, place: Place) {
         None if number.whole().is_some() => shape.observe_whole_float(place),
         None => shape.observe_float(place),
     }
-}
-
-fn observe_rows(
-    source: &Source,
-    file: u32,
-    bytes_read: &BytesRead<'_>,
-    records: &mut ObjectShape,
-) -> Result<(), InputError> {
-    let header = Header::read(source)?;
-    let mut cursor = 0;
-    for column in &header.columns {
-        records.member(&mut cursor, column, Place { file, line: header.line });
-    }
-    let work = |(): &mut (), chunk: &Chunk| {
-        let mut shape = ObjectShape::default();
-        header.for_each_row(source, chunk, |line, row| {
-            let place = Place { file, line };
-            shape.observe(place);
-            let mut cursor = 0;
-            for (column, cell) in header.columns.iter().zip(source.cells(row)) {
-                if let Some(shape) = shape.member(&mut cursor, column, place) {
-                    observe_cell(shape, cell, place).map_err(|fault| fault.within(column))?;
-                }
-            }
-            Ok(())
-        })?;
-        Ok(shape)
-    };
-    let merge = |shape| {
-        records.merge(shape);
-        Ok(())
-    };
-    process(source, bytes_read, || (), work, merge)
-}
-
-fn observe_cell(shape: &mut Shape, cell: &[u8], place: Place) -> Result<(), Fault> {
-    shape.cells = true;
-    let cell = utf8(cell)?;
-    match CellKind::of(cell) {
-        CellKind::Null => shape.observe_null(place),
-        CellKind::Bool => shape.observe_bool(place),
-        CellKind::Integer { negative, magnitude } => shape.observe_integer(negative, magnitude, place),
-        CellKind::Float => shape.observe_float(place),
-        CellKind::Text => shape.observe_text(cell, place),
-    }
-    Ok(())
 }

@@ -1,14 +1,16 @@
 //! Opens files, compressed files and streams.
 
 use std::fs::File;
-use std::io::{self, BufReader, Read, Seek, SeekFrom, Write};
+use std::io::{self, BufReader, Cursor, Read, Seek, SeekFrom, Write};
 use std::path::Path;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::SystemTime;
 
 use super::error::InputError;
-use super::{BytesRead, Delimiter, Fault, Format};
+use super::format::is_workbook;
+use super::table::{Sheet, TableSettings};
+use super::{BytesRead, Delimiter, Encoding, Expected, Fault, Format, TextOptions};
 
 /// Size of a read buffer.
 const READ_BYTES: usize = 256 << 10;
@@ -17,7 +19,7 @@ const READ_BYTES: usize = 256 << 10;
 const CHUNK_BYTES: usize = 1 << 20;
 
 /// Number of bytes that are read to detect a format.
-const DETECTION_BYTES: u64 = 64 << 10;
+pub(super) const DETECTION_BYTES: u64 = 64 << 10;
 
 /// The compression of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,10 +36,11 @@ pub struct Source {
     file: File,
     compression: Compression,
     format: Format,
-    /// The delimiter of CSV, or two that fit equally well.
-    delimiter: Result<Delimiter, [Delimiter; 2]>,
-    /// The cells of CSV that count as empty.
-    nulls: Vec<String>,
+    /// The encoding that the first bytes show.
+    encoding: Option<Encoding>,
+    table: TableSettings,
+    /// For a workbook, its sheet as CSV, once it was read.
+    sheet: Option<OnceLock<Sheet>>,
     /// Whether only the types of the values are needed.
     #[cfg_attr(not(feature = "parquet"), allow(dead_code))]
     only_types: bool,
@@ -77,14 +80,15 @@ impl Source {
     pub fn new(name: String, file: File, format: Option<Format>) -> Result<Self, InputError> {
         let compression = compression_of(&file).map_err(|source| unreadable(&name, source))?;
         let written = written(&file).map_err(|source| unreadable(&name, source))?;
-        let (delimiter, chunk_bytes, stops) = (Ok(Delimiter::TAB), CHUNK_BYTES, Arc::default());
+        let (chunk_bytes, stops) = (CHUNK_BYTES, Arc::default());
         Self {
             name,
             file,
             compression,
             format: Format::Csv,
-            delimiter,
-            nulls: Vec::new(),
+            encoding: None,
+            table: TableSettings::default(),
+            sheet: None,
             only_types: false,
             chunk_bytes,
             written,
@@ -93,52 +97,86 @@ impl Source {
         .recognise(format)
     }
 
-    /// Sets the format and the delimiter by the first bytes.
+    /// Sets the format and the encoding by the first bytes.
     fn recognise(mut self, given: Option<Format>) -> Result<Self, InputError> {
-        let mut beginning = Vec::new();
-        // The first pass meets the same error, and knows its line.
-        let _ = self.read(&|_| {})?.take(DETECTION_BYTES).read_to_end(&mut beginning);
-        let beginning = beginning.strip_prefix(BYTE_ORDER_MARK).unwrap_or(&beginning);
-        let format = Format::recognise(&self.name, beginning, given)
-            .map_err(|(found, advice)| InputError::Foreign { file: self.name.clone(), found, advice })?;
-        if format == Format::Csv {
-            self.delimiter = Delimiter::recognise(beginning);
+        let first_bytes = |reader: Box<dyn Read + Send>| {
+            let mut beginning = Vec::new();
+            // The first pass meets the same error, and knows its line.
+            let _ = reader.take(DETECTION_BYTES).read_to_end(&mut beginning);
+            beginning
+        };
+        let mut beginning = first_bytes(self.read(&|_| {})?);
+        self.encoding = Encoding::recognise(&beginning);
+        if self.encoding.is_some() {
+            beginning = first_bytes(self.read_text(&|_| {})?);
         }
-        // Parquet is not read from front to back.
-        if format == Format::Parquet && self.compression != Compression::None {
+        let is_workbook = is_workbook(&self.name, &beginning) && matches!(given, None | Some(Format::Csv));
+        let format =
+            if is_workbook { Ok(Format::Csv) } else { Format::recognise(&self.name, &beginning, given) };
+        let format = format.map_err(|(found, advice)| InputError::Foreign {
+            file: self.name.clone(),
+            found,
+            advice,
+        })?;
+        // Parquet and workbooks are not read from front to back.
+        if (format == Format::Parquet || is_workbook) && self.compression != Compression::None {
             let file = spool(&self.name, &mut self.read(&|_| {})?, |error| self.read_error(0, error))?;
             return Self::new(self.name, file, Some(format));
         }
-        Ok(Self { format, ..self })
+        Ok(Self { format, sheet: is_workbook.then(OnceLock::new), ..self })
     }
 
     /// Returns this source for a pass that needs only the types of the values.
     pub(super) fn for_types(&self) -> Result<Self, InputError> {
         let file = self.file.try_clone().map_err(|source| unreadable(&self.name, source))?;
-        let (name, nulls, stops) = (self.name.clone(), self.nulls.clone(), Arc::clone(&self.stops));
-        Ok(Self { name, file, nulls, only_types: true, stops, ..*self })
+        let (name, table, stops) = (self.name.clone(), self.table.clone(), Arc::clone(&self.stops));
+        Ok(Self { name, file, table, sheet: None, only_types: true, stops, ..*self })
     }
 
     /// Sets the delimiter of CSV. `None` keeps the recognised one.
     #[must_use]
-    pub fn delimited_by(self, delimiter: Option<Delimiter>) -> Self {
-        Self { delimiter: delimiter.map_or(self.delimiter, Ok), ..self }
+    pub fn delimited_by(mut self, delimiter: Option<Delimiter>) -> Self {
+        self.table.delimiter = delimiter.or(self.table.delimiter);
+        self
     }
 
-    /// Sets the cells of CSV that count as empty, such as `NA`.
+    /// Sets the cells of a table that count as empty: `NA` in all columns, or `people=NA` in one.
     #[must_use]
-    pub fn with_nulls(self, nulls: &[String]) -> Self {
-        Self { nulls: nulls.to_vec(), ..self }
+    pub fn with_nulls(mut self, nulls: &[String]) -> Self {
+        self.table.nulls = nulls.to_vec();
+        self
     }
 
-    /// Returns the cells of a row of CSV. Those that stand for null are empty.
-    pub(super) fn cells<'r>(&self, row: &'r csv::ByteRecord) -> impl Iterator<Item = &'r [u8]> + Clone {
-        row.iter().map(|cell| if self.nulls.iter().any(|null| null.as_bytes() == cell) { &[] } else { cell })
+    /// Sets how a text file or a workbook is read. Options that do not concern the format have no effect.
+    #[must_use]
+    pub fn with_options(mut self, options: &TextOptions) -> Self {
+        self.table.options = options.clone();
+        self.sheet = self.sheet.map(|_| OnceLock::new());
+        self
     }
 
-    /// Returns the delimiter of CSV. Fails if it is ambiguous.
-    pub(super) fn delimiter(&self) -> Result<Delimiter, InputError> {
-        self.delimiter.map_err(|candidates| InputError::Ambiguous { file: self.name.clone(), candidates })
+    /// Tells the first pass over a table which columns it should have.
+    pub(crate) fn expect(&mut self, expected: Arc<Expected>) {
+        self.table.expected = expected;
+    }
+
+    /// Makes the rows of CSV keys.
+    pub(super) fn of_keys(mut self) -> Self {
+        self.table.is_keys = true;
+        self
+    }
+
+    pub(super) fn table(&self) -> &TableSettings {
+        &self.table
+    }
+
+    pub(super) fn is_workbook(&self) -> bool {
+        self.sheet.is_some()
+    }
+
+    /// Returns the encoding that the file shows, or else the given one.
+    pub(super) fn encoding(&self) -> Option<Encoding> {
+        self.encoding.or(self.table.options.encoding)
     }
 
     /// Returns the name for messages.
@@ -147,7 +185,7 @@ impl Source {
         &self.name
     }
 
-    /// Returns the format.
+    /// Returns the format. That of a workbook is [`Format::Csv`].
     #[must_use]
     pub fn format(&self) -> Format {
         self.format
@@ -209,6 +247,41 @@ impl Source {
         Ok(Box::new(Counted { file, meter: Meter { bytes_read: &|_| {}, stops: Arc::clone(&self.stops) } }))
     }
 
+    /// Reads the content as UTF-8 without a byte order mark, and a workbook as CSV. There can be only one reader at a time.
+    pub(super) fn read_text<'a>(
+        &self,
+        bytes_read: &'a BytesRead<'a>,
+    ) -> Result<Box<dyn Read + Send + 'a>, InputError> {
+        if let Some(sheet) = self.sheet()? {
+            let file = sheet.text.try_clone().and_then(|mut file| file.rewind().map(|()| file));
+            let file = file.map_err(|source| unreadable(&self.name, source))?;
+            bytes_read(self.size()?);
+            let meter = Meter { bytes_read: &|_| {}, stops: Arc::clone(&self.stops) };
+            return Ok(Box::new(Counted { file, meter }));
+        }
+        let (mut reader, mut beginning) = (self.read(bytes_read)?, Vec::new());
+        if let Some(encoding) = self.encoding().filter(|_| self.format != Format::Parquet) {
+            reader = encoding.decode(reader);
+        }
+        let read = (&mut reader).take(BYTE_ORDER_MARK.len() as u64).read_to_end(&mut beginning);
+        read.map_err(|error| self.read_error(0, error))?;
+        if beginning == BYTE_ORDER_MARK {
+            beginning.clear();
+        }
+        Ok(Box::new(Cursor::new(beginning).chain(reader)))
+    }
+
+    /// Returns the sheet of a workbook, which the first call converts.
+    pub(super) fn sheet(&self) -> Result<Option<&Sheet>, InputError> {
+        let Some(sheet) = &self.sheet else { return Ok(None) };
+        if sheet.get().is_none() {
+            let file = self.file.try_clone().map_err(|source| unreadable(&self.name, source))?;
+            let meter = Meter { bytes_read: &|_| {}, stops: Arc::clone(&self.stops) };
+            let _ = sheet.set(Sheet::of(self, file, &meter)?);
+        }
+        Ok(sheet.get())
+    }
+
     /// Returns the error of a read that failed after `line` lines.
     pub(super) fn read_error(&self, line: u64, source: io::Error) -> InputError {
         let compression = match self.compression {
@@ -245,11 +318,7 @@ fn spool(
     stream: &mut dyn Read,
     read_error: impl Fn(io::Error) -> InputError,
 ) -> Result<File, InputError> {
-    let spooled = |source| InputError::Spool {
-        file: name.to_owned(),
-        directory: std::env::temp_dir().display().to_string(),
-        source,
-    };
+    let spooled = |source| spool_error(name, source);
     let mut file = tempfile::tempfile().map_err(spooled)?;
     let mut buffer = Vec::with_capacity(READ_BYTES);
     while stream.take(READ_BYTES as u64).read_to_end(&mut buffer).map_err(&read_error)? > 0 {
@@ -257,6 +326,10 @@ fn spool(
         buffer.clear();
     }
     Ok(file)
+}
+
+pub(super) fn spool_error(name: &str, source: io::Error) -> InputError {
+    InputError::Spool { file: name.to_owned(), directory: std::env::temp_dir().display().to_string(), source }
 }
 
 fn unreadable(name: &str, source: io::Error) -> InputError {

@@ -46,7 +46,11 @@ impl ColumnType {
 
     /// Whether these records of the type `type_name` have the column.
     pub(super) fn is_in(&self, type_name: &str, records: &ObjectShape) -> bool {
-        self.type_name.as_ref().is_none_or(|only| only == type_name) && has_member(records, &self.column)
+        self.is_for(type_name) && has_member(records, &self.column)
+    }
+
+    pub(super) fn is_for(&self, type_name: &str) -> bool {
+        self.type_name.as_ref().is_none_or(|only| only == type_name)
     }
 }
 

@@ -21,6 +21,7 @@ mod publisher;
 mod records;
 mod removal;
 mod rollback;
+mod row_count;
 mod rules;
 mod schema;
 mod summary;
@@ -89,7 +90,7 @@ pub struct InputOptions {
     pub columns: Vec<ColumnType>,
     /// Types that the input itself declares for its columns. They apply only to new fields, and `columns` prevail.
     pub declared_columns: Vec<ColumnType>,
-    /// Cells of CSV that stand for null, besides the empty one.
+    /// Cells of a table that stand for null, besides the empty one: `NA` in all columns, or `people=NA` in one.
     pub nulls: Vec<String>,
     /// The schema of the files, instead of an inferred one.
     pub schema: Option<Schema>,
@@ -152,14 +153,21 @@ impl Input {
             let in_schema = options.schema.iter().flat_map(Schema::types).map(|given| &given.name);
             refuse_new_types(stored, in_files.chain(in_schema))?;
         }
+        types.iter_mut().for_each(|input| input.expect(options, known.as_ref(), stored));
         let search = SchemaSearch { types: &types, options, stored, newest, progress, notice };
-        let FoundSchema { schema, widened } = search.find(known)?;
+        let FoundSchema { schema, widened } = search.find(known).map_err(on_one_line)?;
         refuse_references(&schema, &options.drop_types)?;
         types.iter_mut().try_for_each(|input| input.read_deletes(&schema))?;
         let mut options = options.clone();
         options.drop_types.extend(widened);
         Ok(Records { types, schema, options })
     }
+}
+
+/// Escapes the names from files in an error.
+fn on_one_line(error: hollowcast::Error) -> hollowcast::Error {
+    let message = error.message().on_one_line();
+    error.with_message(message)
 }
 
 /// Begins a stage that reads all files. The returned function reports the bytes that were read.

@@ -7,6 +7,7 @@ use hollowcast::producer::{ProducerBuilder, Standby, TakeoverPolicy};
 use hollowcast::progress::Progress;
 use hollowcast::{Error, Result, State};
 
+use super::row_count::Notice;
 use super::summary::describes_schema;
 use super::{Checks, Content, Draft, Input, InputOptions, Records, Rules, refuse_fed};
 
@@ -37,7 +38,7 @@ pub struct Publisher {
     rules: Rules,
     takeover: TakeoverPolicy,
     progress: Arc<dyn Progress>,
-    notice: Box<dyn Fn(&str) + Send + Sync>,
+    notice: Arc<dyn Fn(&str) + Send + Sync>,
     tells_schema: bool,
     wording: Wording,
     fed_advice: &'static str,
@@ -53,7 +54,7 @@ impl Publisher {
             rules: Rules::default(),
             takeover: TakeoverPolicy::default(),
             progress: Arc::new(()),
-            notice: Box::new(|_| ()),
+            notice: Arc::new(|_| ()),
             tells_schema: true,
             wording: command_line,
             fed_advice: "change the records there",
@@ -87,7 +88,7 @@ impl Publisher {
     /// Passes messages for the user to `notice`, such as inferred types and new columns. Default: they are dropped.
     #[must_use]
     pub fn notices(self, notice: impl Fn(&str) + Send + Sync + 'static) -> Self {
-        Self { notice: Box::new(notice), ..self }
+        Self { notice: Arc::new(notice), ..self }
     }
 
     /// Passes the same messages as [`Publisher::notices`] to `warn`, except for the description of an inferred schema, which is no cause for concern.
@@ -171,7 +172,8 @@ impl Publisher {
                 (self.notice)(&notice.worded(self.wording).to_string());
             }
         };
-        let records = input.prepare_after(&self.options, (stored, newest), &*self.progress, &tell)?;
+        let mut records = input.prepare_after(&self.options, (stored, newest), &*self.progress, &tell)?;
+        records.types.iter_mut().for_each(|input| input.notice = Notice(Arc::clone(&self.notice)));
         self.rules.refuse_misfits(records.schema())?;
         for absent in newest.iter().flat_map(|newest| records.absent_keys(newest)) {
             tell(

@@ -50,7 +50,10 @@ impl Records {
         let options = self.cycle_options(options)?;
         match self.options.content {
             Content::Complete => {
-                producer.cycle_with(options, |writer| self.state_all(writer, progress)).await
+                let outcome = producer.cycle_with(options, |writer| self.state_all(writer, progress)).await;
+                let outcome = outcome.map_err(|error| self.name_empty_files(error))?;
+                self.report_equal_rows(producer.state());
+                Ok(outcome)
             }
             _ => producer.incremental_with(options, |writer| self.state_changes(writer, progress)).await,
         }
@@ -69,7 +72,12 @@ impl Records {
         standby.set_schema(self.schema.clone());
         let options = self.cycle_options(options)?;
         match self.options.content {
-            Content::Complete => standby.dry_run(options, |writer| self.state_all(writer, progress)).await,
+            Content::Complete => {
+                let run = standby.dry_run(options, |writer| self.state_all(writer, progress)).await;
+                let run = run.map_err(|error| self.name_empty_files(error))?;
+                self.report_equal_rows(&run.after);
+                Ok(run)
+            }
             _ => standby.dry_run_incremental(options, |writer| self.state_changes(writer, progress)).await,
         }
     }

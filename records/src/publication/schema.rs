@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use hollowcast::advice::{Advice, Message, Term};
 use hollowcast::progress::Progress;
 use hollowcast::schema::infer::{
-    Inference, InferenceOptions, Member, ObjectShape, Observed, conform_with_advice, infer_with_labels,
+    Inference, InferenceOptions, ObjectShape, Observed, conform_with_advice, infer_with_labels,
 };
-use hollowcast::schema::{DeclaredType, Field, Schema, Type};
+use hollowcast::schema::{DeclaredType, Schema};
 use hollowcast::{Error, ErrorKind, Result, State};
 
 use super::error::Mismatch;
@@ -16,7 +16,7 @@ use super::labels::label_notes;
 use super::summary::{INFERRED, summary};
 use super::types::TypeInput;
 use super::{ColumnType, Content, InputOptions, OptionsError, reading};
-use crate::ingest::{Format, InputError, joined, observe_each};
+use crate::ingest::{Format, InputError, Remarks, joined, observe_each};
 
 /// Finds the schema for input files.
 pub(super) struct SchemaSearch<'s> {
@@ -42,13 +42,13 @@ impl SchemaSearch<'_> {
     ///
     /// If the files do not match the schema and a break is accepted, a new schema is inferred.
     pub(super) fn find(&self, known: Option<Schema>) -> Result<FoundSchema> {
-        let shapes = self.observe()?;
+        let mut remarks = Remarks::default();
+        let shapes = self.observe(&mut remarks)?;
         let may_break = self.options.accept_break && self.options.schema.is_none();
-        match self.extend(known, &shapes) {
+        match self.extend(known, &shapes).map_err(|error| remarks.explain(error)) {
             Err(error) if may_break && is_mismatch(&error) => {
-                self.tell(
-                    error.message() + "\naccepting a break: inferring a new schema from the files alone",
-                );
+                self.tell(error.message());
+                self.tell("accepting a break: inferring a new schema from the files alone");
                 self.extend(None, &shapes)
             }
             schema => schema,
@@ -56,11 +56,14 @@ impl SchemaSearch<'_> {
     }
 
     /// Reads the files of each type. Refuses the type of a column that none of them has.
-    fn observe(&self) -> Result<Vec<(&TypeInput, ObjectShape)>> {
+    fn observe(&self, remarks: &mut Remarks) -> Result<Vec<(&TypeInput, ObjectShape)>> {
         let bytes_read = reading("inspecting the files", self.types, self.progress)?;
         let inputs = self.types.iter().filter(|input| !input.sources.is_empty());
         let shapes = inputs.map(|input| {
-            let files = observe_each(&input.sources, &bytes_read)?;
+            let files = observe_each(&input.sources, &bytes_read, remarks);
+            remarks.take_notes().into_iter().for_each(|note| self.tell(note));
+            let files = files?;
+            input.rows.get_or_init(|| files.iter().map(|file| file.side.count).sum());
             self.refuse_narrow_file(input, &files)?;
             Ok((input, joined(files)))
         });
@@ -110,13 +113,7 @@ impl SchemaSearch<'_> {
                 return Err(InputError::NoRecords { files: input.file_names().join(", ") }.into());
             } else if is_new || !records.members().is_empty() {
                 let inference = self.infer(input, records, schema.as_ref())?;
-                self.report(&input.name, &inference);
-                let is_new_field = |column: &&Member| is_new || inference.new_columns.contains(&column.name);
-                records
-                    .members()
-                    .iter()
-                    .filter(is_new_field)
-                    .for_each(|column| self.report_stray_text(input, column));
+                self.report(&input.name, records, &inference);
                 new_types.extend(is_new.then_some(&input.name));
                 widened.extend(inference.widened_columns.first().map(|_| input.name.clone()));
                 schema = Some(inference.schema);
@@ -154,7 +151,7 @@ impl SchemaSearch<'_> {
         let columns = last.values().map(|given| (given.column.clone(), given.value_type.clone()));
         let mut columns: Vec<_> = columns.collect();
         if schema.is_none_or(|known| known.find_type(&input.name).is_none()) {
-            let mut texts = self.stored_texts(&input.name, records);
+            let mut texts = self.stored_texts(input, records);
             texts.retain(|text| columns.iter().all(|(given, _)| given != text));
             columns.extend(texts.into_iter().map(|column| (column, DeclaredType::Text)));
         }
@@ -170,24 +167,17 @@ impl SchemaSearch<'_> {
     }
 
     /// Returns the CSV columns that the dataset has as text. They stay text if their type is replaced, so that `1.10` does not become `1.1`.
-    fn stored_texts(&self, type_name: &str, records: &ObjectShape) -> Vec<String> {
-        let stored = self.stored.and_then(|stored| {
-            Some(stored.structure(stored.record_type(stored.find_type(type_name)?).structure))
-        });
-        let texts = stored
-            .iter()
-            .flat_map(|stored| &stored.fields)
-            .filter(|field| field.value_type() == Some(&Type::Text));
+    fn stored_texts(&self, input: &TypeInput, records: &ObjectShape) -> Vec<String> {
         let has_cells =
             |name: &&str| records.members().iter().any(|column| column.name == *name && column.shape.cells);
-        texts.map(Field::shown_name).filter(has_cells).map(str::to_owned).collect()
+        input.stored_texts(self.stored).filter(has_cells).map(str::to_owned).collect()
     }
 
     fn tell(&self, notice: impl Into<Message>) {
-        (self.notice)(notice.into());
+        (self.notice)(notice.into().on_one_line());
     }
 
-    fn report(&self, name: &str, inference: &Inference) {
+    fn report(&self, name: &str, records: &ObjectShape, inference: &Inference) {
         for column in &inference.new_columns {
             self.tell(format!("new column {column} of {name} becomes a field"));
         }
@@ -200,20 +190,12 @@ impl SchemaSearch<'_> {
             ));
         }
         for column in &inference.waiting_columns {
-            self.tell(format!("column {column} of {name} has no values yet, so it has no field"));
-        }
-    }
-
-    /// Warns of a CSV column that becomes text although most of its cells are numbers.
-    fn report_stray_text(&self, input: &TypeInput, Member { name, shape, .. }: &Member) {
-        let is_given = self.options.columns.iter().any(|given| given.column == *name);
-        if shape.cells
-            && !is_given
-            && (1..shape.integer.count + shape.float.count).contains(&shape.text.count)
-        {
-            let (file, line) = (input.sources[shape.text.first.file as usize].name(), shape.text.first.line);
-            let facts = format!("column {name} has mostly numbers, but is Text because of {file}:{line}");
-            self.tell(Message::new(facts) + "; if that cell stands for no value, " + Advice::Null);
+            let facts =
+                Message::new(format!("column {column} of {name} has no values yet, so it has no field"));
+            match records.members().iter().any(|known| known.name == *column && known.shape.cells) {
+                true => self.tell(facts + "; " + Advice::ColumnAsText(column.clone()) + " to give it one"),
+                false => self.tell(facts),
+            }
         }
     }
 

@@ -1,13 +1,16 @@
 //! The input files, grouped by type.
 
 use std::path::PathBuf;
+use std::sync::{Arc, OnceLock};
 
 use hollowcast::Result;
 use hollowcast::advice::{Advice, Message, Term};
-use hollowcast::schema::{Schema, TypeIndex};
+use hollowcast::schema::infer::ColumnLabel;
+use hollowcast::schema::{Field, Schema, Type, TypeIndex};
 
+use super::row_count::Notice;
 use super::{Input, InputOptions, OptionsError};
-use crate::ingest::{InputError, KeyParser, Source, read_keys};
+use crate::ingest::{Expected, InputError, KeyParser, Source, read_keys};
 
 /// The input files of a type.
 #[derive(Debug, Default)]
@@ -21,6 +24,10 @@ pub(super) struct TypeInput {
     delete_files: Vec<PathBuf>,
     /// The bytes of the keys to remove.
     pub(super) deletes: Vec<Vec<u8>>,
+    /// The number of records in the files, once they were inspected.
+    pub(super) rows: OnceLock<u64>,
+    /// Receives the notes that only the new version shows.
+    pub(super) notice: Notice,
 }
 
 impl TypeInput {
@@ -48,6 +55,37 @@ impl TypeInput {
         }
         distribute_keys(options, &mut types)?;
         Ok(types)
+    }
+
+    /// Tells the tables which columns the schema and the options expect. `known` lacks the types of `stored` that are replaced.
+    pub(super) fn expect(&mut self, options: &InputOptions, known: Option<&Schema>, stored: Option<&Schema>) {
+        let known = known.and_then(|known| Some(Expected::of(known, known.find_type(&self.name)?)));
+        let is_new = known.is_none();
+        let mut expected = known.unwrap_or_default();
+        if is_new || !self.key.is_empty() {
+            expected.key = self.key_or_known(stored.filter(|_| !options.no_key));
+        }
+        // A type that is replaced loses the spaces around its names.
+        for text in self.stored_texts(stored).filter(|name| is_new && name.trim() == *name) {
+            expected.give(text, &<Type>::Text, None);
+        }
+        for given in options.columns.iter().filter(|given| given.is_for(&self.name)) {
+            expected.give(&given.column, &given.value_type, given.label.as_ref().map(ColumnLabel::logical));
+        }
+        let expected = Arc::new(expected);
+        self.sources.iter_mut().for_each(|source| source.expect(Arc::clone(&expected)));
+    }
+
+    /// Returns the names of the text fields that the type has in the dataset.
+    pub(super) fn stored_texts<'s>(
+        &self,
+        stored: Option<&'s Schema>,
+    ) -> impl Iterator<Item = &'s str> + use<'s> {
+        let stored = stored.and_then(|stored| {
+            Some(stored.structure(stored.record_type(stored.find_type(&self.name)?).structure))
+        });
+        let fields = stored.into_iter().flat_map(|stored| &stored.fields);
+        fields.filter(|field| field.value_type() == Some(&Type::Text)).map(Field::shown_name)
     }
 
     /// Finds the type in the schema.

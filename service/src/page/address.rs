@@ -45,6 +45,11 @@ impl Address {
     }
 }
 
+/// Whether a text can be a segment of a path. Browsers resolve `.` and `..`, also if they are encoded.
+pub(super) fn fits_path(segment: &str) -> bool {
+    !matches!(segment, "" | "." | "..")
+}
+
 impl maud::Render for Address {
     fn render_to(&self, out: &mut String) {
         self.text.as_str().render_to(out);

@@ -26,7 +26,8 @@ pub(super) struct Record<'a> {
 impl Record<'_> {
     /// Shows the record, or its last content if it was removed.
     pub(super) fn page(&self, subject: &Subject) -> Markup {
-        let address = subject.address(&[self.type_name, self.key]);
+        let address = subject.record(self.type_name, self.key);
+        let search = || subject.address(&[self.type_name]).with("q", Some(self.key));
         let last = self.removal().and_then(|(change, record)| Some((change.version.checked_sub(1)?, record)));
         let shown = self.content.map(|content| (self.version, content)).or(last);
         subject.render(Page {
@@ -45,7 +46,7 @@ impl Record<'_> {
                 }
             },
             has_search: false,
-            json: Some(address),
+            json: Some(if super::address::fits_path(self.key) { address } else { search() }),
         })
     }
 

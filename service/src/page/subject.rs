@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 
-use super::address::Address;
+use super::address::{Address, fits_path};
 use super::frame::Frame;
 use super::words::{Clock, Units, number};
 use super::{fleet, live};
@@ -48,6 +48,14 @@ impl Subject {
     /// Returns the address of a page of the dataset, for the same version.
     pub(super) fn address(&self, segments: &[&str]) -> Address {
         Address::new(&[&[self.dataset.name.as_str()], segments].concat()).with("version", self.version)
+    }
+
+    /// Returns the address of the page of a record. A key that a path cannot hold is a parameter.
+    pub(super) fn record(&self, type_name: &str, key: &str) -> Address {
+        match fits_path(key) {
+            true => self.address(&[type_name, key]),
+            false => self.address(&[type_name, "-"]).with("key", Some(key)),
+        }
     }
 
     /// Returns the address of the page that shows what `version` changed; `None` for the first version.

@@ -104,5 +104,5 @@ fn cell(value: &RawValue) -> Markup {
 
 /// Links to the page of a record.
 pub(super) fn link(subject: &Subject, type_name: &str, key: &str) -> Markup {
-    html! { a.key href=(subject.address(&[type_name, key])) { bdi { (json::start(key, 60)) } } }
+    html! { a.key href=(subject.record(type_name, key)) { bdi { (json::start(key, 60)) } } }
 }

@@ -44,6 +44,8 @@ pub(super) struct Parameters {
     pub(super) before: Option<u64>,
     /// Asks only for the header of a page that shows this, see [`super::live`].
     pub(super) live: Option<u64>,
+    /// The key of a record, instead of that in the path.
+    key: Option<String>,
     /// A key, or filters and words.
     pub(super) q: String,
     /// The fields by which records are sorted.
@@ -76,10 +78,11 @@ impl FromRequestParts<Datasets> for Visit {
     async fn from_request_parts(parts: &mut Parts, datasets: &Datasets) -> Result<Self, Failure> {
         let unreadable =
             |reason: String| Failure::plain(StatusCode::BAD_REQUEST, "Not understood", html! { (reason) });
-        let Path(names): Path<Names> =
+        let Path(mut names): Path<Names> =
             Path::from_request_parts(parts, &()).await.map_err(|error| unreadable(error.body_text()))?;
-        let Query(parameters): Query<Parameters> =
+        let Query(mut parameters): Query<Parameters> =
             Query::from_request_parts(parts, &()).await.map_err(|error| unreadable(error.body_text()))?;
+        names.key = parameters.key.take().unwrap_or(names.key);
         let Some(followed) = datasets.get(&names.dataset) else {
             return Err(Failure::plain(
                 StatusCode::NOT_FOUND,

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use hollowcast::{Dataset, Result};
-use hollowcast_records::ingest::{Delimiter, Format};
+use hollowcast_records::ingest::{Delimiter, Encoding, Format, TextOptions};
 use hollowcast_records::publication::{Checks, ColumnType, Rules, TypedKey, TypedPath};
 use hollowcast_runtime::http::MonitoringConfiguration;
 use hollowcast_runtime::producing::RetentionConfiguration;
@@ -79,6 +79,18 @@ pub struct SourceConfiguration {
     pub delimiter: Option<Delimiter>,
     /// Cells of CSV that stand for null.
     pub nulls: Vec<String>,
+    /// Whether numbers have a decimal comma.
+    pub decimal_comma: bool,
+    /// The encoding of text files; none for UTF-8 and UTF-16.
+    #[serde(deserialize_with = "optional")]
+    pub encoding: Option<Encoding>,
+    /// The number of lines above the header.
+    pub skip_lines: u64,
+    /// Whether double quotes are ordinary characters.
+    pub no_quotes: bool,
+    /// The sheet of a workbook; none for the first.
+    #[serde(deserialize_with = "optional")]
+    pub sheet: Option<String>,
     /// Whether columns may be missing.
     pub allow_missing: bool,
     /// Whether files are published when they change.
@@ -92,6 +104,18 @@ pub struct SourceConfiguration {
     /// The rules for values, whose keys are in the table `[checks]`.
     #[serde(skip)]
     pub rules: Rules,
+}
+
+impl SourceConfiguration {
+    pub(super) fn text_options(&self) -> TextOptions {
+        let mut options = TextOptions::default();
+        options.decimal_comma = self.decimal_comma;
+        options.encoding = self.encoding;
+        options.skip_lines = self.skip_lines;
+        options.no_quotes = self.no_quotes;
+        options.sheet = self.sheet.clone();
+        options
+    }
 }
 
 impl Configuration for ProducerConfiguration {

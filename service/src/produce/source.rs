@@ -16,6 +16,7 @@ use super::files::FileSource;
 /// The source of the records: files or a command.
 pub(super) struct Source {
     kind: Kind,
+    options: ingest::TextOptions,
     stops_reading: Arc<AtomicBool>,
 }
 
@@ -37,7 +38,7 @@ impl Source {
             Some(command) => Kind::Command(CommandSource::new(command, configuration)),
             None => Kind::Files(FileSource::new(configuration)),
         };
-        Self { kind, stops_reading: shutdown.stops_reading() }
+        Self { kind, options: configuration.text_options(), stops_reading: shutdown.stops_reading() }
     }
 
     /// Makes the source ready again, because the dataset may have another content than at the end of the last turn.
@@ -61,7 +62,7 @@ impl Source {
         };
         let stoppable = |source: Typed<ingest::Source>| Typed {
             type_name: source.type_name,
-            value: source.value.stopped_by(Arc::clone(&self.stops_reading)),
+            value: source.value.with_options(&self.options).stopped_by(Arc::clone(&self.stops_reading)),
         };
         let sources = sources.into_iter().map(stoppable).collect();
         Ok(SourceInput { files: Input { sources, deletes: Vec::new() }, name })

@@ -18,17 +18,23 @@ pub(super) fn settings(advice: &Advice) -> String {
         }
         Advice::AllowShrink => "set checks.allow_shrink".into(),
         Advice::ChooseType => "set source.type, or write TYPE=FILE in source.files".into(),
-        Advice::ColumnAsText(column) => format!("add {:?} to source.columns", format!("{column}=Text")),
         Advice::ColumnType { column, to } => format!("add {:?} to source.columns", format!("{column}={to}")),
+        Advice::ColumnAsText(column) => format!("add {:?} to source.columns", format!("{column}=Text")),
+        Advice::DecimalComma => "set source.decimal_comma".into(),
         Advice::Delimiter => "set source.delimiter".into(),
         Advice::DropType(name) => by_hand(&format!("--drop-type {name}")),
         Advice::DropTypeOrAcceptBreak(name) => by_hand(&format!(
             "--drop-type {name} to replace this type, or with --accept-break to replace all types"
         )),
+        Advice::Encoding(name) => format!("set source.encoding = {name:?}"),
         Advice::NewType => "set source.new_type".into(),
         Advice::NoKey => "set source.no_key".into(),
+        Advice::NoQuotes => "set source.no_quotes".into(),
         Advice::Null => "add it to source.nulls".into(),
+        Advice::NullWord(word) => format!("add {word:?} to source.nulls"),
         Advice::Schema => by_hand("--schema"),
+        Advice::Sheet => "set source.sheet".into(),
+        Advice::SkipLines(lines) => format!("set source.skip_lines = {lines}"),
         Advice::WaitOrTakeOver => "wait for it or stop it, and this service takes over".into(),
         Advice::Widen { column, to } => {
             let entry = format!("{column}={to}");

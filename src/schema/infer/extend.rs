@@ -7,7 +7,7 @@ use super::column::{Column, is_number_or_bool, is_scalar};
 use super::label::{LabelChange, labelled_misfit};
 use super::names::field_name;
 use super::rejection::Rejection;
-use super::shape::{Member, ObjectShape, Shape};
+use super::shape::{Member, ObjectShape, Shape, Side};
 use super::widen::{FieldPlace, Widening, wider_type};
 use crate::advice::{Advice, Message, Term};
 use crate::schema::{
@@ -255,7 +255,7 @@ impl<'a> Comparison<'a> {
         let known = self.new_members.iter().position(|known| known.structure == definition.name);
         let index = known.unwrap_or_else(|| {
             let path = self.column.path[..self.column.path.len() - 1].to_vec();
-            let members = ObjectShape::default();
+            let members = ObjectShape::of_table(Side::default(), Vec::new());
             self.new_members.push(NewMembers { structure: definition.name.clone(), path, members });
             self.new_members.len() - 1
         });

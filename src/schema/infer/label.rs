@@ -176,6 +176,12 @@ impl Column<'_> {
 }
 
 impl ColumnLabel {
+    /// Returns the label, with default arguments for those that the user has left out.
+    #[must_use]
+    pub fn logical(&self) -> &Logical {
+        &self.label
+    }
+
     /// Returns the type of a new field with this label; `None` for a map.
     #[must_use]
     pub fn stored_type(&self) -> Option<DeclaredType> {

@@ -109,6 +109,8 @@ pub struct ObjectShape {
     pub(super) overflow: Option<(Place, String)>,
     /// For a map, the values of all members.
     pub(super) values: Option<Box<Shape>>,
+    /// Whether the members are the columns of a table, which may be more than [`MAX_MEMBERS`].
+    is_table: bool,
 }
 
 /// A member of the objects of a column.
@@ -274,6 +276,12 @@ impl Shape {
 }
 
 impl ObjectShape {
+    /// Returns the shape of the `rows` of a table. Its columns must have distinct names, and may be more than [`MAX_MEMBERS`].
+    #[must_use]
+    pub fn of_table(rows: Side, columns: Vec<Member>) -> Self {
+        Self { side: rows, members: columns, is_table: true, ..Self::default() }
+    }
+
     /// Records an object, for example a record.
     #[inline]
     pub fn observe(&mut self, place: Place) {
@@ -309,6 +317,7 @@ impl ObjectShape {
     /// Adds the objects of a later part of the files.
     pub fn merge(&mut self, later: Self) {
         self.side.merge(later.side);
+        self.is_table |= later.is_table;
         let mut cursor = 0;
         for member in later.members {
             let place = member.shape.first();
@@ -330,7 +339,7 @@ impl ObjectShape {
 
     #[cold]
     fn add(&mut self, name: &str, place: Place) -> Option<usize> {
-        if self.members.len() == MAX_MEMBERS {
+        if self.members.len() >= MAX_MEMBERS && !self.is_table {
             self.overflow.get_or_insert_with(|| (place, name.to_owned()));
             return None;
         }

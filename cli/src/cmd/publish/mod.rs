@@ -10,7 +10,7 @@ use clap::builder::{OsStringValueParser, TypedValueParser};
 use clap::{ArgGroup, Args};
 use hollowcast::producer::CycleOptions;
 use hollowcast::{Dataset, Schema};
-use hollowcast_records::ingest::{Delimiter, Format, Source};
+use hollowcast_records::ingest::{Delimiter, Format, Source, TextOptions};
 use hollowcast_records::publication::{ColumnType, Content, Draft, Input, InputOptions, TypedKey, TypedPath};
 
 use crate::arguments::{Common, DatasetUrl};
@@ -22,7 +22,7 @@ pub(super) use version::{VersionArgs, name_and_value, producer, with_holder};
 /// Publish files as the next version
 ///
 /// The files of a type contain all of its records; records that are missing from them are removed. Types without a file do not change. Supported formats
-/// are CSV, TSV, JSON lines, JSON arrays and Parquet, optionally compressed (`.gz`, `.zst`). `-` reads standard input.
+/// are CSV, TSV, Excel workbooks (`.xlsx`), JSON lines, JSON arrays and Parquet, optionally compressed (`.gz`, `.zst`). `-` reads standard input.
 ///
 /// The schema comes from --schema or is inferred from the first files. Later versions keep it, and a new column becomes a new field. With --schema, columns
 /// and members must match the `$name` of a field, or its name if it has no `$name`.
@@ -48,6 +48,8 @@ pub(super) use version::{VersionArgs, name_and_value, producer, with_holder};
   hollowcast publish ./data/airports airports.csv --plan canary:10m,10%:20m,100%
   hollowcast publish ./data/items items.csv --type Item --key id --column price=Float64
   hollowcast publish ./data/items items.csv --widen
+  hollowcast publish ./data/items export.csv --decimal-comma --encoding windows-1252 --skip-lines 2
+  hollowcast publish ./data/items items.xlsx --sheet Prices --null stock=NA
   hollowcast publish ./data/airports cities.csv --type City --key name --new-type
   hollowcast publish ./data/airports --drop-type City
   hollowcast publish ./data/airports --merge elevations.csv
@@ -126,9 +128,11 @@ pub struct Publish {
     /// Character between the cells of CSV, or `tab` [default: a comma, semicolon, tab or | is detected]
     #[arg(long, value_name = "CHARACTER")]
     delimiter: Option<Delimiter>,
-    /// A cell of CSV that stands for null in all columns, such as NA or '\N'; can be repeated
-    #[arg(long, value_name = "CELL")]
+    /// A cell of a table that stands for null, such as NA or '\N', or people=NA for one column; can be repeated
+    #[arg(long, value_name = "[COLUMN=]CELL")]
     null: Vec<String>,
+    #[command(flatten)]
+    text: TextOptions,
     /// Allow files without all columns of the dataset; missing values become null or the default
     #[arg(long)]
     allow_missing: bool,
@@ -189,7 +193,8 @@ impl Publish {
     fn input(&self) -> hollowcast::Result<Input> {
         let open = |file: &TypedPath| {
             file.try_map(|path| {
-                Source::open(path, self.format).map(|source| source.delimited_by(self.delimiter))
+                Source::open(path, self.format)
+                    .map(|source| source.delimited_by(self.delimiter).with_options(&self.text))
             })
         };
         let sources = self.record_files().map(open).collect::<Result<_, _>>()?;

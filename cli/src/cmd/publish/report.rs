@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use anyhow::Result;
+use hollowcast::advice::escaped;
 use hollowcast::log::LogEntry;
 use hollowcast::producer::{CycleOutcome, DryRun};
 use hollowcast::tools::Difference;
@@ -98,7 +99,7 @@ pub(super) fn report_dry_run(dry_run: &DryRun, as_json: bool) -> Result<u8> {
         }))?;
     } else {
         let summary = summary_text(&differences);
-        let findings: String = findings.iter().map(|finding| format!("  {finding}\n")).collect();
+        let findings: String = findings.iter().map(|finding| format!("  {}\n", escaped(finding))).collect();
         print(format!("{summary}dry run: version {version} would be {outcome}\n{findings}").as_bytes())?;
     }
     Ok(code)

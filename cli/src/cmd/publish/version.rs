@@ -4,6 +4,7 @@ use std::time::Instant;
 
 use anyhow::Result;
 use clap::Args;
+use hollowcast::advice::escaped;
 use hollowcast::log::{EntryKind, LogError, last_entries};
 use hollowcast::producer::{CycleOptions, Producer, ProducerBuilder};
 use hollowcast::{Dataset, Schema};
@@ -118,6 +119,6 @@ pub(in crate::cmd) async fn with_holder(error: hollowcast::Error, dataset: &Data
         return error.into();
     };
     let advice = "a service publishes its source again after a takeover, so change the records there";
-    let text = format!("{} holds the dataset\n  {error}\n  {advice}", entry.writer);
+    let text = format!("{} holds the dataset\n  {error}\n  {advice}", escaped(&entry.writer));
     anyhow::Error::from(error).context(text)
 }

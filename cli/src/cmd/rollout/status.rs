@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use clap::Args;
+use hollowcast::advice::escaped;
 use hollowcast::log::LogEntry;
 use hollowcast::rollout::{Assessment, Status, Verdict, ring_label};
 use serde_json::{Value, json};
@@ -109,7 +110,7 @@ pub(super) fn wait_text(assessment: &Assessment) -> String {
 pub(super) fn verdict_text(check: &str, verdict: &Verdict) -> String {
     match name_and_reason(verdict) {
         (name, None) => format!("check {check} says {name}"),
-        (name, Some(reason)) => format!("check {check} says {name}: {reason}"),
+        (name, Some(reason)) => format!("check {check} says {name}: {}", escaped(reason)),
     }
 }
 

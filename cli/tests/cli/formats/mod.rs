@@ -84,7 +84,7 @@ fn a_delimiter_can_be_given() {
 #[test]
 fn mistakes_with_files_are_explained() {
     let sandbox = Sandbox::new();
-    publish(&sandbox, &sample("pandas.xlsx")).fails(3, &["pandas.xlsx is an Excel workbook", "CSV UTF-8"]);
+    publish(&sandbox, &sandbox.file("a.xls", b"\xd0\xcf\x11\xe0\0")).fails(3, &["a.xls is an old", ".xlsx"]);
     sandbox.publish("a.csv", "id,name\n", &NEW).fails(3, &["a.csv: no records", "--schema"]);
     let mut swapped = crate::support::hollowcast();
     swapped.current_dir(sandbox.folder()).args(["publish", "a.csv", "./data"]);

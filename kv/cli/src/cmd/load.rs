@@ -7,7 +7,7 @@ use anyhow::{Context, Result};
 use clap::Args;
 use hollowcast_kv_client::{Client, DEFAULT_NAMESPACE, Namespace};
 use hollowcast_kv_datasets::{self as datasets, Existing, Plan};
-use hollowcast_records::ingest::{Delimiter, Format, Source};
+use hollowcast_records::ingest::{Delimiter, Format, Source, TextOptions};
 use hollowcast_runtime::output::counted;
 use hollowcast_runtime::progress::bars;
 use serde_json::json;
@@ -53,6 +53,8 @@ pub(super) struct Files {
     /// A cell of CSV that stands for null in all columns, such as NA; can be repeated
     #[arg(long, value_name = "CELL")]
     pub(super) null: Vec<String>,
+    #[command(flatten)]
+    text: TextOptions,
 }
 
 impl Load {
@@ -95,7 +97,10 @@ impl Files {
 
     pub(super) fn open(&self) -> Result<Vec<Source>> {
         let sources = self.files.iter().map(|path| {
-            Ok(Source::open(path, self.format)?.delimited_by(self.delimiter).with_nulls(&self.null))
+            Ok(Source::open(path, self.format)?
+                .delimited_by(self.delimiter)
+                .with_nulls(&self.null)
+                .with_options(&self.text))
         });
         sources.collect()
     }

@@ -9,7 +9,7 @@ use hollowcast::advice::Message;
 use hollowcast_cli::schema_file::read_schema;
 use hollowcast_kv_client::{Client, Content, Error, ErrorKind, Namespace, Topology, listed};
 use hollowcast_kv_datasets::{Mapping, typed_namespace};
-use hollowcast_records::ingest::{Delimiter, Source};
+use hollowcast_records::ingest::{Delimiter, Source, TextOptions};
 use hollowcast_records::publication::{ColumnType, Input, InputOptions, Typed, TypedKey};
 use hollowcast_runtime::output::{message, print_json, print_table};
 use hollowcast_runtime::progress::bars;
@@ -93,6 +93,8 @@ struct SchemaSource {
     /// Character between the cells of --like, or `tab` [default: a comma, semicolon, tab or | is detected]
     #[arg(long, value_name = "CHARACTER", requires = "like", conflicts_with = "schema")]
     delimiter: Option<Delimiter>,
+    #[command(flatten)]
+    text: TextOptions,
 }
 
 /// A namespace as the user sees it.
@@ -168,7 +170,8 @@ impl SchemaSource {
         let (keys, columns, nulls) = (Vec::from_iter(key), self.column, self.null);
         let options =
             InputOptions { type_name, keys, columns, nulls, allow_missing: true, ..InputOptions::default() };
-        infer(vec![Source::open(&path, None)?.delimited_by(self.delimiter)], &options, old).map(Some)
+        let source = Source::open(&path, None)?.delimited_by(self.delimiter).with_options(&self.text);
+        infer(vec![source], &options, old).map(Some)
     }
 }
 

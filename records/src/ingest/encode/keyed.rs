@@ -5,10 +5,10 @@ use std::mem::take;
 use hollowcast::schema::{FieldKind, FieldPath, Schema, Type, TypeIndex};
 use hollowcast::wire::{RecordBuilder, StructPosition, StructReader};
 
-use super::super::csv_rows::utf8;
 use super::super::error::Fault;
 use super::super::json_lines::{JsonParser, MAX_LINE, Members};
 use super::super::keys::{KeyParser, little_endian};
+use super::super::table::utf8;
 use super::EncodeOptions;
 use super::record::{RecordEncoder, Target, refused};
 

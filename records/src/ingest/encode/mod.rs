@@ -20,12 +20,12 @@ pub(super) use scalar::{cell_value, misfit, plain_bits};
 
 use super::BytesRead;
 use super::chunks::{Chunk, process};
-use super::csv_rows::{Header, utf8};
 use super::error::{Fault, InputError};
 use super::format::Format;
 use super::json_lines::JsonParser;
 use super::observe::for_each_line;
 use super::source::Source;
+use super::table::{Cell, Expected, Header};
 
 /// The order in which the sink receives records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -163,16 +163,13 @@ fn encode_rows<'t>(
     give: &(impl Fn(&mut Batch, u64, &[u64]) -> Result<(), Fault> + Sync),
     fold: impl FnMut(Batch) -> Result<(), InputError> + Send,
 ) -> Result<(), InputError> {
-    let header = Header::read(source)?;
-    let columns = target.columns(&header.columns).map_err(|fault| source.error(header.line, fault))?;
+    let header = Header::read(source, &Expected::of(target.schema(), target.index))?;
+    let names: Vec<_> = header.names().cloned().collect();
+    let columns = target.columns(&names).map_err(|fault| source.error(header.line, fault))?;
     let work = |encoder: &mut RecordEncoder<'t>, chunk: &Chunk| {
         let mut batch = Batch::default();
-        header.for_each_row(source, chunk, |line, row| {
-            let cells = source
-                .cells(row)
-                .zip(&header.columns)
-                .map(|(cell, column)| utf8(cell).map_err(|fault| fault.within(column)));
-            give(&mut batch, line, encoder.row(&columns, cells)?)
+        header.for_each_row(source, chunk, |line, cells| {
+            give(&mut batch, line, encoder.row(&columns, cells.iter().map(Cell::value))?)
         })?;
         Ok(batch)
     };

@@ -9,7 +9,7 @@ use hollowcast::schema::{
 use hollowcast::tools::json::JsonPrinter;
 use hollowcast::wire::{RecordBuilder, StructPosition};
 
-use super::super::error::Fault;
+use super::super::error::{Fault, shown};
 use super::super::json_lines::{Document, Value};
 use super::EncodeOptions;
 use super::scalar::cell_value;
@@ -18,6 +18,7 @@ use super::structure::Arms;
 /// The type of the records, with lookup tables for its schema. Shared by all threads.
 pub(in super::super) struct Target<'s> {
     schema: &'s Schema,
+    pub(super) index: TypeIndex,
     pub(super) record_type: &'s RecordType,
     pub(super) options: EncodeOptions<'s>,
     /// Prints the stored records that others are merged into.
@@ -38,17 +39,21 @@ pub(in super::super) struct Column<'s> {
     is_key: bool,
 }
 
+impl Column<'_> {
+    /// Whether an empty cell is the empty text, unless all parts of the key are empty.
+    fn is_text_key(&self) -> bool {
+        self.is_key && self.field.and_then(Field::value_type) == Some(&Type::Text)
+    }
+}
+
 impl<'s> Target<'s> {
-    pub(in super::super) fn new(
-        schema: &'s Schema,
-        record_type: TypeIndex,
-        options: EncodeOptions<'s>,
-    ) -> Self {
-        let record_type = schema.record_type(record_type);
+    pub(in super::super) fn new(schema: &'s Schema, index: TypeIndex, options: EncodeOptions<'s>) -> Self {
+        let record_type = schema.record_type(index);
         let enumerants =
             schema.enums().iter().map(|known| known.enumerants.iter().map(String::as_str).zip(0..).collect());
         Self {
             schema,
+            index,
             record_type,
             options,
             printer: OnceLock::new(),
@@ -77,10 +82,11 @@ impl<'s> Target<'s> {
     /// Finds the fields of these columns. Refuses a file without a key column.
     pub(in super::super) fn columns(&self, names: &[String]) -> Result<Vec<Column<'s>>, Fault> {
         let fields = &self.schema.structure(self.record_type.structure).fields;
+        let fields: HashMap<_, _> = fields.iter().map(|field| (field.shown_name(), field)).collect();
         let is_key = |name: &str| self.key.iter().any(|path| path == &[name]);
         let column = |name: &String| Column {
             name: name.clone(),
-            field: fields.iter().find(|field| field.shown_name() == name),
+            field: fields.get(name.as_str()).copied(),
             is_key: is_key(name),
         };
         let missing =
@@ -167,19 +173,23 @@ impl<'t> RecordEncoder<'t> {
     pub(in super::super) fn row<'c>(
         &mut self,
         columns: &[Column<'t>],
-        cells: impl Iterator<Item = Result<&'c str, Fault>>,
+        cells: impl Iterator<Item = &'c str>,
     ) -> Result<&[u64], Fault> {
         let definition = self.target.schema.structure(self.target.record_type.structure);
         let root = self.root()?;
-        let mut arms = Arms::default();
+        let (mut arms, mut empty_key_parts) = (Arms::default(), 0);
         for (column, cell) in columns.iter().zip(cells) {
             let within = |fault: Fault| fault.within(&column.name);
-            let cell = cell?;
             if cell.is_empty() {
-                self.empty_cell(column).map_err(within)?;
-                continue;
+                empty_key_parts += usize::from(column.is_key);
+                if !column.is_text_key() || empty_key_parts == self.target.key.len() {
+                    self.empty_cell(column).map_err(within)?;
+                    continue;
+                }
             }
-            let Some(field) = column.field else { return Err(within(unknown(&definition.name, cell))) };
+            let Some(field) = column.field else {
+                return Err(within(unknown(&definition.name, shown(cell))));
+            };
             if self.json_cell(root, definition, field, cell).map_err(within)? {
                 continue;
             }

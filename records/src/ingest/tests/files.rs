@@ -5,7 +5,7 @@ use std::io::Write as _;
 use hollowcast::error::{Classify, ErrorKind};
 use proptest::prelude::*;
 
-use super::super::csv_rows::RowCutter;
+use super::super::table::{Dialect, RowCutter, Rows};
 use super::*;
 
 /// Returns the number of rows, and `name:line` for the first value of each column.
@@ -46,16 +46,19 @@ fn invalid_rows_are_refused_with_their_line() {
         ),
         (
             "a,b\n1,\"x\"y\n",
-            "file:2:6: expected `,`, the end of the row, or a double quote written twice, found 'y' after a closing quote",
+            "file:2:6: expected `,`, the end of the row, or a double quote written twice, found 'y' after a closing quote: \
+             if quotes are ordinary characters in this file, pass --no-quotes",
         ),
         (
             "a,b\n1,2\n3,\"x\n\n",
-            "file:3: field (record): expected a closing quote for the one that opens here, found the end of the file",
+            "file:3: field (record): expected a closing quote for the one that opens here, found the end of the file: \
+             if quotes are ordinary characters in this file, pass --no-quotes",
         ),
-        ("a,b\r1,2\r", "file:1:5: expected a line feed, found '1' after a carriage return"),
+        ("a,b\r1,2\r\r3\r", "file:4: field (record): expected 2 cells, one for each column, found 1"),
         (
             "Teas,,\na,b,c\n",
-            "file:1: field (record): expected the names of the columns, found several empty cells: remove titles above the header, and unused columns",
+            "file:2: field (record): expected no value in column 2, because it has no name, found \"b\": \
+             name the column; if \"Teas\" in line 1 is a title, pass --skip-lines 1",
         ),
         ("a,a\n1,2\n", "file:1: field a: expected distinct column names, found this name twice"),
     ];
@@ -64,7 +67,8 @@ fn invalid_rows_are_refused_with_their_line() {
     }
     assert_eq!(
         message(observed(csv(b"a,b\n1,2\n3,x\xff\n"))),
-        "file:3: field b: expected UTF-8, found byte 0xff after \"x\": save the file as \"CSV UTF-8\", or convert it with `iconv`"
+        "file:3: field b: expected UTF-8, found byte 0xff after \"x\": \
+         name the encoding of the file; if it is from a Western Windows, pass --encoding windows-1252"
     );
     assert!(message(observed(csv(b"a\xff,b\n"))).starts_with("file:1: field (record): expected UTF-8"));
 }
@@ -246,17 +250,22 @@ proptest! {
         prop_assert_eq!(rows_in_chunks(&content, chunk), rows_in_chunks(&content, 1 << 20));
     }
 
-    /// The cutter and the `csv` crate find the same ends of rows.
+    /// The `csv` crate finds the same ends of rows, and the same cells.
     #[test]
-    fn rows_are_cut_where_they_end(content in "([ab,\n]|\"([ab,\n]|\"\"){0,3}\"[,\n]|\r\n){0,12}") {
+    fn rows_are_cut_where_they_end(content in "([ab,\r\n]|\"([ab,\r\n]|\"\"){0,3}\"[,\n]|\r\n){0,12}") {
         let rows = |content: &str| -> Vec<Vec<String>> {
             let mut reader = ::csv::ReaderBuilder::new().has_headers(false).flexible(true).from_reader(content.as_bytes());
             reader.records().map(|row| row.unwrap().iter().map(str::to_owned).collect()).collect()
         };
-        let mut cutter = RowCutter::new(crate::ingest::Delimiter::COMMA);
+        let mut cutter = RowCutter::new(Dialect::KEYS);
         let (end, fault) = cutter.scan(content.as_bytes());
         if let (Some(end), None) = (end, fault) {
             prop_assert_eq!([rows(&content[..end]), rows(&content[end..])].concat(), rows(&content));
+            let (mut own, mut found) = (Rows::new(&content.as_bytes()[..end], 1, Dialect::KEYS), Vec::new());
+            while own.advance().is_some() {
+                found.push(own.cells.iter().map(|cell| cell.value().to_owned()).collect::<Vec<_>>());
+            }
+            prop_assert_eq!(found, rows(&content[..end]));
         }
     }
 }

@@ -46,9 +46,8 @@ fn bools_have_the_spellings_of_excel_and_python() {
 
 #[test]
 fn other_formats_are_named() {
-    let cases: [(&[u8], &str); 9] = [
-        (b"\xff\xfea\0", "text in UTF-16: save it as UTF-8"),
-        (b"a\0,\0b\0", "text in UTF-16"),
+    let cases: [(&[u8], &str); 8] = [
+        (b"\xff\xfe\0\0", "text in UTF-32"),
         (b"PK\x03\x04\x14\0", "a zip archive: unpack it"),
         (b"\xfd7zXZ\0", "compressed with xz"),
         (b"SQLite format 3\0", "an SQLite database: export a table"),

@@ -164,7 +164,7 @@ fn unknown_members_are_refused_unless_they_are_empty() {
     assert_eq!(nothing, ["{\"v\":null,\"w\":null}"]);
     let cell = message(encoded(csv("v,q\na,\nb,c\n"), &schema));
     assert!(
-        cell.starts_with("file:3: field q: expected no value, because T has no such field, found c"),
+        cell.starts_with("file:3: field q: expected no value, because T has no such field, found \"c\""),
         "{cell}"
     );
 }
@@ -302,7 +302,7 @@ fn cells_are_read_as_their_fields_say() {
         row("a,,1,true,red,,")
             .contains("field f: expected a number (Float64), because only optional fields may be null")
     );
-    assert!(row("a,1,1,yes,red,,").contains("field b: expected true or false, found \"yes\""));
+    assert!(row("a,1,1,maybe,red,,").contains("field b: expected true or false, found \"maybe\""));
     assert!(row("a,1,1,true,red,,256").contains("field o: expected an integer from 0 to 255, found 256"));
 }
 

@@ -1,5 +1,6 @@
 //! Counts and shows the records that break a rule.
 
+use hollowcast::advice::escaped;
 use hollowcast::state::{Row, Table};
 use hollowcast::tools::json::JsonPrinter;
 use hollowcast::{Result, Schema};
@@ -82,17 +83,7 @@ impl<'s> Excerpt<'s> {
 /// Shortens and escapes a key or values.
 pub(super) fn shown(text: &str) -> String {
     match text.char_indices().nth(SHOWN_CHARACTERS) {
-        Some((end, _)) => escaped(&text[..end]) + "…",
-        None => escaped(text),
+        Some((end, _)) => escaped(&text[..end]).into_owned() + "…",
+        None => escaped(text).into_owned(),
     }
-}
-
-/// Escapes the characters that steer a terminal, break a line or change its direction.
-pub(super) fn escaped(text: &str) -> String {
-    let steers = |letter: char| {
-        letter.is_control() || matches!(letter, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
-    };
-    let escape =
-        |letter: char| if steers(letter) { letter.escape_default().to_string() } else { letter.to_string() };
-    text.chars().map(escape).collect()
 }

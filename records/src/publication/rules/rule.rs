@@ -2,12 +2,12 @@
 
 use std::fmt::Display;
 
+use hollowcast::advice::escaped;
 use hollowcast::producer::Finding;
 use hollowcast::schema::RecordType;
 use hollowcast::state::Table;
 use hollowcast::{Result, Schema, State};
 
-use super::offenders::escaped;
 use crate::filter::FilterError;
 use crate::publication::typed::is_type_name;
 
@@ -23,7 +23,9 @@ pub(super) trait Rule: Display {
 
     /// Compiles the rule for the type that it names, or else for each type that has its fields. Fails if there is no such type.
     fn for_types<'s>(&self, schema: &'s Schema) -> Result<Vec<(&'s str, Self::Compiled)>, String> {
-        let misfit = |reason: String| escaped(&format!("the rule {self} does not fit the dataset: {reason}"));
+        let misfit = |reason: String| {
+            escaped(&format!("the rule {self} does not fit the dataset: {reason}")).into_owned()
+        };
         let (mut compiled, mut unknown) = (Vec::new(), Vec::new());
         for record in
             schema.types().iter().filter(|record| self.type_name().is_none_or(|name| name == record.name))
@@ -58,7 +60,7 @@ pub(super) trait Rule: Display {
             let found = judge(state.table(name).expect("a producer loads all types"), compiled);
             let unread = |error| Some(Finding::new(format!("the rule {self} cannot be checked: {error}")));
             let mut finding = found.unwrap_or_else(unread)?.of_type(*name);
-            finding.reason = escaped(&finding.reason);
+            finding.reason = escaped(&finding.reason).into_owned();
             Some(finding)
         });
         findings.collect()

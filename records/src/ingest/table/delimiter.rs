@@ -23,11 +23,20 @@ impl Delimiter {
         self.0
     }
 
+    /// Returns the delimiter that a line such as `sep=;` declares to Excel.
+    pub(super) fn declared(line: &[u8]) -> Option<Self> {
+        let (word, rest) = line.strip_prefix(b"\"").unwrap_or(line).split_at_checked("sep=".len())?;
+        let (&byte, padding) = rest.split_first()?;
+        let is_declaration =
+            word.eq_ignore_ascii_case(b"sep=") && padding.iter().all(|it| [byte, b'"', b' '].contains(it));
+        char::from(byte).to_string().parse().ok().filter(|_| is_declaration)
+    }
+
     /// Recognises the delimiter in the beginning of a file: the character of the header that most rows contain equally often.
     ///
     /// Fails with two delimiters that fit equally well.
-    pub(super) fn recognise(beginning: &[u8]) -> Result<Self, [Self; 2]> {
-        let fit = |byte| Some((fitting_rows(beginning, byte)?, Self(byte)));
+    pub(super) fn recognise(beginning: &[u8], has_quotes: bool) -> Result<Self, [Self; 2]> {
+        let fit = |byte| Some((fitting_rows(beginning, byte, has_quotes)?, Self(byte)));
         let mut fits: Vec<_> = USUAL.into_iter().filter_map(fit).collect();
         fits.sort_by_key(|(rows, _)| std::cmp::Reverse(*rows));
         match fits[..] {
@@ -39,14 +48,15 @@ impl Delimiter {
 }
 
 /// Counts the rows with as many delimiters as the header. Returns `None` if the header has none.
-fn fitting_rows(text: &[u8], delimiter: u8) -> Option<usize> {
+fn fitting_rows(text: &[u8], delimiter: u8, has_quotes: bool) -> Option<usize> {
     let mut is_quoted = false;
     let unquoted = text.iter().copied().filter(|byte| {
-        is_quoted ^= *byte == b'"';
-        !is_quoted && *byte != b'\r'
+        is_quoted ^= has_quotes && *byte == b'"';
+        !is_quoted
     });
     let unquoted: Vec<u8> = unquoted.collect();
-    let rows = unquoted.split(|byte| *byte == b'\n').filter(|row| !row.is_empty());
+    let rows =
+        unquoted.split(|byte| matches!(byte, b'\r' | b'\n')).filter(|row| !row.trim_ascii().is_empty());
     let mut counts = rows.map(|row| memchr::memchr_iter(delimiter, row).count());
     let header = counts.next().filter(|count| *count > 0)?;
     Some(counts.filter(|count| *count == header).count())

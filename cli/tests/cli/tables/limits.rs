@@ -1,0 +1,27 @@
+//! Small files that stand for huge tables.
+
+use std::io::Write;
+
+use flate2::Compression;
+use flate2::write::GzEncoder;
+
+use super::{first, reads};
+
+fn gzip(bytes: &[u8]) -> Vec<u8> {
+    let mut packed = GzEncoder::new(Vec::new(), Compression::fast());
+    packed.write_all(bytes).unwrap();
+    packed.finish().unwrap()
+}
+
+/// The limit on the length of a row would refuse these files too, but only after 64 MiB, and with another message.
+#[test]
+fn a_row_with_too_many_cells_is_refused_at_the_first_one_too_many() {
+    let commas = gzip(&vec![b','; 1 << 20]).repeat(100);
+    for (beginning, place) in [("id", "1.csv.gz:1:"), ("id,a\n1,2\n", "1.csv.gz:3:")] {
+        let content = [gzip(beginning.as_bytes()), commas.clone()].concat();
+        first("1.csv.gz", content, &[]).1.fails(3, &[place, "at most 16384 cells"]);
+    }
+    let unused = ",".repeat(16_383);
+    reads(&format!("id{unused}\n1{unused}\n"), &[], "{'id':1}", &[]);
+    first("1.csv", format!("id,{}\n1,\n", "a".repeat(1025)), &[]).1.fails(3, &["at most 1024 bytes"]);
+}

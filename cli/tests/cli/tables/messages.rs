@@ -1,0 +1,49 @@
+//! Errors and notes name their cause.
+
+use super::{dataset, first, publish, reads};
+use crate::support::Sandbox;
+
+#[test]
+fn a_missing_value_is_no_reason_to_widen() {
+    let sandbox = dataset("id,stock\n1,40\n");
+    for (cell, advice) in [("NA", "--null NA"), ("#N/A", "--null '#N/A'"), ("-", "--null=-")] {
+        let refused = publish(&sandbox, "2.csv", format!("id,stock\n1,40\n2,{cell}\n"), &[]);
+        refused.fails(3, &["2.csv:3: field stock", &format!("\"{cell}\""), advice]);
+        assert!(!refused.stderr.contains("--widen"), "{refused:?}");
+    }
+}
+
+#[test]
+fn a_missing_header_is_named() {
+    for content in ["7,2.5,2.5\n8,1.0,3.5\n", "Assam,4\nSencha,5\n"] {
+        first("2.csv", content, &[]).1.fails(3, &["2.csv:1", "the header is missing"]);
+        publish(&dataset("id,a\n1,2\n"), "2.csv", content, &[]).fails(3, &["the header is missing"]);
+    }
+    first("1.csv", "land,2020,2021\na,1,2\n", &[]).1.fails(3, &["the key column `id` does not exist"]);
+    publish(&Sandbox::new(), "1.csv", "1,a\n2,b\n", &["--type=T", "--no-key"])
+        .fails(0, &["the header is missing"]);
+}
+
+#[test]
+fn a_file_without_records_is_named() {
+    let sandbox = dataset("id,stock\n1,40\n");
+    for content in ["id,stock\n", "id,stock\n,\n", ""] {
+        publish(&sandbox, "2.csv", content, &[]).fails(3, &["2.csv has no records", "--allow-empty"]);
+    }
+}
+
+#[test]
+fn rows_that_are_no_records_of_their_own_are_counted() {
+    let (sandbox, content) = (Sandbox::new(), "shop,sum\na,3\na,3\n,\na,3\nb,3\n");
+    let parts = ["4 rows become 2 records", "rows of empty cells are no records; it has 1"];
+    publish(&sandbox, "1.csv", content, &["--type=Sale", "--no-key"]).fails(0, &parts);
+    publish(&sandbox, "1.csv", content, &["--dry-run"]).fails(0, &parts);
+    assert_eq!(publish(&sandbox, "2.csv", "shop,sum\na,3\nb,4\n", &[]).succeeds().stderr, "");
+}
+
+#[test]
+fn an_empty_column_and_a_row_of_sums_get_a_note() {
+    reads("id,remark\n1,\n", &[], "{'id':1}", &["--column remark=Text"]);
+    reads("id,remark\n1,\n", &["--column=remark=Text"], "{'id':1,'remark':null}", &[]);
+    first("1.csv", "id,n\na,1\nb,2\nTotal,3\n", &[]).1.fails(0, &["1.csv:4", "\"Total\" counts as a record"]);
+}

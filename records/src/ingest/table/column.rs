@@ -1,0 +1,105 @@
+//! A column of a table, which gives its cells their plain spelling.
+
+use std::borrow::Cow;
+
+use super::expected::{Expected, Kind, folded};
+use super::rows::{Cell, Form};
+use super::spelling::{from_decimal_comma, has_three_decimals, plain_bool, plain_number, whole_length};
+use super::{Dialect, TableSettings};
+use crate::ingest::Fault;
+use crate::ingest::error::shown;
+use crate::ingest::json_lines::Number;
+
+/// A column of a table.
+#[derive(Debug)]
+pub(super) struct Column {
+    pub(super) name: String,
+    /// `None` for a new column, whose cells decide.
+    pub(super) kind: Option<Kind>,
+    nulls: Vec<String>,
+    pub(super) has_decimal_comma: bool,
+    is_in_sheet: bool,
+}
+
+impl Column {
+    pub(super) fn new(name: String, expected: &Expected, settings: &TableSettings, dialect: Dialect) -> Self {
+        let own = folded(&name);
+        let word = |null: &String| match null.split_once('=') {
+            Some((column, word)) if folded(column) == own => word.to_owned(),
+            _ => null.clone(),
+        };
+        Self {
+            kind: expected.kind(&name),
+            nulls: settings.nulls.iter().map(word).collect(),
+            has_decimal_comma: settings.options.decimal_comma,
+            is_in_sheet: dialect.is_sheet,
+            name,
+        }
+    }
+
+    /// Whether [`Column::respell`] can change a cell.
+    pub(super) fn may_respell(&self) -> bool {
+        !self.nulls.is_empty()
+            || self.kind.map_or(self.has_decimal_comma || self.is_in_sheet, |kind| kind != Kind::Text)
+    }
+
+    /// Gives a number or bool its plain spelling, and marks nulls and texts. A cell that does not fit stays as it is.
+    #[inline]
+    pub(super) fn respell(&self, cell: &mut Cell<'_>) -> Result<(), Fault> {
+        if self.nulls.iter().any(|null| *null == cell.text) {
+            cell.form = Form::NullWord;
+            return Ok(());
+        }
+        let is_typed_text = self.is_in_sheet && cell.form == Form::Quoted;
+        // The numbers of a sheet have no spelling.
+        let has_decimal_comma = self.has_decimal_comma && (is_typed_text || !self.is_in_sheet);
+        match self.kind {
+            Some(Kind::Text) => {}
+            Some(Kind::Bool) => plain_bool(&cell.text).into_iter().for_each(|plain| cell.text = plain.into()),
+            Some(kind) => self.respell_number(cell, kind, has_decimal_comma)?,
+            // A plus is the beginning of a telephone number.
+            None if has_decimal_comma => match from_decimal_comma(&cell.text) {
+                Some(plain) if !cell.text.starts_with('+') => cell.text = plain.into(),
+                _ if Number::parse(&cell.text).is_some() => cell.form = Form::Text,
+                _ => {}
+            },
+            None if is_typed_text => cell.form = Form::Text,
+            None => {}
+        }
+        Ok(())
+    }
+
+    #[inline]
+    fn respell_number(&self, cell: &mut Cell<'_>, kind: Kind, has_decimal_comma: bool) -> Result<(), Fault> {
+        let plain = match has_decimal_comma {
+            true => from_decimal_comma(&cell.text),
+            false => plain_number(&cell.text),
+        };
+        match plain {
+            Some(plain) => cell.text = plain.into(),
+            None if has_decimal_comma => return self.respell_without_comma(cell),
+            None => {}
+        }
+        if kind == Kind::Integer
+            && let Some(length) = whole_length(&cell.text)
+            // 1.000 may be a thousand.
+            && (has_decimal_comma || !has_three_decimals(&cell.text))
+        {
+            cell.text = match &cell.text {
+                Cow::Borrowed(text) => Cow::Borrowed(&text[..length]),
+                Cow::Owned(text) => Cow::Owned(text[..length].to_owned()),
+            };
+        }
+        Ok(())
+    }
+
+    /// Refuses a decimal point where a decimal comma is expected.
+    fn respell_without_comma(&self, cell: &mut Cell<'_>) -> Result<(), Fault> {
+        let plain = plain_number(&cell.text).unwrap_or_else(|| cell.text.to_string());
+        if Number::parse(&plain).is_some() {
+            return Err(Fault::value("a number with a decimal comma", shown(&cell.text)).within(&self.name));
+        }
+        cell.text = plain.into();
+        Ok(())
+    }
+}

@@ -1,0 +1,116 @@
+//! What the dataset and the options expect of the columns of a table.
+
+use std::collections::HashMap;
+
+use hollowcast::schema::{Field, FieldKind, Logical, Schema, StructDefinition, Type, TypeIndex};
+
+/// The values that a column must have.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Kind {
+    Bool,
+    Integer,
+    Float,
+    /// Numbers that keep all their digits.
+    Decimal,
+    /// Cells are taken as they are.
+    Text,
+}
+
+impl Kind {
+    pub(super) fn has_fractions(self) -> bool {
+        matches!(self, Self::Float | Self::Decimal)
+    }
+
+    fn of<S, E>(value_type: &Type<S, E>, label: Option<&Logical>) -> Self {
+        match value_type {
+            Type::Text | Type::Float64 if label.is_some_and(Logical::is_decimal) => Self::Decimal,
+            Type::Bool => Self::Bool,
+            Type::Float32 | Type::Float64 => Self::Float,
+            Type::Int8
+            | Type::Int16
+            | Type::Int32
+            | Type::Int64
+            | Type::UInt8
+            | Type::UInt16
+            | Type::UInt32
+            | Type::UInt64 => Self::Integer,
+            _ => Self::Text,
+        }
+    }
+
+    fn of_field(schema: &Schema, parent: &StructDefinition, field: &Field) -> Self {
+        match &field.kind {
+            FieldKind::Slot { value_type, .. } => Self::of(value_type, schema.logical(parent, field)),
+            FieldKind::Group(group) => schema
+                .optional_value(*group)
+                .map_or(Self::Text, |value| Self::of_field(schema, schema.structure(*group), value)),
+        }
+    }
+}
+
+/// The columns that are known before a table is read.
+#[derive(Debug, Default)]
+pub(crate) struct Expected {
+    fields: HashMap<String, Kind>,
+    /// The names of the fields by their [`folded`] form; `None` if several have the same.
+    folded: HashMap<String, Option<String>>,
+    /// The columns whose types the options state.
+    given: HashMap<String, Kind>,
+    /// Whether a row of empty cells is a record: it selects the `Void` member of a union, in a type without a key.
+    pub(super) has_empty_record: bool,
+    /// The columns of the key.
+    pub(crate) key: Vec<String>,
+}
+
+impl Expected {
+    /// Expects the fields and the key of a type.
+    pub(crate) fn of(schema: &Schema, index: TypeIndex) -> Self {
+        let mut expected = Self { key: schema.key_names(index), ..Self::default() };
+        let definition = schema.structure(schema.record_type(index).structure);
+        for field in &definition.fields {
+            let is_void_member = field.discriminant.is_some() && field.value_type() == Some(&Type::Void);
+            expected.has_empty_record |= is_void_member && expected.key.is_empty();
+            let name = field.shown_name().to_owned();
+            let entry = expected.folded.entry(folded(&name));
+            entry.and_modify(|known| *known = None).or_insert_with(|| Some(name.clone()));
+            expected.fields.insert(name, Kind::of_field(schema, definition, field));
+        }
+        expected
+    }
+
+    /// States the type of a column.
+    pub(crate) fn give<S, E>(&mut self, column: &str, value_type: &Type<S, E>, label: Option<&Logical>) {
+        self.given.insert(column.to_owned(), Kind::of(value_type, label));
+    }
+
+    pub(super) fn kind(&self, column: &str) -> Option<Kind> {
+        self.given.get(column).or_else(|| self.fields.get(column)).copied()
+    }
+
+    pub(super) fn is_given(&self, column: &str) -> bool {
+        self.given.contains_key(column)
+    }
+
+    /// Whether a column has exactly this name.
+    pub(super) fn has(&self, column: &str) -> bool {
+        self.kind(column).is_some() || self.key.iter().any(|name| name == column)
+    }
+
+    /// Returns the one field whose name differs at most in letter case and in the spaces around it.
+    pub(super) fn similar(&self, column: &str) -> Option<&str> {
+        self.folded.get(&folded(column))?.as_deref()
+    }
+
+    pub(super) fn has_name_after_space(&self) -> bool {
+        self.names().any(|name| name.starts_with(' '))
+    }
+
+    pub(super) fn names(&self) -> impl Iterator<Item = &String> {
+        self.fields.keys().chain(self.given.keys()).chain(&self.key)
+    }
+}
+
+/// Returns a name in lower case, without spaces around it.
+pub(super) fn folded(name: &str) -> String {
+    name.trim().to_lowercase()
+}

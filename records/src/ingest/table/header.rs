@@ -1,0 +1,242 @@
+//! The names of the columns, and the rows below them.
+
+use std::collections::HashSet;
+
+use hollowcast::advice::{Advice, Message};
+use hollowcast::schema::limits::NAME_BYTES;
+
+use super::column::Column;
+use super::header_faults::{explain, if_title};
+use super::rows::{Cell, Form, Rows};
+use super::{Dialect, Expected};
+use crate::ingest::chunks::{Chunk, ChunkReader};
+use crate::ingest::error::shown;
+use crate::ingest::{Fault, InputError, Source};
+
+/// Number of rows that show whether rows end with more delimiters than the header.
+const SAMPLE_ROWS: usize = 20;
+
+/// The first row that is not blank, with the names of the columns.
+#[derive(Debug)]
+pub(in crate::ingest) struct Header {
+    /// The columns, without unused ones. Empty for an empty file.
+    pub(super) columns: Vec<Column>,
+    /// Line of the header.
+    pub(in crate::ingest) line: u64,
+    pub(super) dialect: Dialect,
+    /// For each cell of the header, whether it has a column. The others have no name, and must have no values.
+    is_used: Vec<bool>,
+    /// Number of cells up to the last name.
+    named_width: usize,
+    /// Number of cells that the first rows have in common; 0 if they differ.
+    usual_width: usize,
+    /// Whether a row with an empty cell for each column is a record.
+    keeps_blank_rows: bool,
+    /// The columns whose cells may need another spelling.
+    respelled: Vec<usize>,
+}
+
+impl Header {
+    /// Reads the header of a source. Names that differ from `expected` ones only in letter case and spaces become these.
+    pub(in crate::ingest) fn read(source: &Source, expected: &Expected) -> Result<Self, InputError> {
+        let header = Self::parse(source, expected);
+        let has_key = |header: &Self| expected.key.iter().all(|key| header.names().any(|name| name == key));
+        if header.as_ref().is_ok_and(has_key) {
+            return header;
+        }
+        explain(source, expected).map_or(header, Err)
+    }
+
+    fn parse(source: &Source, expected: &Expected) -> Result<Self, InputError> {
+        let dialect = Dialect::of(source)?;
+        let (mut reader, mut chunk) = (ChunkReader::new(source, &|_| {})?, Chunk::default());
+        let (mut header, mut widths) = (None, Vec::new());
+        while widths.len() < SAMPLE_ROWS {
+            match reader.next(&mut chunk) {
+                Ok(true) => {}
+                Err(error) if header.is_none() => return Err(error),
+                // The pass reports errors below the header, in the order of their lines.
+                _ => break,
+            }
+            let mut rows = Rows::new(&chunk.bytes, chunk.first_line, dialect);
+            while widths.len() < SAMPLE_ROWS {
+                let line = match rows.next(source, |_| None) {
+                    Ok(Some(line)) => line,
+                    Ok(None) => break,
+                    Err(error) if header.is_none() => return Err(error),
+                    Err(_) => {
+                        widths.resize(SAMPLE_ROWS, 0);
+                        break;
+                    }
+                };
+                match &header {
+                    // A quoted cell alone is the name of the only column.
+                    _ if rows.cells.iter().all(Cell::is_blank) && !is_one_quoted(&rows.cells) => {}
+                    None => header = Some(Self::of_row(source, expected, dialect, line, &rows.cells)?),
+                    Some(_) => widths.push(rows.cells.len()),
+                }
+            }
+        }
+        let header = header.map_or_else(|| Self::of_row(source, expected, dialect, 0, &[]), Ok)?;
+        let usual_width = widths.into_iter().reduce(|all, width| if all == width { all } else { 0 });
+        Ok(Self { usual_width: usual_width.unwrap_or(0), ..header })
+    }
+
+    fn of_row(
+        source: &Source,
+        expected: &Expected,
+        dialect: Dialect,
+        line: u64,
+        cells: &[Cell<'_>],
+    ) -> Result<Self, InputError> {
+        let is_named = |cell: &Cell<'_>| !cell.is_blank() || expected.has(&cell.text);
+        let is_empty = |cell: &&Cell<'_>| cell.text.is_empty();
+        // pandas writes its index as the one column without a name.
+        let (unnamed, empty) =
+            (cells.iter().filter(|cell| cell.is_blank()).count(), cells.iter().filter(is_empty).count());
+        let first_empty = cells.iter().position(|cell| cell.text.is_empty());
+        let is_used = |(at, cell): (usize, &Cell<'_>)| match cell.text.is_empty() {
+            true => first_empty == Some(at) && (empty == 1 || at == 0 || is_named(cell)),
+            false => unnamed == 1 || is_named(cell) || cell.form == Form::Quoted,
+        };
+        let is_used: Vec<bool> = cells.iter().enumerate().map(is_used).collect();
+        let used: Vec<_> = cells.iter().zip(&is_used).filter_map(|(cell, is)| is.then_some(cell)).collect();
+        let names = names_of(&used, expected, dialect).map_err(|fault| source.error(line, fault))?;
+        let columns: Vec<_> =
+            names.into_iter().map(|name| Column::new(name, expected, source.table(), dialect)).collect();
+        Ok(Self {
+            respelled: (0..columns.len()).filter(|at| columns[*at].may_respell()).collect(),
+            named_width: cells.iter().rposition(is_named).map_or(0, |last| last + 1),
+            usual_width: 0,
+            // In a table of one column, spaces or two quotes are a value.
+            keeps_blank_rows: cells.len() == 1 || expected.has_empty_record,
+            columns,
+            line,
+            dialect,
+            is_used,
+        })
+    }
+
+    pub(super) fn has_decimal_comma(&self) -> bool {
+        self.columns.first().is_some_and(|column| column.has_decimal_comma)
+    }
+
+    /// Returns the names of the columns.
+    pub(in crate::ingest) fn names(&self) -> impl Iterator<Item = &String> {
+        self.columns.iter().map(|column| &column.name)
+    }
+
+    /// Runs `each` on the rows of a chunk below the header, with their lines and a cell for each column. Returns the number of rows of empty cells, which are skipped.
+    pub(in crate::ingest) fn for_each_row(
+        &self,
+        source: &Source,
+        chunk: &Chunk,
+        mut each: impl FnMut(u64, &[Cell<'_>]) -> Result<(), Fault>,
+    ) -> Result<u64, InputError> {
+        let (mut rows, mut blank) = (Rows::new(&chunk.bytes, chunk.first_line, self.dialect), 0);
+        while let Some(line) = rows.next(source, |position| self.name_at(position))? {
+            // Two rows never begin on the same line.
+            if line <= self.line {
+                continue;
+            }
+            let is_kept = self.keeps_blank_rows && rows.cells.len() == self.is_used.len();
+            if !is_kept && rows.cells.iter().all(Cell::is_blank) {
+                blank += u64::from(rows.cells.len() > 1);
+                continue;
+            }
+            if rows.has_left(line) {
+                self.refuse_swallowed_rows(source, line, rows.written())?;
+            }
+            if rows.cells.len() != self.columns.len() || self.columns.len() != self.is_used.len() {
+                self.fit(source, line, &mut rows.cells)?;
+            }
+            let respelled =
+                self.respelled.iter().try_for_each(|at| self.columns[*at].respell(&mut rows.cells[*at]));
+            respelled.and_then(|()| each(line, &rows.cells)).map_err(|fault| source.error(line, fault))?;
+        }
+        Ok(blank)
+    }
+
+    fn name_at(&self, position: usize) -> Option<&str> {
+        let before = self.is_used.iter().take(position).filter(|is_used| **is_used).count();
+        self.is_used.get(position)?.then(|| self.columns[before].name.as_str())
+    }
+
+    /// Leaves a cell for each column. Refuses a row of another length, and a value in a column without a name.
+    fn fit(&self, source: &Source, line: u64, cells: &mut Vec<Cell<'_>>) -> Result<(), InputError> {
+        let (expected, found) = (self.is_used.len(), cells.len());
+        let is_used = |position: usize| self.is_used.get(position) == Some(&true);
+        let stray = cells.iter().enumerate().find(|(position, cell)| !is_used(*position) && !cell.is_blank());
+        let has_padding = found == self.usual_width && found > expected && stray.is_none();
+        if !(self.dialect.is_sheet || has_padding || (self.named_width..=expected).contains(&found)) {
+            let fault = Fault::value(format!("{expected} cells, one for each column"), found.to_string());
+            let error = source.error(line, fault);
+            return Err(match cells.iter().any(|cell| cell.form == Form::Quoted) {
+                _ if found > expected && found == self.usual_width => error.advising(self.if_title()),
+                true if found < expected && self.may_lack_quotes() => error.advising(if_plain_quotes()),
+                _ => error,
+            });
+        }
+        if let Some((position, cell)) = stray {
+            let expected = format!("no value in column {}, because it has no name", position + 1);
+            let error = source.error(line, Fault::value(expected, shown(&cell.text)));
+            return Err(error.advising(Message::new("name the column; ") + self.if_title()));
+        }
+        let mut is_used = self.is_used.iter();
+        cells.retain(|_| is_used.next() == Some(&true));
+        cells.resize(self.columns.len(), Cell::default());
+        Ok(())
+    }
+
+    pub(super) fn if_title(&self) -> Message {
+        let names: Vec<_> = self.names().filter(|name| !name.is_empty()).take(3).cloned().collect();
+        if_title(self.line, &names.join(" "))
+    }
+
+    /// Whether files with this delimiter are often written without regard to quotes.
+    fn may_lack_quotes(&self) -> bool {
+        !matches!(self.dialect.delimiter.byte(), b',' | b';' | b' ')
+    }
+
+    /// Refuses a quoted cell whose lines are complete rows: two stray quotes would make them one row.
+    #[cold]
+    fn refuse_swallowed_rows(&self, source: &Source, line: u64, row: &str) -> Result<(), InputError> {
+        let (delimiter, width) = (char::from(self.dialect.delimiter.byte()), self.is_used.len());
+        let mut lines = row.lines().filter(|text| !text.is_empty());
+        if !self.may_lack_quotes() || width < 2 || !lines.all(|text| text.split(delimiter).count() == width) {
+            return Ok(());
+        }
+        let found = format!("a quote that makes one row of {} complete ones", row.lines().count());
+        let error = source.error(line, Fault::value("a closing quote in this row", found));
+        Err(error.advising(if_plain_quotes() + "; if not, save the file with commas"))
+    }
+}
+
+/// Returns the advice for a quote in the wrong place.
+pub(in crate::ingest) fn if_plain_quotes() -> Message {
+    Message::new("if quotes are ordinary characters in this file, ") + Advice::NoQuotes
+}
+
+fn is_one_quoted(cells: &[Cell<'_>]) -> bool {
+    matches!(cells, [Cell { form: Form::Quoted, .. }])
+}
+
+/// Returns the names in the cells of a header. Spaces around a name count only if it is expected or quoted with them, or differs from another one by them.
+fn names_of(cells: &[&Cell<'_>], expected: &Expected, dialect: Dialect) -> Result<Vec<String>, Fault> {
+    let mut taken = HashSet::new();
+    for Cell { text, .. } in cells {
+        if text.len() > NAME_BYTES {
+            return Err(Fault::value(format!("a column name of at most {NAME_BYTES} bytes"), shown(text)));
+        }
+        if !taken.insert(&**text) {
+            return Err(Fault::value("distinct column names", "this name twice").within(text));
+        }
+    }
+    let mut names = Vec::new();
+    for Cell { text, form } in cells {
+        let trimmed = (*form == Form::Plain || dialect.is_sheet).then(|| text.trim());
+        let other = expected.similar(text).or(trimmed).filter(|_| !expected.has(text));
+        names.push(other.filter(|other| taken.insert(other)).unwrap_or(text).to_owned());
+    }
+    Ok(names)
+}

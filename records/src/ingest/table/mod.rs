@@ -1,0 +1,45 @@
+//! Reads tables as people save them: CSV, TSV and the sheets of workbooks.
+//!
+//! A [`Dialect`] tells how a file is written. The [`RowCutter`] checks the syntax and finds the ends of chunks, [`Rows`] splits a chunk into cells, and the
+//! [`Header`] gives the cells their columns and the plain spelling of their values. [`survey`] is the first pass. A sheet is converted to CSV once.
+
+mod column;
+mod cutter;
+mod delimiter;
+mod dialect;
+mod expected;
+mod header;
+mod header_faults;
+mod options;
+mod remarks;
+mod rows;
+mod spelling;
+mod survey;
+mod workbook;
+
+pub(super) use cutter::RowCutter;
+pub use delimiter::Delimiter;
+pub(super) use dialect::Dialect;
+pub(crate) use expected::Expected;
+pub(super) use header::{Header, if_plain_quotes};
+pub use options::TextOptions;
+pub(crate) use remarks::Remarks;
+pub(super) use rows::{Cell, Rows, for_each_row, utf8};
+pub(super) use survey::survey;
+pub(super) use workbook::Sheet;
+
+/// The largest number of cells in a row. Excel has the same limit.
+const MAX_COLUMNS: usize = 16_384;
+
+/// What the user and the dataset say about a table.
+#[derive(Clone, Debug, Default)]
+pub(super) struct TableSettings {
+    /// `None` to recognise it.
+    pub(super) delimiter: Option<Delimiter>,
+    /// The cells that count as empty: `WORD`, or `COLUMN=WORD`.
+    pub(super) nulls: Vec<String>,
+    pub(super) options: TextOptions,
+    pub(super) expected: std::sync::Arc<Expected>,
+    /// Whether the rows are keys, which have no header and no dialect.
+    pub(super) is_keys: bool,
+}

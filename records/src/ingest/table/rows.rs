@@ -1,0 +1,197 @@
+//! Splits rows into cells.
+//!
+//! The `csv` crate neither tells which cells were quoted nor finds a quote after a space. The tests compare with it.
+
+use std::borrow::Cow;
+
+use hollowcast::advice::{Advice, Message};
+
+use super::Dialect;
+use crate::ingest::chunks::Chunk;
+use crate::ingest::error::shown;
+use crate::ingest::{Encoding, Fault, InputError, Source};
+
+/// A cell, without its quotes.
+#[derive(Clone, Debug, Default)]
+pub(in crate::ingest) struct Cell<'a> {
+    pub(in crate::ingest) text: Cow<'a, str>,
+    pub(super) form: Form,
+}
+
+/// What is known about a cell besides its text.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Form {
+    #[default]
+    Plain,
+    Quoted,
+    /// It is text, also if it looks like a number.
+    Text,
+    /// It is a word that stands for null.
+    NullWord,
+}
+
+impl Cell<'_> {
+    /// Returns the text, which is empty for null.
+    pub(in crate::ingest) fn value(&self) -> &str {
+        if self.form == Form::NullWord { "" } else { &self.text }
+    }
+
+    pub(super) fn is_blank(&self) -> bool {
+        self.text.trim_ascii().is_empty()
+    }
+}
+
+/// The rows of a text that a [`RowCutter`](super::RowCutter) has checked, without empty lines.
+pub(in crate::ingest) struct Rows<'a> {
+    text: &'a str,
+    /// The byte after the text, if it is not UTF-8.
+    invalid: Option<u8>,
+    dialect: Dialect,
+    at: usize,
+    line: u64,
+    row_start: usize,
+    /// The cells of the current row.
+    pub(in crate::ingest) cells: Vec<Cell<'a>>,
+}
+
+impl<'a> Rows<'a> {
+    pub(in crate::ingest) fn new(bytes: &'a [u8], line: u64, dialect: Dialect) -> Self {
+        let text = str::from_utf8(bytes)
+            .unwrap_or_else(|_| bytes.utf8_chunks().next().map(|chunk| chunk.valid()).unwrap_or_default());
+        let invalid = bytes.get(text.len()).copied();
+        Self { text, invalid, dialect, at: 0, line, row_start: 0, cells: Vec::new() }
+    }
+
+    /// Reads the next row and returns its line.
+    pub(in crate::ingest) fn advance(&mut self) -> Option<u64> {
+        self.skip_line_ends();
+        if self.at == self.text.len() && self.invalid.is_none() {
+            return None;
+        }
+        let line = self.line;
+        self.row_start = self.at;
+        self.cells.clear();
+        loop {
+            let cell = self.cell();
+            self.cells.push(cell);
+            if self.byte() != Some(self.dialect.delimiter.byte()) {
+                return Some(line);
+            }
+            self.at += 1;
+        }
+    }
+
+    /// Runs [`Rows::advance`], and refuses a row that is not UTF-8. `column` names the column at a position.
+    pub(super) fn next<'c>(
+        &mut self,
+        source: &Source,
+        column: impl Fn(usize) -> Option<&'c str>,
+    ) -> Result<Option<u64>, InputError> {
+        let Some(line) = self.advance() else { return Ok(None) };
+        match self.invalid {
+            Some(byte) if self.at == self.text.len() => {
+                Err(self.not_text(source, line, byte, column(self.cells.len() - 1)))
+            }
+            _ => Ok(Some(line)),
+        }
+    }
+
+    /// Returns the current row as the file has it.
+    pub(super) fn written(&self) -> &'a str {
+        &self.text[self.row_start..self.at]
+    }
+
+    /// Whether the current row began on this line and ends on another one.
+    pub(super) fn has_left(&self, line: u64) -> bool {
+        self.line > line
+    }
+
+    fn byte(&self) -> Option<u8> {
+        self.text.as_bytes().get(self.at).copied()
+    }
+
+    fn skip_line_ends(&mut self) {
+        let mut returns = 0;
+        loop {
+            match self.byte() {
+                Some(b'\r') => returns += 1,
+                Some(b'\n') => (self.line, returns) = (self.line + 1, 0),
+                _ => break,
+            }
+            self.at += 1;
+        }
+        self.line += returns;
+    }
+
+    fn skip_spaces(&mut self) {
+        while self.dialect.skips_spaces && self.byte() == Some(b' ') {
+            self.at += 1;
+        }
+    }
+
+    #[inline]
+    fn cell(&mut self) -> Cell<'a> {
+        self.skip_spaces();
+        if self.dialect.has_quotes && self.byte() == Some(b'"') {
+            return self.quoted();
+        }
+        let (rest, delimiter) = (&self.text[self.at..], self.dialect.delimiter.byte());
+        let end = memchr::memchr3(delimiter, b'\n', b'\r', rest.as_bytes()).unwrap_or(rest.len());
+        self.at += end;
+        let text = if self.dialect.trims_ends { rest[..end].trim_end_matches(' ') } else { &rest[..end] };
+        Cell { text: Cow::Borrowed(text), form: Form::Plain }
+    }
+
+    fn quoted(&mut self) -> Cell<'a> {
+        let rest = &self.text[self.at + 1..];
+        let (bytes, mut end, mut has_quotes) = (rest.as_bytes(), 0, false);
+        loop {
+            end += memchr::memchr2(b'"', b'\n', &bytes[end..]).unwrap_or(bytes.len() - end);
+            match bytes[end..] {
+                [b'\n', ..] => (self.line, end) = (self.line + u64::from(!self.dialect.is_sheet), end + 1),
+                [b'"', b'"', ..] => (has_quotes, end) = (true, end + 2),
+                _ => break,
+            }
+        }
+        self.at = self.text.len().min(self.at + end + 2);
+        self.skip_spaces();
+        let text = if has_quotes { rest[..end].replace("\"\"", "\"").into() } else { rest[..end].into() };
+        Cell { text, form: Form::Quoted }
+    }
+
+    #[cold]
+    fn not_text(&self, source: &Source, line: u64, byte: u8, column: Option<&str>) -> InputError {
+        let before = shown(self.cells.last().map_or("", |cell| &cell.text));
+        let fault = match source.encoding().map(Encoding::name) {
+            None | Some("UTF-8") => Fault::value("UTF-8", format!("byte 0x{byte:02x} after {before}")),
+            Some(encoding) => Fault::value(encoding, format!("other bytes after {before}")),
+        };
+        let error = source.error(line, column.into_iter().fold(fault, Fault::within));
+        if source.encoding().is_some() {
+            return error;
+        }
+        let advice = Message::new("name the encoding of the file; if it is from a Western Windows, ");
+        error.advising(advice + Advice::Encoding("windows-1252".to_owned()))
+    }
+}
+
+/// Runs `each` on all rows of a chunk without a header.
+pub(in crate::ingest) fn for_each_row(
+    source: &Source,
+    chunk: &Chunk,
+    mut each: impl FnMut(&[Cell<'_>]) -> Result<(), Fault>,
+) -> Result<(), InputError> {
+    let mut rows = Rows::new(&chunk.bytes, chunk.first_line, Dialect::KEYS);
+    while let Some(line) = rows.next(source, |_| None)? {
+        each(&rows.cells).map_err(|fault| source.error(line, fault))?;
+    }
+    Ok(())
+}
+
+/// Returns bytes as text.
+pub(in crate::ingest) fn utf8(bytes: &[u8]) -> Result<&str, Fault> {
+    str::from_utf8(bytes).map_err(|error| {
+        let valid = String::from_utf8_lossy(&bytes[..error.valid_up_to()]);
+        Fault::value("UTF-8", format!("byte 0x{:02x} after {}", bytes[error.valid_up_to()], shown(&valid)))
+    })
+}

@@ -1,0 +1,149 @@
+//! The ways in which people and programs spell numbers and bools.
+//!
+//! The *plain* spelling is that of JSON. Only it makes a new column a number or a bool; others count where such a value is expected.
+
+use crate::ingest::json_lines::Number;
+
+/// The largest number of significant digits that a `Float64` tells apart.
+const FLOAT_DIGITS: usize = 17;
+
+/// The type of a cell by its text alone.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum CellKind {
+    Null,
+    Bool,
+    Integer { negative: bool, magnitude: u64 },
+    Float,
+    Text,
+}
+
+impl CellKind {
+    /// Detects the type of a cell. `01234` and `+1` are text, and so are numbers that are out of range.
+    pub(super) fn of(cell: &str) -> Self {
+        match cell.as_bytes() {
+            [] => Self::Null,
+            b"true" | b"True" | b"TRUE" | b"false" | b"False" | b"FALSE" => Self::Bool,
+            [b'-' | b'0'..=b'9', ..] => Number::parse(cell).map_or(Self::Text, Self::of_number),
+            _ => Self::Text,
+        }
+    }
+
+    fn of_number(number: Number<'_>) -> Self {
+        match number.integer() {
+            Some(integer) => Self::Integer { negative: integer.negative, magnitude: integer.magnitude },
+            None if number.is_integer() || number.float64().is_none() => Self::Text,
+            None => Self::Float,
+        }
+    }
+
+    pub(super) fn is_number(self) -> bool {
+        matches!(self, Self::Integer { .. } | Self::Float)
+    }
+}
+
+/// Returns the plain spelling of a bool, if the cell has another one: that of databases, of people, or of Excel in some languages.
+#[inline]
+pub(super) fn plain_bool(cell: &str) -> Option<&'static str> {
+    if matches!(cell, "" | "true" | "false") {
+        return None;
+    }
+    let is_one_of = |words: [&str; 10]| words.iter().any(|word| word.eq_ignore_ascii_case(cell.trim()));
+    if is_one_of(["true", "t", "yes", "y", "on", "1", "wahr", "vrai", "verdadero", "vero"]) {
+        return Some("true");
+    }
+    is_one_of(["false", "f", "no", "n", "off", "0", "falsch", "faux", "falso", "falskt"]).then_some("false")
+}
+
+/// Returns the plain spelling of a number, if the cell has another one: ` 5`, `+1.5`, `.5`, `5.`, `−3`, `inf`. A blank cell becomes empty.
+#[inline]
+pub(super) fn plain_number(cell: &str) -> Option<String> {
+    match cell.as_bytes() {
+        [] | [b'0'..=b'9'] | [b'0'..=b'9', .., b'0'..=b'9'] | [b'-', b'0'..=b'9', .., b'0'..=b'9'] => None,
+        _ => respelled(cell.trim()),
+    }
+}
+
+fn respelled(cell: &str) -> Option<String> {
+    let (sign, digits) = split_sign(cell);
+    let plain = match digits.to_ascii_lowercase().as_str() {
+        "" => return cell.is_empty().then(String::new),
+        "nan" => return Some("NaN".to_owned()),
+        "inf" | "infinity" => return Some(format!("{sign}Infinity")),
+        _ if digits.starts_with('.') => format!("{sign}0{digits}"),
+        _ => format!("{sign}{}", digits.strip_suffix('.').unwrap_or(digits)),
+    };
+    Number::parse(&plain).is_some().then_some(plain)
+}
+
+fn split_sign(cell: &str) -> (&'static str, &str) {
+    match cell.strip_prefix(['-', '−']) {
+        Some(digits) => ("-", digits),
+        None => ("", cell.strip_prefix('+').filter(|digits| !digits.starts_with('-')).unwrap_or(cell)),
+    }
+}
+
+/// Returns the length of `5` in `5.0`.
+#[inline]
+pub(super) fn whole_length(cell: &str) -> Option<usize> {
+    let whole = cell.strip_suffix('0')?.trim_end_matches('0').strip_suffix('.')?;
+    Number::parse(whole)?.is_integer().then_some(whole.len())
+}
+
+/// Whether exactly three digits follow the point of a number, which may then separate thousands.
+#[inline]
+pub(super) fn has_three_decimals(number: &str) -> bool {
+    matches!(number.as_bytes(), [.., b'.', b'0'..=b'9', b'0'..=b'9', b'0'..=b'9'])
+}
+
+/// Returns the plain spelling of a number with a decimal comma, such as `1.249,90`, `1 249,90` or `1.340`.
+pub(super) fn from_decimal_comma(cell: &str) -> Option<String> {
+    let (sign, digits) = split_sign(cell.trim());
+    let (whole, fraction) =
+        digits.split_once(',').map_or((digits, None), |(whole, rest)| (whole, Some(rest)));
+    let mut plain = sign.to_owned() + &without_groups(whole, &['.', ' ', '\u{a0}', '\u{202f}', '\'', '’'])?;
+    if let Some(fraction) = fraction {
+        plain.push('.');
+        plain.push_str(fraction);
+    }
+    Number::parse(&plain).is_some().then_some(plain)
+}
+
+/// Removes the marks between groups of three digits. Returns `None` if a mark is elsewhere.
+fn without_groups(whole: &str, marks: &[char]) -> Option<String> {
+    let Some((first, later)) = whole.split_once(marks) else { return Some(whole.to_owned()) };
+    let is_digits = |group: &str| group.bytes().all(|byte| byte.is_ascii_digit());
+    let is_grouped = (1..=3).contains(&first.len())
+        && is_digits(first)
+        && later.split(marks).all(|group| group.len() == 3 && is_digits(group));
+    is_grouped.then(|| whole.replace(marks, ""))
+}
+
+/// Whether a `Float64` would round a number to fewer digits.
+#[inline]
+pub(super) fn is_too_precise(number: &str) -> bool {
+    number.len() > FLOAT_DIGITS + 1 && {
+        let digits = number.split(['e', 'E']).next().unwrap_or(number).trim_matches(['-', '0', '.']);
+        digits.bytes().filter(u8::is_ascii_digit).count() > FLOAT_DIGITS
+    }
+}
+
+/// Whether a text is a number for people: with a currency or a unit, with marks between thousands, or with the minus of accountants.
+pub(super) fn is_dressed_number(text: &str) -> bool {
+    let without_unit = match text.trim().rsplit_once(' ') {
+        Some((number, unit)) if unit.len() <= 3 && unit.chars().all(char::is_alphabetic) => number,
+        _ => text,
+    };
+    let bare = without_unit.trim_matches(|c: char| c.is_whitespace() || "$€£¥%()-−".contains(c));
+    let (whole, fraction) = bare.split_at(bare.find('.').unwrap_or(bare.len()));
+    let plain = without_groups(whole, &[',', '\'']).map(|whole| whole + fraction);
+    let is_number = |plain: Option<String>| plain.is_some_and(|plain| CellKind::of(&plain).is_number());
+    is_number(plain) || (bare != text && is_number(from_decimal_comma(bare)))
+}
+
+/// Whether programs or people write this text for a missing value.
+pub(super) fn is_null_word(text: &str) -> bool {
+    let words = ["NA", "N/A", "n.a.", "<NA>", "NaN", "null", "none", "nil", "\\N", "-", "--", "–", "?", "."];
+    // The errors of spreadsheets: #N/A, #DIV/0!, #NAME?
+    let is_error = text.starts_with('#') && (text.ends_with(['!', '?']) || text == "#N/A") && text.len() < 12;
+    is_error || words.iter().any(|word| word.eq_ignore_ascii_case(text))
+}

@@ -1,0 +1,283 @@
+//! The first pass over a table, which collects the types of its columns and the cells that deserve a word.
+
+use std::collections::HashMap;
+use std::collections::hash_map::Entry;
+
+use hollowcast::schema::infer::{Member, ObjectShape, Place, Shape};
+
+use super::expected::Kind;
+use super::rows::{Cell, Form};
+use super::spelling::{CellKind, from_decimal_comma, has_three_decimals, is_dressed_number, is_too_precise};
+use super::{Header, Remarks};
+use crate::ingest::chunks::{Chunk, ChunkReader, process};
+use crate::ingest::{BytesRead, InputError, Source};
+
+/// Number of values that the search for two spellings of one number remembers.
+const MAX_SPELLINGS: usize = 200_000;
+
+/// Number of characters that are kept of a cell, which is more than a message shows.
+const SAMPLE_LENGTH: usize = 48;
+
+/// The first cells of rows that sum up the others.
+const TOTALS: [&str; 7] = ["total", "totals", "total:", "grand total", "sum", "summe", "gesamt"];
+
+/// A cell for a message.
+#[derive(Clone, Debug)]
+pub(super) struct Sample {
+    pub(super) line: u64,
+    pub(super) text: String,
+}
+
+impl Sample {
+    #[cold]
+    fn new(line: u64, text: &str) -> Self {
+        Self { line, text: text.chars().take(SAMPLE_LENGTH).collect() }
+    }
+}
+
+/// The cells of a column. Each sample is the first of its kind.
+#[derive(Clone, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent observations")]
+pub(super) struct Seen {
+    pub(super) shape: Shape,
+    /// A cell that does not have the expected kind.
+    pub(super) misfit: Option<Sample>,
+    pub(super) null_word: Option<Sample>,
+    /// A text in a new column.
+    pub(super) text: Option<Sample>,
+    /// Whether a text in a new column is no number in any spelling.
+    pub(super) has_words: bool,
+    /// A number with more digits than a float has.
+    pub(super) too_precise: Option<Sample>,
+    /// A number such as `1.340`.
+    three_decimals: Option<Sample>,
+    /// Whether the point of a number cannot separate thousands.
+    has_decimal_point: bool,
+    /// A number such as `12E3`, which no program writes.
+    pub(super) code: Option<Sample>,
+    /// A bit for each number of decimals in a new column.
+    decimals: u64,
+    /// Whether a number has a needless zero, as `1.10` has.
+    is_padded: bool,
+    /// Whether a number ends in `.0`.
+    has_point_zero: bool,
+    /// Two spellings of one number.
+    pub(super) twins: Option<[Sample; 2]>,
+}
+
+/// The rows of a chunk, or of a file.
+#[derive(Debug)]
+pub(super) struct Survey {
+    records: ObjectShape,
+    pub(super) columns: Vec<Seen>,
+    pub(super) blank_rows: u64,
+    /// The first cell of the last row, if it is a word such as `Total`.
+    pub(super) total: Option<Sample>,
+}
+
+/// Returns the shape of a table, which is the file with the index `file`, and adds to `remarks`.
+pub(in crate::ingest) fn survey(
+    source: &Source,
+    file: u32,
+    bytes_read: &BytesRead<'_>,
+    remarks: &mut Remarks,
+) -> Result<ObjectShape, InputError> {
+    remarks.about_sheets(source)?;
+    let expected = &*source.table().expected;
+    let header = Header::read(source, expected)?;
+    let work = |(): &mut (), chunk: &Chunk| {
+        let mut part = Survey::new(&header);
+        let add = |line, cells: &[Cell<'_>]| {
+            part.add(&header, Place { file, line }, cells);
+            Ok(())
+        };
+        part.blank_rows = header.for_each_row(source, chunk, add)?;
+        Ok(part)
+    };
+    let mut all = Survey::new(&header);
+    let merge = |part| {
+        all.merge(part);
+        Ok(())
+    };
+    process(source, bytes_read, || (), work, merge)?;
+    find_twins(source, &header, &mut all.columns)?;
+    remarks.about_table(source, &header, &all);
+    let mut members = Vec::new();
+    for (column, seen) in header.columns.iter().zip(all.columns) {
+        let is_ambiguous = seen.thousands(&header).is_some() && !column.kind.is_some_and(Kind::has_fractions);
+        let mut shape = seen.shape;
+        shape.cells = all.records.side.seen();
+        if is_ambiguous {
+            shape.observe_text("ambiguous", shape.float.first);
+        }
+        if column.kind.is_none() && shape.null.seen() && expected.key.len() > 1 && expected.has(&column.name)
+        {
+            shape.observe_text("", shape.null.first);
+        }
+        let is_unused = column.name.trim().is_empty() && shape.null.count == all.records.side.count;
+        if !is_unused || expected.has(&column.name) {
+            members.push(Member { name: column.name.clone(), shape });
+        }
+    }
+    Ok(ObjectShape::of_table(all.records.side, members))
+}
+
+impl Survey {
+    fn new(header: &Header) -> Self {
+        let columns = vec![Seen::default(); header.columns.len()];
+        Self { records: ObjectShape::default(), columns, blank_rows: 0, total: None }
+    }
+
+    fn add(&mut self, header: &Header, place: Place, cells: &[Cell<'_>]) {
+        self.records.observe(place);
+        for ((seen, column), cell) in self.columns.iter_mut().zip(&header.columns).zip(cells) {
+            seen.add(column.kind, cell, place);
+        }
+        let label = cells.iter().map(|cell| &*cell.text).find(|text| !text.is_empty());
+        let total = label.filter(|label| TOTALS.iter().any(|word| word.eq_ignore_ascii_case(label)));
+        self.total = total.map(|label| Sample::new(place.line, label));
+    }
+
+    fn merge(&mut self, later: Self) {
+        if later.records.side.seen() {
+            self.total = later.total;
+        }
+        self.records.merge(later.records);
+        self.blank_rows += later.blank_rows;
+        self.columns.iter_mut().zip(later.columns).for_each(|(seen, later)| seen.merge(later));
+    }
+}
+
+impl Seen {
+    #[inline]
+    fn add(&mut self, expected: Option<Kind>, cell: &Cell<'_>, place: Place) {
+        let text = &*cell.text;
+        let keep =
+            |first: &mut Option<Sample>| _ = first.get_or_insert_with(|| Sample::new(place.line, text));
+        let mut kind = match cell.form {
+            Form::NullWord if !text.is_empty() => {
+                keep(&mut self.null_word);
+                CellKind::Null
+            }
+            Form::Text if !text.is_empty() => CellKind::Text,
+            _ => CellKind::of(text),
+        };
+        if kind == CellKind::Float && is_too_precise(text) {
+            keep(&mut self.too_precise);
+            kind = if expected.is_none() { CellKind::Text } else { kind };
+        }
+        let fits = match kind {
+            CellKind::Null => return self.shape.observe_null(place),
+            CellKind::Bool => {
+                self.shape.observe_bool(place);
+                expected == Some(Kind::Bool)
+            }
+            CellKind::Integer { negative, magnitude } => {
+                self.shape.observe_integer(negative, magnitude, place);
+                expected != Some(Kind::Bool)
+            }
+            CellKind::Float => {
+                self.shape.observe_float(place);
+                if has_three_decimals(text) {
+                    keep(&mut self.three_decimals);
+                } else {
+                    self.has_decimal_point = true;
+                }
+                if expected.is_none() && self.add_decimals(text.as_bytes()) {
+                    keep(&mut self.code);
+                }
+                expected.is_some_and(Kind::has_fractions)
+            }
+            CellKind::Text => {
+                self.shape.observe_text(text, place);
+                if expected.is_none() && !self.has_words {
+                    keep(&mut self.text);
+                    self.has_words = !is_dressed_number(text) && from_decimal_comma(text).is_none();
+                }
+                expected.is_some_and(Kind::has_fractions) && matches!(text, "NaN" | "Infinity" | "-Infinity")
+            }
+        };
+        if !fits && !matches!(expected, None | Some(Kind::Text)) {
+            keep(&mut self.misfit);
+        }
+    }
+
+    /// Notes the end of a float. Returns whether it looks like a code.
+    #[inline]
+    fn add_decimals(&mut self, number: &[u8]) -> bool {
+        let decimals = number.iter().rev().take_while(|byte| byte.is_ascii_digit()).count();
+        match number[..number.len() - decimals].last() {
+            Some(b'.') => {
+                self.decimals |= 1 << decimals.min(63);
+                let ends_in_zero = number.ends_with(b"0");
+                self.is_padded |= ends_in_zero && decimals > 1;
+                self.has_point_zero |= ends_in_zero;
+                false
+            }
+            Some(b'e' | b'E') => !number.contains(&b'.'),
+            _ => false,
+        }
+    }
+
+    fn merge(&mut self, later: Self) {
+        self.shape.merge(later.shape);
+        let samples = [
+            (&mut self.misfit, later.misfit),
+            (&mut self.null_word, later.null_word),
+            (&mut self.text, later.text),
+            (&mut self.too_precise, later.too_precise),
+            (&mut self.three_decimals, later.three_decimals),
+            (&mut self.code, later.code),
+        ];
+        for (first, later) in samples {
+            *first = first.take().or(later);
+        }
+        self.has_words |= later.has_words;
+        self.has_decimal_point |= later.has_decimal_point;
+        self.decimals |= later.decimals;
+        self.is_padded |= later.is_padded;
+        self.has_point_zero |= later.has_point_zero;
+    }
+
+    /// Returns a number whose point may separate thousands, as all in its column. Spreadsheets that write such points put semicolons between cells.
+    pub(super) fn thousands(&self, header: &Header) -> Option<&Sample> {
+        let may_group = header.dialect.delimiter.byte() == b';' && !header.has_decimal_comma();
+        self.three_decimals.as_ref().filter(|_| may_group && !self.has_decimal_point)
+    }
+
+    /// Whether two different cells of a new column of floats may be the same number.
+    fn may_have_twins(&self) -> bool {
+        let Shape { text, boolean, integer, .. } = &self.shape;
+        let may_differ =
+            (self.is_padded && self.decimals.count_ones() > 1) || (self.has_point_zero && integer.seen());
+        may_differ && !text.seen() && !boolean.seen()
+    }
+}
+
+/// Reads a table once more, as far as needed, if a column may have two spellings of one number.
+fn find_twins(source: &Source, header: &Header, columns: &mut [Seen]) -> Result<(), InputError> {
+    let mut open: Vec<usize> = (0..columns.len()).filter(|at| columns[*at].may_have_twins()).collect();
+    if open.is_empty() {
+        return Ok(());
+    }
+    let mut spellings = HashMap::<(usize, u64), Sample>::new();
+    let (mut reader, mut chunk) = (ChunkReader::new(source, &|_| {})?, Chunk::default());
+    while !open.is_empty() && reader.next(&mut chunk)? {
+        header.for_each_row(source, &chunk, |line, cells| {
+            open.retain(|at| {
+                let (text, is_full) = (cells[*at].value(), spellings.len() >= MAX_SPELLINGS);
+                let Ok(number) = text.parse::<f64>() else { return true };
+                match spellings.entry((*at, number.to_bits())) {
+                    Entry::Occupied(first) if first.get().text != text && text.len() < SAMPLE_LENGTH => {
+                        columns[*at].twins = Some([first.remove(), Sample::new(line, text)]);
+                    }
+                    Entry::Vacant(place) if !is_full => _ = place.insert(Sample::new(line, text)),
+                    _ => {}
+                }
+                columns[*at].twins.is_none()
+            });
+            Ok(())
+        })?;
+    }
+    Ok(())
+}
