@@ -1,6 +1,6 @@
 //! Turns column names into names that Cap'n Proto allows.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 
 use super::shape::{Member, ObjectShape};
 use crate::schema::MemberDeclaration;
@@ -47,12 +47,13 @@ pub(super) fn field_names(existing: &[MemberDeclaration], new: &ObjectShape) -> 
             MemberDeclaration::Union { members: inner } => members.extend(inner),
         }
     }
+    let mut tries: HashMap<String, u32> = HashMap::new();
     let name = |Member { name: column, shape }: &Member| {
         let plain = field_name(column);
-        let (mut name, mut tries) = (plain.clone(), 0);
+        let (mut name, tries) = (plain.clone(), tries.entry(plain.clone()).or_default());
         while name != *column && !shape.is_void() && !taken.insert(name.clone()) {
-            tries += 1;
-            name = if tries == 1 { format!("{plain}Alt") } else { format!("{plain}Alt{tries}") };
+            *tries += 1;
+            name = if *tries == 1 { format!("{plain}Alt") } else { format!("{plain}Alt{tries}") };
         }
         name
     };
