@@ -1,11 +1,11 @@
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-cloud serve examples test test-all coverage test-damage test-faults test-model test-pages test-rollouts test-upgrade simulate simulate-bugs fuzz miri soak bench bench-fleet bench-http bench-indexes bench-python bench-sizes wheel rivals kv-programs kv-demo chaos kv-bench build clean
+.PHONY: help demo demo-cloud serve examples test test-all coverage test-damage test-faults test-model test-pages test-rollouts test-small-disk test-upgrade simulate simulate-bugs fuzz miri soak bench bench-fleet bench-http bench-indexes bench-python bench-sizes wheel rivals kv-programs kv-demo chaos kv-bench build clean
 
 SERVERS := $(or $(HOLLOWCAST_SERVERS),target/servers)
 KV_BUILD := --locked -p hollowcast-kv -p hollowcast-kv-trials --no-default-features --features hollowcast-kv/nats
 
 help: ## List the targets
-	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
+	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 17
 
 build: ## Build the optimised command line, target/release/hollowcast
 	cargo build --release --locked
@@ -59,6 +59,10 @@ test-pages: ## Open every view of 5 million records in Chromium, and print how l
 test-rollouts: ## Try rollouts on 200 consumers with bad data, kills and outages, and check the figures; OPTIONS=--help lists the options
 	scripts/servers.sh nats-server
 	cargo run --profile examples --locked -p hollowcast-rollout-trials -- $(OPTIONS)
+
+test-small-disk: ## Follow VERSIONS=500 versions that each replace all RECORDS=1000 records, on disks of five times a version; needs Linux and `unshare -rm`
+	HOLLOWCAST_VERSIONS=$(or $(VERSIONS),500) HOLLOWCAST_RECORDS=$(or $(RECORDS),1000) \
+		cargo test --locked --test library small_disk:: -- --ignored --nocapture
 
 test-upgrade: ## Run producers, consumers and commands of an older commit beside today's
 	scripts/upgrade.sh

@@ -12,10 +12,12 @@ use hollowcast::log::liveness::TakeoverPolicy;
 use hollowcast::{Dataset, Store};
 
 use crate::cmd;
+use crate::state_directory::StateFlags;
 
 /// Distributes read-only, in-memory datasets to fleets of services.
 #[derive(Debug, Parser)]
 #[command(name = "hollowcast", version, max_term_width = 110, after_help = EXIT_STATUS)]
+#[command(args = StateFlags::global())]
 pub struct Arguments {
     /// Options of all commands.
     #[command(flatten)]

@@ -12,6 +12,8 @@ mod describe;
 mod orphans;
 pub mod schema_file;
 pub mod session;
+#[doc(hidden)]
+pub mod state_directory;
 
 use std::process::ExitCode;
 
@@ -22,6 +24,7 @@ use clap::{CommandFactory, FromArgMatches};
 use arguments::Arguments;
 pub use hollowcast_runtime::{exit, interrupt, log, output, progress};
 use output::message;
+use state_directory::StateFlags;
 
 /// Parses the command line and runs the command.
 #[must_use]
@@ -30,6 +33,7 @@ pub fn run() -> ExitCode {
         .try_get_matches()
         .unwrap_or_else(|error| without_changing_suggestions(error).exit());
     let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    StateFlags::from_arg_matches(&matches).unwrap_or_else(|error| error.exit()).apply();
     let is_by_environment = matches.value_source("log") == Some(ValueSource::EnvVariable);
     let origin = if is_by_environment { "RUST_LOG=" } else { "--log " };
     let is_service = arguments.verb.is_service();

@@ -42,13 +42,14 @@ reader:
   #  indexes: { sorted: [airports/Airport/country+elevation] }
 
   # Memory: the datasets and 128 MiB. Too little makes lookups slow, because the system drops mapped data and reads it again.
+  # Disk: five times the datasets, if a version can replace all records.
   # No limit for the processor: it is idle between refreshes, and a refresh should be short.
   resources:
     requests: { cpu: 100m, memory: 512Mi, ephemeral-storage: 2Gi }
     limits: { memory: 2Gi }
 
   # The volume for downloaded data: any volume source but a network file system, by default an emptyDir. That survives restarts of the container, but not of the pod.
-  # Old data stays for a quick way back, up to 20 GiB.
+  # Old data stays up to half of its size: that of `sizeLimit` or of the volume, or else the request of ephemeral-storage. config.state.budget changes that.
   state: {}
 
   volumes: []

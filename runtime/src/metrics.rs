@@ -5,6 +5,9 @@
 use std::fmt::Write;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use hollowcast::Error;
+use hollowcast::cache::CacheError;
+use hollowcast::producer::ProducerError;
 use prometheus::core::Collector;
 use prometheus::{GaugeVec, HistogramOpts, HistogramVec, IntCounterVec, Opts, Registry, TextEncoder};
 
@@ -119,6 +122,32 @@ impl Metrics {
 
     fn parts(&self) -> MutexGuard<'_, Parts> {
         self.parts.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Shows that a version does not fit on the disk of the state directory.
+#[doc(hidden)]
+#[derive(Clone)]
+pub struct SpaceMetric(GaugeVec);
+
+impl SpaceMetric {
+    /// Registers the metric.
+    #[must_use]
+    pub fn new(metrics: &Metrics) -> Self {
+        let help =
+            "Space that the next version needs beside those in use, while the disk lacks it. Otherwise 0.";
+        Self(metrics.gauge("hollowcast_state_directory_needed_bytes", &["dataset"], help))
+    }
+
+    /// Shows the result of the last attempt to load or publish a version.
+    pub fn show(&self, dataset: &str, error: Option<&Error>) {
+        let cause = error.and_then(|error| match error.downcast_ref() {
+            Some(ProducerError::Cache(cause)) => Some(cause),
+            _ => error.downcast_ref(),
+        });
+        let bytes =
+            if let Some(CacheError::TooSmall { needed_bytes, .. }) = cause { *needed_bytes } else { 0 };
+        self.0.with_label_values(&[dataset]).set(bytes as f64);
     }
 }
 

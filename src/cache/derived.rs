@@ -23,7 +23,13 @@ impl SegmentStore {
     pub(crate) fn store_derived(&self, recipe: ContentHash, bytes: &[u8]) -> Result<Segment, CacheError> {
         let (name, segment) = self.store(bytes)?;
         if let Some(directory) = self.state_directory() {
-            directory.write_file(&directory.note_path(recipe), format!("{recipe} {name}\n").as_bytes())?;
+            let note = format!("{recipe} {name}\n");
+            let noted = directory
+                .ensure_exists()
+                .and_then(|()| directory.write_file(&directory.note_path(recipe), note.as_bytes()));
+            if let Err(error) = noted {
+                tracing::warn!(%error, "cannot note a computed section; the next start will compute it again");
+            }
         }
         Ok(segment)
     }

@@ -1,49 +1,26 @@
 //! The state directory: finds, writes and seals sections.
 
-use std::fs::{self, DirBuilder, File, Metadata, Permissions};
-use std::io::{self, Write};
-use std::os::unix::fs::{DirBuilderExt, PermissionsExt, chown};
+use std::fs::{self, File, Metadata};
+use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use tempfile::{NamedTempFile, PathPersistError};
 
+use super::error::if_usable;
 use super::eviction::{Amount, Budget};
 use super::seal::{Seal, boot_name};
+use super::space::{file_system_bytes, with_room};
 use super::writer::{PendingSeal, SectionWriter, UnsealedSection};
-use super::{CacheError, SectionName, VERIFIER_VERSION, eviction, open_files, temporary};
+use super::{
+    CacheError, SectionName, StateDirectoryOptions, VERIFIER_VERSION, eviction, open_files, temporary,
+};
 use crate::environment::Environment;
 use crate::error::{Classify, ErrorKind};
 use crate::segment::Segment;
 
-/// Options of a [`StateDirectory`].
-#[derive(Clone, Debug)]
-pub struct StateDirectoryOptions {
-    /// Maximum size of all sections, in bytes. Mapped sections are kept even if they exceed it. Default: 20 GiB.
-    /// That holds a few large datasets, and fits on an ordinary disk.
-    pub budget_bytes: u64,
-    /// Maximum number of sections. Mapped sections are kept even if they exceed it. Default: 16,384, so that many small deltas do not become too many
-    /// files.
-    pub budget_sections: u64,
-    /// Mode of created directories. Default: 0750.
-    pub directory_mode: u32,
-    /// Mode of created files. Default: 0440.
-    pub file_mode: u32,
-    /// Group id of created directories and files. Default: chosen by the operating system.
-    pub group: Option<u32>,
-}
-
-impl Default for StateDirectoryOptions {
-    fn default() -> Self {
-        Self {
-            budget_bytes: 20 << 30,
-            budget_sections: 1 << 14,
-            directory_mode: 0o750,
-            file_mode: 0o440,
-            group: None,
-        }
-    }
-}
+/// The changes of a state may take this share of the file system.
+const CHANGES_SHARE: u64 = 8;
 
 /// The state directory of a host, shared by all its processes. Cheap to clone.
 ///
@@ -58,6 +35,7 @@ struct Inner {
     environment: Environment,
     boot: String,
     budget: Budget,
+    file_system_bytes: Option<u64>,
 }
 
 impl StateDirectory {
@@ -78,7 +56,7 @@ impl StateDirectory {
     /// Each mapped section is an open file. The first call therefore raises the soft limit of open files (`RLIMIT_NOFILE`) of this process.
     ///
     /// # Errors
-    /// [`CacheError`] if this process cannot write to the directory.
+    /// [`CacheError`] if this process cannot write to the directory, or cannot lock its files.
     pub fn open(
         path: impl Into<PathBuf>,
         options: StateDirectoryOptions,
@@ -87,28 +65,26 @@ impl StateDirectory {
         open_files::raise_limit();
         let path = path.into();
         let boot = boot_name(environment.random.next_u64());
-        let budget = Budget::new(Amount { bytes: options.budget_bytes, sections: options.budget_sections });
-        let directory = Self(Arc::new(Inner { path, options, environment, boot, budget }));
-        directory.create_folders()?;
+        let file_system_bytes = file_system_bytes(&path);
+        let bytes = options.budget_on(file_system_bytes);
+        let budget = Budget::new(Amount { bytes, sections: options.budget_sections });
+        let directory = Self(Arc::new(Inner { path, options, environment, boot, budget, file_system_bytes }));
+        directory.ensure_exists()?;
         temporary::remove_stale(&directory.temporary_folder())?;
-        // Tests that files can be created.
-        directory.create_temporary()?;
+        let file = directory.create_temporary()?;
+        temporary::test_locks(&file, directory.path())?;
+        directory.set_access(file.as_file(), directory.path(), directory.options().file_mode)?;
         Ok(directory)
     }
 
-    fn create_folders(&self) -> Result<(), CacheError> {
-        if let Some(parent) = self.path().parent() {
-            fs::create_dir_all(parent).map_err(|source| CacheError::io("create", parent, source))?;
-        }
-        for folder in ["", "segments", "current", "derived", "origins", "tmp"] {
-            self.create_folder(&self.path().join(folder))?;
-        }
-        Ok(())
+    /// Tells whether the changes of a state, which take `bytes`, must be merged. That needs space itself, so it cannot wait until the disk is full.
+    pub(crate) fn is_crowded_by(&self, bytes: u64) -> bool {
+        self.0.file_system_bytes.is_some_and(|size| bytes > size / CHANGES_SHARE)
     }
 
-    /// Creates the directory again if a cleaner of caches has deleted it.
-    pub(crate) fn ensure_exists(&self) -> Result<(), CacheError> {
-        if self.temporary_folder().is_dir() { Ok(()) } else { self.create_folders() }
+    /// Evicts what the budget demands, and tells whether the mapped sections alone exceed it.
+    pub(crate) fn exceeds_budget(&self) -> bool {
+        self.0.budget.is_exceeded(self)
     }
 
     /// Returns the path of the directory.
@@ -120,7 +96,7 @@ impl StateDirectory {
     /// Returns the size of all sections in bytes.
     ///
     /// # Errors
-    /// [`CacheError`] if the directory cannot be listed.
+    /// [`CacheError`] if this process cannot open another file.
     pub fn used_bytes(&self) -> Result<u64, CacheError> {
         Ok(eviction::sections(self)?.iter().map(|section| section.length).sum())
     }
@@ -131,7 +107,7 @@ impl StateDirectory {
     /// Removes the section if its bytes are damaged.
     ///
     /// # Errors
-    /// [`CacheError`] if the section cannot be read.
+    /// [`CacheError`] if this process cannot open or map another file. An unreadable file counts as missing.
     pub fn find(&self, name: &SectionName) -> Result<Option<Segment>, CacheError> {
         let Some((file, metadata)) = self.open_section(*name)? else { return Ok(None) };
         let Some(seal) = self.read_seal(*name)? else { return Ok(None) };
@@ -143,7 +119,7 @@ impl StateDirectory {
         if is_trusted {
             self.mark_as_used(*name);
         } else {
-            self.write_seal(*name, &metadata)?;
+            PendingSeal::of_file(self.clone(), *name, metadata).seal_if_possible();
         }
         Ok(Some(segment))
     }
@@ -165,7 +141,7 @@ impl StateDirectory {
     /// [`CacheError`] if the file cannot be created.
     pub fn create(&self, expected_length: u64) -> Result<SectionWriter, CacheError> {
         self.ensure_exists()?;
-        self.0.budget.make_room(self, expected_length)?;
+        self.0.budget.make_room(self, expected_length);
         Ok(SectionWriter::to_file(self.clone(), self.create_temporary()?))
     }
 
@@ -175,8 +151,8 @@ impl StateDirectory {
         file: NamedTempFile,
         name: Option<SectionName>,
     ) -> Result<UnsealedSection, CacheError> {
-        self.set_access(file.path(), self.0.options.file_mode)?;
         let (file, path) = file.into_parts();
+        self.set_access(&file, &path, self.0.options.file_mode)?;
         let metadata = file.metadata().map_err(|source| CacheError::io("read", &path, source))?;
         let segment = Segment::mapped(file)?;
         let name = name.unwrap_or_else(|| SectionName::of(segment.section_bytes()));
@@ -188,7 +164,11 @@ impl StateDirectory {
                 return Ok(existing);
             }
             // That file was damaged or has been evicted, or the file system cannot create a file only if it is absent.
-            path.persist(&target).map_err(|error| CacheError::io("move a file to", &target, error.error))?;
+            if let Err(PathPersistError { error, .. }) = path.persist(&target) {
+                // The mapping outlives the name of its file.
+                tracing::warn!(path = %target.display(), %error, "cannot keep a section; the next start will fetch it");
+                return Ok(UnsealedSection::new(segment, PendingSeal::none()));
+            }
         }
         Ok(self.unsealed(name, segment, metadata))
     }
@@ -200,14 +180,11 @@ impl StateDirectory {
     /// Opens and locks the file of a section.
     fn open_section(&self, name: SectionName) -> Result<Option<(File, Metadata)>, CacheError> {
         let path = self.segment_path(name);
-        let file = match File::open(&path) {
-            Ok(file) => file,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-            Err(source) => return Err(CacheError::io("open", &path, source)),
-        };
-        let locked = temporary::lock_shared(&file).and_then(|is_locked| Ok((is_locked, file.metadata()?)));
-        let (is_locked, metadata) = locked.map_err(|source| CacheError::io("lock", &path, source))?;
-        Ok(is_locked.then_some((file, metadata)))
+        let opened = File::open(&path).and_then(|file| {
+            let (is_locked, metadata) = (temporary::lock_shared(&file)?, file.metadata()?);
+            Ok((is_locked && metadata.is_file()).then_some((file, metadata)))
+        });
+        Ok(if_usable("open", &path, opened)?.flatten())
     }
 
     /// Maps the file of a section. Unless it is trusted, its content hash is verified; a damaged file is removed.
@@ -226,17 +203,14 @@ impl StateDirectory {
             _ => tracing::warn!(section = %name, "removing a damaged section"),
         }
         let path = self.segment_path(name);
-        temporary::remove_same(&path, metadata).map_err(|source| CacheError::io("remove", &path, source))?;
+        if_usable("remove", &path, temporary::remove_same(&path, metadata))?;
         Ok(None)
     }
 
     fn read_seal(&self, name: SectionName) -> Result<Option<Seal>, CacheError> {
         let path = self.seal_path(name);
-        match fs::read(&path) {
-            Ok(text) => Ok(std::str::from_utf8(&text).ok().and_then(Seal::parse)),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            Err(source) => Err(CacheError::io("read", &path, source)),
-        }
+        let text = if_usable("read", &path, fs::read(&path))?;
+        Ok(text.and_then(|text| Seal::parse(std::str::from_utf8(&text).ok()?)))
     }
 
     /// Seals the section `name` in `file`.
@@ -257,35 +231,28 @@ impl StateDirectory {
 
     /// Writes a small file. Readers of `target` get the old content or the new one.
     pub(super) fn write_file(&self, target: &Path, content: &[u8]) -> Result<(), CacheError> {
-        let mut file = self.create_temporary()?;
-        file.write_all(content).map_err(|source| CacheError::io("write", target, source))?;
-        self.set_access(file.path(), self.0.options.file_mode)?;
-        // Without its lock, a process that opens the directory would take the file for that of a dead one.
-        let (_locked, path) = file.into_parts();
-        temporary::replace(path, target)
+        with_room(Some(self), || {
+            // Without its lock, a process that opens the directory would take the file for that of a dead one.
+            let (mut locked, path) = temporary::create(&self.temporary_folder())?.into_parts();
+            let failed = |source| CacheError::io("write", target, source);
+            #[cfg(test)]
+            super::tests::small_disk::admit(target, content.len()).map_err(failed)?;
+            locked.write_all(content).map_err(failed)?;
+            self.set_access(&locked, &path, self.0.options.file_mode)?;
+            temporary::replace(path, target)
+        })
     }
 
     fn create_temporary(&self) -> Result<NamedTempFile, CacheError> {
-        temporary::create(&self.temporary_folder())
+        with_room(Some(self), || temporary::create(&self.temporary_folder()))
     }
 
-    pub(super) fn create_folder(&self, folder: &Path) -> Result<(), CacheError> {
-        let mode = self.0.options.directory_mode;
-        match DirBuilder::new().mode(mode).create(folder) {
-            Ok(()) => self.set_access(folder, mode),
-            Err(_) if folder.is_dir() => Ok(()),
-            Err(source) => Err(CacheError::io("create", folder, source)),
-        }
+    pub(super) fn options(&self) -> &StateDirectoryOptions {
+        &self.0.options
     }
 
-    /// Sets mode and group of a new file or directory. The umask of the process does not apply.
-    fn set_access(&self, path: &Path, mode: u32) -> Result<(), CacheError> {
-        if let Some(group) = self.0.options.group {
-            chown(path, None, Some(group))
-                .map_err(|source| CacheError::io("change the group of", path, source))?;
-        }
-        fs::set_permissions(path, Permissions::from_mode(mode))
-            .map_err(|source| CacheError::io("change the permissions of", path, source))
+    pub(super) fn budget(&self) -> &Budget {
+        &self.0.budget
     }
 
     pub(super) fn environment(&self) -> &Environment {

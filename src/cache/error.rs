@@ -7,6 +7,7 @@ use rustix::io::Errno;
 
 use super::open_files;
 use crate::error::{Classify, ErrorKind};
+use crate::identifiers::Version;
 use crate::segment::SegmentError;
 
 /// An error of the state directory or of a spool.
@@ -43,6 +44,31 @@ pub enum CacheError {
         /// The failed operation.
         action: &'static str,
         /// Path of the file.
+        path: PathBuf,
+        /// Error of the operating system.
+        source: io::Error,
+    },
+    /// The disk is too small for a version, even without unused sections and kept states.
+    #[error(
+        "no space for version {version} in the state directory {path}: {source}; it needs about {needed_bytes} bytes \
+         beside the versions in use: free some space, or configure a state directory on a larger disk"
+    )]
+    TooSmall {
+        /// The version.
+        version: Version,
+        /// Path of the directory.
+        path: PathBuf,
+        /// The size of the files that lead to the version.
+        needed_bytes: u64,
+        /// Tells whether the disk is full or a quota is exhausted.
+        source: io::Error,
+    },
+    /// The file system lacks the locks that protect sections from eviction.
+    #[error(
+        "cannot lock files in {path}: {source}; configure a state directory on a local file system, not on NFS"
+    )]
+    NoLocks {
+        /// Path of the directory.
         path: PathBuf,
         /// Error of the operating system.
         source: io::Error,
@@ -118,14 +144,36 @@ impl CacheError {
     }
 }
 
+/// Returns `None` if the file at `path` is missing or cannot be used, because a cache can do without any file.
+///
+/// Fails only at the limit of open files, which a fetch would reach too.
+pub(super) fn if_usable<T>(
+    action: &'static str,
+    path: &Path,
+    result: io::Result<T>,
+) -> Result<Option<T>, CacheError> {
+    match result {
+        Ok(value) => Ok(Some(value)),
+        Err(source) if source.kind() == io::ErrorKind::NotFound => Ok(None),
+        Err(source) => match CacheError::io(action, path, source) {
+            error @ CacheError::TooManyFiles { .. } => Err(error),
+            error => {
+                tracing::info!(%error, "ignoring a file of the state directory");
+                Ok(None)
+            }
+        },
+    }
+}
+
 impl Classify for CacheError {
     fn kind(&self) -> ErrorKind {
         match self {
             Self::NoDefaultPath
             | Self::NotADirectory { .. }
             | Self::Denied { .. }
+            | Self::NoLocks { .. }
             | Self::TooManyFiles { .. } => ErrorKind::Invalid,
-            Self::NoSpace { .. } => ErrorKind::Unavailable,
+            Self::NoSpace { .. } | Self::TooSmall { .. } => ErrorKind::Unavailable,
             Self::ServedState { .. } => ErrorKind::Corrupt,
             Self::Segment(source) => source.kind(),
             Self::Memory { .. } | Self::Io { .. } => ErrorKind::Internal,

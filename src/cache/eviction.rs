@@ -3,12 +3,15 @@
 //! Sections that no process has mapped are evicted, the least recently used first. Sections that a restart needs are evicted last. Listing the
 //! directory for each new section would take longer than writing it. A process therefore adds up its own sections, and lists the directory when the
 //! sum exceeds the budget, or every minute because of other processes.
+//!
+//! A file that cannot be listed or removed stays, and fails nothing.
 
 use std::fs;
 use std::io;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, SystemTime};
 
+use super::error::if_usable;
 use super::{CacheError, SectionName, StateDirectory, temporary};
 
 /// Longest time between two listings.
@@ -31,6 +34,15 @@ pub(super) struct Budget {
 pub(super) struct Amount {
     pub(super) bytes: u64,
     pub(super) sections: u64,
+}
+
+/// The unused sections that a full disk evicts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Unused {
+    /// Those that no restart needs.
+    NotNeeded,
+    /// All of them, and those that this process may not open.
+    All,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -68,19 +80,44 @@ impl Budget {
     }
 
     /// Makes room for a section of `incoming` bytes, and counts it.
-    pub(super) fn make_room(&self, directory: &StateDirectory, incoming: u64) -> Result<(), CacheError> {
+    pub(super) fn make_room(&self, directory: &StateDirectory, incoming: u64) {
         let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        let usage = self.usage(*known, directory, incoming);
+        *known = Some(Usage { amount: usage.amount.with(incoming), ..usage });
+    }
+
+    /// Tells whether the mapped sections alone exceed the budget.
+    pub(super) fn is_exceeded(&self, directory: &StateDirectory) -> bool {
+        let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        let usage = self.usage(*known, directory, 0);
+        known.insert(usage).is_crowded
+    }
+
+    /// Returns the `known` usage, or the one after an eviction if that is due.
+    fn usage(&self, known: Option<Usage>, directory: &StateDirectory, incoming: u64) -> Usage {
         let now = directory.environment().clock.monotonic();
-        let mut usage = match *known {
-            Some(usage) if !self.must_count(usage, incoming, now) => usage,
-            _ => {
-                let amount = evict(directory, self.limit, incoming)?;
-                Usage { amount, counted_at: now, is_crowded: !amount.with(incoming).is_within(self.limit) }
-            }
-        };
-        usage.amount = usage.amount.with(incoming);
-        *known = Some(usage);
-        Ok(())
+        known.filter(|usage| !self.must_count(*usage, incoming, now)).unwrap_or_else(|| {
+            let amount = evict(directory, self.limit, incoming);
+            Usage { amount, counted_at: now, is_crowded: !amount.with(incoming).is_within(self.limit) }
+        })
+    }
+
+    /// Frees space on a full disk, whatever the budget allows.
+    pub(super) fn evict_unused(&self, directory: &StateDirectory, unused: Unused) {
+        let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        *known = None;
+        let _ = temporary::remove_stale(&directory.temporary_folder());
+        let needed = directory.needed_sections();
+        let mut names = sections(directory).unwrap_or_default();
+        names.retain(|name| unused == Unused::All || !needed.contains(name));
+        names.retain(|name| {
+            remove(directory, *name) || unused == Unused::All && remove_unreadable(directory, *name)
+        });
+        directory.remove_stale_notes();
+        tracing::debug!(
+            sections = names.len(),
+            "evicted unused sections, because the disk of the state directory is full"
+        );
     }
 
     fn must_count(&self, usage: Usage, incoming: u64, now: Duration) -> bool {
@@ -91,13 +128,13 @@ impl Budget {
 }
 
 /// Removes unused sections until there is room for `incoming` bytes within `limit`. Returns the amount that is left.
-fn evict(directory: &StateDirectory, limit: Amount, incoming: u64) -> Result<Amount, CacheError> {
-    let names = sections(directory)?;
+fn evict(directory: &StateDirectory, limit: Amount, incoming: u64) -> Amount {
+    let names = sections(directory).unwrap_or_default();
     let mut left = names.iter().fold(Amount::default(), |amount, name| amount.with(name.length));
     if left.with(incoming).is_within(limit) {
-        return Ok(left);
+        return left;
     }
-    let needed = directory.needed_sections()?;
+    let needed = directory.needed_sections();
     let mut candidates: Vec<_> =
         names.into_iter().map(|name| (needed.contains(&name), last_use(directory, name), name)).collect();
     candidates.sort_unstable();
@@ -105,15 +142,12 @@ fn evict(directory: &StateDirectory, limit: Amount, incoming: u64) -> Result<Amo
         if left.with(incoming).is_within(limit.less_slack()) {
             break;
         }
-        let path = directory.segment_path(name);
-        if temporary::remove_unlocked(&path).map_err(|source| CacheError::io("remove", &path, source))? {
-            let _ = fs::remove_file(directory.seal_path(name));
+        if remove(directory, name) {
             left = left.without(name.length);
-            tracing::debug!(section = %name, "evicted a section");
         }
     }
     directory.remove_stale_notes();
-    if !left.with(incoming).is_within(limit) {
+    if incoming > 0 && !left.with(incoming).is_within(limit) {
         tracing::info!(
             bytes = left.bytes,
             sections = left.sections,
@@ -123,14 +157,36 @@ fn evict(directory: &StateDirectory, limit: Amount, incoming: u64) -> Result<Amo
             "the mapped sections exceed the budget of the state directory"
         );
     }
-    Ok(left)
+    left
+}
+
+/// Removes a section and its seal, unless a process has mapped it. Returns whether it was removed.
+fn remove(directory: &StateDirectory, name: SectionName) -> bool {
+    let path = directory.segment_path(name);
+    let is_removed = matches!(if_usable("remove", &path, temporary::remove_unlocked(&path)), Ok(Some(true)));
+    if is_removed {
+        let _ = fs::remove_file(directory.seal_path(name));
+        tracing::debug!(section = %name, "evicted a section");
+    }
+    is_removed
+}
+
+/// Removes a section whose lock this process may not test. A process that has mapped it keeps its bytes.
+fn remove_unreadable(directory: &StateDirectory, name: SectionName) -> bool {
+    let path = directory.segment_path(name);
+    let is_denied = fs::File::open(&path).is_err_and(|error| error.kind() == io::ErrorKind::PermissionDenied);
+    let is_removed = is_denied && fs::remove_file(path).is_ok();
+    if is_removed {
+        let _ = fs::remove_file(directory.seal_path(name));
+    }
+    is_removed
 }
 
 /// Lists the sections of a state directory.
 pub(super) fn sections(directory: &StateDirectory) -> Result<Vec<SectionName>, CacheError> {
     let folder = directory.segments_folder();
     let entries = fs::read_dir(&folder).and_then(Iterator::collect::<io::Result<Vec<_>>>);
-    let entries = entries.map_err(|source| CacheError::io("list", &folder, source))?;
+    let entries = if_usable("list", &folder, entries)?.unwrap_or_default();
     let names = entries.iter().filter_map(|entry| SectionName::of_segment_file(entry.file_name().to_str()?));
     Ok(names.collect())
 }

@@ -23,29 +23,36 @@
 //!   tmp/                                    files that a process is writing; each has a lock
 //! ```
 //!
+//! The directory is a cache: a file that is missing, unreadable or not replaceable costs a fetch, and a full disk an eviction.
+//!
 //! Other programs must not write to the directory: they could change mapped bytes.
 
 mod derived;
 mod directory;
 mod error;
 mod eviction;
+mod folders;
 mod open_files;
+mod options;
 mod origin;
 mod seal;
 mod section;
 mod served;
 mod slot;
+mod space;
 mod spool;
 mod store;
 mod temporary;
 mod writer;
 
-pub use directory::{StateDirectory, StateDirectoryOptions};
+pub use directory::StateDirectory;
 pub use error::CacheError;
+pub use options::{StateDirectoryOptions, StateSetting};
 pub use seal::VERIFIER_VERSION;
 pub use section::SectionName;
 pub use served::{ServedShard, ServedState, ServedStep, ServedType};
 pub(crate) use slot::Slot;
+pub(crate) use space::{is_shortage, with_room};
 pub use spool::{Spool, SpoolOffset};
 pub use store::{Memory, SegmentStore};
 pub use writer::{PendingSeal, SectionWriter, UnsealedSection};

@@ -3,9 +3,9 @@
 //! A file in `origins/` is one line: the dataset id, a space, and the URL.
 
 use std::fs;
-use std::io;
 use std::path::PathBuf;
 
+use super::error::if_usable;
 use super::{CacheError, StateDirectory};
 use crate::identifiers::{ContentHash, DatasetId};
 use crate::store::{Dataset, Store};
@@ -14,14 +14,11 @@ impl StateDirectory {
     /// Returns the id of the dataset that was last seen at `url`.
     ///
     /// # Errors
-    /// [`CacheError`] if the file cannot be read.
+    /// [`CacheError`] if this process cannot open another file. An unreadable file counts as missing.
     pub fn dataset_at(&self, url: &str) -> Result<Option<DatasetId>, CacheError> {
         let path = self.origin_path(url);
-        match fs::read(&path) {
-            Ok(content) => Ok(std::str::from_utf8(&content).ok().and_then(|content| parse(content, url))),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            Err(source) => Err(CacheError::io("read", &path, source)),
-        }
+        let content = if_usable("read", &path, fs::read(&path))?;
+        Ok(content.and_then(|content| parse(std::str::from_utf8(&content).ok()?, url)))
     }
 
     /// Records that `dataset` is at `url`.
@@ -32,6 +29,7 @@ impl StateDirectory {
         if self.dataset_at(url)? == Some(dataset) {
             return Ok(());
         }
+        self.ensure_exists()?;
         self.write_file(&self.origin_path(url), content_of(dataset, url).as_bytes())
     }
 

@@ -7,7 +7,7 @@ use std::fs::File;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use super::CacheError;
+use super::{CacheError, StateDirectory, is_shortage, with_room};
 use crate::segment::MappedWords;
 
 /// Number of bits of an offset that count words in a chunk.
@@ -35,6 +35,8 @@ impl SpoolOffset {
 #[derive(Debug)]
 pub struct Spool {
     folder: PathBuf,
+    /// Makes room if the disk is full.
+    directory: Option<StateDirectory>,
     chunk_words: usize,
     /// Full chunks, in order.
     spilled: Vec<MappedWords>,
@@ -48,10 +50,16 @@ impl Spool {
     pub fn new(folder: Option<&Path>, chunk_bytes: u64) -> Self {
         Self {
             folder: folder.map_or_else(std::env::temp_dir, Path::to_owned),
+            directory: None,
             chunk_words: chunk_bytes.div_ceil(8) as usize,
             spilled: Vec::new(),
             filling: Vec::new(),
         }
+    }
+
+    /// If the disk is full, evicts unused sections of `directory`, and then uses the system's folder for temporary files.
+    pub(crate) fn evicting(self, directory: Option<&StateDirectory>) -> Self {
+        Self { directory: directory.cloned(), ..self }
     }
 
     /// Appends a record and returns its position. A record that is larger than a chunk gets a file of its own.
@@ -86,10 +94,17 @@ impl Spool {
     /// Writes and maps a temporary file. It is written and not only extended, so that a full disk is an error here and not a fault of a later reader.
     fn to_file(&self, words: &[u64]) -> Result<MappedWords, CacheError> {
         let write = |mut file: File| {
+            #[cfg(test)]
+            super::tests::small_disk::admit(&self.folder, size_of_val(words))?;
             file.write_all(bytemuck::cast_slice(words))?;
             MappedWords::of_file(&file)
         };
-        let mapped = tempfile::tempfile_in(&self.folder).and_then(write);
+        let mapped =
+            with_room(self.directory.as_ref(), || tempfile::tempfile_in(&self.folder).and_then(write));
+        let mapped = mapped.or_else(|error| match self.directory.is_some() && is_shortage(&error) {
+            true => tempfile::tempfile().and_then(write).map_err(|_| error),
+            false => Err(error),
+        });
         mapped.map_err(|source| CacheError::io("write a temporary file in", &self.folder, source))
     }
 }

@@ -98,7 +98,9 @@ impl SegmentStore {
         }
         let mut writer = self.create(name.length)?;
         writer.write_all(bytes).map_err(CacheError::of_section)?;
-        Ok((name, writer.finish(Some(name))?.seal()?))
+        let (segment, seal) = writer.finish(Some(name))?.split();
+        seal.seal_if_possible();
+        Ok((name, segment))
     }
 
     /// Starts a section of at most `expected_length` bytes.

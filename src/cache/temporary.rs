@@ -15,13 +15,34 @@ use super::CacheError;
 
 /// Creates an empty file in `folder`. It is removed when it is dropped.
 pub(super) fn create(folder: &Path) -> Result<NamedTempFile, CacheError> {
+    let mut lacks_locks = false;
     let create = |path: &Path| {
         let file = OpenOptions::new().read(true).write(true).create_new(true).mode(0o600).open(path)?;
-        // A process that opens the directory can remove the file before it is locked. Another name is tried then.
-        if lock_shared(&file)? { Ok(file) } else { Err(io::ErrorKind::AlreadyExists.into()) }
+        match lock_shared(&file) {
+            Ok(true) => Ok(file),
+            // A process that opens the directory can remove the file before it is locked. Another name is tried then.
+            Ok(false) => Err(io::ErrorKind::AlreadyExists.into()),
+            Err(error) => {
+                lacks_locks = true;
+                let _ = fs::remove_file(path);
+                Err(error)
+            }
+        }
     };
     let created = tempfile::Builder::new().make_in(folder, create);
-    created.map_err(|source| CacheError::io("create a file in", folder, source))
+    created.map_err(|source| match lacks_locks {
+        true => CacheError::NoLocks { path: folder.to_owned(), source },
+        false => CacheError::io("create a file in", folder, source),
+    })
+}
+
+/// Tries the lock of [`remove_unlocked`] on a new `file` of `directory`. NFS refuses it, because the file is not open for writing.
+pub(super) fn test_locks(file: &NamedTempFile, directory: &Path) -> Result<(), CacheError> {
+    let reader = File::open(file.path()).map_err(|source| CacheError::io("open", file.path(), source))?;
+    match reader.try_lock() {
+        Ok(()) | Err(TryLockError::WouldBlock) => Ok(()),
+        Err(TryLockError::Error(source)) => Err(CacheError::NoLocks { path: directory.to_owned(), source }),
+    }
 }
 
 /// Moves a complete file to `target`. Readers of `target` get the old file or the new one.

@@ -5,7 +5,7 @@ use std::io::{self, Write};
 
 use tempfile::NamedTempFile;
 
-use super::{CacheError, SectionName, StateDirectory};
+use super::{CacheError, SectionName, StateDirectory, with_room};
 use crate::segment::{Segment, WordBuffer};
 
 /// Writes the bytes of one section. Dropping it removes them.
@@ -38,7 +38,7 @@ impl SectionWriter {
             Sink::File(directory, file) => directory.add(file, name),
             Sink::Heap { words, written } => {
                 let segment = Segment::heap(words, written as u64)?;
-                Ok(UnsealedSection::new(segment, PendingSeal(None)))
+                Ok(UnsealedSection::new(segment, PendingSeal::none()))
             }
         }
     }
@@ -49,7 +49,11 @@ impl Write for SectionWriter {
     /// If a section on the heap gets more bytes than expected.
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         match &mut self.0 {
-            Sink::File(_, file) => file.write(bytes),
+            Sink::File(directory, file) => with_room(Some(directory), || {
+                #[cfg(test)]
+                super::tests::small_disk::admit(file.path(), bytes.len())?;
+                file.write(bytes)
+            }),
             Sink::Heap { words, written } => {
                 let target = &mut bytemuck::cast_slice_mut::<u64, u8>(words)[*written..];
                 target[..bytes.len()].copy_from_slice(bytes);
@@ -99,6 +103,17 @@ pub struct PendingSeal(Option<(StateDirectory, SectionName, Metadata)>);
 impl PendingSeal {
     pub(super) fn of_file(directory: StateDirectory, name: SectionName, file: Metadata) -> Self {
         Self(Some((directory, name, file)))
+    }
+
+    pub(super) fn none() -> Self {
+        Self(None)
+    }
+
+    /// As [`PendingSeal::seal`], but only logs a failure: a section without a seal is verified again.
+    pub(crate) fn seal_if_possible(self) {
+        if let Err(error) = self.seal() {
+            tracing::warn!(%error, "cannot seal a section; the next start will verify it again");
+        }
     }
 
     /// Marks the section as verified for all processes of the host.

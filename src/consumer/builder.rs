@@ -140,7 +140,7 @@ impl ConsumerBuilder {
         self
     }
 
-    /// Sets size and permissions of the state directory. Default: 20 GiB, accessible to owner and group.
+    /// Sets size and permissions of the state directory. Default: 20 GiB or half the file system, whichever is less, accessible to owner and group.
     ///
     /// All processes of a host share the directory, so they should use the same options.
     #[must_use]
@@ -327,12 +327,12 @@ impl ConsumerBuilder {
             .with_transfer(self.transfer)
             .with_types(self.types)
             .with_progress(self.progress);
-        let compaction = Compactor {
+        let compactor = Compactor {
             thresholds: self.compaction,
             loader: loader.clone(),
             indexer: indexer.clone(),
             listeners: Arc::clone(&listeners),
-            environment: environment.clone(),
+            turn: Mutex::default(),
         };
         let options = FollowerOptions {
             identity: self.identity,
@@ -354,7 +354,7 @@ impl ConsumerBuilder {
         if !is_served {
             first_state(&mut follower, &mut *watcher, self.wait, &environment).await?;
         }
-        let shared = Arc::new(Shared::new(follower, listeners, environment.clone()));
+        let shared = Arc::new(Shared::new(follower, compactor, listeners, environment.clone()));
         shared.tell_changed(&StateChange::first(shared.state.load_full()));
         let first = if is_served {
             shared.first_refresh(environment.clock.sleep(self.first_refresh)).await
@@ -363,7 +363,7 @@ impl ConsumerBuilder {
         };
         let retry = Backoff::new(FIRST_RETRY, LONGEST_RETRY);
         let following = tokio::spawn(Arc::clone(&shared).follow(first, watcher, retry));
-        let compaction = tokio::spawn(Arc::clone(&shared).keep_compacted(compaction));
+        let compaction = tokio::spawn(Arc::clone(&shared).keep_compacted());
         let reaper = tokio::spawn(Arc::clone(&shared.reaper).run());
         let tasks = [following, compaction, reaper].map(AbortOnDropHandle::new);
         Ok(Consumer { shared, _tasks: tasks, reporter: None })
@@ -374,6 +374,7 @@ impl Shared {
     /// Shares the state of `follower`, which has one.
     fn new(
         follower: Follower,
+        compactor: Compactor,
         listeners: Arc<Listeners<dyn RefreshListener>>,
         environment: Environment,
     ) -> Self {
@@ -389,6 +390,7 @@ impl Shared {
             environment,
             entry: Arc::clone(follower.entry()),
             follower: Mutex::new(follower),
+            compactor,
             shown: Notify::new(),
             refreshed: Notify::new(),
             listeners,

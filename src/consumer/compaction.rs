@@ -2,10 +2,13 @@
 
 use std::sync::Arc;
 
+use futures::FutureExt;
+use futures::future::BoxFuture;
+use tokio::sync::Mutex;
+
 use super::Shared;
 use super::listener::{Compacted, RefreshListener};
 use crate::cache::SegmentStore;
-use crate::environment::Environment;
 use crate::error::Result;
 use crate::listeners::Listeners;
 use crate::loader::{COMPACTION_RETRY, VersionLoader, catch_panic};
@@ -18,37 +21,86 @@ pub(super) struct Compactor {
     pub(super) loader: VersionLoader,
     pub(super) indexer: Indexer,
     pub(super) listeners: Arc<Listeners<dyn RefreshListener>>,
-    pub(super) environment: Environment,
+    /// Locked during a compaction. If the last one failed, it has the bytes of the steps at that time.
+    pub(super) turn: Mutex<u64>,
+}
+
+impl Compactor {
+    fn thresholds_for(&self, state: &State) -> CompactionThresholds {
+        self.thresholds.on_disk(state, self.loader.segments())
+    }
 }
 
 impl Shared {
-    /// Compacts the current state whenever it reaches a threshold.
-    pub(super) async fn keep_compacted(self: Arc<Self>, compactor: Compactor) {
+    /// Compacts the current state whenever it reaches a threshold, and keeps the kept states within the budget.
+    pub(super) async fn keep_compacted(self: Arc<Self>) {
         loop {
-            while self.state.load().is_compaction_due(&compactor.thresholds) {
-                match catch_panic(self.compact(&compactor)).await {
+            while !self.compact_while_due(&mut *self.compactor.turn.lock().await).await {
+                self.environment.clock.sleep(self.environment.jitter(COMPACTION_RETRY)).await;
+            }
+            self.keep_within_budget().await;
+            self.shown.notified().await;
+        }
+    }
+
+    /// Compacts before a refresh if the steps take too much of the disk. Refreshes could otherwise leave no space for the compaction, nor for themselves.
+    ///
+    /// After a failure, the steps must grow as much again, because each try writes all data.
+    pub(super) async fn compact_if_crowded(&self) {
+        let Compactor { loader, thresholds, turn, .. } = &self.compactor;
+        let Some(directory) = loader.segments().state_directory() else { return };
+        let step_bytes = || self.state.load().step_bytes(thresholds);
+        if directory.is_crowded_by(step_bytes()) {
+            let mut failed_at = turn.lock().await;
+            if directory.is_crowded_by(step_bytes().saturating_sub(*failed_at)) {
+                self.compact_while_due(&mut failed_at).await;
+            }
+        }
+    }
+
+    /// Returns whether all compactions succeeded. `failed_at` is the locked [`Compactor::turn`].
+    fn compact_while_due<'a>(&'a self, failed_at: &'a mut u64) -> BoxFuture<'a, bool> {
+        let compactor = &self.compactor;
+        let is_due = move |state: &State| state.is_compaction_due(&compactor.thresholds_for(state));
+        async move {
+            while is_due(&self.state.load()) {
+                match catch_panic(self.compact(compactor)).await {
                     Ok(Some(compacted)) => {
                         compactor.listeners.tell(|listener| listener.compacted(&compacted));
                     }
                     Ok(None) => (),
                     Err(error) => {
+                        if self.follower.lock().await.make_room(&error).await {
+                            continue;
+                        }
                         tracing::warn!(%error, "the compaction failed; the state stays in use as it is");
                         compactor.listeners.tell(|listener| listener.compaction_failed(&error));
-                        let pause = compactor.environment.jitter(COMPACTION_RETRY);
-                        compactor.environment.clock.sleep(pause).await;
+                        *failed_at = self.state.load().step_bytes(&compactor.thresholds);
+                        return false;
                     }
                 }
             }
-            self.shown.notified().await;
+            *failed_at = 0;
+            true
+        }
+        .boxed()
+    }
+
+    /// Drops all kept states but the last one if the mapped sections exceed the budget. That also makes room for other datasets and processes.
+    async fn keep_within_budget(&self) {
+        let Some(directory) = self.compactor.loader.segments().state_directory().cloned() else { return };
+        let keeps_several = self.follower.lock().await.keeps_several();
+        if keeps_several && workers::run(move || directory.exceeds_budget()).await {
+            self.follower.lock().await.keep_only_last();
         }
     }
 
     /// Compacts once. Returns `None` if no table was written, or if the consumer moved to an unrelated state meanwhile.
     async fn compact(&self, compactor: &Compactor) -> Result<Option<Compacted>> {
-        let started = compactor.environment.clock.monotonic();
-        let Compactor { loader, thresholds, indexer, .. } = compactor;
+        let started = self.environment.clock.monotonic();
+        let Compactor { loader, indexer, .. } = compactor;
         let state = self.state.load_full();
-        let compaction = loader.compact(Arc::clone(&state), *thresholds).await?;
+        let compaction = loader.compact(Arc::clone(&state), compactor.thresholds_for(&state)).await?;
         let (indexer, segments) = (indexer.clone(), loader.segments().clone());
         let draft = Draft { compaction, state: None, indexer, segments };
         let draft = workers::run_in_background(move || draft.caught_up(state)).await?;
@@ -66,7 +118,7 @@ impl Shared {
         if types.is_empty() {
             return Ok(None);
         }
-        let elapsed = compactor.environment.clock.monotonic().saturating_sub(started);
+        let elapsed = self.environment.clock.monotonic().saturating_sub(started);
         Ok(Some(Compacted { version, types, elapsed }))
     }
 }

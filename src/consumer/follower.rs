@@ -2,6 +2,7 @@
 
 mod admission;
 mod history;
+mod room;
 mod transfer;
 mod warm;
 

@@ -37,6 +37,15 @@ impl KeptStates {
         if self.states.len() > self.limit { self.states.pop() } else { None }
     }
 
+    pub(super) fn len(&self) -> usize {
+        self.states.len()
+    }
+
+    /// Removes and returns all states but the most recently used one.
+    pub(super) fn take_older(&mut self) -> Vec<Loaded> {
+        self.states.split_off(self.states.len().min(1))
+    }
+
     /// Removes and returns all states.
     pub(super) fn clear(&mut self) -> Vec<Loaded> {
         std::mem::take(&mut self.states)

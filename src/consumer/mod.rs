@@ -88,6 +88,7 @@ struct Shared {
     environment: Environment,
     entry: Arc<ArcSwapOption<LogEntry>>,
     follower: Mutex<Follower>,
+    compactor: compaction::Compactor,
     /// Notified when readers see a new state.
     shown: Notify,
     /// Wakes the callers of [`Consumer::wait_until`].
@@ -343,6 +344,7 @@ impl Consumer {
 impl Shared {
     /// Refreshes, after an `announcement` if there was one.
     async fn refresh(&self, announcement: Option<Announcement>) -> Result<Refresh> {
+        self.compact_if_crowded().await;
         let mut follower = self.follower.lock().await;
         if let Some(announcement) = announcement {
             follower.expect(&announcement);

@@ -68,11 +68,18 @@ impl<T: Send + Sync + 'static> Reaper<T> {
                 () = self.looks.notified() => (),
                 () = self.environment.clock.sleep(INTERVAL), if !is_idle => (),
             }
-            let free = self.take_free();
-            if !free.is_empty() {
-                workers::run(move || drop(free)).await;
-            }
+            self.free().await;
         }
+    }
+
+    /// Frees the states that nobody else holds. Returns whether there were any.
+    pub(super) async fn free(&self) -> bool {
+        let free = self.take_free();
+        if free.is_empty() {
+            return false;
+        }
+        workers::run(move || drop(free)).await;
+        true
     }
 
     /// Removes and returns the states that nobody else holds.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::fetch::FetchedSections;
-use crate::cache::{CacheError, PendingSeal};
+use crate::cache::PendingSeal;
 use crate::error::{Classify, ErrorKind};
 use crate::format::sections::message::SectionError;
 use crate::format::{BlobDescription, BlobHeader, SectionKind};
@@ -71,8 +71,8 @@ impl Blob {
     }
 
     /// Seals the sections in the state directory, after the state was verified.
-    pub(super) fn seal(self) -> Result<(), CacheError> {
-        self.fetched.seals.into_iter().try_for_each(PendingSeal::seal)
+    pub(super) fn seal(self) {
+        self.fetched.seals.into_iter().for_each(PendingSeal::seal_if_possible);
     }
 
     /// Returns the sections of one kind and type in order. The header contains all of them or none.

@@ -1,5 +1,8 @@
 //! Errors of loading a version.
 
+use std::io;
+use std::path::PathBuf;
+
 use super::blob::BlobError;
 use crate::error::{Classify, Error, ErrorKind};
 use crate::identifiers::{DatasetId, Fingerprint, Version};
@@ -59,6 +62,21 @@ pub enum LoadError {
         /// The name of the section.
         name: String,
     },
+    /// The disk of the state directory is too small for a version, even without the unused sections.
+    #[error(
+        "no space for version {version} in the state directory {directory}: {source}; it needs {needed_bytes} bytes \
+         beside the versions in use: free some space, or configure a state directory on a larger disk"
+    )]
+    NoSpace {
+        /// The version.
+        version: Version,
+        /// Path of the state directory.
+        directory: PathBuf,
+        /// The size of the sections that lead to the version.
+        needed_bytes: u64,
+        /// Tells whether the disk is full or a quota is exhausted.
+        source: io::Error,
+    },
     /// A manifest belongs to another dataset.
     #[error("{object} belongs to dataset {found}, expected {expected}")]
     OtherDataset {
@@ -113,6 +131,7 @@ impl Classify for LoadError {
             | Self::NoRoute { .. }
             | Self::SectionGone { .. }
             | Self::Missing { .. } => ErrorKind::NotFound,
+            Self::NoSpace { .. } => ErrorKind::Unavailable,
             Self::Refused { .. }
             | Self::Blob { .. }
             | Self::OtherDataset { .. }

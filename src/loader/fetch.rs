@@ -41,9 +41,7 @@ pub(super) async fn fetch_blob(
 ) -> Result<Blob> {
     let remote = RemoteBlob::open(dataset, reference, first_length(filter), requests).await?;
     let header = Arc::clone(remote.header());
-    let types = wanted_types(&header, filter);
-    let wanted = header.sections().iter().filter(|entry| types.contains(&entry.id.type_id));
-    let fetched = fetch_sections(&remote, wanted.copied().collect(), segments).await?;
+    let fetched = fetch_sections(&remote, wanted_sections(&header, filter), segments).await?;
     Ok(Blob { name: reference.name.clone(), header, filter: filter.clone(), fetched })
 }
 
@@ -93,9 +91,11 @@ fn find(segments: &SegmentStore, name: SectionName) -> Result<Option<(Segment, O
     Ok(unsealed.map(|(segment, seal)| (segment, Some(seal))))
 }
 
-fn wanted_types(header: &BlobHeader, filter: &TypeFilter) -> HashSet<TypeId> {
+/// Returns the sections of the types that `filter` has.
+pub(super) fn wanted_sections(header: &BlobHeader, filter: &TypeFilter) -> Vec<SectionEntry> {
     let types = header.description().types.iter().filter(|transition| filter.has(&transition.name));
-    types.map(|transition| TypeId::of(&transition.name)).collect()
+    let types: HashSet<TypeId> = types.map(|transition| TypeId::of(&transition.name)).collect();
+    header.sections().iter().filter(|entry| types.contains(&entry.id.type_id)).copied().collect()
 }
 
 fn name_of(entry: &SectionEntry) -> SectionName {

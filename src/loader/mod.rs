@@ -10,6 +10,7 @@ mod compaction;
 mod error;
 mod fetch;
 mod key_change;
+mod local_failure;
 mod plan;
 mod recorded;
 mod refused_blobs;
@@ -30,6 +31,7 @@ pub(crate) use key_change::KeyChange;
 pub use plan::Route;
 
 use fetch::{fetch_blob, first_length};
+use local_failure::is_local;
 use plan::plan;
 use refused_blobs::RefusedBlobs;
 use transfer::{Requests, TransferOptions};
@@ -222,6 +224,7 @@ impl VersionLoader {
     ///
     /// # Errors
     /// The error of the last route if all fail. The error of a missing or damaged object is returned only if no route failed for another reason.
+    /// A failure of this host, such as a full disk, is returned at once, because no route is to blame.
     pub async fn move_to(
         &self,
         current: Option<&Loaded>,
@@ -248,7 +251,8 @@ impl VersionLoader {
         let version = version.filter(|_| current.as_ref().is_some_and(is_related));
         let mut refused = Vec::new();
         let (mut failure, mut skipped) = (None, None);
-        for route in plan(version, newer.as_deref(), &manifest, &entry.snapshots, entry.floor) {
+        let routes = plan(version, newer.as_deref(), &manifest, &entry.snapshots, entry.floor);
+        for route in self.for_the_disk(routes, current) {
             if let Some(blob) = route.blobs().find(|blob| self.refused_blobs.contains(&blob.name)) {
                 let error = Error::from(LoadError::Refused { object: blob.name.clone() });
                 refused.push(RouteFailure::new(&route, &error));
@@ -257,6 +261,9 @@ impl VersionLoader {
             }
             match self.take(&route, current, &manifest, target).await {
                 Ok((loaded, fetched_bytes)) => return Ok(Moved { loaded, route, fetched_bytes, refused }),
+                Err(error) if is_local(&error) => {
+                    return Err(self.with_needed_bytes(error, &route, target.version).await);
+                }
                 Err(error) => {
                     tracing::warn!(route = route.name(), %error, "a route to version {} failed", target.version);
                     refused.push(RouteFailure::new(&route, &error));
@@ -309,7 +316,7 @@ impl VersionLoader {
                 blobs.iter().for_each(|blob| refused_blobs.add(&blob.name));
                 return Err(error.into());
             }
-            blobs.into_iter().try_for_each(Blob::seal)?;
+            blobs.into_iter().for_each(Blob::seal);
             Ok::<_, Error>(Arc::new(state))
         });
         let (state, manifest) = (state.await?, Some(Arc::clone(manifest)));

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use super::staged_records::SpoolPlace;
 use super::{CycleListener, DEFAULT_SNAPSHOT_EVERY, Producer, Standby, Validator};
 use crate::advice::{Wording, command_line};
 use crate::announce::Bus;
@@ -43,6 +44,15 @@ pub(super) struct Settings {
     pub(super) announcer: Announcer,
     pub(super) listeners: Vec<Arc<dyn CycleListener>>,
     pub(super) wording: Wording,
+}
+
+impl Settings {
+    pub(super) fn spool_place<'p>(&'p self, loader: &'p VersionLoader) -> SpoolPlace<'p> {
+        SpoolPlace {
+            folder: self.blobs.temporary_folder.as_deref(),
+            directory: loader.segments().state_directory(),
+        }
+    }
 }
 
 impl ProducerBuilder {
@@ -168,7 +178,7 @@ impl ProducerBuilder {
         self
     }
 
-    /// Sets size and permissions of the state directory. Default: 20 GiB, accessible to owner and group.
+    /// Sets size and permissions of the state directory. Default: 20 GiB or half the file system, whichever is less, accessible to owner and group.
     ///
     /// All processes of a host share the directory, so they should use the same options.
     #[must_use]

@@ -169,8 +169,7 @@ impl Producer {
     pub(super) fn begin_populate(&mut self, kind: CycleKind, baseline: Baseline) -> CycleWriter {
         self.tracker.reach(CycleStep::Restored { parent: self.newest.state.version() });
         self.loader.progress().stage(Stage { name: "collecting records", unit: Unit::Records, total: None });
-        let spool_folder = self.settings.blobs.temporary_folder.as_deref();
-        CycleWriter::new(kind, &self.settings.schema, baseline, spool_folder)
+        CycleWriter::new(kind, &self.settings.schema, baseline, self.settings.spool_place(&self.loader))
     }
 
     /// Runs the stages after the records are stated. A rollback names the content that it restores.

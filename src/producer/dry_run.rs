@@ -71,8 +71,7 @@ impl Standby {
             let Self { settings, log, loader, loaded } = self;
             let newest = newest::read(settings, loader, loaded.as_ref(), log.tail()).await?;
             let baseline = newest.baseline(kind, &settings.schema, options)?;
-            let spool_folder = settings.blobs.temporary_folder.as_deref();
-            Ok((newest, CycleWriter::new(kind, &settings.schema, baseline, spool_folder)))
+            Ok((newest, CycleWriter::new(kind, &settings.schema, baseline, settings.spool_place(loader))))
         }
         .boxed()
     }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::ProducerError;
 use super::prepare::snapshot_of;
-use crate::cache::StateDirectory;
+use crate::cache::{StateDirectory, with_room};
 use crate::error::{Classify, ErrorKind, Result};
 use crate::format::{BlobWriterOptions, Compression};
 use crate::identifiers::{Attempt, Version};
@@ -101,7 +101,8 @@ impl SnapshotBuilder {
         let (state, segments) = (Arc::clone(&loaded.state), self.loader.segments().clone());
         let blobs = self.blobs.clone();
         let (compaction, blob) = workers::run(move || {
-            let (opened, blob) = snapshot_of(&state, &segments, &blobs)?;
+            let (opened, blob) =
+                with_room(segments.state_directory(), || snapshot_of(&state, &segments, &blobs))?;
             Ok::<_, ProducerError>((Compaction::from_snapshot(&state, opened), blob))
         })
         .await?;

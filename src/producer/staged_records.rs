@@ -7,7 +7,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use hashbrown::HashTable;
 
 use super::CycleKind;
-use crate::cache::{CacheError, Spool, SpoolOffset};
+use crate::cache::{CacheError, Spool, SpoolOffset, StateDirectory};
 use crate::identifiers::KeyHash;
 use crate::state::{Position, Table};
 use crate::wire::{CopyError, KeyError, KeyPlan, StructReader, WireError, row_equals};
@@ -16,6 +16,14 @@ use crate::wire::{CopyError, KeyError, KeyPlan, StructReader, WireError, row_equ
 const STRIPE_BITS: u32 = 5;
 /// Bytes of records that a stripe keeps in memory before it writes them to a file. Small changes need no file.
 const SPOOL_CHUNK_BYTES: u64 = 1 << 20;
+
+/// Where records are spooled.
+#[derive(Clone, Copy, Default)]
+pub(super) struct SpoolPlace<'p> {
+    pub(super) folder: Option<&'p Path>,
+    /// Makes room if the disk is full.
+    pub(super) directory: Option<&'p StateDirectory>,
+}
 
 /// The stated records of one type.
 ///
@@ -83,13 +91,13 @@ pub(super) enum StageError {
 }
 
 impl StagedRecords {
-    pub(super) fn new(kind: CycleKind, parent: &Table, spool_folder: Option<&Path>) -> Self {
+    pub(super) fn new(kind: CycleKind, parent: &Table, spool: SpoolPlace<'_>) -> Self {
         let is_incremental = kind == CycleKind::Incremental;
         Self {
             is_incremental,
             is_carried_over: AtomicBool::new(false),
             seen: if is_incremental { SeenRows::default() } else { SeenRows::none_of(parent) },
-            stripes: (0..1 << STRIPE_BITS).map(|_| Mutex::new(Stripe::new(spool_folder))).collect(),
+            stripes: (0..1 << STRIPE_BITS).map(|_| Mutex::new(Stripe::new(spool))).collect(),
         }
     }
 
@@ -192,8 +200,8 @@ impl Entry {
 }
 
 impl Stripe {
-    fn new(spool_folder: Option<&Path>) -> Self {
-        let spool = Spool::new(spool_folder, SPOOL_CHUNK_BYTES);
+    fn new(place: SpoolPlace<'_>) -> Self {
+        let spool = Spool::new(place.folder, SPOOL_CHUNK_BYTES).evicting(place.directory);
         Self { spool, entries: Vec::new(), deleted_keys: Vec::new(), by_hash: HashTable::new() }
     }
 

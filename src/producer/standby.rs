@@ -229,7 +229,7 @@ async fn load_newest(loader: &VersionLoader, tail: &mut Tail, loaded: &mut Optio
 /// Compacts the state if it has reached a threshold. After a failure, waits until `compact_at` on the monotonic clock.
 async fn compact_if_due(loader: &VersionLoader, loaded: &mut Loaded, compact_at: &mut Duration) {
     let environment = loader.dataset().environment();
-    let thresholds = CompactionThresholds::default();
+    let thresholds = CompactionThresholds::default().on_disk(&loaded.state, loader.segments());
     if environment.clock.monotonic() < *compact_at || !loaded.state.is_compaction_due(&thresholds) {
         return;
     }

@@ -4,7 +4,6 @@
 mod serialized;
 
 use std::cell::RefCell;
-use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use capnp::introspect::Introspect;
@@ -12,7 +11,7 @@ use capnp::message::{Builder, HeapAllocator};
 use capnp::traits::Owned;
 
 use super::newest::Baseline;
-use super::staged_records::{StageError, StagedRecords};
+use super::staged_records::{SpoolPlace, StageError, StagedRecords};
 use super::{CycleKind, ProducerError};
 use crate::error::Result;
 use crate::schema::{Labels, Schema, StructIndex, TypeIndex, node_id_of};
@@ -164,12 +163,7 @@ thread_local! {
 
 impl CycleWriter {
     /// `own` is the schema of the producer. The dataset may have more types.
-    pub(super) fn new(
-        kind: CycleKind,
-        own: &Schema,
-        baseline: Baseline,
-        spool_folder: Option<&Path>,
-    ) -> Self {
+    pub(super) fn new(kind: CycleKind, own: &Schema, baseline: Baseline, spool: SpoolPlace<'_>) -> Self {
         let (schema, tables) = (baseline.parent.schema(), baseline.parent.tables());
         let generated = own.types().iter().filter_map(|record_type| {
             Some((own.structure(record_type.structure).id, schema.find_type(&record_type.name)?))
@@ -186,7 +180,7 @@ impl CycleWriter {
         };
         Self {
             plans,
-            types: tables.iter().map(|table| StagedRecords::new(kind, table, spool_folder)).collect(),
+            types: tables.iter().map(|table| StagedRecords::new(kind, table, spool)).collect(),
             generated: generated.collect(),
             is_unknown: is_unknown.map(AtomicBool::new).collect(),
             has_failed: AtomicBool::new(false),

@@ -16,6 +16,8 @@ mod rules;
 mod schema_growth;
 #[cfg(feature = "serde")]
 mod serialized;
+#[cfg(target_os = "linux")]
+mod small_disk;
 mod support;
 mod typed;
 

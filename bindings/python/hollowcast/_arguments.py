@@ -6,16 +6,31 @@ from typing import Any, TypeAlias
 
 Path: TypeAlias = str | os.PathLike[str]
 Names: TypeAlias = str | Iterable[str]
+StateOptions: TypeAlias = Mapping[str, str | int] | None
 
 
 def names(given: Names) -> list[str]:
     return [given] if isinstance(given, str) else list(given)
 
 
-def location(url: Path, storage_options: Mapping[str, str] | None, state_dir: Path | None) -> dict[str, Any]:
+def _state_options(given: StateOptions) -> dict[str, str]:
+    known = ("budget", "directory_mode", "file_mode", "group")
+    options = {name: os.environ.get(f"HOLLOWCAST_STATE_{name.upper()}", "") for name in known}
+    for name, value in (given or {}).items():
+        options[name] = oct(value) if isinstance(value, int) and name.endswith("mode") else str(value)
+    return options
+
+
+def location(
+    url: Path,
+    storage_options: Mapping[str, str] | None,
+    state_dir: Path | None,
+    state_options: StateOptions = None,
+) -> dict[str, Any]:
     state_dir = state_dir or os.environ.get("HOLLOWCAST_STATE_DIR")
     return {
         "url": os.path.expanduser(url),
         "storage_options": dict(storage_options or {}),
         "state_dir": os.path.abspath(os.path.expanduser(state_dir)) if state_dir else None,
+        "state_options": _state_options(state_options),
     }

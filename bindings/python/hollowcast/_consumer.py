@@ -15,7 +15,7 @@ from datetime import datetime
 from typing import TYPE_CHECKING, Any
 
 from . import _native
-from ._arguments import Names, Path, location, names
+from ._arguments import Names, Path, StateOptions, location, names
 from ._errors import InvalidError
 from ._state import Change, State, Tables
 
@@ -35,6 +35,7 @@ def open(
     poll: float = 10,
     storage_options: Mapping[str, str] | None = None,
     state_dir: Path | None = None,
+    state_options: StateOptions = None,
 ) -> Consumer:
     """Loads a dataset, and follows it in the background.
 
@@ -53,6 +54,8 @@ def open(
             usual environment variables of each cloud.
         state_dir: The folder of the files that all processes of the host map. Default:
             `$HOLLOWCAST_STATE_DIR`, or else `~/.cache/hollowcast`.
+        state_options: Its `budget`, `directory_mode`, `file_mode` and `group`, such as
+            `{"budget": "2GiB", "file_mode": 0o444}`. They prevail over `$HOLLOWCAST_STATE_BUDGET` and so on.
 
     Raises:
         NotFoundError: The dataset or the version does not exist.
@@ -69,7 +72,7 @@ def open(
         "wait": wait,
         "poll": poll,
     }
-    return Consumer(location(url, storage_options, state_dir), options)
+    return Consumer(location(url, storage_options, state_dir, state_options), options)
 
 
 class Consumer(Tables):

@@ -7,7 +7,7 @@ from datetime import datetime, timezone
 from typing import Any
 
 from . import _native
-from ._arguments import Path, location
+from ._arguments import Path, StateOptions, location
 
 
 @dataclass(frozen=True)
@@ -60,6 +60,7 @@ def diff(
     limit: int | None = None,
     storage_options: Mapping[str, str] | None = None,
     state_dir: Path | None = None,
+    state_options: StateOptions = None,
 ) -> list[dict[str, Any]]:
     """Returns the records in which two versions differ, sorted by key, as `hollowcast diff --json` prints them.
 
@@ -68,7 +69,7 @@ def diff(
     are those of JSON, so bytes are base64.
 
     Args:
-        url: As for `open`, like `storage_options` and `state_dir`.
+        url: As for `open`, like `storage_options`, `state_dir` and `state_options`.
         older: Default: the version before `newer`.
         newer: Default: the newest version.
         type: Compares only this type.
@@ -77,5 +78,7 @@ def diff(
     Raises:
         NotFoundError: The dataset, a version or the type does not exist.
     """
-    lines = _native.diff(location(url, storage_options, state_dir), (older, newer), type, limit)
+    lines = _native.diff(
+        location(url, storage_options, state_dir, state_options), (older, newer), type, limit
+    )
     return [json.loads(line) for line in lines]

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 
 from . import _native
-from ._arguments import Path, location
+from ._arguments import Path, StateOptions, location
 from ._errors import InvalidError
 from ._notes import warning_of_notes
 from ._publish import Publication, publication
@@ -63,6 +63,7 @@ def rollback(
     take_over: bool = False,
     storage_options: Mapping[str, str] | None = None,
     state_dir: Path | None = None,
+    state_options: StateOptions = None,
 ) -> Publication:
     """Publishes the content of an older version as a new version, and ends a rollout.
 
@@ -70,7 +71,7 @@ def rollback(
     stay so. After an exception, they stay at the older version until `unpin` or a second call.
 
     Args:
-        url: As for `open`, like `storage_options` and `state_dir`.
+        url: As for `open`, like `storage_options`, `state_dir` and `state_options`.
         version: The version to publish again.
         message: Why it is published again. Default: `back to version N`.
         accept_break: Accepts another schema, or a newest version that cannot be read.
@@ -81,5 +82,5 @@ def rollback(
         ConflictError: Another producer owns the dataset.
     """
     with warning_of_notes() as notes:
-        place = location(url, storage_options, state_dir)
+        place = location(url, storage_options, state_dir, state_options)
         return publication(_native.rollback(place, version, message, accept_break, take_over, notes))

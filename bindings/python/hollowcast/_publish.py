@@ -8,7 +8,7 @@ from functools import partial
 from typing import Any, Literal, NamedTuple, TypeAlias
 
 from . import _native
-from ._arguments import Names, Path, location, names
+from ._arguments import Names, Path, StateOptions, location, names
 from ._deletes import Keys, cells_of
 from ._errors import InvalidError
 from ._frames import Frame, rows_of
@@ -74,6 +74,7 @@ def publish(
     take_over: bool = False,
     storage_options: Mapping[str, str] | None = None,
     state_dir: Path | None = None,
+    state_options: StateOptions = None,
 ) -> Publication:
     """Publishes a data frame as the next version, and creates the dataset if it does not exist.
 
@@ -84,7 +85,7 @@ def publish(
     compare that text, so convert days in pandas with `.dt.date` first.
 
     Args:
-        url: As for `open`, like `storage_options` and `state_dir`.
+        url: As for `open`, like `storage_options`, `state_dir` and `state_options`.
         frame: A table of pandas, Polars, DuckDB, pyarrow or any other library with the Arrow C interface, or
             dicts of JSON values. `{"Item": items, "Sale": sales}` publishes several types in one version.
         key: The key columns of a new type; `{"Item": "id", "Sale": ["shop", "day"]}` for several types.
@@ -170,8 +171,9 @@ def publish(
         "widen": widen,
         "take_over": take_over,
     }
+    place = location(url, storage_options, state_dir, state_options)
     with warning_of_notes() as notes:
-        return publication(_native.publish(location(url, storage_options, state_dir), frames, options, notes))
+        return publication(_native.publish(place, frames, options, notes))
 
 
 def publication(outcome: dict[str, Any]) -> Publication:

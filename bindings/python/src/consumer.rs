@@ -91,6 +91,7 @@ impl Consumer {
     fn new(py: Python<'_>, location: Location, options: Options) -> Result<Self> {
         let (dataset, last_refresh) = (py.detach(|| location.dataset())?, Arc::<LastRefresh>::default());
         let builder = options.builder(&dataset)?.memory(location.memory()).listener(last_refresh.clone());
+        let builder = builder.state_directory(location.state_options()?);
         let consumer = Arc::new(wait(py, Box::pin(builder.start()))??);
         let dicts = Mutex::new(Dicts::new(py, consumer.read().schema()));
         let (is_closed, threads) = (watch::Sender::new(false), Threads::get(py));

@@ -59,7 +59,11 @@ pub(crate) fn diff(
 ) -> Result<Vec<String>> {
     run(py, Duration::ZERO, async |interrupt| {
         let dataset = location.dataset()?;
-        let mut loader = VersionLoader::open(&dataset, &location.memory())?;
+        let segments = location
+            .memory()
+            .open(location.state_options()?, dataset.environment())
+            .map_err(hollowcast::Error::from)?;
+        let mut loader = VersionLoader::new(&dataset, segments);
         if type_name.is_some() {
             loader = loader.with_types(TypeFilter::only(type_name));
         }

@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use hollowcast::consumer::Memory;
-use hollowcast::{Dataset, Result};
+use hollowcast::cache::StateSetting;
+use hollowcast::consumer::{Memory, StateDirectoryOptions};
+use hollowcast::{Dataset, Error, ErrorKind, Result};
 use pyo3::prelude::*;
 
 /// The places of a dataset: in its store, and on this host.
@@ -14,12 +15,21 @@ pub(crate) struct Location {
     url: PathBuf,
     storage_options: BTreeMap<String, String>,
     state_dir: Option<PathBuf>,
+    state_options: BTreeMap<String, String>,
 }
 
 impl Location {
     pub(crate) fn dataset(&self) -> Result<Dataset> {
         let options = self.storage_options.iter().map(|(name, value)| (name.as_str(), value.as_str()));
         Dataset::open_with(&self.url, &options.collect::<Vec<_>>())
+    }
+
+    pub(crate) fn state_options(&self) -> Result<StateDirectoryOptions> {
+        self.state_options.iter().try_fold(StateDirectoryOptions::default(), |options, (name, text)| {
+            let wrong =
+                |why| Error::new(ErrorKind::Invalid, format!("state_options: {name} = {text:?}: {why}"));
+            Ok(StateSetting::parse(name, text).map_err(wrong)?.applied(options))
+        })
     }
 
     pub(crate) fn memory(&self) -> Memory {

@@ -71,6 +71,7 @@ pub(crate) fn rollback(
         let dataset = location.dataset()?;
         let producer = Producer::builder(&dataset, Schema::default())
             .memory(location.memory())
+            .state_directory(location.state_options()?)
             .break_if_unreadable(accept_break);
         let rollback = Rollback::new(
             &dataset,

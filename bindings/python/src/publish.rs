@@ -91,6 +91,7 @@ impl Options {
         let (publisher, options) =
             (self.publisher(&frames)?.warnings(move |note| sink.add([note])), self.cycle_options()?);
         let producer = Producer::builder(&location.dataset()?, Schema::default()).memory(location.memory());
+        let producer = producer.state_directory(location.state_options()?);
         let draft = publisher.draft_records(producer, |newest| {
             let mut records = publisher.prepare(self.input(frames, newest, interrupt)?, newest)?;
             for (type_name, value) in self.deletes.iter().cloned() {

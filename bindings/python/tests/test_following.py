@@ -73,3 +73,17 @@ def test_other_content_under_the_same_number_is_a_change(publish_items):
     assert publish_items(3).version == consumer.refresh() == 2
     prices = [(change.previous["Item"][7]["price"], change.state["Item"][7]["price"]) for change in changes]
     assert prices == [(2, 3)]
+
+
+def test_the_state_directory_has_options(tmp_path, monkeypatch):
+    def modes(state):
+        files = {file.stat().st_mode & 0o777 for file in (tmp_path / state).glob("segments/*")}
+        return (tmp_path / state).stat().st_mode & 0o777, files
+
+    monkeypatch.setenv("HOLLOWCAST_STATE_DIRECTORY_MODE", "0755")
+    monkeypatch.setenv("HOLLOWCAST_STATE_FILE_MODE", "0400")
+    hollowcast.publish("items", [{"id": 1}], key="id", state_dir=tmp_path / "written")
+    hollowcast.open("items", state_dir=tmp_path / "read", state_options={"file_mode": 0o444, "budget": 4096})
+    assert (modes("written"), modes("read")) == ((0o755, {0o400}), (0o755, {0o444}))
+    with pytest.raises(hollowcast.InvalidError, match='budget = "much": expected a size'):
+        hollowcast.open("items", state_options={"budget": "much"})

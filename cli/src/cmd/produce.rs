@@ -7,7 +7,7 @@ use clap::Args;
 use hollowcast::error::without_secrets;
 use hollowcast::rollout::Controller;
 use hollowcast_records::publication::{Checks, Rules};
-use hollowcast_service::configuration::Configuration;
+use hollowcast_service::configuration::{Additions, Configuration};
 use hollowcast_service::produce::{ProducerConfiguration, produce};
 
 use crate::arguments::Common;
@@ -62,8 +62,9 @@ impl Produce {
 
     /// Reads the configuration, over which the command line prevails.
     fn configuration(&self, common: &Common) -> Result<ProducerConfiguration, Usage> {
-        let loaded = ProducerConfiguration::load(self.config.as_deref());
-        let mut configuration = loaded.map_err(|error| Usage(error.to_string()))?;
+        let loaded = ProducerConfiguration::load_with::<Additions>(self.config.as_deref());
+        let (mut configuration, additions) = loaded.map_err(|error| Usage(error.to_string()))?;
+        additions.state.apply();
         configuration.bus = common.bus.clone().or(configuration.bus);
         configuration.state_dir = common.state_dir.clone().or(configuration.state_dir);
         configuration.store.extend(common.store_options.iter().cloned());

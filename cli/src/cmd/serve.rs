@@ -8,7 +8,7 @@ use anyhow::Result;
 use clap::Args;
 use hollowcast::error::without_secrets;
 use hollowcast_service::configuration::Configuration;
-use hollowcast_service::serve::{EXEC_TIMEOUT, ServeConfiguration, serve_with_exec_timeout};
+use hollowcast_service::serve::{ServeAdditions, ServeConfiguration, serve_with};
 
 use crate::arguments::{Common, positive_time, ring_name};
 use crate::exit::{self, Usage};
@@ -60,22 +60,21 @@ impl Serve {
     /// Serves until the process is told to end.
     pub async fn run(self, common: &Common) -> Result<u8> {
         let is_check = self.check;
-        let exec_timeout = self.exec_timeout.unwrap_or(EXEC_TIMEOUT);
-        let configuration = self.configuration(common)?;
+        let (configuration, additions) = self.configuration(common)?;
         log::init_service(common.log.as_deref(), &configuration.log)?;
         let bus = configuration.bus.as_deref().map(bus::open_url).transpose()?;
         if is_check {
             print(summary(&configuration)?.as_bytes())?;
         } else {
-            serve_with_exec_timeout(configuration, bus, exec_timeout).await?;
+            serve_with(configuration, additions, bus).await?;
         }
         Ok(exit::DONE)
     }
 
     /// Reads the configuration, over which the command line prevails.
-    fn configuration(self, common: &Common) -> Result<ServeConfiguration, Usage> {
-        let loaded = ServeConfiguration::load(self.config.as_deref());
-        let mut configuration = loaded.map_err(|error| Usage(error.to_string()))?;
+    fn configuration(self, common: &Common) -> Result<(ServeConfiguration, ServeAdditions), Usage> {
+        let loaded = ServeConfiguration::load_with::<ServeAdditions>(self.config.as_deref());
+        let (mut configuration, mut additions) = loaded.map_err(|error| Usage(error.to_string()))?;
         if !self.datasets.is_empty() {
             configuration.datasets = self.datasets;
         }
@@ -85,11 +84,12 @@ impl Serve {
         configuration.ring = self.ring.unwrap_or(configuration.ring);
         configuration.name = self.name.unwrap_or(configuration.name);
         configuration.exec = self.exec.or(configuration.exec);
+        additions.exec_timeout = self.exec_timeout;
         configuration.bus = common.bus.clone().or(configuration.bus);
         configuration.state_dir = common.state_dir.clone().or(configuration.state_dir);
         configuration.store.extend(common.store_options.iter().cloned());
         configuration.sources().map_err(|error| Usage(error.to_string()))?;
-        Ok(configuration)
+        Ok((configuration, additions))
     }
 }
 

@@ -37,6 +37,8 @@ mod schemas;
 #[cfg(feature = "services")]
 mod serve;
 mod several_types;
+#[cfg(all(feature = "services", target_os = "linux"))]
+mod state_directory;
 mod support;
 mod tables;
 mod takeover;

@@ -12,7 +12,7 @@ reader:
       hash: [airports/Airport/iata]
       unique: [countries/Country/name]
   resources:
-    requests: { memory: 12Gi }
+    requests: { memory: 12Gi, ephemeral-storage: 60G }
     limits: { memory: 16Gi }
 producer:
   enabled: true

@@ -34,6 +34,15 @@ groups:
           summary: '{{ $labels.dataset }} was restored from a backup, or deleted and created again'
           description: Readers move to what the store has, which may be older data.
 
+      # Does the next version fit on the disk?
+      - alert: HollowcastStateDirectoryTooSmall
+        expr: max_over_time(hollowcast_state_directory_needed_bytes[2m]) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} has no space for {{ $value | humanize1024 }}B of {{ $labels.dataset }}'
+          description: The next version does not fit into the state directory. The data gets old until there is more space.
+
       # Is a reader behind the log?
       - alert: HollowcastReaderBehind
         expr: hollowcast_dataset_version != hollowcast_dataset_target_version

@@ -12,6 +12,12 @@
 
 {{- define "hollowcast.ownVariables" -}}
 - { name: HOLLOWCAST_STATE_DIR, value: /var/lib/hollowcast }
+{{- if and (eq .role "reader" "producer" "feed") (not (.settings.config.state).budget) }}
+{{- with include "hollowcast.stateSize" .settings }}
+# The other half is for a new version and for temporary files. The file system of an emptyDir is that of the node, so it tells nothing.
+- { name: HOLLOWCAST_STATE_BUDGET, value: "{{ div (include "hollowcast.bytes" .) 2 }}" }
+{{- end }}
+{{- end }}
 {{- if eq .role "reader" }}
 # The host decides which shares of a rollout contain a reader. Pods change their names with each deployment.
 - { name: HOLLOWCAST_HOST, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }
@@ -32,4 +38,23 @@
 {{- if eq .role "kv" "feed" }}
 {{ include "hollowcast.kvVariables" . }}
 {{- end }}
+{{- end -}}
+
+{{/* The size of the state volume of a role, as a quantity; empty if only the volume itself knows it. */}}
+{{- define "hollowcast.stateSize" -}}
+{{- $state := .state | default dict -}}
+{{- if $state.ephemeral -}}
+{{- dig "volumeClaimTemplate" "spec" "resources" "requests" "storage" "" $state.ephemeral -}}
+{{- else if not (omit $state "emptyDir") -}}
+{{- $resources := .resources | default dict -}}
+{{- coalesce ($state.emptyDir).sizeLimit (get ($resources.requests | default dict) "ephemeral-storage") (get ($resources.limits | default dict) "ephemeral-storage") "" | default "" -}}
+{{- end -}}
+{{- end -}}
+
+{{/* The bytes of a quantity such as 2Gi, 1.5G or 2e9. */}}
+{{- define "hollowcast.bytes" -}}
+{{- $units := dict "" 1 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 -}}
+{{- $unit := regexFind "[A-Za-z]*$" . -}}
+{{- if not (hasKey $units $unit) -}}{{- fail (printf "\n\n  the size %s of a state volume has an unknown unit: use one such as Mi or Gi\n" .) -}}{{- end -}}
+{{- mulf (trimSuffix $unit .) (get $units $unit) | int64 -}}
 {{- end -}}

@@ -1,13 +1,6 @@
 {{- include "hollowcast.check" . }}
 {{- if .Values.reader.enabled }}
-{{- /* A new pod waits for a damaged dataset below a URL with a star only if it is also named, before that URL. */}}
-{{- $datasets := list }}
-{{- range list .Values.producer .Values.controller (ternary .Values.kv.feed dict .Values.kv.enabled) }}
-{{- if and .enabled .config.dataset (eq (regexReplaceAll "[^/]+/?$" (.config.dataset | default "") "*") $.Values.url) }}
-{{- $datasets = append $datasets (trimSuffix "/" .config.dataset) }}
-{{- end }}
-{{- end }}
-{{- $defaults := dict "datasets" (append $datasets .Values.url | uniq) "http" (dict "listen" "0.0.0.0:8080") "log" (dict "format" "json") }}
+{{- $defaults := dict "datasets" (list .Values.url) "http" (dict "listen" "0.0.0.0:8080") "ready" (dict "all_datasets" true) "log" (dict "format" "json") }}
 {{- $reader := merge (dict "role" "reader" "settings" .Values.reader "command" "serve" "file" "serve.toml" "port" 8080 "defaults" $defaults) . }}
 {{- $is_daemon := eq .Values.reader.kind "DaemonSet" }}
 {{- $canaries := (.Values.reader.canary).replicas }}

@@ -61,6 +61,22 @@ tests:
       - alertname: HollowcastDatasetReplaced
         eval_time: 170m
 
+  - name: a version does not fit on one disk, and another disk is full for a minute
+    interval: 1m
+    input_series:
+      - { series: 'hollowcast_state_directory_needed_bytes{dataset="airports", instance="a"}', values: 0+0x9 3221225472+0x20 }
+      - { series: 'hollowcast_state_directory_needed_bytes{dataset="airports", instance="b"}', values: 0+0x14 3221225472 0+0x15 }
+    alert_rule_test:
+      - alertname: HollowcastStateDirectoryTooSmall
+        eval_time: 12m
+      - alertname: HollowcastStateDirectoryTooSmall
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: { severity: critical, dataset: airports, instance: a }
+            exp_annotations:
+              summary: a has no space for 3GiB of airports
+              description: The next version does not fit into the state directory. The data gets old until there is more space.
+
   - name: a reader does not reach the version that the log wants, another takes five minutes
     interval: 1m
     input_series:

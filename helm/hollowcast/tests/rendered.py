@@ -88,10 +88,10 @@ class Upgrades(unittest.TestCase):
             strategy = spec.get("strategy") or spec["updateStrategy"]
             self.assertEqual(strategy["rollingUpdate"]["maxUnavailable"], 0)
 
-    def test_readers_wait_for_the_datasets_that_the_release_writes_below_their_url(self):
-        configuration = tomllib.loads(objects("own-pods", "ConfigMap")["reader"]["data"]["serve.toml"])
-        expected = [f"s3://acme-data/reference/{name}" for name in ("airports", "prices", "*")]
-        self.assertEqual(configuration["datasets"], expected)
+    def test_readers_wait_for_all_datasets_unless_that_is_turned_off(self):
+        for release, waits in ("many-datasets", True), ("own-state", False):
+            configuration = tomllib.loads(objects(release, "ConfigMap")["reader"]["data"]["serve.toml"])
+            self.assertEqual(configuration["ready"]["all_datasets"], waits)
 
 
 class Pods(unittest.TestCase):
@@ -119,6 +119,18 @@ class Pods(unittest.TestCase):
     def test_only_a_volume_that_belongs_to_root_gets_a_group(self):
         for release, group in ("own-pods", 65532), ("minimal", None), ("node-reader", None):
             self.assertEqual(pod(release, "reader")["spec"]["securityContext"].get("fsGroup"), group)
+
+    def test_the_budget_is_half_of_the_volume_or_the_request_unless_it_is_set(self):
+        for release, name, budget in [
+            ("minimal", "reader", "1073741824"),
+            ("own-pods", "feed", "1073741824"),
+            ("many-datasets", "reader", "30000000000"),
+            ("own-pods", "canary", "26843545600"),
+            ("own-state", "reader", "805306368"),
+            ("own-state", "producer", None),
+            ("node-reader", "reader", None),
+        ]:
+            self.assertEqual(variables(release, name).get("HOLLOWCAST_STATE_BUDGET"), budget, release)
 
     def test_threads_follow_the_request_unless_they_are_set(self):
         for release, name, threads in ("amazon", "producer", "4"), ("own-pods", "producer", "7"), ("own-pods", "feed", "2"):

@@ -7,6 +7,7 @@ mod error;
 mod log;
 mod secret;
 mod settings;
+mod state;
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -22,11 +23,12 @@ pub use error::ConfigurationError;
 pub use log::{LogConfiguration, LogFormat};
 pub use secret::Secret;
 use settings::{Setting, insert};
+pub use state::{Additions, StateConfiguration};
 
 /// The variable with the token of the HTTP server. It has no key, so that files contain no secret.
 pub const TOKEN_VARIABLE: &str = "HOLLOWCAST_HTTP_TOKEN";
 
-/// The configuration of a service. Its structs deny unknown fields and have no defaults, so that they agree with [`Configuration::DEFAULTS`].
+/// The configuration of a service. Its structs have no defaults, so that they agree with [`Configuration::DEFAULTS`].
 pub trait Configuration: DeserializeOwned {
     /// The documented TOML file with all keys and their defaults.
     const DEFAULTS: &'static str;
@@ -48,6 +50,30 @@ pub trait Configuration: DeserializeOwned {
         })?;
         read(Some((path, &text)), &variables.collect())
     }
+
+    /// As [`Configuration::load`], and also reads the keys for which `Self` has no field: a released struct cannot get another one.
+    ///
+    /// # Errors
+    /// As [`Configuration::load`].
+    fn load_with<A: DeserializeOwned>(file: Option<&Path>) -> Result<(Self, A), ConfigurationError> {
+        With::load(file).map(|With(configuration, additions)| (configuration, additions))
+    }
+}
+
+/// Two views of the same keys.
+struct With<C, A>(C, A);
+
+impl<'de, C: DeserializeOwned, A: DeserializeOwned> Deserialize<'de> for With<C, A> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let table = Table::deserialize(deserializer)?;
+        let both = C::deserialize(table.clone()).and_then(|first| Ok(Self(first, A::deserialize(table)?)));
+        both.map_err(|error| D::Error::custom(error.message()))
+    }
+}
+
+impl<C: Configuration, A: DeserializeOwned> Configuration for With<C, A> {
+    const DEFAULTS: &'static str = C::DEFAULTS;
+    const PREFIX: &'static str = C::PREFIX;
 }
 
 /// Applies the settings of a file, then those of environment variables, to the defaults.

@@ -89,7 +89,7 @@ impl Feed {
         source.admit(newest).await?;
         tracing::info!("standing by for {}", self.dataset);
         self.health.works(0);
-        Ok(standby.take_over().await?)
+        Ok(standby.take_over().await.inspect_err(|error| self.health.producer.cannot_take_over(error))?)
     }
 
     fn standby(&self) -> hollowcast::Result<Standby> {

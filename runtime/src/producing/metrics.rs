@@ -6,10 +6,10 @@ use hollowcast::producer::{
     CycleEvent, CycleListener, CycleOutcome, CycleStage, CycleStep, Producer, PublishedBytes,
 };
 use hollowcast::retention::RetentionReport;
-use hollowcast::{Dataset, Result, State};
+use hollowcast::{Dataset, Error, Result, State};
 use prometheus::{GaugeVec, HistogramVec, IntCounterVec};
 
-use crate::metrics::Metrics;
+use crate::metrics::{Metrics, SpaceMetric};
 
 /// The metrics of a service that publishes, which all have the dataset as a label.
 pub struct ProducerMetrics {
@@ -25,6 +25,7 @@ pub struct ProducerMetrics {
     bytes: IntCounterVec,
     deleted: IntCounterVec,
     retention_failing: GaugeVec,
+    space: SpaceMetric,
 }
 
 impl ProducerMetrics {
@@ -81,6 +82,7 @@ impl ProducerMetrics {
                 "hollowcast_retention_failing",
                 "1 while old versions cannot be deleted. The store grows then.",
             ),
+            space: SpaceMetric::new(metrics),
         };
         created.begin();
         created
@@ -93,6 +95,7 @@ impl ProducerMetrics {
         }
         self.set_failing(None);
         self.set(&self.retention_failing, 0.0);
+        self.space.show(&self.dataset, None);
     }
 
     /// This instance stands by.
@@ -109,12 +112,14 @@ impl ProducerMetrics {
     /// This instance is the producer.
     pub fn begins_turn(&self, producer: &Producer) {
         self.set(&self.active, 1.0);
+        self.space.show(&self.dataset, None);
         self.show(producer.state());
     }
 
     /// A cycle has ended with `state` as the newest version.
     pub fn succeeded(&self, outcome: &CycleOutcome, state: &State) {
         self.checked();
+        self.space.show(&self.dataset, None);
         if matches!(outcome, CycleOutcome::Unchanged(_)) {
             return self.count("unchanged");
         }
@@ -131,6 +136,11 @@ impl ProducerMetrics {
     /// The source or the store has failed.
     pub fn failed(&self) {
         self.count("failed");
+    }
+
+    /// This instance could not take over. Its disk may be too small for the newest version.
+    pub fn cannot_take_over(&self, error: &Error) {
+        self.space.show(&self.dataset, Some(error));
     }
 
     fn count(&self, outcome: &str) {
@@ -188,6 +198,7 @@ impl CycleListener for ProducerMetrics {
                 self.add_bytes(publication.bytes);
                 CycleStage::Announce
             }
+            CycleStep::Failed { error, .. } => return self.space.show(&self.dataset, Some(error)),
             _ => return,
         };
         let labels = [self.dataset.as_str(), &stage.to_string()];
@@ -201,8 +212,9 @@ fn now() -> f64 {
 
 #[cfg(test)]
 mod tests {
-    use hollowcast::producer::Memory;
-    use hollowcast::{Schema, Store};
+    use hollowcast::cache::CacheError;
+    use hollowcast::producer::{Memory, ProducerError};
+    use hollowcast::{Schema, Store, Version};
 
     use super::*;
     use crate::metrics::assert_documented;
@@ -212,6 +224,26 @@ mod tests {
         let metrics = Metrics::default();
         let _ = ProducerMetrics::new(&metrics, &Dataset::open("./data/airports").unwrap());
         assert_documented("Producer service", &metrics);
+    }
+
+    #[test]
+    fn a_version_that_does_not_fit_is_shown_until_the_next_result() {
+        let metrics = Metrics::default();
+        let reported = ProducerMetrics::new(&metrics, &Store::memory().dataset("airports").unwrap());
+        let too_small = |needed_bytes| CacheError::TooSmall {
+            version: Version(2),
+            path: "state".into(),
+            needed_bytes,
+            source: std::io::ErrorKind::StorageFull.into(),
+        };
+        for (error, shown) in [
+            (too_small(7).into(), 7),
+            (ProducerError::Cache(too_small(8)).into(), 8),
+            (CacheError::NoDefaultPath.into(), 0),
+        ] {
+            reported.cannot_take_over(&error);
+            assert!(metrics.text().contains(&format!("needed_bytes{{dataset=\"airports\"}} {shown}\n")));
+        }
     }
 
     #[tokio::test]

@@ -132,6 +132,7 @@ impl ProducerService {
                     standby = Some(Box::pin(self.turn(producer, &mut source, shutdown)).await?);
                 }
                 Err(error) => {
+                    self.metrics.cannot_take_over(&error);
                     let pause = outage.fails(&error.worded(wording::settings));
                     tokio::select! {
                         () = tokio::time::sleep(pause) => {}

@@ -15,7 +15,6 @@ use crate::configuration::{LogConfiguration, optional};
 use crate::rollout::RolloutConfiguration;
 
 #[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
 pub(super) struct Tables {
     dataset: String,
     #[serde(deserialize_with = "optional")]

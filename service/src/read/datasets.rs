@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
@@ -89,6 +90,8 @@ struct Shared {
     memory: SegmentStore,
     followed: ArcSwap<BTreeMap<String, Arc<Followed>>>,
     older: Arc<OlderVersions>,
+    /// The number of [`Source::All`] whose datasets neither the store nor the state directory has named yet.
+    unlisted: AtomicUsize,
     /// Follow the datasets and look for new ones.
     tasks: Mutex<JoinSet<()>>,
 }
@@ -105,7 +108,9 @@ impl Datasets {
     /// Panics outside of a Tokio runtime.
     pub fn start(options: Options) -> hollowcast::Result<Self> {
         let memory = options.memory().open(StateDirectoryOptions::default(), &Environment::system())?;
+        let unlisted = options.sources.iter().filter(|source| matches!(source, Source::All(_))).count();
         let shared = Arc::new(Shared {
+            unlisted: unlisted.into(),
             options,
             memory,
             followed: ArcSwap::default(),
@@ -139,6 +144,11 @@ impl Datasets {
     #[must_use]
     pub fn state_directory_bytes(&self) -> Option<u64> {
         self.0.memory.state_directory()?.used_bytes().ok()
+    }
+
+    /// Tells whether datasets that existed at the start may still be missing.
+    pub(crate) fn is_searching(&self) -> bool {
+        self.0.unlisted.load(Ordering::Acquire) > 0
     }
 
     /// Returns the names of all datasets, sorted.
@@ -233,7 +243,9 @@ async fn add_all(shared: Weak<Shared>, store: Store) {
     let mut refused = Vec::new();
     let first = timeout(FIRST_SEARCH, store.datasets()).await.ok().and_then(Result::ok);
     let mut pause = if first.is_some() { SEARCH } else { Duration::ZERO };
-    let mut found = first.or_else(|| Some(shared.upgrade()?.memory.state_directory()?.datasets_in(&store)));
+    let recorded = || Some(shared.upgrade()?.memory.state_directory()?.datasets_in(&store));
+    let mut found = first.or_else(|| recorded().filter(|datasets| !datasets.is_empty()));
+    let mut is_listed = false;
     while let Some(shared) = shared.upgrade() {
         for dataset in found.iter().flatten().filter(|dataset| !shared.follows(dataset)) {
             if let Err(error) = shared.add(dataset)
@@ -242,6 +254,9 @@ async fn add_all(shared: Weak<Shared>, store: Store) {
                 tracing::warn!(%error, "a dataset is left out");
                 refused.push(dataset.url());
             }
+        }
+        if found.is_some() && !std::mem::replace(&mut is_listed, true) {
+            shared.unlisted.fetch_sub(1, Ordering::Release);
         }
         drop(shared);
         sleep(std::mem::replace(&mut pause, SEARCH)).await;

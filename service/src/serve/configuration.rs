@@ -10,12 +10,11 @@ use serde::de::Error;
 use serde::{Deserialize, Deserializer};
 
 use super::IndexesConfiguration;
-use crate::configuration::{Configuration, LogConfiguration, optional};
+use crate::configuration::{Configuration, LogConfiguration, StateConfiguration, optional};
 use crate::http::HttpConfiguration;
 
 /// The configuration of the read service. `serve.toml` explains the keys.
 #[derive(Clone, Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
 pub struct ServeConfiguration {
     /// URLs of datasets, or of all below a place.
     pub datasets: Vec<String>,
@@ -50,11 +49,26 @@ pub struct ServeConfiguration {
 
 /// The table `[ready]` of the configuration.
 #[derive(Clone, Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
 pub struct ReadyConfiguration {
     /// The longest time since the store confirmed a version; none for any time.
     #[serde(deserialize_with = "max_unconfirmed")]
     pub max_unconfirmed: Option<Serde<Duration>>,
+}
+
+/// The settings for which [`ServeConfiguration`] has no field. [`Configuration::load_with`] reads both.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[non_exhaustive]
+pub struct ServeAdditions {
+    /// The longest run of the command of `exec`; none for 5 minutes. It has a flag, and no key.
+    #[serde(skip)]
+    pub exec_timeout: Option<Duration>,
+    pub(super) state: StateConfiguration,
+    pub(super) ready: ReadyAdditions,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+pub(super) struct ReadyAdditions {
+    pub(super) all_datasets: bool,
 }
 
 /// The shortest limit. Consumers read the log every minute, so that all instances would leave service again and again with a shorter one.

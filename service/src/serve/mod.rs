@@ -16,7 +16,7 @@ use hollowcast::announce::Bus;
 use humantime_serde::Serde;
 use tokio_util::sync::CancellationToken;
 
-pub use configuration::{ReadyConfiguration, ServeConfiguration};
+pub use configuration::{ReadyConfiguration, ServeAdditions, ServeConfiguration};
 use gauges::Gauges;
 pub use indexes::IndexesConfiguration;
 use ready::Readiness;
@@ -27,26 +27,28 @@ use crate::metrics::Metrics;
 use crate::read::{Datasets, Options, Source};
 use crate::{api, page, shutdown};
 
-/// The longest run of the command of `exec`, unless [`serve_with_exec_timeout`] sets another one.
-pub const EXEC_TIMEOUT: Duration = Duration::from_secs(300);
+/// The longest run of the command of `exec`, unless [`ServeAdditions`] sets another one.
+const EXEC_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Serves until the process is told to end.
 ///
 /// # Errors
 /// The configuration is wrong, or the address is in use. Everything else is repeated until it succeeds.
 pub async fn serve(configuration: ServeConfiguration, bus: Option<Arc<dyn Bus>>) -> Result<()> {
-    serve_with_exec_timeout(configuration, bus, EXEC_TIMEOUT).await
+    serve_with(configuration, ServeAdditions::default(), bus).await
 }
 
-/// Like [`serve`], but ends each run of the command of `exec` after `exec_timeout`.
+/// Like [`serve`], with the settings that [`ServeConfiguration`] lacks.
 ///
 /// # Errors
 /// Those of [`serve`].
-pub async fn serve_with_exec_timeout(
+pub async fn serve_with(
     configuration: ServeConfiguration,
+    additions: ServeAdditions,
     bus: Option<Arc<dyn Bus>>,
-    exec_timeout: Duration,
 ) -> Result<()> {
+    additions.state.apply();
+    let exec_timeout = additions.exec_timeout.unwrap_or(EXEC_TIMEOUT);
     let sources = configuration.sources()?;
     let shutdown = shutdown::on_signal().context("signals cannot be received")?;
     let server = Server::bind(configuration.http.listen).await?;
@@ -62,7 +64,7 @@ pub async fn serve_with_exec_timeout(
         indexes: configuration.indexes.definitions(),
         listeners,
     })?;
-    Ok(answer(server, datasets, &configuration, &metrics, shutdown).await?)
+    Ok(answer_with(server, datasets, &configuration, &additions, &metrics, shutdown).await?)
 }
 
 /// Answers questions about `datasets` until `shutdown` is cancelled.
@@ -76,6 +78,17 @@ pub async fn answer(
     metrics: &Metrics,
     shutdown: CancellationToken,
 ) -> Result<(), ConfigurationError> {
+    answer_with(server, datasets, configuration, &ServeAdditions::default(), metrics, shutdown).await
+}
+
+async fn answer_with(
+    server: Server,
+    datasets: Datasets,
+    configuration: &ServeConfiguration,
+    additions: &ServeAdditions,
+    metrics: &Metrics,
+    shutdown: CancellationToken,
+) -> Result<(), ConfigurationError> {
     let gauges = Gauges::new(metrics);
     let shown = datasets.clone();
     metrics.before_reading(move || gauges.update(&shown));
@@ -84,7 +97,7 @@ pub async fn answer(
     let pages = page::router(datasets.clone()).layer(compression());
     let router = guard.protect(api::router(datasets.clone(), shutdown.clone()).merge(pages));
     let max_unconfirmed = configuration.ready.max_unconfirmed.map(Serde::into_inner);
-    let readiness = Readiness::new(datasets.clone(), max_unconfirmed);
+    let readiness = Readiness::new(datasets.clone(), max_unconfirmed, additions.ready.all_datasets);
     let operations = operations(metrics.clone(), move || readiness.obstacles());
     // The service leaves at once, so that it is no death if it is killed while requests end.
     let left = async {

@@ -13,16 +13,20 @@ use crate::read::answers::DatasetStatus;
 pub(super) struct Readiness {
     datasets: Datasets,
     max_unconfirmed: Option<Duration>,
+    /// The start also waits for damaged datasets below a `/*`.
+    all_datasets: bool,
     has_started: AtomicBool,
 }
 
 impl Readiness {
-    pub(super) fn new(datasets: Datasets, max_unconfirmed: Option<Duration>) -> Self {
-        Self { datasets, max_unconfirmed, has_started: AtomicBool::new(false) }
+    pub(super) fn new(datasets: Datasets, max_unconfirmed: Option<Duration>, all_datasets: bool) -> Self {
+        Self { datasets, max_unconfirmed, all_datasets, has_started: AtomicBool::new(false) }
     }
 
     /// Returns the reasons why the service should get no requests.
     pub(super) fn obstacles(&self) -> Vec<String> {
+        // Read first, so that the names include all that a finished search has found.
+        let is_searching = self.datasets.is_searching();
         let names = self.datasets.names();
         let statuses: Vec<_> =
             names.iter().filter_map(|name| Some(self.datasets.get(name)?.status())).collect();
@@ -34,17 +38,21 @@ impl Readiness {
             if statuses.iter().all(|status| status.current.is_none()) {
                 return vec!["no dataset with a version has been found yet".to_owned()];
             }
+            if self.all_datasets && is_searching {
+                return vec!["the datasets below a /* have not been listed yet".to_owned()];
+            }
             self.has_started.store(true, Ordering::Relaxed);
         }
         statuses.iter().filter_map(|status| self.unconfirmed(status)).collect()
     }
 
-    /// Says why the start waits for a dataset. It waits for an empty or damaged one only if the configuration names it.
+    /// Says why the start waits for a dataset. It waits for an empty or damaged one only if the configuration asks for that.
     fn awaited(&self, status: &DatasetStatus) -> Option<String> {
         let is_named = self.datasets.sources().contains(&status.url);
         let reason = match &status.problem {
             _ if status.current.is_some() => return None,
-            Some(problem) if (problem.is_empty || problem.is_damaged) && !is_named => return None,
+            Some(problem) if problem.is_empty && !is_named => return None,
+            Some(problem) if problem.is_damaged && !is_named && !self.all_datasets => return None,
             Some(problem) => &problem.message,
             None => "the first version is being loaded",
         };
@@ -83,7 +91,7 @@ mod tests {
             let datasets = Datasets::start(Options { sources, state_directory, ..Options::default() })?;
             let settled = || datasets.get("movies")?.state().and(datasets.get("flats")?.status().problem);
             until(|| settled().is_some()).await;
-            assert_eq!(Readiness::new(datasets, None).obstacles().len(), obstacles);
+            assert_eq!(Readiness::new(datasets, None, false).obstacles().len(), obstacles);
         }
         Ok(())
     }

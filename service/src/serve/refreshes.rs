@@ -6,7 +6,7 @@ use hollowcast::consumer::{Refresh, RefreshListener, Replacement};
 use hollowcast::{Dataset, Error};
 use prometheus::{GaugeVec, HistogramVec, IntCounterVec};
 
-use crate::metrics::Metrics;
+use crate::metrics::{Metrics, SpaceMetric};
 use crate::read::ListenerOf;
 
 /// The metrics of refreshes.
@@ -18,6 +18,7 @@ struct Refreshes {
     durations: HistogramVec,
     bytes: IntCounterVec,
     replacements: IntCounterVec,
+    space: SpaceMetric,
 }
 
 /// Returns the listeners that count the refreshes of all datasets.
@@ -53,6 +54,7 @@ pub(super) fn listeners(metrics: &Metrics) -> ListenerOf {
             &["dataset"],
             "How often the dataset was found restored from a backup, or deleted and created again.",
         ),
+        space: SpaceMetric::new(metrics),
     };
     Arc::new(move |dataset: &Dataset| {
         let dataset = dataset.name().to_owned();
@@ -67,14 +69,15 @@ struct Listener {
 }
 
 impl Listener {
-    fn set_failing(&self, is_failing: bool) {
-        self.refreshes.failing.with_label_values(&[&self.dataset]).set(f64::from(u8::from(is_failing)));
+    fn set_failing(&self, error: Option<&Error>) {
+        self.refreshes.space.show(&self.dataset, error);
+        self.refreshes.failing.with_label_values(&[&self.dataset]).set(f64::from(u8::from(error.is_some())));
     }
 }
 
 impl RefreshListener for Listener {
     fn refreshed(&self, refresh: &Refresh) {
-        self.set_failing(false);
+        self.set_failing(None);
         let Self { refreshes, dataset } = self;
         refreshes.bytes.with_label_values(&[dataset]).inc_by(refresh.fetched_bytes);
         if let Some(route) = refresh.route {
@@ -88,7 +91,7 @@ impl RefreshListener for Listener {
     }
 
     fn failed(&self, error: &Error) {
-        self.set_failing(true);
+        self.set_failing(Some(error));
         let kind = format!("{:?}", error.kind()).to_lowercase();
         self.refreshes.failed.with_label_values(&[self.dataset.as_str(), &kind]).inc();
     }

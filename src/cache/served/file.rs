@@ -10,6 +10,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use super::ServedState;
+use crate::cache::error::if_usable;
 use crate::cache::{CacheError, SectionName, StateDirectory};
 use crate::identifiers::{ContentHash, DatasetId, Sequence};
 use crate::schema::TypeFilter;
@@ -18,10 +19,10 @@ impl StateDirectory {
     /// Returns the last served states of `dataset`, one for each ring and choice of types, the latest log entry first. Their sections may have been
     /// evicted.
     ///
-    /// Damaged files follow as [`CacheError::ServedState`].
+    /// Damaged files follow as [`CacheError::ServedState`], and unreadable ones with their errors.
     ///
     /// # Errors
-    /// [`CacheError`] if a file cannot be read.
+    /// [`CacheError`] if this process cannot open another file.
     pub fn served_states(
         &self,
         dataset: DatasetId,
@@ -33,9 +34,9 @@ impl StateDirectory {
                 continue;
             }
             match read(&path) {
-                Err(error @ CacheError::ServedState { .. }) => states.push(Err(error)),
+                Err(error) => states.push(Err(error)),
                 // Another dataset can only be found if a file was renamed by hand.
-                found => states.extend(found?.filter(|state| state.dataset == dataset).map(Ok)),
+                Ok(found) => states.extend(found.filter(|state| state.dataset == dataset).map(Ok)),
             }
         }
         states.sort_by_key(|state| Reverse(state.as_ref().map_or(Sequence(0), |state| state.sequence)));
@@ -54,6 +55,7 @@ impl StateDirectory {
         if known.is_some_and(|known| known.dataset == state.dataset && known.sequence > state.sequence) {
             return Ok(());
         }
+        self.ensure_exists()?;
         self.write_file(&path, &state.encode())
     }
 
@@ -80,21 +82,21 @@ impl StateDirectory {
     }
 
     /// Returns the sections that a restart needs, of all datasets.
-    pub(in crate::cache) fn needed_sections(&self) -> Result<HashSet<SectionName>, CacheError> {
+    pub(in crate::cache) fn needed_sections(&self) -> HashSet<SectionName> {
         let mut sections = HashSet::new();
-        for path in self.served_state_paths()? {
+        for path in self.served_state_paths().unwrap_or_default() {
             if let Ok(Some(state)) = read(&path) {
                 sections.extend(state.sections());
             }
         }
-        Ok(sections)
+        sections
     }
 
     fn served_state_paths(&self) -> Result<Vec<PathBuf>, CacheError> {
         let folder = self.path().join("current");
         let entries =
             fs::read_dir(&folder).and_then(|entries| entries.map(|entry| Ok(entry?.path())).collect());
-        entries.map_err(|source| CacheError::io("list", &folder, source))
+        Ok(if_usable("list", &folder, entries)?.unwrap_or_default())
     }
 
     fn served_state_path(&self, dataset: DatasetId, ring: &str, filter: &TypeFilter) -> PathBuf {

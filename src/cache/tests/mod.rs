@@ -1,11 +1,14 @@
 //! Tests of the state directory. This file has what they share.
 
 mod budget;
+mod full_disk;
+mod healing;
 mod processes;
 mod seals;
 mod sections;
 #[cfg(target_os = "linux")]
 mod sharing;
+pub(super) mod small_disk;
 
 use std::fs;
 use std::io::Write;

@@ -37,8 +37,21 @@ impl Transfer {
 }
 
 impl Follower {
-    /// Moves to `target`, with a kept state if there is one, otherwise with blobs from the store.
+    /// Moves to `target`. If the disk is full, the kept states make room for it.
     pub(super) async fn go(&mut self, entry: &LogEntry, target: &ManifestReference) -> Result<Transfer> {
+        loop {
+            let error = match self.try_to_go(entry, target).await {
+                Err(error) => error,
+                moved => return moved,
+            };
+            if !self.make_room(&error).await {
+                return Err(error);
+            }
+        }
+    }
+
+    /// Moves to `target`, with a kept state if there is one, otherwise with blobs from the store.
+    async fn try_to_go(&mut self, entry: &LogEntry, target: &ManifestReference) -> Result<Transfer> {
         if self.serves(target) {
             return Ok(Transfer::default());
         }
@@ -63,7 +76,7 @@ impl Follower {
                 self.record_fallback(&new).await;
                 return Err(self.refuse_as_incompatible(&new, &error));
             }
-            indexed => indexed?,
+            indexed => indexed.map_err(|error| self.with_needed_bytes(error, &new.state))?,
         };
         self.check_handles(&new)?;
         self.test(&new).await?;

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::super::compare::StripedRecord;
+use super::super::staged_records::SpoolPlace;
 use super::{Preparation, ProducerError, StagedRecords, TypeChange};
 use crate::format::{BlobDescription, BlobKind, BlobWriter, FinishedBlob, Tags, TypeTransition};
 use crate::identifiers::Version;
@@ -48,7 +49,8 @@ impl Preparation {
 
     /// Encodes the step that adds all records of `table` to an empty table.
     fn restore(&self, table: &Table, reverse: &BlobWriter) -> Result<TypeStep, ProducerError> {
-        let removal = TypeChange::between(table, StagedRecords::new(CycleKind::Full, table, None));
+        let removal =
+            TypeChange::between(table, StagedRecords::new(CycleKind::Full, table, SpoolPlace::default()));
         let removal = removal.map_err(|error| ProducerError::record(table.name(), error))?;
         Ok(reverse_step(&removal, TableEncoder { table, segments: &self.segments, blob: Some(reverse) })?)
     }

@@ -1,6 +1,7 @@
 //! Encodes a version, and verifies the result with the code that consumers run. This is all of a cycle's processor work and needs no network.
 
 mod delta;
+mod room;
 mod snapshot;
 #[cfg(test)]
 mod tests;
@@ -13,12 +14,12 @@ use super::newest::{Baseline, Newest};
 use super::snapshot_policy::SnapshotDue;
 use super::staged_records::StagedRecords;
 use super::{CycleOptions, ProducerError, PublishedBytes};
-use crate::cache::SegmentStore;
+use crate::cache::{SegmentStore, StateDirectory};
 use crate::format::sections::changes::ChangeCounts;
 use crate::format::{BlobWriterOptions, FinishedBlob, Tags};
 use crate::identifiers::{KeySeed, Version};
 use crate::loader::VersionLoader;
-use crate::state::{State, Table};
+use crate::state::{CompactionThresholds, State, Table};
 pub(super) use snapshot::snapshot_of;
 
 /// Key seeds that are tried if two keys have the same hash. That is rare; so many times in a row, it is a bug.
@@ -53,6 +54,7 @@ impl<B> Blobs<B> {
 }
 
 /// Everything that a version is prepared from, besides its records.
+#[derive(Clone)]
 pub(super) struct Preparation {
     /// The newest version under its own schema.
     pub(super) published: Arc<State>,
@@ -119,7 +121,7 @@ impl Preparation {
         if !self.allow_empty {
             self.refuse_emptied(&changes)?;
         }
-        let (state, blobs) = self.encode(&changes)?;
+        let (state, blobs) = self.encode_with_room(&changes)?;
         let counts = self.parent.tables().iter().zip(&changes);
         let counts = counts.map(|(table, change)| (table.name().to_owned(), change.counts())).collect();
         let dropped_types = self.dropped().map(|table| table.name().to_owned()).collect();
@@ -170,7 +172,13 @@ impl Preparation {
         let [(forward, delta), (backward, reverse)] = self.encode_deltas(changes)?;
         let mut state = delta::apply_both(&self.published, forward, backward)?;
         let mut snapshot = None;
-        if self.snapshot.is_due(delta.length()) {
+        if state.crowds(&self.segments, &CompactionThresholds::default()) {
+            // The sections of the deltas make room for the snapshot.
+            drop(state);
+            self.segments.state_directory().into_iter().for_each(StateDirectory::evict_unneeded);
+            let (compacted, blob) = self.encode_snapshot(changes, self.parent.seed())?;
+            (state, snapshot) = (compacted, Some(blob));
+        } else if self.snapshot.is_due(delta.length()) {
             let (compacted, blob) = snapshot_of(&state, &self.segments, &self.blobs)?;
             (state, snapshot) = (compacted, Some(blob));
         }

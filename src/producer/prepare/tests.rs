@@ -1,6 +1,7 @@
 use super::*;
 use crate::identifiers::DatasetId;
 use crate::producer::CycleKind;
+use crate::producer::staged_records::SpoolPlace;
 use crate::state::Step;
 use crate::state::testing::{SEED, schema};
 use crate::wire::RecordBuilder;
@@ -25,7 +26,7 @@ fn after(published: Arc<State>) -> Preparation {
 /// States items with these values and with the ids 0, 1, 2, …
 fn stated(preparation: &Preparation, values: &[u64]) -> Vec<StagedRecords> {
     let table = &preparation.parent.tables()[0];
-    let stated = StagedRecords::new(CycleKind::Full, table, None);
+    let stated = StagedRecords::new(CycleKind::Full, table, SpoolPlace::default());
     for (id, value) in (0..).zip(values) {
         let mut record = RecordBuilder::new();
         let root = record.root(2, 0).unwrap();

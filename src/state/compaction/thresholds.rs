@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use crate::cache::SegmentStore;
 use crate::state::{State, Table};
 
 /// Decides when a consumer compacts a table.
@@ -33,6 +34,13 @@ impl Default for CompactionThresholds {
     }
 }
 
+impl CompactionThresholds {
+    /// Returns the thresholds for `state`. They merge all steps if these take too much of the disk.
+    pub(crate) fn on_disk(self, state: &State, segments: &SegmentStore) -> Self {
+        if state.crowds(segments, &self) { Self { steps: 2, base_records: 0, ..self } } else { self }
+    }
+}
+
 /// The work of a compaction for one table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum CompactionKind {
@@ -48,6 +56,21 @@ impl State {
     /// Tells whether a table reaches one of the thresholds.
     pub(crate) fn is_compaction_due(&self, thresholds: &CompactionThresholds) -> bool {
         self.due_tables(thresholds).next().is_some()
+    }
+
+    /// Returns the size of the steps that a compaction would merge. The first step of a table can be the result of one, and only a new base replaces it.
+    pub(crate) fn step_bytes(&self, thresholds: &CompactionThresholds) -> u64 {
+        let tables = self.tables().iter();
+        let steps = tables
+            .flat_map(|table| table.applied.iter().skip(usize::from(!table.is_base_outdated(thresholds))));
+        steps.flat_map(|step| &step.sections).map(|section| section.length).sum()
+    }
+
+    /// Tells whether the steps take too much of the disk of `segments`.
+    pub(crate) fn crowds(&self, segments: &SegmentStore, thresholds: &CompactionThresholds) -> bool {
+        segments
+            .state_directory()
+            .is_some_and(|directory| directory.is_crowded_by(self.step_bytes(thresholds)))
     }
 
     /// Returns the tables that reach one of the thresholds.
@@ -70,7 +93,7 @@ impl State {
 impl Table {
     fn due_compaction(&self, thresholds: &CompactionThresholds, files: usize) -> Option<CompactionKind> {
         let changed = self.changed_records();
-        let is_base_outdated = changed.saturating_mul(thresholds.base_share) > self.count;
+        let is_base_outdated = self.is_base_outdated(thresholds);
         if is_base_outdated && changed > thresholds.base_records {
             return Some(CompactionKind::Base);
         }
@@ -85,6 +108,10 @@ impl Table {
             true => Some(CompactionKind::Changes),
             false => self.overlay.is_merge_due().then_some(CompactionKind::Levels),
         }
+    }
+
+    fn is_base_outdated(&self, thresholds: &CompactionThresholds) -> bool {
+        self.changed_records().saturating_mul(thresholds.base_share) > self.count
     }
 
     /// Returns the number of files that all steps after the first keep open.

@@ -14,7 +14,7 @@ pub(crate) use base::BaseRecord;
 pub use error::EncodeError;
 
 use super::{Position, Row, Section, Table};
-use crate::cache::{CacheError, SegmentStore};
+use crate::cache::{CacheError, SegmentStore, with_room};
 use crate::format::sections::message::SectionError;
 use crate::format::sections::sharding::Sharding;
 use crate::format::sections::slots::write_slots;
@@ -47,7 +47,8 @@ impl TableEncoder<'_> {
         let bytes = bytemuck::cast_slice::<u64, u8>(framed);
         if let Some(blob) = self.blob {
             let type_id = TypeId::of(self.table.name());
-            blob.add_section(SectionId { type_id, kind, part, parts: parts.shards() }, bytes)?;
+            let id = SectionId { type_id, kind, part, parts: parts.shards() };
+            with_room(self.segments.state_directory(), || blob.add_section(id, bytes))?;
         }
         Ok(self.store(bytes)?)
     }

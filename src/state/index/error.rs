@@ -28,6 +28,11 @@ impl IndexError {
     pub(crate) fn is_of_host(&self) -> bool {
         matches!(*self.problem, Problem::Cache(_) | Problem::Section(_))
     }
+
+    /// Returns the error of the state directory, if that is the cause.
+    pub(crate) fn of_cache(&self) -> Option<&CacheError> {
+        if let Problem::Cache(error) = &*self.problem { Some(error) } else { None }
+    }
 }
 
 #[derive(Debug, thiserror::Error)]

@@ -149,19 +149,18 @@ async fn a_failed_compaction_is_retried_later_semantics_17_24() {
 
     let consumer = consumer(&fixture, &events, SMALL).start().await.unwrap();
     // The compaction has not begun, because nothing was awaited since the start. It will find no folder to write to.
-    let place = fixture.folder.path().join("tmp");
-    std::fs::remove_dir_all(&place).unwrap();
-    std::fs::write(&place, "").unwrap();
+    let place = fixture.folder.path();
+    std::fs::remove_dir_all(place).unwrap();
+    std::fs::write(place, "").unwrap();
     until(|| events.failed_compactions().len() == 1).await;
-    assert!(events.failed_compactions()[0].contains("tmp"), "{:?}", events.failed_compactions());
+    assert!(events.failed_compactions()[0].contains("not a directory"), "{:?}", events.failed_compactions());
     tokio::time::sleep(Duration::from_secs(200)).await;
     assert_eq!((events.failed_compactions().len(), sections(&consumer.read())), (1, 4));
     assert_eq!(cities(&consumer.read()), cities(producer.state()));
     tokio::time::sleep(Duration::from_secs(200)).await;
     until(|| events.failed_compactions().len() == 2).await;
 
-    std::fs::remove_file(&place).unwrap();
-    std::fs::create_dir(&place).unwrap();
+    std::fs::remove_file(place).unwrap();
     published(producer.incremental(|writer| upsert(writer, &[(40, "Other")])).await);
     consumer.refresh().await.unwrap();
     assert_eq!(cities(&consumer.read()), cities(producer.state()), "refreshes go on before the retry");

@@ -46,6 +46,7 @@ impl Restore {
         if self.version.is_none() {
             require_one_version(chain.entry())?;
         }
+        self.store.state.apply();
         let loader =
             VersionLoader::open(&dataset, &Memory::Mapped(self.store.state_dir))?.with_progress(bars());
         let Loaded { state, reference, .. } = loader.load(&chain, self.version.map(Version), None).await?;

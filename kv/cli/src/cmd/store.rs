@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use hollowcast_cli::state_directory::StateFlags;
 
 #[derive(Args, Debug)]
 pub(super) struct StoreOptions {
@@ -12,6 +13,8 @@ pub(super) struct StoreOptions {
     /// Option of a store in a cloud, such as region=eu-central-1; can be repeated
     #[arg(long = "store-option", value_name = "KEY=VALUE", value_parser = key_and_value)]
     pub(super) options: Vec<(String, String)>,
+    #[command(flatten)]
+    pub(super) state: StateFlags,
 }
 
 fn key_and_value(text: &str) -> Result<(String, String), &'static str> {

@@ -13,7 +13,6 @@ use serde::Deserialize;
 
 /// The configuration of a feed. `feed.toml` explains the keys.
 #[derive(Clone, Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
 pub struct FeedConfiguration {
     /// The URL of the dataset.
     pub dataset: String,

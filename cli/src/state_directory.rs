@@ -1,0 +1,41 @@
+//! The flags for budget, modes and group of the state directory.
+
+use clap::{Arg, Args, Command};
+use hollowcast::cache::StateSetting;
+
+const HEADING: &str = "State directory";
+
+// Not a doc comment, which would replace the description of a command.
+#[derive(Args, Clone, Copy, Debug)]
+#[allow(missing_docs, clippy::struct_field_names)]
+pub struct StateFlags {
+    /// Size beyond which old data is deleted, such as 2GiB [default: the smaller of 20GiB and half the file system]
+    #[arg(long, env = "HOLLOWCAST_STATE_BUDGET", value_name = "SIZE", help_heading = HEADING, hide_short_help = true)]
+    #[arg(value_parser = |text: &str| StateSetting::parse("budget", text))]
+    state_budget: Option<StateSetting>,
+    /// Permissions of new folders; 2770 shares them with a group [default: 0750]
+    #[arg(long, env = "HOLLOWCAST_STATE_DIRECTORY_MODE", value_name = "MODE", help_heading = HEADING, hide_short_help = true)]
+    #[arg(value_parser = |text: &str| StateSetting::parse("directory_mode", text))]
+    state_directory_mode: Option<StateSetting>,
+    /// Permissions of new files [default: 0440]
+    #[arg(long, env = "HOLLOWCAST_STATE_FILE_MODE", value_name = "MODE", help_heading = HEADING, hide_short_help = true)]
+    #[arg(value_parser = |text: &str| StateSetting::parse("file_mode", text))]
+    state_file_mode: Option<StateSetting>,
+    /// Number of the group of new folders and files [default: chosen by the operating system]
+    #[arg(long, env = "HOLLOWCAST_STATE_GROUP", value_name = "ID", help_heading = HEADING, hide_short_help = true)]
+    #[arg(value_parser = |text: &str| StateSetting::parse("group", text))]
+    state_group: Option<StateSetting>,
+}
+
+impl StateFlags {
+    /// Returns the flags for all commands of a program.
+    pub(crate) fn global() -> Vec<Arg> {
+        Self::augment_args(Command::new("")).get_arguments().map(|flag| flag.clone().global(true)).collect()
+    }
+
+    /// Applies the flags to all state directories that this process opens.
+    pub fn apply(self) {
+        let flags = [self.state_budget, self.state_directory_mode, self.state_file_mode, self.state_group];
+        flags.into_iter().flatten().for_each(StateSetting::make_default);
+    }
+}

@@ -1,0 +1,157 @@
+//! The options of a state directory, and the settings by which users of a program change them.
+
+use std::sync::OnceLock;
+
+/// The default budget on a large disk. That holds a few large datasets.
+const DEFAULT_BUDGET_BYTES: u64 = 20 << 30;
+
+/// The settings of this process, in the order of [`Name`].
+static OF_PROCESS: [OnceLock<StateSetting>; 4] = [const { OnceLock::new() }; 4];
+
+/// Options of a [`StateDirectory`](super::StateDirectory).
+#[derive(Clone, Debug)]
+pub struct StateDirectoryOptions {
+    /// Maximum size of all sections, in bytes. Mapped sections are kept even if they exceed it. Default: 20 GiB.
+    ///
+    /// The default value stands for the smaller of 20 GiB and half the file system. Any other value applies as it is.
+    pub budget_bytes: u64,
+    /// Maximum number of sections. Mapped sections are kept even if they exceed it. Default: 16,384, so that many small deltas do not become too many
+    /// files.
+    pub budget_sections: u64,
+    /// Mode of created directories. Default: 0750.
+    pub directory_mode: u32,
+    /// Mode of created files. Default: 0440.
+    pub file_mode: u32,
+    /// Group id of created directories and files. Default: chosen by the operating system.
+    pub group: Option<u32>,
+}
+
+impl Default for StateDirectoryOptions {
+    fn default() -> Self {
+        let options = Self {
+            budget_bytes: DEFAULT_BUDGET_BYTES,
+            budget_sections: 1 << 14,
+            directory_mode: 0o750,
+            file_mode: 0o440,
+            group: None,
+        };
+        OF_PROCESS.iter().filter_map(OnceLock::get).fold(options, |options, setting| setting.applied(options))
+    }
+}
+
+impl StateDirectoryOptions {
+    /// Returns the budget on a file system of this size.
+    pub(super) fn budget_on(&self, file_system_bytes: Option<u64>) -> u64 {
+        match (self.budget_bytes, file_system_bytes) {
+            (DEFAULT_BUDGET_BYTES, Some(size)) => DEFAULT_BUDGET_BYTES.min(size / 2),
+            (bytes, _) => bytes,
+        }
+    }
+}
+
+/// One option, as a user has set it by a flag, a key or an argument.
+#[derive(Clone, Copy, Debug)]
+pub struct StateSetting {
+    name: Name,
+    value: Option<u64>,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Name {
+    Budget,
+    DirectoryMode,
+    FileMode,
+    Group,
+}
+
+impl StateSetting {
+    /// Reads `budget`, `directory_mode`, `file_mode` or `group`. An empty text sets nothing.
+    ///
+    /// # Errors
+    /// What was expected.
+    pub fn parse(name: &str, text: &str) -> Result<Self, &'static str> {
+        let (name, value, expected) = match name {
+            "budget" => (Name::Budget, budget(text), "expected a size such as 500MB or 2GiB"),
+            "directory_mode" => (
+                Name::DirectoryMode,
+                mode(text, 0o700, 0o7777),
+                "expected an octal mode that gives the owner all rights, such as 0770",
+            ),
+            "file_mode" => (
+                Name::FileMode,
+                mode(text, 0o400, 0o777),
+                "expected an octal mode that lets the owner read, such as 0444",
+            ),
+            "group" => (
+                Name::Group,
+                text.parse().ok().filter(|id| *id < u64::from(u32::MAX)),
+                "expected the number of a group, which `getent group NAME` prints",
+            ),
+            _ => return Err("expected the name budget, directory_mode, file_mode or group"),
+        };
+        if value.is_some() || text.is_empty() { Ok(Self { name, value }) } else { Err(expected) }
+    }
+
+    /// Returns `options` with this setting.
+    #[must_use]
+    pub fn applied(self, options: StateDirectoryOptions) -> StateDirectoryOptions {
+        let Some(value) = self.value else { return options };
+        match self.name {
+            Name::Budget => StateDirectoryOptions { budget_bytes: value, ..options },
+            Name::DirectoryMode => StateDirectoryOptions { directory_mode: value as u32, ..options },
+            Name::FileMode => StateDirectoryOptions { file_mode: value as u32, ..options },
+            Name::Group => StateDirectoryOptions { group: Some(value as u32), ..options },
+        }
+    }
+
+    /// Makes this setting a default of the process, so that all of its loaders, consumers and producers agree. The first value of an option prevails.
+    pub fn make_default(self) {
+        if self.value.is_some() {
+            let _ = OF_PROCESS[self.name as usize].set(self);
+        }
+    }
+}
+
+/// Reads bytes, with a decimal or binary unit as Kubernetes has them, and an optional `B`.
+fn budget(text: &str) -> Option<u64> {
+    let number = text.trim_end_matches(char::is_alphabetic);
+    let unit = text[number.len()..].to_ascii_lowercase();
+    let unit = unit.strip_suffix('b').unwrap_or(&unit);
+    let (prefix, base) = unit.strip_suffix('i').map_or((unit, 1000_f64), |prefix| (prefix, 1024.0));
+    let (power, _) = (0..).zip(["", "k", "m", "g", "t"]).find(|(_, known)| *known == prefix)?;
+    let number = number.trim().parse::<f64>().ok().filter(|number| *number >= 0.0)?;
+    let bytes = (number * base.powi(power)) as u64;
+    // The default value itself would follow the file system.
+    Some(bytes + u64::from(bytes == DEFAULT_BUDGET_BYTES))
+}
+
+/// Reads an octal mode with all bits of `least`.
+fn mode(text: &str, least: u64, most: u64) -> Option<u64> {
+    let mode = u64::from_str_radix(text.strip_prefix("0o").unwrap_or(text), 8).ok()?;
+    (mode & least == least && mode <= most).then_some(mode)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn with(name: &str, text: &str) -> StateDirectoryOptions {
+        StateSetting::parse(name, text).unwrap().applied(StateDirectoryOptions::default())
+    }
+
+    #[test]
+    fn sizes_have_decimal_and_binary_units() {
+        let sizes = ["0", "4096", "7B", "500MB", "2 GiB", "1.5Ki", "1t"];
+        let expected = [0, 4096, 7, 500_000_000, 2_147_483_648, 1536, 1_000_000_000_000];
+        assert_eq!(sizes.map(|text| with("budget", text).budget_bytes), expected);
+        for wrong in ["-1", "GiB", "2 apples", "50%", "inf", "1ü"] {
+            assert!(StateSetting::parse("budget", wrong).is_err(), "{wrong}");
+        }
+    }
+
+    #[test]
+    fn only_a_budget_that_nobody_has_set_follows_the_file_system() {
+        let gibibytes = |text, disk: u64| with("budget", text).budget_on(Some(disk << 30)) >> 30;
+        assert_eq!([gibibytes("", 30), gibibytes("", 50), gibibytes("20GiB", 30)], [15, 20, 20]);
+    }
+}

@@ -1,0 +1,68 @@
+//! The limits of this host while it loads a version. No route is to blame for them.
+
+use futures::FutureExt;
+use futures::future::BoxFuture;
+
+use super::fetch::{first_length, wanted_sections};
+use super::transfer::{RemoteBlob, TransferError};
+use super::{Loaded, Route, VersionLoader};
+use crate::cache::{CacheError, is_shortage};
+use crate::error::Error;
+use crate::format::FormatError;
+use crate::identifiers::Version;
+
+/// Tells whether the state directory or the memory has failed, and not the store or a blob.
+pub(super) fn is_local(error: &Error) -> bool {
+    let is_of_writing = matches!(
+        error.downcast_ref(),
+        Some(TransferError::Sink { .. } | TransferError::Format(FormatError::Output { .. }))
+    );
+    // Bytes that are not a section are noticed when they are stored.
+    !error.is_loss() && (is_of_writing || error.downcast_ref::<CacheError>().is_some())
+}
+
+impl VersionLoader {
+    /// On a small disk, puts a snapshot before deltas that are half as large. Deltas stay beside the `current` state, and a snapshot replaces it.
+    pub(super) fn for_the_disk<R: Iterator<Item = Route> + Send>(
+        &self,
+        routes: R,
+        current: Option<&Loaded>,
+    ) -> impl Iterator<Item = Route> + Send {
+        let place = self.segments.state_directory().zip(current);
+        let is_small =
+            place.is_some_and(|(directory, own)| directory.is_crowded_by(own.state.memory_bytes()));
+        let mut routes = routes.fuse();
+        let mut first: Vec<_> = routes.by_ref().take(if is_small { 2 } else { 0 }).collect();
+        first.sort_by_key(|route| match route {
+            Route::Snapshot { .. } => route.bytes() / 2,
+            _ => route.bytes(),
+        });
+        first.into_iter().chain(routes)
+    }
+
+    /// Replaces the `error` of a full disk by one that tells how much space `route` needs. Costs a request for the header of each blob.
+    pub(super) fn with_needed_bytes<'a>(
+        &'a self,
+        error: Error,
+        route: &'a Route,
+        version: Version,
+    ) -> BoxFuture<'a, Error> {
+        async move {
+            let Some(directory) = self.segments.state_directory().filter(|_| is_shortage(&error)) else {
+                return error;
+            };
+            let (blobs, requests): (Vec<_>, _) = (route.blobs().collect(), self.requests());
+            let mut needed_bytes = 0_u64;
+            for blob in blobs {
+                let opened =
+                    RemoteBlob::open(&self.dataset, blob, first_length(&self.filter), &requests).await;
+                let Ok(remote) = opened else { return error };
+                for section in wanted_sections(remote.header(), &self.filter) {
+                    needed_bytes = needed_bytes.saturating_add(section.plain_length);
+                }
+            }
+            directory.too_small(&error, version, needed_bytes).map_or(error, Error::from)
+        }
+        .boxed()
+    }
+}
