@@ -33,12 +33,12 @@ def rows_of(frame: Any) -> object:
 
 
 def _without_null(polars: Any, kind: Any) -> Any:
-    """Replaces `Null`, which Polars exports with a buffer too many. A null list declares no type either."""
+    """Replaces `Null`, which Polars exports with a buffer too many. An empty struct declares no type either."""
     if kind == polars.List:
         return polars.List(_without_null(polars, kind.inner))
     if kind == polars.Struct:
         return polars.Struct({name: _without_null(polars, member) for name, member in kind})
-    return polars.List(polars.Boolean) if kind == polars.Null else kind
+    return polars.Struct([]) if kind == polars.Null else kind
 
 
 def _json_lines(records: Iterator[object]) -> Iterator[bytes]:

@@ -81,8 +81,8 @@ def publish(
     A version is published as a whole or not at all, also after Ctrl-C. Types without a frame do not change.
     What the command line prints as a note is a `NoteWarning`, such as that consumers are pinned.
 
-    Dates become text such as `2026-03-04`, and timestamps such as `2026-03-04T00:00:00`. Keys and filters
-    compare that text, so convert days in pandas with `.dt.date` first.
+    Dates become text such as `2026-03-04`, and timestamps such as `2026-03-04T00:00:00`. `to_arrow` restores
+    their types. pandas has days as timestamps, so convert them with `.dt.date` first.
 
     Args:
         url: As for `open`, like `storage_options`, `state_dir` and `state_options`.

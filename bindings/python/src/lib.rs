@@ -2,7 +2,6 @@
 
 #![deny(unsafe_code)]
 
-mod column;
 mod consumer;
 mod dicts;
 mod error;
@@ -17,7 +16,6 @@ mod publish;
 mod state;
 mod stream;
 mod threads;
-mod values;
 mod wording;
 
 #[pyo3::pymodule(gil_used = true)]

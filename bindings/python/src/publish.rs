@@ -11,7 +11,7 @@ use hollowcast::store::uploads_aborted;
 use hollowcast::{Producer, Result, Schema, State};
 use hollowcast_records::describe::notes::{of_holds, of_publication};
 use hollowcast_records::publication::{
-    Checks, ColumnType, Content, Input, InputOptions, OptionsError, Publisher, Rules, Typed,
+    Checks, Content, Input, InputOptions, OptionsError, Publisher, Rules, Typed,
 };
 use pyo3::prelude::*;
 
@@ -89,7 +89,7 @@ impl Options {
     ) -> Result<Outcome> {
         let sink = notes.clone();
         let (publisher, options) =
-            (self.publisher(&frames)?.warnings(move |note| sink.add([note])), self.cycle_options()?);
+            (self.publisher()?.warnings(move |note| sink.add([note])), self.cycle_options()?);
         let producer = Producer::builder(&location.dataset()?, Schema::default()).memory(location.memory());
         let producer = producer.state_directory(location.state_options()?);
         let draft = publisher.draft_records(producer, |newest| {
@@ -115,7 +115,7 @@ impl Options {
         Ok(Outcome::of_cycle(&receipt.outcome))
     }
 
-    fn publisher(&self, frames: &ByType<Frame>) -> Result<Publisher> {
+    fn publisher(&self) -> Result<Publisher> {
         let checks = Checks {
             allow_shrink: self.allow_shrink,
             min_count: parse("min_count", &self.min_count)?,
@@ -127,7 +127,7 @@ impl Options {
         rules.require = parse("require", &self.require)?;
         rules.max_field_change = parse("max_field_change", &self.max_field_change)?;
         rules.unique = parse("unique", &self.unique)?;
-        Ok(Publisher::new(self.input_options(frames)?)
+        Ok(Publisher::new(self.input_options()?)
             .checks(checks)
             .rules(rules)
             .takeover(takeover(self.take_over))
@@ -155,7 +155,7 @@ impl Options {
         Ok(Input { sources: sources.collect::<Result<_>>()?, deletes: Vec::new() })
     }
 
-    fn input_options(&self, frames: &ByType<Frame>) -> Result<InputOptions> {
+    fn input_options(&self) -> Result<InputOptions> {
         let content = match self.mode.as_str() {
             "replace" => Content::Complete,
             "upsert" | "merge" if self.widen => {
@@ -165,16 +165,11 @@ impl Options {
             "merge" => Content::Merges,
             mode => Err(OptionsError(format!("expected the mode replace, upsert or merge, found {mode}")))?,
         };
-        let declared_columns = frames.iter().flat_map(|(name, frame)| {
-            let columns = frame.column_types.clone().into_iter();
-            columns.map(|(column, value_type)| ColumnType::new(name.clone(), column, value_type))
-        });
         Ok(InputOptions {
             content,
             keys: self.keys.iter().cloned().map(|(type_name, value)| Typed { type_name, value }).collect(),
             no_key: self.no_key,
             columns: parse("columns", &self.columns)?,
-            declared_columns: declared_columns.collect(),
             drop_types: self.drop_types.clone(),
             new_type: self.new_type,
             new_column: self.new_column,

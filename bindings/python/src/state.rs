@@ -2,19 +2,18 @@
 
 use std::sync::Arc;
 
-use arrow_array::{RecordBatch, StructArray};
 use hollowcast::consumer::StateChange;
 use hollowcast::dynamic::{DynamicStruct, KeyValues};
 use hollowcast::format::Tags;
 use hollowcast::schema::{StructIndex, TypeIndex};
 use hollowcast::state::{Row, Table};
+use hollowcast_records::export::Exporter;
 use hollowcast_records::filter::{Condition, Query};
 use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
 use pyo3::types::{PyDict, PyTuple};
 use rayon::prelude::*;
 
-use crate::column::Column;
 use crate::dicts::{Dicts, value_type};
 use crate::error::{Failure, Result};
 use crate::key;
@@ -23,8 +22,6 @@ use crate::threads::compute;
 
 /// The number of records in a batch of Arrow.
 const BATCH_RECORDS: usize = 1 << 15;
-/// The number of records that stay in the processor's cache while their columns are read.
-const CACHED_RECORDS: usize = 128;
 
 type Objects<'py> = Vec<Bound<'py, PyAny>>;
 
@@ -110,11 +107,12 @@ impl State {
                 _ => self.matches(name, &search)?,
             };
             let chunks = if rows.is_empty() { vec![&rows[..]] } else { rows.chunks(BATCH_RECORDS).collect() };
+            let exporter = Exporter::new(self.state.schema(), self.table(name)?);
             let batches = chunks.into_par_iter().map(|rows| {
                 interrupt.check()?;
-                self.batch(name, &positions, rows)
+                exporter.arrow_batches(&positions, rows)
             });
-            batches.collect::<Result<_>>().map(Batches)
+            Ok(Batches(batches.collect::<hollowcast::Result<Vec<_>>>()?.concat()))
         })
     }
 
@@ -187,16 +185,6 @@ impl State {
         record: DynamicStruct<'_>,
     ) -> Result<Bound<'py, PyDict>> {
         self.dicts.dict(py, (structure, record), 0..record.definition().fields.len(), 0)
-    }
-
-    fn batch(&self, name: &str, positions: &[usize], rows: &[Row<'_>]) -> Result<RecordBatch> {
-        let (schema, structure) = (self.state.schema(), self.structure(name)?);
-        let fields: Vec<_> = positions.iter().map(|at| &schema.structure(structure).fields[*at]).collect();
-        let mut column = Column::of_struct(schema, &fields, &[structure]);
-        for rows in rows.chunks(CACHED_RECORDS) {
-            column.push_structs(&rows.iter().map(|row| Some(row.reader())).collect::<Vec<_>>())?;
-        }
-        Ok(StructArray::from(column.finish()).into())
     }
 
     fn query(&self, name: &str, filters: &[String]) -> Result<Query<'_>> {

@@ -10,6 +10,7 @@ import duckdb
 import pandas as pd
 import polars as pl
 import pyarrow as pa
+import pyarrow.parquet as pq
 import pytest
 
 import hollowcast
@@ -97,6 +98,35 @@ def test_other_values_are_converted(kind, value, expected):
         "items", pa.table({"id": [0, 1, 2], "value": pa.array([None, value, None], kind)}).slice(1), key="id"
     )
     assert items().find(select="value") == [{"value": expected}, {"value": None}]
+
+
+def test_arrow_and_parquet_restore_the_types_of_a_frame(command):
+    columns = {
+        "id": pa.array([uuid.uuid4().bytes], pa.uuid()),
+        "at": pa.array([TIME], pa.timestamp("ns", "Europe/Berlin")),
+        "day": pa.array([TIME.date()]),
+        "time": pa.array([TIME.time()]),
+        "wait": pa.array([dt.timedelta(1)], pa.duration("s")),
+        "price": pa.array([Decimal("19.90")], pa.decimal128(5, 2)),
+        "rate": pa.array([Decimal("0.12345678901234567891")]),
+        "hash": pa.array([b"abcd"], pa.binary(4)),
+        "sizes": pa.array([{3: 0.5}], pa.map_(pa.int8(), pa.float32())),
+    }
+    frame = pa.table(columns)
+    publish("items", frame, key="id")
+    command("export", "items", "--out", "items.parquet")
+    assert items().to_arrow() == frame
+    assert pq.read_table("items.parquet") == frame
+    assert not publish("items", items()).published
+
+
+def test_a_large_frame_is_copied_in_parts():
+    ids = range(70_000)
+    kinds = pa.array([str(each % 3) for each in ids]).dictionary_encode()
+    frame = pa.table({"id": ids, "kind": kinds, "parts": [[{"id": each}] for each in ids]})
+    publish("items", frame, key="id")
+    assert items()[69_998] == {"id": 69_998, "kind": "2", "parts": [{"id": 69_998}]}
+    assert not publish("items", pl.DataFrame(frame)).published
 
 
 def test_polars_publishes_categories_and_columns_without_values():
@@ -204,10 +234,8 @@ def test_bad_frames_publish_nothing():
         publish("items", pa.table({"id": [1, None]}), key="id")
     with pytest.raises(Exception, match=r"frame:2: .* pass a data frame"):
         publish("items", [{"id": 1}, {"id": dt.date(2026, 3, 4)}], key="id")
-    with refused("column wait has the type Duration"):
-        publish("items", pa.table({"id": [1], "wait": [dt.timedelta(1)]}), key="id")
-    with refused("which a Float64 would round"):
-        publish("items", pa.table({"id": [1], "price": [Decimal("0.12345678901234567891")]}), key="id")
+    with refused("column wait has the type Interval"):
+        publish("items", duckdb.sql("SELECT 1 AS id, INTERVAL 1 MONTH AS wait"), key="id")
     with refused("division"):
         batches = (pa.record_batch({"id": [1 // number]}) for number in (1, 0))
         publish("items", pa.RecordBatchReader.from_batches(pa.schema({"id": "int64"}), batches), key="id")

@@ -52,3 +52,15 @@ duckdb.sql("""COPY (SELECT
     DATE '9999-12-31' AS day, TIME '05:06:07.25' AS time, TIMESTAMP '2024-02-29 05:06:07' AS local, TIMESTAMPTZ '2024-02-29 05:06:07+02' AS utc,
     UUID 'f81d4fae-7dec-11d0-a765-00a0c91e6bf6' AS uuid, 'abc'::BLOB AS bytes, MAP {'a': 1, 'b': NULL} AS map
 ) TO 'types/duckdb.parquet'""")
+
+duckdb.sql("""COPY (SELECT 1 AS id, '{"a": [1]}'::JSON AS json, [uuid '00000000-0000-0000-0000-00000000000a'] AS ids,
+    NULL::DATE AS closed, []::VARCHAR[] AS tags) TO 'duckdb-sparse.parquet'""")
+duckdb.sql("COPY (SELECT 1::SMALLINT AS id, current_date AS day LIMIT 0) TO 'duckdb-no-rows.parquet'")
+duckdb.sql("""COPY (FROM (VALUES (30::DECIMAL(20, 0), TIMESTAMPTZ '2025-06-01 12:00:00.25Z'),
+    (4, '2025-06-01 12:00:00.250001Z'), (200, '2025-06-01 12:00:00Z')) visits(id, seen)) TO 'duckdb-visits.parquet'""")
+ends = pandas.DataFrame({"id": [1], "until": pandas.to_datetime(["9999-12-31 23:59:59.999999"]).as_unit("us")})
+ends.to_parquet("pandas-int96-far.parquet", use_deprecated_int96_timestamps=True, store_schema=False)
+huge = pandas.Categorical.from_codes([0] * 2000, ["tea " * 4_500_000])
+pandas.DataFrame({"id": range(2000), "text": huge}).to_parquet("pandas-huge.parquet", compression="zstd", store_schema=False)
+duckdb.sql("""COPY (SELECT id, list_resize([]::BOOL[], 9_000_000 * (id = 1)::INT, true) AS flags FROM range(9) rows(id))
+    TO 'duckdb-long-row.parquet' (COMPRESSION zstd)""")

@@ -1,8 +1,10 @@
 //! Writes records as files for other programs.
 //!
-//! Records are converted in parallel, in bounded memory, and written in order. All formats begin with the JSON of a record, so names and values are the
-//! same in all of them.
+//! Records are converted in parallel, in bounded memory, and written in order. The text formats begin with the JSON of a record. Parquet and Arrow are
+//! filled from the stored words, a column at a time.
 
+#[cfg(feature = "columnar")]
+mod arrow;
 mod csv;
 #[cfg(feature = "parquet")]
 mod parquet;
@@ -44,6 +46,8 @@ pub enum ExportError {
 #[derive(Debug)]
 pub struct Exporter<'s> {
     schema: &'s Schema,
+    #[cfg(feature = "columnar")]
+    name: &'s str,
     structure: StructIndex,
     printer: JsonPrinter,
     /// Prints a field with any JSON as a string, so that its cell has the quotes of a string in it.
@@ -64,6 +68,8 @@ impl<'s> Exporter<'s> {
         }
         Self {
             schema,
+            #[cfg(feature = "columnar")]
+            name: &schema.record_type(index).name,
             structure,
             printer: JsonPrinter::new(schema),
             cell_printer: JsonPrinter::new(&of_cells),

@@ -35,8 +35,22 @@ pub(super) fn process<W, T: Send>(
     work: impl Fn(&mut W, &Chunk) -> Result<T, InputError> + Sync,
     fold: impl FnMut(T) -> Result<(), InputError> + Send,
 ) -> Result<(), InputError> {
+    let mut reader = ChunkReader::new(source, bytes_read)?;
+    process_chunks(&mut |chunk| reader.next(chunk), worker, work, fold)
+}
+
+/// Reads the next chunk into its argument. Returns `false` at the end.
+type NextChunk<'a, C> = &'a mut (dyn FnMut(&mut C) -> Result<bool, InputError> + Send);
+
+/// Runs [`process`] on chunks of any kind.
+pub(super) fn process_chunks<C: Default, W, T: Send>(
+    next: NextChunk<'_, C>,
+    worker: impl Fn() -> W + Sync,
+    work: impl Fn(&mut W, &C) -> Result<T, InputError> + Sync,
+    fold: impl FnMut(T) -> Result<(), InputError> + Send,
+) -> Result<(), InputError> {
     let processing = Processing {
-        reader: Mutex::new(ChunkReader::new(source, bytes_read)?),
+        reader: Mutex::new((0, next)),
         failed: AtomicBool::new(false),
         failure: Mutex::new(None),
         in_order: Mutex::new(InOrder { next: 0, early: BTreeMap::new(), fold }),
@@ -52,8 +66,9 @@ pub(super) fn process<W, T: Send>(
     }
 }
 
-struct Processing<'a, T, F> {
-    reader: Mutex<ChunkReader<'a>>,
+struct Processing<'a, C, T, F> {
+    /// The number of the next chunk, from 0, and its reader.
+    reader: Mutex<(u64, NextChunk<'a, C>)>,
     failed: AtomicBool,
     /// The error of the lowest failed chunk.
     failure: Mutex<Option<(u64, InputError)>>,
@@ -67,9 +82,9 @@ struct InOrder<T, F> {
     fold: F,
 }
 
-impl<T: Send, F: FnMut(T) -> Result<(), InputError> + Send> Processing<'_, T, F> {
-    fn run<W>(&self, mut worker: W, work: &(impl Fn(&mut W, &Chunk) -> Result<T, InputError> + Sync)) {
-        let mut chunk = Chunk::default();
+impl<C: Default, T: Send, F: FnMut(T) -> Result<(), InputError> + Send> Processing<'_, C, T, F> {
+    fn run<W>(&self, mut worker: W, work: &(impl Fn(&mut W, &C) -> Result<T, InputError> + Sync)) {
+        let mut chunk = C::default();
         while let Some(number) = self.next(&mut chunk) {
             let result = work(&mut worker, &chunk).map_err(|error| (number, error));
             if let Err((number, error)) = result.and_then(|result| lock(&self.in_order).add(number, result)) {
@@ -79,13 +94,15 @@ impl<T: Send, F: FnMut(T) -> Result<(), InputError> + Send> Processing<'_, T, F>
     }
 
     /// Reads the next chunk and returns its number.
-    fn next(&self, chunk: &mut Chunk) -> Option<u64> {
+    fn next(&self, chunk: &mut C) -> Option<u64> {
         let mut reader = lock(&self.reader);
         if self.failed.load(Ordering::Acquire) {
             return None;
         }
-        let number = reader.number;
-        match reader.next(chunk) {
+        let (count, next) = &mut *reader;
+        let number = *count;
+        *count += 1;
+        match next(chunk) {
             Ok(has_chunk) => has_chunk.then_some(number),
             Err(error) => {
                 self.fail(number, error);
@@ -125,8 +142,6 @@ pub(super) struct ChunkReader<'a> {
     source: &'a Source,
     reader: Box<dyn Read + Send + 'a>,
     cutter: Cutter,
-    /// Number of the next chunk, from 0.
-    number: u64,
     /// First line of the next chunk.
     line: u64,
     /// The beginning of an incomplete line, which the cutter has scanned already.
@@ -157,16 +172,7 @@ impl<'a> ChunkReader<'a> {
         let mut reader = source.read_text(bytes_read)?;
         let skipped = io::copy(&mut (&mut reader).take(skipped_bytes), &mut io::sink());
         skipped.map_err(|error| source.read_error(0, error))?;
-        Ok(Self {
-            source,
-            reader,
-            cutter,
-            number: 0,
-            line,
-            rest: Vec::new(),
-            failure: None,
-            has_ended: false,
-        })
+        Ok(Self { source, reader, cutter, line, rest: Vec::new(), failure: None, has_ended: false })
     }
 
     /// Reads the next lines into `chunk`. Returns `false` at the end.
@@ -200,7 +206,6 @@ impl<'a> ChunkReader<'a> {
     }
 
     fn hand_out(&mut self, chunk: &mut Chunk) -> bool {
-        self.number += 1;
         self.line = match &self.cutter {
             Cutter::Rows(rows) => rows.row_line(),
             _ => self.line + memchr::memchr_iter(b'\n', &chunk.bytes).count() as u64,

@@ -28,6 +28,8 @@ mod table;
 #[cfg(test)]
 mod tests;
 
+#[cfg(feature = "parquet")]
+pub(crate) use self::parquet::with_leaves;
 pub(crate) use encode::bytes_of_base64;
 pub use encode::{EncodeOptions, KeyedEncoder, Order, encode, encode_with};
 pub use encoding::Encoding;
@@ -36,7 +38,7 @@ pub use format::Format;
 pub(crate) use keys::cell_bits;
 pub use keys::{KeyParser, read_keys};
 pub use observe::observe;
-pub(crate) use observe::{joined, observe_each};
+pub(crate) use observe::{Outlook, joined, observe_each};
 pub(crate) use source::BYTE_ORDER_MARK;
 pub use source::Source;
 pub use table::{Delimiter, TextOptions};

@@ -2,6 +2,7 @@
 
 use hollowcast::schema::infer::{ObjectShape, Place, Shape};
 use hollowcast::schema::limits::NODES;
+use hollowcast::schema::{Schema, StructIndex};
 
 use super::BytesRead;
 use super::chunks::{Chunk, process};
@@ -15,7 +16,32 @@ use super::table::{Remarks, survey};
 ///
 /// A `Place` in the shape has the index of its file in `sources`. The shape contains all columns of a CSV file, in order, also columns without values.
 pub fn observe(sources: &[Source], bytes_read: &BytesRead<'_>) -> Result<ObjectShape, InputError> {
-    Ok(joined(observe_each(sources, bytes_read, &mut Remarks::default())?))
+    let outlook = Outlook {
+        record: None,
+        key: &[],
+        given: &[],
+        may_replace: false,
+        adds_empty: true,
+        reads_all: true,
+        notice: &|_| {},
+    };
+    Ok(joined(observe_each(sources, &outlook, bytes_read, &mut Remarks::default())?))
+}
+
+/// What the first pass over Parquet and Arrow knows of the type, so that it can skip the values of most columns.
+#[cfg_attr(not(feature = "columnar"), allow(dead_code))]
+pub(crate) struct Outlook<'a> {
+    /// The struct of the records, if the type exists.
+    pub(crate) record: Option<(&'a Schema, StructIndex)>,
+    pub(crate) key: &'a [String],
+    /// The columns to which the user gives a type.
+    pub(crate) given: &'a [&'a str],
+    /// Whether the fields may get other types.
+    pub(crate) may_replace: bool,
+    /// Whether a column without values gets a field.
+    pub(crate) adds_empty: bool,
+    pub(crate) reads_all: bool,
+    pub(crate) notice: &'a dyn Fn(String),
 }
 
 /// Returns the shape of the records of all `files`.
@@ -31,6 +57,7 @@ pub(crate) fn joined(files: Vec<ObjectShape>) -> ObjectShape {
 /// Returns the shape of each file.
 pub(crate) fn observe_each(
     sources: &[Source],
+    #[cfg_attr(not(feature = "columnar"), allow(unused_variables))] outlook: &Outlook<'_>,
     bytes_read: &BytesRead<'_>,
     remarks: &mut Remarks,
 ) -> Result<Vec<ObjectShape>, InputError> {
@@ -38,12 +65,15 @@ pub(crate) fn observe_each(
         let mut records = ObjectShape::default();
         match source.format() {
             Format::JsonLines | Format::Json => observe_lines(source, file, bytes_read, &mut records)?,
-            Format::Parquet => observe_lines(&source.for_types()?, file, bytes_read, &mut records)?,
+            Format::Parquet => {}
             Format::Csv | Format::Tsv => records = survey(source, file, bytes_read, remarks)?,
         }
         Ok(records)
     };
-    sources.iter().zip(0..).map(shape_of).collect()
+    let shapes = sources.iter().zip(0..).map(shape_of).collect::<Result<Vec<_>, InputError>>();
+    #[cfg(feature = "columnar")]
+    let shapes = super::columnar::observe_tables(sources, outlook, bytes_read, shapes?);
+    shapes
 }
 
 fn observe_lines(

@@ -41,9 +41,12 @@ pub struct Source {
     table: TableSettings,
     /// For a workbook, its sheet as CSV, once it was read.
     sheet: Option<OnceLock<Sheet>>,
-    /// Whether only the types of the values are needed.
-    #[cfg_attr(not(feature = "parquet"), allow(dead_code))]
-    only_types: bool,
+    /// Whether the file is a stream of Arrow. Its format counts as Parquet.
+    #[cfg(feature = "columnar")]
+    is_frame: bool,
+    /// Whether a list of texts or lists in Parquet and Arrow may contain null.
+    #[cfg_attr(not(feature = "columnar"), allow(dead_code))]
+    allows_null_elements: bool,
     chunk_bytes: usize,
     /// Modification time and size when the source was opened.
     written: (Option<SystemTime>, u64),
@@ -78,10 +81,14 @@ impl Source {
 
     /// Reads an open file from its beginning. `name` appears in errors. Without `format`, the content and the name define the format.
     pub fn new(name: String, file: File, format: Option<Format>) -> Result<Self, InputError> {
+        Self::unrecognised(name, file)?.recognise(format)
+    }
+
+    fn unrecognised(name: String, file: File) -> Result<Self, InputError> {
         let compression = compression_of(&file).map_err(|source| unreadable(&name, source))?;
         let written = written(&file).map_err(|source| unreadable(&name, source))?;
         let (chunk_bytes, stops) = (CHUNK_BYTES, Arc::default());
-        Self {
+        Ok(Self {
             name,
             file,
             compression,
@@ -89,12 +96,13 @@ impl Source {
             encoding: None,
             table: TableSettings::default(),
             sheet: None,
-            only_types: false,
+            #[cfg(feature = "columnar")]
+            is_frame: false,
+            allows_null_elements: true,
             chunk_bytes,
             written,
             stops,
-        }
-        .recognise(format)
+        })
     }
 
     /// Sets the format and the encoding by the first bytes.
@@ -126,11 +134,9 @@ impl Source {
         Ok(Self { format, sheet: is_workbook.then(OnceLock::new), ..self })
     }
 
-    /// Returns this source for a pass that needs only the types of the values.
-    pub(super) fn for_types(&self) -> Result<Self, InputError> {
-        let file = self.file.try_clone().map_err(|source| unreadable(&self.name, source))?;
-        let (name, table, stops) = (self.name.clone(), self.table.clone(), Arc::clone(&self.stops));
-        Ok(Self { name, file, table, sheet: None, only_types: true, stops, ..*self })
+    /// Refuses null in the lists of Parquet and Arrow when they are encoded, as inference does for other files.
+    pub(crate) fn refuse_null_elements(&mut self) {
+        self.allows_null_elements = false;
     }
 
     /// Sets the delimiter of CSV. `None` keeps the recognised one.
@@ -221,21 +227,20 @@ impl Source {
         Self { chunk_bytes, ..self }
     }
 
-    /// Reads the decompressed content from the beginning; Parquet as JSON lines. There can be only one reader at a time, because readers share the position in the file.
+    /// Returns the file at its beginning. There can be only one reader at a time, because readers share the position in the file.
+    pub(super) fn rewound<'a>(&self, bytes_read: &'a BytesRead<'a>) -> Result<Counted<'a, File>, InputError> {
+        let file = self.file.try_clone().and_then(|mut file| file.rewind().map(|()| file));
+        let meter = Meter { bytes_read, stops: Arc::clone(&self.stops) };
+        Ok(Counted { file: file.map_err(|source| unreadable(&self.name, source))?, meter })
+    }
+
+    /// Reads the decompressed content from the beginning, with one reader at a time.
     pub(super) fn read<'a>(
         &self,
         bytes_read: &'a BytesRead<'a>,
     ) -> Result<Box<dyn Read + Send + 'a>, InputError> {
         let unreadable = |source| unreadable(&self.name, source);
-        let mut file = self.file.try_clone().map_err(unreadable)?;
-        file.seek(SeekFrom::Start(0)).map_err(unreadable)?;
-        let meter = Meter { bytes_read, stops: Arc::clone(&self.stops) };
-        #[cfg(feature = "parquet")]
-        if self.format == Format::Parquet {
-            let lines = super::parquet::ParquetLines::open(file, meter, self.only_types);
-            return Ok(Box::new(lines.map_err(unreadable)?));
-        }
-        let counted = BufReader::with_capacity(READ_BYTES, Counted { file, meter });
+        let counted = BufReader::with_capacity(READ_BYTES, self.rewound(bytes_read)?);
         let file: Box<dyn Read + Send> = match self.compression {
             Compression::None => return Ok(Box::new(counted)),
             Compression::Gzip => Box::new(flate2::bufread::MultiGzDecoder::new(counted)),
@@ -295,6 +300,28 @@ impl Source {
     /// Returns the error of a fault in a line.
     pub(super) fn error(&self, line: u64, fault: Fault) -> InputError {
         fault.at(&self.name, line)
+    }
+}
+
+#[cfg(feature = "columnar")]
+impl Source {
+    /// Reads a data frame from a file in the streaming format of Arrow. This is for the Python package.
+    #[doc(hidden)]
+    pub fn of_frame(name: String, file: File) -> Result<Self, InputError> {
+        Ok(Self { format: Format::Parquet, is_frame: true, ..Self::unrecognised(name, file)? })
+    }
+
+    pub(super) fn is_frame(&self) -> bool {
+        self.is_frame
+    }
+
+    pub(super) fn allows_null_elements(&self) -> bool {
+        self.allows_null_elements
+    }
+
+    /// Fails if reading was stopped.
+    pub(super) fn ensure_running(&self) -> io::Result<()> {
+        Meter { bytes_read: &|_| {}, stops: Arc::clone(&self.stops) }.advance(0)
     }
 }
 
@@ -358,9 +385,9 @@ impl Meter<'_> {
     }
 }
 
-struct Counted<'a, R> {
-    file: R,
-    meter: Meter<'a>,
+pub(super) struct Counted<'a, R> {
+    pub(super) file: R,
+    pub(super) meter: Meter<'a>,
 }
 
 impl<R: Read> Read for Counted<'_, R> {

@@ -29,6 +29,7 @@ pub(super) enum Mismatch {
     RenamedColumns { type_name: String, missing: String, new: String },
     NewColumns { type_name: String, columns: String },
     NarrowFile { file: String, column: String },
+    OnlySchema { files: String },
     MergedTwice { key: String },
     SchemaBreak { reasons: Vec<String> },
 }
@@ -59,6 +60,10 @@ impl Classify for Mismatch {
             Self::NarrowFile { file, column } => {
                 let facts = format!("{file} lacks the column {column} of the other files");
                 Message::new(facts) + "; add it, or " + Advice::AllowMissing + " to store null"
+            }
+            Self::OnlySchema { files } => {
+                let facts = Message::new(format!("{files}: no records: check the source, or "));
+                facts + Advice::AllowEmpty + " to publish only the schema"
             }
             Self::MergedTwice { key } => {
                 format!("an earlier record of the merge has the key {key} too; join the two records").into()

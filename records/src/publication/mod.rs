@@ -155,7 +155,8 @@ impl Input {
         }
         types.iter_mut().for_each(|input| input.expect(options, known.as_ref(), stored));
         let search = SchemaSearch { types: &types, options, stored, newest, progress, notice };
-        let FoundSchema { schema, widened } = search.find(known).map_err(on_one_line)?;
+        let FoundSchema { schema, widened, empty } = search.find(known).map_err(on_one_line)?;
+        types.iter_mut().for_each(|input| input.has_only_schema = empty.contains(&input.name));
         refuse_references(&schema, &options.drop_types)?;
         types.iter_mut().try_for_each(|input| input.read_deletes(&schema))?;
         let mut options = options.clone();

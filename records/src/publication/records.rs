@@ -101,6 +101,14 @@ impl Records {
         if self.options.content == Content::Complete && !options.allow_empty {
             self.types.iter().try_for_each(TypeInput::refuse_empty_part)?;
         }
+        for input in self.types.iter().filter(|input| input.has_only_schema) {
+            if !options.allow_empty {
+                return Err(Mismatch::OnlySchema { files: input.file_names().join(", ") }.into());
+            }
+            // Without a record, only a tag makes a version.
+            options.tags.insert(format!("empty.{}", input.name), "true".to_owned());
+            options.publish_tags = true;
+        }
         options.drop_types.extend_from_slice(&self.options.drop_types);
         Ok(options)
     }

@@ -16,7 +16,7 @@ use super::labels::label_notes;
 use super::summary::{INFERRED, summary};
 use super::types::TypeInput;
 use super::{ColumnType, Content, InputOptions, OptionsError, reading};
-use crate::ingest::{Format, InputError, Remarks, joined, observe_each};
+use crate::ingest::{Format, InputError, Outlook, Remarks, joined, observe_each};
 
 /// Finds the schema for input files.
 pub(super) struct SchemaSearch<'s> {
@@ -35,6 +35,8 @@ pub(super) struct FoundSchema {
     pub(super) schema: Schema,
     /// The types that have widened fields.
     pub(super) widened: Vec<String>,
+    /// The new types whose files have a schema, but no records.
+    pub(super) empty: Vec<String>,
 }
 
 impl SchemaSearch<'_> {
@@ -43,7 +45,7 @@ impl SchemaSearch<'_> {
     /// If the files do not match the schema and a break is accepted, a new schema is inferred.
     pub(super) fn find(&self, known: Option<Schema>) -> Result<FoundSchema> {
         let mut remarks = Remarks::default();
-        let shapes = self.observe(&mut remarks)?;
+        let shapes = self.observe(known.as_ref(), &mut remarks)?;
         let may_break = self.options.accept_break && self.options.schema.is_none();
         match self.extend(known, &shapes).map_err(|error| remarks.explain(error)) {
             Err(error) if may_break && is_mismatch(&error) => {
@@ -56,11 +58,30 @@ impl SchemaSearch<'_> {
     }
 
     /// Reads the files of each type. Refuses the type of a column that none of them has.
-    fn observe(&self, remarks: &mut Remarks) -> Result<Vec<(&TypeInput, ObjectShape)>> {
+    fn observe(
+        &self,
+        known: Option<&Schema>,
+        remarks: &mut Remarks,
+    ) -> Result<Vec<(&TypeInput, ObjectShape)>> {
         let bytes_read = reading("inspecting the files", self.types, self.progress)?;
         let inputs = self.types.iter().filter(|input| !input.sources.is_empty());
         let shapes = inputs.map(|input| {
-            let files = observe_each(&input.sources, &bytes_read, remarks);
+            let given: Vec<_> = self.options.columns.iter().map(|given| &given.column[..]).collect();
+            let record = known
+                .and_then(|known| Some((known, known.record_type(known.find_type(&input.name)?).structure)));
+            let outlook = Outlook {
+                record,
+                key: &input.key_or_known(self.stored),
+                given: &given,
+                may_replace: self.options.widen || self.options.accept_break,
+                // Changes may have no new columns.
+                adds_empty: self.options.content == Content::Complete
+                    || self.options.new_column
+                    || record.is_none(),
+                reads_all: false,
+                notice: &|note| self.tell(note),
+            };
+            let files = observe_each(&input.sources, &outlook, &bytes_read, remarks);
             remarks.take_notes().into_iter().for_each(|note| self.tell(note));
             let files = files?;
             input.rows.get_or_init(|| files.iter().map(|file| file.side.count).sum());
@@ -103,18 +124,19 @@ impl SchemaSearch<'_> {
         mut schema: Option<Schema>,
         shapes: &[(&TypeInput, ObjectShape)],
     ) -> Result<FoundSchema> {
-        let (mut new_types, mut widened) = (Vec::new(), Vec::new());
+        let (mut new_types, mut widened, mut empty) = (Vec::new(), Vec::new(), Vec::new());
         for (input, records) in shapes {
             input.refuse_wrapper(&input.key_or_known(schema.as_ref()), records)?;
             let is_new = schema.as_ref().is_none_or(|known| known.find_type(&input.name).is_none());
             if let (Some(given), Some(_)) = (&schema, &self.options.schema) {
                 self.conform(input, records, given)?;
-            } else if is_new && !records.side.seen() {
+            } else if is_new && !records.side.seen() && !declares_types(input, records) {
                 return Err(InputError::NoRecords { files: input.file_names().join(", ") }.into());
             } else if is_new || !records.members().is_empty() {
                 let inference = self.infer(input, records, schema.as_ref())?;
                 self.report(&input.name, records, &inference);
                 new_types.extend(is_new.then_some(&input.name));
+                empty.extend((is_new && !records.side.seen()).then(|| input.name.clone()));
                 widened.extend(inference.widened_columns.first().map(|_| input.name.clone()));
                 schema = Some(inference.schema);
             }
@@ -127,7 +149,7 @@ impl SchemaSearch<'_> {
         if !new_types.is_empty() {
             self.tell(Advice::ShowSchema);
         }
-        Ok(FoundSchema { schema, widened })
+        Ok(FoundSchema { schema, widened, empty })
     }
 
     fn conform(&self, input: &TypeInput, records: &ObjectShape, schema: &Schema) -> Result<()> {
@@ -247,6 +269,11 @@ impl SchemaSearch<'_> {
             _ => Err(Mismatch::RenamedColumns { type_name, missing, new: new.join(", ") }.into()),
         }
     }
+}
+
+/// Whether the files have columns whose types are known without a record.
+fn declares_types(input: &TypeInput, records: &ObjectShape) -> bool {
+    !records.members().is_empty() && input.sources.iter().all(|source| source.format() == Format::Parquet)
 }
 
 /// Whether the files do not match the schema, so that another schema may.

@@ -20,6 +20,8 @@ pub(super) struct TypeInput {
     pub(super) key: Vec<String>,
     /// Files with records.
     pub(super) sources: Vec<Source>,
+    /// Whether the type is new, and its files have no records.
+    pub(super) has_only_schema: bool,
     /// Files with keys to remove.
     delete_files: Vec<PathBuf>,
     /// The bytes of the keys to remove.
@@ -41,7 +43,10 @@ impl TypeInput {
         let mut names = names.chain(input.deletes.iter().map(|delete| &delete.type_name));
         let has_unused_type = options.type_name.is_some() && names.all(Option::is_some);
         let mut types = Vec::new();
-        for source in input.sources {
+        for mut source in input.sources {
+            if options.schema.is_none() {
+                source.value.refuse_null_elements();
+            }
             let input = of_type(source.type_name, options, known, &mut types)?;
             input.sources.push(source.value.with_nulls(&options.nulls));
         }

@@ -108,6 +108,16 @@ pub(super) fn labelled_misfit(
 impl Column<'_> {
     /// Returns the label that the user gives to the column, whose field has the label `stored`.
     pub(super) fn given_label(&self, shape: &Shape, stored: Option<&Logical>) -> Option<Logical> {
+        let has_bytes = |declared: &Declared| {
+            declared.value_type == Type::Data || matches!(declared.label, Some(Logical::Bytes(_)))
+        };
+        let is_labelled = || self.labels.iter().any(|(column, _)| *column == self.name());
+        if shape.declared.as_deref().is_some_and(has_bytes)
+            && self.plain_type() == Some(&Type::Text)
+            && !is_labelled()
+        {
+            return Some(Logical::Utf8);
+        }
         let (_, ColumnLabel { label, lacks_arguments }) =
             self.labels.iter().rfind(|(column, _)| *column == self.name())?;
         if !lacks_arguments {

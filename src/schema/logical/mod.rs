@@ -59,6 +59,8 @@ pub enum Logical {
     Uuid,
     /// `bytes` on `Data`, or on `Text` in base64. `bytes(16)` has this length.
     Bytes(Option<u32>),
+    /// `bytes(utf8)` on `Text`: text that Parquet or Arrow may have as bytes, which are then read as UTF-8.
+    Utf8,
     /// `int(32)` on `Int64` or `UInt64`: a signed integer of this many bits.
     Int(u8),
     /// `uint(32)` on `Int64` or `UInt64`: an unsigned integer of this many bits.
@@ -220,6 +222,7 @@ impl fmt::Display for Logical {
             Self::Uuid => out.write_str("uuid"),
             Self::Bytes(None) => out.write_str("bytes"),
             Self::Bytes(Some(length)) => write!(out, "bytes({length})"),
+            Self::Utf8 => out.write_str("bytes(utf8)"),
             Self::Int(bits) => write!(out, "int({bits})"),
             Self::UInt(bits) => write!(out, "uint({bits})"),
             Self::Float(bits) => write!(out, "float({bits})"),
@@ -264,6 +267,7 @@ impl Logical {
             }
             ("uuid", []) => Self::Uuid,
             ("bytes", []) => Self::Bytes(None),
+            ("bytes", ["utf8"]) => Self::Utf8,
             ("bytes", [length]) => Self::Bytes(Some(length.parse().ok()?)),
             ("int", [text]) => Self::Int(bits(text, 8)?),
             ("uint", [text]) => Self::UInt(bits(text, 8)?),

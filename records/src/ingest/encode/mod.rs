@@ -3,6 +3,10 @@
 //! The mapping accepts the output of `hollowcast::tools::json`. It also accepts integers in strings, and members in any order; a missing member is null or
 //! has its default. No data is lost: unknown members with a value, integers that a float cannot represent exactly, and `null` for a plain number are refused.
 
+#[cfg(feature = "columnar")]
+mod column_plan;
+#[cfg(feature = "columnar")]
+mod columns;
 mod keyed;
 mod labelled;
 mod missing;
@@ -130,9 +134,11 @@ fn encode_source(
     fold: impl FnMut(Batch) -> Result<(), InputError> + Send,
 ) -> Result<(), InputError> {
     match source.format() {
-        Format::JsonLines | Format::Json | Format::Parquet => {
-            encode_lines(source, target, bytes_read, give, fold)
-        }
+        Format::JsonLines | Format::Json => encode_lines(source, target, bytes_read, give, fold),
+        #[cfg(feature = "columnar")]
+        Format::Parquet => columns::encode_table(source, target, bytes_read, give, &mut { fold }),
+        #[cfg(not(feature = "columnar"))]
+        Format::Parquet => unreachable!("such a file is refused when it is opened"),
         Format::Csv | Format::Tsv => encode_rows(source, target, bytes_read, give, fold),
     }
 }

@@ -27,7 +27,7 @@ pub(in super::super) struct Target<'s> {
     optional: Vec<Option<u16>>,
     enumerants: Vec<HashMap<&'s str, u16>>,
     /// Path of each key field, with the names in files.
-    key: Vec<Vec<&'s str>>,
+    pub(super) key: Vec<Vec<&'s str>>,
 }
 
 /// The field of a column.
@@ -127,7 +127,7 @@ impl<'s> Target<'s> {
 
 /// Returns the error about a null in a key (keeps semantics 4).
 #[cold]
-fn null_key(path: &[&str]) -> Fault {
+pub(super) fn null_key(path: &[&str]) -> Fault {
     path.iter()
         .rev()
         .fold(Fault::value("a value, because the field is part of the key", "none"), |fault, name| {

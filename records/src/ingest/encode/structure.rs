@@ -120,7 +120,7 @@ impl<'t> RecordEncoder<'t> {
         }
     }
 
-    fn pointer(
+    pub(super) fn pointer(
         &mut self,
         pointer: PointerPosition,
         (value_type, label): Labelled<'t>,
@@ -223,6 +223,6 @@ pub(super) fn find(definition: &StructDefinition, cursor: usize, name: &str) -> 
     fields.iter().position(has_name)
 }
 
-fn is_pointer(value_type: &Type) -> bool {
+pub(super) fn is_pointer(value_type: &Type) -> bool {
     matches!(value_type, Type::Text | Type::Data | Type::Struct(_) | Type::List(_))
 }

@@ -25,7 +25,7 @@ pub(super) fn after(mut bytes: &[u8]) -> Option<&[u8]> {
 }
 
 /// Takes numbers of variable length from the start of `bytes`.
-fn numbers<const N: usize>(bytes: &mut &[u8]) -> Option<[u64; N]> {
+pub(super) fn numbers<const N: usize>(bytes: &mut &[u8]) -> Option<[u64; N]> {
     let mut numbers = [0; N];
     for number in &mut numbers {
         let last = bytes.iter().position(|byte| *byte < 0x80)?;

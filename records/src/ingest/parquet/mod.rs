@@ -1,115 +1,129 @@
-//! Reads Parquet as JSON lines, so that the number of a line is that of its row.
-//!
-//! The `parquet` crate decodes the columns, and a [`Node`] joins their values to rows. The crate's own rows lose nanoseconds and time zones, and its reader
-//! for Arrow needs six more crates.
+//! Reads a Parquet file as batches of Arrow, and protects the reader of the `parquet` crate from damaged files and huge values.
 
-mod column;
 mod deltas;
-mod meaning;
-mod node;
+mod group;
 mod pages;
+mod schema;
 
 use std::fs::File;
-use std::io::{self, Cursor, Read};
+use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use parquet::basic::Compression;
-use parquet::column::reader::get_column_reader;
+use arrow_array::RecordBatch;
+use arrow_schema::Fields;
+use parquet::arrow::arrow_reader::ParquetRecordBatchReader;
+use parquet::arrow::{FieldLevels, ProjectionMask, parquet_to_arrow_field_levels};
 use parquet::errors::ParquetError;
 use parquet::file::reader::{FileReader, SerializedFileReader};
+use parquet::schema::types::SchemaDescriptor;
 
+use super::columnar::{Batches, Heading};
 use super::source::Meter;
-use column::Column;
-use node::Node;
-use pages::CheckedPages;
+use group::Group;
+pub(crate) use schema::with_leaves;
 
-/// The rows of a file as JSON lines.
-pub(super) struct ParquetLines<'a> {
+/// A file whose metadata has been read.
+pub(super) struct ParquetFile {
     file: SerializedFileReader<File>,
+    /// The schema by which the columns are decoded, and the types of their arrays.
+    schema: SchemaDescriptor,
+    fields: Fields,
+}
+
+impl ParquetFile {
+    pub(super) fn open(file: File) -> io::Result<(Self, Vec<Heading>)> {
+        let file = decode(|| SerializedFileReader::new(file))?;
+        let (schema, fields, headings) = schema::read(file.metadata().file_metadata())?;
+        Ok((Self { file, schema, fields }, headings))
+    }
+
+    pub(super) fn rows(&self) -> u64 {
+        let groups = self.file.metadata().row_groups().iter();
+        // A damaged file can claim any number, and the numbers of files are added up.
+        groups.map(|group| group.num_rows().clamp(0, u32::MAX.into()) as u64).sum()
+    }
+
+    /// Reads some columns.
+    pub(super) fn batches<'a>(&'a self, selected: &[usize], meter: Meter<'a>) -> io::Result<Batches<'a>> {
+        let mask = ProjectionMask::roots(&self.schema, selected.iter().copied());
+        let levels =
+            decode(|| parquet_to_arrow_field_levels(&self.schema, mask.clone(), Some(&self.fields)))?;
+        let mut reader = BatchReader {
+            file: &self.file,
+            mask,
+            levels,
+            meter,
+            next_group: 0,
+            group: None,
+            rows_left: 0,
+            bytes_left: 0,
+        };
+        Ok(Box::new(move || reader.next()))
+    }
+}
+
+struct BatchReader<'a> {
+    file: &'a SerializedFileReader<File>,
+    mask: ProjectionMask,
+    levels: FieldLevels,
     meter: Meter<'a>,
-    only_types: bool,
-    root: Node,
     next_group: usize,
-    /// The columns of the current row group.
-    columns: Vec<Column>,
+    group: Option<ParquetRecordBatchReader>,
     /// Rows and stored bytes that remain in the row group.
     rows_left: u64,
     bytes_left: u64,
-    lines: Cursor<Vec<u8>>,
 }
 
-/// Number of rows that are decoded at a time.
-const BATCH: u64 = 1024;
-
-impl<'a> ParquetLines<'a> {
-    /// Reads the metadata. With `only_types`, all floats are `0.0`, because JSON has only strings for NaN and infinities.
-    pub(super) fn open(file: File, meter: Meter<'a>, only_types: bool) -> io::Result<Self> {
-        let file = decode(|| SerializedFileReader::new(file))?;
-        let root = Node::root(file.metadata().file_metadata().schema())?;
-        let (columns, lines) = Default::default();
-        Ok(Self { file, meter, only_types, root, next_group: 0, columns, rows_left: 0, bytes_left: 0, lines })
+impl BatchReader<'_> {
+    fn next(&mut self) -> io::Result<Option<RecordBatch>> {
+        while self.rows_left == 0 {
+            if self.next_group == self.file.num_row_groups() {
+                return Ok(None);
+            }
+            self.open_group()?;
+        }
+        let group = self.group.as_mut().expect("a row group is open");
+        let batch = decode(|| Ok(group.next().transpose()?))?;
+        let batch = batch.filter(|batch| (1..=self.rows_left).contains(&(batch.num_rows() as u64)));
+        let batch = batch.ok_or_else(|| damaged("a column has a wrong number of rows"))?;
+        let rows = batch.num_rows() as u64;
+        let bytes = self.bytes_left / self.rows_left.div_ceil(rows);
+        self.meter.advance(bytes)?;
+        (self.rows_left, self.bytes_left) = (self.rows_left - rows, self.bytes_left - bytes);
+        Ok(Some(batch))
     }
 
     fn open_group(&mut self) -> io::Result<()> {
-        let group = decode(|| self.file.get_row_group(self.next_group))?;
-        self.columns.clear();
-        for (index, chunk) in group.metadata().columns().iter().enumerate() {
-            if matches!(chunk.compression(), Compression::BROTLI(_) | Compression::LZO) {
-                return Err(io::Error::other(
-                    "Brotli and LZO are not supported: compress with Snappy, zstd, gzip or LZ4",
-                ));
-            }
-            let pages = decode(|| group.get_column_page_reader(index))?;
-            let pages = CheckedPages { pages, column: chunk.column_descr_ptr() };
-            let reader = get_column_reader(chunk.column_descr_ptr(), Box::new(pages));
-            self.columns.push(Column::new(chunk.column_descr_ptr(), reader, self.only_types)?);
-            self.bytes_left = self.bytes_left.saturating_add_signed(chunk.compressed_size());
-        }
-        self.rows_left = u64::try_from(group.metadata().num_rows()).map_err(damaged)?;
+        let group = Group { file: self.file, index: self.next_group };
         self.next_group += 1;
-        Ok(())
-    }
-
-    /// Replaces the lines by those of the next rows of the group.
-    fn read_batch(&mut self) -> io::Result<()> {
-        let rows = self.rows_left.min(BATCH);
-        let bytes = self.bytes_left / self.rows_left.div_ceil(BATCH);
-        self.meter.advance(bytes)?;
-        (self.rows_left, self.bytes_left) = (self.rows_left - rows, self.bytes_left - bytes);
-        self.columns.iter_mut().try_for_each(|column| column.read(rows as usize))?;
-        self.lines.set_position(0);
-        let lines = self.lines.get_mut();
-        lines.clear();
-        for _ in 0..rows {
-            self.root.write(&mut self.columns, lines)?;
-            lines.push(b'\n');
+        self.rows_left = u64::try_from(group.description().num_rows()).map_err(damaged)?;
+        let columns = group.description().columns().iter();
+        self.bytes_left =
+            columns.fold(0_u64, |sum, column| sum.saturating_add_signed(column.compressed_size()));
+        self.group = None;
+        if self.rows_left > 0 {
+            let rows = group.batch_rows(&self.mask)?;
+            self.group = Some(decode(|| {
+                ParquetRecordBatchReader::try_new_with_row_groups(&self.levels, &group, rows, None)
+            })?);
         }
         Ok(())
-    }
-}
-
-impl Read for ParquetLines<'_> {
-    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        while self.lines.position() == self.lines.get_ref().len() as u64 {
-            match self.rows_left {
-                0 if self.next_group == self.file.num_row_groups() => break,
-                0 => self.open_group()?,
-                _ => self.read_batch()?,
-            }
-        }
-        self.lines.read(buffer)
     }
 }
 
 /// Calls the `parquet` crate, which may panic on a damaged file.
 fn decode<T>(call: impl FnOnce() -> Result<T, ParquetError>) -> io::Result<T> {
-    catch_unwind(AssertUnwindSafe(call)).map_err(|_| damaged("the decoder failed"))?.map_err(damaged)
+    let error = match catch_unwind(AssertUnwindSafe(call)).map_err(|_| damaged("the decoder failed"))? {
+        Ok(decoded) => return Ok(decoded),
+        Err(error) => error.to_string(),
+    };
+    // The reader passes errors on as text, with a prefix for each layer. Those that begin with a column are our limits.
+    match error.rsplit("Parquet error: ").next().unwrap_or(&error) {
+        limit if limit.starts_with("column ") => Err(io::Error::other(limit)),
+        reason => Err(damaged(reason)),
+    }
 }
 
 fn damaged(reason: impl std::fmt::Display) -> io::Error {
     io::Error::other(format!("damaged or incomplete Parquet data ({reason}); create the file again"))
-}
-
-fn unsupported(column: &str, found: impl std::fmt::Display) -> io::Error {
-    io::Error::other(format!("column {column} has {found}: cast the column to a string, or leave it out"))
 }

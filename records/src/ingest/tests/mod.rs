@@ -4,6 +4,8 @@ mod files;
 mod formats;
 mod keys;
 mod mapping;
+#[cfg(feature = "parquet")]
+mod parquet;
 mod round_trip;
 
 use std::sync::Mutex;

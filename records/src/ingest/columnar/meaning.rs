@@ -1,16 +1,17 @@
-//! Converts the values of Parquet and Arrow to JSON. An error describes the value that no field can hold.
+//! Converts single values of Parquet and Arrow to JSON, for programs that read these formats themselves.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use chrono::{DateTime, NaiveDateTime};
 use serde::Serialize;
 
-pub(super) const MICROSECOND: i128 = 1000;
-pub(super) const MILLISECOND: i128 = 1000 * MICROSECOND;
+const MICROSECOND: i128 = 1000;
+const MILLISECOND: i128 = 1000 * MICROSECOND;
 const SECOND: i128 = 1000 * MILLISECOND;
-pub(super) const DAY: i128 = 86_400 * SECOND;
+const DAY: i128 = 86_400 * SECOND;
 
 /// A value as it is stored.
+#[derive(Clone, Copy)]
 #[allow(missing_docs)]
 pub enum Stored<B> {
     Bool(bool),
@@ -52,7 +53,7 @@ pub enum Meaning {
 }
 
 impl Meaning {
-    /// Appends a value as JSON.
+    /// Appends a value as JSON. An error describes the value that no field can hold.
     pub fn write(self, value: Stored<impl AsRef<[u8]>>, out: &mut Vec<u8>) -> Result<(), String> {
         match (self, value) {
             (Self::AnyFloat, _) => out.extend_from_slice(b"0.0"),

@@ -1,0 +1,23 @@
+//! Reads tables whose columns have types: Parquet files and streams of Arrow.
+//!
+//! Both arrive as batches of Arrow. The schema of the table declares the types of new fields, so the first pass reads values only where the type depends
+//! on them. The second pass writes the values of the arrays straight into records.
+
+mod column;
+mod decimal;
+mod declaration;
+mod heading;
+mod meaning;
+mod shape;
+mod table;
+mod value;
+
+pub(super) use column::Column;
+pub(super) use heading::{Heading, Kind};
+#[cfg(feature = "parquet")]
+pub(super) use heading::{leaves, unsupported};
+pub use meaning::{Meaning, Stored};
+pub(super) use shape::observe_tables;
+#[cfg(feature = "parquet")]
+pub(super) use table::{BATCH_ROWS, Batches};
+pub(super) use table::{Rows, TableReader};

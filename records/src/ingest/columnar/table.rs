@@ -1,0 +1,137 @@
+//! Reads the batches of a source, and processes them in parallel.
+
+use std::fs::File;
+use std::io::{self, BufReader};
+use std::ops::Range;
+
+use arrow_array::RecordBatch;
+use arrow_ipc::reader::StreamReader;
+
+use super::{Column, Heading, Kind};
+use crate::ingest::chunks::process_chunks;
+#[cfg(feature = "parquet")]
+use crate::ingest::parquet::ParquetFile;
+use crate::ingest::source::Counted;
+use crate::ingest::{BytesRead, Fault, InputError, Source};
+
+/// The largest number of rows that a thread converts at a time.
+pub(in crate::ingest) const BATCH_ROWS: usize = 2048;
+
+/// Returns the next batch, or `None` at the end.
+pub(in crate::ingest) type Batches<'a> = Box<dyn FnMut() -> io::Result<Option<RecordBatch>> + Send + 'a>;
+
+/// A Parquet file or a stream of Arrow whose schema has been read.
+pub(in crate::ingest) struct TableReader<'a> {
+    source: &'a Source,
+    pub(in crate::ingest) headings: Vec<Heading>,
+    /// `None` for a stream of Arrow.
+    #[cfg(feature = "parquet")]
+    parquet: Option<ParquetFile>,
+}
+
+/// Some rows of a table.
+pub(in crate::ingest) struct Rows<'a> {
+    source: &'a Source,
+    pub(in crate::ingest) columns: Vec<Column<'a>>,
+    /// The numbers of the rows in the table, from 1.
+    pub(super) numbers: Range<u64>,
+}
+
+impl Rows<'_> {
+    /// Runs `each` on all rows, with their numbers in the table and their indexes in the columns.
+    pub(in crate::ingest) fn for_each(
+        &self,
+        mut each: impl FnMut(u64, usize) -> Result<(), Fault>,
+    ) -> Result<(), InputError> {
+        let mut rows = self.numbers.clone().enumerate();
+        rows.try_for_each(|(row, number)| each(number, row).map_err(|fault| self.source.error(number, fault)))
+    }
+}
+
+impl<'a> TableReader<'a> {
+    pub(in crate::ingest) fn open(source: &'a Source) -> Result<Self, InputError> {
+        let (file, unreadable) = (source.rewound(&|_| {})?, |error| source.read_error(0, error));
+        #[cfg(feature = "parquet")]
+        if !source.is_frame() {
+            let (parquet, headings) = ParquetFile::open(file.file).map_err(unreadable)?;
+            return Ok(Self { source, headings, parquet: Some(parquet) });
+        }
+        let schema = stream(file, None).map_err(unreadable)?.schema();
+        Ok(Self {
+            source,
+            headings: Heading::all(schema.fields(), &mut Kind::in_frame).map_err(unreadable)?,
+            #[cfg(feature = "parquet")]
+            parquet: None,
+        })
+    }
+
+    /// Returns the number of rows, if it is known without reading them.
+    #[cfg_attr(not(feature = "parquet"), allow(clippy::unused_self))]
+    pub(super) fn rows(&self) -> Option<u64> {
+        #[cfg(feature = "parquet")]
+        if let Some(parquet) = &self.parquet {
+            return Some(parquet.rows());
+        }
+        None
+    }
+
+    /// Runs `work` on the `selected` columns of all rows, and `fold` on the results in their order, as [`process_chunks`] does.
+    pub(in crate::ingest) fn process<W, T: Send>(
+        &self,
+        selected: &[usize],
+        bytes_read: &BytesRead<'_>,
+        worker: impl Fn() -> W + Sync,
+        work: impl Fn(&mut W, &Rows<'_>) -> Result<T, InputError> + Sync,
+        fold: impl FnMut(T) -> Result<(), InputError> + Send,
+    ) -> Result<(), InputError> {
+        let (source, headings, mut batches) =
+            (self.source, &self.headings, self.batches(selected, bytes_read)?);
+        let (mut rest, mut number) = (None::<RecordBatch>, 1);
+        let mut next = |chunk: &mut Option<(u64, RecordBatch)>| {
+            *chunk = None;
+            let batch = match rest.take() {
+                Some(rest) => source.ensure_running().map(|()| Some(rest)),
+                None => batches(),
+            };
+            let Some(mut batch) = batch.map_err(|error| source.read_error(0, error))? else {
+                return Ok(false);
+            };
+            if batch.num_rows() > BATCH_ROWS {
+                rest = Some(batch.slice(BATCH_ROWS, batch.num_rows() - BATCH_ROWS));
+                batch = batch.slice(0, BATCH_ROWS);
+            }
+            let first = number;
+            number += batch.num_rows() as u64;
+            *chunk = Some((first, batch));
+            Ok(true)
+        };
+        let work = |worker: &mut W, chunk: &Option<(u64, RecordBatch)>| {
+            let (first, batch) = chunk.as_ref().expect("a batch was read");
+            let columns = selected.iter().zip(batch.columns());
+            let columns = columns.map(|(at, array)| Column::new(&headings[*at], &**array)).collect();
+            work(worker, &Rows { source, columns, numbers: *first..first + batch.num_rows() as u64 })
+        };
+        process_chunks(&mut next, worker, work, fold)
+    }
+
+    fn batches<'b>(
+        &'b self,
+        selected: &[usize],
+        bytes_read: &'b BytesRead<'b>,
+    ) -> Result<Batches<'b>, InputError> {
+        let (file, unreadable) = (self.source.rewound(bytes_read)?, |error| self.source.read_error(0, error));
+        #[cfg(feature = "parquet")]
+        if let Some(parquet) = &self.parquet {
+            return parquet.batches(selected, file.meter).map_err(unreadable);
+        }
+        let mut stream = stream(file, Some(selected.to_vec())).map_err(unreadable)?;
+        Ok(Box::new(move || stream.next().transpose().map_err(io::Error::other)))
+    }
+}
+
+fn stream(
+    file: Counted<'_, File>,
+    selected: Option<Vec<usize>>,
+) -> io::Result<StreamReader<BufReader<Counted<'_, File>>>> {
+    StreamReader::try_new_buffered(file, selected).map_err(io::Error::other)
+}
