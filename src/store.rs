@@ -33,6 +33,7 @@ mod failure;
 #[doc(hidden)]
 pub mod faulty;
 mod fitness;
+mod foreign;
 mod local;
 mod name;
 mod objects;
@@ -60,6 +61,8 @@ pub use failure::Failure;
 pub use fitness::Writers;
 #[doc(hidden)]
 pub use fitness::{ensure_supported, probe_create_if_absent};
+#[doc(hidden)]
+pub use foreign::{ForeignFile, ForeignFiles};
 #[doc(hidden)]
 pub use name::{ObjectKind, ObjectName};
 #[doc(hidden)]

@@ -62,7 +62,7 @@ pub struct Common {
 }
 
 impl Common {
-    fn borrowed_store_options(&self) -> Vec<(&str, &str)> {
+    pub(crate) fn borrowed_store_options(&self) -> Vec<(&str, &str)> {
         self.store_options.iter().map(|(key, value)| (key.as_str(), value.as_str())).collect()
     }
 }
@@ -104,6 +104,10 @@ impl DatasetUrl {
     #[must_use]
     pub fn as_file(&self) -> Option<&Path> {
         Some(Path::new(&self.0)).filter(|path| path.is_file() || self.0 == "-")
+    }
+
+    pub(crate) fn as_os_str(&self) -> &std::ffi::OsStr {
+        &self.0
     }
 
     /// Opens the dataset with the options for its store.

@@ -177,7 +177,6 @@ fn a_wrong_path_is_reported() {
     }
     assert!(!sandbox.folder().join("data").exists(), "reading creates no folders");
     sandbox.run("publish", &[&["/no/such.csv"], &NEW[..]].concat()).fails(3, &["/no/such.csv"]);
-    sandbox.run("publish", &[&["/"], &NEW[..]].concat()).fails(3, &["directory"]);
     assert!(!sandbox.folder().join("data").exists(), "a failed publish creates no folders");
     sandbox.run("publish", &[&[file], &NEW[..], &["--state-dir", file]].concat()).fails(3, &["1.csv"]);
     fs::write(sandbox.folder().join("data"), "a file").unwrap();

@@ -13,6 +13,7 @@ mod escapes;
 mod failures;
 mod find;
 mod fleet;
+mod folders;
 mod formats;
 mod full_disk;
 mod generated;

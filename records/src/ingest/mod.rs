@@ -16,6 +16,7 @@ pub mod columnar;
 mod encode;
 mod encoding;
 mod error;
+mod folders;
 mod format;
 pub mod json_lines;
 mod json_objects;
@@ -23,6 +24,7 @@ mod keys;
 mod observe;
 #[cfg(feature = "parquet")]
 mod parquet;
+mod partition;
 mod source;
 mod table;
 #[cfg(test)]
@@ -34,11 +36,14 @@ pub(crate) use encode::bytes_of_base64;
 pub use encode::{EncodeOptions, KeyedEncoder, Order, encode, encode_with};
 pub use encoding::Encoding;
 pub use error::{Fault, InputError, MissingFields};
+#[doc(hidden)]
+pub use folders::{FileSearch, Listing};
 pub use format::Format;
 pub(crate) use keys::cell_bits;
 pub use keys::{KeyParser, read_keys};
 pub use observe::observe;
 pub(crate) use observe::{Outlook, joined, observe_each};
+pub(crate) use partition::observe_partitions;
 pub(crate) use source::BYTE_ORDER_MARK;
 pub use source::Source;
 pub use table::{Delimiter, TextOptions};

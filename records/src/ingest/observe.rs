@@ -165,7 +165,7 @@ fn observe_value(shape: &mut Shape, value: Value<'_>, place: Place, room: &mut u
     }
 }
 
-fn observe_number(shape: &mut Shape, number: Number<'_>, place: Place) {
+pub(super) fn observe_number(shape: &mut Shape, number: Number<'_>, place: Place) {
     match number.integer() {
         Some(integer) => shape.observe_integer(integer.negative, integer.magnitude, place),
         None if number.is_integer() && number.float64().is_none() => shape.observe_huge_integer(place),

@@ -8,6 +8,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::SystemTime;
 
 use super::error::InputError;
+use super::folders::Origin;
 use super::format::is_workbook;
 use super::table::{Sheet, TableSettings};
 use super::{BytesRead, Delimiter, Encoding, Expected, Fault, Format, TextOptions};
@@ -51,6 +52,7 @@ pub struct Source {
     /// Modification time and size when the source was opened.
     written: (Option<SystemTime>, u64),
     stops: Arc<AtomicBool>,
+    pub(crate) origin: Origin,
 }
 
 impl Source {
@@ -102,6 +104,7 @@ impl Source {
             chunk_bytes,
             written,
             stops,
+            origin: Origin::default(),
         })
     }
 

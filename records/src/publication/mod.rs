@@ -17,6 +17,7 @@ mod key_advice;
 mod known;
 mod labels;
 mod members;
+mod partitions;
 mod publisher;
 mod records;
 mod removal;
@@ -154,6 +155,7 @@ impl Input {
             refuse_new_types(stored, in_files.chain(in_schema))?;
         }
         types.iter_mut().for_each(|input| input.expect(options, known.as_ref(), stored));
+        types.iter_mut().for_each(|input| input.choose_partitions(options, known.as_ref(), notice));
         let search = SchemaSearch { types: &types, options, stored, newest, progress, notice };
         let FoundSchema { schema, widened, empty } = search.find(known).map_err(on_one_line)?;
         types.iter_mut().for_each(|input| input.has_only_schema = empty.contains(&input.name));

@@ -124,12 +124,13 @@ impl Records {
             let add = |words: &[u64]| writer.add_words(index, words);
             encode_with(&input.sources, schema, index, Order::Any, options, &bytes_read, add)?;
         }
-        Ok(())
+        self.types.iter().try_for_each(TypeInput::ensure_listed)
     }
 
     fn state_changes(&self, writer: &ChangeWriter, progress: &dyn Progress) -> Result<()> {
         let bytes_read = reading("reading the files", &self.types, progress)?;
-        self.types.iter().try_for_each(|input| self.change_type(input, writer, &bytes_read))
+        self.types.iter().try_for_each(|input| self.change_type(input, writer, &bytes_read))?;
+        self.types.iter().try_for_each(TypeInput::ensure_listed)
     }
 
     /// States the records to add, replace or merge, and the keys to remove.

@@ -16,7 +16,7 @@ use super::labels::label_notes;
 use super::summary::{INFERRED, summary};
 use super::types::TypeInput;
 use super::{ColumnType, Content, InputOptions, OptionsError, reading};
-use crate::ingest::{Format, InputError, Outlook, Remarks, joined, observe_each};
+use crate::ingest::{Format, InputError, Outlook, Remarks, joined, observe_each, observe_partitions};
 
 /// Finds the schema for input files.
 pub(super) struct SchemaSearch<'s> {
@@ -83,7 +83,8 @@ impl SchemaSearch<'_> {
             };
             let files = observe_each(&input.sources, &outlook, &bytes_read, remarks);
             remarks.take_notes().into_iter().for_each(|note| self.tell(note));
-            let files = files?;
+            let mut files = files?;
+            observe_partitions(&input.sources, &mut files);
             input.rows.get_or_init(|| files.iter().map(|file| file.side.count).sum());
             self.refuse_narrow_file(input, &files)?;
             Ok((input, joined(files)))

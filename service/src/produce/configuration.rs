@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use hollowcast::{Dataset, Result};
-use hollowcast_records::ingest::{Delimiter, Encoding, Format, TextOptions};
+use hollowcast_records::ingest::{Delimiter, Encoding, FileSearch, Format, TextOptions};
 use hollowcast_records::publication::{Checks, ColumnType, Rules, TypedKey, TypedPath};
 use hollowcast_runtime::http::MonitoringConfiguration;
 use hollowcast_runtime::producing::RetentionConfiguration;
@@ -51,9 +51,12 @@ pub struct ProducerConfiguration {
 // The settings are independent of each other.
 #[allow(clippy::struct_excessive_bools)]
 pub struct SourceConfiguration {
-    /// Paths and patterns.
+    /// Paths, patterns and URLs.
     #[serde(deserialize_with = "files")]
     pub files: Vec<TypedPath>,
+    /// The name of a file without which a folder is not complete.
+    #[serde(deserialize_with = "optional")]
+    pub marker: Option<String>,
     /// A shell command instead of files.
     #[serde(deserialize_with = "optional")]
     pub command: Option<String>,
@@ -146,8 +149,17 @@ impl ProducerConfiguration {
 
     /// Opens the dataset with the options for its store.
     pub fn open_dataset(&self) -> Result<Dataset> {
+        self.file_search()?.open_dataset()
+    }
+
+    pub(super) fn file_search(&self) -> Result<FileSearch> {
         let options: Vec<_> = self.store.iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
-        Dataset::open_with(&self.dataset, &options)
+        FileSearch::new(
+            self.source.files.clone(),
+            self.source.marker.clone(),
+            self.dataset.as_ref(),
+            &options,
+        )
     }
 }
 

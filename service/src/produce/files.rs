@@ -2,29 +2,28 @@
 //!
 //! The metadata of the files is compared from time to time. This works on every file system, and for volumes of Kubernetes, which replace links.
 
-use std::fs;
-use std::os::unix::fs::MetadataExt;
-use std::path::Path;
 use std::time::Duration;
 
 use hollowcast::Result;
-use hollowcast_records::ingest::{self, Delimiter, Format};
-use hollowcast_records::publication::{Typed, TypedPath};
+use hollowcast_records::ingest::{self, Delimiter, FileSearch, Format, Listing};
+use hollowcast_records::publication::Typed;
+use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep};
 
-use super::configuration::SourceConfiguration;
-use super::pattern::{Unlisted, matches};
+use super::configuration::ProducerConfiguration;
 
 /// The time between two looks at the files. Files that have not changed for this time are complete.
 const LOOK: Duration = Duration::from_secs(2);
+
+/// The time between two looks at a bucket in which nothing happens. Each look costs requests.
+const BUCKET_LOOK: Duration = Duration::from_secs(30);
 
 /// The number of files that the message of a version names.
 const SHOWN_FILES: usize = 5;
 
 /// Files that are published when they change.
 pub(super) struct FileSource {
-    /// Paths and patterns.
-    files: Vec<TypedPath>,
+    search: FileSearch,
     format: Option<Format>,
     delimiter: Option<Delimiter>,
     /// Publish changes at once, or else only when `due`.
@@ -39,44 +38,14 @@ pub(super) struct FileSource {
     taken: Option<Look>,
 }
 
-/// The result of a look at the files.
-type Look = Result<Vec<FileState>, Unlisted>;
-
-/// A file with its stamp. A missing file has none.
-#[derive(Clone, Debug, PartialEq)]
-struct FileState {
-    file: TypedPath,
-    stamp: Option<Stamp>,
-}
-
-/// What changes when a file is written to or replaced.
-#[derive(Clone, Debug, PartialEq)]
-struct Stamp {
-    device: u64,
-    inode: u64,
-    size: u64,
-    modified: (i64, i64),
-    /// The time of the last change of status. Unlike the modification time, a program cannot set it.
-    changed: (i64, i64),
-}
-
-impl Stamp {
-    fn of(path: &Path) -> Option<Self> {
-        let file = fs::metadata(path).ok()?;
-        Some(Self {
-            device: file.dev(),
-            inode: file.ino(),
-            size: file.len(),
-            modified: (file.mtime(), file.mtime_nsec()),
-            changed: (file.ctime(), file.ctime_nsec()),
-        })
-    }
-}
+/// The result of a look at the files, with the text of an error.
+type Look = Result<Listing, String>;
 
 impl FileSource {
-    pub(super) fn new(configuration: &SourceConfiguration) -> Self {
-        Self {
-            files: configuration.files.clone(),
+    pub(super) fn new(producer: &ProducerConfiguration) -> Result<Self> {
+        let configuration = &producer.source;
+        Ok(Self {
+            search: producer.file_search()?,
             format: configuration.format,
             delimiter: configuration.delimiter,
             on_change: configuration.on_change,
@@ -85,7 +54,7 @@ impl FileSource {
             is_failing: false,
             seen: None,
             taken: None,
-        }
+        })
     }
 
     pub(super) fn begin_turn(&mut self) {
@@ -104,25 +73,38 @@ impl FileSource {
 
     /// Waits until the files have changed and are complete. Returns them with their names.
     pub(super) async fn next(&mut self) -> Result<(Vec<Typed<ingest::Source>>, String)> {
-        let look = loop {
-            let now = self.look();
+        let listing = loop {
+            let search = self.search.clone();
+            let listing = self.unblocked(move || search.list()).await;
+            let now = listing.as_ref().cloned().map_err(ToString::to_string);
             let is_complete = self.seen.as_ref() == Some(&now);
             if is_complete && self.is_due(&now) {
-                break now;
+                self.taken = Some(now);
+                break listing;
             }
             self.seen = Some(now);
-            sleep(LOOK).await;
+            let is_idle = is_complete && !self.is_failing;
+            sleep(if is_idle && self.search.has_buckets() { BUCKET_LOOK } else { LOOK }).await;
         };
         (self.due, self.is_failing) = (Instant::now() + self.every, false);
-        self.taken = Some(look.clone());
-        let files = look?;
-        let open = |file: &FileState| {
-            file.file.try_map(|path| {
-                ingest::Source::open(path, self.format).map(|source| source.delimited_by(self.delimiter))
-            })
+        let (listing, format, delimiter) = (listing?, self.format, self.delimiter);
+        let names = names(&listing.names());
+        let sources = self.unblocked(move || listing.open(format)).await?;
+        let delimited = |source: Typed<ingest::Source>| Typed {
+            type_name: source.type_name,
+            value: source.value.delimited_by(delimiter),
         };
-        let sources = files.iter().map(open).collect::<Result<_, _>>()?;
-        Ok((sources, names(&files)))
+        Ok((sources.into_iter().map(delimited).collect(), names))
+    }
+
+    /// Runs `work` so that a slow bucket does not delay a shutdown, which would wait for a blocking task of the runtime.
+    async fn unblocked<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> T {
+        if !self.search.has_buckets() {
+            return work();
+        }
+        let (sender, receiver) = oneshot::channel();
+        std::thread::spawn(move || _ = sender.send(work()));
+        receiver.await.expect("the search does not panic")
     }
 
     fn is_due(&self, now: &Look) -> bool {
@@ -130,28 +112,11 @@ impl FileSource {
         let is_time = Instant::now() >= self.due;
         has_changed && (self.on_change || is_time) || self.is_failing && is_time
     }
-
-    /// Returns the state of all files, in the order of the configuration and then by name.
-    fn look(&self) -> Look {
-        let mut states = Vec::new();
-        for file in &self.files {
-            for path in matches(&file.value)? {
-                let stamp = Stamp::of(&path);
-                states.push(FileState {
-                    file: Typed { type_name: file.type_name.clone(), value: path },
-                    stamp,
-                });
-            }
-        }
-        Ok(states)
-    }
 }
 
 /// Returns the names of the files for people.
-fn names(files: &[FileState]) -> String {
-    let name =
-        |file: &FileState| file.file.value.file_name().unwrap_or_default().to_string_lossy().into_owned();
-    let names = files.iter().take(SHOWN_FILES).map(name).collect::<Vec<_>>().join(", ");
+fn names(files: &[String]) -> String {
+    let names = files[..files.len().min(SHOWN_FILES)].join(", ");
     match files.len().saturating_sub(SHOWN_FILES) {
         0 => names,
         more => format!("{names} and {more} more"),
@@ -160,14 +125,14 @@ fn names(files: &[FileState]) -> String {
 
 #[cfg(test)]
 mod tests {
-    use std::os::unix::fs::symlink;
+    use std::fs;
+    use std::os::unix::fs::{MetadataExt, symlink};
     use std::time::UNIX_EPOCH;
 
     use tokio::time::timeout;
 
     use super::*;
     use crate::configuration::Configuration;
-    use crate::produce::ProducerConfiguration;
     use crate::waiting::until;
 
     /// The names of the files that are ready within five looks.
@@ -179,9 +144,9 @@ mod tests {
     async fn files_are_ready_when_they_have_changed_and_are_complete() {
         let folder = tempfile::tempdir().unwrap();
         let write = |name: &str, content: &str| fs::write(folder.path().join(name), content).unwrap();
-        let mut configuration = ProducerConfiguration::load(None).unwrap().source;
-        configuration.files = vec![folder.path().join("*.csv").into_os_string().into()];
-        let mut source = FileSource::new(&configuration);
+        let mut configuration = ProducerConfiguration::load(None).unwrap();
+        configuration.source.files = vec![folder.path().join("*.csv").into_os_string().into()];
+        let mut source = FileSource::new(&configuration).unwrap();
         write("a.csv", "id\n1\n");
         write("b.txt", "");
         write("._a.csv", "");
@@ -217,9 +182,9 @@ mod tests {
             write(name, content);
         }
         symlink("a", path("ids.csv")).unwrap();
-        let mut configuration = ProducerConfiguration::load(None).unwrap().source;
-        configuration.files = vec![path("ids.csv").into_os_string().into()];
-        let mut source = FileSource::new(&configuration);
+        let mut configuration = ProducerConfiguration::load(None).unwrap();
+        configuration.source.files = vec![path("ids.csv").into_os_string().into()];
+        let mut source = FileSource::new(&configuration).unwrap();
         assert!(ready(&mut source).await.is_some());
 
         fs::remove_file(path("ids.csv")).unwrap();

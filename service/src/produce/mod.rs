@@ -9,7 +9,6 @@ mod command;
 mod configuration;
 mod ending;
 mod files;
-mod pattern;
 mod publisher;
 mod rollouts;
 mod source;
@@ -115,7 +114,7 @@ impl ProducerService {
     }
 
     async fn take_turns(&self, shutdown: &Shutdown) -> Result<()> {
-        let mut source = Source::new(&self.configuration.source, shutdown);
+        let mut source = Source::new(&self.configuration, shutdown)?;
         let mut outage = Outage::new("taking over the dataset", &self.dataset);
         let mut standby = tokio::select! {
             standby = self.stand_by_unless_fed() => Some(standby?),

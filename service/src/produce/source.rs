@@ -9,7 +9,7 @@ use hollowcast_records::ingest;
 use hollowcast_records::publication::{Input, Typed};
 
 use super::command::CommandSource;
-use super::configuration::SourceConfiguration;
+use super::configuration::ProducerConfiguration;
 use super::ending::Shutdown;
 use super::files::FileSource;
 
@@ -33,12 +33,13 @@ pub(super) struct SourceInput {
 }
 
 impl Source {
-    pub(super) fn new(configuration: &SourceConfiguration, shutdown: &Shutdown) -> Self {
+    pub(super) fn new(producer: &ProducerConfiguration, shutdown: &Shutdown) -> Result<Self> {
+        let configuration = &producer.source;
         let kind = match &configuration.command {
             Some(command) => Kind::Command(CommandSource::new(command, configuration)),
-            None => Kind::Files(FileSource::new(configuration)),
+            None => Kind::Files(FileSource::new(producer)?),
         };
-        Self { kind, options: configuration.text_options(), stops_reading: shutdown.stops_reading() }
+        Ok(Self { kind, options: configuration.text_options(), stops_reading: shutdown.stops_reading() })
     }
 
     /// Makes the source ready again, because the dataset may have another content than at the end of the last turn.

@@ -10,8 +10,10 @@ use clap::builder::{OsStringValueParser, TypedValueParser};
 use clap::{ArgGroup, Args};
 use hollowcast::producer::CycleOptions;
 use hollowcast::{Dataset, Schema};
-use hollowcast_records::ingest::{Delimiter, Format, Source, TextOptions};
-use hollowcast_records::publication::{ColumnType, Content, Draft, Input, InputOptions, TypedKey, TypedPath};
+use hollowcast_records::ingest::{Delimiter, FileSearch, Format, Source, TextOptions};
+use hollowcast_records::publication::{
+    ColumnType, Content, Draft, Input, InputOptions, Typed, TypedKey, TypedPath,
+};
 
 use crate::arguments::{Common, DatasetUrl};
 use crate::exit::Usage;
@@ -23,6 +25,8 @@ pub(super) use version::{VersionArgs, name_and_value, producer, with_holder};
 ///
 /// The files of a type contain all of its records; records that are missing from them are removed. Types without a file do not change. Supported formats
 /// are CSV, TSV, Excel workbooks (`.xlsx`), JSON lines, JSON arrays and Parquet, optionally compressed (`.gz`, `.zst`). `-` reads standard input.
+///
+/// A FILE can also be a folder, a pattern, or a URL such as `s3://bucket/path`. A folder `country=DE` in its path adds the column `country`.
 ///
 /// The schema comes from --schema or is inferred from the first files. Later versions keep it, and a new column becomes a new field. With --schema, columns
 /// and members must match the `$name` of a field, or its name if it has no `$name`.
@@ -40,6 +44,7 @@ pub(super) use version::{VersionArgs, name_and_value, producer, with_holder};
   hollowcast publish ./data/airports airports.csv --message 'corrected elevations'
   zcat movies.jsonl.gz | hollowcast publish ./data/movies - --type Movie --key id
   hollowcast publish ./data/shop Item=items.csv Sale=sales.csv --key Item=id --key Sale=shop,day
+  hollowcast publish ./data/items s3://lake/items --marker _SUCCESS
   hollowcast publish ./data/shop Item=items.jsonl --schema shop.capnp
   hollowcast publish ./data/airports airports.csv --min-count 5000 --max-shrink 10%
   hollowcast publish ./data/items items.csv --require 'price>0' --unique sku
@@ -122,6 +127,9 @@ pub struct Publish {
     /// Keys to remove after all other changes, one per line; `-` for standard input
     #[arg(long, value_name = "[TYPE=]FILE", value_parser = typed_path())]
     delete: Vec<TypedPath>,
+    /// Publish only if the folder of the files has a file of this name, such as `_SUCCESS`
+    #[arg(long, value_name = "NAME")]
+    marker: Option<String>,
     /// Format of the files [default: detected from their names and content]
     #[arg(long, value_enum)]
     format: Option<Format>,
@@ -158,7 +166,7 @@ impl Publish {
     pub async fn run(&self, common: &Common) -> Result<u8> {
         let Self { allow_empty, accept_break, .. } = *self;
         let options = CycleOptions { allow_empty, accept_break, ..self.version.cycle_options()? };
-        self.version.publish(self.prepare(common), options, common).await
+        self.version.publish(Box::pin(self.prepare(common)), options, common).await
     }
 
     /// Prepares a producer and its input.
@@ -166,9 +174,11 @@ impl Publish {
         self.refuse_file_as_dataset()?;
         self.refuse_second_reader_of_standard_input()?;
         let given = self.schema.as_deref().map(read_schema).transpose().map_err(hollowcast::Error::from)?;
+        let (files, options) = (self.record_files().cloned(), common.borrowed_store_options());
+        let search = FileSearch::new(files, self.marker.clone(), self.dataset.as_os_str(), &options)?;
         let (dataset, publisher) =
-            (self.dataset.open(common)?, self.version.publisher(self.input_options(given)));
-        let draft = publisher.draft(producer(&dataset, common)?, |_| self.input()).await?;
+            (search.open_dataset()?, self.version.publisher(self.input_options(given)));
+        let draft = publisher.draft(producer(&dataset, common)?, |_| self.input(&search)).await?;
         Ok((dataset, draft))
     }
 
@@ -190,14 +200,12 @@ impl Publish {
     }
 
     /// Opens the files.
-    fn input(&self) -> hollowcast::Result<Input> {
-        let open = |file: &TypedPath| {
-            file.try_map(|path| {
-                Source::open(path, self.format)
-                    .map(|source| source.delimited_by(self.delimiter).with_options(&self.text))
-            })
+    fn input(&self, search: &FileSearch) -> hollowcast::Result<Input> {
+        let with_options = |source: Typed<Source>| Typed {
+            type_name: source.type_name,
+            value: source.value.delimited_by(self.delimiter).with_options(&self.text),
         };
-        let sources = self.record_files().map(open).collect::<Result<_, _>>()?;
+        let sources = search.list()?.open(self.format)?.into_iter().map(with_options).collect();
         Ok(Input { sources, deletes: self.delete.clone() })
     }
 

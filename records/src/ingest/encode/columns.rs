@@ -27,7 +27,7 @@ pub(super) fn encode_table<'t>(
         .filter(|(_, heading)| heading.field_type.is_some() || !heading.is_unnamed_index())
         .unzip();
     let plan = StructPlan::new(target, structure, &headings);
-    let key: Vec<_> = target.key.iter().map(|names| (&names[..], route(&headings, names))).collect();
+    let key: Vec<_> = target.key_in_file().map(|names| (&names[..], route(&headings, names))).collect();
     let worker = || RowEncoder {
         encoder: RecordEncoder::new(target),
         allows_null_elements: source.allows_null_elements(),

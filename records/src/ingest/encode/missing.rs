@@ -51,14 +51,25 @@ impl<'s, 'v> Given<'s, 'v> {
 }
 
 impl<'t> RecordEncoder<'t> {
-    /// Completes the record to which `members` were written, as the options say.
+    /// Completes the record to which `members` were written, with its partition columns and as the options say.
     #[inline]
     pub(super) fn complete<'v>(
         &mut self,
         root: StructPosition,
-        members: impl Iterator<Item = (&'v str, Value<'v>)>,
-    ) -> Result<(), Fault> {
+        members: impl Iterator<Item = (&'v str, Value<'v>)> + Clone,
+    ) -> Result<(), Fault>
+    where
+        't: 'v,
+    {
         let (target, options) = (self.target, self.target.options);
+        for column in target.partition {
+            if members.clone().all(|(name, _)| name != column.name) {
+                self.partition_column(root, column).map_err(|fault| fault.within(&column.name))?;
+            }
+        }
+        let partition =
+            target.partition.iter().map(|column| -> (&'v str, Value<'v>) { (&column.name, Value::Null) });
+        let members = partition.chain(members);
         let given = || Given::new(target.schema().structure(target.record_type.structure), members);
         if let Some(table) = options.merge_into
             && let Some(stored) = self.stored_json(table)?

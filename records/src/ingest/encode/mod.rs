@@ -10,6 +10,7 @@ mod columns;
 mod keyed;
 mod labelled;
 mod missing;
+mod partition;
 mod record;
 mod scalar;
 mod structure;
@@ -81,7 +82,7 @@ pub fn encode_with(
     bytes_read: &BytesRead<'_>,
     sink: impl Fn(&[u64]) -> hollowcast::Result<()> + Sync,
 ) -> Result<(), InputError> {
-    let target = Target::new(schema, record_type, options);
+    let mut target = Target::new(schema, record_type, options);
     let give = |batch: &mut Batch, line, record: &[u64]| match order {
         Order::Any => sink(record).map_err(Fault::Refused),
         Order::Lines => {
@@ -90,6 +91,7 @@ pub fn encode_with(
         }
     };
     for source in sources {
+        target.partition = &source.origin.partition;
         encode_source(source, &target, bytes_read, &give, |batch| {
             batch.pass_on(&sink).map_err(|(line, error)| source.error(line, Fault::Refused(error)))
         })?;

@@ -11,6 +11,7 @@ use hollowcast::wire::{RecordBuilder, StructPosition};
 
 use super::super::error::{Fault, shown};
 use super::super::json_lines::{Document, Value};
+use super::super::partition::PartitionColumn;
 use super::EncodeOptions;
 use super::scalar::cell_value;
 use super::structure::Arms;
@@ -28,6 +29,8 @@ pub(in super::super) struct Target<'s> {
     enumerants: Vec<HashMap<&'s str, u16>>,
     /// Path of each key field, with the names in files.
     pub(super) key: Vec<Vec<&'s str>>,
+    /// The partition columns of the current file.
+    pub(super) partition: &'s [PartitionColumn],
 }
 
 /// The field of a column.
@@ -57,6 +60,7 @@ impl<'s> Target<'s> {
             record_type,
             options,
             printer: OnceLock::new(),
+            partition: &[],
             optional: (0..schema.structs().len() as u32)
                 .map(|at| optional_position(schema, StructIndex(at)))
                 .collect(),
@@ -90,7 +94,7 @@ impl<'s> Target<'s> {
             is_key: is_key(name),
         };
         let missing =
-            self.key.iter().find(|path| !names.is_empty() && !names.iter().any(|name| *path == &[name]));
+            self.key_in_file().find(|path| !names.is_empty() && !names.iter().any(|name| *path == &[name]));
         match missing {
             Some(path) => Err(Fault::value("a column with this name, because it is part of the key", "none")
                 .within(&path.join("."))),
@@ -99,7 +103,7 @@ impl<'s> Target<'s> {
     }
 
     /// Returns the type of the cells of a field.
-    fn cell_type(&self, field: &'s Field) -> Option<&'s Type> {
+    pub(super) fn cell_type(&self, field: &'s Field) -> Option<&'s Type> {
         match &field.kind {
             FieldKind::Slot { value_type, .. } => Some(value_type),
             FieldKind::Group(group) => self.cell_type(self.optional_value(*group)?),
@@ -107,7 +111,7 @@ impl<'s> Target<'s> {
     }
 
     fn refuse_null_key(&self, document: &Document<'_>) -> Result<(), Fault> {
-        for path in &self.key {
+        for path in self.key_in_file() {
             let mut members = document.members();
             let (last, groups) = path.split_last().expect("a key field has a name");
             for (depth, name) in groups.iter().enumerate() {

@@ -87,6 +87,11 @@ impl Expected {
         self.given.get(column).or_else(|| self.fields.get(column)).copied()
     }
 
+    /// Whether no field and no option asks for a number or a bool.
+    pub(in crate::ingest) fn takes_text(&self, column: &str) -> bool {
+        matches!(self.kind(column), None | Some(Kind::Text))
+    }
+
     pub(super) fn is_given(&self, column: &str) -> bool {
         self.given.contains_key(column)
     }

@@ -1,71 +1,56 @@
-//! Finds the files of a pattern.
+//! Finds the paths of a pattern.
 //!
 //! The search of the crate `glob` takes a folder that it cannot enter for an empty one, which would remove records. So only its matching of names is used.
 
-use std::ffi::{OsStr, OsString};
+use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
-use std::{fs, io};
 
 use glob::{MatchOptions, Pattern};
-use hollowcast::error::{Classify, ErrorKind};
+use hollowcast::Result;
 
-/// A folder may have files of the source, but does not show them.
-#[derive(Clone, Debug, PartialEq, thiserror::Error)]
-#[error("{}: cannot be listed: {reason}; make it readable, or leave it out of source.files", folder.display())]
-pub(super) struct Unlisted {
-    folder: PathBuf,
-    reason: String,
-}
+use super::tree::Tree;
 
-impl Unlisted {
-    fn new(folder: &Path, error: io::Error) -> Self {
-        Self { folder: or_current(folder).to_owned(), reason: error.to_string() }
+/// Returns the paths that match a path or a pattern, by name. If there are none, the pattern itself, which is reported as a missing file.
+pub(super) fn matches(tree: &mut Tree<'_>, pattern: &Path) -> Result<Vec<PathBuf>> {
+    let (base, mut found) = (base_of(pattern), Vec::new());
+    let parts: Vec<_> = pattern.iter().skip(base.iter().count()).collect();
+    if !parts.is_empty() && tree.has(&base)? {
+        search(tree, &base, &parts, &mut found)?;
     }
-}
-
-impl Classify for Unlisted {
-    fn kind(&self) -> ErrorKind {
-        ErrorKind::Unavailable
-    }
-}
-
-/// Returns the files that match a path or a pattern, by name. If there are none, the pattern itself, which is reported as a missing file.
-pub(super) fn matches(pattern: &Path) -> Result<Vec<PathBuf>, Unlisted> {
-    let mut found = Vec::new();
-    search(Path::new(""), &pattern.iter().collect::<Vec<_>>(), &mut found)?;
     found.sort();
     found.dedup();
     Ok(if found.is_empty() { vec![pattern.to_owned()] } else { found })
 }
 
+/// Returns the parts of a pattern before the first one with a wildcard.
+pub(super) fn base_of(pattern: &Path) -> PathBuf {
+    pattern.iter().take_while(|part| as_pattern(part).is_none()).collect()
+}
+
 /// Adds what `parts` match below `path`, which exists or is empty.
-fn search(path: &Path, parts: &[&OsStr], found: &mut Vec<PathBuf>) -> Result<(), Unlisted> {
+fn search(tree: &mut Tree<'_>, path: &Path, parts: &[&OsStr], found: &mut Vec<PathBuf>) -> Result<()> {
     let Some((&part, rest)) = parts.split_first() else {
         found.push(path.to_owned());
         return Ok(());
     };
-    let unlisted = |error| Unlisted::new(path, error);
-    // This fails for a link that leads nowhere, such as one to a volume that is not mounted.
-    if !path.as_os_str().is_empty() && !fs::metadata(path).map_err(unlisted)?.is_dir() {
+    if !tree.is_folder(path)? {
         return Ok(());
     }
     let named = path.join(part);
-    let pattern = match (fs::symlink_metadata(&named), as_pattern(part)) {
-        (Ok(_), _) => return search(&named, rest, found),
-        (Err(_), Some(pattern)) => pattern,
-        (Err(error), None) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
-        (Err(error), None) => return Err(unlisted(error)),
+    let pattern = match (tree.has(&named), as_pattern(part)) {
+        (Ok(true), _) => return search(tree, &named, rest, found),
+        (_, Some(pattern)) => pattern,
+        (absent, None) => return absent.map(drop),
     };
     let is_recursive = part == "**";
     if is_recursive {
-        search(path, rest, found)?;
+        search(tree, path, rest, found)?;
     }
     // As in a shell. Hidden files are mostly those of editors and unfinished copies.
     let options = MatchOptions { require_literal_leading_dot: true, ..MatchOptions::new() };
-    for name in names_in(path).map_err(unlisted)? {
-        // Many volumes have this folder, which only root can list.
-        if name != "lost+found" && pattern.matches_with(&name.to_string_lossy(), options) {
-            search(&path.join(name), if is_recursive { parts } else { rest }, found)?;
+    for name in tree.names(path)? {
+        if pattern.matches_with(&name.to_string_lossy(), options) {
+            search(tree, &path.join(name), if is_recursive { parts } else { rest }, found)?;
         }
     }
     Ok(())
@@ -77,20 +62,9 @@ fn as_pattern(part: &OsStr) -> Option<Pattern> {
     Pattern::new(if text == "**" { "*" } else { text }).ok()
 }
 
-fn names_in(folder: &Path) -> io::Result<Vec<OsString>> {
-    let entries = fs::read_dir(or_current(folder))?;
-    let mut names = entries.map(|entry| Ok(entry?.file_name())).collect::<io::Result<Vec<_>>>()?;
-    // Of several errors, each look reports the same one.
-    names.sort();
-    Ok(names)
-}
-
-fn or_current(folder: &Path) -> &Path {
-    if folder.as_os_str().is_empty() { Path::new(".") } else { folder }
-}
-
 #[cfg(test)]
 mod tests {
+    use std::fs;
     use std::os::unix::fs::symlink;
 
     use tempfile::TempDir;
@@ -105,6 +79,10 @@ mod tests {
             fs::write(path, "").unwrap();
         }
         folder
+    }
+
+    fn matches(pattern: &Path) -> Result<Vec<PathBuf>> {
+        super::matches(&mut Tree::default(), pattern)
     }
 
     fn found(folder: &TempDir, pattern: &str) -> Vec<String> {
@@ -140,7 +118,8 @@ mod tests {
         let link = folder.path().join("south");
         symlink("unmounted", &link).unwrap();
         for pattern in ["*/*.csv", "*/shops.csv", "**/*.csv"] {
-            assert_eq!(matches(&folder.path().join(pattern)).unwrap_err().folder, link, "{pattern}");
+            let error = matches(&folder.path().join(pattern)).unwrap_err().to_string();
+            assert!(error.starts_with(&format!("{}: cannot be listed", link.display())), "{error}");
         }
     }
 

@@ -1,0 +1,244 @@
+//! Folders and buckets as input. A `file://` URL takes the same way as that of a bucket.
+
+use std::fs;
+use std::path::Path;
+
+use hollowcast::producer::{CycleOptions, Memory};
+use hollowcast::{Producer, Schema, Store};
+use hollowcast_records::ingest::FileSearch;
+use hollowcast_records::publication::{Input, InputOptions, Publisher, Typed};
+
+use crate::support::waiting::WithDeadline;
+use crate::support::{RunResult, Sandbox};
+
+const NEW: [&str; 4] = ["--type", "Shop", "--key", "id"];
+
+fn write(sandbox: &Sandbox, path: &str, content: impl AsRef<[u8]>) {
+    let path = sandbox.folder().join(path);
+    fs::create_dir_all(path.parent().unwrap()).unwrap();
+    fs::write(path, content).unwrap();
+}
+
+fn with(files: &[(&str, &str)]) -> Sandbox {
+    let sandbox = Sandbox::new();
+    files.iter().for_each(|(path, content)| write(&sandbox, path, content));
+    sandbox
+}
+
+/// Publishes in the folder of the sandbox. `words` are separated by spaces.
+fn publish(sandbox: &Sandbox, words: &str, options: &[&str]) -> RunResult {
+    let mut command = sandbox.command("publish");
+    command.current_dir(sandbox.folder()).args(words.split(' ')).args(options).run_to_end().into()
+}
+
+fn url(sandbox: &Sandbox, path: &str) -> String {
+    format!("file://{}/{path}", sandbox.folder().display())
+}
+
+fn records(sandbox: &Sandbox) -> Vec<String> {
+    sandbox.run("export", &["--sorted"]).succeeds().stdout.lines().map(str::to_owned).collect()
+}
+
+fn is_unchanged(result: RunResult) {
+    assert!(result.stdout.starts_with("unchanged"), "{result:?}");
+}
+
+#[test]
+fn folders_become_columns_at_any_depth_in_each_format() {
+    let mut formats = vec![
+        ("csv", [b"id\n1\n".to_vec(), b"id\n2\n3\n".to_vec()]),
+        ("jsonl", [b"{\"id\":1}\n".to_vec(), b"{\"id\":2}\n{\"id\":3}\n".to_vec()]),
+        ("json", [b"[{\"id\":1}]".to_vec(), b"[{\"id\":2},\n{\"id\":3}]".to_vec()]),
+    ];
+    if cfg!(feature = "parquet") {
+        let parquet = |csv| {
+            let sandbox = Sandbox::new();
+            sandbox.publish("a.csv", csv, &NEW).succeeds();
+            let out = sandbox.folder().join("a.parquet");
+            sandbox.run("export", &["--out", out.to_str().unwrap()]).succeeds();
+            fs::read(out).unwrap()
+        };
+        formats.push(("parquet", [parquet("id\n1\n"), parquet("id\n2\n3\n")]));
+    }
+    for (extension, [first, second]) in formats {
+        let sandbox = Sandbox::new();
+        let files = ["land=A%2FB/month=03", "land=__HIVE_DEFAULT_PARTITION__/month=11"]
+            .map(|folder| format!("lake/{folder}/data_0.{extension}"));
+        write(&sandbox, &files[0], first);
+        write(&sandbox, &files[1], second);
+        publish(&sandbox, "lake", &["--type", "Shop", "--key", "month,id"]).succeeds();
+        let expected = [
+            r#"{"id":1,"land":"A/B","month":"03"}"#,
+            r#"{"id":2,"land":null,"month":"11"}"#,
+            r#"{"id":3,"land":null,"month":"11"}"#,
+        ];
+        assert_eq!(records(&sandbox), expected, "{extension}");
+        let urls = [url(&sandbox, "lake/"), url(&sandbox, "lake/*/month=??/*")];
+        for same in [files.join(" ").as_str(), "lake/**/data*", "lake/**", &urls[0], &urls[1]] {
+            is_unchanged(publish(&sandbox, same, &[]));
+        }
+        let by_land = ["--drop-type", "Shop", "--key", "land,id"];
+        publish(&sandbox, "lake", &by_land).fails(3, &["land", "key"]);
+    }
+}
+
+#[test]
+fn a_partition_column_takes_the_type_of_an_option_or_of_its_field() {
+    let sandbox =
+        with(&[("in/month=03/open=true/a.csv", "id\n1\n"), ("in/month=NA/open=false/a.csv", "id\n2\n")]);
+    publish(&sandbox, "in --column month=Int32 --column open=Bool --null month=NA", &NEW).succeeds();
+    assert_eq!(
+        records(&sandbox),
+        [r#"{"id":1,"month":3,"open":true}"#, r#"{"id":2,"month":null,"open":false}"#]
+    );
+    write(&sandbox, "new/month=12/open=false/a.jsonl", r#"{"id":1}"#);
+    publish(&sandbox, "--upsert new", &[]).succeeds();
+    assert_eq!(records(&sandbox)[0], r#"{"id":1,"month":12,"open":false}"#);
+    publish(&sandbox, "in", &[]).fails(3, &["month=NA", "month"]);
+}
+
+#[test]
+fn a_column_of_the_file_prevails_and_changes_get_no_new_field() {
+    let sandbox = with(&[("in/land=de/a.csv", "id,land\n1,DE\n"), ("run=7/a.csv", "id,land\n2,FR\n")]);
+    publish(&sandbox, "in", &NEW).succeeds();
+    let notes = publish(&sandbox, "--upsert run=7/a.csv", &[]).succeeds().stderr;
+    assert!(notes.contains("no field for the partition column run"), "{notes}");
+    assert_eq!(records(&sandbox), [r#"{"id":1,"land":"DE"}"#, r#"{"id":2,"land":"FR"}"#]);
+}
+
+#[test]
+fn the_notes_of_a_job_are_skipped() {
+    let sandbox = with(&[
+        ("job/part-0.csv", ""),
+        ("job/part-1.csv", "id\n1\n"),
+        ("job/part-2.csv", "id\n2\n"),
+        ("job/.part-1.csv.crc", "crc\0"),
+        ("job/_committed_17", "{\"added\":[]}"),
+        ("job/_logs/a.csv", "id\n9\n"),
+        ("job/_SUCCESS", ""),
+    ]);
+    publish(&sandbox, "job", &NEW).succeeds();
+    assert_eq!(records(&sandbox), [r#"{"id":1}"#, r#"{"id":2}"#]);
+    let expanded = "job/_SUCCESS job/_committed_17 job/_logs job/part-0.csv job/part-1.csv job/part-2.csv";
+    for same in [expanded, "job/*", &url(&sandbox, "job"), &url(&sandbox, "job/*")] {
+        is_unchanged(publish(&sandbox, same, &[]));
+    }
+    fs::remove_file(sandbox.folder().join("job/_SUCCESS")).unwrap();
+    publish(&sandbox, "job", &[]).fails(3, &["part-0.csv is empty"]);
+}
+
+#[test]
+fn single_files_are_taken_whatever_their_names_and_neighbours() {
+    let sandbox = with(&[("_a.csv", "id\n1\n"), ("b.csv", "id\n2\n"), ("_temporary/c.csv", "id\n3\n")]);
+    publish(&sandbox, "_a.csv b.csv", &NEW).succeeds();
+    assert_eq!(records(&sandbox), [r#"{"id":1}"#, r#"{"id":2}"#]);
+    is_unchanged(publish(&sandbox, &format!("_a.csv {}", url(&sandbox, "b.csv")), &[]));
+    publish(&sandbox, &url(&sandbox, "d.csv"), &[]).fails(3, &["d.csv: there is no such file or folder"]);
+    write(&sandbox, "empty/_SUCCESS", "");
+    publish(&sandbox, "b.csv empty", &[]).fails(3, &["empty has no files with records"]);
+}
+
+#[test]
+fn an_unfinished_folder_is_refused() {
+    let sandbox = with(&[("job/day=1/a.csv", "id\n1\n")]);
+    let ways = ["job", "job/day=1", "job/day=1/a.csv", "job/**/*.csv"];
+    let ways = [ways.map(str::to_owned), ways.map(|path| url(&sandbox, path))].concat();
+    let temporary = sandbox.folder().join("job/_temporary");
+    fs::create_dir_all(temporary.join("0")).unwrap();
+    for way in &ways {
+        publish(&sandbox, way, &NEW).fails(3, &["job/_temporary exists"]);
+    }
+    fs::remove_dir_all(temporary).unwrap();
+    let marked = [&NEW[..], &["--marker", "done"]].concat();
+    for way in &ways {
+        publish(&sandbox, way, &marked).fails(3, &["job/done does not exist"]);
+    }
+    write(&sandbox, "job/done", "at noon");
+    for way in &ways {
+        publish(&sandbox, way, &marked).succeeds();
+    }
+    assert_eq!(records(&sandbox), [r#"{"id":1,"day":"1"}"#]);
+    assert_eq!(sandbox.versions(), [1]);
+}
+
+#[test]
+fn tables_of_delta_and_iceberg_are_refused_with_python() {
+    let sandbox = with(&[
+        ("delta/_delta_log/00000000000000000000.json", "{}"),
+        ("delta/day=1/a.parquet", "PAR1"),
+        ("ice/metadata/v1.metadata.json", "{}"),
+        ("ice/data/day=1/a.parquet", "PAR1"),
+    ]);
+    let delta = ["delta is a Delta table", "\n  import deltalake, hollowcast\n", "\n  hollowcast.publish("];
+    let iceberg = ["ice is an Iceberg table", "\n  import hollowcast, pyiceberg", "\n  hollowcast.publish("];
+    for (ways, parts) in [
+        (["delta", "delta/day=1/a.parquet", "delta/**/*.parquet"], delta),
+        (["ice", "ice/data/day=1/a.parquet", "ice/data"], iceberg),
+    ] {
+        for way in ways {
+            publish(&sandbox, way, &NEW).fails(3, &parts);
+            publish(&sandbox, &url(&sandbox, way), &NEW).fails(3, &parts);
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_listing_that_changes_before_the_commit_is_refused() {
+    let changes: [(fn(&Path), &str); 4] = [
+        (|job| fs::write(job.join("c.csv"), "id\n3\n").unwrap(), "c.csv was added, changed or removed"),
+        (|job| fs::remove_file(job.join("b.csv")).unwrap(), "b.csv was added, changed or removed"),
+        (
+            |job| fs::rename(job.join("_next"), job.join("a.csv")).unwrap(),
+            "a.csv was added, changed or removed",
+        ),
+        (|job| fs::create_dir(job.join("_temporary")).unwrap(), "_temporary exists"),
+    ];
+    for ((change, expected), scheme) in changes.into_iter().flat_map(|it| [(it, ""), (it, "file://")]) {
+        let sandbox = with(&[("job/a.csv", "id\n1\n"), ("job/b.csv", "id\n2\n"), ("job/_next", "id\n44\n")]);
+        let (job, dataset) = (sandbox.folder().join("job"), Store::memory().dataset("shops").unwrap());
+        let path =
+            Typed { type_name: Some("Shop".to_owned()), value: format!("{scheme}{}", job.display()).into() };
+        let listing = FileSearch::new([path], None, "shops".as_ref(), &[]).unwrap().list().unwrap();
+        let input = Input { sources: listing.open(None).unwrap(), deletes: Vec::new() };
+        let publisher = Publisher::new(InputOptions { no_key: true, ..InputOptions::default() });
+        let producer = Producer::builder(&dataset, Schema::default()).memory(Memory::Heap);
+        let draft = publisher.draft(producer, |_| Ok(input)).await.unwrap();
+        change(&job);
+        let error = Box::pin(draft.publish(CycleOptions::default())).await.unwrap_err().to_string();
+        assert!(error.contains(expected), "{scheme}: {error}");
+    }
+}
+
+#[test]
+fn an_object_that_has_changed_since_the_listing_is_not_downloaded() {
+    let sandbox = with(&[("job/a.csv", "id\n1\n")]);
+    let path = Typed { type_name: None, value: url(&sandbox, "job").into() };
+    let listing = FileSearch::new([path], None, "shops".as_ref(), &[]).unwrap().list().unwrap();
+    write(&sandbox, "job/a.csv", "id\n1\n2\n");
+    let error = listing.open(None).unwrap_err().to_string();
+    assert!(error.contains("job/a.csv was added, changed or removed"), "{error}");
+}
+
+#[cfg(all(feature = "services", target_os = "linux"))]
+#[test]
+fn the_service_publishes_a_folder_and_a_bucket_once_they_have_the_marker() {
+    use crate::support::service::Service;
+
+    let sandbox =
+        with(&[("near/land=DE/a.csv", "id\n1\n"), ("far/land=FR/a.csv", "id\n2\n"), ("near/_SUCCESS", "")]);
+    let (dataset, far) = (sandbox.dataset().display().to_string(), url(&sandbox, "far"));
+    let source = format!("files = ['near', {far:?}]\nmarker = '_SUCCESS'\ntype = 'Shop'\nkey = ['id']");
+    write(
+        &sandbox,
+        "a.toml",
+        format!("dataset = {dataset:?}\n[http]\nlisten = '127.0.0.1:0'\n[source]\n{source}"),
+    );
+    let mut command = sandbox.program();
+    command.current_dir(sandbox.folder()).args(["produce", "--config", "a.toml"]);
+    let service = Service::spawn(&sandbox, "producer", &mut command);
+    service.logs("far/_SUCCESS does not exist");
+    write(&sandbox, "far/_SUCCESS", "");
+    service.logs("published version 1, Shop: 2 records");
+    assert_eq!(records(&sandbox), [r#"{"id":1,"land":"DE"}"#, r#"{"id":2,"land":"FR"}"#]);
+    assert_eq!(service.terminate(), Some(0));
+}

@@ -1,0 +1,50 @@
+//! The reasons why the files of a folder are not published.
+
+use hollowcast::error::{Classify, ErrorKind};
+
+/// Each variant names the folder.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum FolderError {
+    /// The folder may have files, but does not show them.
+    #[error("{folder}: cannot be listed: {reason}; make it readable, or leave it out")]
+    Unlisted { folder: String, reason: std::io::Error },
+    #[error("{0} has no files with records; names that begin with _ or . are skipped")]
+    Empty(String),
+    #[error("{0}: there is no such file or folder; check the URL")]
+    Missing(String),
+    #[error(
+        "{0} exists, so a job is still writing, or has failed; wait for the job, or run it again if it has failed"
+    )]
+    Temporary(String),
+    #[error(
+        "the marker {0} does not exist, so the files may be incomplete; wait for the job that writes them"
+    )]
+    NoMarker(String),
+    #[error(
+        "{0} was added, changed or removed while the files were read; publish them when they are complete"
+    )]
+    Changed(String),
+    #[error(
+        "{0} is a Delta table, whose files also have deleted rows; publish it with Python:
+  import deltalake, hollowcast
+  rows = deltalake.DeltaTable({0:?}).scan()
+  hollowcast.publish(\"URL\", rows, type=\"TYPE\", key=\"COLUMN\")"
+    )]
+    Delta(String),
+    #[error(
+        "{0} is an Iceberg table, whose files also have deleted rows; publish it with Python:
+  import hollowcast, pyiceberg.catalog
+  rows = pyiceberg.catalog.load_catalog(\"CATALOG\").load_table(\"NAMESPACE.TABLE\").scan().to_arrow_batch_reader()
+  hollowcast.publish(\"URL\", rows, type=\"TYPE\", key=\"COLUMN\")"
+    )]
+    Iceberg(String),
+}
+
+impl Classify for FolderError {
+    fn kind(&self) -> ErrorKind {
+        match self {
+            Self::Unlisted { .. } => ErrorKind::Unavailable,
+            _ => ErrorKind::Invalid,
+        }
+    }
+}

@@ -1,0 +1,106 @@
+//! The files that a search has found.
+
+use std::collections::HashMap;
+use std::fs::File;
+use std::path::PathBuf;
+
+use hollowcast::Result;
+
+use super::FileSearch;
+use super::error::FolderError;
+use super::output::name_of;
+use super::tree::Entry;
+use crate::ingest::partition::PartitionColumn;
+use crate::ingest::{Format, Source};
+use crate::publication::Typed;
+
+/// The files of an input at one time. Two listings differ if a file was added, written to, replaced or removed.
+#[derive(Clone, Debug)]
+pub struct Listing {
+    pub(super) search: FileSearch,
+    pub(super) files: Vec<Listed>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct Listed {
+    pub(super) type_name: Option<String>,
+    /// The index of its bucket in the search.
+    pub(super) bucket: Option<usize>,
+    pub(super) path: PathBuf,
+    /// The path or URL, for messages.
+    pub(super) name: String,
+    pub(super) entry: Entry,
+    /// Whether it is one of a set. A file on its own may be replaced while it is open.
+    pub(super) is_output: bool,
+}
+
+/// What a source knows from the search that found it.
+#[derive(Debug, Default)]
+pub(crate) struct Origin {
+    pub(crate) partition: Vec<PartitionColumn>,
+    /// Only the first source of a listing has it.
+    listing: Option<Listing>,
+}
+
+impl Origin {
+    /// Searches again, and fails if the files are not the listed ones. Blocks.
+    pub(crate) fn ensure_unchanged(&self) -> Result<()> {
+        let Some(before) = &self.listing else { return Ok(()) };
+        let now = before.search.list()?;
+        match before.first_not_in(&now).or_else(|| now.first_not_in(before)) {
+            Some(file) => Err(FolderError::Changed(file.name.clone()).into()),
+            None => Ok(()),
+        }
+    }
+}
+
+impl PartialEq for Listing {
+    fn eq(&self, other: &Self) -> bool {
+        self.files == other.files
+    }
+}
+
+impl Listing {
+    /// Returns the names of the files, without their folders.
+    #[must_use]
+    pub fn names(&self) -> Vec<String> {
+        self.files.iter().map(|file| name_of(&file.path).into_owned()).collect()
+    }
+
+    /// Opens the files, with the columns that their paths state. Those in buckets are downloaded. Blocks.
+    ///
+    /// A publication of these sources fails if the listing has changed by the time that all of them are read.
+    pub fn open(&self, format: Option<Format>) -> Result<Vec<Typed<Source>>> {
+        let mut sources = Vec::new();
+        for files in self.files.chunk_by(|first, second| first.bucket == second.bucket) {
+            let mut copies = self.download(files)?.into_iter();
+            for file in files {
+                let mut value = match copies.next() {
+                    None => Source::open(&file.path, format)?,
+                    Some(Some(copy)) => Source::new(file.name.clone(), copy, format)?,
+                    Some(None) => return Err(FolderError::Changed(file.name.clone()).into()),
+                };
+                let listing = sources.is_empty().then(|| self.clone());
+                value.origin = Origin { partition: PartitionColumn::all_of(&file.path), listing };
+                sources.push(Typed { type_name: file.type_name.clone(), value });
+            }
+        }
+        Ok(sources)
+    }
+
+    /// Copies files of one bucket. Files of this machine need no copies.
+    fn download(&self, files: &[Listed]) -> Result<Vec<Option<File>>> {
+        let Some(bucket) = files[0].bucket else { return Ok(Vec::new()) };
+        let objects = files.iter().map(|file| match &file.entry {
+            Entry::Object(object) => object.clone(),
+            _ => unreachable!("the files of a bucket are objects"),
+        });
+        self.search.buckets()[bucket].files.download(objects.collect())
+    }
+
+    fn first_not_in(&self, other: &Self) -> Option<&Listed> {
+        let others: HashMap<_, _> =
+            other.files.iter().map(|file| (file.name.as_str(), &file.entry)).collect();
+        self.files.iter().find(|file| file.is_output && others.get(file.name.as_str()) != Some(&&file.entry))
+    }
+}

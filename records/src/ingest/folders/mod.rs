@@ -1,0 +1,14 @@
+//! Finds the files of folders, patterns and buckets.
+//!
+//! A [`FileSearch`] makes a [`Listing`], which opens the files. After they are read, the search runs again and must find the same files.
+
+mod error;
+mod listing;
+mod output;
+mod pattern;
+mod search;
+mod tree;
+
+pub use listing::Listing;
+pub(crate) use listing::Origin;
+pub use search::FileSearch;

@@ -1,0 +1,235 @@
+//! Finds the files that paths, patterns and URLs stand for.
+
+use std::collections::{BTreeSet, HashSet};
+use std::ffi::{OsStr, OsString};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use hollowcast::store::ForeignFiles;
+use hollowcast::{Dataset, Result};
+
+use super::error::FolderError;
+use super::listing::{Listed, Listing};
+use super::output::{self, SUCCESS, folders_of, is_hidden, is_parquet, is_part, name_of};
+use super::pattern::{base_of, matches};
+use super::tree::{Bucket, Entry, Tree};
+use crate::ingest::partition::decoded;
+use crate::publication::TypedPath;
+
+/// The files, folders, patterns and URLs of an input. Cheap to clone.
+#[derive(Clone, Debug)]
+pub struct FileSearch(Arc<Settings>);
+
+#[derive(Debug)]
+struct Settings {
+    /// Each with the index of its bucket. A path has no URL in front.
+    paths: Vec<(Option<usize>, TypedPath)>,
+    buckets: Vec<Bucket>,
+    marker: Option<String>,
+    dataset: OsString,
+    dataset_options: Vec<(String, String)>,
+}
+
+impl FileSearch {
+    /// Prepares a search for the input of `dataset`. With a `marker`, each folder needs a file of this name. Nothing is read yet.
+    ///
+    /// `options` are for the store of the dataset and for buckets of the same cloud. If the dataset is a local folder, they are for the buckets alone.
+    pub fn new(
+        paths: impl IntoIterator<Item = TypedPath>,
+        marker: Option<String>,
+        dataset: &OsStr,
+        options: &[(&str, &str)],
+    ) -> Result<Self> {
+        let cloud_of =
+            |url: &str| url.split_once("://").map(|(it, _)| it.to_owned()).filter(|it| it != "file");
+        let own_cloud = dataset.to_str().and_then(cloud_of);
+        let (mut located, mut buckets) = (Vec::new(), Vec::<Bucket>::new());
+        for path in paths {
+            let Some((url, value)) = split_url(&path.value) else {
+                located.push((None, path));
+                continue;
+            };
+            let known = buckets.iter().position(|bucket| bucket.url == url);
+            located.push((known.or(Some(buckets.len())), TypedPath { type_name: path.type_name, value }));
+            if known.is_none() {
+                let cloud = cloud_of(&url);
+                let is_shared = cloud.is_some() && (own_cloud.is_none() || own_cloud == cloud);
+                let files = ForeignFiles::open(&format!("{url}/"), if is_shared { options } else { &[] })?;
+                buckets.push(Bucket { url, files });
+            }
+        }
+        let are_taken = own_cloud.is_none() && buckets.iter().any(|bucket| cloud_of(&bucket.url).is_some());
+        let left = options.iter().filter(|_| !are_taken);
+        let dataset_options = left.map(|&(name, value)| (name.to_owned(), value.to_owned())).collect();
+        let dataset = dataset.to_owned();
+        Ok(Self(Arc::new(Settings { paths: located, buckets, marker, dataset, dataset_options })))
+    }
+
+    /// Opens the dataset with the options that are meant for it.
+    pub fn open_dataset(&self) -> Result<Dataset> {
+        let options = self.0.dataset_options.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+        Dataset::open_with(&self.0.dataset, &options.collect::<Vec<_>>())
+    }
+
+    /// Whether a search sends requests to a store.
+    #[must_use]
+    pub fn has_buckets(&self) -> bool {
+        !self.0.buckets.is_empty()
+    }
+
+    pub(super) fn buckets(&self) -> &[Bucket] {
+        &self.0.buckets
+    }
+
+    /// Finds the files, in the order of the paths and then by name. Blocks.
+    ///
+    /// # Errors
+    /// `Unavailable` if a folder cannot be listed. `Invalid` if it is empty, not complete, or a table of Delta or Iceberg.
+    pub fn list(&self) -> Result<Listing> {
+        let mut files = Vec::new();
+        // What a shell has made of one pattern stands together.
+        for paths in self.0.paths.chunk_by(|(first, _), (second, _)| first == second) {
+            let bucket = paths[0].0;
+            let mut walk = Walk {
+                tree: Tree::new(bucket.map(|at| &self.0.buckets[at])),
+                bucket,
+                marker: self.0.marker.as_deref(),
+                files: &mut files,
+                outputs: BTreeSet::new(),
+                tables: BTreeSet::new(),
+                refusal: None,
+            };
+            walk.add_all(paths.iter().map(|(_, path)| path))?;
+            output::refuse_lake_tables(&mut walk.tree, &walk.tables)?;
+            output::refuse_unfinished(&mut walk.tree, &walk.outputs)?;
+            if let Some(refusal) = walk.refusal {
+                return Err(refusal.into());
+            }
+        }
+        Ok(Listing { search: self.clone(), files })
+    }
+}
+
+/// Splits a URL into that of its bucket and a path. Returns `None` for a path of this machine.
+fn split_url(path: &Path) -> Option<(String, PathBuf)> {
+    let (scheme, rest) = path.to_str()?.split_once("://")?;
+    let (bucket, key) = rest.split_once('/').unwrap_or((rest, ""));
+    let key = if scheme == "file" { decoded(key) } else { key.to_owned() };
+    let is_scheme = !scheme.is_empty() && scheme.bytes().all(|byte| byte.is_ascii_alphanumeric());
+    is_scheme.then(|| (format!("{scheme}://{bucket}"), Path::new("/").join(key)))
+}
+
+/// One search in one tree.
+struct Walk<'s> {
+    tree: Tree<'s>,
+    bucket: Option<usize>,
+    marker: Option<&'s str>,
+    files: &'s mut Vec<Listed>,
+    /// The folders that a job may be writing.
+    outputs: BTreeSet<PathBuf>,
+    /// The folders that may belong to a table of Delta or Iceberg.
+    tables: BTreeSet<PathBuf>,
+    /// The first missing file. It is reported last, because the other refusals explain it.
+    refusal: Option<FolderError>,
+}
+
+impl Walk<'_> {
+    fn add_all<'p>(&mut self, given: impl Iterator<Item = &'p TypedPath>) -> Result<()> {
+        let mut found = Vec::new();
+        for pattern in given {
+            for path in matches(&mut self.tree, &pattern.value)? {
+                let is_input = self.bucket.is_none() && path == Path::new("-");
+                let entry = if is_input { Entry::Other } else { self.tree.entry(&path)? };
+                found.push((pattern, path, entry));
+            }
+        }
+        let paths: Vec<_> =
+            found.iter().map(|(_, path, it)| (path.as_path(), *it == Entry::Folder)).collect();
+        let (notes, mut walked) = (output::notes_among(&paths), HashSet::<&Path>::new());
+        for (pattern, path, entry) in &found {
+            let is_match = *path != pattern.value;
+            // `**` matches a folder and what is in it.
+            let is_known = is_match && path.ancestors().any(|folder| walked.contains(folder));
+            if is_known || notes.contains(path) || self.is_marker(path) {
+                continue;
+            }
+            if *entry != Entry::Folder {
+                self.add_file(pattern, path, entry.clone(), is_match || is_part(path))?;
+                continue;
+            }
+            let before = self.files.len();
+            self.add_folder(pattern, path)?;
+            walked.extend(is_match.then_some(path.as_path()));
+            // A shell also passes the folders of empty partitions.
+            if self.files.len() == before && !output::is_partition(path) {
+                self.refusal.get_or_insert(FolderError::Empty(self.tree.name(path)));
+            }
+        }
+        let types: HashSet<_> = self.files.iter().map(|file| &file.type_name).collect();
+        if let Some((_, path, _)) = found.iter().find(|(pattern, ..)| !types.contains(&pattern.type_name)) {
+            self.refusal.get_or_insert(FolderError::Empty(self.tree.name(path)));
+        }
+        Ok(())
+    }
+
+    fn add_folder(&mut self, pattern: &TypedPath, folder: &Path) -> Result<()> {
+        self.outputs.insert(folder.to_owned());
+        self.tables.insert(folder.to_owned());
+        for name in self.tree.names(folder)? {
+            let path = folder.join(name);
+            if is_hidden(&path) || self.is_marker(&path) {
+                continue;
+            }
+            if self.tree.is_folder(&path)? {
+                self.add_folder(pattern, &path)?;
+            } else {
+                let entry = self.tree.entry(&path)?;
+                self.add_file(pattern, &path, entry, true)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// `is_output` tells that the file is one of a set, which must be complete as a whole.
+    fn add_file(&mut self, pattern: &TypedPath, path: &Path, entry: Entry, is_output: bool) -> Result<()> {
+        let (folders, name) = (folders_of(path, &base_of(&pattern.value)), self.tree.name(path));
+        let owned = || folders.iter().map(|folder| folder.to_path_buf());
+        if is_output {
+            self.outputs.extend(owned());
+        }
+        if is_parquet(path) {
+            self.tables.extend(owned());
+        }
+        if let Some(marker) = self.marker
+            && !self.has_beside(&folders, marker)
+        {
+            let marker = folders.last().map_or_else(|| PathBuf::from(marker), |table| table.join(marker));
+            self.refusal.get_or_insert(FolderError::NoMarker(self.tree.name(&marker)));
+        }
+        if self.bucket.is_some() && entry == Entry::Other {
+            return Err(FolderError::Missing(name).into());
+        }
+        // Spark writes an empty file of CSV or JSON for a task without rows.
+        if is_part(path) && entry.is_empty_file() && self.has_beside(&folders, self.marker.unwrap_or(SUCCESS))
+        {
+            return Ok(());
+        }
+        self.files.push(Listed {
+            type_name: pattern.type_name.clone(),
+            bucket: self.bucket,
+            path: path.to_owned(),
+            name,
+            entry,
+            is_output: is_output || self.marker.is_some(),
+        });
+        Ok(())
+    }
+
+    fn has_beside(&mut self, folders: &[&Path], name: &str) -> bool {
+        folders.iter().rev().any(|folder| self.tree.has(&folder.join(name)).unwrap_or(false))
+    }
+
+    fn is_marker(&self, path: &Path) -> bool {
+        self.marker.is_some_and(|marker| name_of(path) == marker)
+    }
+}

@@ -1,0 +1,103 @@
+//! The columns that the path of a file states, as in `country=DE/part-0.parquet`.
+
+use std::path::{Component, Path};
+
+use hollowcast::schema::infer::{ObjectShape, Place};
+
+use super::json_lines::Number;
+use super::observe::observe_number;
+use super::source::Source;
+
+/// The value with which Hive and its successors write null.
+const NULL: &str = "__HIVE_DEFAULT_PARTITION__";
+
+/// A column that has one value in a whole file. A column of this name in the file prevails.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct PartitionColumn {
+    pub(crate) name: String,
+    /// `None` for null.
+    pub(super) value: Option<String>,
+}
+
+impl PartitionColumn {
+    /// Returns a column for each folder `NAME=VALUE` on the way to a file. Of two with one name, the inner one counts.
+    pub(super) fn all_of(file: &Path) -> Vec<Self> {
+        let mut folders = Vec::new();
+        for component in file.parent().into_iter().flat_map(Path::components) {
+            match component {
+                Component::Normal(name) => folders.push(name),
+                Component::ParentDir => _ = folders.pop(),
+                _ => {}
+            }
+        }
+        let mut columns: Vec<Self> = Vec::new();
+        for column in folders.into_iter().filter_map(|name| Self::of_folder(name.to_str()?)) {
+            columns.retain(|outer| outer.name != column.name);
+            columns.push(column);
+        }
+        columns
+    }
+
+    pub(super) fn of_folder(name: &str) -> Option<Self> {
+        let (name, value) = name.split_once('=').filter(|(name, _)| !name.is_empty())?;
+        Some(Self { name: decoded(name), value: (value != NULL).then(|| decoded(value)) })
+    }
+
+    /// Makes the value null if it is one of `nulls`, which are `WORD` or `COLUMN=WORD`.
+    pub(crate) fn apply_nulls(&mut self, nulls: &[String]) {
+        let name = &self.name;
+        self.value.take_if(|value| nulls.contains(value) || nulls.contains(&format!("{name}={value}")));
+    }
+
+    /// Returns the value as a cell for a field that is not text. `month=03` is a number there.
+    pub(super) fn plain(&self) -> &str {
+        let mut plain = self.value.as_deref().unwrap_or_default();
+        while let [b'0', b'0'..=b'9', ..] = plain.as_bytes() {
+            plain = &plain[1..];
+        }
+        plain
+    }
+}
+
+/// Adds the partition columns of each file to its shape. They are text, unless a field or an option says otherwise.
+pub(crate) fn observe_partitions(sources: &[Source], shapes: &mut [ObjectShape]) {
+    for ((source, records), file) in sources.iter().zip(shapes).zip(0..) {
+        observe_partition(source, file, records);
+    }
+}
+
+fn observe_partition(source: &Source, file: u32, records: &mut ObjectShape) {
+    if !records.side.seen() && records.members().is_empty() {
+        return;
+    }
+    let (count, place) = (records.side.count, Place { file, line: records.side.first.line.max(1) });
+    for column in &source.origin.partition {
+        if records.members().iter().any(|member| member.name == column.name) {
+            continue;
+        }
+        let Some(shape) = records.member(&mut 0, &column.name, place).filter(|_| count > 0) else { continue };
+        shape.cells = true;
+        match (&column.value, column.plain()) {
+            (Some(text), _) if source.table().expected.takes_text(&column.name) => {
+                shape.observe_text(text, place);
+            }
+            (None, _) | (_, "") => shape.observe_null(place),
+            (_, "true" | "True" | "TRUE" | "false" | "False" | "FALSE") => shape.observe_bool(place),
+            (Some(text), plain) => match Number::parse(plain) {
+                Some(number) => observe_number(shape, number, place),
+                None => shape.observe_text(text, place),
+            },
+        }
+        // Each record has the value.
+        let sides =
+            [&mut shape.null, &mut shape.boolean, &mut shape.integer, &mut shape.float, &mut shape.text];
+        for side in sides {
+            side.count *= count;
+        }
+    }
+}
+
+/// Replaces `%2F` and the like by their bytes. A text that would not be UTF-8 stays as it is.
+pub(super) fn decoded(text: &str) -> String {
+    percent_encoding::percent_decode_str(text).decode_utf8().map_or_else(|_| text.to_owned(), Into::into)
+}
