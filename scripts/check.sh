@@ -75,7 +75,7 @@ tests_beside_static_checks() {
     # The pause lets the tests take Cargo's lock first.
     (sleep 10 && static_checks) >"$log" 2>&1 &
     checks=$!
-    run_tests other-tests.log "${rest[@]}" || result=1
+    run_tests other-tests.log "${rest[@]}" -- --skip the_project_on_the_page || result=1
     wait "$checks" || result=1
     cat "$log"
     return "$result"
@@ -98,6 +98,8 @@ other_tier() {
     HOLLOWCAST_MODEL_CHAINS=200 step "long tests, and those with capnp" run_tests long-tests.log "${quick[@]}" --lib --test '*' -- --include-ignored \
         with_capnp states_match_plain_maps all_checks_hold_under_faults random_datasets while_10_000_deltas_land
     step "build of the other tests" cargo test --locked --no-run "${rest[@]}"
+    # This test runs Cargo, and would wait for the lock of the lints.
+    step "a new project" run_tests new-project.log "${rest[@]}" --test new_project
     step "other tests, lints and documentation" tests_beside_static_checks
     # These two use the programs that the tests have built.
     step "released names" python3 -B tests/released/names.py "$target/debug"
