@@ -134,6 +134,8 @@ pub mod tools;
 
 // The command line and the tests use these modules. They may change in any release.
 #[doc(hidden)]
+pub mod agent;
+#[doc(hidden)]
 pub mod cache;
 #[doc(hidden)]
 pub mod format;
@@ -152,6 +154,7 @@ pub mod segment;
 #[doc(hidden)]
 pub mod wire;
 
+mod lines;
 mod listeners;
 mod small_message;
 #[cfg(test)]

@@ -339,6 +339,11 @@ impl SegmentBytes {
         Some(Self { start: NonNull::from(bytes).cast(), length: bytes.len(), segment })
     }
 
+    /// Returns the segment, and the index of the first byte in its message.
+    pub(crate) fn place(&self) -> (&Segment, usize) {
+        (&self.segment, self.start.addr().get() - self.segment.start.addr().get())
+    }
+
     /// Returns the bytes.
     #[inline]
     pub(crate) fn bytes(&self) -> &[u8] {

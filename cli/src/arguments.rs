@@ -174,6 +174,7 @@ pub enum Verb {
     Serve(cmd::serve::Serve),
     #[cfg(feature = "services")]
     Produce(cmd::produce::Produce),
+    Agent(cmd::agent::Agent),
     Fleet(cmd::fleet::Fleet),
     Ls(cmd::ls::Ls),
     Versions(cmd::versions::Versions),
@@ -203,6 +204,7 @@ impl Verb {
         match self {
             #[cfg(feature = "services")]
             Self::Serve(_) | Self::Produce(_) => true,
+            Self::Agent(_) => true,
             _ => false,
         }
     }
@@ -226,6 +228,7 @@ impl Verb {
             Self::Serve(_) => Some("serve"),
             #[cfg(feature = "services")]
             Self::Produce(_) => Some("produce"),
+            Self::Agent(_) => Some("agent"),
             Self::Demo(_) => Some("demo"),
             Self::Completions(_) => Some("completions"),
             Self::Man(_) => Some("man"),

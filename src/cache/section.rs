@@ -27,6 +27,11 @@ impl SectionName {
         format!("{self}{}", Self::SEGMENT)
     }
 
+    /// Returns the path of the section's file in a state directory.
+    pub(crate) fn relative_path(self) -> String {
+        format!("segments/{}", self.segment_file())
+    }
+
     /// Returns the name of the seal's file.
     pub(super) fn seal_file(self) -> String {
         format!("{self}.seal")

@@ -16,7 +16,7 @@ use super::follower::{Follower, FollowerOptions, Test};
 use super::kept::{DEFAULT_KEPT, KeptStates};
 use super::listener::RefreshListener;
 use super::reaper::Reaper;
-use super::{CompactionThresholds, Consumer, Shared, StateChange};
+use super::{CompactionThresholds, Consumer, Remote, Shared, StateChange};
 use crate::announce::{AnnouncementWatcher, Bus, PollOptions, watch};
 use crate::cache::{Memory, SegmentStore, StateDirectoryOptions};
 use crate::environment::{Backoff, Environment};
@@ -56,6 +56,7 @@ pub struct ConsumerBuilder {
     identity: Identity,
     report_interval: Duration,
     tests: Vec<Test>,
+    remote: Option<Arc<dyn Remote>>,
     types: TypeFilter,
     indexes: Vec<IndexDefinition>,
     kept_states: usize,
@@ -95,6 +96,7 @@ impl ConsumerBuilder {
             identity: Identity { name: String::new(), host, ring, place },
             report_interval: REPORT_INTERVAL,
             tests: Vec::new(),
+            remote: None,
             types: TypeFilter::all(),
             indexes: Vec::new(),
             kept_states: DEFAULT_KEPT,
@@ -204,6 +206,12 @@ impl ConsumerBuilder {
         self
     }
 
+    /// Follows for a program in another process.
+    pub(crate) fn remote(mut self, remote: Arc<dyn Remote>) -> Self {
+        self.remote = Some(remote);
+        self
+    }
+
     /// Refuses versions that the generated type `T` cannot read, as a test of [`accept`](Self::accept).
     ///
     /// [`Consumer::table`] protects a running program. This also protects its start, which then serves the last version of the host.
@@ -305,8 +313,12 @@ impl ConsumerBuilder {
             return self.follow(segments, None).await;
         }
         let fleet = Fleet::open(&self.dataset)?;
-        let membership =
-            Arc::new(Membership::open(&self.dataset, self.identity.clone(), segments.state_directory()));
+        let membership = Arc::new(Membership::open(
+            &self.dataset,
+            self.identity.clone(),
+            segments.state_directory(),
+            self.remote.clone(),
+        ));
         let reporter = Reporter::start(Arc::clone(&membership), fleet, self.report_interval);
         // The program may die again as soon as it has a state.
         reporter.deliver_trouble(self.first_refresh).await;
@@ -338,6 +350,7 @@ impl ConsumerBuilder {
             identity: self.identity,
             membership,
             tests: self.tests,
+            remote: self.remote,
             indexer,
             listeners: Arc::clone(&listeners),
             kept: KeptStates::new(self.kept_states),

@@ -115,6 +115,7 @@ impl Shared {
         follower.replace_compacted(state);
         self.show(&follower);
         follower.record().await;
+        follower.offer_compacted().await;
         if types.is_empty() {
             return Ok(None);
         }

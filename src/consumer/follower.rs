@@ -18,6 +18,7 @@ use super::handles::Handles;
 use super::kept::KeptStates;
 use super::listener::{Refresh, RefreshListener};
 use super::reaper::Reaper;
+use super::remote::Remote;
 use crate::announce::Announcement;
 use crate::error::{Error, ErrorKind, Result};
 use crate::fleet::{Identity, Membership};
@@ -57,6 +58,7 @@ pub(super) struct Follower {
     confirmed_at: SystemTime,
     handles: Arc<Handles>,
     tests: Vec<Test>,
+    remote: Option<Arc<dyn Remote>>,
     /// The versions that this program cannot use, the latest first.
     refusals: Vec<(ManifestReference, ConsumerError)>,
 }
@@ -66,6 +68,7 @@ pub(super) struct FollowerOptions {
     pub(super) identity: Identity,
     pub(super) membership: Option<Arc<Membership>>,
     pub(super) tests: Vec<Test>,
+    pub(super) remote: Option<Arc<dyn Remote>>,
     pub(super) indexer: Indexer,
     pub(super) listeners: Arc<Listeners<dyn RefreshListener>>,
     pub(super) kept: KeptStates,
@@ -80,6 +83,7 @@ impl Follower {
             identity,
             membership,
             tests,
+            remote,
             indexer,
             listeners,
             kept,
@@ -109,6 +113,7 @@ impl Follower {
             confirmed_at,
             handles,
             tests,
+            remote,
             refusals: Vec::new(),
         }
     }

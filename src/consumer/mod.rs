@@ -30,6 +30,7 @@ mod handles;
 mod kept;
 mod listener;
 mod reaper;
+mod remote;
 mod waiting;
 
 use std::any::type_name;
@@ -55,6 +56,7 @@ pub use change::{ChangedKeys, StateChange};
 pub use error::ConsumerError;
 pub use listener::{Compacted, Refresh, RefreshListener, RefreshRoute, Replacement};
 pub use reaper::RetiredStates;
+pub(crate) use remote::Remote;
 
 use crate::announce::Announcement;
 use crate::environment::Environment;
@@ -302,6 +304,11 @@ impl Consumer {
     /// The reason why the refresh failed. The current state stays in use (keeps semantics 17).
     pub async fn refresh(&self) -> Result<Refresh> {
         self.shared.refresh(None).await
+    }
+
+    /// Waits until a running refresh has ended.
+    pub(crate) async fn settled(&self) {
+        drop(self.shared.follower.lock().await);
     }
 
     /// Moves to `version` and stays there until [`Consumer::unpin`] (keeps semantics 21).

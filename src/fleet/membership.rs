@@ -1,6 +1,6 @@
 //! The state of a named consumer as a member of the fleet: the source of its journal and of its reports.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tokio::sync::watch;
@@ -9,6 +9,7 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 use super::journal::Journal;
 use super::{Place, Report, Trouble};
 use crate::cache::{Slot, StateDirectory};
+use crate::consumer::Remote;
 use crate::environment::{Environment, milliseconds};
 use crate::error::Error;
 use crate::identifiers::{DatasetId, Version};
@@ -40,6 +41,8 @@ pub(crate) struct Membership {
     identity: Identity,
     environment: Environment,
     started: Duration,
+    /// The program, if it runs in another process.
+    remote: Option<Arc<dyn Remote>>,
     facts: Mutex<Facts>,
     changes: watch::Sender<()>,
 }
@@ -58,20 +61,38 @@ struct Facts {
 
 impl Membership {
     /// Continues the journal of an earlier process of this name, or begins one.
-    pub(crate) fn open(dataset: &Dataset, identity: Identity, directory: Option<&StateDirectory>) -> Self {
+    pub(crate) fn open(
+        dataset: &Dataset,
+        identity: Identity,
+        directory: Option<&StateDirectory>,
+        remote: Option<Arc<dyn Remote>>,
+    ) -> Self {
         let environment = dataset.environment().clone();
         let key = format!("{}\n{}\n{}", dataset.identity(), identity.name, identity.ring);
         let (slot, bytes) = directory
             .and_then(|directory| directory.claim_slot(&key).inspect_err(warn_of_journal).ok())
             .unzip();
+        let program = remote.as_ref().map_or_else(program, |remote| remote.build());
         let journal = match bytes.and_then(|bytes| Journal::decode(&bytes)) {
-            Some(journal) => journal.resumed(program()),
-            None => Journal::new(environment.random.next_u64(), program()),
+            Some(mut journal) => {
+                if remote.as_ref().is_some_and(|remote| remote.has_outlived()) {
+                    journal.begin_probation(Version::NONE);
+                }
+                journal.resumed(program)
+            }
+            None => Journal::new(environment.random.next_u64(), program),
         };
         let facts = Facts { journal, slot, ..Facts::default() };
         facts.save();
         let started = environment.clock.monotonic();
-        Self { identity, environment, started, facts: Mutex::new(facts), changes: watch::Sender::new(()) }
+        Self {
+            identity,
+            environment,
+            started,
+            remote,
+            facts: Mutex::new(facts),
+            changes: watch::Sender::new(()),
+        }
     }
 
     /// Tells whether this program died of a version too often.
@@ -133,10 +154,10 @@ impl Membership {
         });
     }
 
-    /// Leaves the journal to the next process. The end counts as a death only during a panic.
+    /// Leaves the journal to the next process. The end counts as a death only during a panic, or if the remote program has died.
     pub(super) fn close(&self) {
         let mut facts = self.facts();
-        if !std::thread::panicking() {
+        if !std::thread::panicking() && !self.remote.as_ref().is_some_and(|remote| remote.has_died()) {
             facts.journal.begin_probation(Version::NONE);
             facts.save();
         }

@@ -44,6 +44,15 @@ impl SharedBits {
         (0..self.length.div_ceil(64) as usize).map(|at| self.word(at as u64 * 64))
     }
 
+    /// Returns the words of `length` bits from bit `start` on. The last word has no other bits set.
+    pub(crate) fn range(&self, start: u64, length: u64) -> Vec<u64> {
+        let word = |at: u64| {
+            let both = u128::from(self.word(start + at + 64)) << 64 | u128::from(self.word(start + at));
+            (both >> (start % 64)) as u64 & u64::MAX >> 64u64.saturating_sub(length - at)
+        };
+        (0..length).step_by(64).map(word).collect()
+    }
+
     /// Returns the number of bits.
     pub(crate) fn len(&self) -> u64 {
         self.length

@@ -32,9 +32,9 @@ pub(crate) struct Base {
 pub(crate) struct Shard {
     pub(crate) records: Records,
     pub(crate) keys_section: Arc<Section>,
-    keys: ShardKeys,
+    pub(super) keys: ShardKeys,
     pilots: SegmentBytes,
-    populated: Populated,
+    pub(super) populated: Populated,
     /// The number of slots in all shards before this one.
     pub(crate) first_slot: u64,
 }

@@ -33,6 +33,7 @@ mod table;
 pub(crate) mod testing;
 mod typed;
 mod typed_reference;
+mod view;
 
 use std::sync::Arc;
 
@@ -64,6 +65,7 @@ pub use table::{ContentError, Table};
 pub(crate) use typed::find_type;
 pub use typed::{TableMismatch, TypedTable};
 pub use typed_reference::TypedReference;
+pub(crate) use view::Written;
 
 use crate::format::Tags;
 use crate::identifiers::{ContentHash, DatasetId, Fingerprint, KeySeed, Version};

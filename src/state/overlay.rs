@@ -90,7 +90,7 @@ pub(crate) struct Overlay {
 #[derive(Clone, Debug)]
 pub(crate) struct LiveSection {
     pub(crate) section: Arc<OverlaySection>,
-    dead: SharedBits,
+    pub(super) dead: SharedBits,
     /// The number of live rows.
     count: u32,
 }
@@ -130,8 +130,12 @@ impl Overlay {
 
     /// Returns the row at `at`, whose section must have live rows.
     pub(crate) fn row(&self, at: OverlayPosition) -> Row<'_> {
-        let live = self.sections[at.section as usize].as_ref();
-        live.expect("the section of a live row is not dropped").section.row(at.row)
+        self.section(at.section).row(at.row)
+    }
+
+    /// Returns a section that has live rows.
+    pub(super) fn section(&self, number: u32) -> &OverlaySection {
+        &self.sections[number as usize].as_ref().expect("the section of a live row is not dropped").section
     }
 
     /// Iterates over all live rows.

@@ -1,5 +1,6 @@
 //! The commands.
 
+pub mod agent;
 pub mod bench;
 pub mod check;
 pub mod completions;
@@ -55,6 +56,7 @@ pub async fn run(arguments: Arguments) -> Result<u8> {
         Verb::Serve(verb) => verb.run(&common).await,
         #[cfg(feature = "services")]
         Verb::Produce(verb) => verb.run(&common).await,
+        Verb::Agent(verb) => verb.run(&common).await,
         Verb::Fleet(verb) => verb.run(&common).await,
         Verb::Ls(verb) => verb.run(&common).await,
         Verb::Versions(verb) => verb.run(&common).await,

@@ -79,7 +79,7 @@ impl Follower {
     pub(super) async fn test(&mut self, new: &Loaded) -> Result<()> {
         self.expose(new).await;
         if self.tests.is_empty() {
-            return Ok(());
+            return self.offer(new, false).await;
         }
         let (tests, state, version) = (self.tests.clone(), Arc::clone(&new.state), new.state.version());
         let old = self.older_than(state.dataset(), version).map(|old| Arc::clone(&old.state));
@@ -90,6 +90,22 @@ impl Follower {
             Err(panic) => format!("the test panicked: {}", panic_text(&*panic)),
         };
         Err(self.refuse(new, reason.clone(), ConsumerError::Refused { version, reason }))
+    }
+
+    /// Lets a program in another process show a version, or refuse it.
+    pub(super) async fn offer(&mut self, new: &Loaded, is_tested: bool) -> Result<()> {
+        let Some(remote) = &self.remote else { return Ok(()) };
+        let Some(reason) = remote.offer(new, self.loader.segments(), is_tested).await? else { return Ok(()) };
+        Err(self.refuse(new, reason.clone(), ConsumerError::Refused { version: new.state.version(), reason }))
+    }
+
+    /// Passes the compacted state to a program in another process. If it cannot map the state, it keeps the same records in their old files.
+    pub(in crate::consumer) async fn offer_compacted(&self) {
+        if let (Some(remote), Some(loaded)) = (&self.remote, &self.loaded)
+            && let Err(error) = remote.offer(loaded, self.loader.segments(), true).await
+        {
+            tracing::warn!(%error, "the reader keeps its state from before the compaction");
+        }
     }
 
     pub(super) fn refuse_as_incompatible(&mut self, new: &Loaded, reason: &impl ToString) -> Error {

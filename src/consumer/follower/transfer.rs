@@ -63,6 +63,7 @@ impl Follower {
                 return Err(error);
             }
             self.expose(&kept).await;
+            self.offer(&kept, true).await?;
             self.replace(kept);
             return Ok(Transfer::kept());
         }

@@ -35,6 +35,9 @@ impl Follower {
         if self.is_fatal(record.dataset, record.manifest.version) {
             return Ok(false);
         }
+        if self.remote.as_ref().is_some_and(|remote| !remote.may_resume(&loaded)) {
+            return Ok(false);
+        }
         let loaded = match self.indexed(loaded.state).await {
             // A process with other indexes has recorded it.
             Err(error) if !error.is_of_host() => return Ok(false),

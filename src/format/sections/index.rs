@@ -165,6 +165,12 @@ impl Buckets {
         Ok(Self { groups, starts: bytes(starts.at, starts.bytes.len()) })
     }
 
+    /// Returns the section, and the index of the first byte of the groups and of the offsets in its message.
+    pub(crate) fn places(&self) -> (&Segment, usize, usize) {
+        let (segment, groups) = self.groups.place();
+        (segment, groups, self.starts.place().1)
+    }
+
     /// Returns the number of buckets.
     #[inline(always)]
     pub(crate) fn len(&self) -> u32 {

@@ -155,6 +155,11 @@ impl RowList {
         self.field
     }
 
+    /// Returns the index of the first row's first word in the message.
+    pub(crate) fn first_word(&self) -> usize {
+        self.first_row as usize
+    }
+
     /// Returns the number of rows, including unused ones.
     #[must_use]
     pub fn len(&self) -> u32 {

@@ -125,6 +125,11 @@ impl Populated {
         slot < self.slots && bytes[self.at + slot as usize / 8] >> (slot % 8) & 1 == 1
     }
 
+    /// Returns the index of the first byte of the bits in the message.
+    pub(crate) fn first_byte(&self) -> usize {
+        self.at
+    }
+
     /// Returns the number of used slots.
     #[must_use]
     pub fn count(&self, words: &[u64]) -> u64 {
@@ -155,6 +160,11 @@ impl ShardKeys {
         PerfectHashRef::new(constant, slots, pilots.bytes)
             .map_err(|error| inconsistent("perfect hash", "pilots that fit the slots", error))?;
         Ok(Self { constant, slots, pilots_at: pilots.at, pilots: pilots.bytes.len() })
+    }
+
+    /// Returns the constant with which all hashes are mixed.
+    pub(crate) fn constant(&self) -> u64 {
+        self.constant
     }
 
     /// Returns the range of the pilots in the bytes of the message.

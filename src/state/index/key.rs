@@ -1,11 +1,6 @@
 //! The keys of an index as bytes whose order is that of their values. A key is its fields, one after the other.
 //!
-//! | value | bytes in a key |
-//! |---|---|
-//! | null | `00` |
-//! | integer, bool, enum | `80` + n, inverted if the value is negative; then its n lowest bytes, big-endian, without the leading bytes that only repeat the sign |
-//! | float | `01`, then its bits as a 64-bit float, big-endian: inverted below zero, otherwise with the highest bit set; all bits set for NaN |
-//! | text, data | `01` if it is empty or begins with `00` or `01`; then its bytes. Before another field, each `00` becomes `00 01`, and `00 00` ends the value |
+//! Readers in other languages depend on these bytes, which docs/internals/agent.md specifies.
 
 use std::cmp::Ordering;
 

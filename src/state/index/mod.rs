@@ -18,6 +18,7 @@ mod typed;
 mod typed_key;
 mod unique;
 mod value;
+mod view;
 
 use std::ops::Bound;
 use std::sync::Arc;
@@ -26,6 +27,7 @@ pub use definition::{IndexDefinition, IndexKind};
 pub use error::IndexError;
 pub use field::IndexField;
 pub(crate) use indexer::Indexer;
+pub(super) use span::Span;
 pub use typed::{SortedIndex, TypedIndex};
 pub use typed_key::IndexKey;
 pub use value::IndexValue;

@@ -15,8 +15,8 @@ const COMBINED_ROWS: u64 = 1 << 16;
 
 /// The sections that one run covers. Their rows are numbered consecutively.
 #[derive(Clone, Debug)]
-pub(super) struct Span {
-    pub(super) is_base: bool,
+pub(in crate::state) struct Span {
+    pub(in crate::state) is_base: bool,
     parts: Vec<Part>,
     /// The number of the first row of each part.
     starts: Vec<u32>,
@@ -32,7 +32,7 @@ struct Part {
 
 impl Span {
     /// Returns the spans of a table, the base first.
-    pub(super) fn all(table: &Table) -> Vec<Self> {
+    pub(in crate::state) fn all(table: &Table) -> Vec<Self> {
         let shards = (0..).zip(table.base.shards()).map(|(number, shard)| (number, &shard.records));
         let changes = table.overlay.live_sections().map(|(number, live)| (number, live.section.records()));
         let parts = shards.chain(changes);
@@ -56,6 +56,11 @@ impl Span {
     /// Returns the number of rows, dead and unused ones included.
     pub(super) fn rows(&self) -> u64 {
         rows_of(&self.parts)
+    }
+
+    /// Iterates over the numbers of the shards or changes sections.
+    pub(in crate::state) fn numbers(&self) -> impl Iterator<Item = u32> {
+        self.parts.iter().map(|part| part.number)
     }
 
     /// Lists the names of the sections.

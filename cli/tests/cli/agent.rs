@@ -1,0 +1,231 @@
+//! The conversation with `hollowcast agent`. The readers in `bindings` test what its views say.
+
+use std::fs;
+use std::io::{BufRead, BufReader, Read, Write};
+use std::os::unix::net::UnixStream;
+use std::process::Stdio;
+
+use rustix::process::{Pid, Signal, kill_process};
+
+use crate::support::waiting::{Running, WithDeadline, until};
+use crate::support::{RunResult, Sandbox};
+
+/// The reader's side of a conversation.
+struct Reader {
+    input: BufReader<Box<dyn Read>>,
+    output: Box<dyn Write>,
+    agent: Option<Running>,
+}
+
+/// The first line of a view, and the files that it names.
+#[derive(Debug)]
+struct View {
+    version: u64,
+    content: String,
+    history: String,
+    files: Vec<String>,
+}
+
+impl Reader {
+    fn of_child(sandbox: &Sandbox, options: &str) -> Self {
+        let mut agent =
+            sandbox.program().args(["agent", "--stdio"]).stdin(Stdio::piped()).stdout(Stdio::piped()).start();
+        let (input, output) = (agent.stdout.take().unwrap(), agent.stdin.take().unwrap());
+        let reader =
+            Self { input: BufReader::new(Box::new(input)), output: Box::new(output), agent: Some(agent) };
+        reader.started(&sandbox.dataset().display().to_string(), options)
+    }
+
+    fn of_socket(sandbox: &Sandbox, url: &str) -> Self {
+        let stream = UnixStream::connect(sandbox.state_directory().join("agent.sock")).unwrap();
+        let input = BufReader::new(Box::new(stream.try_clone().unwrap()) as _);
+        Self { input, output: Box::new(stream), agent: None }.started(url, "")
+    }
+
+    /// Only requests cause refreshes, so that the order of the lines is known.
+    fn started(mut self, url: &str, options: &str) -> Self {
+        self.say(&format!("hello 1\ndataset {url}\npoll 3600000\nlater option\n{options}\nstart"));
+        self
+    }
+
+    fn say(&mut self, lines: &str) {
+        writeln!(self.output, "{lines}").unwrap();
+    }
+
+    /// Returns the next line that is not about the status.
+    fn line(&mut self) -> String {
+        let mut lines = self.input.by_ref().lines().map(Result::unwrap);
+        let is_status =
+            |line: &String| ["status ", "refreshed", "failure "].iter().any(|verb| line.starts_with(verb));
+        lines.find(|line| !is_status(line)).unwrap_or_default()
+    }
+
+    #[track_caller]
+    fn view(&mut self) -> View {
+        let first = self.line();
+        let ["view", version, _, content, history] = first.split(' ').collect::<Vec<_>>()[..] else {
+            panic!("expected a view, found {first:?}");
+        };
+        let lines =
+            std::iter::repeat_with(|| self.line()).take_while(|line| line != "end" && !line.is_empty());
+        let files = lines.filter_map(|line| Some(line.strip_prefix("file ")?.split(' ').next()?.to_owned()));
+        let (content, history) = (content.to_owned(), history.to_owned());
+        View { version: version.parse().unwrap(), content, history, files: files.collect() }
+    }
+
+    /// Accepts a view, with which a request ends.
+    #[track_caller]
+    fn shows(&mut self, version: u64) -> View {
+        let view = self.view();
+        assert_eq!(view.version, version);
+        self.say("ok");
+        assert_eq!(self.line(), "done");
+        view
+    }
+
+    /// Ends without `leave`.
+    fn die(self) {
+        let Self { output, agent, .. } = self;
+        drop(output);
+        assert!(agent.unwrap().status().success());
+    }
+}
+
+fn published() -> Sandbox {
+    let sandbox = Sandbox::new();
+    sandbox
+        .publish("1.csv", "icao,name\nEDDF,Frankfurt\nLFPG,Paris\n", &["--type", "Airport", "--key", "icao"])
+        .succeeds();
+    sandbox
+}
+
+fn publish_next(sandbox: &Sandbox, name: &str) {
+    sandbox.publish("next.csv", &format!("icao,name\nEDDF,{name}\nLFPG,Paris\n"), &[]).succeeds();
+}
+
+#[test]
+fn a_refused_version_is_reported_and_not_offered_again() {
+    let sandbox = published();
+    let mut reader = Reader::of_child(&sandbox, "name shop");
+    reader.shows(1);
+    publish_next(&sandbox, "Rhein-Main");
+    reader.say("refresh");
+    assert_eq!(reader.view().version, 2);
+    reader.say("refuse too%20long");
+    for _ in 0..2 {
+        let line = reader.line();
+        assert!(line.starts_with("error invalid ") && line.contains("version%202:%20too%20long"), "{line}");
+        reader.say("refresh");
+    }
+    until(|| {
+        let fleet = sandbox.run("fleet", &[]).stdout;
+        fleet.contains("too long").then_some(()).ok_or(fleet)
+    });
+}
+
+#[test]
+fn a_pin_returns_to_a_known_version_and_survives_the_agent() {
+    let sandbox = published();
+    let mut reader = Reader::of_child(&sandbox, "");
+    let first = reader.shows(1);
+    publish_next(&sandbox, "Rhein-Main");
+    reader.say("refresh");
+    let second = reader.shows(2);
+    reader.say("pin 1");
+    let pinned = reader.shows(1);
+    assert_eq!([&first.history, &second.history, &pinned.history], ["new", "new", "known"]);
+    assert!(pinned.content == first.content && second.content != first.content);
+    drop(reader);
+
+    // The host has recorded version 2.
+    let mut reader = Reader::of_child(&sandbox, &format!("have {}\npinned 1", first.content));
+    assert_eq!(reader.shows(1).content, first.content);
+    reader.say("unpin");
+    reader.shows(2);
+}
+
+#[test]
+fn a_reader_that_has_a_version_is_not_offered_an_older_recorded_one() {
+    let sandbox = published();
+    let mut other = Reader::of_child(&sandbox, "");
+    other.shows(1);
+    drop(other);
+    publish_next(&sandbox, "Rhein-Main");
+    Reader::of_child(&sandbox, "have version-2").shows(2);
+}
+
+#[test]
+fn files_that_a_reader_misses_are_written_again() {
+    let sandbox = published();
+    let mut reader = Reader::of_child(&sandbox, "index by_name hash Airport name");
+    reader.shows(1);
+    publish_next(&sandbox, "Rhein-Main");
+    reader.say("refresh");
+    reader.shows(2);
+    publish_next(&sandbox, "Fraport");
+    fs::remove_dir_all(sandbox.state_directory().join("segments")).unwrap();
+    let are_there = |view: &View| view.files.iter().all(|file| sandbox.state_directory().join(file).exists());
+
+    reader.say("refresh");
+    assert!(!are_there(&reader.view()));
+    reader.say("failed no%20such%20file");
+    assert!(reader.line().starts_with("error unavailable the%20reader%20cannot%20map%20version%203"));
+    reader.say("refresh");
+    let view = reader.view();
+    assert!(view.version == 3 && view.files.len() > 3 && are_there(&view), "{view:?}");
+}
+
+#[test]
+fn only_deaths_of_the_reader_make_it_avoid_a_version_semantics_33() {
+    let sandbox = published();
+    let options = "name shop\nprogram build-7";
+    let mut reader = Reader::of_child(&sandbox, options);
+    reader.shows(1);
+    publish_next(&sandbox, "Rhein-Main");
+    reader.say("refresh");
+    let second = reader.shows(2);
+    for _ in 0..3 {
+        // Kills the agent.
+        drop(reader.agent.take());
+        reader = Reader::of_child(&sandbox, &format!("{options}\nhave {}", second.content));
+        reader.shows(2);
+    }
+    reader.die();
+    reader = Reader::of_child(&sandbox, options);
+    reader.shows(2);
+    reader.die();
+    reader = Reader::of_child(&sandbox, options);
+    reader.shows(1);
+    reader.die();
+
+    let mut mended = Reader::of_child(&sandbox, "name shop\nprogram build-8");
+    mended.shows(2);
+    mended.say("leave");
+    assert_eq!(mended.line(), "");
+}
+
+#[test]
+fn a_socket_offers_only_the_listed_datasets() {
+    let sandbox = published();
+    let check = || RunResult::from(sandbox.program().args(["agent", "--check"]).run_to_end());
+    check().fails(1, &["no agent listens on"]);
+    let mut agent = sandbox.command("agent").stderr(Stdio::null()).start();
+    until(|| Some(check()).filter(|result| result.code == 0).ok_or_else(|| "no agent listens".to_owned()));
+    sandbox.run("agent", &[]).fails(2, &["another agent listens on"]);
+
+    let mut reader = Reader::of_socket(&sandbox, &format!("{}/", sandbox.dataset().display()));
+    reader.shows(1);
+    let refusal = Reader::of_socket(&sandbox, &sandbox.folder().display().to_string()).line();
+    assert!(refusal.starts_with("error invalid the%20agent%20does%20not%20offer"), "{refusal}");
+
+    kill_process(Pid::from_child(&agent), Signal::TERM).unwrap();
+    assert!(agent.status().success());
+    assert_eq!(reader.line(), "");
+}
+
+#[test]
+fn a_reader_that_needs_more_is_told_so() {
+    let sandbox = published();
+    let refusal = Reader::of_child(&sandbox, "needs teleport").line();
+    assert!(refusal.starts_with("error invalid ") && refusal.contains("`teleport`"), "{refusal}");
+}

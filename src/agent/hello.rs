@@ -1,0 +1,115 @@
+//! The first lines of a reader: its format, and the options of its consumer.
+
+use std::time::Duration;
+
+use tokio::io::AsyncRead;
+
+use super::Input;
+use crate::consumer::{ConsumerBuilder, PollOptions, Wait};
+use crate::error::{Error, ErrorKind, Result};
+use crate::identifiers::Version;
+use crate::state::IndexDefinition;
+
+/// The format of views and conversation.
+const FORMAT: &str = "1";
+/// The most lines before `start`.
+const MOST_LINES: usize = 10_000;
+
+#[derive(Default)]
+pub(super) struct Hello {
+    pub(super) dataset: String,
+    /// Names the build of the program.
+    pub(super) program: String,
+    /// The content that the reader shows, if it had an agent before.
+    pub(super) have: Option<String>,
+    pub(super) pinned: Option<Version>,
+    /// All other lines.
+    options: Vec<Vec<String>>,
+}
+
+impl Hello {
+    /// Reads up to the line `start`. Returns `None` if the reader ends before.
+    pub(super) async fn read(input: &mut Input<impl AsyncRead + Unpin>) -> Result<Option<Self>> {
+        let Some(first) = input.next().await else { return Ok(None) };
+        if !first.starts_with(&["hello".to_owned(), FORMAT.to_owned()]) {
+            return Err(invalid(format!(
+                "this agent expects `hello {FORMAT}`, but the reader began with `{}`; use the program hollowcast of the reader's release",
+                first.join(" ")
+            )));
+        }
+        let mut hello = Self::default();
+        while let Some(line) = input.next().await {
+            match (line[0].as_str(), &line[1..]) {
+                ("start", _) if hello.dataset.is_empty() => {
+                    return Err(invalid("the reader named no dataset".to_owned()));
+                }
+                ("start", _) => return Ok(Some(hello)),
+                ("dataset", [url, ..]) => hello.dataset = url.clone(),
+                ("program", [build, ..]) => hello.program = build.clone(),
+                ("have", [content, ..]) => hello.have = Some(content.clone()),
+                ("pinned", _) => hello.pinned = Some(Version(number(&line)?)),
+                _ if hello.options.len() == MOST_LINES => {
+                    return Err(invalid(format!("the reader has more than {MOST_LINES} options")));
+                }
+                _ => hello.options.push(line),
+            }
+        }
+        Ok(None)
+    }
+
+    /// Passes the options to `builder`. Unknown ones are skipped, unless the reader says that it needs them.
+    pub(super) fn apply(&self, mut builder: ConsumerBuilder) -> Result<ConsumerBuilder> {
+        let mut types = Vec::new();
+        for line in &self.options {
+            let time = || number(line).map(Duration::from_millis);
+            builder = match (line[0].as_str(), &line[1..]) {
+                ("name", [name, ..]) => builder.name(name),
+                ("ring", [ring, ..]) => builder.ring(ring),
+                ("host", [host, ..]) => builder.host(host),
+                ("type", [name, ..]) => {
+                    types.push(name);
+                    builder
+                }
+                ("index", rest) => builder.index(index(rest)?),
+                ("wait", _) => builder.wait(Wait::AtMost(time()?)),
+                ("report", _) => builder.report_interval(time()?),
+                ("poll", _) => {
+                    let interval = time()?.max(Duration::from_millis(10));
+                    let unprompted = interval.max(PollOptions::default().unprompted);
+                    builder.poll(PollOptions { interval, unprompted })
+                }
+                ("needs", features) => {
+                    return Err(invalid(format!(
+                        "the reader needs the feature `{}`, which this agent lacks; use the program hollowcast of the reader's release",
+                        features.join(" ")
+                    )));
+                }
+                _ => builder,
+            };
+        }
+        let builder = if types.is_empty() { builder } else { builder.types(types) };
+        Ok(self.pinned.into_iter().fold(builder, ConsumerBuilder::pinned))
+    }
+}
+
+fn index(words: &[String]) -> Result<IndexDefinition> {
+    match words {
+        [name, kind, of, fields @ ..] if kind == "unique" => Ok(IndexDefinition::unique(name, of, fields)),
+        [name, kind, of, fields @ ..] if kind == "hash" => Ok(IndexDefinition::hash(name, of, fields)),
+        [name, kind, of, fields @ ..] if kind == "sorted" => Ok(IndexDefinition::sorted(name, of, fields)),
+        _ => Err(invalid(format!(
+            "expected `index NAME unique|hash|sorted TYPE FIELD…`, but the reader sent `index {}`",
+            words.join(" ")
+        ))),
+    }
+}
+
+/// Reads the second word of a line.
+pub(super) fn number(line: &[String]) -> Result<u64> {
+    let number = line.get(1).and_then(|word| word.parse().ok());
+    number.ok_or_else(|| invalid(format!("expected a number, but the reader sent `{}`", line.join(" "))))
+}
+
+fn invalid(text: String) -> Error {
+    Error::new(ErrorKind::Invalid, text)
+}

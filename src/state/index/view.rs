@@ -1,0 +1,23 @@
+//! The lines of an index in a view.
+
+use super::Index;
+use crate::cache::CacheError;
+use crate::lines::word;
+use crate::state::view::{Files, Parts, type_word};
+
+impl Index {
+    pub(in crate::state) fn view(&self, parts: &Parts, files: &mut Files<'_>) -> Result<String, CacheError> {
+        let mut lines = format!("index {} {}\n", word(&self.definition.name), self.definition.kind);
+        for field in self.fields() {
+            lines +=
+                &format!("on {} {}\n", word(field.name()), type_word(&self.plan.schema, field.value_type()));
+        }
+        for run in &self.runs {
+            let (segment, groups, starts) = run.buckets.places();
+            let groups = files.in_segment(run.recipe, segment, groups)?;
+            let starts = files.in_segment(run.recipe, segment, starts)?;
+            lines += &format!("run {groups} {starts} {}{}\n", run.buckets.len(), parts.of_span(&run.span));
+        }
+        Ok(lines)
+    }
+}
