@@ -1,5 +1,5 @@
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-cloud serve examples test test-all coverage test-damage test-faults test-model test-pages test-rollouts test-small-disk test-upgrade simulate simulate-bugs fuzz miri soak bench bench-fleet bench-http bench-indexes bench-python bench-sizes wheel rivals kv-programs kv-demo chaos kv-bench build clean
+.PHONY: help demo demo-cloud serve examples test test-all coverage test-damage test-faults test-model test-pages test-readers test-rollouts test-small-disk test-upgrade simulate simulate-bugs fuzz miri soak bench bench-fleet bench-http bench-indexes bench-python bench-sizes wheel rivals kv-programs kv-demo chaos kv-bench build clean
 
 SERVERS := $(or $(HOLLOWCAST_SERVERS),target/servers)
 KV_BUILD := --locked -p hollowcast-kv -p hollowcast-kv-trials --no-default-features --features hollowcast-kv/nats
@@ -55,6 +55,11 @@ test-model: ## Compare CHAINS=1000 random chains of versions with plain maps
 test-pages: ## Open every view of 5 million records in Chromium, and print how long each took
 	scripts/servers.sh axe
 	RECORDS=$(or $(RECORDS),5000000) cargo test --profile examples --locked -p hollowcast-integration --test page many_records -- --nocapture
+
+test-readers: ## Compare the Go reader with export in SEEDS=50 random histories; SOAK=20m also kills its agent under load for that time
+	scripts/servers.sh golangci-lint
+	cargo build --locked -p hollowcast-cli --bin hollowcast
+	SEEDS=$(or $(SEEDS),50) HOLLOWCAST_SOAK=$(SOAK) scripts/readers.sh
 
 test-rollouts: ## Try rollouts on 200 consumers with bad data, kills and outages, and check the figures; OPTIONS=--help lists the options
 	scripts/servers.sh nats-server

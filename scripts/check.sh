@@ -55,10 +55,11 @@ tiers_share_features() {
 }
 
 scripts_pass_their_linters() {
-    "$tools/shellcheck/shellcheck" .ci/run scripts/{check,rustc-for-tests}.sh tests/released/*.sh || return
+    "$tools/shellcheck/shellcheck" .ci/run scripts/{check,readers,rustc-for-tests}.sh tests/released/*.sh bindings/corpus/*.sh || return
     local python=(env "PYTHONPATH=$(realpath "$tools/pytest")" python3 -B -m)
-    "${python[@]}" ruff check --quiet --no-cache tests/released helm || return
-    (cd tests/released && "${python[@]}" mypy --strict --cache-dir /dev/null names.py rust/*.py)
+    "${python[@]}" ruff check --quiet --no-cache tests/released helm bindings/corpus || return
+    (cd tests/released && "${python[@]}" mypy --strict --cache-dir /dev/null names.py rust/*.py) || return
+    (cd bindings/corpus && "${python[@]}" mypy --strict --cache-dir /dev/null ./*.py)
 }
 
 static_checks() {
@@ -101,8 +102,9 @@ other_tier() {
     # This test runs Cargo, and would wait for the lock of the lints.
     step "a new project" run_tests new-project.log "${rest[@]}" --test new_project
     step "other tests, lints and documentation" tests_beside_static_checks
-    # These two use the programs that the tests have built.
+    # These use the programs that the tests have built.
     step "released names" python3 -B tests/released/names.py "$target/debug"
+    step "readers in other languages" scripts/readers.sh
     step "deployment" scripts/deployment.sh
 }
 

@@ -92,6 +92,10 @@ helm_install() {
     conda_install "kubernetes-helm=$1" helm "$2" || go_install "helm.sh/helm/v3/cmd/helm@v$1" "$2"
 }
 
+golangci_install() {
+    conda_install "golangci-lint=$1" golangci-lint "$2" || go_install "github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$1" "$2"
+}
+
 # It runs for seconds, and its optimisation would take minutes.
 deny_install() {
     conda_install "cargo-deny=$1" cargo-deny "$2" && return
@@ -110,6 +114,7 @@ compile_all() {
     from_go toxiproxy github.com/Shopify/toxiproxy/v2/cmd/server@v2.5.0 || result=1
     from_go compose-go github.com/compose-spec/compose-go/v2/cmd@v2.16.2 || result=1
     install helm 3.19.0 go "install Go 1.26 or newer" helm_install 3.19.0 || result=1
+    install golangci-lint 2.12.2 go "install Go 1.26 or newer" golangci_install 2.12.2 || result=1
     install cargo-deny 0.19.0 cargo "install Rust" deny_install 0.19.0 || result=1
     install porcupine "$(cat integration/kv/checker/* | cksum)" go "install Go 1.26 or newer" checker_install || result=1
     return $result

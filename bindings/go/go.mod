@@ -1,0 +1,3 @@
+module hollowcast
+
+go 1.24

@@ -1,0 +1,187 @@
+package hollowcast
+
+import (
+	"bytes"
+	"encoding/binary"
+	"iter"
+	"runtime"
+	"sort"
+
+	"hollowcast/internal/xxh3"
+)
+
+// Index finds the records of one version by other fields than their key. A nil Index finds nothing.
+//
+// The values of a search have the forms of [Table.Get], or are floats, or nil for null. Values that do not fit the
+// fields find nothing. A record has a key for each element of an indexed list, and is found once for each that matches.
+type Index struct {
+	table    *Table
+	isSorted bool
+	fields   []*valueType
+	runs     []run
+}
+
+// run has the keys of some parts of the table, each with the numbers of its rows.
+type run struct {
+	groups, starts []byte
+	buckets        int
+	parts          []*part
+	// firstRows has the number of the first row of each part.
+	firstRows []int
+}
+
+// pattern matches one key, or all keys that begin with its bytes.
+type pattern struct {
+	bytes    []byte
+	isPrefix bool
+}
+
+// Get returns the first record that [Index.Find] would return.
+func (x *Index) Get(values ...any) (found Record, ok bool) {
+	x.find(values, func(record Record) bool {
+		found, ok = record, true
+		return false
+	})
+	return found, ok
+}
+
+// Find iterates over the records whose fields have these values. A sorted index needs only the leading ones.
+func (x *Index) Find(values ...any) iter.Seq[Record] {
+	return func(yield func(Record) bool) { x.find(values, yield) }
+}
+
+// StartingWith iterates over the records of a sorted index whose leading fields have these values, in ascending order.
+// A text in the last value is a prefix. Without values, it iterates over all records, nulls first.
+func (x *Index) StartingWith(values ...any) iter.Seq[Record] {
+	return func(yield func(Record) bool) {
+		if from, ok := x.pattern(nil, values, false); ok && x.isSorted {
+			to, _ := x.pattern(nil, values, true)
+			x.scan(from, to, true, yield)
+		}
+	}
+}
+
+// Range iterates over the records of a sorted index from one key up to another one, which is left out, in ascending
+// order. A bound needs only the leading values, and nil is no bound. Without a lower bound, nulls are skipped.
+func (x *Index) Range(from, to []any) iter.Seq[Record] {
+	return func(yield func(Record) bool) {
+		lower, isLowerValid := x.pattern(nil, from, false)
+		upper, isUpperValid := x.pattern(nil, to, false)
+		if len(from) == 0 {
+			lower.bytes = []byte{1}
+		}
+		if isLowerValid && isUpperValid && x.isSorted {
+			x.scan(lower, upper, len(to) == 0, yield)
+		}
+	}
+}
+
+func (x *Index) pattern(key []byte, values []any, isOpen bool) (pattern, bool) {
+	if x == nil || len(values) > len(x.fields) {
+		return pattern{}, false
+	}
+	for at, value := range values {
+		var ok bool
+		key, ok = appendIndexField(key, value, x.fields[at], at == len(x.fields)-1, isOpen && at == len(values)-1)
+		if !ok {
+			return pattern{}, false
+		}
+	}
+	return pattern{key, isOpen || len(values) < len(x.fields)}, true
+}
+
+// compare tells whether a key lies before, among or after those that match.
+func (p pattern) compare(key []byte) int {
+	if p.isPrefix {
+		key = key[:min(len(key), len(p.bytes))]
+	}
+	return bytes.Compare(key, p.bytes)
+}
+
+func (x *Index) find(values []any, yield func(Record) bool) {
+	var buffer [keyOnStack]byte
+	wanted, ok := x.pattern(buffer[:0], values, false)
+	switch {
+	case ok && x.isSorted:
+		x.scan(wanted, wanted, true, yield)
+	case ok && !wanted.isPrefix:
+		x.findHashed(wanted.bytes, yield)
+	}
+}
+
+func (x *Index) findHashed(wanted []byte, yield func(Record) bool) {
+	defer runtime.KeepAlive(x)
+	hash := xxh3.Hash(wanted, x.table.seed)
+	for at := range x.runs {
+		run := &x.runs[at]
+		if run.buckets == 0 {
+			continue
+		}
+		for rest := run.bucket(int(hash >> 32 * uint64(run.buckets) >> 32)); len(rest) > 0; {
+			var key, rows []byte
+			if key, rows, rest = cutGroup(rest); bytes.Equal(key, wanted) && !run.visit(rows, yield) {
+				return
+			}
+		}
+	}
+}
+
+// scan merges the groups between two bounds from all runs, of which there are few.
+func (x *Index) scan(from, to pattern, includesTo bool, yield func(Record) bool) {
+	defer runtime.KeepAlive(x)
+	next := make([]int, 0, 16)
+	for _, run := range x.runs {
+		next = append(next, sort.Search(run.buckets, func(bucket int) bool {
+			key, _, _ := cutGroup(run.bucket(bucket))
+			return from.compare(key) >= 0
+		}))
+	}
+	for {
+		lowest, lowestKey, lowestRows := -1, []byte(nil), []byte(nil)
+		for at := range x.runs {
+			if next[at] == x.runs[at].buckets {
+				continue
+			}
+			if key, rows, _ := cutGroup(x.runs[at].bucket(next[at])); lowest < 0 || bytes.Compare(key, lowestKey) < 0 {
+				lowest, lowestKey, lowestRows = at, key, rows
+			}
+		}
+		if order := to.compare(lowestKey); lowest < 0 || order > 0 || order == 0 && !includesTo {
+			return
+		}
+		if next[lowest]++; !x.runs[lowest].visit(lowestRows, yield) {
+			return
+		}
+	}
+}
+
+func (r *run) bucket(number int) []byte {
+	return r.groups[binary.LittleEndian.Uint32(r.starts[4*number:]):binary.LittleEndian.Uint32(r.starts[4*number+4:])]
+}
+
+// visit passes the rows that are not dead to yield, and returns false if that does.
+func (r *run) visit(rows []byte, yield func(Record) bool) bool {
+	for ; len(rows) > 0; rows = rows[4:] {
+		number := int(binary.LittleEndian.Uint32(rows))
+		at := sort.SearchInts(r.firstRows, number+1) - 1
+		part, row := r.parts[at], number-r.firstRows[at]
+		if part.marksOf(row)&dead == 0 && !yield(part.first.next(row)) {
+			return false
+		}
+	}
+	return true
+}
+
+func cutGroup(groups []byte) (key, rows, rest []byte) {
+	keyLength, groups := cutLength(groups)
+	count, groups := cutLength(groups)
+	end := keyLength + 4*count
+	return groups[:keyLength], groups[keyLength:end], groups[end:]
+}
+
+func cutLength(groups []byte) (int, []byte) {
+	if groups[0] < 255 {
+		return int(groups[0]), groups[1:]
+	}
+	return int(binary.LittleEndian.Uint32(groups[1:])), groups[5:]
+}

@@ -1,0 +1,103 @@
+// Command corpus answers the questions of bindings/corpus/corpus.py with the Go reader.
+package main
+
+import (
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"iter"
+	"log"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"hollowcast"
+)
+
+type request struct {
+	Do, Type, Index string
+	Version         uint64
+	Keys            [][]any
+	Values, To      []any
+}
+
+func main() {
+	kinds := map[string]func(string, string, ...string) hollowcast.Option{
+		"hash": hollowcast.HashIndex, "unique": hollowcast.UniqueIndex, "sorted": hollowcast.SortedIndex,
+	}
+	var options []hollowcast.Option
+	for _, declaration := range os.Args[2:] {
+		words := strings.Split(declaration, ",")
+		options = append(options, kinds[words[1]](words[0], words[2], words[3:]...))
+	}
+	consumer, err := hollowcast.Open(context.Background(), os.Args[1], options...)
+	must(err)
+	input := json.NewDecoder(os.Stdin)
+	input.UseNumber()
+	for input.More() {
+		var asked request
+		must(input.Decode(&asked))
+		must(json.NewEncoder(os.Stdout).Encode(answer(consumer, asked)))
+	}
+	must(consumer.Close())
+}
+
+func answer(consumer *hollowcast.Consumer, asked request) any {
+	table, index := consumer.State().Table(asked.Type), consumer.State().Index(asked.Index)
+	switch ctx := context.Background(); asked.Do {
+	case "refresh":
+		must(consumer.Refresh(ctx))
+	case "pin":
+		must(consumer.Pin(ctx, asked.Version))
+	case "unpin":
+		must(consumer.Unpin(ctx))
+	case "count":
+		return table.Len()
+	case "scan":
+		return list(table.All())
+	case "get":
+		found := make([]hollowcast.Record, len(asked.Keys))
+		for at, key := range asked.Keys {
+			found[at], _ = table.Get(native(key)...)
+		}
+		return found
+	case "find":
+		return list(index.Find(native(asked.Values)...))
+	case "prefix":
+		return list(index.StartingWith(native(asked.Values)...))
+	case "range":
+		return list(index.Range(native(asked.Values), native(asked.To)))
+	}
+	return map[string]any{"version": consumer.State().Version(), "types": consumer.State().Types()}
+}
+
+func list(records iter.Seq[hollowcast.Record]) []hollowcast.Record {
+	return slices.AppendSeq([]hollowcast.Record{}, records)
+}
+
+// native replaces numbers and bytes of JSON by those of Go.
+func native(values []any) []any {
+	for at, value := range values {
+		var err error
+		switch value := value.(type) {
+		case map[string]any:
+			values[at], err = base64.StdEncoding.DecodeString(value["base64"].(string))
+		case json.Number:
+			if values[at], err = value.Int64(); err != nil {
+				values[at], err = strconv.ParseUint(value.String(), 10, 64)
+			}
+			if err != nil {
+				values[at], err = value.Float64()
+			}
+		}
+		must(err)
+	}
+	return values
+}
+
+func must(err error) {
+	if err != nil {
+		log.Fatal(err)
+	}
+}

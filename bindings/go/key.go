@@ -1,0 +1,213 @@
+package hollowcast
+
+import (
+	"bytes"
+	"encoding/binary"
+	"math"
+	"reflect"
+	"runtime"
+	"slices"
+	"strings"
+	"time"
+)
+
+// integer is a number from -2^63 to 2^64-1.
+type integer struct {
+	bits       uint64
+	isNegative bool
+}
+
+// toInteger converts a value of the user for a field that holds a bool, an integer or an enum.
+// No function of this file lets its argument escape, so that passing a key allocates nothing.
+func toInteger(given any, typ *valueType) (integer, bool) {
+	if value, ok := given.(Value); ok {
+		switch value.kind() {
+		case kindBool:
+			return integer{bits: value.bits}, typ.kind == kindBool
+		case kindInt, kindUint, kindEnum:
+			return integer{value.Uint(), value.kind() == kindInt && value.Int() < 0}, typ.kind != kindBool
+		default:
+			return integer{}, false
+		}
+	}
+	switch value := reflect.ValueOf(given); {
+	case value.Kind() == reflect.Bool && value.Bool():
+		return integer{bits: 1}, typ.kind == kindBool
+	case value.Kind() == reflect.Bool:
+		return integer{}, typ.kind == kindBool
+	case value.CanInt():
+		return integer{uint64(value.Int()), value.Int() < 0}, typ.kind != kindBool
+	case value.CanUint():
+		return integer{bits: value.Uint()}, typ.kind != kindBool
+	case value.Kind() == reflect.String:
+		number := slices.Index(typ.enumerants, value.String())
+		return integer{bits: uint64(number)}, number >= 0
+	default:
+		return integer{}, false
+	}
+}
+
+// fits tells whether a field of the type can hold the number.
+func (i integer) fits(typ *valueType) bool {
+	switch {
+	case typ.kind != kindInt:
+		return !i.isNegative && i.bits>>typ.width == 0
+	case i.isNegative:
+		return ^i.bits>>(typ.width-1) == 0
+	default:
+		return i.bits>>(typ.width-1) == 0
+	}
+}
+
+// toFloat converts a value of the user for a field that holds a float.
+func toFloat(given any, typ *valueType) (number float64, ok bool) {
+	switch value := reflect.ValueOf(given); {
+	case value.CanFloat():
+		number, ok = value.Float(), true
+	case value.CanInt():
+		number, ok = float64(value.Int()), true
+	default:
+		stored, _ := given.(Value)
+		number, ok = stored.Float(), stored.kind() == kindFloat
+	}
+	if typ.width == 32 {
+		number = float64(float32(number))
+	}
+	return number, ok
+}
+
+// appendTime appends a time as a field with the label of a timestamp or date stores it.
+func appendTime(buffer []byte, seconds int64, nanoseconds int, label string) ([]byte, bool) {
+	moment := time.Unix(seconds, int64(nanoseconds)).UTC()
+	if label == "date" {
+		return moment.AppendFormat(buffer, time.DateOnly), true
+	}
+	form := "2006-01-02T15:04:05.000000000"
+	for rest := nanoseconds; rest%1000 == 0 && strings.HasSuffix(form, "000"); rest /= 1000 {
+		form = strings.TrimSuffix(form[:len(form)-3], ".")
+	}
+	if buffer = moment.AppendFormat(buffer, form); strings.Contains(label, ",") {
+		buffer = append(buffer, 'Z')
+	}
+	return buffer, strings.HasPrefix(label, "timestamp")
+}
+
+// appendBytes appends a value of the user for a field that holds a Text or Data.
+func appendBytes(buffer []byte, given any, typ *valueType) ([]byte, bool) {
+	switch value := given.(type) {
+	case time.Time:
+		seconds := value.Unix()
+		if !strings.Contains(typ.label, ",") {
+			// A field without a zone has what a clock shows.
+			_, offset := value.Zone()
+			seconds += int64(offset)
+		}
+		return appendTime(buffer, seconds, value.Nanosecond(), typ.label)
+	case string:
+		return append(buffer, value...), true
+	case []byte:
+		return append(buffer, value...), true
+	case Value:
+		return value.AppendTo(buffer), value.kind() == kindText || value.kind() == kindData
+	}
+	if value := reflect.ValueOf(given); value.Kind() == reflect.String {
+		return append(buffer, value.String()...), true
+	}
+	return buffer, false
+}
+
+// appendKeyField appends the bytes that a value has in a primary key.
+func appendKeyField(key []byte, given any, typ *valueType) ([]byte, bool) {
+	if typ.isPointer() {
+		start := len(key)
+		key, ok := appendBytes(append(key, 0, 0, 0, 0), given, typ)
+		binary.LittleEndian.PutUint32(key[start:], uint32(len(key)-start-4))
+		return key, ok
+	}
+	number, ok := toInteger(given, typ)
+	end := len(key) + (typ.width+7)/8
+	return binary.LittleEndian.AppendUint64(key, number.bits)[:end], ok && number.fits(typ)
+}
+
+// cutKeyField tells whether the bytes of a primary key begin with a stored value, and returns the rest.
+func cutKeyField(key []byte, stored Value, typ *valueType) ([]byte, bool) {
+	if typ.isPointer() {
+		end := 4 + int(binary.LittleEndian.Uint32(key))
+		isEqual := string(key[4:end]) == string(stored.mapped())
+		runtime.KeepAlive(stored.file)
+		return key[end:], isEqual
+	}
+	var padded [8]byte
+	length := copy(padded[:], key[:(typ.width+7)/8])
+	return key[length:], binary.LittleEndian.Uint64(padded[:]) == stored.bits
+}
+
+// appendIndexField appends the bytes that a value has in the key of an index. An open text may continue.
+func appendIndexField(key []byte, given any, typ *valueType, isLast, isOpen bool) ([]byte, bool) {
+	if stored, ok := given.(Value); given == nil || ok && stored.IsNull() {
+		return append(key, 0), true
+	}
+	switch typ.kind {
+	case kindText, kindData:
+		var buffer [keyOnStack]byte
+		text, ok := appendBytes(buffer[:0], given, typ)
+		if strings.HasPrefix(typ.label, "timestamp") {
+			text = bytes.TrimSuffix(text, []byte("Z"))
+		}
+		return appendIndexText(key, text, isLast, isOpen), ok
+	case kindFloat:
+		number, ok := toFloat(given, typ)
+		return binary.BigEndian.AppendUint64(append(key, 1), orderedBits(number)), ok
+	default:
+		number, ok := toInteger(given, typ)
+		return appendIndexInteger(key, number), ok
+	}
+}
+
+func appendIndexText(key, text []byte, isLast, isOpen bool) []byte {
+	if len(text) == 0 && isOpen {
+		return key
+	}
+	if len(text) == 0 || text[0] <= 1 {
+		key = append(key, 1)
+	}
+	if isLast {
+		return append(key, text...)
+	}
+	for _, letter := range text {
+		if key = append(key, letter); letter == 0 {
+			key = append(key, 1)
+		}
+	}
+	if isOpen {
+		return key
+	}
+	return append(key, 0, 0)
+}
+
+func appendIndexInteger(key []byte, number integer) []byte {
+	magnitude, sign := number.bits, byte(0)
+	if number.isNegative {
+		magnitude, sign = ^magnitude, 0xFF
+	}
+	length := 0
+	for magnitude>>(8*length) != 0 {
+		length++
+	}
+	key = append(key, (0x80+byte(length))^sign)
+	for at := length - 1; at >= 0; at-- {
+		key = append(key, byte(number.bits>>(8*at)))
+	}
+	return key
+}
+
+func orderedBits(number float64) uint64 {
+	switch {
+	case math.IsNaN(number):
+		return math.MaxUint64
+	case number < 0:
+		return ^math.Float64bits(number)
+	default:
+		return math.Float64bits(number) | 1<<63
+	}
+}

@@ -1,0 +1,151 @@
+package hollowcast
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strconv"
+	"time"
+
+	"hollowcast/internal/lines"
+)
+
+// Option is a setting of [Open].
+type Option func(*options)
+
+type options struct {
+	// hello has the lines that each agent gets.
+	hello     string
+	pinned    uint64
+	socket    string
+	program   string
+	arguments []string
+	tests     []func(old, next *State) error
+	onChange  []func(old, next *State)
+	onFailure []func(error)
+}
+
+func newOptions(url string, given []Option) *options {
+	all := &options{
+		hello:   "hello 1\n" + lines.Format("dataset", url) + lines.Format("program", build()),
+		socket:  os.Getenv("HOLLOWCAST_AGENT"),
+		program: cmp.Or(os.Getenv("HOLLOWCAST_PROGRAM"), "hollowcast"),
+	}
+	// A sidecar has other variables than this program.
+	for verb, name := range map[string]string{"ring": "HOLLOWCAST_RING", "host": "HOLLOWCAST_HOST"} {
+		if value := os.Getenv(name); value != "" {
+			all.hello += lines.Format(verb, value)
+		}
+	}
+	for _, option := range given {
+		option(all)
+	}
+	return all
+}
+
+// build returns a text that changes when the executable of this process is replaced.
+func build() string {
+	path, _ := os.Executable()
+	info, err := os.Stat(path)
+	if err != nil {
+		return ""
+	}
+	return fmt.Sprint(info.Size(), "-", info.ModTime().UnixMilli())
+}
+
+func say(verb string, texts ...string) Option {
+	return func(all *options) { all.hello += lines.Format(verb, texts...) }
+}
+
+// Name joins the fleet under the name of the program, which all its instances share.
+//
+// A member reports its version and its trouble, and rollouts count it. If its process dies twice within a minute of
+// showing a version, it starts with the version before. Every end without [Consumer.Close] is a death.
+func Name(name string) Option { return say("name", name) }
+
+// Ring sets the part of the fleet that the consumer belongs to. The default is the variable HOLLOWCAST_RING.
+func Ring(ring string) Option { return say("ring", ring) }
+
+// Types loads only these types, and fetches nothing of the others.
+func Types(names ...string) Option {
+	return func(all *options) {
+		for _, name := range names {
+			say("type", name)(all)
+		}
+	}
+}
+
+// Poll sets the time between two looks at the store. The default is 10 s, or 60 s if the agent has a bus.
+func Poll(interval time.Duration) Option {
+	return say("poll", strconv.FormatInt(interval.Milliseconds(), 10))
+}
+
+// Pinned starts at a version and stays there, as after [Consumer.Pin].
+func Pinned(version uint64) Option { return func(all *options) { all.pinned = version } }
+
+// HashIndex declares an [Index] that finds all records with equal values. Fields are dotted names, also through lists.
+func HashIndex(name, typeName string, fields ...string) Option {
+	return say("index", append([]string{name, "hash", typeName}, fields...)...)
+}
+
+// UniqueIndex is like [HashIndex], and refuses versions in which two records have the same values.
+func UniqueIndex(name, typeName string, fields ...string) Option {
+	return say("index", append([]string{name, "unique", typeName}, fields...)...)
+}
+
+// SortedIndex is like [HashIndex], and finds ranges and prefixes as well.
+func SortedIndex(name, typeName string, fields ...string) Option {
+	return say("index", append([]string{name, "sorted", typeName}, fields...)...)
+}
+
+// Accept adds a test that each version must pass before [Consumer.State] returns it. An error or a panic refuses the
+// version: the old state stays in use, the fleet learns the reason, and a rollout is taken back.
+//
+// old is nil at the start and on the way to an older version.
+func Accept(test func(old, next *State) error) Option {
+	return func(all *options) { all.tests = append(all.tests, test) }
+}
+
+// Require refuses versions that lack a type or one of these fields, or in which a field has another type. The map has
+// dotted names, and types as `hollowcast schema` prints them, such as "Int64", "Text" or "List(Text)".
+func Require(typeName string, fields map[string]string) Option {
+	return Accept(func(_, next *State) error {
+		table := next.Table(typeName)
+		if table == nil {
+			return fmt.Errorf("it has no type %s", typeName)
+		}
+		for _, name := range slices.Sorted(maps.Keys(fields)) {
+			path := table.layout.named(name)
+			if path == nil {
+				return fmt.Errorf("%s has no field %s", typeName, name)
+			}
+			if found := path[len(path)-1].typ.name; found != fields[name] {
+				return fmt.Errorf("%s.%s is %s, but the program expects %s", typeName, name, found, fields[name])
+			}
+		}
+		return nil
+	})
+}
+
+// OnChange calls a function after the consumer has moved to another version. old is nil at the start.
+//
+// The function delays the next version, so it must not wait for Refresh, Pin or Unpin. A panic is logged.
+func OnChange(listener func(old, next *State)) Option {
+	return func(all *options) { all.onChange = append(all.onChange, listener) }
+}
+
+// OnFailure calls a function when a refresh has failed or the agent is lost. The consumer keeps its state and tries
+// again. Without this option, failures go to [log/slog].
+func OnFailure(listener func(error)) Option {
+	return func(all *options) { all.onFailure = append(all.onFailure, listener) }
+}
+
+// Agent makes the consumer start an agent of its own even if HOLLOWCAST_AGENT is set, with further arguments such as
+// "--state-dir". If program is "", it is HOLLOWCAST_PROGRAM, or else hollowcast in the PATH.
+func Agent(program string, arguments ...string) Option {
+	return func(all *options) {
+		all.socket, all.program, all.arguments = "", cmp.Or(program, all.program), arguments
+	}
+}

@@ -1,0 +1,137 @@
+package hollowcast
+
+import (
+	"encoding/json"
+	"sync/atomic"
+)
+
+// Record is a record, or a struct within one. It reads its fields from the mapped file when they are asked for.
+// The zero Record has no fields.
+type Record struct {
+	file            *mapping
+	layout          *layout
+	at              int
+	words, pointers uint16
+}
+
+// Field returns the value of a field. A dotted name such as "address.city" leads into a nested record.
+// If the record has no such field, the value is null.
+func (r Record) Field(name string) Value {
+	if r.layout == nil {
+		return Value{}
+	}
+	if field := r.layout.byName[name]; field != nil {
+		return r.read(field)
+	}
+	return r.follow(r.layout.named(name))
+}
+
+// Map copies all fields that are not null, in the forms of [Value.Any].
+func (r Record) Map() map[string]any {
+	if r.layout == nil {
+		return nil
+	}
+	fields := map[string]any{}
+	for _, field := range r.layout.slots {
+		value := r.read(field)
+		if value.IsNull() {
+			continue
+		}
+		group, last := fields, len(field.steps)-1
+		for _, name := range field.steps[:last] {
+			inner, ok := group[name].(map[string]any)
+			if !ok {
+				inner = map[string]any{}
+				group[name] = inner
+			}
+			group = inner
+		}
+		group[field.steps[last]] = value.Any()
+	}
+	return fields
+}
+
+// MarshalJSON writes [Record.Map] as JSON.
+func (r Record) MarshalJSON() ([]byte, error) {
+	return json.Marshal(r.Map())
+}
+
+// Decode copies the record into a struct, by the rules of [json.Unmarshal]. That takes microseconds.
+func (r Record) Decode(target any) error {
+	text, err := r.MarshalJSON()
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, target)
+}
+
+func (r Record) read(field *slot) Value {
+	for _, needed := range field.conditions {
+		if r.bits(needed.offset, 16) != needed.value {
+			return Value{}
+		}
+	}
+	if !field.typ.isPointer() {
+		return Value{typ: field.typ, bits: r.bits(field.offset, field.typ.width) ^ field.defaultBits}
+	}
+	if field.offset < int(r.pointers) {
+		if value := pointerAt(field.typ, r.file, r.at+8*(int(r.words)+field.offset)); value.typ != nil {
+			return value
+		}
+	}
+	if field.defaultMessage == nil {
+		return Value{}
+	}
+	value := pointerAt(field.typ, field.defaultMessage, 0)
+	value.isDefault = true
+	return value
+}
+
+// bits reads from the data section. A row from before a field was added is narrower.
+func (r Record) bits(offset, width int) uint64 {
+	if offset >= 64*int(r.words) {
+		return 0
+	}
+	return r.file.bits(r.at, offset, width)
+}
+
+func (r Record) follow(path []*slot) Value {
+	var value Value
+	for _, field := range path {
+		if r.layout == nil {
+			return Value{}
+		}
+		value = r.read(field)
+		r = value.Record()
+	}
+	return value
+}
+
+// next returns a later struct of the same list.
+func (r Record) next(count int) Record {
+	r.at += 8 * count * (int(r.words) + int(r.pointers))
+	return r
+}
+
+// Field is the name of a field, and remembers where that field lies. [Field.Of] therefore needs a few nanoseconds less
+// than [Record.Field]. It works with every version.
+type Field struct {
+	name string
+	last atomic.Pointer[slot]
+}
+
+// NewField returns a handle for the fields of this name.
+func NewField(name string) *Field {
+	return &Field{name: name}
+}
+
+// Of returns the same as [Record.Field].
+func (f *Field) Of(record Record) Value {
+	if last := f.last.Load(); last != nil && last.owner == record.layout {
+		return record.read(last)
+	}
+	if record.layout != nil {
+		f.last.Store(record.layout.byName[f.name])
+	}
+	return record.Field(f.name)
+}

@@ -1,0 +1,50 @@
+package hollowcast
+
+import (
+	"maps"
+	"slices"
+)
+
+// State is one version of a dataset. It never changes, so all that is read from it belongs together.
+type State struct {
+	version uint64
+	dataset string
+	// content names the version, also if a restored dataset uses its number again.
+	content string
+	tags    map[string]string
+	schema  *schema
+	tables  map[string]*Table
+	indexes map[string]*Index
+	files   map[string]*mapping
+}
+
+// Version returns the number of the version.
+func (s *State) Version() uint64 { return s.version }
+
+// Tag returns a tag that the producer gave the version, or "".
+func (s *State) Tag(name string) string { return s.tags[name] }
+
+// Types returns the names of all loaded types, sorted.
+func (s *State) Types() []string { return slices.Sorted(maps.Keys(s.tables)) }
+
+// Table returns the records of a type, or nil if the version has no such type or it is not loaded.
+func (s *State) Table(name string) *Table { return s.tables[name] }
+
+// Index returns an index that an [Option] has declared, or else nil.
+func (s *State) Index(name string) *Index { return s.indexes[name] }
+
+// Follow finds the record that a value refers to. The schema must declare the reference.
+func (s *State) Follow(reference Value) (Record, bool) {
+	if reference.IsNull() {
+		return Record{}, false
+	}
+	table := s.tables[reference.typ.references]
+	if reference.kind() != kindStruct {
+		return table.Get(reference)
+	}
+	var key []any
+	for _, field := range reference.typ.layout.slots {
+		key = append(key, reference.Record().read(field))
+	}
+	return table.Get(key...)
+}

@@ -1,0 +1,234 @@
+package hollowcast
+
+import (
+	"encoding/binary"
+	"iter"
+	"runtime"
+
+	"hollowcast/internal/xxh3"
+)
+
+// keyOnStack is the length up to which a key needs no allocation.
+const keyOnStack = 128
+
+// Table has the records of one type in one version. A nil Table is empty.
+type Table struct {
+	name   string
+	count  int
+	seed   uint64
+	layout *layout
+	key    [][]*slot
+	// wordKey is the key if it is one Int64 of the record itself, which most are.
+	wordKey *slot
+	// parts are the shards, followed by the changes.
+	parts  []part
+	shards uint64
+	levels []level
+	// files keeps all slices of the table mapped.
+	files map[string]*mapping
+}
+
+// part is a shard, or a section with changes.
+type part struct {
+	first Record
+	count int
+	// marks has two bits for each row of a shard, or one for each row of the changes. It is nil if all are clear.
+	marks     []byte
+	markWidth int
+	// Only shards have the other fields.
+	populated, pilots []byte
+	constant          uint64
+}
+
+const (
+	dead    = 1
+	touched = 2
+)
+
+// level is a hash table over the rows of some changes.
+type level struct {
+	cells []byte
+	parts []*part
+}
+
+func (p *part) marksOf(row int) byte {
+	if p.marks == nil {
+		return 0
+	}
+	position := row * p.markWidth
+	return p.marks[position>>3] >> (position & 7) & (1<<p.markWidth - 1)
+}
+
+// Name returns the name of the type.
+func (t *Table) Name() string {
+	if t == nil {
+		return ""
+	}
+	return t.name
+}
+
+// Len returns the number of records.
+func (t *Table) Len() int {
+	if t == nil {
+		return 0
+	}
+	return t.count
+}
+
+// Get finds a record by its key, which has a value for each field of the key: an integer, a bool, a string, a []byte,
+// a time.Time, or a [Value]. An enumerant is its name or number.
+// A key that does not fit these fields finds nothing. A text must be spelled as it is stored.
+func (t *Table) Get(key ...any) (Record, bool) {
+	if t == nil || len(key) != len(t.key) || len(key) == 0 {
+		return Record{}, false
+	}
+	if t.wordKey != nil {
+		switch number := key[0].(type) {
+		case int:
+			return t.getWord(uint64(number))
+		case int64:
+			return t.getWord(uint64(number))
+		}
+	}
+	var buffer [keyOnStack]byte
+	bytes, ok := t.appendKey(buffer[:0], key)
+	if !ok {
+		return Record{}, false
+	}
+	return t.find(xxh3.Hash(bytes, t.seed), bytes)
+}
+
+// GetMany finds the records of many keys of one field, and skips the keys that have none. That is faster than one
+// lookup after the other, because the processor waits for several records at once.
+func GetMany[K any](table *Table, keys []K) iter.Seq2[K, Record] {
+	const batch = 16
+	return func(yield func(K, Record) bool) {
+		for at, key := range keys {
+			if at%batch == 0 {
+				prefetch(table, keys[at:min(at+batch, len(keys))])
+			}
+			if record, ok := table.Get(key); ok && !yield(key, record) {
+				return
+			}
+		}
+	}
+}
+
+// prefetch locates the rows first and reads them afterwards, so that the reads overlap.
+func prefetch[K any](t *Table, keys []K) {
+	if t == nil || len(t.key) != 1 {
+		return
+	}
+	var buffer [keyOnStack]byte
+	rows := make([]Record, 0, 16)
+	for _, key := range keys {
+		bytes, _ := t.appendKey(buffer[:0], []any{key})
+		if shard, row := t.locate(xxh3.Hash(bytes, t.seed)); shard != nil {
+			rows = append(rows, shard.first.next(row))
+		}
+	}
+	for _, row := range rows {
+		row.file.touch(row.at)
+	}
+}
+
+// All iterates over all records, in no particular order.
+func (t *Table) All() iter.Seq[Record] {
+	return func(yield func(Record) bool) {
+		if t == nil {
+			return
+		}
+		defer runtime.KeepAlive(t)
+		for at := range t.parts {
+			part := &t.parts[at]
+			for row := range part.count {
+				isCopy := part.populated != nil && part.populated[row>>3]>>(row&7)&1 == 0
+				if !isCopy && part.marksOf(row)&dead == 0 && !yield(part.first.next(row)) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func (t *Table) appendKey(bytes []byte, key []any) ([]byte, bool) {
+	for at, path := range t.key {
+		var ok bool
+		if bytes, ok = appendKeyField(bytes, key[at], path[len(path)-1].typ); !ok {
+			return bytes, false
+		}
+	}
+	return bytes, true
+}
+
+// getWord is the short way to a record that has not changed since the shards were written.
+func (t *Table) getWord(key uint64) (Record, bool) {
+	hash := xxh3.Word(key, t.seed)
+	if shard, row := t.locate(hash); shard != nil && shard.marksOf(row) == 0 {
+		runtime.KeepAlive(t)
+		if record := shard.first.next(row); record.bits(t.wordKey.offset, 64)^t.wordKey.defaultBits == key {
+			return record, true
+		}
+		return Record{}, false
+	}
+	var bytes [8]byte
+	binary.LittleEndian.PutUint64(bytes[:], key)
+	return t.find(hash, bytes[:])
+}
+
+// locate returns the row of a hash in its shard, which may have another key. The shard is nil if it has no rows.
+func (t *Table) locate(hash uint64) (*part, int) {
+	const multiplier = 0x9E3779B97F4A7C15
+	if t.shards == 0 {
+		return nil, 0
+	}
+	shard := &t.parts[hash>>32*t.shards>>32]
+	if shard.count == 0 {
+		return nil, 0
+	}
+	mixed := (hash ^ shard.constant) * multiplier
+	mixed = (mixed ^ mixed>>32) * multiplier
+	pilot := uint64(shard.pilots[mixed>>32*uint64(len(shard.pilots))>>32])
+	runtime.KeepAlive(t)
+	return shard, int((mixed ^ pilot*multiplier) * multiplier >> 32 * uint64(shard.count) >> 32)
+}
+
+func (t *Table) find(hash uint64, key []byte) (Record, bool) {
+	defer runtime.KeepAlive(t)
+	if shard, row := t.locate(hash); shard != nil {
+		marks := shard.marksOf(row)
+		if record := shard.first.next(row); marks&dead == 0 && t.hasKey(record, key) {
+			return record, true
+		}
+		if marks&touched == 0 {
+			return Record{}, false
+		}
+	}
+	for _, level := range t.levels {
+		mask := uint64(len(level.cells) - 1)
+		for at := hash << 3 & mask; ; at = (at + 8) & mask {
+			cell := binary.LittleEndian.Uint64(level.cells[at:])
+			if cell == 0 {
+				break
+			}
+			if uint16(cell>>48) != uint16(hash>>32) {
+				continue
+			}
+			part, row := level.parts[uint16(cell>>32)-1], int(uint32(cell))
+			if record := part.first.next(row); part.marksOf(row) == 0 && t.hasKey(record, key) {
+				return record, true
+			}
+		}
+	}
+	return Record{}, false
+}
+
+func (t *Table) hasKey(record Record, key []byte) bool {
+	for _, path := range t.key {
+		var ok bool
+		if key, ok = cutKeyField(key, record.follow(path), path[len(path)-1].typ); !ok {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,259 @@
+package hollowcast
+
+import (
+	"encoding/json"
+	"fmt"
+	"iter"
+	"math"
+	"runtime"
+	"time"
+)
+
+// Value is the value of a field, or an element of a list. The zero Value is null.
+//
+// A method that does not fit the type of the value returns the zero of its result, and so do all methods of null.
+// Use [Require] to be sure of the types.
+type Value struct {
+	typ  *valueType
+	file *mapping
+	// bits is a number, or the position of a text, list or struct in the file.
+	bits uint64
+	// size is the upper half of the pointer to that position.
+	size uint32
+	// isDefault is set for a null pointer that has a default in the schema.
+	isDefault bool
+}
+
+// compositeList marks a list of structs, which begins with a word that has their number and size.
+const compositeList = 7
+
+func pointerAt(typ *valueType, file *mapping, at int) Value {
+	pointer := file.word(at)
+	if pointer == 0 {
+		return Value{}
+	}
+	return Value{typ: typ, file: file, bits: uint64(at + 8 + 8*int(int32(pointer)>>2)), size: uint32(pointer >> 32)}
+}
+
+func (v Value) kind() kind {
+	if v.typ == nil {
+		return kindUnknown
+	}
+	return v.typ.kind
+}
+
+// IsNull tells whether there is no value: the field is unknown, empty, or a member of a union that is not set.
+func (v Value) IsNull() bool { return v.kind() == kindUnknown || v.isDefault }
+
+// Bool returns a Bool.
+func (v Value) Bool() bool { return v.kind() == kindBool && v.bits != 0 }
+
+// Int returns an integer, or the number of an enumerant.
+func (v Value) Int() int64 {
+	switch v.kind() {
+	case kindInt:
+		return int64(v.bits) << (64 - v.typ.width) >> (64 - v.typ.width)
+	case kindUint, kindEnum:
+		return int64(v.bits)
+	default:
+		return 0
+	}
+}
+
+// Uint returns an unsigned integer.
+func (v Value) Uint() uint64 { return uint64(v.Int()) }
+
+// Float returns any number.
+func (v Value) Float() float64 {
+	switch {
+	case v.kind() == kindUint:
+		return float64(v.bits)
+	case v.kind() != kindFloat:
+		return float64(v.Int())
+	case v.typ.width == 32:
+		return float64(math.Float32frombits(uint32(v.bits)))
+	default:
+		return math.Float64frombits(v.bits)
+	}
+}
+
+// Text returns a copy of a Text, or the name of an enumerant.
+func (v Value) Text() string {
+	if v.kind() == kindEnum && v.bits < uint64(len(v.typ.enumerants)) {
+		return v.typ.enumerants[v.bits]
+	}
+	text := string(v.mapped())
+	runtime.KeepAlive(v.file)
+	return text
+}
+
+// Bytes returns a copy of a Text or of Data.
+func (v Value) Bytes() []byte { return v.AppendTo(nil) }
+
+// AppendTo appends a Text or Data to a buffer. It does not allocate if the buffer has room.
+func (v Value) AppendTo(buffer []byte) []byte {
+	buffer = append(buffer, v.mapped()...)
+	runtime.KeepAlive(v.file)
+	return buffer
+}
+
+// mapped returns the bytes of a Text or of Data in the file.
+func (v Value) mapped() []byte {
+	if v.kind() != kindText && v.kind() != kindData {
+		return nil
+	}
+	at, length := int(v.bits), int(v.size>>3)
+	if v.kind() == kindText {
+		length = max(length-1, 0)
+	}
+	return v.file.bytes[at : at+length]
+}
+
+// Time returns a timestamp or a date. One without a zone is taken as UTC.
+func (v Value) Time() time.Time {
+	text := v.Text()
+	for _, form := range [...]string{time.RFC3339Nano, "2006-01-02T15:04:05", time.DateOnly} {
+		if parsed, err := time.Parse(form, text); err == nil {
+			return parsed
+		}
+	}
+	return time.Time{}
+}
+
+var durationUnits = map[string]time.Duration{
+	"duration(s)": time.Second, "duration(ms)": time.Millisecond, "duration(us)": time.Microsecond, "duration(ns)": 1,
+}
+
+// Duration returns a value that has the logical type duration.
+func (v Value) Duration() time.Duration {
+	if v.typ == nil {
+		return 0
+	}
+	return time.Duration(v.Int()) * durationUnits[v.typ.label]
+}
+
+// Record returns a nested record.
+func (v Value) Record() Record {
+	if v.kind() != kindStruct {
+		return Record{}
+	}
+	return Record{v.file, v.typ.layout, int(v.bits), uint16(v.size), uint16(v.size >> 16)}
+}
+
+// Len returns the number of elements in a list. Sets and maps are lists too.
+func (v Value) Len() int {
+	switch {
+	case v.kind() != kindList:
+		return 0
+	case v.size&7 == compositeList:
+		return int(uint32(v.file.word(int(v.bits))) >> 2)
+	default:
+		return int(v.size >> 3)
+	}
+}
+
+// At returns an element of a list, or null if there is no such element.
+func (v Value) At(index int) Value {
+	if index < 0 || index >= v.Len() {
+		return Value{}
+	}
+	element, at := v.typ.element, int(v.bits)
+	switch {
+	case element.kind == kindStruct:
+		size := uint32(v.file.word(at) >> 32)
+		first := Record{at: at + 8, words: uint16(size), pointers: uint16(size >> 16)}
+		return Value{typ: element, file: v.file, bits: uint64(first.next(index).at), size: size}
+	case element.isPointer():
+		return pointerAt(element, v.file, at+8*index)
+	case element.width == 0:
+		return Value{typ: element}
+	default:
+		return Value{typ: element, bits: v.file.bits(at, index*element.width, element.width)}
+	}
+}
+
+// All iterates over the elements of a list.
+func (v Value) All() iter.Seq[Value] {
+	return func(yield func(Value) bool) {
+		for index := range v.Len() {
+			if !yield(v.At(index)) {
+				return
+			}
+		}
+	}
+}
+
+// Any copies the value into a form that encoding/json writes: nil, bool, int64, uint64, float32, float64, string,
+// []byte, []any, map[string]any or [json.RawMessage]. Void is struct{}. An enumerant is its name, and a float that
+// JSON lacks is "NaN", "Infinity" or "-Infinity".
+func (v Value) Any() any {
+	if v.IsNull() {
+		return nil
+	}
+	switch v.kind() {
+	case kindBool:
+		return v.Bool()
+	case kindInt:
+		return v.Int()
+	case kindUint:
+		return v.Uint()
+	case kindFloat:
+		return v.anyFloat()
+	case kindEnum:
+		if name := v.Text(); name != "" {
+			return name
+		}
+		return v.Int()
+	case kindText:
+		if v.typ.label == "json" {
+			return json.RawMessage(v.Bytes())
+		}
+		return v.Text()
+	case kindData:
+		return v.AppendTo([]byte{})
+	case kindList:
+		return v.anyList()
+	case kindStruct:
+		return v.Record().Map()
+	default:
+		return struct{}{}
+	}
+}
+
+func (v Value) anyFloat() any {
+	switch number := v.Float(); {
+	case math.IsNaN(number):
+		return "NaN"
+	case math.IsInf(number, 1):
+		return "Infinity"
+	case math.IsInf(number, -1):
+		return "-Infinity"
+	case v.typ.width == 32:
+		return float32(number)
+	default:
+		return number
+	}
+}
+
+func (v Value) anyList() any {
+	if v.typ.label == "map" && v.typ.element.kind == kindStruct {
+		entries := make(map[string]any, v.Len())
+		for entry := range v.All() {
+			entries[entry.Record().Field("key").Text()] = entry.Record().Field("value").Any()
+		}
+		return entries
+	}
+	elements := make([]any, v.Len())
+	for index := range elements {
+		elements[index] = v.At(index).Any()
+	}
+	return elements
+}
+
+// String formats the value for people.
+func (v Value) String() string {
+	if v.kind() == kindText {
+		return v.Text()
+	}
+	return fmt.Sprint(v.Any())
+}

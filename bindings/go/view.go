@@ -1,0 +1,148 @@
+package hollowcast
+
+import (
+	"fmt"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"hollowcast/internal/lines"
+)
+
+// viewReader turns the lines of a view into a state.
+type viewReader struct {
+	state *State
+	// before is the state whose mappings and schema are used again; nil at the start.
+	before *State
+	// folder is the state directory, if the reader sees it at another path than the agent.
+	folder string
+	used   *usage
+	files  []*mapping
+	table  *Table
+	index  *Index
+}
+
+// read reads a view without its last line.
+func (v *viewReader) read(view []lines.Line) (state *State, err error) {
+	// A view that breaks the specification indexes beyond a slice.
+	defer func() {
+		if problem := recover(); problem != nil {
+			state, err = nil, fmt.Errorf("the view is malformed: %v", problem)
+		}
+	}()
+	first := view[0]
+	v.state = &State{
+		version: first.Number(1), dataset: first.Word(2), content: first.Word(3),
+		tags: map[string]string{}, tables: map[string]*Table{}, indexes: map[string]*Index{}, files: map[string]*mapping{},
+	}
+	for _, line := range view[1:] {
+		switch line[0] {
+		case "folder":
+			if v.folder == "" {
+				v.folder = line.Text(1)
+			}
+		case "file":
+			err = v.file(line.Text(1), int(line.Number(2)))
+		case "tag":
+			v.state.tags[line.Text(1)] = line.Text(2)
+		case "schema":
+			if v.before != nil && v.before.schema.hash == line.Word(1) {
+				v.state.schema = v.before.schema
+			} else {
+				v.state.schema, err = parseSchema(line.Word(1), view)
+			}
+		default:
+			v.tableLine(line)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return v.state, nil
+}
+
+func (v *viewReader) file(name string, length int) (err error) {
+	var file *mapping
+	if v.before != nil {
+		file = v.before.files[name]
+	}
+	if file == nil {
+		file, err = mapFile(filepath.Join(v.folder, name), length, v.used)
+	}
+	v.files, v.state.files[name] = append(v.files, file), file
+	return err
+}
+
+func (v *viewReader) tableLine(line lines.Line) {
+	switch line[0] {
+	case "table":
+		v.beginTable(line)
+	case "shard":
+		shard := v.part(line, 2)
+		shard.populated, shard.constant = v.bytes(line.Word(6)), line.Number(8)
+		shard.pilots = v.bytes(line.Word(7))[:(shard.count+2)/3]
+		v.table.parts = append(v.table.parts, shard)
+		v.table.shards++
+	case "changes":
+		v.table.parts = append(v.table.parts, v.part(line, 1))
+	case "level":
+		v.table.levels = append(v.table.levels, level{v.bytes(line.Word(1))[:8*line.Number(2)], v.parts(line.From(3))})
+	case "index":
+		v.index = &Index{table: v.table, isSorted: line.Word(2) == "sorted"}
+		v.state.indexes[line.Text(1)] = v.index
+	case "on":
+		v.index.fields = append(v.index.fields, v.state.schema.valueType(line.Word(2), line.Text(3), ""))
+	case "run":
+		added := run{v.bytes(line.Word(1)), v.bytes(line.Word(2)), int(line.Number(3)), v.parts(line.From(4)), nil}
+		rows := 0
+		for _, part := range added.parts {
+			added.firstRows = append(added.firstRows, rows)
+			rows += part.count
+		}
+		v.index.runs = append(v.index.runs, added)
+	}
+}
+
+func (v *viewReader) beginTable(line lines.Line) {
+	table := &Table{
+		name: line.Text(1), layout: v.state.schema.layouts[line.Text(2)],
+		count: int(line.Number(3)), seed: line.Number(4), files: v.state.files,
+	}
+	for _, word := range line.From(5) {
+		table.key = append(table.key, table.layout.path(word))
+	}
+	if key := table.key; len(key) == 1 && key[0][0].typ.name == "Int64" && key[0][0].conditions == nil {
+		table.wordKey = key[0][0]
+	}
+	v.table, v.state.tables[table.name] = table, table
+}
+
+func (v *viewReader) part(line lines.Line, markWidth int) part {
+	file, at := v.place(line.Word(1))
+	first := Record{file, v.table.layout, at, uint16(line.Number(3)), uint16(line.Number(4))}
+	return part{first: first, count: int(line.Number(2)), marks: v.bytes(line.Word(5)), markWidth: markWidth}
+}
+
+func (v *viewReader) parts(numbers []string) []*part {
+	var parts []*part
+	for _, word := range numbers {
+		number, _ := strconv.Atoi(word)
+		parts = append(parts, &v.table.parts[number])
+	}
+	return parts
+}
+
+func (v *viewReader) place(word string) (*mapping, int) {
+	file, offset, _ := strings.Cut(word, "@")
+	numbers := lines.Line{file, offset}
+	return v.files[numbers.Number(0)], int(numbers.Number(1))
+}
+
+// bytes returns the rest of a file from a place on, or nil for an absent place.
+func (v *viewReader) bytes(word string) []byte {
+	if word == lines.Absent {
+		return nil
+	}
+	file, at := v.place(word)
+	return file.bytes[at:]
+}
