@@ -3,14 +3,19 @@
 use super::Index;
 use crate::cache::CacheError;
 use crate::lines::word;
-use crate::state::view::{Files, Parts, type_word};
+use crate::schema::Logical;
+use crate::state::view::{Files, Parts, label_word, type_word};
 
 impl Index {
     pub(in crate::state) fn view(&self, parts: &Parts, files: &mut Files<'_>) -> Result<String, CacheError> {
         let mut lines = format!("index {} {}\n", word(&self.definition.name), self.definition.kind);
         for field in self.fields() {
+            let value_type = type_word(&self.plan.schema, field.value_type());
             lines +=
-                &format!("on {} {}\n", word(field.name()), type_word(&self.plan.schema, field.value_type()));
+                &format!("on {} {value_type} {}\n", word(field.name()), label_word(field.label.as_ref()));
+            if matches!(field.label, Some(Logical::Decimal { .. } | Logical::AnyDecimal)) {
+                lines += "needs index-on-long-decimal\n";
+            }
         }
         for run in &self.runs {
             let (segment, groups, starts) = run.buckets.places();

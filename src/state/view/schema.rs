@@ -3,7 +3,7 @@
 use crate::identifiers::ContentHash;
 use crate::lines::{ABSENT, step, word};
 use crate::schema::{
-    Collection, DefaultValue, Field, FieldKind, FieldPath, RecordType, Schema, StructIndex, Type,
+    Collection, DefaultValue, Field, FieldKind, FieldPath, Logical, RecordType, Schema, StructIndex, Type,
 };
 
 /// A field that is no group, with the way to it from its struct.
@@ -16,6 +16,7 @@ struct Way {
     conditions: Vec<String>,
     /// The type whose key the field holds.
     references: Option<String>,
+    label: Option<Logical>,
 }
 
 /// Returns the lines of all enums and structs, after a line with their hash.
@@ -67,6 +68,7 @@ fn collect<'s>(schema: &'s Schema, parent: StructIndex, to_parent: &Way, found: 
         let selector = definition.discriminant_offset.zip(field.discriminant);
         way.conditions.extend(selector.map(|(offset, value)| format!("{}={value}", 2 * offset)));
         way.references = field.references.clone().or(way.references.filter(|_| optional.is_some()));
+        way.label = schema.logical(definition, field).cloned();
         match field.kind {
             FieldKind::Group(group) => collect(schema, group, &way, found),
             FieldKind::Slot { .. } => found.push((way, field)),
@@ -95,7 +97,12 @@ fn field_line(schema: &Schema, way: &Way, field: &Field) -> String {
     };
     let (name, value_type) = (way.names.join("."), type_word(schema, value_type));
     let references = way.references.as_deref().unwrap_or(ABSENT);
-    format!("field {name} {value_type} {offset} {default} {conditions} {references} {collection}\n")
+    let label = label_word(way.label.as_ref());
+    format!("field {name} {value_type} {offset} {default} {conditions} {references} {collection} {label}\n")
+}
+
+pub(in crate::state) fn label_word(label: Option<&Logical>) -> String {
+    label.map_or(ABSENT.to_owned(), |label| word(&label.to_string()))
 }
 
 /// Writes a path as the numbers of its `field` lines, one for each struct on the way: `3/0`.
