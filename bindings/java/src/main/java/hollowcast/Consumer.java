@@ -1,0 +1,138 @@
+package hollowcast;
+
+import hollowcast.HollowcastException.Kind;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * Keeps the current version of a dataset in memory. Any thread may use it.
+ *
+ * <pre>{@code
+ * try (Consumer consumer = Consumer.builder("s3://bucket/movies").name("shop").start()) {
+ *     Struct movie = consumer.state().table("Movie").get(42);
+ * }
+ * }</pre>
+ *
+ * <p>An agent fetches and verifies the versions. If it ends, the consumer keeps its state and starts or finds a new
+ * one. Methods that wait can be interrupted, and throw {@link HollowcastException} if they fail.
+ */
+public final class Consumer implements AutoCloseable {
+    private final Follower follower;
+    /** Admits one request, so that those which nobody waits for cannot pile up. */
+    private final Semaphore turn = new Semaphore(1, true);
+
+    /** A test of a version; see {@link ConsumerBuilder#accept}. */
+    @FunctionalInterface
+    public interface Check {
+        /** Throws to refuse {@code next}. {@code old} is null at the start and on the way to an older version. */
+        void check(State old, State next) throws Exception;
+    }
+
+    Consumer(Follower.Options options, Duration timeout) {
+        follower = new Follower(options);
+        follower.thread.start();
+        try {
+            follower.started.get(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.NANOSECONDS);
+        } catch (ExecutionException failed) {
+            var reason = (HollowcastException) failed.getCause();
+            throw new HollowcastException(reason.kind(), reason.getMessage(), reason);
+        } catch (TimeoutException late) {
+            HollowcastException reason = status().failure().orElse(null);
+            close();
+            String message = "there is no version after " + timeout.toMillis() + " ms";
+            throw reason == null ? new HollowcastException(Kind.UNAVAILABLE, message, null)
+                    : new HollowcastException(reason.kind(), message + ": " + reason.getMessage(), reason);
+        } catch (InterruptedException interrupt) {
+            close();
+            throw HollowcastException.interrupted(interrupt);
+        }
+    }
+
+    /** Begins a consumer of the dataset at a URL, such as {@code ./data/movies} or {@code s3://bucket/movies}. */
+    public static ConsumerBuilder builder(String url) {
+        return new ConsumerBuilder(url);
+    }
+
+    /** Returns the current version. It takes no lock, and never waits. */
+    public State state() {
+        return follower.state;
+    }
+
+    /** Tells how current the state is. */
+    public Status status() {
+        return follower.status();
+    }
+
+    /** Looks for a new version now, and returns when the consumer has it. After a failure, the state stays in use. */
+    public void refresh() {
+        request("refresh\n", result -> { });
+    }
+
+    /** Moves this consumer to a version, and keeps it there until {@link #unpin}. */
+    public void pin(long version) {
+        request(Line.format("pin", Long.toString(checkVersion(version))), result -> {
+            if (result.verb().equals("done")) {
+                follower.pinned = version;
+            }
+        });
+    }
+
+    /** Ends the pin and refreshes. If the agent got the request, the pin has ended even if that refresh fails. */
+    public void unpin() {
+        request("unpin\n", result -> follower.pinned = 0);
+    }
+
+    /** Complains about the current version, so that its rollout is taken back. That needs a name. It does not wait. */
+    public void reportProblem(String message) {
+        String version = Long.toString(state().version());
+        follower.connection.sendUnlessBusy(Line.format("problem", version, Line.shortened(message)));
+    }
+
+    /** Leaves the fleet and stops following, within a few seconds. States and records stay valid. */
+    @Override
+    public void close() {
+        follower.close();
+    }
+
+    static long checkVersion(long version) {
+        if (version < 1) {
+            throw new IllegalArgumentException("there is no version " + version + "; the first one is 1");
+        }
+        return version;
+    }
+
+    /** Sends a line to the agent. {@code then} gets its answer, also if this thread has stopped waiting. */
+    private void request(String line, java.util.function.Consumer<Line> then) {
+        if (Thread.currentThread() == follower.thread) {
+            throw new IllegalStateException("a listener or check cannot wait for its own consumer; use another thread");
+        }
+        Line result = null;
+        try {
+            if (!follower.isClosing()) {
+                turn.acquire();
+                var answered = new CompletableFuture<Line>();
+                CompletableFuture<Line> handled = answered.whenComplete((answer, never) -> {
+                    if (answer != null) {
+                        then.accept(answer);
+                    }
+                    turn.release();
+                });
+                follower.connection.request(line, answered);
+                result = handled.get();
+            }
+        } catch (InterruptedException interrupt) {
+            throw HollowcastException.interrupted(interrupt);
+        } catch (ExecutionException unexpected) {
+            throw new HollowcastException(Kind.INTERNAL, "the request has failed", unexpected);
+        }
+        if (result == null) {
+            throw follower.isClosing() ? new IllegalStateException("the consumer is closed") : Connection.lost(null);
+        } else if (result.verb().equals("error")) {
+            throw HollowcastException.of(result);
+        }
+    }
+}

@@ -1,0 +1,184 @@
+package hollowcast;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
+
+/** The options of a {@link Consumer}. Checks and listeners run on the consumer's thread, and delay the next version. */
+public final class ConsumerBuilder {
+    private final StringBuilder hello = new StringBuilder("hello 1\n");
+    private final List<Consumer.Check> checks = new ArrayList<>();
+    private final List<BiConsumer<State, State>> changeListeners = new ArrayList<>();
+    private final List<java.util.function.Consumer<HollowcastException>> failureListeners = new ArrayList<>();
+    private long pinned;
+    private Path socket;
+    private Path program;
+    private List<String> arguments = List.of();
+    private boolean forcesCollections = true;
+
+    ConsumerBuilder(String url) {
+        say("dataset", url).say("program", Programs.build());
+        // A sidecar has other variables than this program.
+        Map.of("ring", "HOLLOWCAST_RING", "host", "HOLLOWCAST_HOST").forEach((verb, name) -> {
+            if (Programs.variable(name) != null) {
+                say(verb, Programs.variable(name));
+            }
+        });
+        String path = Programs.variable("HOLLOWCAST_AGENT");
+        socket = path == null ? null : Path.of(path);
+    }
+
+    /**
+     * Joins the fleet under the name of the program, which all its instances share.
+     *
+     * <p>A member reports its version and its trouble, and rollouts count it. If its process dies twice within a minute
+     * of showing a version, it starts with the version before. Every end without {@link Consumer#close} is a death.
+     */
+    public ConsumerBuilder name(String name) {
+        return say("name", name);
+    }
+
+    /** Sets the part of the fleet that the consumer belongs to. The default is the variable HOLLOWCAST_RING. */
+    public ConsumerBuilder ring(String ring) {
+        return say("ring", ring);
+    }
+
+    /** Loads only these types, and fetches nothing of the others. */
+    public ConsumerBuilder types(String... types) {
+        Stream.of(types).forEach(type -> say("type", type));
+        return this;
+    }
+
+    /** Sets the time between two looks at the store. The default is 10 s, or 60 s if the agent has a bus. */
+    public ConsumerBuilder poll(Duration interval) {
+        if (interval.toMillis() < 1) {
+            throw new IllegalArgumentException("the time between polls is " + interval + "; it must be 1 ms or more");
+        }
+        return say("poll", Long.toString(interval.toMillis()));
+    }
+
+    /** Starts at a version and stays there, as after {@link Consumer#pin}. */
+    public ConsumerBuilder pinned(long version) {
+        pinned = Consumer.checkVersion(version);
+        return this;
+    }
+
+    /** Declares an {@link Index} that finds records with equal values. Fields are dotted names, also through lists. */
+    public ConsumerBuilder hashIndex(String name, String type, String... fields) {
+        return index(name, "hash", type, fields);
+    }
+
+    /** Like {@link #hashIndex}, and refuses versions in which two records have the same values. */
+    public ConsumerBuilder uniqueIndex(String name, String type, String... fields) {
+        return index(name, "unique", type, fields);
+    }
+
+    /** Like {@link #hashIndex}, and finds ranges and prefixes as well. */
+    public ConsumerBuilder sortedIndex(String name, String type, String... fields) {
+        return index(name, "sorted", type, fields);
+    }
+
+    /**
+     * Adds a test that each version must pass before {@link Consumer#state} returns it. An exception refuses the
+     * version: the old state stays in use, the fleet learns the message, and a rollout is taken back.
+     */
+    public ConsumerBuilder accept(Consumer.Check check) {
+        checks.add(Objects.requireNonNull(check));
+        return this;
+    }
+
+    /**
+     * Refuses versions that lack a type or one of these fields, or in which a field has another type.
+     *
+     * @param fields dotted names with their stored types, such as {@code Int64}, {@code Text} or {@code List(Text)}, or
+     *     with logical types that have a class in Java, such as {@code timestamp(us,utc)}
+     */
+    public ConsumerBuilder require(String type, Map<String, String> fields) {
+        var sorted = new TreeMap<>(fields);
+        return accept((old, next) -> {
+            Layout layout = next.table(type).layout;
+            sorted.forEach((name, expected) -> {
+                ValueType found = layout.get(name).type();
+                if (!found.name().equals(expected) && !found.toString().equals(expected)) {
+                    throw new IllegalArgumentException(
+                            type + "." + name + " is " + found + ", but the program expects " + expected);
+                }
+            });
+        });
+    }
+
+    /** Calls a listener with the old and the new state after each move to another version. At first, old is null. */
+    public ConsumerBuilder onChange(BiConsumer<State, State> listener) {
+        changeListeners.add(Objects.requireNonNull(listener));
+        return this;
+    }
+
+    /**
+     * Calls a listener when a refresh has failed or the agent is lost. The consumer keeps its state and tries again.
+     * Without a listener, failures go to the {@link System.Logger} {@code hollowcast}.
+     */
+    public ConsumerBuilder onFailure(java.util.function.Consumer<HollowcastException> listener) {
+        failureListeners.add(Objects.requireNonNull(listener));
+        return this;
+    }
+
+    /** Uses the agent that listens on a Unix socket. The default is the variable HOLLOWCAST_AGENT. */
+    public ConsumerBuilder socket(Path path) {
+        socket = Objects.requireNonNull(path);
+        return this;
+    }
+
+    /**
+     * Starts an agent as a child process even if HOLLOWCAST_AGENT is set.
+     *
+     * @param path the program; null for HOLLOWCAST_PROGRAM, or else the one on the class path, or else in the PATH
+     * @param further arguments of {@code hollowcast agent}, such as {@code --state-dir}
+     */
+    public ConsumerBuilder agent(Path path, String... further) {
+        socket = null;
+        program = path;
+        arguments = List.of(further);
+        return this;
+    }
+
+    /**
+     * Sets whether the consumer calls {@link System#gc} to unmap old versions, which it does by default. That happens
+     * at most once a minute, if they exceed 10,000 files, or both 64 MiB and half of the current version.
+     */
+    public ConsumerBuilder forceCollections(boolean isAllowed) {
+        forcesCollections = isAllowed;
+        return this;
+    }
+
+    /**
+     * Returns as soon as there is a state: the current version, or the one that the host served last if the store does
+     * not answer soon. It waits for a first version, and for an agent on a socket, for as long as it takes.
+     */
+    public Consumer start() {
+        return start(ChronoUnit.FOREVER.getDuration());
+    }
+
+    /** Like {@link #start()}, but throws {@link HollowcastException} with the last failure after a time. */
+    public Consumer start(Duration timeout) {
+        Objects.requireNonNull(timeout);
+        return new Consumer(new Follower.Options(hello.toString(), pinned, socket, program, arguments,
+                List.copyOf(checks), List.copyOf(changeListeners), List.copyOf(failureListeners), forcesCollections),
+                timeout);
+    }
+
+    private ConsumerBuilder index(String name, String kind, String type, String... fields) {
+        return say("index", Stream.concat(Stream.of(name, kind, type), Stream.of(fields)).toArray(String[]::new));
+    }
+
+    private ConsumerBuilder say(String verb, String... texts) {
+        hello.append(Line.format(verb, texts));
+        return this;
+    }
+}

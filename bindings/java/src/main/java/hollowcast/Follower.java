@@ -1,0 +1,231 @@
+package hollowcast;
+
+import hollowcast.HollowcastException.Kind;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+
+/** The thread of a consumer, which talks to one agent after the other. */
+final class Follower {
+    private static final System.Logger LOGGER = System.getLogger("hollowcast");
+    private static final long FIRST_RETRY_MILLIS = 50;
+    private static final long LONGEST_RETRY_MILLIS = 10_000;
+    /** Longer than an agent waits for the store when its reader leaves. */
+    private static final Duration LEAVE_PATIENCE = Duration.ofSeconds(6);
+
+    final Thread thread = daemon("hollowcast-consumer", this::run);
+    /** Gets the line {@code done} of the first start, or the reason why there is none. */
+    final CompletableFuture<Line> started = new CompletableFuture<>();
+    volatile State state;
+    volatile Connection connection;
+    /** The pinned version, or 0. */
+    volatile long pinned;
+
+    private final Options options;
+    private final Mappings mappings = new Mappings();
+    private final CountDownLatch closing = new CountDownLatch(1);
+    private volatile Line status = Line.parse("status");
+    private volatile HollowcastException failure;
+    private long retryMillis;
+
+    /** What a builder has collected. {@code hello} has the lines that each agent gets. */
+    record Options(String hello, long pinned, Path socket, Path program, List<String> arguments,
+            List<Consumer.Check> checks, List<BiConsumer<State, State>> changeListeners,
+            List<java.util.function.Consumer<HollowcastException>> failureListeners, boolean forcesCollections) { }
+
+    Follower(Options options) {
+        this.options = options;
+        pinned = options.pinned;
+    }
+
+    static Thread daemon(String name, Runnable work) {
+        var thread = new Thread(work, name);
+        thread.setDaemon(true);
+        return thread;
+    }
+
+    Status status() {
+        return new Status(status, failure, mappings.usage());
+    }
+
+    boolean isClosing() {
+        return closing.getCount() == 0;
+    }
+
+    /** Tells the agent to leave. It waits for that unless a listener calls it, and an interrupt does not shorten it. */
+    void close() {
+        closing.countDown();
+        Connection last = connection;
+        if (last == null) {
+            return;
+        }
+        last.send("leave\n");
+        var left = new CompletableFuture<Void>();
+        daemon("hollowcast-close", () -> {
+            try {
+                thread.join(LEAVE_PATIENCE.toMillis());
+            } catch (InterruptedException impatient) {
+                Thread.currentThread().interrupt();
+            } finally {
+                last.close();
+                left.complete(null);
+            }
+        }).start();
+        if (Thread.currentThread() != thread) {
+            left.join();
+        }
+    }
+
+    private void run() {
+        while (!isClosing()) {
+            // A sidecar may not listen yet.
+            boolean mayComeLater = options.socket != null;
+            HollowcastException reason;
+            try {
+                Connection next = options.socket != null
+                        ? Connection.toSocket(options.socket) : Connection.toChild(options.program, options.arguments);
+                mayComeLater = false;
+                reason = converse(next);
+            } catch (HollowcastException unreachable) {
+                reason = unreachable;
+            } catch (RuntimeException | Error unexpected) {
+                reason = new HollowcastException(Kind.INTERNAL, "the consumer has failed: " + unexpected, unexpected);
+            }
+            if (isClosing() || !mayComeLater && started.completeExceptionally(reason)) {
+                return;
+            }
+            fail(reason);
+            retryMillis = Math.min(Math.max(2 * retryMillis, FIRST_RETRY_MILLIS), LONGEST_RETRY_MILLIS);
+            try {
+                closing.await(retryMillis, TimeUnit.MILLISECONDS);
+            } catch (InterruptedException stray) {
+                // Only close ends a consumer.
+            }
+        }
+    }
+
+    /** Talks to one agent, and returns why that has ended. */
+    private HollowcastException converse(Connection agent) {
+        try {
+            var start = new CompletableFuture<Line>();
+            agent.request(options.hello + (state == null ? "" : Line.format("have", state.content))
+                    + (pinned == 0 ? "" : Line.format("pinned", Long.toString(pinned))) + "start\n", start);
+            connection = agent;
+            // If close came in between, it has not seen this connection.
+            if (isClosing()) {
+                close();
+            }
+            while (true) {
+                handle(agent, agent.read());
+                Line result = start.getNow(null);
+                if (result != null && result.verb().equals("error")) {
+                    return HollowcastException.of(result);
+                } else if (result != null) {
+                    retryMillis = 0;
+                    started.complete(result);
+                }
+                if (mappings.claimCollection(System.nanoTime()) && options.forcesCollections) {
+                    System.gc();
+                }
+            }
+        } catch (IOException cause) {
+            return Connection.lost(cause);
+        } finally {
+            agent.close();
+        }
+    }
+
+    private void handle(Connection agent, Line first) throws IOException {
+        switch (first.verb()) {
+            case "view" -> {
+                var view = new ArrayList<Line>();
+                for (Line line = first; !line.verb().equals("end"); line = agent.read()) {
+                    view.add(line);
+                }
+                answer(agent, view);
+            }
+            case "done", "error" -> agent.finish(first);
+            case "failure" -> fail(HollowcastException.of(first));
+            case "refreshed" -> failure = null;
+            case "status" -> status = first;
+            default -> { }
+        }
+    }
+
+    /** Shows a view, or tells the agent why not. */
+    private void answer(Connection agent, List<Line> view) {
+        State old = state;
+        State next = null;
+        String refusal;
+        try {
+            refusal = ViewReader.obstacle(view);
+            if (refusal == null) {
+                next = ViewReader.read(view, old, agent.folder, mappings);
+            }
+        } catch (IOException | RuntimeException cause) {
+            String what = cause instanceof IOException ? "cannot map a file: " : "the view is malformed: ";
+            agent.send(Line.format("failed", Line.shortened(what + cause)));
+            return;
+        }
+        boolean isSame = old != null && old.content.equals(view.get(0).word(3));
+        if (refusal == null && !isSame && !view.get(0).word(4).equals("known")) {
+            refusal = check(old, next);
+        }
+        if (refusal != null) {
+            agent.send(Line.format("refuse", Line.shortened(refusal)));
+            return;
+        }
+        state = next;
+        mappings.show(next);
+        agent.send("ok\n");
+        if (!isSame) {
+            options.changeListeners.forEach(listener -> tell(() -> listener.accept(old, state)));
+        }
+    }
+
+    /** Returns why the program refuses a state, or null. */
+    private String check(State old, State next) {
+        boolean isSuccessor = old != null && old.dataset.equals(next.dataset) && old.version() < next.version();
+        try {
+            for (Consumer.Check check : options.checks) {
+                check.check(isSuccessor ? old : null, next);
+            }
+            return null;
+        } catch (Exception | AssertionError | StackOverflowError | LinkageError refusal) {
+            LOGGER.log(Level.DEBUG, "a check refuses version " + next.version(), refusal);
+            return refusal.getMessage() == null ? refusal.toString() : refusal.getMessage();
+        } finally {
+            clearInterrupt();
+        }
+    }
+
+    private void fail(HollowcastException reason) {
+        failure = reason;
+        options.failureListeners.forEach(listener -> tell(() -> listener.accept(reason)));
+        if (options.failureListeners.isEmpty()) {
+            LOGGER.log(Level.WARNING, "the refresh failed: " + reason.getMessage());
+        }
+    }
+
+    private static void tell(Runnable listener) {
+        try {
+            listener.run();
+        } catch (Exception | Error problem) {
+            LOGGER.log(Level.ERROR, "a listener failed", problem);
+        } finally {
+            clearInterrupt();
+        }
+    }
+
+    /** The user's code may leave the flag set, which would close the next socket or file that this thread uses. */
+    private static void clearInterrupt() {
+        Thread.interrupted();
+    }
+}

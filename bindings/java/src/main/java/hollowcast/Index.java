@@ -1,0 +1,176 @@
+package hollowcast;
+
+import hollowcast.Run.Group;
+import java.io.ByteArrayOutputStream;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.List;
+
+/**
+ * Finds the records of one version by other fields than their key.
+ *
+ * <p>The values of a search have the classes that {@link Struct} lists, or are null. Values that do not fit the fields
+ * throw {@link IllegalArgumentException}. A record has a key for each element of an indexed list, and is found once for
+ * each that matches.
+ */
+public final class Index {
+    /** Only null lies below these bytes. */
+    private static final byte[] AFTER_NULL = {1};
+
+    private final String name;
+    private final boolean isSorted;
+    private final long seed;
+    private final List<Column> columns;
+    private final List<Run> runs;
+
+    /** An indexed field, with its name for errors. */
+    record Column(String name, ValueType type) { }
+
+    /** Matches one key, or all keys that begin with its bytes. */
+    private record Bound(byte[] bytes, boolean isPrefix) { }
+
+    Index(Line line, long seed, List<Column> columns, List<Run> runs) {
+        name = line.text(1);
+        isSorted = line.word(2).equals("sorted");
+        this.seed = seed;
+        this.columns = columns;
+        this.runs = runs;
+    }
+
+    /** Returns the first record that {@link #find} would return, or null. */
+    public Struct get(Object... values) {
+        Iterator<Struct> found = find(values).iterator();
+        return found.hasNext() ? found.next() : null;
+    }
+
+    /** Finds the records whose fields have these values. A sorted index needs only the leading ones. */
+    public Records find(Object... values) {
+        Bound key = bound(values == null ? new Object[1] : values, false);
+        return () -> isSorted ? new Between(key, key, true) : new Equal(key.bytes);
+    }
+
+    /**
+     * Finds the records of a sorted index whose leading fields have these values, in ascending order. A text in the
+     * last value is a prefix. Without values, it finds all records, nulls first.
+     */
+    public Records startingWith(Object... values) {
+        checkSorted();
+        Bound prefix = bound(values == null ? new Object[1] : values, true);
+        return () -> new Between(prefix, prefix, true);
+    }
+
+    /**
+     * Finds the records of a sorted index from one key up to another one, which is left out, in ascending order.
+     *
+     * <p>A bound is a value of the first field, or a {@link List} of values of the leading fields, or null for no
+     * bound. Without a lower bound, nulls are skipped.
+     */
+    public Records range(Object from, Object to) {
+        checkSorted();
+        Bound lower = bound(from == null ? new Object[0] : Keys.spread(from), false);
+        Bound upper = bound(to == null ? new Object[0] : Keys.spread(to), false);
+        Bound first = lower.bytes.length == 0 ? new Bound(AFTER_NULL, false) : lower;
+        return () -> new Between(first, upper, upper.bytes.length == 0);
+    }
+
+    private void checkSorted() {
+        if (!isSorted) {
+            throw new UnsupportedOperationException("the index " + name + " has no order; declare it with sortedIndex");
+        }
+    }
+
+    private Bound bound(Object[] values, boolean isOpen) {
+        if (values.length > columns.size() || values.length < columns.size() && !isSorted) {
+            throw new IllegalArgumentException("the index " + name + " is on " + columns.stream().map(Column::name)
+                    .toList() + ", but the values are " + Arrays.toString(values));
+        }
+        var key = new ByteArrayOutputStream();
+        for (int at = 0; at < values.length; at++) {
+            Column column = columns.get(at);
+            Keys.appendIndexed(key, column.name, column.type, values[at], at == columns.size() - 1,
+                    isOpen && at == values.length - 1);
+        }
+        return new Bound(key.toByteArray(), isOpen || values.length < columns.size());
+    }
+
+    /** Iterates over the rows of groups that are not dead. */
+    private abstract static class Rows extends Cursor {
+        private Group group;
+        private int at;
+
+        /** Returns the next group, or null at each call after the last one. */
+        abstract Group nextGroup();
+
+        @Override
+        Struct advance() {
+            Struct record = null;
+            while (record == null) {
+                if (group == null || at == group.end()) {
+                    group = nextGroup();
+                    if (group == null) {
+                        return null;
+                    }
+                    at = group.rows();
+                } else {
+                    record = group.run().recordAt(at);
+                    at += 4;
+                }
+            }
+            return record;
+        }
+    }
+
+    /** The records of one key in hashed runs. */
+    private final class Equal extends Rows {
+        private final byte[] key;
+        private final long hash;
+        private int run;
+
+        Equal(byte[] key) {
+            this.key = key;
+            hash = Xxh3.hash(key, seed);
+        }
+
+        @Override
+        Group nextGroup() {
+            Group group = null;
+            while (group == null && run < runs.size()) {
+                group = runs.get(run++).find(key, hash);
+            }
+            return group;
+        }
+    }
+
+    /** Merges the groups between two bounds from sorted runs, of which there are few. */
+    private final class Between extends Rows {
+        private final int[] buckets = new int[runs.size()];
+        private final Bound to;
+        private final boolean includesTo;
+
+        Between(Bound from, Bound to, boolean includesTo) {
+            Arrays.setAll(buckets, at -> runs.get(at).firstFrom(from.bytes));
+            this.to = to;
+            this.includesTo = includesTo;
+        }
+
+        @Override
+        Group nextGroup() {
+            Group lowest = null;
+            int lowestRun = 0;
+            for (int at = 0; at < buckets.length; at++) {
+                Run run = runs.get(at);
+                Group group = buckets[at] == run.buckets() ? null : run.groupAt(run.startOf(buckets[at]));
+                if (group != null && (lowest == null || group.compare(lowest.keyBytes(), false) < 0)) {
+                    lowest = group;
+                    lowestRun = at;
+                }
+            }
+            int order = lowest == null ? 1 : lowest.compare(to.bytes, to.isPrefix);
+            if (order > 0 || order == 0 && !includesTo) {
+                return null;
+            }
+            buckets[lowestRun]++;
+            return lowest;
+        }
+    }
+}

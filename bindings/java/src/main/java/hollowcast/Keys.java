@@ -1,0 +1,220 @@
+package hollowcast;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import hollowcast.ValueType.Kind;
+import java.io.ByteArrayOutputStream;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+
+/** Turns the values of the user into the bytes of keys. {@code field} names the field in errors. */
+final class Keys {
+    /** An integer of this many digits lies beyond all stored ones. */
+    private static final int TOO_MANY_DIGITS = 21;
+
+    private Keys() { }
+
+    /** Returns the values of a key that is given as one object: a list, or the only value. */
+    static Object[] spread(Object key) {
+        return key instanceof List<?> values ? values.toArray() : new Object[] {key};
+    }
+
+    /** Returns the bytes of a primary key, or null if no record can have these values. */
+    static byte[] primary(Slot[] fields, Object[] values) {
+        var key = new ByteArrayOutputStream();
+        boolean isPossible = true;
+        for (int at = 0; at < fields.length; at++) {
+            ValueType type = fields[at].type();
+            if (type.isPointer()) {
+                key.writeBytes(withLength(bytes(fields[at], type, values[at])));
+            } else {
+                BigInteger number = integer(fields[at], type, values[at]);
+                isPossible &= number.equals(type.toBigInteger(type.truncate(number.longValue())));
+                for (int bit = 0; bit < type.width(); bit += 8) {
+                    key.write((int) (number.longValue() >>> bit));
+                }
+            }
+        }
+        return isPossible ? key.toByteArray() : null;
+    }
+
+    /** Returns the bytes of a primary key that is one text. */
+    static byte[] primary(String text) {
+        byte[] key = afterLength(text.length());
+        int all = 0;
+        for (int at = 0; at < text.length(); at++) {
+            char letter = text.charAt(at);
+            all |= letter;
+            key[4 + at] = (byte) letter;
+        }
+        return all < 0x80 ? key : withLength(utf8(text));
+    }
+
+    /** Tells whether a record has the bytes of a primary key. */
+    static boolean isOf(Struct record, Slot[] fields, byte[] key) {
+        int at = 0;
+        for (Slot field : fields) {
+            Struct holder = record.holder(field);
+            if (field.type().isPointer()) {
+                long target = holder == null ? Values.NULL : holder.targetOrDefault(field);
+                int length = Values.length(field.type(), target);
+                if (length != Xxh3.u32(key, at)
+                        || length > 0 && !isEqual(holder.source(field), (int) target, key, at + 4, length)) {
+                    return false;
+                }
+                at += 4 + length;
+            } else {
+                long bits = holder == null ? field.defaultBits() : holder.bits(field);
+                for (int bit = 0; bit < field.type().width(); bit += 8) {
+                    if (key[at++] != (byte) (bits >>> bit)) {
+                        return false;
+                    }
+                }
+            }
+        }
+        return true;
+    }
+
+    private static boolean isEqual(ByteBuffer file, int inFile, byte[] key, int inKey, int length) {
+        long difference = 0;
+        int at = 0;
+        for (; at + 8 <= length; at += 8) {
+            difference |= file.getLong(inFile + at) ^ Xxh3.u64(key, inKey + at);
+        }
+        for (; at < length; at++) {
+            difference |= file.get(inFile + at) ^ key[inKey + at];
+        }
+        return difference == 0;
+    }
+
+    /** Appends the bytes that a value has in the key of an index. An open text may continue. */
+    static void appendIndexed(ByteArrayOutputStream key, String field, ValueType type, Object value, boolean isLast,
+            boolean isOpen) {
+        if (value == null) {
+            key.write(0);
+        } else if (type.isPointer()) {
+            byte[] text = bytes(field, type, value);
+            boolean hasDate = type.logical() != null && type.logical().hasDate();
+            appendText(key, hasDate ? utf8(sortable(field, new String(text, UTF_8))) : text, isLast, isOpen);
+        } else if (type.kind() == Kind.FLOAT) {
+            if (!(value instanceof Number given)) {
+                throw misfit(field, type, value);
+            }
+            double number = type.width() == 32 ? given.floatValue() : given.doubleValue();
+            long bits = Double.doubleToLongBits(number);
+            key.write(1);
+            appendBigEndian(key, Double.isNaN(number) ? -1 : number < 0 ? ~bits : bits | Long.MIN_VALUE, 8);
+        } else {
+            BigInteger number = integer(field, type, value);
+            int length = Math.min((number.bitLength() + 7) / 8, 9);
+            key.write(number.signum() < 0 ? ~(0x80 + length) : 0x80 + length);
+            appendBigEndian(key, number.longValue(), length);
+        }
+    }
+
+    private static void appendBigEndian(ByteArrayOutputStream key, long bits, int length) {
+        for (int at = length - 1; at >= 0; at--) {
+            key.write((int) (bits >>> 8 * at));
+        }
+    }
+
+    private static void appendText(ByteArrayOutputStream key, byte[] text, boolean isLast, boolean isOpen) {
+        if (text.length == 0 ? !isOpen : (text[0] & 0xFF) <= 1) {
+            key.write(1);
+        }
+        if (isLast) {
+            key.writeBytes(text);
+            return;
+        }
+        for (byte letter : text) {
+            key.write(letter);
+            if (letter == 0) {
+                key.write(1);
+            }
+        }
+        appendBigEndian(key, 0, isOpen ? 0 : 2);
+    }
+
+    /** Returns the text that a timestamp or date has in an index. */
+    private static String sortable(String field, String stored) {
+        if (stored.startsWith("+") || stored.startsWith("-")) {
+            throw new IllegalArgumentException(field + " cannot be searched for " + stored
+                    + ", which is outside the years 0 to 9999; pass null for a range without a bound");
+        }
+        return stored.endsWith("Z") ? stored.substring(0, stored.length() - 1) : stored;
+    }
+
+    private static byte[] bytes(Object field, ValueType type, Object value) {
+        boolean isText = type.kind() == Kind.TEXT;
+        String text = isText && type.logical() != null ? type.logical().spell(value) : null;
+        if (text != null) {
+            return utf8(text);
+        } else if (value instanceof byte[] bytes) {
+            return bytes;
+        } else if (isText && value instanceof CharSequence) {
+            return utf8(value.toString());
+        }
+        throw misfit(field, type, value);
+    }
+
+    private static BigInteger integer(Object field, ValueType type, Object value) {
+        if (type.kind() == Kind.BOOL) {
+            if (value instanceof Boolean truth) {
+                return truth ? BigInteger.ONE : BigInteger.ZERO;
+            }
+        } else if (value instanceof Long bits && type.width() == 64) {
+            return type.toBigInteger(bits);
+        } else if (value instanceof Long || value instanceof Integer || value instanceof Short
+                || value instanceof Byte) {
+            return BigInteger.valueOf(((Number) value).longValue());
+        } else if (value instanceof BigInteger number) {
+            return number;
+        } else if (value instanceof BigDecimal number && number.stripTrailingZeros().scale() <= 0) {
+            BigDecimal limit = BigDecimal.TEN.pow(TOO_MANY_DIGITS);
+            return number.min(limit).max(limit.negate()).toBigInteger();
+        } else if (value instanceof String name && type.kind() == Kind.ENUM) {
+            // An unknown name is -1, which no record has.
+            return BigInteger.valueOf(type.enumerants().indexOf(name));
+        } else if (value instanceof Duration duration && type.natural() == Duration.class) {
+            BigInteger count = type.logical().count(duration);
+            if (count != null) {
+                return count;
+            }
+        }
+        throw misfit(field, type, value);
+    }
+
+    /** Encodes a text. Half a surrogate pair must not match the question mark that Java would make of it. */
+    private static byte[] utf8(String text) {
+        for (int at = 0; at < text.length(); at++) {
+            if (Character.isSurrogate(text.charAt(at)) && Character.isBmpCodePoint(text.codePointAt(at++))) {
+                return new byte[] {(byte) 0xFF};
+            }
+        }
+        return text.getBytes(UTF_8);
+    }
+
+    private static byte[] withLength(byte[] bytes) {
+        byte[] key = afterLength(bytes.length);
+        System.arraycopy(bytes, 0, key, 4, bytes.length);
+        return key;
+    }
+
+    /** Returns a length, and room for so many bytes. */
+    private static byte[] afterLength(int length) {
+        byte[] key = new byte[4 + length];
+        for (int at = 0; at < 4; at++) {
+            key[at] = (byte) (length >>> 8 * at);
+        }
+        return key;
+    }
+
+    private static IllegalArgumentException misfit(Object field, ValueType type, Object value) {
+        String given = value == null ? "null" : "the " + value.getClass().getSimpleName() + " " + value;
+        return new IllegalArgumentException(field + " is " + type + ", which cannot be searched for " + given
+                + "; pass a value of the class " + type.natural().getSimpleName());
+    }
+}

@@ -1,0 +1,57 @@
+package hollowcast;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** The fields of a struct. */
+final class Layout {
+    final String name;
+    final List<Slot> slots = new ArrayList<>();
+    /** Also remembers the fields of nested structs that were asked for. */
+    private final Map<String, Slot> byName = new ConcurrentHashMap<>();
+
+    Layout(String name) {
+        this.name = name;
+    }
+
+    void add(Slot slot) {
+        slots.add(slot);
+        byName.put(slot.name(), slot);
+    }
+
+    /** Returns the field at a path such as 3/0. */
+    Slot at(String path) {
+        String[] halves = path.split("/", 2);
+        Slot first = slots.get(Integer.parseInt(halves[0]));
+        return halves.length == 1 ? first : first.then(first.type().layout().at(halves[1]));
+    }
+
+    /** Returns the field of a dotted name, or null. */
+    Slot find(String field) {
+        Slot found = byName.get(field);
+        return found != null ? found : findNested(field);
+    }
+
+    Slot get(String field) {
+        Slot found = find(field);
+        if (found == null) {
+            List<String> names = slots.stream().map(Slot::name).toList();
+            throw new IllegalArgumentException(name + " has no field " + field + "; its fields are " + names);
+        }
+        return found;
+    }
+
+    private Slot findNested(String field) {
+        for (int point = field.indexOf('.'); point >= 0; point = field.indexOf('.', point + 1)) {
+            Slot outer = byName.get(field.substring(0, point));
+            Layout nested = outer == null ? null : outer.type().layout();
+            Slot inner = nested == null ? null : nested.find(field.substring(point + 1));
+            if (inner != null) {
+                return byName.computeIfAbsent(field, absent -> outer.then(inner));
+            }
+        }
+        return null;
+    }
+}

@@ -1,0 +1,63 @@
+package hollowcast;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.util.List;
+
+/** A line of the conversation with an agent. Its words are still encoded, and the first one is its verb. */
+record Line(List<String> words) {
+    static final String ABSENT = "-";
+    /** Keeps a message of the program well below the longest line that an agent reads. */
+    private static final int LONGEST_MESSAGE = 2000;
+
+    static Line parse(String text) {
+        return new Line(List.of(text.strip().split(" +")));
+    }
+
+    /** Encodes a line with its line feed. */
+    static String format(String verb, String... texts) {
+        var line = new StringBuilder(verb);
+        for (String text : texts) {
+            line.append(' ').append(switch (text) {
+                case "" -> "%";
+                case ABSENT -> "%2D";
+                default -> URLEncoder.encode(text, UTF_8).replace("+", "%20");
+            });
+        }
+        return line.append('\n').toString();
+    }
+
+    static String decode(String word) {
+        return word.equals(ABSENT) || word.equals("%") ? "" : URLDecoder.decode(word.replace("+", "%2B"), UTF_8);
+    }
+
+    static String shortened(String message) {
+        return message.substring(0, Math.min(message.length(), LONGEST_MESSAGE));
+    }
+
+    String verb() {
+        return words.get(0);
+    }
+
+    String word(int at) {
+        return at < words.size() ? words.get(at) : ABSENT;
+    }
+
+    String text(int at) {
+        return decode(word(at));
+    }
+
+    long number(int at) {
+        return word(at).equals(ABSENT) ? 0 : Long.parseUnsignedLong(word(at));
+    }
+
+    int count(int at) {
+        return Math.toIntExact(number(at));
+    }
+
+    List<String> from(int at) {
+        return words.subList(Math.min(at, words.size()), words.size());
+    }
+}

@@ -1,0 +1,46 @@
+package hollowcast;
+
+import java.nio.ByteBuffer;
+
+/**
+ * The rows of a shard, or of a section with changes. Only a shard has {@code populated} and a perfect hash.
+ *
+ * @param shape the size of a row, as in {@link Struct}
+ * @param marks two bits for each row of a shard, or one for each row of the changes; null if all are clear
+ */
+record Part(ByteBuffer file, Layout layout, int first, int shape, int count, ByteBuffer marks, int markWidth,
+        ByteBuffer populated, ByteBuffer pilots, long constant) {
+    static final int DEAD = 1;
+    static final int TOUCHED = 2;
+    private static final long MULTIPLIER = 0x9E3779B97F4A7C15L;
+
+    /** Returns the row of a hash in a shard that has rows. That row may have another key. */
+    int rowOf(long hash) {
+        long mixed = (hash ^ constant) * MULTIPLIER;
+        mixed = (mixed ^ mixed >>> 32) * MULTIPLIER;
+        long pilot = pilots.get(scale(mixed, pilots.capacity())) & 0xFF;
+        return scale((mixed ^ pilot * MULTIPLIER) * MULTIPLIER, count);
+    }
+
+    /** Maps a hash to a number below {@code count}, by its highest bits. */
+    static int scale(long hash, int count) {
+        return (int) ((hash >>> 32) * count >>> 32);
+    }
+
+    int marksOf(int row) {
+        int position = row * markWidth;
+        return marks == null ? 0 : marks.get(position >>> 3) >> (position & 7) & (1 << markWidth) - 1;
+    }
+
+    boolean isCopy(int row) {
+        return populated != null && (populated.get(row >>> 3) >> (row & 7) & 1) == 0;
+    }
+
+    int positionOf(int row) {
+        return first + row * Struct.bytesOf(shape);
+    }
+
+    Struct record(int row) {
+        return new Struct(file, layout, positionOf(row), shape);
+    }
+}

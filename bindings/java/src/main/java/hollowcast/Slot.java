@@ -1,0 +1,34 @@
+package hollowcast;
+
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Where a field lies, seen from the struct {@code owner}.
+ *
+ * @param outer the field with the nested struct that holds this one; null if the owner holds it
+ * @param steps the names of the structs and groups around the field, and its own
+ * @param offset counts bits, or pointers for a pointer
+ * @param defaultMessage has the value of a null pointer at its root; null if there is none
+ * @param conditions pairs of a byte in the data section and the value that it must have; null if there are none
+ */
+record Slot(Layout owner, Slot outer, List<String> steps, ValueType type, int offset, long defaultBits,
+        ByteBuffer defaultMessage, int[] conditions, String references) {
+
+    /** Continues the way to this field with a field of the struct that it holds. */
+    Slot then(Slot inner) {
+        return new Slot(owner, inner.outer == null ? this : then(inner.outer),
+                Stream.concat(steps.stream(), inner.steps.stream()).toList(), inner.type, inner.offset,
+                inner.defaultBits, inner.defaultMessage, inner.conditions, inner.references);
+    }
+
+    String name() {
+        return String.join(".", steps);
+    }
+
+    @Override
+    public String toString() {
+        return owner.name + "." + name();
+    }
+}

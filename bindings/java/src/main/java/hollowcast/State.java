@@ -1,0 +1,106 @@
+package hollowcast;
+
+import hollowcast.ValueType.Kind;
+import java.nio.ByteBuffer;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * One version of a dataset. It never changes, so all that is read from it belongs together. Any thread may use it, and
+ * there is nothing to close: the garbage collector unmaps its files.
+ */
+public final class State {
+    final String dataset;
+    /** Names the version, also if a restored dataset uses its number again. */
+    final String content;
+    final Schema schema;
+    final Map<String, ByteBuffer> files;
+    private final long version;
+    private final Map<String, String> tags;
+    private final Map<String, Table> tables;
+    private final Map<String, Index> indexes;
+
+    State(Line view, Schema schema, Map<String, ByteBuffer> files, Map<String, String> tags,
+            Map<String, Table> tables, Map<String, Index> indexes) {
+        version = view.number(1);
+        dataset = view.word(2);
+        content = view.word(3);
+        this.schema = schema;
+        this.files = files;
+        this.tags = Collections.unmodifiableMap(new TreeMap<>(tags));
+        this.tables = new HashMap<>(tables);
+        this.indexes = new HashMap<>(indexes);
+    }
+
+    /** Returns the number of the version. */
+    public long version() {
+        return version;
+    }
+
+    /** Returns the tags that the producer gave the version. */
+    public Map<String, String> tags() {
+        return tags;
+    }
+
+    /** Returns the names of all loaded types, sorted. */
+    public List<String> types() {
+        return tables.keySet().stream().sorted().toList();
+    }
+
+    /** Returns the records of a type. It throws {@link IllegalArgumentException} unless {@link #types} has the name. */
+    public Table table(String type) {
+        Table table = tables.get(type);
+        if (table == null) {
+            throw new IllegalArgumentException("version " + version + " has no type " + type + "; it has " + types());
+        }
+        return table;
+    }
+
+    /** Returns an index. It throws {@link IllegalArgumentException} unless the builder has declared it. */
+    public Index index(String name) {
+        Index index = indexes.get(name);
+        if (index == null) {
+            throw new IllegalArgumentException("there is no index " + name + "; declared are " + indexes.keySet());
+        }
+        return index;
+    }
+
+    /** Returns the record to which a field refers, or null. The schema must declare the reference. */
+    public Struct follow(Struct record, String field) {
+        Slot slot = reference(record, field, false);
+        return find(slot, record.get(slot, keyClass(slot.type())));
+    }
+
+    /** Returns a record or null for each reference in a list. */
+    public List<Struct> followAll(Struct record, String field) {
+        Slot slot = reference(record, field, true);
+        return record.getList(slot, keyClass(slot.type().element())).stream().map(key -> find(slot, key)).toList();
+    }
+
+    private static Slot reference(Struct record, String field, boolean isList) {
+        Slot slot = record.layout.get(field);
+        if (slot.references().isEmpty()) {
+            throw new IllegalArgumentException(slot + " is not declared as a reference; look its value up with get");
+        } else if (isList != (slot.type().kind() == Kind.LIST)) {
+            throw new IllegalArgumentException(slot + " is " + slot.type() + "; use follow" + (isList ? "" : "All"));
+        }
+        return slot;
+    }
+
+    /** Returns the class of a value as it is stored, since a reference need not have the label of its key. */
+    private static Class<?> keyClass(ValueType type) {
+        return type.kind() == Kind.TEXT ? String.class : type.isInteger() ? Long.class : Object.class;
+    }
+
+    private Struct find(Slot reference, Object key) {
+        Table table = table(reference.references());
+        if (key instanceof Struct fields) {
+            List<?> values = fields.layout.slots.stream().map(slot -> fields.get(slot, keyClass(slot.type()))).toList();
+            return values.contains(null) ? null : table.get(values.toArray());
+        }
+        return key == null ? null : table.get(key);
+    }
+}

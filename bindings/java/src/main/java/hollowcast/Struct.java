@@ -1,0 +1,272 @@
+package hollowcast;
+
+import hollowcast.ValueType.Kind;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NoSuchElementException;
+
+/**
+ * A record, or a struct within one. It reads its fields from the mapped file when they are asked for, and stays valid
+ * for as long as you keep it.
+ *
+ * <p>A dotted name such as {@code address.city} leads into a group or a nested struct. An unknown name, or a method
+ * that does not fit the type of the field, throws {@link IllegalArgumentException}. For null, the methods that return a
+ * primitive throw {@link NoSuchElementException}; the others return null, or the default that the schema declares.
+ *
+ * <table>
+ * <caption>The classes of values</caption>
+ * <tr><th>type<th>classes
+ * <tr><td>Bool<td>Boolean
+ * <tr><td>integers<td>Long (for UInt64, BigInteger comes first), Integer, BigInteger, Double, BigDecimal
+ * <tr><td>floats<td>Double (for Float32, Float comes first), Float, BigDecimal
+ * <tr><td>Text; Data; enum<td>String, byte[]; byte[]; String, Integer
+ * <tr><td>struct; list; Void<td>Struct; List; an empty Map
+ * <tr><td>map<td>Map, which is a copy, and List. For {@code $map} and {@code map(entries)}, List comes first
+ * <tr><td>timestamp<td>Instant, or LocalDateTime if it has no zone. The infinities are MIN and MAX
+ * <tr><td>date; time; duration<td>LocalDate; LocalTime, with MAX for 24:00; Duration
+ * <tr><td>decimal; uuid; bytes<td>BigDecimal, or Double if it is not finite; UUID; byte[]
+ * </table>
+ *
+ * <p>A logical type also has the classes of the type that stores it.
+ */
+public final class Struct {
+    final ByteBuffer file;
+    final Layout layout;
+    private final int at;
+    /** The number of data words in the lower half, and that of the pointers in the upper one. */
+    private final int shape;
+
+    Struct(ByteBuffer file, Layout layout, int at, int shape) {
+        this.file = file;
+        this.layout = layout;
+        this.at = at;
+        this.shape = shape;
+    }
+
+    /** Tells whether there is no value: the field is empty, a member of a union that is not set, or unknown. */
+    public boolean isNull(String field) {
+        return isNull(layout.find(field));
+    }
+
+    /** Like {@link #isNull(String)}. */
+    public boolean isNull(Field field) {
+        return isNull(field.find(layout));
+    }
+
+    /** Reads a Bool. */
+    public boolean getBoolean(String field) {
+        return getBoolean(layout.get(field));
+    }
+
+    /** Like {@link #getBoolean(String)}. */
+    public boolean getBoolean(Field field) {
+        return getBoolean(field.in(layout));
+    }
+
+    /** Reads an integer that fits an int, and throws {@link ArithmeticException} for a larger one. */
+    public int getInt(String field) {
+        return getInt(layout.get(field));
+    }
+
+    /** Like {@link #getInt(String)}. */
+    public int getInt(Field field) {
+        return getInt(field.in(layout));
+    }
+
+    /** Reads an integer, or the number of an enumerant. A UInt64 is unsigned, as in {@link Long#toUnsignedString}. */
+    public long getLong(String field) {
+        return getLong(layout.get(field));
+    }
+
+    /** Like {@link #getLong(String)}. */
+    public long getLong(Field field) {
+        return getLong(field.in(layout));
+    }
+
+    /** Reads any number. */
+    public double getDouble(String field) {
+        return getDouble(layout.get(field));
+    }
+
+    /** Like {@link #getDouble(String)}. */
+    public double getDouble(Field field) {
+        return getDouble(field.in(layout));
+    }
+
+    /** Copies a Text as it is stored, or returns the name of an enumerant. */
+    public String getString(String field) {
+        return getString(layout.get(field));
+    }
+
+    /** Like {@link #getString(String)}. */
+    public String getString(Field field) {
+        return getString(field.in(layout));
+    }
+
+    /** Reads a value as a class of the table above. {@code Object.class} stands for the first one that is listed. */
+    public <T> T get(String field, Class<T> wanted) {
+        return get(layout.get(field), wanted);
+    }
+
+    /** Like {@link #get(String, Class)}. */
+    public <T> T get(Field field, Class<T> wanted) {
+        return get(field.in(layout), wanted);
+    }
+
+    /** Returns a list whose elements are read as a class, when they are asked for. It is empty instead of null. */
+    public <T> List<T> getList(String field, Class<T> element) {
+        return getList(layout.get(field), element);
+    }
+
+    /** Like {@link #getList(String, Class)}. */
+    public <T> List<T> getList(Field field, Class<T> element) {
+        return getList(field.in(layout), element);
+    }
+
+    /** Copies all fields that are not null, for example for a JSON library. Groups and structs become maps. */
+    public Map<String, Object> toMap() {
+        var fields = new LinkedHashMap<String, Object>();
+        var groups = new LinkedHashMap<List<String>, Map<String, Object>>(Map.of(List.of(), fields));
+        for (Slot slot : layout.slots) {
+            if (!isNull(slot)) {
+                int last = slot.steps().size() - 1;
+                group(groups, slot.steps().subList(0, last)).put(slot.steps().get(last), copy(get(slot, Object.class)));
+            }
+        }
+        return fields;
+    }
+
+    @Override
+    public String toString() {
+        return layout.name + toMap();
+    }
+
+    private static Map<String, Object> group(Map<List<String>, Map<String, Object>> groups, List<String> steps) {
+        if (!groups.containsKey(steps)) {
+            groups.put(steps, new LinkedHashMap<>());
+            int last = steps.size() - 1;
+            group(groups, steps.subList(0, last)).put(steps.get(last), groups.get(steps));
+        }
+        return groups.get(steps);
+    }
+
+    private static Object copy(Object value) {
+        if (value instanceof List<?> elements) {
+            return elements.stream().map(Struct::copy).toList();
+        } else if (value instanceof Map<?, ?> entries) {
+            var copied = new LinkedHashMap<Object, Object>();
+            entries.forEach((key, entry) -> copied.put(copy(key), copy(entry)));
+            return copied;
+        }
+        return value instanceof Struct nested ? nested.toMap() : value;
+    }
+
+    private boolean isNull(Slot slot) {
+        Struct holder = slot == null || slot.type().kind() == Kind.UNKNOWN ? null : holder(slot);
+        return holder == null || slot.type().isPointer() && holder.target(slot) == Values.NULL;
+    }
+
+    private boolean getBoolean(Slot slot) {
+        return number(slot, slot.type().kind() == Kind.BOOL, boolean.class) != 0;
+    }
+
+    private int getInt(Slot slot) {
+        return Values.toInt(slot, slot.type(), number(slot, slot.type().isInteger(), int.class));
+    }
+
+    private long getLong(Slot slot) {
+        return slot.type().toLong(number(slot, slot.type().isInteger(), long.class));
+    }
+
+    private double getDouble(Slot slot) {
+        return slot.type().toDouble(number(slot, slot.type().isNumber(), double.class));
+    }
+
+    private long number(Slot slot, boolean fits, Class<?> wanted) {
+        if (!fits) {
+            throw Values.misfit(slot, slot.type(), wanted);
+        }
+        Struct holder = holder(slot);
+        if (holder == null) {
+            throw new NoSuchElementException(slot + " is null; ask isNull first, or use get");
+        }
+        return holder.bits(slot);
+    }
+
+    private String getString(Slot slot) {
+        Struct holder = slot.type().kind() == Kind.TEXT ? holder(slot) : null;
+        long target = holder == null ? Values.NULL : holder.target(slot);
+        return target == Values.NULL ? get(slot, String.class) : Values.text(slot.type(), holder.file, target);
+    }
+
+    <T> T get(Slot slot, Class<T> wanted) {
+        ValueType type = slot.type();
+        Values.check(slot, type, wanted);
+        Struct holder = holder(slot);
+        if (holder == null) {
+            return null;
+        } else if (!type.isPointer()) {
+            return wanted.cast(Values.read(slot, type, null, holder.bits(slot), wanted));
+        }
+        ByteBuffer source = holder.source(slot);
+        long target = holder.targetOrDefault(slot);
+        return target == Values.NULL ? null : wanted.cast(Values.read(slot, type, source, target, wanted));
+    }
+
+    <T> List<T> getList(Slot slot, Class<T> element) {
+        if (slot.type().kind() != Kind.LIST) {
+            throw Values.misfit(slot, slot.type(), List.class);
+        }
+        Values.check(slot, slot.type().element(), element);
+        Struct holder = holder(slot);
+        long target = holder == null ? Values.NULL : holder.targetOrDefault(slot);
+        return target == Values.NULL ? List.of() : Values.list(slot, slot.type(), holder.source(slot), target, element);
+    }
+
+    /** Returns this struct or the nested one in which a field lies; null if the field is not present. */
+    Struct holder(Slot slot) {
+        Struct holder = slot.outer() == null ? this : get(slot.outer(), Struct.class);
+        int[] conditions = slot.conditions();
+        for (int pair = 0; conditions != null && holder != null && pair < conditions.length; pair += 2) {
+            if ((char) word(holder.file, holder.at, holder.shape, 8 * conditions[pair]) != conditions[pair + 1]) {
+                return null;
+            }
+        }
+        return holder;
+    }
+
+    long bits(Slot slot) {
+        return bits(file, at, shape, slot);
+    }
+
+    static long bits(ByteBuffer file, int at, int shape, Slot slot) {
+        return slot.type().truncate(word(file, at, shape, slot.offset()) ^ slot.defaultBits());
+    }
+
+    /** Returns a word of the data section from a bit on. A row from before a field was added is narrower. */
+    private static long word(ByteBuffer file, int at, int shape, int bit) {
+        return bit >>> 6 < (char) shape ? file.getLong(at + 8 * (bit >>> 6)) >>> bit : 0;
+    }
+
+    private long target(Slot slot) {
+        int pointer = slot.offset();
+        return pointer < shape >>> 16 ? Values.target(file, at + 8 * ((char) shape + pointer)) : Values.NULL;
+    }
+
+    /** Returns the buffer to which {@link #targetOrDefault} refers. */
+    ByteBuffer source(Slot slot) {
+        return slot.defaultMessage() != null && target(slot) == Values.NULL ? slot.defaultMessage() : file;
+    }
+
+    long targetOrDefault(Slot slot) {
+        long target = target(slot);
+        ByteBuffer message = slot.defaultMessage();
+        return target == Values.NULL && message != null ? Values.target(message, 0) : target;
+    }
+
+    static int bytesOf(int shape) {
+        return 8 * ((char) shape + (shape >>> 16));
+    }
+}

@@ -1,0 +1,207 @@
+package hollowcast;
+
+import hollowcast.ValueType.Kind;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.List;
+import java.util.function.IntFunction;
+
+/** The records of one type in one version. Iterating yields all of them, in no particular order. */
+public final class Table implements Records {
+    /** The number of rows that the processor is asked to fetch at once. */
+    private static final int BATCH = 16;
+
+    final Layout layout;
+    final long seed;
+    private final String name;
+    private final long size;
+    private final Slot[] key;
+    /** The key if it is one integer of the record itself, and else null. */
+    private final Slot integerKey;
+    private final boolean hasTextKey;
+    /** The shards, followed by the changes. */
+    private final Part[] parts;
+    private final int shards;
+    private final Level[] levels;
+
+    /** A hash table over the rows of some changes. */
+    record Level(ByteBuffer cells, Part[] parts) { }
+
+    Table(Line line, Layout layout, List<Part> parts, List<Level> levels) {
+        this.layout = layout;
+        this.parts = parts.toArray(Part[]::new);
+        this.levels = levels.toArray(Level[]::new);
+        name = line.text(1);
+        size = line.number(3);
+        seed = line.number(4);
+        key = line.from(5).stream().map(layout::at).toArray(Slot[]::new);
+        integerKey = key.length == 1 && key[0].type().isInteger() && key[0].outer() == null ? key[0] : null;
+        hasTextKey = key.length == 1 && key[0].type().kind() == Kind.TEXT;
+        shards = (int) parts.stream().filter(part -> part.markWidth() == 2).count();
+    }
+
+    /** Returns the name of the type. */
+    public String name() {
+        return name;
+    }
+
+    /** Returns the number of records. */
+    public long size() {
+        return size;
+    }
+
+    /** Returns the record whose key is this integer, or null. For a UInt64, the number is taken as unsigned. */
+    public Struct get(long number) {
+        if (integerKey == null) {
+            return get(new Object[] {number});
+        }
+        ValueType type = integerKey.type();
+        long bits = type.truncate(number);
+        return type.toLong(bits) == number ? find(Xxh3.hash(bits, type.width(), seed), bits, null) : null;
+    }
+
+    /** Returns the record whose key is this text or enumerant, or null. A text must be spelled as it is stored. */
+    public Struct get(String text) {
+        return find(hasTextKey && text != null ? Keys.primary(text) : bytesOf(new Object[] {text}));
+    }
+
+    /**
+     * Returns the record with a key, or null.
+     *
+     * @param values one for each field of the key, of a class that {@link Struct} lists for its type
+     * @throws IllegalArgumentException if the number or the classes of the values do not fit the key
+     */
+    public Struct get(Object... values) {
+        return find(bytesOf(values));
+    }
+
+    /** Like {@link #getMany(List)}, for integers. */
+    public List<Struct> getMany(long... numbers) {
+        if (integerKey == null) {
+            return getMany(Arrays.stream(numbers).boxed().toList());
+        }
+        ValueType type = integerKey.type();
+        long[] hashes = new long[numbers.length];
+        Arrays.setAll(hashes, at -> Xxh3.hash(type.truncate(numbers[at]), type.width(), seed));
+        return inBatches(hashes, at -> get(numbers[at]));
+    }
+
+    /**
+     * Returns a record or null for each key, in their order. The processor can wait for several records at once.
+     *
+     * @param keys values, or a list of values for each key of several fields
+     */
+    public List<Struct> getMany(List<?> keys) {
+        byte[][] bytes = keys.stream()
+                .map(one -> hasTextKey && one instanceof String text ? Keys.primary(text) : bytesOf(Keys.spread(one)))
+                .toArray(byte[][]::new);
+        long[] hashes = new long[bytes.length];
+        Arrays.setAll(hashes, at -> bytes[at] == null ? 0 : Xxh3.hash(bytes[at], seed));
+        return inBatches(hashes, at -> bytes[at] == null ? null : find(hashes[at], 0, bytes[at]));
+    }
+
+    @Override
+    public Iterator<Struct> iterator() {
+        return new Cursor() {
+            private int number;
+            private int next;
+
+            @Override
+            Struct advance() {
+                for (; number < parts.length; number++, next = 0) {
+                    Part part = parts[number];
+                    while (next < part.count()) {
+                        int row = next++;
+                        if (!part.isCopy(row) && (part.marksOf(row) & Part.DEAD) == 0) {
+                            return part.record(row);
+                        }
+                    }
+                }
+                return null;
+            }
+        };
+    }
+
+    private List<Struct> inBatches(long[] hashes, IntFunction<Struct> lookup) {
+        Struct[] found = new Struct[hashes.length];
+        int[] positions = new int[BATCH];
+        for (int first = 0; first < hashes.length; first += BATCH) {
+            int count = Math.min(BATCH, hashes.length - first);
+            for (int at = 0; at < count; at++) {
+                Part shard = shardOf(hashes[first + at]);
+                positions[at] = shard == null ? -1 : shard.positionOf(shard.rowOf(hashes[first + at]));
+            }
+            long sum = 0;
+            for (int at = 0; at < count; at++) {
+                sum += positions[at] < 0 ? 0 : shardOf(hashes[first + at]).file().getLong(positions[at]);
+            }
+            // The compiler would drop reads on which nothing depends.
+            if (sum == Long.MIN_VALUE) {
+                Thread.onSpinWait();
+            }
+            for (int at = first; at < first + count; at++) {
+                found[at] = lookup.apply(at);
+            }
+        }
+        return Arrays.asList(found);
+    }
+
+    private byte[] bytesOf(Object[] values) {
+        if (key.length == 0) {
+            throw new IllegalArgumentException(name + " has no key; scan it, or declare an index");
+        } else if (values.length != key.length) {
+            throw new IllegalArgumentException("the key of " + name + " is " + Arrays.stream(key).map(Slot::name)
+                    .toList() + ", but the values are " + Arrays.toString(values));
+        }
+        return Keys.primary(key, values);
+    }
+
+    /** Returns null if the shard has no rows. */
+    private Part shardOf(long hash) {
+        Part shard = shards == 0 ? null : parts[Part.scale(hash, shards)];
+        return shard == null || shard.count() == 0 ? null : shard;
+    }
+
+    private Struct find(byte[] bytes) {
+        return bytes == null ? null : find(Xxh3.hash(bytes, seed), 0, bytes);
+    }
+
+    /** Finds a key by its bytes, or if these are null, by the bits of the integer key. */
+    private Struct find(long hash, long bits, byte[] bytes) {
+        Part shard = shardOf(hash);
+        if (shard != null) {
+            int row = shard.rowOf(hash);
+            int marks = shard.marksOf(row);
+            if ((marks & Part.DEAD) == 0 && hasKey(shard, row, bits, bytes)) {
+                return shard.record(row);
+            } else if ((marks & Part.TOUCHED) == 0) {
+                return null;
+            }
+        }
+        return findChanged(hash, bits, bytes);
+    }
+
+    private Struct findChanged(long hash, long bits, byte[] bytes) {
+        for (Level level : levels) {
+            int mask = level.cells.capacity() - 1;
+            for (int at = (int) hash << 3 & mask; level.cells.getLong(at) != 0; at = at + 8 & mask) {
+                long cell = level.cells.getLong(at);
+                if (cell >>> 48 == (char) (hash >>> 32)) {
+                    Part part = level.parts[(char) (cell >>> 32) - 1];
+                    if (part.marksOf((int) cell) == 0 && hasKey(part, (int) cell, bits, bytes)) {
+                        return part.record((int) cell);
+                    }
+                }
+            }
+        }
+        return null;
+    }
+
+    private boolean hasKey(Part part, int row, long bits, byte[] bytes) {
+        if (bytes == null) {
+            return Struct.bits(part.file(), part.positionOf(row), part.shape(), integerKey) == bits;
+        }
+        return Keys.isOf(part.record(row), key, bytes);
+    }
+}

@@ -1,0 +1,137 @@
+package hollowcast;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Turns the lines of a view into a state. */
+final class ViewReader {
+    private final List<ByteBuffer> files = new ArrayList<>();
+    private final Map<String, Table> tables = new HashMap<>();
+    private final Map<String, Index> indexes = new HashMap<>();
+    private Schema schema;
+
+    private ViewReader() { }
+
+    /** Returns why this reader cannot show a view, or null. */
+    static String obstacle(List<Line> view) {
+        for (Line line : view) {
+            if (line.verb().equals("needs")) {
+                return "it needs the feature " + line.text(1) + ", which this release of the Java reader lacks";
+            } else if (line.verb().equals("file") && line.number(2) > Integer.MAX_VALUE) {
+                return "the file " + line.text(1) + " exceeds the 2 GiB that Java can map; declare a smaller index";
+            }
+        }
+        return null;
+    }
+
+    /**
+     * Reads a view. One that breaks the specification causes a RuntimeException.
+     *
+     * @param before the state whose mappings and schema are used again; null at the start
+     * @param socketFolder replaces the folder that the view names, unless it is null
+     */
+    static State read(List<Line> view, State before, Path socketFolder, Mappings mappings) throws IOException {
+        var reader = new ViewReader();
+        var byName = new HashMap<String, ByteBuffer>();
+        var tags = new HashMap<String, String>();
+        Path folder = socketFolder;
+        for (Line line : view) {
+            switch (line.verb()) {
+                case "folder" -> folder = folder == null ? Path.of(line.text(1)) : folder;
+                case "file" -> {
+                    ByteBuffer file = before == null ? null : before.files.get(line.text(1));
+                    file = file == null ? mappings.map(folder.resolve(line.text(1)), line.count(2)) : file;
+                    reader.files.add(file);
+                    byName.put(line.text(1), file);
+                }
+                case "tag" -> tags.put(line.text(1), line.text(2));
+                case "schema" -> reader.schema = before != null && before.schema.hash.equals(line.word(1))
+                        ? before.schema : new Schema(line.word(1), view);
+                default -> { }
+            }
+        }
+        sections(view, "table").forEach(reader::table);
+        return new State(view.get(0), reader.schema, byName, tags, reader.tables, reader.indexes);
+    }
+
+    /** Returns each line with a verb, followed by the lines up to the next such line. */
+    private static List<List<Line>> sections(List<Line> lines, String verb) {
+        var sections = new ArrayList<List<Line>>();
+        for (Line line : lines) {
+            if (line.verb().equals(verb)) {
+                sections.add(new ArrayList<>());
+            }
+            if (!sections.isEmpty()) {
+                sections.get(sections.size() - 1).add(line);
+            }
+        }
+        return sections;
+    }
+
+    private void table(List<Line> lines) {
+        Layout layout = schema.layout(lines.get(0).text(2));
+        var parts = new ArrayList<Part>();
+        var levels = new ArrayList<Table.Level>();
+        for (Line line : lines) {
+            switch (line.verb()) {
+                case "shard", "changes" -> parts.add(part(line, layout));
+                case "level" -> levels.add(
+                        new Table.Level(range(line.word(1), 8 * line.number(2)), chosen(parts, line.from(3))));
+                default -> { }
+            }
+        }
+        var table = new Table(lines.get(0), layout, parts, levels);
+        tables.put(table.name(), table);
+        sections(lines, "index").forEach(section -> index(section, table, parts));
+    }
+
+    private void index(List<Line> lines, Table table, List<Part> parts) {
+        var columns = new ArrayList<Index.Column>();
+        var runs = new ArrayList<Run>();
+        for (Line line : lines) {
+            if (line.verb().equals("on")) {
+                ValueType type = schema.type(line.word(2), line.text(3), "");
+                columns.add(new Index.Column(table.name() + "." + line.text(1), type));
+            } else if (line.verb().equals("run") && line.count(3) > 0) {
+                ByteBuffer starts = range(line.word(2), 4 * line.number(3) + 4);
+                ByteBuffer groups = range(line.word(1), starts.getInt(4 * line.count(3)));
+                runs.add(new Run(groups, starts, line.count(3), chosen(parts, line.from(4))));
+            }
+        }
+        indexes.put(lines.get(0).text(1), new Index(lines.get(0), table.seed, columns, runs));
+    }
+
+    private Part part(Line line, Layout layout) {
+        boolean isShard = line.verb().equals("shard");
+        int markWidth = isShard ? 2 : 1;
+        long count = line.count(2);
+        return new Part(fileOf(line.word(1)), layout, offsetOf(line.word(1)), line.count(3) | line.count(4) << 16,
+                (int) count, range(line.word(5), (markWidth * count + 7) / 8), markWidth,
+                isShard ? range(line.word(6), (count + 7) / 8) : null,
+                isShard ? range(line.word(7), (count + 2) / 3) : null, isShard ? line.number(8) : 0);
+    }
+
+    private static Part[] chosen(List<Part> parts, List<String> numbers) {
+        return numbers.stream().map(number -> parts.get(Integer.parseInt(number))).toArray(Part[]::new);
+    }
+
+    /** Returns the bytes at a place, or null for an absent place. They keep their file mapped. */
+    private ByteBuffer range(String place, long length) {
+        return place.equals(Line.ABSENT)
+                ? null : fileOf(place).slice(offsetOf(place), Math.toIntExact(length)).order(ByteOrder.LITTLE_ENDIAN);
+    }
+
+    private ByteBuffer fileOf(String place) {
+        return files.get(Integer.parseInt(place.split("@")[0]));
+    }
+
+    private static int offsetOf(String place) {
+        return Integer.parseInt(place.split("@")[1]);
+    }
+}

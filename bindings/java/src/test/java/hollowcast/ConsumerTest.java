@@ -1,0 +1,223 @@
+package hollowcast;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import hollowcast.HollowcastException.Kind;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class ConsumerTest extends Fixture {
+    @Test
+    void refusalsKeepTheStateAndReachTheFleet() throws Exception {
+        Instant begun = Instant.now().minusSeconds(1);
+        Consumer consumer = movies().open(builder -> builder.name("shop").accept((old, next) -> {
+            if (old != null && next.table("Movie").size() < old.table("Movie").size()) {
+                throw new IOException("100 % + too few movies");
+            }
+            assertFalse(title(next, 1).isEmpty(), "no title");
+        }));
+        assertTrue(consumer.status().confirmedAt().isAfter(begun));
+        consumer.reportProblem("slow checkout");
+        until(() -> run("fleet").contains("slow checkout"));
+
+        dataset.publish("Movie", "id", SOLARIS);
+        contains("refuses version 2: 100 % + too few movies", consumer.status().failure());
+        fails(Kind.INVALID, consumer::refresh);
+        until(() -> run("fleet").contains("too few movies"));
+
+        dataset.publish("Movie", "id", SOLARIS.replace("Solaris", ""), STALKER);
+        contains("no title", consumer.status().failure());
+        assertEquals(List.of(1L, 3L), List.of(consumer.state().version(), consumer.status().newest()));
+
+        dataset.publish("Movie", "id", SOLARIS.replace("Solaris", "Solyaris"), STALKER);
+        assertEquals(Optional.empty(), consumer.status().failure());
+        assertEquals("Solyaris", title(consumer.state(), 1));
+
+        run("pin", "1");
+        consumer.refresh();
+        assertEquals(List.of(1L, "pinned"), List.of(consumer.status().target(), consumer.status().hold().get()));
+    }
+
+    @Test
+    void startSaysWhatIsWrong() {
+        movies();
+        Map.<String, UnaryOperator<ConsumerBuilder>>of(
+                "Movie.genres is List(Text), but the program expects Text",
+                builder -> builder.require("Movie", Map.of("id", "Int64", "genres", "Text")),
+                "Movie has no field year", builder -> builder.require("Movie", Map.of("year", "Int64")),
+                "no type Film", builder -> builder.types("Film"),
+                "set HOLLOWCAST_PROGRAM", builder -> builder.agent(folder.resolve("missing")))
+                .forEach((part, options) ->
+                        contains(part, assertThrows(HollowcastException.class, () -> dataset.open(options))));
+
+        ConsumerBuilder absent = Consumer.builder(dataset.url()).socket(folder.resolve("none.sock"));
+        fails(Kind.UNAVAILABLE, () -> absent.onFailure(failure -> { }).start(Duration.ofMillis(100)));
+
+        Thread waiting = Thread.currentThread();
+        var seen = new CompletableFuture<Kind>();
+        fails(Kind.INTERRUPTED, () -> Consumer.builder(dataset.url() + "-typo")
+                .agent(null, "--state-dir", folder.resolve("state").toString())
+                .onFailure(failure -> {
+                    if (seen.complete(failure.kind())) {
+                        waiting.interrupt();
+                    }
+                }).start());
+        assertTrue(Thread.interrupted());
+        assertEquals(Kind.NOT_FOUND, seen.join());
+    }
+
+    @Test
+    void aPinSurvivesTheAgent() throws Exception {
+        var changes = new CopyOnWriteArrayList<String>();
+        Consumer consumer = movies().publish("Movie", "id", STALKER).open(builder -> builder.onChange((old, next) -> {
+            changes.add((old != null) + " " + next.version());
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("this has no effect");
+        }));
+        consumer.pin(1);
+        fails(Kind.NOT_FOUND, () -> consumer.pin(9));
+        killAgent();
+        until(() -> refreshes(consumer));
+        assertEquals(1, consumer.state().version());
+        consumer.unpin();
+        consumer.close();
+        assertThrows(IllegalStateException.class, consumer::refresh);
+        assertEquals(List.of("false 2", "true 1", "true 2"), changes);
+        assertEquals(List.of(), agents());
+    }
+
+    @Test
+    void aListenerCannotWaitForItsConsumerButCanCloseIt() throws Exception {
+        var own = new CompletableFuture<Consumer>();
+        var thrown = new CompletableFuture<Exception>();
+        own.complete(movies().open(builder -> builder.onChange((old, next) -> {
+            if (old != null) {
+                thrown.complete(assertThrows(IllegalStateException.class, own.join()::refresh));
+                own.join().close();
+            }
+        })));
+        dataset.publish("Movie", "id", STALKER);
+        contains("use another thread", thrown.get());
+        until(() -> agents().isEmpty());
+    }
+
+    @Test
+    void anAgentOnASocketMayStartLater() throws Exception {
+        Path state = folder.resolve("sidecar");
+        var failed = new CompletableFuture<Kind>();
+        ConsumerBuilder builder = Consumer.builder(movies().url()).socket(state.resolve("agent.sock"))
+                .onFailure(failure -> failed.complete(failure.kind()));
+        CompletableFuture<Consumer> started = CompletableFuture.supplyAsync(() -> builder.start(Duration.ofMinutes(1)));
+        assertEquals(Kind.UNAVAILABLE, failed.get());
+        Process agent = new ProcessBuilder(Programs.hollowcast(), "agent", dataset.url(), "--state-dir", "" + state)
+                .start();
+        try (Consumer consumer = started.get()) {
+            Thread.currentThread().interrupt();
+            consumer.reportProblem("an interrupted thread must not close the socket");
+            assertTrue(Thread.interrupted());
+            consumer.refresh();
+            agent.destroyForcibly();
+            until(() -> consumer.status().failure().isPresent());
+            assertEquals("Stalker", title(consumer.state(), 2));
+        } finally {
+            agent.destroyForcibly().waitFor();
+        }
+    }
+
+    /** In each version, all records have the same title. */
+    @Test
+    void readersSeeWholeVersionsWhileAgentsAreKilled() throws Exception {
+        publishTitles(1);
+        Consumer consumer = dataset.open(builder -> builder.hashIndex("by_title", "Movie", "title")
+                .onFailure(failure -> { }));
+        Struct first = consumer.state().table("Movie").get(7);
+        var isOver = new AtomicBoolean();
+        CompletableFuture<Void> reader = CompletableFuture.runAsync(() -> {
+            while (!isOver.get()) {
+                State state = consumer.state();
+                String expected = "version " + state.version();
+                assertEquals(expected, title(state, 199));
+                assertEquals(200, state.index("by_title").find(expected).stream()
+                        .filter(movie -> movie.getString("title").equals(expected)).count());
+                LockSupport.parkNanos(1_000_000);
+            }
+        });
+        try {
+            for (int version = 2; version <= 8; version++) {
+                if (version == 4 || version == 6) {
+                    killAgent();
+                }
+                publishTitles(version);
+                until(() -> refreshes(consumer));
+                assertEquals(version, consumer.state().version());
+                System.gc();
+            }
+            consumer.close();
+        } finally {
+            isOver.set(true);
+        }
+        reader.get();
+        // A record keeps only its own file mapped.
+        until(() -> {
+            System.gc();
+            return consumer.status().retiredFiles() <= 1;
+        });
+        assertEquals("version 1", first.getString("title"));
+    }
+
+    @Test
+    void oldMappingsForceACollectionOnceAMinute() throws Exception {
+        Path path = folder.resolve("large");
+        int length = 33 << 20;
+        try (var file = new RandomAccessFile(path.toFile(), "rw")) {
+            file.setLength(length);
+        }
+        var mappings = new Mappings();
+        long now = System.nanoTime();
+        var kept = new CopyOnWriteArrayList<>(List.of(mappings.map(path, length)));
+        assertFalse(mappings.claimCollection(now));
+        kept.add(mappings.map(path, length));
+        assertEquals(List.of(true, false, true, false), IntStream.of(0, 59, 60, 200)
+                .mapToObj(seconds -> mappings.claimCollection(now + seconds * 1_000_000_000L)).toList());
+        kept.clear();
+        Path maps = Path.of("/proc/self/maps");
+        until(() -> {
+            System.gc();
+            return mappings.usage().bytes() == 0 && !(Files.exists(maps) && Files.readString(maps).contains("" + path));
+        });
+    }
+
+    private void publishTitles(int version) {
+        dataset.publish("Movie", "id", IntStream.range(0, 200)
+                .mapToObj(id -> "{\"id\": " + id + ", \"title\": \"version " + version + "\"}").toArray(String[]::new));
+    }
+
+    /** Returns the children of this process that use the folder of this test. */
+    private List<ProcessHandle> agents() {
+        return ProcessHandle.current().children()
+                .filter(child -> child.info().commandLine().orElse("").contains(folder.toString())).toList();
+    }
+
+    private void killAgent() throws Exception {
+        ProcessHandle agent = agents().get(0);
+        agent.destroyForcibly();
+        agent.onExit().get();
+    }
+}

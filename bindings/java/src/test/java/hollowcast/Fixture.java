@@ -1,0 +1,96 @@
+package hollowcast;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Gives each test a dataset and a deadline. */
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+abstract class Fixture {
+    static final String SOLARIS = "{\"id\": 1, \"title\": \"Solaris\", \"genres\": [\"drama\", \"space\"]}";
+    static final String STALKER = "{\"id\": 2, \"title\": \"Stalker\", \"genres\": [\"drama\"]}";
+
+    @TempDir
+    Path folder;
+    TestDataset dataset;
+
+    @BeforeEach
+    void begin() {
+        dataset = TestDataset.in(folder);
+    }
+
+    @AfterEach
+    void end() {
+        dataset.close();
+    }
+
+    TestDataset movies() {
+        return dataset.publish("Movie", "id", SOLARIS, STALKER);
+    }
+
+    static String title(State state, long id) {
+        return state.table("Movie").get(id).getString("title");
+    }
+
+    static void contains(String part, Object found) {
+        assertTrue(String.valueOf(found).contains(part), () -> part + " is missing in " + found);
+    }
+
+    static void rejects(String part, Executable mistake) {
+        contains(part, assertThrows(IllegalArgumentException.class, mistake).getMessage());
+    }
+
+    static void fails(HollowcastException.Kind kind, Executable request) {
+        assertEquals(kind, assertThrows(HollowcastException.class, request).kind());
+    }
+
+    /** The timeout of the test interrupts the wait. */
+    static void until(Callable<Boolean> condition) throws Exception {
+        while (!condition.call()) {
+            Thread.sleep(20);
+        }
+    }
+
+    static boolean refreshes(Consumer consumer) {
+        try {
+            consumer.refresh();
+            return true;
+        } catch (HollowcastException failure) {
+            return false;
+        }
+    }
+
+    /** Runs a command of hollowcast on the dataset. */
+    String run(String verb, String... arguments) throws IOException, InterruptedException {
+        var command = new ArrayList<>(List.of(Programs.hollowcast(), verb, dataset.url()));
+        command.addAll(List.of(arguments));
+        var builder = new ProcessBuilder(command);
+        builder.environment().put("HOLLOWCAST_STATE_DIR", folder.resolve("producer").toString());
+        return run(builder);
+    }
+
+    /** Runs a command in the folder, and returns its output. */
+    String run(ProcessBuilder command) throws IOException, InterruptedException {
+        Path output = folder.resolve("output");
+        Process process = command.directory(folder.toFile()).redirectErrorStream(true)
+                .redirectOutput(output.toFile()).start();
+        try {
+            assertEquals(0, process.waitFor(), Files.readString(output));
+            return Files.readString(output);
+        } finally {
+            process.destroyForcibly();
+        }
+    }
+}
