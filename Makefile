@@ -56,7 +56,7 @@ test-pages: ## Open every view of 5 million records in Chromium, and print how l
 	scripts/servers.sh axe
 	RECORDS=$(or $(RECORDS),5000000) cargo test --profile examples --locked -p hollowcast-integration --test page many_records -- --nocapture
 
-test-readers: ## Compare the Go reader with export in SEEDS=50 random histories; SOAK=20m also kills its agent under load for that time
+test-readers: ## Compare the readers for Go and Java with export in SEEDS=50 random histories; SOAK=20m kills Go's agent under load for that time
 	scripts/servers.sh golangci-lint
 	cargo build --locked -p hollowcast-cli --bin hollowcast
 	SEEDS=$(or $(SEEDS),50) HOLLOWCAST_SOAK=$(SOAK) scripts/readers.sh

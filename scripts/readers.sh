@@ -6,8 +6,27 @@ target=$(realpath "${CARGO_TARGET_DIR:-target}")
 tools=$(realpath "${HOLLOWCAST_SERVERS:-target/servers}")
 export HOLLOWCAST_PROGRAM=${HOLLOWCAST_PROGRAM:-$target/debug/hollowcast}
 
-cd bindings/go
-"$tools/golangci-lint/golangci-lint" run
-go test -race -count 1 -timeout "${HOLLOWCAST_SOAK:-}10m" ./...
-CGO_ENABLED=0 go build -buildvcs=false -o "$target/go-corpus" ./internal/corpus
-python3 -B ../corpus/corpus.py --seeds "${SEEDS:-5}" "$target/go-corpus"
+corpus() {
+    python3 -B bindings/corpus/corpus.py --seeds "${SEEDS:-5}" "$@"
+}
+
+go_reader() {
+    (cd bindings/go && "$tools/golangci-lint/golangci-lint" run)
+    go -C bindings/go test -race -count 1 -timeout "${HOLLOWCAST_SOAK:-}10m" ./...
+    CGO_ENABLED=0 go -C bindings/go build -buildvcs=false -o "$target/go-corpus" ./internal/corpus
+    corpus "$target/go-corpus"
+}
+
+java_reader() {
+    mvn -B -q -f bindings/java verify -Dhollowcast.bin="$(dirname "$HOLLOWCAST_PROGRAM")"
+    corpus java -cp bindings/java/target/classes:bindings/java/target/test-classes hollowcast.Corpus
+}
+
+go_reader &
+go=$!
+java_reader &
+java=$!
+result=0
+wait "$go" || result=1
+wait "$java" || result=1
+exit "$result"

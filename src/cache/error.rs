@@ -39,7 +39,7 @@ pub enum CacheError {
         source: io::Error,
     },
     /// The disk, a quota or the maximum file size is exhausted.
-    #[error("no space to {action} {path}: {source}; free some space or reduce the budget of the directory")]
+    #[error("no space to {action} {path}: {source}; free some space, or use a larger disk")]
     NoSpace {
         /// The failed operation.
         action: &'static str,
