@@ -242,3 +242,26 @@ fn the_service_publishes_a_folder_and_a_bucket_once_they_have_the_marker() {
     assert_eq!(records(&sandbox), [r#"{"id":1,"land":"DE"}"#, r#"{"id":2,"land":"FR"}"#]);
     assert_eq!(service.terminate(), Some(0));
 }
+
+#[test]
+fn a_name_does_not_become_a_pattern_when_its_file_is_gone() {
+    let sandbox = with(&[("s[1].csv", "id\n1\n"), ("s1.csv", "id\n2\n")]);
+    let path = sandbox.folder().join("s[1].csv");
+    let paths = [Typed { type_name: None, value: path.clone() }];
+    let search = FileSearch::new(paths, None, sandbox.dataset().as_os_str(), &[]).unwrap();
+    assert_eq!(search.list().unwrap().names(), ["s[1].csv"]);
+    fs::remove_file(path).unwrap();
+    let listing = search.list().unwrap();
+    assert_eq!(listing.names(), ["s[1].csv"]);
+    assert!(listing.open(None).is_err());
+}
+
+#[test]
+fn a_pipe_in_a_folder_is_refused_instead_of_awaited() {
+    let sandbox = with(&[("shops/a.csv", "id\n1\n")]);
+    let mut mkfifo = std::process::Command::new("mkfifo");
+    assert!(mkfifo.arg(sandbox.folder().join("shops/b.csv")).run_to_end().status.success());
+    for path in ["shops", "shops/*.csv"] {
+        publish(&sandbox, path, &NEW).fails(3, &["shops/b.csv is a pipe"]);
+    }
+}

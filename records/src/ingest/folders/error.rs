@@ -12,6 +12,8 @@ pub(super) enum FolderError {
     Empty(String),
     #[error("{0}: there is no such file or folder; check the URL")]
     Missing(String),
+    #[error("{0} is a pipe, a socket or a device; remove it, or leave it out")]
+    NoFile(String),
     #[error(
         "{0} exists, so a job is still writing, or has failed; wait for the job, or run it again if it has failed"
     )]

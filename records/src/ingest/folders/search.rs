@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, HashSet};
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use hollowcast::store::ForeignFiles;
 use hollowcast::{Dataset, Result};
@@ -28,6 +28,8 @@ struct Settings {
     marker: Option<String>,
     dataset: OsString,
     dataset_options: Vec<(String, String)>,
+    /// The local paths that a search has found as they are. While one is missing, it must not turn into a pattern that matches other files.
+    names: Mutex<HashSet<PathBuf>>,
 }
 
 impl FileSearch {
@@ -62,7 +64,14 @@ impl FileSearch {
         let left = options.iter().filter(|_| !are_taken);
         let dataset_options = left.map(|&(name, value)| (name.to_owned(), value.to_owned())).collect();
         let dataset = dataset.to_owned();
-        Ok(Self(Arc::new(Settings { paths: located, buckets, marker, dataset, dataset_options })))
+        Ok(Self(Arc::new(Settings {
+            paths: located,
+            buckets,
+            marker,
+            dataset,
+            dataset_options,
+            names: Mutex::default(),
+        })))
     }
 
     /// Opens the dataset with the options that are meant for it.
@@ -94,6 +103,7 @@ impl FileSearch {
                 tree: Tree::new(bucket.map(|at| &self.0.buckets[at])),
                 bucket,
                 marker: self.0.marker.as_deref(),
+                names: &self.0.names,
                 files: &mut files,
                 outputs: BTreeSet::new(),
                 tables: BTreeSet::new(),
@@ -124,6 +134,7 @@ struct Walk<'s> {
     tree: Tree<'s>,
     bucket: Option<usize>,
     marker: Option<&'s str>,
+    names: &'s Mutex<HashSet<PathBuf>>,
     files: &'s mut Vec<Listed>,
     /// The folders that a job may be writing.
     outputs: BTreeSet<PathBuf>,
@@ -137,7 +148,7 @@ impl Walk<'_> {
     fn add_all<'p>(&mut self, given: impl Iterator<Item = &'p TypedPath>) -> Result<()> {
         let mut found = Vec::new();
         for pattern in given {
-            for path in matches(&mut self.tree, &pattern.value)? {
+            for path in self.paths_of(&pattern.value)? {
                 let is_input = self.bucket.is_none() && path == Path::new("-");
                 let entry = if is_input { Entry::Other } else { self.tree.entry(&path)? };
                 found.push((pattern, path, entry));
@@ -170,6 +181,14 @@ impl Walk<'_> {
             self.refusal.get_or_insert(FolderError::Empty(self.tree.name(path)));
         }
         Ok(())
+    }
+
+    fn paths_of(&mut self, pattern: &Path) -> Result<Vec<PathBuf>> {
+        let mut names = self.names.lock().unwrap_or_else(PoisonError::into_inner);
+        if self.bucket.is_none() && pattern.exists() {
+            names.insert(pattern.to_owned());
+        }
+        if names.contains(pattern) { Ok(vec![pattern.to_owned()]) } else { matches(&mut self.tree, pattern) }
     }
 
     fn add_folder(&mut self, pattern: &TypedPath, folder: &Path) -> Result<()> {
@@ -208,6 +227,10 @@ impl Walk<'_> {
         }
         if self.bucket.is_some() && entry == Entry::Other {
             return Err(FolderError::Missing(name).into());
+        }
+        // Opening a pipe waits for a writer, which may never come.
+        if entry == Entry::Other && path != pattern.value && path.exists() {
+            return Err(FolderError::NoFile(name).into());
         }
         // Spark writes an empty file of CSV or JSON for a task without rows.
         if is_part(path) && entry.is_empty_file() && self.has_beside(&folders, self.marker.unwrap_or(SUCCESS))
