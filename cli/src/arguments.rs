@@ -17,7 +17,8 @@ use crate::state_directory::StateFlags;
 /// Distributes read-only, in-memory datasets to fleets of services.
 #[derive(Debug, Parser)]
 #[command(name = "hollowcast", version, max_term_width = 110, after_help = EXIT_STATUS)]
-#[command(args = StateFlags::global())]
+// Programs may match all variants of `Verb`, so it cannot get one for `agent`.
+#[command(args = StateFlags::global(), subcommands = [cmd::agent::Agent::command()])]
 pub struct Arguments {
     /// Options of all commands.
     #[command(flatten)]
@@ -174,7 +175,6 @@ pub enum Verb {
     Serve(cmd::serve::Serve),
     #[cfg(feature = "services")]
     Produce(cmd::produce::Produce),
-    Agent(cmd::agent::Agent),
     Fleet(cmd::fleet::Fleet),
     Ls(cmd::ls::Ls),
     Versions(cmd::versions::Versions),
@@ -204,7 +204,6 @@ impl Verb {
         match self {
             #[cfg(feature = "services")]
             Self::Serve(_) | Self::Produce(_) => true,
-            Self::Agent(_) => true,
             _ => false,
         }
     }
@@ -228,7 +227,6 @@ impl Verb {
             Self::Serve(_) => Some("serve"),
             #[cfg(feature = "services")]
             Self::Produce(_) => Some("produce"),
-            Self::Agent(_) => Some("agent"),
             Self::Demo(_) => Some("demo"),
             Self::Completions(_) => Some("completions"),
             Self::Man(_) => Some("man"),

@@ -19,9 +19,11 @@ use std::process::ExitCode;
 
 use clap::error::{ContextKind, ContextValue};
 use clap::parser::ValueSource;
-use clap::{CommandFactory, FromArgMatches};
+use clap::{ArgMatches, CommandFactory, FromArgMatches};
+use tokio::runtime::Runtime;
 
-use arguments::Arguments;
+use arguments::{Arguments, Common};
+use cmd::agent::Agent;
 pub use hollowcast_runtime::{exit, interrupt, log, output, progress};
 use output::message;
 use state_directory::StateFlags;
@@ -32,8 +34,12 @@ pub fn run() -> ExitCode {
     let matches = Arguments::command()
         .try_get_matches()
         .unwrap_or_else(|error| without_changing_suggestions(error).exit());
-    let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
-    StateFlags::from_arg_matches(&matches).unwrap_or_else(|error| error.exit()).apply();
+    parsed::<StateFlags>(&matches).apply();
+    if let Some(own) = matches.subcommand_matches(Agent::NAME) {
+        let (agent, common) = (parsed::<Agent>(own), parsed::<Common>(&matches));
+        return complete(|runtime| runtime.block_on(agent.run(&common)));
+    }
+    let arguments = parsed::<Arguments>(&matches);
     let is_by_environment = matches.value_source("log") == Some(ValueSource::EnvVariable);
     let origin = if is_by_environment { "RUST_LOG=" } else { "--log " };
     let is_service = arguments.verb.is_service();
@@ -42,16 +48,9 @@ pub fn run() -> ExitCode {
     if !is_service && let Err(error) = log::init(origin, filter) {
         return end_with(&error.into());
     }
-    let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
-        Ok(runtime) => runtime,
-        Err(error) => {
-            message(format_args!("error: cannot start threads: {error}"));
-            return ExitCode::from(exit::OTHER);
-        }
-    };
     let follows = arguments.verb.follows();
     let command = cmd::run(arguments);
-    let result = match is_service {
+    complete(|runtime| match is_service {
         // A service ends by itself when it has answered all requests.
         true => {
             #[cfg(target_os = "linux")]
@@ -59,7 +58,23 @@ pub fn run() -> ExitCode {
             runtime.block_on(command)
         }
         false => runtime.block_on(interrupt::unless_interrupted(follows, command)),
+    })
+}
+
+fn parsed<T: FromArgMatches>(matches: &ArgMatches) -> T {
+    T::from_arg_matches(matches).unwrap_or_else(|error| error.exit())
+}
+
+/// Runs a command on a new runtime, and returns its exit status.
+fn complete(command: impl FnOnce(&Runtime) -> anyhow::Result<u8>) -> ExitCode {
+    let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
+        Ok(runtime) => runtime,
+        Err(error) => {
+            message(format_args!("error: cannot start threads: {error}"));
+            return ExitCode::from(exit::OTHER);
+        }
     };
+    let result = command(&runtime);
     progress::clear();
     match result {
         Ok(code) => ExitCode::from(code),

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use clap::Args;
+use clap::{Args, Command};
 use hollowcast::agent::converse;
 use hollowcast::announce::Bus;
 use hollowcast::cache::StateDirectoryOptions;
@@ -38,7 +38,7 @@ const ACCEPT_RETRY: Duration = Duration::from_millis(100);
 #[command(after_help = "Examples:
   hollowcast agent s3://bucket/airports s3://bucket/prices --state-dir /var/cache/hollowcast
   HOLLOWCAST_AGENT=/var/cache/hollowcast/agent.sock ./my-service")]
-pub struct Agent {
+pub(crate) struct Agent {
     /// The datasets that readers may ask for
     #[arg(value_name = "URL", required_unless_present_any = ["stdio", "check"])]
     datasets: Vec<DatasetUrl>,
@@ -51,10 +51,19 @@ pub struct Agent {
 }
 
 impl Agent {
+    pub(crate) const NAME: &str = "agent";
+
+    pub(crate) fn command() -> Command {
+        Self::augment_args(Command::new(Self::NAME))
+    }
+
     /// Serves readers until the process is told to end, or with `--stdio` until its parent ends.
-    pub async fn run(&self, common: &Common) -> Result<u8> {
+    pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
+        if common.json {
+            return Err(Usage("`agent` does not support --json: omit it".to_owned()).into());
+        }
         log::init("--log ", common.log.as_deref().unwrap_or("warn"))?;
-        let bus = common.bus.as_deref().map(bus::open_url).transpose()?;
+        let bus = common.bus.as_deref().filter(|url| !url.is_empty()).map(bus::open_url).transpose()?;
         let consumers = Consumers { common: common.clone(), bus };
         // A signal for the parent reaches its children too, and the parent needs its agent to leave the fleet.
         let (mut interrupt, mut terminate) =

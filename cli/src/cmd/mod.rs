@@ -1,6 +1,6 @@
 //! The commands.
 
-pub mod agent;
+pub(crate) mod agent;
 pub mod bench;
 pub mod check;
 pub mod completions;
@@ -56,7 +56,6 @@ pub async fn run(arguments: Arguments) -> Result<u8> {
         Verb::Serve(verb) => verb.run(&common).await,
         #[cfg(feature = "services")]
         Verb::Produce(verb) => verb.run(&common).await,
-        Verb::Agent(verb) => verb.run(&common).await,
         Verb::Fleet(verb) => verb.run(&common).await,
         Verb::Ls(verb) => verb.run(&common).await,
         Verb::Versions(verb) => verb.run(&common).await,

@@ -1,6 +1,6 @@
 //! The examples in `--help`.
 
-use clap::{CommandFactory, Parser};
+use clap::CommandFactory;
 use hollowcast_cli::arguments::Arguments;
 
 /// The command lines in a help text, without other programs in a pipe and without redirections.
@@ -47,7 +47,7 @@ fn every_command_has_valid_examples() {
         assert!(!examples.is_empty(), "{verb} has no examples");
         for example in examples {
             assert!(verb == "hollowcast" || example[1] == verb, "{example:?} in {verb}");
-            if let Err(error) = Arguments::try_parse_from(&example) {
+            if let Err(error) = Arguments::command().try_get_matches_from(&example) {
                 panic!("{example:?} in {verb}: {error}");
             }
         }
