@@ -76,7 +76,7 @@ pub(crate) fn publish(
     // A connection of DuckDB has one open stream at most, so each is requested just before it is read.
     let frames = frames.into_iter().map(|(name, rows)| Ok((name, Frame::read(&rows.call0()?)?)));
     let frames = frames.collect::<Result<_, Failure>>()?;
-    run(py, RELEASE, async |interrupt| options.publish(&location, frames, notes, interrupt).await)
+    run(py, RELEASE, async |interrupt| Box::pin(options.publish(&location, frames, notes, interrupt)).await)
 }
 
 impl Options {

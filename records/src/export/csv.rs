@@ -6,7 +6,7 @@ use std::io::Write;
 
 use hollowcast::state::Row;
 
-use super::{ExportError, Exporter, in_batches, json, values};
+use super::{ExportError, Exporter, in_batches, values};
 use crate::ingest::json_lines::Value;
 use crate::ingest::{BYTE_ORDER_MARK, Delimiter};
 
@@ -83,7 +83,7 @@ fn write_row<'v>(
             Value::Null => {}
             Value::Text(text) => write_text(text, delimiter, out),
             Value::Number(number) => write_cell(number.text(), delimiter, out),
-            other => write_cell(&json(other), delimiter, out),
+            other => write_cell(&other.json(), delimiter, out),
         }
     }
     // Readers skip empty lines.

@@ -152,16 +152,3 @@ fn values<'v>(fields: &[Field], members: Members<'v>) -> impl Iterator<Item = Va
         None => Value::Null,
     })
 }
-
-/// Returns a value as JSON.
-fn json(value: Value<'_>) -> String {
-    let member = |(name, value)| format!("{}:{}", json(Value::Text(name)), json(value));
-    match value {
-        Value::Null => "null".to_owned(),
-        Value::Bool(value) => value.to_string(),
-        Value::Number(number) => number.text().to_owned(),
-        Value::Text(text) => serde_json::Value::from(text).to_string(),
-        Value::List(list) => format!("[{}]", list.into_iter().map(json).collect::<Vec<_>>().join(",")),
-        Value::Object(all) => format!("{{{}}}", all.into_iter().map(member).collect::<Vec<_>>().join(",")),
-    }
-}
