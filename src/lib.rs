@@ -154,6 +154,7 @@ pub mod segment;
 #[doc(hidden)]
 pub mod wire;
 
+mod json_text;
 mod lines;
 mod listeners;
 mod small_message;

@@ -74,16 +74,16 @@ async fn run(arguments: &Arguments) -> Result<Report> {
     let random = SeededRandom::new(arguments.seed);
     let assortment = Assortment::generate(arguments.products, &random);
     let visits = day::generate_visits(arguments, &random);
-    let merchant = Merchant::open(&dataset, random, assortment, arguments.price_changes).await?;
+    let merchant = Box::pin(Merchant::open(&dataset, random, assortment, arguments.price_changes)).await?;
 
     // A shop follows the newest version in the background. This one moves by pins, so that equal seeds give equal orders.
     let consumer = Consumer::builder(&dataset).memory(Memory::Heap).pinned(merchant.version());
-    let consumer = consumer.start().await?;
+    let consumer = Box::pin(consumer.start()).await?;
     let clock = DayClock::start(Duration::from_secs(arguments.seconds));
     let sales = Sales::new(&consumer, visits, clock)?;
-    let (ledger, merchant) = trade(sales, merchant, &consumer, arguments.price_changes).await?;
+    let (ledger, merchant) = Box::pin(trade(sales, merchant, &consumer, arguments.price_changes)).await?;
     let versions = merchant.version();
-    let (history, refusal) = merchant.close().await;
+    let (history, refusal) = Box::pin(merchant.close()).await;
     audit::check_against_history(&ledger, &history)?;
     audit::check_against_store(&ledger, &dataset).await?;
     Ok(Report { ledger, refusal, versions })

@@ -13,6 +13,7 @@ use super::hello::Hello;
 use crate::cache::SegmentStore;
 use crate::consumer::Remote;
 use crate::error::{Error, ErrorKind, Result};
+use crate::fleet::RemoteProgram;
 use crate::identifiers::Version;
 use crate::lines::word;
 use crate::loader::Loaded;
@@ -135,7 +136,7 @@ impl Reader {
     }
 }
 
-impl Remote for Reader {
+impl RemoteProgram for Reader {
     fn build(&self) -> u64 {
         self.build
     }
@@ -147,7 +148,9 @@ impl Remote for Reader {
     fn has_died(&self) -> bool {
         self.has_died.load(Ordering::Relaxed)
     }
+}
 
+impl Remote for Reader {
     /// A reader that shows a version leaves it only for one that the log names.
     fn may_resume(&self, recorded: &Loaded) -> bool {
         self.have.as_ref().is_none_or(|have| *have == content(recorded))

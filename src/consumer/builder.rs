@@ -317,7 +317,7 @@ impl ConsumerBuilder {
             &self.dataset,
             self.identity.clone(),
             segments.state_directory(),
-            self.remote.clone(),
+            self.remote.clone().map(|remote| remote as _),
         ));
         let reporter = Reporter::start(Arc::clone(&membership), fleet, self.report_interval);
         // The program may die again as soon as it has a state.

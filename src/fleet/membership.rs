@@ -9,7 +9,6 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 use super::journal::Journal;
 use super::{Place, Report, Trouble};
 use crate::cache::{Slot, StateDirectory};
-use crate::consumer::Remote;
 use crate::environment::{Environment, milliseconds};
 use crate::error::Error;
 use crate::identifiers::{DatasetId, Version};
@@ -36,13 +35,25 @@ impl Identity {
     }
 }
 
+/// A program whose consumer runs in another process, its agent.
+pub(crate) trait RemoteProgram: Send + Sync {
+    /// Identifies the build of the program. Another build judges all versions anew.
+    fn build(&self) -> u64;
+
+    /// Tells whether the program has outlived an earlier agent, whose end is therefore no death.
+    fn has_outlived(&self) -> bool;
+
+    /// Tells whether the program has ended without leaving.
+    fn has_died(&self) -> bool;
+}
+
 /// Collects the events of a named consumer.
 pub(crate) struct Membership {
     identity: Identity,
     environment: Environment,
     started: Duration,
     /// The program, if it runs in another process.
-    remote: Option<Arc<dyn Remote>>,
+    remote: Option<Arc<dyn RemoteProgram>>,
     facts: Mutex<Facts>,
     changes: watch::Sender<()>,
 }
@@ -65,7 +76,7 @@ impl Membership {
         dataset: &Dataset,
         identity: Identity,
         directory: Option<&StateDirectory>,
-        remote: Option<Arc<dyn Remote>>,
+        remote: Option<Arc<dyn RemoteProgram>>,
     ) -> Self {
         let environment = dataset.environment().clone();
         let key = format!("{}\n{}\n{}", dataset.identity(), identity.name, identity.ring);

@@ -26,7 +26,7 @@ use std::time::{Duration, SystemTime};
 use futures::{StreamExt, TryStreamExt, stream};
 
 pub use crate::log::Place;
-pub(crate) use membership::{Identity, Membership};
+pub(crate) use membership::{Identity, Membership, RemoteProgram};
 pub use report::{Report, Trouble, TroubleKind};
 pub(crate) use reporter::Reporter;
 pub use survey::{Standing, Stuck, Survey};

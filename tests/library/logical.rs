@@ -94,7 +94,7 @@ fn each_value_has_one_spelling() {
     }
 }
 
-/// The counts are those of Python's `datetime`, and of NumPy beyond its years.
+/// The counts are those of Python's `datetime`, and of `numpy` beyond its years.
 #[test]
 fn counts_are_those_of_arrow() {
     for (name, text, count) in [

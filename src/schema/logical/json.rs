@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use crate::tools::json::plain_length;
+use crate::json_text::plain_length;
 
 /// The deepest nesting of lists and objects.
 const MAX_DEPTH: u32 = 128;

@@ -129,7 +129,7 @@ impl Logical {
             Self::Time(_) => Self::Time(TimeUnit::Nanosecond).normalized(text),
             Self::Decimal { .. } => self.normalized(text).or_else(|_| Self::AnyDecimal.normalized(text)),
             Self::AnyDecimal => self.normalized(text),
-            Self::Json => Ok(json::compact(text).unwrap_or_else(|| crate::tools::json::quoted(text).into())),
+            Self::Json => Ok(json::compact(text).unwrap_or_else(|| crate::json_text::quoted(text).into())),
             _ => Ok(self.normalized(text).unwrap_or(text.into())),
         }
     }

@@ -236,5 +236,5 @@ impl Scalar {
 }
 
 fn json_string(text: &str) -> Box<[u8]> {
-    super::quoted(text).into_bytes().into()
+    crate::json_text::quoted(text).into_bytes().into()
 }

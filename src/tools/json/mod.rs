@@ -24,12 +24,10 @@ mod compile;
 mod print;
 #[cfg(test)]
 mod tests;
-mod text;
 
+pub use crate::json_text::plain_length;
 pub use compare::{FieldComparison, FieldDifference};
 pub use compile::JsonPrinter;
-pub use text::plain_length;
-pub(crate) use text::quoted;
 
 use crate::error::{Classify, ErrorKind};
 use crate::wire::{MAX_NESTING, WireError};

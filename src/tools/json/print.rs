@@ -4,8 +4,8 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
 use super::compile::{ElementPlan, ListPlan, MemberPlan, Scalar, StructPlan, ValuePlan};
-use super::text::write_text;
 use super::{JsonError, JsonPrinter, MAX_RECORD};
+use crate::json_text::write_text;
 use crate::schema::{StructIndex, is_compact_json};
 use crate::wire::{ListReader, MAX_NESTING, StructReader};
 

@@ -183,9 +183,9 @@ async fn cycles_go_on_while_a_hint_is_under_way_and_only_the_newest_follows_sema
         fixture.store.unblock();
         fixture.store.answer("PUT places/hints/announced", Answer::Delay(Duration::from_secs(1)));
         if stands_by {
-            drop(producer.stand_by().await)
+            drop(producer.stand_by().await);
         } else {
-            producer.stop().await
+            producer.stop().await;
         }
         assert_eq!(hinted(&fixture).await, 6);
         let hints = fixture.store.requests().into_iter().filter(|each| each == "PUT places/hints/announced");

@@ -27,7 +27,7 @@ pub(crate) fn quoted(text: &str) -> String {
 
 /// Appends `text` as a JSON string.
 #[inline]
-pub(super) fn write_text(text: &str, out: &mut Vec<u8>) {
+pub(crate) fn write_text(text: &str, out: &mut Vec<u8>) {
     out.push(b'"');
     let mut rest = text.as_bytes();
     loop {
