@@ -93,8 +93,10 @@ impl Running {
 
     /// Waits until the feed is not ready, and returns the reason.
     async fn obstacle(&self) -> String {
-        until("the feed fails", || !self.health.obstacles().is_empty()).await;
-        self.health.obstacles().concat()
+        let lasting =
+            || self.health.obstacles().into_iter().find(|reason| !reason.ends_with("are being tried"));
+        until("the feed fails", || lasting().is_some()).await;
+        lasting().unwrap()
     }
 }
 
