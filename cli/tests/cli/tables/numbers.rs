@@ -21,6 +21,15 @@ fn points_between_thousands_are_not_decimal_points() {
 }
 
 #[test]
+fn a_comma_before_three_digits_may_separate_thousands() {
+    for (cell, is_ambiguous) in [("1,250", true), ("1,25", false)] {
+        let result = publish(&dataset("id,a\n1,7\n"), "2.csv", format!("id,a\n1,\"{cell}\"\n"), &[]);
+        result.fails(3, &[cell, "--decimal-comma"]);
+        assert_eq!(result.stderr.contains("separates thousands"), is_ambiguous, "{result:?}");
+    }
+}
+
+#[test]
 fn decimals_may_have_a_decimal_comma() {
     let content = "id;small;large\n1;1.024,5;98.765.432.109.876.543,21\n";
     let options = ["--decimal-comma", "--column=small=decimal(9,2)", "--column=large=decimal(20,2)"];

@@ -198,7 +198,7 @@ impl Cells<'_> {
         let (shape, cited) = (&self.seen.shape, self.cite(cell));
         let facts = Message::new(format!("is Text because of cells such as {cited}; "));
         if !self.seen.has_words && self.needs_decimal_comma(cell) {
-            return Some(facts + "if they are numbers with a decimal comma, " + Advice::DecimalComma);
+            return Some(facts + "if they are numbers with a decimal comma, " + decimal_comma_for(cell));
         }
         if !self.seen.has_words && self.header.dialect.is_sheet && CellKind::of(&cell.text).is_number() {
             let to = if cell.text.contains('.') { "Float64" } else { "Int64" };
@@ -249,7 +249,7 @@ impl Cells<'_> {
         }
         let is_number = CellKind::of(&cell.text).is_number();
         if self.needs_decimal_comma(cell) && !is_number {
-            return Some(facts + "if the file has decimal commas, " + Advice::DecimalComma);
+            return Some(facts + "if the file has decimal commas, " + decimal_comma_for(cell));
         }
         let is_thousands = cell.text.ends_with(".000") || self.seen.thousands(self.header).is_some();
         (is_number && has_three_decimals(&cell.text) && is_thousands && !self.header.has_decimal_comma())
@@ -258,4 +258,12 @@ impl Cells<'_> {
                 facts + "; if not, " + self.typed("Float64") + " and widen the field"
             })
     }
+}
+
+/// Advises the option, with a warning if it would turn a number such as `1,250` into a thousandth.
+fn decimal_comma_for(cell: &Sample) -> Message {
+    let is_ambiguous = cell.text.rsplit_once(',').is_some_and(|(_, digits)| digits.len() == 3);
+    let warning =
+        if is_ambiguous { "; if the comma separates thousands, save the file without it" } else { "" };
+    Message::from(Advice::DecimalComma) + warning
 }
