@@ -10,7 +10,13 @@ producer:
     source:
       files: ["Airport=/data/*.csv", "Runway=/data/runways.jsonl.gz"]
       key: ["Airport=icao", "Runway=airport,name"]
+      marker: _SUCCESS
       delimiter: ";"
+      decimal_comma: true
+      encoding: windows-1252
+      skip_lines: 2
+      no_quotes: false
+      sheet: ""
       columns: ["Airport=elevation=Float64"]
       new_type: true
       no_key: false
