@@ -10,8 +10,8 @@ use super::error::{Flaw, FormatError};
 use super::header::{Codec, SectionEntry};
 use crate::identifiers::ContentHash;
 
-/// Number of bytes that are decompressed at a time: the output size that zstd recommends.
-const BUFFER_LENGTH: usize = 128 << 10;
+/// Number of decompressed bytes that are written at a time. Linux can give a file huge pages if it is written in aligned pieces of this size.
+const BUFFER_LENGTH: usize = 2 << 20;
 /// Log2 of the largest accepted window. It limits the memory that a zstd frame can demand to 8 MiB.
 const MAX_WINDOW_LOG: u32 = 23;
 
@@ -31,6 +31,8 @@ pub struct SectionDecoder<W: Write> {
 struct Frame {
     decoder: Decoder<'static>,
     buffer: Vec<u8>,
+    /// The number of bytes in `buffer` that are not written yet.
+    filled: usize,
     ended: bool,
 }
 
@@ -41,7 +43,7 @@ impl<W: Write> SectionDecoder<W> {
             |source| FormatError::Output { object: object.to_string(), offset: entry.offset, source };
         let frame = match entry.codec {
             Codec::Plain => None,
-            Codec::Zstd => Some(Frame::new().map_err(failed)?),
+            Codec::Zstd => Some(Frame::new(entry.plain_length).map_err(failed)?),
         };
         Ok(Self { object: Arc::clone(object), entry, out, frame, hasher: Xxh3::new(), stored: 0, plain: 0 })
     }
@@ -85,12 +87,14 @@ impl<W: Write> SectionDecoder<W> {
         while !frame.ended {
             let status = frame
                 .decoder
-                .run_on_buffers(stored, &mut frame.buffer)
+                .run_on_buffers(stored, &mut frame.buffer[frame.filled..])
                 .map_err(|error| self.corrupt("the zstd frame", "decodable", error))?;
             stored = &stored[status.bytes_read..];
             frame.ended = status.remaining == 0;
-            self.emit(&frame.buffer[..status.bytes_written])?;
-            if stored.is_empty() && status.bytes_written < frame.buffer.len() {
+            frame.filled += status.bytes_written;
+            if frame.ended || frame.filled == frame.buffer.len() {
+                self.emit(&frame.buffer[..std::mem::take(&mut frame.filled)])?;
+            } else if stored.is_empty() {
                 return Ok(());
             }
         }
@@ -120,10 +124,12 @@ impl<W: Write> SectionDecoder<W> {
 }
 
 impl Frame {
-    fn new() -> io::Result<Self> {
+    fn new(plain_length: u64) -> io::Result<Self> {
         let mut decoder = Decoder::new()?;
         decoder.set_parameter(DParameter::WindowLogMax(MAX_WINDOW_LOG))?;
-        Ok(Self { decoder, buffer: vec![0; BUFFER_LENGTH], ended: false })
+        // One more byte shows a section that is too long.
+        let length = plain_length.saturating_add(1).min(BUFFER_LENGTH as u64) as usize;
+        Ok(Self { decoder, buffer: vec![0; length], filled: 0, ended: false })
     }
 }
 

@@ -43,12 +43,32 @@ fn assert_corrupt(outcome: Result<Vec<u8>, FormatError>, words: &str) {
 
 #[test]
 fn both_codecs_return_the_plain_bytes() {
-    for length in [0, 1, 1000, BUFFER_LENGTH, BUFFER_LENGTH + 1, 3 * BUFFER_LENGTH] {
+    for length in [0, 1, 1000, BUFFER_LENGTH - 1, BUFFER_LENGTH, BUFFER_LENGTH + 1] {
         let plain = section_bytes(1, length);
         let stored = zstd_of(&plain);
         assert_eq!(decode(entry(Codec::Plain, &plain, &plain), &plain).unwrap(), plain);
         assert_eq!(decode(entry(Codec::Zstd, &stored, &plain), &stored).unwrap(), plain);
     }
+}
+
+#[test]
+fn a_frame_is_written_in_aligned_pieces_of_a_huge_page() {
+    struct Lengths(Vec<usize>);
+    impl Write for Lengths {
+        fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+            self.0.push(bytes.len());
+            Ok(bytes.len())
+        }
+        fn flush(&mut self) -> io::Result<()> {
+            Ok(())
+        }
+    }
+    let plain = section_bytes(1, (4 << 20) + 100);
+    let stored = zstd_of(&plain);
+    let entry = entry(Codec::Zstd, &stored, &plain);
+    let mut decoder = SectionDecoder::new(&"blobs/1".into(), entry, Lengths(Vec::new())).unwrap();
+    stored.chunks(70_001).for_each(|piece| decoder.push(piece).unwrap());
+    assert_eq!(decoder.finish().unwrap().0, [2 << 20, 2 << 20, 100]);
 }
 
 /// The frame was written by the `zstd` command line.
