@@ -52,6 +52,26 @@ impl<'s> DynamicTable<'s> {
         Ok(bytes.and_then(|bytes| self.table.get_bytes(bytes.as_ref())).map(|row| self.record(row)))
     }
 
+    /// Returns the result of [`DynamicTable::get`] for each key, in the order of the keys.
+    ///
+    /// This is faster than a loop, because the processor waits for the memory of up to 32 records at the same time.
+    ///
+    /// # Errors
+    /// As [`DynamicTable::get`].
+    pub fn get_many<'k>(
+        self,
+        keys: impl IntoIterator<Item: NaturalKey<'k>>,
+    ) -> Result<Vec<Option<DynamicStruct<'s>>>> {
+        let mut failure = None;
+        // No record has a key without bytes.
+        let keys = keys.into_iter().map_while(|key| {
+            let bytes = natural_key_bytes(self.schema, self.table, key);
+            bytes.map(Option::unwrap_or_default).map_err(|error| failure = Some(error)).ok()
+        });
+        let records = self.table.get_many_bytes(keys).map(|row| row.map(|row| self.record(row))).collect();
+        failure.map_or(Ok(records), |error| Err(error.into()))
+    }
+
     /// Iterates over all records, in no particular order.
     pub fn iter(self) -> impl Iterator<Item = DynamicStruct<'s>> {
         self.table.rows().map(move |row| self.record(row))

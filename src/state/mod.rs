@@ -16,6 +16,7 @@ mod dynamic;
 mod encode;
 mod index;
 mod key;
+mod many;
 mod natural_key;
 mod open;
 mod overlay;

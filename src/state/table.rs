@@ -200,6 +200,23 @@ impl Table {
         self.find(hash, ByKey(key))
     }
 
+    /// Returns the live row that most likely has the key hash `hash`, without reading it.
+    #[inline(always)]
+    pub(super) fn candidate(&self, hash: KeyHash) -> Option<Row<'_>> {
+        let in_base = self.base.find(hash).map(|(slot, row)| (self.slots.pair(2 * slot.0), row));
+        if let Some((0, row)) = in_base {
+            return Some(row);
+        }
+        let changed = self.overlay.find(hash, |_| true).map(|(_, row)| row);
+        changed.or_else(|| in_base.filter(|(bits, _)| bits & DEAD == 0).map(|(_, row)| row))
+    }
+
+    /// Tells whether `row` has the key `key`.
+    #[inline(always)]
+    pub(super) fn has_key(&self, row: Row<'_>, key: &[u8]) -> bool {
+        ByKey(key).matches(self, row)
+    }
+
     /// Finds the live row with the key hash `hash`.
     pub(crate) fn locate_hash(&self, hash: KeyHash) -> Option<(Position, Row<'_>)> {
         self.find(hash, ByHash(hash))

@@ -99,6 +99,8 @@ pub(crate) fn check(state: &State, items: &Items, ids: u64) {
         let found = table.get_bytes(&id.to_le_bytes()).map(item);
         assert_eq!(found, items.get(&id).map(|value| (id, *value)));
     }
+    let many = table.get_many_bytes((0..ids).map(u64::to_le_bytes)).map(|row| row.map(item));
+    assert!(many.eq((0..ids).map(|id| items.get(&id).map(|value| (id, *value)))));
     assert_eq!((table.len(), table.fingerprint()), (items.len() as u64, fingerprint_of(items)));
 }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use capnp::introspect::Introspect;
 use capnp::traits::OwnedStruct;
+use either::Either;
 use rayon::prelude::*;
 
 use super::key::{Key, check_key};
@@ -67,6 +68,21 @@ impl<T: OwnedStruct + Introspect, K: Key + ?Sized> TypedTable<T, K> {
     pub fn get<'s>(&self, state: &'s State, key: K::Borrowed<'_>) -> Option<T::Reader<'s>> {
         let table = self.table(state)?;
         Some(table.get_bytes(K::bytes(key).as_ref())?.typed::<T>())
+    }
+
+    /// Returns the result of [`TypedTable::get`] for each key, in the order of the keys.
+    ///
+    /// This is faster than a loop, because the processor waits for the memory of up to 32 records at the same time.
+    pub fn get_many<'s, 'k>(
+        &self,
+        state: &'s State,
+        keys: impl IntoIterator<Item = K::Borrowed<'k>>,
+    ) -> impl Iterator<Item = Option<T::Reader<'s>>> {
+        let rows = match self.table(state) {
+            Some(table) => Either::Left(table.get_many_bytes(keys.into_iter().map(K::bytes))),
+            None => Either::Right(keys.into_iter().map(|_| None)),
+        };
+        rows.map(|row| row.map(|row| row.typed::<T>()))
     }
 
     /// Iterates over all records, in no particular order.

@@ -55,6 +55,14 @@ macro_rules! key_test {
                 let dynamic = record.map(|record| format!("{:?}", record.get("value").unwrap().unwrap()));
                 assert_eq!(dynamic, found.map(|value| format!("UInt({value})")), "{key:?}");
             }
+            // More keys than one group has.
+            let many = || keys.iter().copied().cycle().take(70);
+            let expected: Vec<_> = (0..70).map(|at| Some(at % keys.len()).filter(|at| *at != last)).collect();
+            let found = table.get_many(&state, many()).map(|record| Some(record?.get_value() as usize));
+            assert_eq!(found.collect::<Vec<_>>(), expected);
+            let found = state.records(state.tables()[0].name()).unwrap().get_many(many()).unwrap();
+            let found = found.iter().map(|record| Some(format!("{:?}", (*record)?.get("value").unwrap()?)));
+            assert!(found.eq(expected.iter().map(|value| Some(format!("UInt({})", (*value)?)))));
             let mut values: Vec<u32> = table.iter(&state).map(|record| record.get_value()).collect();
             values.sort_unstable();
             assert_eq!(values, (0..last as u32).collect::<Vec<_>>());

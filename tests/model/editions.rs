@@ -149,6 +149,11 @@ impl Edition {
                 let found = table.get_bytes(bytes).map(|row| reader.read(row));
                 assert_eq!(found.as_ref(), records.get(identity), "lookup of {identity:02x?}, {place}");
             }
+            let lookups = &self.lookups[number];
+            let found = table.get_many_bytes(lookups.iter().map(|(_, bytes)| bytes));
+            let found = found.map(|row| row.map(|row| reader.read(row)));
+            let expected = lookups.iter().map(|(identity, _)| records.get(identity).cloned());
+            assert!(found.eq(expected), "lookups of many keys, {place}");
         }
     }
 }

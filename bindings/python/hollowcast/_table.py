@@ -66,8 +66,7 @@ class Table:
         """Returns the record or `None` for each key, all from the same version."""
         if isinstance(keys, str | bytes):
             raise TypeError(f"expected several keys, found {keys!r}: pass a list, or call `get`")
-        get, name = self._read().get, self.name
-        return [get(name, key) for key in keys]
+        return self._read().get_many(self.name, list(keys))
 
     def __iter__(self) -> Iterator[Key]:
         return self.keys()

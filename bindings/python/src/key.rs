@@ -19,6 +19,16 @@ pub(crate) fn value_from_python<'k>(value: &'k Bound<'_, PyAny>) -> Option<KeyVa
     }
 }
 
+/// Returns the fields of a key: the items of a tuple, or any other object alone.
+pub(crate) fn fields<'py>(key: &Bound<'py, PyAny>) -> Vec<Bound<'py, PyAny>> {
+    key.cast::<PyTuple>().map_or_else(|_| vec![key.clone()], |tuple| tuple.iter().collect())
+}
+
+/// Runs [`value_from_python`] on all fields of a key.
+pub(crate) fn values_from_python<'k>(fields: &'k [Bound<'_, PyAny>]) -> Option<KeyValues<'k>> {
+    fields.iter().map(value_from_python).collect::<Option<_>>().map(KeyValues)
+}
+
 pub(crate) fn to_python<'py>(py: Python<'py>, key: &KeyValues<'_>) -> PyResult<Bound<'py, PyAny>> {
     let convert = |value: &KeyValue<'_>| match value {
         KeyValue::Bool(value) => value.into_bound_py_any(py),

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use hollowcast::consumer::StateChange;
-use hollowcast::dynamic::{DynamicStruct, KeyValues};
+use hollowcast::dynamic::DynamicStruct;
 use hollowcast::format::Tags;
 use hollowcast::schema::{StructIndex, TypeIndex};
 use hollowcast::state::{Row, Table};
@@ -62,6 +62,27 @@ impl State {
 
     fn get<'py>(&self, name: &str, key: &Bound<'py, PyAny>) -> Result<Option<Bound<'py, PyDict>>> {
         self.record(name, key)?.map(|record| self.dict(key.py(), self.structure(name)?, record)).transpose()
+    }
+
+    fn get_many<'py>(
+        &self,
+        py: Python<'py>,
+        name: &str,
+        keys: Objects<'py>,
+    ) -> Result<Vec<Option<Bound<'py, PyDict>>>> {
+        let (records, structure) = (self.state.records(name)?, self.structure(name)?);
+        let fields: Vec<_> = keys.iter().map(key::fields).collect();
+        let values: Option<Vec<_>> = fields.iter().map(|fields| key::values_from_python(fields)).collect();
+        let found = match values.map(|values| records.get_many(&values)) {
+            Some(Ok(found)) => found,
+            // Single lookups name the wrong key.
+            _ => keys.iter().map(|key| self.record(name, key)).collect::<Result<_>>()?,
+        };
+        let dict = |record: Option<_>| {
+            py.check_signals()?;
+            record.map(|record| self.dict(py, structure, record)).transpose()
+        };
+        found.into_iter().map(dict).collect()
     }
 
     fn contains(&self, name: &str, key: &Bound<'_, PyAny>) -> Result<bool> {
@@ -151,8 +172,7 @@ impl State {
         let found = match key.cast::<PyTuple>() {
             Ok(tuple) => {
                 let fields: Vec<_> = tuple.iter().collect();
-                let values = fields.iter().map(key::value_from_python).collect::<Option<_>>();
-                values.map(|values| records.get(&KeyValues(values)))
+                key::values_from_python(&fields).map(|values| records.get(&values))
             }
             Err(_) => key::value_from_python(key).map(|value| records.get(value)),
         };

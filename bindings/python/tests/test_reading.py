@@ -31,6 +31,7 @@ def expected(releases):
 def test_a_table_reads_like_a_dict(airports, expected):
     assert airports["EDDF"] == airports.get("EDDF") == expected["EDDF"]
     assert airports.get_many(["BIKF", "?", "EDDF"]) == [expected["BIKF"], None, expected["EDDF"]]
+    assert airports.get_many(iter(expected)) == list(expected.values())
     assert ("EDDF" in airports, "?" in airports, airports.get("?", 7)) == (True, False, 7)
     assert dict(airports.items()) == expected
     assert sorted(airports) == list(expected)
@@ -43,6 +44,8 @@ def test_a_table_reads_like_a_dict(airports, expected):
 def test_a_key_of_another_type_is_an_error(airports, key):
     with pytest.raises(TypeError, match=r"is no key of Airport, whose key is \(icao: Text\)"):
         airports.get(key)
+    with pytest.raises(TypeError, match=r"is no key of Airport, whose key is \(icao: Text\)"):
+        airports.get_many(["EDDF", key])
 
 
 def test_filters_find_the_same_records_as_python(airports, expected):

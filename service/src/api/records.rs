@@ -1,5 +1,6 @@
 //! Records by key, and searches.
 
+use std::borrow::Cow;
 use std::time::{Duration, Instant};
 
 use axum::body::{Body, Bytes};
@@ -184,18 +185,21 @@ pub(super) async fn batch(
 }
 
 fn print_all(view: &View, type_name: &str, keys: &[Key]) -> Result<Bytes, ApiError> {
+    if keys.is_empty() {
+        return Ok(Bytes::from_static(b"[]"));
+    }
     let mut answer = LargeAnswer::new(&BATCHES);
     answer.text.push(b'[');
-    for (position, key) in keys.iter().enumerate() {
+    let keys = keys.iter().map(|key| match key {
+        Key::Text(key) => Cow::from(key),
+        Key::Number(key) => key.to_string().into(),
+    });
+    for (position, print) in view.record_printers(type_name, keys)?.enumerate() {
         let text = &mut answer.text;
         if position > 0 {
             text.push(b',');
         }
-        let is_found = match key {
-            Key::Text(key) => view.print_record(type_name, key, text)?,
-            Key::Number(key) => view.print_record(type_name, &key.to_string(), text)?,
-        };
-        if !is_found {
+        if !print(text)? {
             text.extend_from_slice(b"null");
         }
         answer.charge()?;

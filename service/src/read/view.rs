@@ -3,11 +3,12 @@
 use std::sync::Arc;
 use std::time::Instant;
 
+use hollowcast::state::Row;
 use serde_json::value::RawValue;
 
 use super::answers::{RecordPage, SchemaAnswer};
 use super::older::Lease;
-use super::prepared::Prepared;
+use super::prepared::{Prepared, TypePlan};
 use super::{ReadError, schema, search};
 
 /// A version that stays in memory while the view lives. Cheap to clone.
@@ -75,7 +76,22 @@ impl View {
     /// As [`View::record`].
     pub fn print_record(&self, type_name: &str, key: &str, out: &mut Vec<u8>) -> Result<bool, ReadError> {
         let (plan, table) = self.version.find(type_name)?;
-        let Some(row) = table.get_bytes(&plan.key(key)?) else { return Ok(false) };
+        self.print(plan, table.get_bytes(&plan.key(key)?), out)
+    }
+
+    /// Returns, for each key, a function that does what [`View::print_record`] does. The records are looked up together, which is faster.
+    pub(crate) fn record_printers(
+        &self,
+        type_name: &str,
+        keys: impl Iterator<Item: AsRef<str>>,
+    ) -> Result<impl Iterator<Item = impl FnOnce(&mut Vec<u8>) -> Result<bool, ReadError>>, ReadError> {
+        let (plan, table) = self.version.find(type_name)?;
+        let keys = keys.map(|key| plan.key(key.as_ref())).collect::<Result<Vec<_>, _>>()?;
+        Ok(table.get_many_bytes(keys).map(move |row| move |out: &mut Vec<u8>| self.print(plan, row, out)))
+    }
+
+    fn print(&self, plan: &TypePlan, row: Option<Row<'_>>, out: &mut Vec<u8>) -> Result<bool, ReadError> {
+        let Some(row) = row else { return Ok(false) };
         let printed = self.version.plans.printer.print(plan.structure, row.reader(), out);
         printed.map_err(hollowcast::Error::from)?;
         Ok(true)
