@@ -33,7 +33,7 @@ mod tests;
 
 #[cfg(feature = "parquet")]
 pub(crate) use self::parquet::with_leaves;
-pub(crate) use encode::bytes_of_base64;
+pub(crate) use encode::{Delivery, bytes_of_base64, deliver};
 pub use encode::{EncodeOptions, KeyedEncoder, Order, encode, encode_with};
 pub use encoding::Encoding;
 pub use error::{Fault, InputError, MissingFields};

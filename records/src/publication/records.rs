@@ -13,7 +13,7 @@ use hollowcast::wire::{StructReader, key_text};
 use super::error::Mismatch;
 use super::types::TypeInput;
 use super::{Content, InputOptions, reading};
-use crate::ingest::{BytesRead, EncodeOptions, InputError, Order, encode_with};
+use crate::ingest::{BytesRead, Delivery, EncodeOptions, InputError, Order, deliver, encode_with};
 
 /// The records of an [`Input`](super::Input) or an [`Edit`](super::Edit), ready to be published.
 #[derive(Debug)]
@@ -122,7 +122,10 @@ impl Records {
         let (schema, options) = (writer.parent().schema(), self.encode_options());
         for (input, index) in self.types.iter().zip(targets) {
             let add = |words: &[u64]| writer.add_words(index, words);
-            encode_with(&input.sources, schema, index, Order::Any, options, &bytes_read, add)?;
+            let stored = writer.parent().table(&input.name);
+            let stored = stored.filter(|table| !table.is_empty() && !table.keys().is_keyless());
+            let delivery = stored.map_or(Delivery::AtOnce, Delivery::Compared);
+            deliver(&input.sources, schema, index, delivery, options, &bytes_read, &add)?;
         }
         self.types.iter().try_for_each(TypeInput::ensure_listed)
     }

@@ -5,22 +5,21 @@ use hollowcast::schema::Type;
 use hollowcast::wire::{ElementSize, PointerPosition, StructPosition};
 use hollowcast::{Error, ErrorKind};
 
+use super::super::BytesRead;
 use super::super::columnar::{Column, Heading, Kind, Rows, TableReader};
 use super::super::error::{Fault, InputError};
 use super::super::json_lines::{Document, JsonParser, Value};
-use super::super::{BytesRead, Source};
-use super::Batch;
 use super::column_plan::{MemberPlan, StructPlan, ValuePlan};
+use super::outlet::Outlet;
 use super::record::{RecordEncoder, Target, null_key, refused};
 
-/// Encodes a table, like `encode_source`.
+/// Encodes a table.
 pub(super) fn encode_table<'t>(
-    source: &Source,
     target: &'t Target<'t>,
     bytes_read: &BytesRead<'_>,
-    give: &(dyn Fn(&mut Batch, u64, &[u64]) -> Result<(), Fault> + Sync),
-    fold: &mut (dyn FnMut(Batch) -> Result<(), InputError> + Send),
+    outlet: &Outlet<'_>,
 ) -> Result<(), InputError> {
+    let source = outlet.source;
     let (mut table, structure) = (TableReader::open(source)?, target.record_type.structure);
     Heading::find_fields(&mut table.headings, target.schema(), structure);
     let (selected, headings): (Vec<_>, Vec<_>) = (table.headings.iter().cloned().enumerate())
@@ -35,14 +34,15 @@ pub(super) fn encode_table<'t>(
         text: String::new(),
     };
     let work = |encoder: &mut RowEncoder<'t>, rows: &Rows<'_>| {
-        let mut batch = Batch::default();
-        rows.for_each(|number, row| {
-            key.iter().try_for_each(|(names, route)| refuse_null_key(names, route, &rows.columns, row))?;
-            give(&mut batch, number, encoder.record(&plan, &rows.columns, row)?)
-        })?;
-        Ok(batch)
+        outlet.chunk(|batch| {
+            rows.for_each(|number, row| {
+                key.iter()
+                    .try_for_each(|(names, route)| refuse_null_key(names, route, &rows.columns, row))?;
+                outlet.give(batch, number, encoder.record(&plan, &rows.columns, row)?)
+            })
+        })
     };
-    table.process(&selected, bytes_read, worker, work, fold)
+    table.process(&selected, bytes_read, worker, work, |batch| outlet.pass_on(&batch))
 }
 
 /// Returns the positions of the columns along a path, as far as they exist.

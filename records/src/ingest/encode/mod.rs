@@ -11,6 +11,7 @@ mod keyed;
 mod labelled;
 mod missing;
 mod object;
+mod outlet;
 mod partition;
 mod record;
 mod scalar;
@@ -21,13 +22,15 @@ use hollowcast::state::Table;
 
 pub use keyed::KeyedEncoder;
 pub use object::ObjectEncoder;
+pub(crate) use outlet::Delivery;
+use outlet::Outlet;
 use record::{RecordEncoder, Target};
 pub(crate) use scalar::bytes_of_base64;
 pub(super) use scalar::{cell_value, misfit, plain_bits};
 
 use super::BytesRead;
 use super::chunks::{Chunk, process};
-use super::error::{Fault, InputError};
+use super::error::InputError;
 use super::format::Format;
 use super::json_lines::JsonParser;
 use super::observe::for_each_line;
@@ -84,104 +87,74 @@ pub fn encode_with(
     bytes_read: &BytesRead<'_>,
     sink: impl Fn(&[u64]) -> hollowcast::Result<()> + Sync,
 ) -> Result<(), InputError> {
-    let mut target = Target::new(schema, record_type, options);
-    let give = |batch: &mut Batch, line, record: &[u64]| match order {
-        Order::Any => sink(record).map_err(Fault::Refused),
-        Order::Lines => {
-            batch.keep(line, record);
-            Ok(())
-        }
+    let delivery = match order {
+        Order::Any => Delivery::AtOnce,
+        Order::Lines => Delivery::InOrder,
     };
+    deliver(sources, schema, record_type, delivery, options, bytes_read, &sink)
+}
+
+/// Runs [`encode_with`] with any kind of delivery.
+pub(crate) fn deliver(
+    sources: &[Source],
+    schema: &Schema,
+    record_type: TypeIndex,
+    delivery: Delivery<'_>,
+    options: EncodeOptions<'_>,
+    bytes_read: &BytesRead<'_>,
+    sink: &(dyn Fn(&[u64]) -> hollowcast::Result<()> + Sync),
+) -> Result<(), InputError> {
+    let mut target = Target::new(schema, record_type, options);
     for source in sources {
         target.partition = &source.origin.partition;
-        encode_source(source, &target, bytes_read, &give, |batch| {
-            batch.pass_on(&sink).map_err(|(line, error)| source.error(line, Fault::Refused(error)))
-        })?;
+        let outlet = Outlet { source, delivery, sink };
+        match source.format() {
+            Format::JsonLines | Format::Json => encode_lines(&target, bytes_read, &outlet)?,
+            #[cfg(feature = "columnar")]
+            Format::Parquet => columns::encode_table(&target, bytes_read, &outlet)?,
+            #[cfg(not(feature = "columnar"))]
+            Format::Parquet => unreachable!("such a file is refused when it is opened"),
+            Format::Csv | Format::Tsv => encode_rows(&target, bytes_read, &outlet)?,
+        }
         source.ensure_unchanged()?;
     }
     Ok(())
 }
 
-/// The records of a chunk.
-#[derive(Default)]
-struct Batch {
-    /// With [`Order::Lines`], the line of each record and the end of its message in `words`.
-    ends: Vec<(u64, usize)>,
-    words: Vec<u64>,
-}
-
-impl Batch {
-    fn keep(&mut self, line: u64, record: &[u64]) {
-        self.words.extend_from_slice(record);
-        self.ends.push((line, self.words.len()));
-    }
-
-    /// Passes the kept records to `sink`. An error has the line of its record.
-    fn pass_on(
-        &self,
-        sink: &impl Fn(&[u64]) -> hollowcast::Result<()>,
-    ) -> Result<(), (u64, hollowcast::Error)> {
-        let mut start = 0;
-        self.ends.iter().try_for_each(|(line, end)| {
-            let record = &self.words[std::mem::replace(&mut start, *end)..*end];
-            sink(record).map_err(|error| (*line, error))
-        })
-    }
-}
-
-/// Encodes a file. `give` receives the records from all threads, and `fold` receives the chunks in order.
-fn encode_source(
-    source: &Source,
-    target: &Target<'_>,
-    bytes_read: &BytesRead<'_>,
-    give: &(impl Fn(&mut Batch, u64, &[u64]) -> Result<(), Fault> + Sync),
-    fold: impl FnMut(Batch) -> Result<(), InputError> + Send,
-) -> Result<(), InputError> {
-    match source.format() {
-        Format::JsonLines | Format::Json => encode_lines(source, target, bytes_read, give, fold),
-        #[cfg(feature = "columnar")]
-        Format::Parquet => columns::encode_table(source, target, bytes_read, give, &mut { fold }),
-        #[cfg(not(feature = "columnar"))]
-        Format::Parquet => unreachable!("such a file is refused when it is opened"),
-        Format::Csv | Format::Tsv => encode_rows(source, target, bytes_read, give, fold),
-    }
-}
-
 fn encode_lines(
-    source: &Source,
     target: &Target<'_>,
     bytes_read: &BytesRead<'_>,
-    give: &(impl Fn(&mut Batch, u64, &[u64]) -> Result<(), Fault> + Sync),
-    fold: impl FnMut(Batch) -> Result<(), InputError> + Send,
+    outlet: &Outlet<'_>,
 ) -> Result<(), InputError> {
+    let source = outlet.source;
     let work = |(parser, encoder): &mut (JsonParser, RecordEncoder<'_>), chunk: &Chunk| {
-        let mut batch = Batch::default();
-        for_each_line(source, chunk, |line, bytes| {
-            let Some(document) = parser.parse(bytes)? else { return Ok(()) };
-            give(&mut batch, line, encoder.object(&document)?)
-        })?;
-        Ok(batch)
+        outlet.chunk(|batch| {
+            for_each_line(source, chunk, |line, bytes| {
+                let Some(document) = parser.parse(bytes)? else { return Ok(()) };
+                outlet.give(batch, line, encoder.object(&document)?)
+            })
+        })
     };
     let worker = || (JsonParser::default(), RecordEncoder::new(target));
-    process(source, bytes_read, worker, work, fold)
+    process(source, bytes_read, worker, work, |batch| outlet.pass_on(&batch))
 }
 
 fn encode_rows<'t>(
-    source: &Source,
     target: &'t Target<'t>,
     bytes_read: &BytesRead<'_>,
-    give: &(impl Fn(&mut Batch, u64, &[u64]) -> Result<(), Fault> + Sync),
-    fold: impl FnMut(Batch) -> Result<(), InputError> + Send,
+    outlet: &Outlet<'_>,
 ) -> Result<(), InputError> {
+    let source = outlet.source;
     let header = Header::read(source, &Expected::of(target.schema(), target.index))?;
     let names: Vec<_> = header.names().cloned().collect();
     let columns = target.columns(&names).map_err(|fault| source.error(header.line, fault))?;
     let work = |encoder: &mut RecordEncoder<'t>, chunk: &Chunk| {
-        let mut batch = Batch::default();
-        header.for_each_row(source, chunk, |line, cells| {
-            give(&mut batch, line, encoder.row(&columns, cells.iter().map(Cell::value))?)
-        })?;
-        Ok(batch)
+        outlet.chunk(|batch| {
+            let rows = header.for_each_row(source, chunk, |line, cells| {
+                outlet.give(batch, line, encoder.row(&columns, cells.iter().map(Cell::value))?)
+            });
+            rows.map(drop)
+        })
     };
-    process(source, bytes_read, || RecordEncoder::new(target), work, fold)
+    process(source, bytes_read, || RecordEncoder::new(target), work, |batch| outlet.pass_on(&batch))
 }

@@ -1,5 +1,6 @@
 //! Tests of both passes.
 
+mod delivery;
 mod files;
 mod formats;
 mod keys;
