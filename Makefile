@@ -145,11 +145,12 @@ bench-sizes: ## Measure many types, records, versions and log entries, and large
 bench-uploads: ## Count the bytes that 2,000 small versions upload with a snapshot every 32 and every 128 versions; RECORDS=1000000
 	cargo bench --profile examples --locked -p hollowcast-benches --bench sizes -- --uploads $(or $(RECORDS),1000000)
 
-rivals: ## Measure Hollowcast beside Netflix Hollow, SQLite, LMDB, redb and a HashMap, also in Go, Java and Node, and write docs/performance.md; OPTIONS=--help lists the options
+rivals: ## Measure Hollowcast beside Netflix Hollow, SQLite, LMDB and a HashMap, also in Go, Java and Node, and write docs/performance.md; OPTIONS=--help lists the options
 	scripts/servers.sh hollow
-	cargo build --profile examples --locked -p hollowcast-rivals -p hollowcast-cli -p hollowcast-node --no-default-features
-	target/examples/hollowcast-rivals --hollow $(SERVERS)/hollow/hollow.jar --agent target/examples/hollowcast \
-		--addon target/examples/libhollowcast_node.$(if $(filter Darwin,$(shell uname)),dylib,so) --page docs/performance.md $(OPTIONS)
+	cargo build --release --locked -p hollowcast-rivals -p hollowcast-cli --no-default-features
+	cargo rustc --release --locked -p hollowcast-node --crate-type cdylib
+	target/release/hollowcast-rivals --hollow $(SERVERS)/hollow/hollow.jar --agent target/release/hollowcast \
+		--addon target/release/libhollowcast_node.$(if $(filter Darwin,$(shell uname)),dylib,so) --page docs/performance.md $(OPTIONS)
 
 kv-programs:
 	cargo build --profile examples $(KV_BUILD) --bins

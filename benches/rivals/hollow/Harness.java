@@ -102,7 +102,7 @@ public class Harness {
         long begun = System.nanoTime();
         long sum = switch (question) {
             case "Key" -> yearsIsolated(ids);
-            case "KeyLoop" -> yearsInLoop(ids);
+            case "KeyLoop", "KeyBatch" -> yearsInLoop(ids);
             case "KeyText" -> titlesIsolated(ids);
             case "Index" -> yearsByTitle(titles);
             case "Scan" -> allYears();

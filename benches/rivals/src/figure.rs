@@ -31,6 +31,7 @@ impl Figure {
             Self::Back => ("return a reader to the version before", "ms"),
             Self::Read(Question::Key) => ("number by key, isolated", "ns"),
             Self::Read(Question::KeyLoop) => ("number by key, in a loop", "ns"),
+            Self::Read(Question::KeyBatch) => ("number by key, in batches of 32", "ns"),
             Self::Read(Question::KeyText) => ("text by key, isolated", "ns"),
             Self::Read(Question::Index) => ("number by index, isolated", "ns"),
             Self::Read(Question::Range) => ("ranges of 100, per record", "ns"),

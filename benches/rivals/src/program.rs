@@ -11,7 +11,7 @@ use hollowcast_measure::lookups::sum_of_answers;
 use hollowcast_measure::report::Samples;
 
 use crate::figure::Figure;
-use crate::workload::{Changes, Question, Questions};
+use crate::workload::{BATCH, Changes, Question, Questions};
 
 /// A writer and a reader of movies, with a key on `id` and an index on `title`. Each step adds its figures to the program's column.
 pub(crate) trait Program {
@@ -39,6 +39,11 @@ pub(crate) struct Answer {
 pub(crate) trait Reader {
     fn year(&mut self, id: u32) -> u16;
 
+    /// Adds up the years of a batch. Programs without a call for that use a loop.
+    fn years(&mut self, ids: &[u32]) -> u64 {
+        ids.iter().map(|id| u64::from(self.year(*id))).sum()
+    }
+
     /// Returns the last byte of the title.
     fn title(&mut self, id: u32) -> u8;
 
@@ -56,6 +61,7 @@ pub(crate) trait Reader {
         let sum = match questions.kind {
             Question::Key => sum_of_answers(ids, true, |id| self.year(id).into()),
             Question::KeyLoop => sum_of_answers(ids, false, |id| self.year(id).into()),
+            Question::KeyBatch => ids.chunks(BATCH).map(|batch| self.years(batch)).sum(),
             Question::KeyText => sum_of_answers(ids, true, |id| self.title(id).into()),
             Question::Index => {
                 sum_of_answers(&positions, true, |at| self.year_by_title(&titles[at as usize]).into())

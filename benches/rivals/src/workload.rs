@@ -9,6 +9,8 @@ use crate::program::Reader;
 
 /// The number of records in a range.
 pub(crate) const RANGE: usize = 100;
+/// The number of keys in a batch.
+pub(crate) const BATCH: usize = 32;
 
 /// The current movies, in plain maps.
 pub(crate) struct Workload {
@@ -31,6 +33,7 @@ pub(crate) struct Changes {
 pub(crate) enum Question {
     Key,
     KeyLoop,
+    KeyBatch,
     KeyText,
     Index,
     Range,
@@ -38,8 +41,8 @@ pub(crate) enum Question {
 }
 
 impl Question {
-    pub(crate) const ALL: [Self; 6] =
-        [Self::Key, Self::KeyLoop, Self::KeyText, Self::Index, Self::Range, Self::Scan];
+    pub(crate) const ALL: [Self; 7] =
+        [Self::Key, Self::KeyLoop, Self::KeyBatch, Self::KeyText, Self::Index, Self::Range, Self::Scan];
     /// The questions that the readers in other languages answer too.
     pub(crate) const BY_LANGUAGE: [Self; 2] = [Self::Key, Self::KeyText];
 }

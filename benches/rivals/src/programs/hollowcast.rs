@@ -116,6 +116,11 @@ impl Reader for View<'_> {
         self.movies.get(self.state, id).expect("the key exists").get_year()
     }
 
+    fn years(&mut self, ids: &[u32]) -> u64 {
+        let movies = self.movies.get_many(self.state, ids.iter().copied());
+        movies.map(|movie| u64::from(movie.expect("the key exists").get_year())).sum()
+    }
+
     fn title(&mut self, id: u32) -> u8 {
         let movie = self.movies.get(self.state, id).expect("the key exists");
         last_byte(movie.get_title().expect("each movie has a title").as_bytes())

@@ -7,7 +7,6 @@ mod hollowcast;
 mod language;
 mod lmdb;
 mod process;
-mod redb;
 mod sqlite;
 
 use std::path::PathBuf;
@@ -52,7 +51,6 @@ impl Choice {
         if !self.only_languages {
             programs.push(Box::new(FileInBucket::<sqlite::Sqlite>::new()));
             programs.push(Box::new(FileInBucket::<lmdb::Lmdb>::new()));
-            programs.push(Box::new(FileInBucket::<redb::Redb>::new()));
             programs.push(Box::new(hash_map::Maps::default()));
         }
         Ok(programs)
