@@ -40,6 +40,11 @@ pub(super) fn convert_row(kind: &Kind, row: Members<'_>) -> Result<(Vec<u8>, Vec
     Ok((json, unavailable))
 }
 
+/// Returns whether unparsed JSON has the text or the bytes that Debezium puts in place of a value.
+pub(super) fn mentions_unavailable(json: &[u8]) -> bool {
+    str::from_utf8(json).is_ok_and(|json| UNAVAILABLE[..2].iter().any(|mark| json.contains(*mark)))
+}
+
 fn is_unavailable(value: Value<'_>) -> bool {
     match value {
         Value::Text(text) => UNAVAILABLE.contains(&text),

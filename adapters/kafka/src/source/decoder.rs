@@ -12,7 +12,7 @@ use tokio::runtime::Handle;
 use xxhash_rust::xxh3::xxh3_128;
 
 use super::configuration::Envelope;
-use super::conversion::{convert, convert_row};
+use super::conversion::{convert, convert_row, mentions_unavailable};
 use super::formats::{Formats, Payload};
 use super::key::{self, KeyPart};
 use super::kind::Kind;
@@ -126,10 +126,11 @@ impl<'s> Decoder<'s> {
         };
         let Payload { json, kind } = match (payload, self.setup.envelope) {
             (Some(payload), _) => payload,
-            (None, Envelope::Debezium) => Payload::new(bytes, None),
-            (None, Envelope::None) => {
+            // Debezium can send its rows without an envelope.
+            (None, Envelope::None) if !mentions_unavailable(bytes) => {
                 return Ok(Body::Record { json: bytes.to_vec(), unavailable: Vec::new() });
             }
+            (None, _) => Payload::new(bytes, None),
         };
         let document = parse(&mut self.parser, &json)?;
         let mut row = match only(&document) {

@@ -198,6 +198,15 @@ pub(crate) fn json_without_schemas_needs_columns(site: &Site) -> Result<()> {
     )
 }
 
+pub(crate) fn unavailable_values_are_kept_without_an_envelope(site: &Site) -> Result<()> {
+    let (topic, mut service) = site.open(1, &[])?;
+    let row = |stock: i32, text: &str| json!({"id": 1, "stock": stock, "text": text});
+    topic.put(r#"{"id":1}"#, row(1, "long").to_string())?;
+    topic.put(r#"{"id":1}"#, row(2, UNAVAILABLE).to_string())?;
+    service.start("")?;
+    service.reaches("Item", json!([row(2, "long")]))
+}
+
 pub(crate) fn unavailable_values_are_kept_until_compaction_removes_them(site: &Site) -> Result<()> {
     let fields = json!([
         {"type": "int32", "field": "id"},

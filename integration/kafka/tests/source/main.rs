@@ -82,6 +82,7 @@ fn trials_on_one_broker() -> Result<()> {
         losses::another_cluster_is_refused_until_the_version_may_be_replaced,
         debezium::json_with_schemas_gets_labels_and_a_truncation_stops_it,
         debezium::json_without_schemas_needs_columns,
+        debezium::unavailable_values_are_kept_without_an_envelope,
         debezium::plain_avro_has_logical_types_references_and_guids,
     ];
     let (broker, program) = (start_broker()?, built_program("hollowcast", "hollowcast-cli")?);
