@@ -181,7 +181,10 @@ impl Names {
                 &parameters["scale"],
             )
         };
-        let logical = || Kind::named(schema["logicalType"].as_str()?, &schema["precision"], &schema["scale"]);
+        // Avro ignores `decimal` on a string, whose digits could pass for Base64.
+        let logical_type =
+            schema["logicalType"].as_str().filter(|name| *name != "decimal" || schema["type"] != "string");
+        let logical = || Kind::named(logical_type?, &schema["precision"], &schema["scale"]);
         let narrow = || Kind::primitive(schema["connect.type"].as_str()?);
         let kind = connect().or_else(logical).or_else(narrow).unwrap_or(stored);
         self.known.extend(name.map(|name| (name, (kind.clone(), self.types - before))));
@@ -191,4 +194,16 @@ impl Names {
 
 fn full_name(name: &str, namespace: &str) -> String {
     if name.contains('.') || namespace.is_empty() { name.to_owned() } else { format!("{namespace}.{name}") }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_string_is_no_decimal() {
+        let text = r#"{"type": "string", "logicalType": "decimal", "precision": 9, "scale": 0}"#;
+        let schema = AvroSchema::parse(&[text.to_owned()]).unwrap();
+        assert_eq!(Some(&*schema.kind), Kind::primitive("string").as_ref());
+    }
 }
