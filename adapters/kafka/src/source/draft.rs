@@ -12,6 +12,7 @@ use hollowcast_records::ingest::{EncodeOptions, KeyParser, ObjectEncoder};
 use hollowcast_runtime::feed::CopyAgain;
 
 use super::backlog::Backlog;
+use super::configuration::Envelope;
 use super::fitting::Fitting;
 use super::journal::{Span, Window};
 use super::message::{Body, Failure, Message, parse, refusal};
@@ -107,6 +108,15 @@ impl Draft {
             }
             for column in &inference.new_columns {
                 tracing::info!("new member {column:?} of {} becomes a field", topic.type_name);
+            }
+            let is_new = self.schema.find_type(&topic.type_name).is_none();
+            if is_new && setup.envelope == Envelope::None && is_envelope(&inference.schema, &topic.type_name)
+            {
+                tracing::warn!(
+                    "the records of {} look like Debezium's envelopes: to get their rows, set kafka.envelope = \"debezium\", \
+                     and source.replace_version to the newest version",
+                    topic.type_name
+                );
             }
             self.schema = inference.schema;
         }
@@ -218,6 +228,12 @@ impl Draft {
         })?;
         Ok((message, Change::Record))
     }
+}
+
+fn is_envelope(schema: &Schema, type_name: &str) -> bool {
+    let Some(index) = schema.find_type(type_name) else { return false };
+    let fields = &schema.structure(schema.record_type(index).structure).fields;
+    ["op", "after"].iter().all(|name| fields.iter().any(|field| field.shown_name() == *name))
 }
 
 enum Change {

@@ -198,6 +198,17 @@ pub(crate) fn json_without_schemas_needs_columns(site: &Site) -> Result<()> {
     )
 }
 
+pub(crate) fn a_forgotten_envelope_is_named_and_can_be_mended(site: &Site) -> Result<()> {
+    let (topic, mut service) = site.open(1, &[])?;
+    let row = json!({"id": 1, "name": "tea"});
+    topic.put(r#"{"id":1}"#, json!({"before": null, "after": row, "op": "c"}).to_string())?;
+    service.start("")?;
+    service.logs("look like Debezium's envelopes")?;
+    service.reaches("Item", json!([{"id": 1, "after": row, "op": "c"}]))?;
+    service.start(&format!("{DEBEZIUM}[source]\ncolumns = ['name=Text']\nreplace_version = 1"))?;
+    service.reaches("Item", json!([row]))
+}
+
 pub(crate) fn unavailable_values_are_kept_without_an_envelope(site: &Site) -> Result<()> {
     let (topic, mut service) = site.open(1, &[])?;
     let row = |stock: i32, text: &str| json!({"id": 1, "stock": stock, "text": text});

@@ -83,6 +83,7 @@ fn trials_on_one_broker() -> Result<()> {
         debezium::json_with_schemas_gets_labels_and_a_truncation_stops_it,
         debezium::json_without_schemas_needs_columns,
         debezium::unavailable_values_are_kept_without_an_envelope,
+        debezium::a_forgotten_envelope_is_named_and_can_be_mended,
         debezium::plain_avro_has_logical_types_references_and_guids,
     ];
     let (broker, program) = (start_broker()?, built_program("hollowcast", "hollowcast-cli")?);
