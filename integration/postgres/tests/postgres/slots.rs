@@ -118,8 +118,12 @@ fn an_idle_table_does_not_retain_the_wal_of_others() {
         let server = Server::start(&[]).await?;
         let site = Site::on(&server, ITEMS)?;
         let producer = site.follow(&[]).await?;
+        // Without an open transaction, the WAL could be freed before it is measured.
+        let mut open = site.session()?;
+        open.run("BEGIN; SELECT pg_logical_emit_message(true, 'other', '')")?;
         write_wal(&server, 6)?;
         until("the metric shows the WAL", async || Ok(producer.metric(RETAINED).await? > 64.0 * MIB)).await?;
+        open.run("COMMIT")?;
         until("the WAL is freed", async || {
             // A checkpoint lists the running transactions, as the server would each 15 s.
             server.sql("CHECKPOINT")?;
