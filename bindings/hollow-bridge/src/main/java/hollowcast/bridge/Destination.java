@@ -7,7 +7,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -48,18 +47,22 @@ final class Destination {
         }
     }
 
-    /** Returns the version of Hollow that was published last. */
-    OptionalLong hollowVersion() throws InterruptedException {
+    /** Returns the versions of Hollow that were published, the last one first. */
+    List<Long> hollowVersions() throws InterruptedException {
         Outcome versions = run(List.of("versions", url, "--json"), storeOptions);
         if (versions.status == NOT_FOUND || versions.checkedOutput().strip().equals("[]")) {
-            return OptionalLong.empty();
+            return List.of();
         }
+        var found = new ArrayList<Long>();
         // A rollback copies old tags. If they counted, a restart would publish the bad version again.
         for (String version : versions.output.split("\"restores\":")) {
             Matcher tag = TAG_IN_JSON.matcher(version);
             if (version.startsWith("null") && tag.find()) {
-                return OptionalLong.of(Long.parseLong(tag.group(1)));
+                found.add(Long.valueOf(tag.group(1)));
             }
+        }
+        if (!found.isEmpty()) {
+            return found;
         }
         throw new BridgeException("no version of " + url + " was published with the tag " + TAG
                 + ", so the bridge would replace the records of another producer; give it a dataset of its own");

@@ -30,6 +30,8 @@ public final class HollowBridge {
     private final Destination destination;
     /** Hollow's version that the dataset has; null until the dataset has been asked. */
     private Long published;
+    /** The highest version of Hollow that the dataset has had. After a pin, it is above the published one. */
+    private long highest = NONE;
     private long announced = NONE;
 
     /**
@@ -48,6 +50,7 @@ public final class HollowBridge {
     /**
      * Publishes the announced version unless the dataset has it, and returns its number in Hollow. Versions that the
      * bridge has missed come first if there are at most 16; one of those that cannot be published is left out.
+     * After a pin to an older version, all of them are left out.
      *
      * @throws BridgeException if the announced version is not published; a later call tries again
      */
@@ -57,13 +60,17 @@ public final class HollowBridge {
             throw new BridgeException("Hollow's producer has announced no version");
         }
         if (published == null) {
-            published = destination.hollowVersion().orElse(NONE);
+            List<Long> versions = destination.hollowVersions();
+            published = versions.isEmpty() ? NONE : versions.get(0);
+            highest = versions.stream().reduce(highest, Long::max);
             if (published != NONE) {
                 LOG.log(Level.INFO, "the dataset has Hollow's version " + published);
             }
         }
         if (published != announced) {
-            for (long missed : source.versionsBetween(published, announced)) {
+            // The way from a pin leads through the versions that it has kept from the consumers.
+            List<Long> between = published < highest ? List.of() : source.versionsBetween(published, announced);
+            for (long missed : between) {
                 try {
                     publish(missed);
                 } catch (BridgeException failure) {
@@ -122,5 +129,6 @@ public final class HollowBridge {
             throw new BridgeException("Hollow's version " + version + " is not published", failure);
         }
         published = version;
+        highest = Math.max(highest, version);
     }
 }

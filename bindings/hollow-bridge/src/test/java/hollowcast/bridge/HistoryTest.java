@@ -84,6 +84,25 @@ class HistoryTest extends Fixture {
     }
 
     @Test
+    void theEndOfAPinDoesNotBringTheBadVersionBack() throws Exception {
+        HollowProducer producer = producer();
+        HollowBridge bridge = bridge();
+        produce(producer, new Item(1, "Tea"));
+        bridge.catchUp();
+        for (HollowBridge afterThePin : List.of(bridge, bridge())) {
+            long good = announced;
+            produce(producer, new Item(1, "bad"));
+            bridge.catchUp();
+            announced = good;
+            bridge.catchUp();
+            long pinned = newest().version();
+            produce(producer, new Item(1, "mended after " + good));
+            afterThePin.catchUp();
+            assertEquals(pinned + 1, newest().version());
+        }
+    }
+
+    @Test
     void followingTriesADamagedBlobAgain() throws Exception {
         HollowProducer producer = producer();
         produce(producer, new Item(1, "Tea"));
