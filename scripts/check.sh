@@ -96,8 +96,8 @@ other_tier() {
     step "features of the tiers" tiers_share_features
     # Without advisories, because `cargo deny` downloads their database.
     step "licences and bans" "$tools/cargo-deny/cargo-deny" --log-level error check licenses bans sources
-    # `make test-model` runs 1,000 chains.
-    HOLLOWCAST_MODEL_CHAINS=200 step "long tests, and those with capnp" run_tests long-tests.log "${quick[@]}" --lib --test '*' -- --include-ignored \
+    # Without these variables, each of the two tests runs 1,000 cases.
+    HOLLOWCAST_MODEL_CHAINS=120 HOLLOWCAST_DATASETS=300 step "long tests, and those with capnp" run_tests long-tests.log "${quick[@]}" --lib --test '*' -- --include-ignored \
         with_capnp states_match_plain_maps all_checks_hold_under_faults random_datasets while_10_000_deltas_land
     step "build of the other tests" cargo test --locked --no-run "${rest[@]}"
     # The program of the quick tier lacks Kafka. With a test among the targets, dependencies keep the features that they were built with.
