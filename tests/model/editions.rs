@@ -150,9 +150,9 @@ impl Edition {
                 assert_eq!(found.as_ref(), records.get(identity), "lookup of {identity:02x?}, {place}");
             }
             let lookups = &self.lookups[number];
-            let found = table.get_many_bytes(lookups.iter().map(|(_, bytes)| bytes));
+            let found = table.get_many_bytes(lookups.values());
             let found = found.map(|row| row.map(|row| reader.read(row)));
-            let expected = lookups.iter().map(|(identity, _)| records.get(identity).cloned());
+            let expected = lookups.keys().map(|identity| records.get(identity).cloned());
             assert!(found.eq(expected), "lookups of many keys, {place}");
         }
     }
