@@ -8,7 +8,7 @@ use anyhow::Result;
 use clap::Args;
 use hollowcast::error::without_secrets;
 use hollowcast_service::configuration::Configuration;
-use hollowcast_service::serve::{ServeAdditions, ServeConfiguration, serve_with};
+use hollowcast_service::serve::{AccessConfiguration, ServeAdditions, ServeConfiguration, serve_with};
 
 use crate::arguments::{Common, positive_time, ring_name};
 use crate::exit::{self, Usage};
@@ -25,6 +25,8 @@ use crate::{bus, log};
   hollowcast serve 's3://my-bucket/data/*' --bus nats://nats.internal
   hollowcast serve ./data/flags --exec 'systemctl reload gateway'
   hollowcast serve ./data/flags --ring canary
+  hollowcast serve ./data/flags --tokens-file tokens.toml --access-log -
+  hollowcast serve ./data/flags --tls-certificate tls.crt --tls-key tls.key
   hollowcast serve --config serve.toml --check
   curl http://127.0.0.1:8080/api/airports/Airport/EDDF
 
@@ -54,6 +56,44 @@ pub struct Serve {
     /// Only check the configuration and print what it means
     #[arg(long)]
     check: bool,
+    #[command(flatten)]
+    access: Box<AccessFlags>,
+}
+
+#[derive(Args, Debug)]
+#[command(next_help_heading = "Access")]
+struct AccessFlags {
+    /// Named tokens, a line for each: `shop = { sha256 = "…", read = ["prices"], history = ["flags-*"] }`
+    #[arg(long, value_name = "FILE")]
+    tokens_file: Option<PathBuf>,
+    /// Speak HTTPS with this certificate (PEM)
+    #[arg(long, value_name = "FILE")]
+    tls_certificate: Option<PathBuf>,
+    /// The private key of that certificate (PEM)
+    #[arg(long, value_name = "FILE")]
+    tls_key: Option<PathBuf>,
+    /// Answer only to these names, separated by commas, and to IP addresses and localhost
+    #[arg(long, value_name = "NAMES", value_delimiter = ',')]
+    hosts: Vec<String>,
+    /// Append a line of JSON for each answer to this file; - is standard output
+    #[arg(long, value_name = "FILE")]
+    access_log: Option<PathBuf>,
+    /// Move /metrics, /healthz and /readyz to this address and port
+    #[arg(long, value_name = "ADDRESS")]
+    operations_listen: Option<SocketAddr>,
+}
+
+impl AccessFlags {
+    fn apply(self, access: &mut AccessConfiguration) {
+        access.tokens_file = self.tokens_file.or(access.tokens_file.take());
+        access.tls.certificate = self.tls_certificate.or(access.tls.certificate.take());
+        access.tls.key = self.tls_key.or(access.tls.key.take());
+        access.access_log = self.access_log.or(access.access_log.take());
+        access.operations_listen = self.operations_listen.or(access.operations_listen);
+        if !self.hosts.is_empty() {
+            access.hosts = self.hosts;
+        }
+    }
 }
 
 impl Serve {
@@ -64,7 +104,7 @@ impl Serve {
         log::init_service(common.log.as_deref(), &configuration.log)?;
         let bus = configuration.bus.as_deref().map(bus::open_url).transpose()?;
         if is_check {
-            print(summary(&configuration)?.as_bytes())?;
+            print(summary(&configuration, &additions.http)?.as_bytes())?;
         } else {
             serve_with(configuration, additions, bus).await?;
         }
@@ -85,6 +125,7 @@ impl Serve {
         configuration.name = self.name.unwrap_or(configuration.name);
         configuration.exec = self.exec.or(configuration.exec);
         additions.exec_timeout = self.exec_timeout;
+        self.access.apply(&mut additions.http);
         configuration.bus = common.bus.clone().or(configuration.bus);
         configuration.state_dir = common.state_dir.clone().or(configuration.state_dir);
         configuration.store.extend(common.store_options.iter().cloned());
@@ -94,7 +135,7 @@ impl Serve {
 }
 
 /// Says in words what a configuration does.
-fn summary(configuration: &ServeConfiguration) -> Result<String, Usage> {
+fn summary(configuration: &ServeConfiguration, access: &AccessConfiguration) -> Result<String, Usage> {
     let token = configuration.http.token().map_err(|error| Usage(error.to_string()))?;
     let datasets: Vec<String> = configuration.datasets.iter().map(|url| without_secrets(url)).collect();
     let bus = configuration
@@ -106,10 +147,22 @@ fn summary(configuration: &ServeConfiguration) -> Result<String, Usage> {
     } else {
         format!(" in ring {}", configuration.ring)
     };
+    let tokens = match (token, access.check().map_err(|error| Usage(error.to_string()))?) {
+        (None, None) => "without a token".to_owned(),
+        (Some(_), None) => "with a token".to_owned(),
+        (None, Some(count)) => format!("with named tokens ({count})"),
+        (Some(_), Some(count)) => format!("with named tokens ({count}) and one that has all rights"),
+    };
+    let scheme = if access.tls.certificate.is_some() { "https" } else { "http" };
+    let options = [
+        (!access.hosts.is_empty()).then(|| format!("answers to {}\n", access.hosts.join(", "))),
+        access.access_log.as_ref().map(|file| format!("writes an access log to {}\n", file.display())),
+        access.operations_listen.map(|address| format!("is monitored on http://{address}\n")),
+    ];
     Ok(format!(
-        "follows {}{ring}\nlearns of new versions {bus}\nlistens on http://{}, {} token\n",
+        "follows {}{ring}\nlearns of new versions {bus}\nlistens on {scheme}://{}, {tokens}\n{}",
         datasets.join(", "),
         configuration.http.listen,
-        if token.is_some() { "with a" } else { "without a" },
+        options.into_iter().flatten().collect::<String>(),
     ))
 }

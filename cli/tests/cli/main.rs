@@ -1,5 +1,7 @@
 //! Tests of the command line. They are one program, because linking many test programs takes long.
 
+#[cfg(feature = "services")]
+mod access;
 mod accessors;
 mod agent;
 mod breaks;

@@ -1,14 +1,16 @@
 //! Accepts connections, and ends them at a shutdown.
 
 use std::future::ready;
+use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
+use axum::extract::ConnectInfo;
 use axum::response::Response;
 use axum::serve::Listener;
-use futures::future::Either;
+use futures::future::{BoxFuture, Either};
 use hyper::Request;
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
@@ -16,6 +18,7 @@ use hyper::service::{Service, service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::server::graceful::GracefulShutdown;
 use hyper_util::service::TowerToHyperService;
+use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
@@ -32,9 +35,20 @@ const MAX_IDLE: Duration = Duration::from_secs(620);
 /// The longest time in which a client accepts nothing of its answer.
 #[cfg(target_os = "linux")]
 const MAX_STALL: Duration = Duration::from_secs(30);
+/// The longest time for the handshake of TLS.
+const MAX_HANDSHAKE: Duration = Duration::from_secs(10);
 
 /// Answers a request at once, or returns `None` if the router should.
 pub type Shortcut = Box<dyn Fn(&Request<Incoming>) -> Option<Response> + Send + Sync>;
+
+/// Turns a new connection into an encrypted one.
+pub type Handshake =
+    Box<dyn Fn(TcpStream) -> BoxFuture<'static, io::Result<Box<dyn Transport>>> + Send + Sync>;
+
+/// A connection after its handshake.
+pub trait Transport: AsyncRead + AsyncWrite + Send + Unpin {}
+
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Transport for T {}
 
 /// Answers HTTP requests.
 pub struct Server {
@@ -42,6 +56,10 @@ pub struct Server {
     address: SocketAddr,
     shortcut: Shortcut,
     max_connections: usize,
+    handshake: Option<Handshake>,
+    tells_peers: bool,
+    /// Begins the line of the log that tells the address.
+    purpose: &'static str,
 }
 
 impl Server {
@@ -50,18 +68,53 @@ impl Server {
     /// # Errors
     /// The address is in use or does not belong to this machine.
     pub async fn bind(address: SocketAddr) -> Result<Self, ConfigurationError> {
-        let refuse = |error| {
-            ConfigurationError::new("http.listen", format_args!("cannot listen on {address}: {error}"))
-        };
+        Self::bind_as("http.listen", "listening", address).await
+    }
+
+    /// As [`Server::bind`], for the second port of a service.
+    #[doc(hidden)]
+    pub async fn bind_for_monitoring(address: SocketAddr) -> Result<Self, ConfigurationError> {
+        Self::bind_as("http.operations_listen", "monitoring", address).await
+    }
+
+    async fn bind_as(
+        key: &str,
+        purpose: &'static str,
+        address: SocketAddr,
+    ) -> Result<Self, ConfigurationError> {
+        let refuse =
+            |error| ConfigurationError::new(key, format_args!("cannot listen on {address}: {error}"));
         let listener = TcpListener::bind(address).await.map_err(refuse)?;
         let address = listener.local_addr().map_err(refuse)?;
-        Ok(Self { listener, address, shortcut: Box::new(|_| None), max_connections: MAX_CONNECTIONS })
+        Ok(Self {
+            listener,
+            address,
+            shortcut: Box::new(|_| None),
+            max_connections: MAX_CONNECTIONS,
+            handshake: None,
+            tells_peers: false,
+            purpose,
+        })
     }
 
     /// Asks `shortcut` before the router. It must not wait.
     #[must_use]
     pub fn with_shortcut(self, shortcut: Shortcut) -> Self {
         Self { shortcut, ..self }
+    }
+
+    /// Begins each connection with `handshake`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_handshake(self, handshake: Handshake) -> Self {
+        Self { handshake: Some(handshake), ..self }
+    }
+
+    /// Gives each request the address of its client, as [`ConnectInfo`].
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_peers(self) -> Self {
+        Self { tells_peers: true, ..self }
     }
 
     /// Returns the address and the port, which the system has chosen for port 0.
@@ -72,26 +125,39 @@ impl Server {
 
     /// Answers requests with `router` until `shutdown` is cancelled. Requests that are being answered have `grace` to end.
     pub async fn serve(mut self, router: Router, shutdown: CancellationToken, grace: Duration) {
-        tracing::info!("listening on http://{}", self.address);
+        let scheme = if self.handshake.is_some() { "https" } else { "http" };
+        tracing::info!("{} on {scheme}://{}", self.purpose, self.address);
         let mut builder = http1::Builder::new();
         builder.timer(TokioTimer::new()).header_read_timeout(MAX_IDLE);
         builder.max_header_size(MAX_HEAD_BYTES).max_buf_size(MAX_HEAD_BYTES);
-        let shortcut = Arc::new(self.shortcut);
+        let (shortcut, tells_peers) = (Arc::new(self.shortcut), self.tells_peers);
         let graceful = GracefulShutdown::new();
         let mut connections = Connections::new(self.max_connections);
         loop {
             tokio::select! {
-                (stream, _) = Listener::accept(&mut self.listener) => connections.spawn(|activity| {
+                (stream, peer) = Listener::accept(&mut self.listener) => connections.spawn(|activity| {
                     prepare(&stream);
                     let (shortcut, router) = (Arc::clone(&shortcut), TowerToHyperService::new(router.clone()));
-                    let service = service_fn(move |request| {
+                    let service = service_fn(move |mut request: Request<Incoming>| {
                         activity.renew();
+                        if tells_peers {
+                            request.extensions_mut().insert(ConnectInfo(peer));
+                        }
                         match shortcut(&request) {
                             Some(answer) => Either::Left(ready(Ok(answer))),
                             None => Either::Right(router.call(request)),
                         }
                     });
-                    graceful.watch(builder.serve_connection(TokioIo::new(stream), service))
+                    let Some(handshake) = &self.handshake else {
+                        return Either::Left(graceful.watch(builder.serve_connection(TokioIo::new(stream), service)));
+                    };
+                    // The handshake runs in the task of the connection, where a silent client holds up nobody else.
+                    let secured = secured(handshake(stream), peer, shutdown.clone());
+                    let (builder, watcher) = (builder.clone(), graceful.watcher());
+                    Either::Right(async move {
+                        let Some(stream) = secured.await else { return Ok(()) };
+                        watcher.watch(builder.serve_connection(TokioIo::new(stream), service)).await
+                    })
                 }),
                 Some(()) = connections.ended() => {}
                 () = shutdown.cancelled() => break,
@@ -106,6 +172,17 @@ impl Server {
             );
         }
     }
+}
+
+/// Waits for a handshake. Returns `None` if it fails, takes too long, or the server ends.
+async fn secured<T>(
+    handshake: BoxFuture<'static, io::Result<T>>,
+    peer: SocketAddr,
+    shutdown: CancellationToken,
+) -> Option<T> {
+    let ended = shutdown.run_until_cancelled(timeout(MAX_HANDSHAKE, handshake)).await?;
+    let stream = ended.unwrap_or_else(|elapsed| Err(elapsed.into()));
+    stream.inspect_err(|error| tracing::debug!("no TLS with {peer}: {error}")).ok()
 }
 
 /// Sets the options of a connection. A connection without them still works.
@@ -126,6 +203,16 @@ mod tests {
         let _ = stream.write_all(request.as_bytes()).await;
         let answer = timeout(Duration::from_secs(60), stream.read(&mut [0; 1000])).await;
         answer.expect("the server answers or closes").is_ok_and(|length| length > 0)
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_handshake_that_never_ends_is_given_up() {
+        let (silent, peer) =
+            (Box::pin(std::future::pending::<io::Result<()>>()), "127.0.0.1:1".parse().unwrap());
+        assert_eq!(
+            timeout(Duration::from_secs(60), secured(silent, peer, CancellationToken::new())).await,
+            Ok(None)
+        );
     }
 
     #[tokio::test]

@@ -1,7 +1,6 @@
 //! Datasets, versions and schemas.
 
 use axum::Json;
-use axum::extract::State;
 use axum::response::Response;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
@@ -9,7 +8,7 @@ use utoipa::{IntoParams, ToSchema};
 use super::error::{ApiError, Errors};
 use super::extract::{AtVersion, Path, Query, limit};
 use super::revision::numbered;
-use crate::read::Datasets;
+use crate::read::Visible;
 use crate::read::answers::{DatasetStatus, Difference, Event, Fleet, SchemaAnswer, Timeline};
 
 /// The number of events in the list of datasets.
@@ -37,10 +36,10 @@ struct DatasetEvent {
 ///
 /// With their versions and problems, and what happened recently.
 #[utoipa::path(get, path = "/", tag = "datasets", responses((status = 200, description = "The datasets.", body = Overview), Errors))]
-pub(super) async fn datasets(State(datasets): State<Datasets>) -> Json<Overview> {
+pub(super) async fn datasets(datasets: Visible) -> Json<Overview> {
     let events = datasets.events(RECENT_EVENTS).into_iter();
     Json(Overview {
-        datasets: datasets.names().iter().filter_map(|name| Some(datasets.get(name)?.status())).collect(),
+        datasets: datasets.statuses(),
         events: events.map(|(dataset, event)| DatasetEvent { dataset, event }).collect(),
     })
 }
@@ -65,11 +64,12 @@ pub(super) struct Versions {
     responses((status = 200, description = "The versions.", body = Timeline), Errors),
 )]
 pub(super) async fn timeline(
-    State(datasets): State<Datasets>,
+    datasets: Visible,
     Path(dataset): Path<String>,
     Query(versions): Query<Versions>,
 ) -> Result<Json<Timeline>, ApiError> {
-    let timeline = datasets.find(&dataset)?.timeline(versions.before, limit(versions.limit)?).await?;
+    let timeline =
+        datasets.find(&dataset)?.with_history()?.timeline(versions.before, limit(versions.limit)?).await?;
     Ok(Json(timeline))
 }
 
@@ -83,7 +83,7 @@ pub(super) async fn timeline(
     responses((status = 200, description = "The schema.", body = SchemaAnswer), Errors),
 )]
 pub(super) async fn schema(
-    State(datasets): State<Datasets>,
+    datasets: Visible,
     Path(dataset): Path<String>,
     Query(at): Query<AtVersion>,
 ) -> Result<Response, ApiError> {
@@ -109,11 +109,11 @@ pub(super) struct Members {
     responses((status = 200, description = "The fleet.", body = Fleet), Errors),
 )]
 pub(super) async fn fleet(
-    State(datasets): State<Datasets>,
+    datasets: Visible,
     Path(dataset): Path<String>,
     Query(members): Query<Members>,
 ) -> Result<Json<Fleet>, ApiError> {
-    Ok(Json(datasets.find(&dataset)?.fleet(limit(members.limit)?).await?))
+    Ok(Json(datasets.find(&dataset)?.with_history()?.fleet(limit(members.limit)?).await?))
 }
 
 /// Selects a part of the changes.
@@ -139,11 +139,11 @@ pub(super) struct Changes {
     responses((status = 200, description = "The difference.", body = Difference), Errors),
 )]
 pub(super) async fn difference(
-    State(datasets): State<Datasets>,
+    datasets: Visible,
     Path((dataset, from, to)): Path<(String, u64, u64)>,
     Query(changes): Query<Changes>,
 ) -> Result<Json<Difference>, ApiError> {
     let dataset = datasets.find(&dataset)?;
     let limit = limit(changes.limit)?;
-    Ok(Json(dataset.difference(from, to, limit, changes.type_name.as_deref()).await?))
+    Ok(Json(dataset.with_history()?.difference(from, to, limit, changes.type_name.as_deref()).await?))
 }

@@ -71,7 +71,10 @@ pub(super) enum Errors {
     /// The token is missing or wrong.
     #[response(status = 401)]
     WithoutToken(ErrorAnswer),
-    /// There is no such dataset, version, type or key.
+    /// The request needs the right `history`, and the token has only `read`.
+    #[response(status = 403)]
+    OnlyCurrent(ErrorAnswer),
+    /// There is no such dataset, version, type or key, or the token has no right to the dataset.
     #[response(status = 404)]
     Unknown(ErrorAnswer),
     /// The dataset is still being loaded, the store does not answer, or the service has too much to do. `Retry-After` tells when to try again.

@@ -21,10 +21,12 @@ use utoipa::OpenApi;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
+pub(crate) use revision::{VERSION, numbered};
+pub(crate) use shortcut::LOOKUP;
 pub use shortcut::shortcut;
 
 use crate::http::{ErrorAnswer, compression};
-use crate::read::Datasets;
+use crate::read::{Datasets, Guarded};
 
 /// The general part of the description.
 #[derive(OpenApi)]
@@ -40,14 +42,15 @@ struct Description;
 /// The state of all handlers.
 #[derive(Clone, FromRef)]
 struct Api {
-    datasets: Datasets,
+    datasets: Guarded,
     shutdown: CancellationToken,
 }
 
 /// Returns all addresses below `/api`. Streams of events end when `shutdown` is cancelled.
 pub fn router(datasets: Datasets, shutdown: CancellationToken) -> Router {
     let routes = OpenApiRouter::with_openapi(Description::openapi()).nest("/api", routes());
-    let (router, description) = routes.with_state(Api { datasets, shutdown }).split_for_parts();
+    let (router, description) =
+        routes.with_state(Api { datasets: Guarded::new(datasets), shutdown }).split_for_parts();
     let description = description.to_json().expect("the description contains only text");
     let answer = async move || ([(CONTENT_TYPE, "application/json")], description);
     router.route("/api/openapi.json", get(answer)).method_not_allowed_fallback(async || {

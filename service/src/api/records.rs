@@ -4,7 +4,6 @@ use std::borrow::Cow;
 use std::time::{Duration, Instant};
 
 use axum::body::{Body, Bytes};
-use axum::extract::State;
 use axum::http::header::{CONTENT_TYPE, X_CONTENT_TYPE_OPTIONS};
 use axum::http::{HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
@@ -17,7 +16,7 @@ use super::error::{ApiError, Errors};
 use super::extract::{AtVersion, Json, Path, Query, limit};
 use super::revision::{KnownVersions, numbered, tagged};
 use crate::read::answers::{RecordHistory, RecordPage};
-use crate::read::{Datasets, ReadError, RecordQuery, View};
+use crate::read::{ReadError, RecordQuery, View, Visible};
 
 /// The longest time of a search. It ends with the records found so far.
 const SEARCH_TIME: Duration = Duration::from_secs(2);
@@ -68,7 +67,7 @@ pub(super) struct TypePlace {
     ),
 )]
 pub(super) async fn record(
-    State(datasets): State<Datasets>,
+    datasets: Visible,
     Path(RecordPlace { dataset, type_name, key }): Path<RecordPlace>,
     Query(at): Query<AtVersion>,
     known: KnownVersions,
@@ -129,7 +128,7 @@ pub(super) struct Search {
     ),
 )]
 pub(super) async fn search(
-    State(datasets): State<Datasets>,
+    datasets: Visible,
     Path(TypePlace { dataset, type_name }): Path<TypePlace>,
     Query(search): Query<Search>,
     known: KnownVersions,
@@ -172,7 +171,7 @@ pub(super) enum Key {
     ),
 )]
 pub(super) async fn batch(
-    State(datasets): State<Datasets>,
+    datasets: Visible,
     Path(TypePlace { dataset, type_name }): Path<TypePlace>,
     Query(at): Query<AtVersion>,
     Json(keys): Json<Vec<Key>>,
@@ -216,16 +215,16 @@ fn print_all(view: &View, type_name: &str, keys: &[Key]) -> Result<Bytes, ApiErr
     responses((status = 200, description = "The changes.", body = RecordHistory), Errors),
 )]
 pub(super) async fn history(
-    State(datasets): State<Datasets>,
+    datasets: Visible,
     Path(RecordPlace { dataset, type_name, key }): Path<RecordPlace>,
 ) -> Result<axum::Json<RecordHistory>, ApiError> {
     let deadline = Instant::now() + HISTORY_TIME;
-    Ok(axum::Json(datasets.find(&dataset)?.history(&type_name, &key, deadline).await?))
+    Ok(axum::Json(datasets.find(&dataset)?.with_history()?.history(&type_name, &key, deadline).await?))
 }
 
 /// Returns a version of a dataset, the current one without waiting.
 async fn view(
-    datasets: &Datasets,
+    datasets: &Visible,
     dataset: &str,
     version: Option<u64>,
     at_least: Option<&str>,

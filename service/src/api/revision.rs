@@ -11,7 +11,7 @@ use axum::response::{IntoResponse, Response};
 use crate::read::View;
 
 /// The header with the number of the version. Unlike the `ETag`, it never has a suffix, and proxies leave it as it is.
-const VERSION: HeaderName = HeaderName::from_static("hollowcast-version");
+pub(crate) const VERSION: HeaderName = HeaderName::from_static("hollowcast-version");
 
 /// The header `If-None-Match`: versions whose answer the client has already.
 pub(super) struct KnownVersions(Option<HeaderValue>);
@@ -45,7 +45,7 @@ pub(super) fn tagged(view: &View, answer: impl IntoResponse) -> Response {
 }
 
 /// Returns an answer that comes from `view`.
-pub(super) fn numbered(view: &View, answer: impl IntoResponse) -> Response {
+pub(crate) fn numbered(view: &View, answer: impl IntoResponse) -> Response {
     ([(VERSION, HeaderValue::from(view.version()))], answer).into_response()
 }
 

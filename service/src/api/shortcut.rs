@@ -8,15 +8,18 @@ use axum::http::{Method, StatusCode};
 use super::records::json;
 use super::revision::tagged;
 use crate::http::{Guard, Shortcut};
-use crate::read::Datasets;
+use crate::read::{Datasets, Guarded};
+
+/// The route that the shortcut answers.
+pub(crate) const LOOKUP: &str = "/api/{dataset}/{type}/{key}";
 
 /// Returns the shortcut for `GET /api/{dataset}/{type}/{key}`. A lookup takes less time than the layers of the router.
 ///
 /// It answers only if it finds the record in the current version. The router answers all other requests, so that it alone knows errors and parameters.
 #[must_use]
 pub fn shortcut(datasets: Datasets, guard: &Guard) -> Shortcut {
-    let (token, places) = (guard.token(), guard.places());
-    let counter = guard.counter("/api/{dataset}/{type}/{key}", StatusCode::OK);
+    let (datasets, token, places) = (Guarded::new(datasets), guard.token(), guard.places());
+    let counter = guard.counter(LOOKUP, StatusCode::OK);
     Box::new(move |request| {
         let begun = Instant::now();
         let (uri, headers) = (request.uri(), request.headers());
@@ -27,15 +30,17 @@ pub fn shortcut(datasets: Datasets, guard: &Guard) -> Shortcut {
             && uri.query().is_none()
             && !key.contains('%')
             && !headers.contains_key(IF_NONE_MATCH);
-        if !is_plain || !token.admits(headers) {
+        if !is_plain {
             return None;
         }
+        let grant = token.grant(headers)?;
         let _place = places.try_acquire().ok()?;
-        let view = datasets.get(dataset)?.current().ok()?;
+        let view = datasets.get(&grant, dataset)?.current().ok()?;
         // Most records fit without a second allocation.
         let mut text = Vec::with_capacity(1024);
         let is_found = view.print_record(type_name, key, &mut text).ok()?;
-        let answer = is_found.then(|| tagged(&view, json(text)))?;
+        let mut answer = is_found.then(|| tagged(&view, json(text)))?;
+        token.keep_private(answer.headers_mut());
         counter.count(begun);
         Some(answer)
     })

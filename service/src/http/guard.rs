@@ -13,11 +13,12 @@ use prometheus::{Histogram, HistogramVec, IntCounter, IntCounterVec};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
-use super::{ErrorAnswer, HttpConfiguration, Token};
+use super::{ErrorAnswer, HttpConfiguration, Reloader, Token};
 use crate::configuration::ConfigurationError;
 use crate::metrics::Metrics;
 
 /// Applies the token and the limits of a configuration to requests, and counts them.
+#[derive(Clone)]
 pub struct Guard {
     token: Token,
     /// A request that finds no place is refused at once, since waiting ones would only make an overload worse.
@@ -41,9 +42,14 @@ impl Guard {
     /// # Errors
     /// The token cannot be read.
     pub fn new(configuration: &HttpConfiguration, metrics: &Metrics) -> Result<Self, ConfigurationError> {
+        let token = Token::open(configuration, None, &Reloader::new(metrics))?;
+        Ok(Self::with_token(configuration, metrics, token))
+    }
+
+    pub(crate) fn with_token(configuration: &HttpConfiguration, metrics: &Metrics, token: Token) -> Self {
         let limit = configuration.max_concurrent_requests.get() as usize;
-        Ok(Self {
-            token: Token(configuration.token()?),
+        Self {
+            token,
             places: Arc::new(Semaphore::new(limit)),
             limit,
             max_bytes: configuration.max_request_bytes.get() as usize,
@@ -58,7 +64,7 @@ impl Guard {
                 &["route"],
                 "Time from the head of a request to the head of its answer.",
             ),
-        })
+        }
     }
 
     /// Returns the token, for answers that do not go through [`Guard::protect`].
@@ -85,18 +91,23 @@ impl Guard {
         router.layer(body_limit).layer(from_fn_with_state(Arc::new(self), answer))
     }
 
-    async fn admit(&self, request: Request, next: Next) -> Response {
+    async fn admit(&self, mut request: Request, next: Next) -> Response {
         let is_api = request.uri().path().split('/').nth(1) == Some("api");
         let refuse = |status, error: String| match is_api {
             true => ErrorAnswer::response(status, error),
             false => (status, error).into_response(),
         };
-        if !self.token.admits(request.headers()) {
+        let Some(grant) = self.token.grant(request.headers()) else {
             let error = "this service needs its token: send it as `Authorization: Bearer TOKEN`, or log in with any user name and the token as the password";
             let mut response = refuse(StatusCode::UNAUTHORIZED, error.to_owned());
             let login = HeaderValue::from_static("Basic realm=\"hollowcast\", charset=\"UTF-8\"");
             response.headers_mut().insert(WWW_AUTHENTICATE, login);
             return response;
+        };
+        if self.token.is_needed() {
+            request.extensions_mut().insert(grant);
+            // A stream asks again while it lasts.
+            request.extensions_mut().insert(self.token());
         }
         let Ok(_place) = self.places.try_acquire() else {
             let error = format!("{} requests are being answered, which is the limit: try again", self.limit);
@@ -125,6 +136,7 @@ async fn answer(State(guard): State<Arc<Guard>>, request: Request, next: Next) -
     let mut response = guard.admit(request, next).await;
     // Otherwise a browser could take the text of a record for a page.
     response.headers_mut().insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
+    guard.token.keep_private(response.headers_mut());
     // A label for each unknown path would let clients fill the memory.
     let route = route.as_ref().map_or("unknown", MatchedPath::as_str);
     guard.counter(route, response.status()).count(begun);

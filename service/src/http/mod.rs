@@ -3,8 +3,14 @@
 //! [`Server`] accepts connections and ends them. [`Guard`] puts a router behind a token and limits. [`operations`] is for monitoring, which must
 //! work under load and needs no token.
 
+mod grant;
 mod guard;
+mod hosts;
+mod reload;
+#[cfg(feature = "https")]
+pub(crate) mod tls;
 mod token;
+mod tokens_file;
 
 use std::net::SocketAddr;
 use std::num::NonZeroU32;
@@ -21,13 +27,16 @@ use tower_http::compression::predicate::SizeAbove;
 use utoipa::ToSchema;
 
 use crate::configuration::{ConfigurationError, Secret, TOKEN_VARIABLE, optional, time_limit};
+pub(crate) use grant::{Grant, Right};
 pub use guard::{Guard, RequestCounter};
 pub use hollowcast_runtime::http::{Server, Shortcut, monitor, operations};
+pub(crate) use hosts::Hosts;
+pub(crate) use reload::Reloader;
 pub use token::Token;
+pub(crate) use tokens_file::TokensFile;
 
 /// The table `[http]` of the configuration.
 #[derive(Clone, Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
 pub struct HttpConfiguration {
     /// Address and port; port 0 is any free one.
     pub listen: SocketAddr,

@@ -9,7 +9,7 @@ use super::words::{Clock, Units, bytes, number};
 use super::{counts, live, rollout};
 use crate::read::answers::{DatasetStatus, Event, HoldReason};
 
-/// Shows all datasets and the newest events. `sources` are the URLs that the service follows.
+/// Shows all datasets and the newest events. `sources` are the URLs that the service follows, if the visitor may know them.
 pub(super) fn page(
     datasets: &[DatasetStatus],
     events: &[(String, Event)],
@@ -154,7 +154,9 @@ fn happened(events: &[(String, Event)], clock: Clock) -> Markup {
 }
 
 fn nothing(sources: &[String]) -> Markup {
-    let place = sources.first().map_or("", |source| source.trim_end_matches("/*"));
+    let Some(place) = sources.first().map(|source| source.trim_end_matches("/*")) else {
+        return html! { div.blank data-again="5" { p { strong { "This service has no dataset for you." } } } };
+    };
     html! {
         div.blank data-again="5" {
             p { strong { "Nothing is published below " bdi { (place) } " yet." } }

@@ -44,7 +44,9 @@ impl Failure {
             }
         };
         let heading = html! { span.key { bdi { (json::start(key, 200)) } } };
-        Self::told(subject, &error, Told { heading, answer: html! { "In none of the kept versions." }, help })
+        let answer =
+            if subject.has_history { "In none of the kept versions." } else { "Not in the current version." };
+        Self::told(subject, &error, Told { heading, answer: html! { (answer) }, help })
     }
 
     /// A page that lets the visitor correct a search.
@@ -63,7 +65,9 @@ impl Failure {
     }
 
     fn told(subject: &Subject, error: &ReadError, told: Told) -> Self {
-        let page = subject.render(Page {
+        // The tabs must not lead to a version that the visitor may not see.
+        let version = subject.version.filter(|_| subject.has_history);
+        let page = Subject { version, dataset: subject.dataset.clone(), ..*subject }.render(Page {
             tab: Tab::None,
             trail: Vec::new(),
             heading: told.heading,
@@ -121,6 +125,14 @@ fn tell(subject: &Subject, error: &ReadError) -> Told {
         }
         ReadError::UnknownType { name, known, .. } => {
             told(&format!("No type {name}"), html! { "This dataset has " (known) "." }, none)
+        }
+        ReadError::OnlyCurrent { dataset } => {
+            let help = html! { p.soft { "Other versions, comparisons and the fleet need the right " code { "history" } "." } };
+            told(
+                dataset,
+                html! { "Your token reads the records and the schema of the current version." },
+                help,
+            )
         }
         ReadError::TooSlow { .. } => told("The search takes too long", html! { (error) }, none),
         error => told("Not understood", html! { bdi { (error) } }, none),

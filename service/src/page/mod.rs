@@ -35,11 +35,11 @@ mod tests;
 use std::time::{Duration, Instant};
 
 use axum::Router;
-use axum::extract::{Query, State};
+use axum::extract::Query;
 use axum::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, REFERRER_POLICY, X_CONTENT_TYPE_OPTIONS};
 use axum::http::{HeaderValue, StatusCode};
 use axum::middleware::map_response;
-use axum::response::{IntoResponse, Redirect, Response};
+use axum::response::{Redirect, Response};
 use axum::routing::get;
 use maud::{Markup, html};
 
@@ -47,8 +47,9 @@ use self::failure::Failure;
 use self::records::Search;
 use self::visit::{Parameters, Visit};
 use self::words::Clock;
-use crate::read::answers::RecordPage;
-use crate::read::{Datasets, ReadError, RecordQuery, View};
+use crate::api::numbered;
+use crate::read::answers::{RecordHistory, RecordPage};
+use crate::read::{Datasets, Guarded, ReadError, RecordQuery, View, Visible};
 
 /// Only files of this server, and nothing inline.
 const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; img-src data:; connect-src 'self'; \
@@ -78,7 +79,7 @@ pub fn router(datasets: Datasets) -> Router {
         .fallback(async || {
             Failure::plain(StatusCode::NOT_FOUND, "Not found", html! { "This address leads nowhere." })
         })
-        .with_state(datasets)
+        .with_state(Guarded::new(datasets))
         .merge(assets::router())
         .layer(map_response(protect))
 }
@@ -92,10 +93,9 @@ async fn protect(mut response: Response) -> Response {
     response
 }
 
-async fn front(State(datasets): State<Datasets>, Query(parameters): Query<Parameters>) -> Markup {
+async fn front(datasets: Visible, Query(parameters): Query<Parameters>) -> Markup {
     let clock = Clock::now();
-    let followed = datasets.names().into_iter().filter_map(|name| datasets.get(&name));
-    let statuses: Vec<_> = followed.map(|followed| followed.status()).collect();
+    let statuses = datasets.statuses();
     match parameters.live {
         Some(seen) => live::all_parts(&statuses, seen, clock),
         None => datasets::page(&statuses, &datasets.events(12), &datasets.sources(), clock),
@@ -103,36 +103,37 @@ async fn front(State(datasets): State<Datasets>, Query(parameters): Query<Parame
 }
 
 async fn versions(visit: Visit) -> Answer {
-    let Visit { followed, subject, parameters, .. } = &visit;
+    let Visit { subject, parameters, .. } = &visit;
     if let Some(seen) = parameters.live {
         return Ok(live::dataset_parts(&subject.dataset, seen, subject.clock));
     }
-    let timeline = followed.timeline(parameters.before, VERSIONS).await;
+    let timeline = visit.with_history()?.timeline(parameters.before, VERSIONS).await;
     let timeline = timeline.map_err(|error| visit.failure(&error))?;
     Ok(timeline::page(subject, &timeline, parameters.before))
 }
 
-async fn schema(visit: Visit) -> Answer {
+async fn schema(visit: Visit) -> Result<Response, Failure> {
     let view = visit.view().await?;
-    Ok(schema::page(&visit.subject, &view.schema()))
+    Ok(numbered(&view, schema::page(&visit.subject, &view.schema())))
 }
 
 async fn fleet(visit: Visit) -> Answer {
-    let fleet = visit.followed.fleet(fleet::LIMIT).await.map_err(|error| visit.failure(&error))?;
+    let fleet = visit.with_history()?.fleet(fleet::LIMIT).await.map_err(|error| visit.failure(&error))?;
     Ok(fleet::page(&visit.subject, &fleet))
 }
 
 /// The form of a comparison cannot put its fields into a path.
-async fn choose_difference(visit: Visit) -> Response {
+async fn choose_difference(visit: Visit) -> Result<Redirect, Failure> {
+    visit.with_history()?;
     let Parameters { from, to, .. } = visit.parameters;
     let newest = visit.subject.dataset.newest;
     let to = to.unwrap_or(newest);
     let address = visit.subject.comparison(from.unwrap_or(to.saturating_sub(1)), to);
-    Redirect::to(address.as_ref()).into_response()
+    Ok(Redirect::to(address.as_ref()))
 }
 
 async fn difference(visit: Visit) -> Answer {
-    let Visit { followed, subject, parameters, names } = &visit;
+    let (Visit { subject, parameters, names, .. }, followed) = (&visit, visit.with_history()?);
     let limit = parameters.limit.unwrap_or(difference::LIMIT).min(difference::MOST);
     let only = parameters.only.as_deref();
     let difference = followed.difference(names.from, names.to, limit, only).await;
@@ -142,7 +143,7 @@ async fn difference(visit: Visit) -> Answer {
     Ok(difference::page(subject, &difference, &timeline, only))
 }
 
-async fn records(visit: Visit) -> Answer {
+async fn records(visit: Visit) -> Result<Response, Failure> {
     let view = visit.view().await?;
     let Visit { subject, parameters, names, .. } = &visit;
     let query = RecordQuery {
@@ -164,18 +165,27 @@ async fn records(visit: Visit) -> Answer {
         examples: examples.unwrap_or_default(),
     };
     match found {
-        Ok(found) => Ok(search.page(&found)),
+        Ok(found) => Ok(numbered(&view, search.page(&found))),
         Err(ReadError::Filter(error)) => Err(Failure::mistake(search.mistake(&error))),
         Err(error) => Err(visit.failure(&error)),
     }
 }
 
-async fn record(visit: Visit) -> Answer {
+async fn record(visit: Visit) -> Result<Response, Failure> {
     let view = visit.view().await?;
-    let Visit { followed, subject, parameters, names } = &visit;
+    let Visit { subject, parameters, names, .. } = &visit;
     let content = view.record(&names.type_name, &names.key).map_err(|error| visit.failure(&error))?;
     let patience = if parameters.history.is_some() { LONG_PATIENCE } else { PATIENCE };
-    let history = followed.history(&names.type_name, &names.key, Instant::now() + patience).await;
+    let history = match (subject.has_history, content.is_some()) {
+        (true, _) => {
+            visit.with_history()?.history(&names.type_name, &names.key, Instant::now() + patience).await
+        }
+        (false, true) => Ok(RecordHistory { changes: Vec::new(), oldest: view.version(), is_complete: true }),
+        // A record that was removed must look like one that never existed.
+        (false, false) => {
+            Err(ReadError::UnknownKey { type_name: names.type_name.clone(), key: names.key.clone() })
+        }
+    };
     let history = match history {
         Err(ReadError::UnknownKey { .. }) => {
             let near = keys_near(&view, &names.type_name, &names.key).await;
@@ -190,7 +200,7 @@ async fn record(visit: Visit) -> Answer {
         content: content.as_deref(),
         history: &history,
     };
-    Ok(record.page(subject))
+    Ok(numbered(&view, record.page(subject)))
 }
 
 /// Returns some keys that differ from an unknown one only in their end.

@@ -42,7 +42,7 @@ impl Record<'_> {
             content: html! {
                 div.beside {
                     @if let Some((version, content)) = shown { (self.fields(subject, version, content)) }
-                    (self.story(subject, &address))
+                    @if subject.has_history { (self.story(subject, &address)) }
                 }
             },
             has_search: false,

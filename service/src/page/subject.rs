@@ -11,6 +11,8 @@ use crate::read::answers::DatasetStatus;
 /// The dataset that a page is about.
 pub(super) struct Subject {
     pub(super) dataset: DatasetStatus,
+    /// Whether the visitor may see more than the current version.
+    pub(super) has_history: bool,
     /// The older version that the address names.
     pub(super) version: Option<u64>,
     pub(super) clock: Clock,
@@ -134,16 +136,16 @@ impl Subject {
         html! {
             div.tabs {
                 nav aria-label=(self.dataset.name) {
-                    (link(Tab::Versions, self.address(&[]), html! { "Versions" }))
+                    @if self.has_history { (link(Tab::Versions, self.address(&[]), html! { "Versions" })) }
                     @for summary in &current.types {
                         @let label = html! { (summary.name) " " span.soft { (number(summary.records)) } };
                         (link(Tab::Type(&summary.name), self.address(&[&summary.name]), label))
                     }
-                    @if let Some(address) = self.changes_of(current.version) {
+                    @if let Some(address) = self.changes_of(current.version).filter(|_| self.has_history) {
                         (link(Tab::Compare, address, html! { "Compare" }))
                     }
                     (link(Tab::Schema, self.address(&["schema"]), html! { "Schema" }))
-                    (link(Tab::Fleet, fleet::address(self), html! { "Fleet" }))
+                    @if self.has_history { (link(Tab::Fleet, fleet::address(self), html! { "Fleet" })) }
                 }
                 @if let Some(name) = searched.filter(|_| with_search) { (self.search(name)) }
             }

@@ -1,7 +1,5 @@
 //! A request for a page of a dataset.
 
-use std::sync::Arc;
-
 use axum::extract::{FromRequestParts, Path, Query};
 use axum::http::StatusCode;
 use axum::http::request::Parts;
@@ -12,11 +10,11 @@ use super::address::Address;
 use super::failure::Failure;
 use super::subject::Subject;
 use super::words::Clock;
-use crate::read::{Datasets, Followed, ReadError, View};
+use crate::read::{Followed, Guarded, Permitted, ReadError, View, Visible};
 
 /// A request for a page of a dataset.
 pub(super) struct Visit {
-    pub(super) followed: Arc<Followed>,
+    dataset: Permitted,
     pub(super) subject: Subject,
     pub(super) names: Names,
     pub(super) parameters: Parameters,
@@ -64,7 +62,12 @@ pub(super) struct Parameters {
 impl Visit {
     /// Returns the version that the address names.
     pub(super) async fn view(&self) -> Result<View, Failure> {
-        self.followed.at(self.subject.version).await.map_err(|error| self.failure(&error))
+        self.dataset.at(self.subject.version).await.map_err(|error| self.failure(&error))
+    }
+
+    /// Returns the dataset for a page that shows more than its current version.
+    pub(super) fn with_history(&self) -> Result<&Followed, Failure> {
+        self.dataset.with_history().map_err(|error| self.failure(&error))
     }
 
     pub(super) fn failure(&self, error: &ReadError) -> Failure {
@@ -72,10 +75,11 @@ impl Visit {
     }
 }
 
-impl FromRequestParts<Datasets> for Visit {
+impl FromRequestParts<Guarded> for Visit {
     type Rejection = Failure;
 
-    async fn from_request_parts(parts: &mut Parts, datasets: &Datasets) -> Result<Self, Failure> {
+    async fn from_request_parts(parts: &mut Parts, state: &Guarded) -> Result<Self, Failure> {
+        let Ok(datasets) = Visible::from_request_parts(parts, state).await;
         let unreadable =
             |reason: String| Failure::plain(StatusCode::BAD_REQUEST, "Not understood", html! { (reason) });
         let Path(mut names): Path<Names> =
@@ -83,23 +87,28 @@ impl FromRequestParts<Datasets> for Visit {
         let Query(mut parameters): Query<Parameters> =
             Query::from_request_parts(parts, &()).await.map_err(|error| unreadable(error.body_text()))?;
         names.key = parameters.key.take().unwrap_or(names.key);
-        let Some(followed) = datasets.get(&names.dataset) else {
+        let Some(dataset) = datasets.get(&names.dataset) else {
             return Err(Failure::plain(
                 StatusCode::NOT_FOUND,
                 "No such dataset",
-                others(&names.dataset, datasets),
+                others(&names.dataset, &datasets.names()),
             ));
         };
-        let subject =
-            Subject { dataset: followed.status(), version: parameters.version, clock: Clock::now() };
-        Ok(Self { followed, subject, names, parameters })
+        let subject = Subject {
+            dataset: dataset.status(),
+            has_history: dataset.has_history(),
+            version: parameters.version,
+            clock: Clock::now(),
+        };
+        Ok(Self { dataset, subject, names, parameters })
     }
 }
 
-fn others(name: &str, datasets: &Datasets) -> Markup {
+fn others(name: &str, known: &[String]) -> Markup {
     html! {
         "There is no dataset " bdi { (name) } ". This service has"
-        @for (index, name) in datasets.names().iter().enumerate() {
+        @if known.is_empty() { " none for you" }
+        @for (index, name) in known.iter().enumerate() {
             @if index > 0 { "," } " " a href=(Address::new(&[name])) { (name) }
         }
         "."

@@ -168,20 +168,17 @@ impl Datasets {
     /// # Errors
     /// [`ReadError::UnknownDataset`], or [`ReadError::NotLoaded`] until any dataset is found.
     pub fn find(&self, name: &str) -> Result<Arc<Followed>, ReadError> {
-        self.get(name).ok_or_else(|| {
-            let (name, known) = (name.to_owned(), self.names().join(", "));
-            match known.is_empty() {
-                true => {
-                    ReadError::NotLoaded { dataset: name, reason: "no dataset has been found".to_owned() }
-                }
-                false => ReadError::UnknownDataset { name, known },
-            }
-        })
+        self.get(name).ok_or_else(|| ReadError::no_dataset(name, &self.names()))
     }
 
     /// Returns the newest events of all datasets with their names, newest first. Never waits for the store.
     #[must_use]
     pub fn events(&self, limit: usize) -> Vec<(String, Event)> {
+        self.events_of(limit, |_| true)
+    }
+
+    /// As [`Datasets::events`], of the datasets whose names are `wanted`.
+    pub(super) fn events_of(&self, limit: usize, wanted: impl Fn(&str) -> bool) -> Vec<(String, Event)> {
         let followed = self.0.followed.load();
         let of_one = |(name, followed): (&String, &Arc<Followed>)| {
             let (versions, events) = followed.past.newest(limit);
@@ -190,7 +187,7 @@ impl Datasets {
             });
             events.into_iter().chain(published).map(|event| (name.clone(), event)).collect::<Vec<_>>()
         };
-        let mut events: Vec<_> = followed.iter().flat_map(of_one).collect();
+        let mut events: Vec<_> = followed.iter().filter(|(name, _)| wanted(name)).flat_map(of_one).collect();
         events.sort_by_key(|(_, event)| std::cmp::Reverse(event.at));
         events.truncate(limit);
         events

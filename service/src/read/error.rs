@@ -86,6 +86,14 @@ pub enum ReadError {
     /// So many clients wait for their writes that more would crowd out other requests.
     #[error("too many requests are waiting for their writes: try again in a few seconds")]
     TooManyWaits,
+    /// The token of the request has the right `read` to the dataset, but not `history`.
+    #[error(
+        "this token reads only the current version of {dataset}: other versions, differences and the fleet need the right `history`"
+    )]
+    OnlyCurrent {
+        /// The name of the dataset.
+        dataset: String,
+    },
     /// The store did not answer.
     #[error("the store is not available: {0}; the current version can still be read")]
     Unavailable(String),
@@ -95,6 +103,15 @@ pub enum ReadError {
 }
 
 impl ReadError {
+    /// Returns the error for a name that is not among the `known` ones.
+    pub(super) fn no_dataset(name: &str, known: &[String]) -> Self {
+        let name = name.to_owned();
+        match known {
+            [] => Self::NotLoaded { dataset: name, reason: "no dataset has been found".to_owned() },
+            _ => Self::UnknownDataset { name, known: known.join(", ") },
+        }
+    }
+
     /// Returns the HTTP status.
     #[must_use]
     pub fn status(&self) -> StatusCode {
@@ -105,6 +122,7 @@ impl ReadError {
             | Self::UnknownKey { .. } => StatusCode::NOT_FOUND,
             Self::Invalid(_) | Self::Filter(_) => StatusCode::BAD_REQUEST,
             Self::TooSlow { .. } | Self::NotArrived(_) => StatusCode::GATEWAY_TIMEOUT,
+            Self::OnlyCurrent { .. } => StatusCode::FORBIDDEN,
             Self::Held(_) => StatusCode::CONFLICT,
             Self::NotLoaded { .. } | Self::TooManyVersions | Self::TooManyWaits | Self::Unavailable(_) => {
                 StatusCode::SERVICE_UNAVAILABLE

@@ -22,9 +22,11 @@ mod sorted;
 #[cfg(test)]
 mod tests;
 mod view;
+mod visible;
 mod words;
 
 pub use datasets::{Datasets, ListenerOf, Options, Source};
 pub use error::ReadError;
 pub use followed::Followed;
 pub use view::{RecordQuery, View};
+pub(crate) use visible::{Guarded, Permitted, Visible};

@@ -1,7 +1,7 @@
 //! The configuration of the read service.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use hollowcast::rollout::check_ring_name;
@@ -9,8 +9,10 @@ use humantime_serde::Serde;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer};
 
-use super::IndexesConfiguration;
-use crate::configuration::{Configuration, LogConfiguration, StateConfiguration, optional};
+use super::{AccessConfiguration, IndexesConfiguration};
+use crate::configuration::{
+    Configuration, ConfigurationError, LogConfiguration, StateConfiguration, optional,
+};
 use crate::http::HttpConfiguration;
 
 /// The configuration of the read service. `serve.toml` explains the keys.
@@ -62,6 +64,8 @@ pub struct ServeAdditions {
     /// The longest run of the command of `exec`; none for 5 minutes. It has a flag, and no key.
     #[serde(skip)]
     pub exec_timeout: Option<Duration>,
+    /// Named tokens, TLS, hosts, the access log and the port for monitoring.
+    pub http: AccessConfiguration,
     pub(super) state: StateConfiguration,
     pub(super) ready: ReadyAdditions,
 }
@@ -90,4 +94,14 @@ fn ring<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> 
 
 impl Configuration for ServeConfiguration {
     const DEFAULTS: &'static str = include_str!("../../serve.toml");
+
+    /// Refuses the keys of [`AccessConfiguration`], because a service that ignored them would be open to all.
+    fn load(file: Option<&Path>) -> Result<Self, ConfigurationError> {
+        let (configuration, additions) = Self::load_with::<ServeAdditions>(file)?;
+        if additions.http != AccessConfiguration::default() {
+            let reason = "tokens_file, tls, hosts, access_log and operations_listen need a program that calls `load_with` and `serve_with`";
+            return Err(ConfigurationError::new("http", reason));
+        }
+        Ok(configuration)
+    }
 }

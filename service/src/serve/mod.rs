@@ -1,10 +1,14 @@
 //! The read service: follows datasets and answers over HTTP.
 
+mod access;
+mod access_log;
 mod command;
 mod configuration;
+mod front;
 mod gauges;
 mod indexes;
 mod journal;
+mod monitoring;
 mod ready;
 mod refreshes;
 
@@ -13,19 +17,18 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use hollowcast::announce::Bus;
-use humantime_serde::Serde;
 use tokio_util::sync::CancellationToken;
 
+pub use access::{AccessConfiguration, TlsConfiguration};
 pub use configuration::{ReadyConfiguration, ServeAdditions, ServeConfiguration};
 use gauges::Gauges;
 pub use indexes::IndexesConfiguration;
-use ready::Readiness;
 
 use crate::configuration::ConfigurationError;
-use crate::http::{Guard, Server, compression, operations};
+use crate::http::Server;
 use crate::metrics::Metrics;
 use crate::read::{Datasets, Options, Source};
-use crate::{api, page, shutdown};
+use crate::shutdown;
 
 /// The longest run of the command of `exec`, unless [`ServeAdditions`] sets another one.
 const EXEC_TIMEOUT: Duration = Duration::from_secs(300);
@@ -92,23 +95,14 @@ async fn answer_with(
     let gauges = Gauges::new(metrics);
     let shown = datasets.clone();
     metrics.before_reading(move || gauges.update(&shown));
-    let guard = Guard::new(&configuration.http, metrics)?;
-    let server = server.with_shortcut(api::shortcut(datasets.clone(), &guard));
-    let pages = page::router(datasets.clone()).layer(compression());
-    let router = guard.protect(api::router(datasets.clone(), shutdown.clone()).merge(pages));
-    let max_unconfirmed = configuration.ready.max_unconfirmed.map(Serde::into_inner);
-    let readiness = Readiness::new(datasets.clone(), max_unconfirmed, additions.ready.all_datasets);
-    let operations = operations(metrics.clone(), move || readiness.obstacles());
     // The service leaves at once, so that it is no death if it is killed while requests end.
     let left = async {
         shutdown.cancelled().await;
         datasets.leave().await;
+        Ok(())
     };
-    tokio::join!(
-        server.serve(router.merge(operations), shutdown.clone(), configuration.shutdown_timeout),
-        left
-    );
-    Ok(())
+    let answered = Box::pin(front::answer(server, &datasets, configuration, additions, metrics, &shutdown));
+    tokio::try_join!(answered, left).map(drop)
 }
 
 impl ServeConfiguration {
@@ -134,6 +128,7 @@ impl ServeConfiguration {
 mod tests {
     use super::*;
     use crate::configuration::Configuration;
+    use crate::http::Guard;
     use crate::metrics::assert_documented;
 
     #[test]
@@ -143,6 +138,7 @@ mod tests {
         let _ = (Gauges::new(&metrics), refreshes::listeners(&metrics));
         let _ = command::listeners(String::new(), EXEC_TIMEOUT, &metrics);
         let _ = Guard::new(&configuration.http, &metrics).unwrap();
+        let _ = access_log::AccessLog::dropped(&metrics);
         assert_documented("Read service", &metrics);
     }
 }

@@ -1,0 +1,144 @@
+//! The datasets as one request may see them.
+//!
+//! Handlers get no [`Datasets`] and no [`Followed`] of their own, so that none can forget to ask [`Grant::right_to`].
+
+use std::convert::Infallible;
+use std::sync::Arc;
+
+use axum::extract::{FromRef, FromRequestParts};
+use axum::http::request::Parts;
+use tokio::sync::broadcast;
+
+use super::answers::{DatasetStatus, Event, Refreshed};
+use super::{Datasets, Followed, ReadError, View};
+use crate::http::{Grant, Right};
+
+/// The datasets as the state of a router. Handlers reach them through [`Visible`].
+#[derive(Clone)]
+pub(crate) struct Guarded(Datasets);
+
+/// The datasets to which a request has a right. All others do not exist for it.
+pub(crate) struct Visible {
+    datasets: Datasets,
+    grant: Grant,
+}
+
+/// A dataset with the right that a request has to it.
+pub(crate) struct Permitted {
+    followed: Arc<Followed>,
+    right: Right,
+}
+
+impl Guarded {
+    pub(crate) fn new(datasets: Datasets) -> Self {
+        Self(datasets)
+    }
+
+    /// Returns the dataset called `name`, if `grant` has a right to it.
+    pub(crate) fn get(&self, grant: &Grant, name: &str) -> Option<Permitted> {
+        Permitted::new(&self.0, grant, name)
+    }
+}
+
+impl<S: Sync> FromRequestParts<S> for Visible
+where
+    Guarded: FromRef<S>,
+{
+    type Rejection = Infallible;
+
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, Infallible> {
+        // A guard with tokens passes no request on without its grant.
+        let grant = parts.extensions.get().cloned().unwrap_or(Grant::Anybody);
+        Ok(Self { datasets: Guarded::from_ref(state).0, grant })
+    }
+}
+
+impl Visible {
+    /// Returns the names, sorted.
+    pub(crate) fn names(&self) -> Vec<String> {
+        self.datasets.names().into_iter().filter(|name| self.grant.right_to(name).is_some()).collect()
+    }
+
+    pub(crate) fn statuses(&self) -> Vec<DatasetStatus> {
+        self.datasets.names().iter().filter_map(|name| Some(self.get(name)?.status())).collect()
+    }
+
+    pub(crate) fn get(&self, name: &str) -> Option<Permitted> {
+        Permitted::new(&self.datasets, &self.grant, name)
+    }
+
+    /// As [`Datasets::find`]. The error does not depend on whether a forbidden dataset exists.
+    pub(crate) fn find(&self, name: &str) -> Result<Permitted, ReadError> {
+        self.get(name).ok_or_else(|| match self.names() {
+            known if known.is_empty() && self.grant.right_to(name).is_none() => {
+                ReadError::UnknownDataset { name: name.to_owned(), known: "none for this token".to_owned() }
+            }
+            known => ReadError::no_dataset(name, &known),
+        })
+    }
+
+    /// As [`Datasets::events`].
+    pub(crate) fn events(&self, limit: usize) -> Vec<(String, Event)> {
+        self.datasets.events_of(limit, |name| self.grant.right_to(name) == Some(Right::History))
+    }
+
+    /// As [`Datasets::sources`], but none for a named token, since they can name other datasets.
+    pub(crate) fn sources(&self) -> Vec<String> {
+        if matches!(self.grant, Grant::Named(_)) { Vec::new() } else { self.datasets.sources() }
+    }
+}
+
+impl Permitted {
+    fn new(datasets: &Datasets, grant: &Grant, name: &str) -> Option<Self> {
+        let right = grant.right_to(name)?;
+        Some(Self { followed: datasets.get(name)?, right })
+    }
+
+    pub(crate) fn has_history(&self) -> bool {
+        self.right == Right::History
+    }
+
+    /// Returns the whole dataset: all versions, differences, the past of records, and the fleet.
+    pub(crate) fn with_history(&self) -> Result<&Followed, ReadError> {
+        match self.has_history() {
+            true => Ok(&self.followed),
+            false => Err(ReadError::OnlyCurrent { dataset: self.name().to_owned() }),
+        }
+    }
+
+    pub(crate) fn name(&self) -> &str {
+        self.followed.name()
+    }
+
+    /// As [`Followed::status`]. Refusals and rollouts tell of other versions and of the fleet.
+    pub(crate) fn status(&self) -> DatasetStatus {
+        let status = self.followed.status();
+        if self.has_history() { status } else { DatasetStatus { refusal: None, rollout: None, ..status } }
+    }
+
+    pub(crate) fn current(&self) -> Result<View, ReadError> {
+        self.followed.current()
+    }
+
+    /// As [`Followed::at`]. Naming the current version needs no more than [`Right::Read`], since the later pages of a search do.
+    pub(crate) async fn at(&self, version: Option<u64>) -> Result<View, ReadError> {
+        let current = self.current()?;
+        if version.is_none_or(|version| version == current.version()) {
+            return Ok(current);
+        }
+        drop(current);
+        self.with_history()?.at(version).await
+    }
+
+    pub(crate) async fn at_least(&self, position: &str) -> Result<View, ReadError> {
+        self.followed.at_least(position).await
+    }
+
+    pub(crate) fn refreshes(&self) -> broadcast::Receiver<Refreshed> {
+        self.followed.refreshes()
+    }
+
+    pub(crate) fn revision(&self, version: u64) -> String {
+        self.followed.revision(version)
+    }
+}
