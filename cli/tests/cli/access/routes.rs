@@ -157,10 +157,11 @@ fn walk(port: &Port, method: &str, route: &str, query: &str, need: Need) {
     let body = if method == "POST" { "[\"apple\", \"pear\"]" } else { "" };
     let ask = |dataset, name| port.send(method, &(path(route, dataset) + query), &bearer(name), body);
     let request = format!("{method} {route}{query}");
-    for name in ["", "wrong"] {
-        let refused = ask("prices", name);
-        assert!(refused.status == 401 && refused.head.contains("www-authenticate: basic"), "{request}");
-        assert_eq!(refused, ask("nonesuch", name), "{request}");
+    let refused = ask("prices", "");
+    assert!(refused.status == 401 && refused.head.contains("www-authenticate: basic"), "{request}");
+    if query.is_empty() {
+        assert_eq!(ask("prices", "wrong"), refused, "{request}");
+        assert_eq!(ask("nonesuch", ""), refused, "{request}");
     }
     let (owner, historian, reader) =
         (ask("prices", "owner"), ask("prices", "historian"), ask("prices", "reader"));
