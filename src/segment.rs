@@ -395,5 +395,24 @@ fn populate(_: &Mmap) -> io::Result<()> {
     Err(io::ErrorKind::InvalidInput.into())
 }
 
+/// Begins to load the cache line of `word`. Unlike a read, this does not hold up the instructions after it.
+#[inline(always)]
+pub(crate) fn prefetch(word: &u64) {
+    #[cfg(all(target_arch = "x86_64", not(miri)))]
+    // SAFETY: Every x86-64 processor has SSE. A prefetch cannot fault, and changes no memory.
+    unsafe {
+        std::arch::x86_64::_mm_prefetch::<{ std::arch::x86_64::_MM_HINT_T0 }>(
+            std::ptr::from_ref(word).cast(),
+        );
+    }
+    #[cfg(all(target_arch = "aarch64", not(miri)))]
+    // SAFETY: A prefetch cannot fault, and changes no memory and no register.
+    unsafe {
+        std::arch::asm!("prfm pldl1keep, [{}]", in(reg) std::ptr::from_ref(word), options(nostack, readonly, preserves_flags));
+    }
+    #[cfg(any(miri, not(any(target_arch = "x86_64", target_arch = "aarch64"))))]
+    std::hint::black_box(*word);
+}
+
 #[cfg(test)]
 mod tests;

@@ -131,6 +131,11 @@ impl StagedRecords {
         if is_first || parent.keys.is_keyless() { Ok(()) } else { Err(StageError::Duplicate) }
     }
 
+    /// States a row of the parent again, in a full cycle. Tells whether its key was not stated before.
+    pub(super) fn keep(&self, position: Position) -> bool {
+        !self.seen.mark(position)
+    }
+
     /// Deletes the record with this key, in an incremental cycle.
     pub(super) fn delete(&self, parent: &Table, key: &[u8]) -> Result<(), StageError> {
         let hash = KeyPlan::hash(parent.seed, key);

@@ -15,7 +15,7 @@ use super::staged_records::{SpoolPlace, StageError, StagedRecords};
 use super::{CycleKind, ProducerError};
 use crate::error::Result;
 use crate::schema::{Labels, Schema, StructIndex, TypeIndex, node_id_of};
-use crate::state::{Key, NaturalKey, State, Table, check_key, natural_key_bytes};
+use crate::state::{Key, NaturalKey, RowId, State, Table, check_key, natural_key_bytes};
 use crate::wire::{CopyError, CopyPlans, key_text};
 
 /// Size of the first segment of a new record. Larger records get more segments.
@@ -51,6 +51,16 @@ impl Writer {
                 records.carry_over();
             }
         }
+    }
+
+    /// Returns a function that states a row of the [parent](Writer::parent) again, and tells whether this is the first statement of its key. `None` if
+    /// the records of the type must be added, because they have new labels to satisfy or the producer's schema lacks them.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn row_keeper(&self, index: TypeIndex) -> Option<impl Fn(RowId) -> bool + Sync> {
+        let (records, is_unknown) = (&self.0.types[index.0 as usize], &self.0.is_unknown[index.0 as usize]);
+        let may_keep = self.0.baseline.relabelled.is_empty() && !is_unknown.load(Ordering::Relaxed);
+        may_keep.then_some(|row: RowId| records.keep(row.0))
     }
 
     /// Returns the newest version, which the next one builds on. It has no records across a break.

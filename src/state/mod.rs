@@ -12,6 +12,7 @@
 mod apply;
 mod base;
 mod compaction;
+mod comparison;
 mod dynamic;
 mod encode;
 mod index;
@@ -25,6 +26,7 @@ mod records;
 mod reference;
 mod replay;
 mod row;
+mod row_set;
 mod rows_fingerprint;
 mod section;
 mod served;
@@ -42,6 +44,8 @@ pub use apply::ApplyError;
 pub use base::BaseError;
 pub(crate) use compaction::Compaction;
 pub use compaction::{CompactionError, CompactionThresholds};
+#[doc(hidden)]
+pub use comparison::{ComparisonQueue, RowComparison, Stored};
 pub use dynamic::DynamicTable;
 pub use encode::EncodeError;
 pub(crate) use encode::{BaseRecord, PutRow, TableEncoder, put_row};
@@ -57,6 +61,8 @@ pub use open::OpenError;
 pub(crate) use open::{ShardedSections, TypeSections};
 pub use reference::Reference;
 pub use row::{Row, RowError};
+#[doc(hidden)]
+pub use row_set::{RowId, RowSet};
 pub(crate) use section::Section;
 pub use served::ReopenError;
 pub use step::StepError;

@@ -19,7 +19,9 @@ use super::limits::{MAX_NESTING, MAX_RECORD_BYTES, MAX_RECORD_WORDS, MAX_VALUE_B
 use super::measure::{Widths, live_field};
 use super::order::Choice;
 use super::plan::{CopyPlans, Elements, Pointee, StructPlan};
-use super::pointer::{EMPTY_STRUCT, composite_pointer, composite_tag, list_pointer, struct_pointer};
+use super::pointer::{
+    EMPTY_STRUCT, byte_list, composite_pointer, composite_tag, list_pointer, struct_pointer,
+};
 use super::{ElementSize, ListReader, Pointer, StructReader, relocated_pointer};
 
 impl CopyPlans {
@@ -118,6 +120,12 @@ impl<'p> Copier<'p, '_> {
             }
             if let Some(field) = live_field(fields, source) {
                 let (words, from) = (source.segment(), source.pointer_at(index));
+                if matches!(field.pointee, Pointee::Text)
+                    && depth < MAX_NESTING
+                    && self.tidy_text(start + index, words, from).is_some()
+                {
+                    continue;
+                }
                 self.pointee(start + index, &field.pointee, words, from, depth + 1)
                     .map_err(|failure| failure.in_field(&field.name))?;
             }
@@ -158,6 +166,22 @@ impl<'p> Copier<'p, '_> {
             Pointee::Collection(elements, order) => self.collection(at, elements, order, list, depth),
             Pointee::Struct(_) => unreachable!("structs were copied above"),
         }
+    }
+
+    /// Copies a valid text that is padded with zeros, as most values are. Leaves all others, and their errors, to [`Copier::pointee`].
+    #[inline]
+    fn tidy_text(&mut self, at: u32, words: &[u64], from: u32) -> Option<()> {
+        let (text, len) = byte_list(words, from)?;
+        let (bytes, start) = (len.checked_sub(1)?, self.out.len() - self.base);
+        let is_ascii = text.iter().all(|word| word & 0x8080_8080_8080_8080 == 0);
+        let is_tidy = bytes <= MAX_VALUE_BYTES
+            && (start + text.len()) as u64 <= MAX_RECORD_WORDS
+            && text.last()? >> (bytes % 8 * 8) == 0
+            && (is_ascii || str::from_utf8(bytemuck::cast_slice(text)).is_ok());
+        self.visits_left = self.visits_left.checked_sub(1).filter(|_| is_tidy)?;
+        self.out.extend_from_slice(text);
+        self.point_to_list(at, ElementSize::Byte, len, start as u32);
+        Some(())
     }
 
     fn text(&mut self, at: u32, text: ListReader<'_>) -> CopyResult<()> {

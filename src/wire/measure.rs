@@ -127,6 +127,19 @@ impl PointerField {
 impl Members {
     /// Raises `width` to include the last active data word that is not zero.
     fn measure(&self, source: StructReader<'_>, width: &mut u16) -> CopyResult<()> {
+        self.measure_own(source, width)?;
+        for union in &self.unions {
+            // Each optional field is a union, whose arms are not worth a call.
+            match union.live_arm(source)? {
+                arm if arm.unions.is_empty() => arm.measure_own(source, width)?,
+                arm => arm.measure(source, width)?,
+            }
+        }
+        Ok(())
+    }
+
+    #[inline(always)]
+    fn measure_own(&self, source: StructReader<'_>, width: &mut u16) -> CopyResult<()> {
         for (index, mask) in self.masks.iter().enumerate().rev() {
             let word = self.first_word + index as u16;
             if word < *width || source.data_word(u32::from(word)) & mask != 0 {
@@ -134,11 +147,7 @@ impl Members {
                 break;
             }
         }
-        self.check_values(source)?;
-        for union in &self.unions {
-            union.live_arm(source)?.measure(source, width)?;
-        }
-        Ok(())
+        if self.labelled.is_empty() && self.enums.is_empty() { Ok(()) } else { self.check_values(source) }
     }
 
     #[inline]
@@ -151,18 +160,26 @@ impl Members {
     }
 
     fn write(&self, source: StructReader<'_>, target: &mut [u64]) {
-        let first = usize::from(self.first_word);
-        let words = source.data_section().iter().skip(first).zip(target.iter_mut().skip(first));
-        for ((word, target), mask) in words.zip(&self.masks) {
-            *target |= word & mask;
-        }
+        self.write_own(source, target);
         for union in &self.unions {
-            union.arms[usize::from(source.u16(union.discriminant))].write(source, target);
+            match &union.arms[usize::from(source.u16(union.discriminant))] {
+                arm if arm.unions.is_empty() => arm.write_own(source, target),
+                arm => arm.write(source, target),
+            }
+        }
+    }
+
+    #[inline(always)]
+    fn write_own(&self, source: StructReader<'_>, target: &mut [u64]) {
+        for (word, mask) in (u32::from(self.first_word)..).zip(&self.masks) {
+            let Some(target) = target.get_mut(word as usize) else { break };
+            *target |= source.data_word(word) & mask;
         }
     }
 }
 
 impl UnionPlan {
+    #[inline]
     fn live_arm(&self, source: StructReader<'_>) -> CopyResult<&Members> {
         let found = source.u16(self.discriminant);
         self.arms.get(usize::from(found)).ok_or_else(|| {

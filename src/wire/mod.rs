@@ -54,6 +54,7 @@ mod slot;
 mod subtree;
 #[cfg(test)]
 pub(crate) mod tests;
+mod values;
 mod words;
 
 pub use copy_error::{CopyError, CopyProblem};
@@ -75,3 +76,4 @@ pub(crate) use reference::{HeldKey, ReferencePlan};
 pub(crate) use slot::data_bits;
 pub use slot::element_size;
 pub use subtree::{Child, Subtree, subtree};
+pub(crate) use values::{has_values_of, prefetch_struct, prefetch_values};

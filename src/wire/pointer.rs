@@ -148,6 +148,17 @@ pub(crate) fn target(words: &[u64], at: u32) -> Result<Target, Fault> {
     }
 }
 
+/// Returns the words of the text or data that the pointer in word `at` leads to, and its number of bytes. `None` for all other pointers, valid or not.
+#[inline]
+pub(super) fn byte_list(words: &[u64], at: u32) -> Option<(&[u64], u32)> {
+    let pointer = words[at as usize];
+    let (start, len) = (i64::from(at) + 1 + distance(pointer), (pointer >> 35) as u32);
+    if without_distance(pointer) != list_pointer(ElementSize::Byte, len) {
+        return None;
+    }
+    Some((words.get(usize::try_from(start).ok()?..)?.get(..len.div_ceil(8) as usize)?, len))
+}
+
 #[inline]
 fn list_target(words: &[u64], at: u32, pointer: u64) -> Result<Target, Fault> {
     let (code, len) = ((pointer >> 32) & 7, (pointer >> 35) as u32);

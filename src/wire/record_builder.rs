@@ -36,7 +36,9 @@ const MAX_ELEMENTS: u32 = (1 << 29) - 1;
 /// ```
 #[derive(Clone, Debug, Default)]
 pub struct RecordBuilder {
+    /// The record, followed by zeros. Clearing them once for a record is faster than for each value.
     words: Vec<u64>,
+    len: usize,
 }
 
 /// The position of a struct in a [`RecordBuilder`].
@@ -110,15 +112,17 @@ impl RecordBuilder {
         data_words: u16,
         pointer_words: u16,
     ) -> Result<StructPosition, RecordBuilderError> {
-        self.words.clear();
-        self.words.push(0);
+        self.words[..self.len].fill(0);
+        self.len = 0;
+        self.allocate(1)?;
         self.init_struct(PointerPosition(0), data_words, pointer_words)
     }
 
     /// Returns the record as a message of a single segment. The message is not canonical.
+    #[inline]
     #[must_use]
     pub fn words(&self) -> &[u64] {
-        &self.words
+        &self.words[..self.len]
     }
 
     /// Returns a reader of the root struct.
@@ -128,7 +132,7 @@ impl RecordBuilder {
     /// Panics before the first call of [`RecordBuilder::root`].
     #[must_use]
     pub fn reader(&self) -> StructReader<'_> {
-        StructReader::root(&self.words).expect("`root` was called")
+        StructReader::root(self.words()).expect("`root` was called")
     }
 
     /// Sets the stored bits of a data field with a `width` of 1, 8, 16, 32 or 64 bits. `offset` is in units of `width`.
@@ -136,6 +140,7 @@ impl RecordBuilder {
     /// # Panics
     ///
     /// Panics if the field is beyond the data section, or `bits` has more than `width` bits.
+    #[inline]
     pub fn set_bits_at(&mut self, structure: StructPosition, offset: u32, width: u32, bits: u64) {
         let first_bit = u64::from(offset) * u64::from(width);
         assert!(first_bit / 64 < u64::from(structure.data_words), "a field lies within its struct");
@@ -164,6 +169,7 @@ impl RecordBuilder {
     /// # Panics
     ///
     /// Panics if the union is beyond this struct.
+    #[inline]
     pub fn select_arm(&mut self, structure: StructPosition, definition: &StructDefinition, field: &Field) {
         if let Some(discriminant) = field.discriminant {
             let offset = definition.discriminant_offset.expect("a struct with a union has a discriminant");
@@ -176,6 +182,7 @@ impl RecordBuilder {
     /// # Panics
     ///
     /// Panics if the struct has no such pointer.
+    #[inline]
     #[must_use]
     pub fn pointer(&self, structure: StructPosition, index: u32) -> PointerPosition {
         assert!(index < u32::from(structure.pointer_words), "a pointer lies within its struct");
@@ -188,6 +195,7 @@ impl RecordBuilder {
     }
 
     /// Sets a text. Its length is limited to 16 MiB.
+    #[inline]
     pub fn set_text(&mut self, pointer: PointerPosition, text: &str) -> Result<(), RecordBuilderError> {
         self.set_bytes(pointer, text.as_bytes(), 1)
     }
@@ -197,6 +205,7 @@ impl RecordBuilder {
         self.set_bytes(pointer, data, 0)
     }
 
+    #[inline]
     fn set_bytes(
         &mut self,
         pointer: PointerPosition,
@@ -207,9 +216,11 @@ impl RecordBuilder {
             let limit = u64::from(MAX_VALUE_BYTES);
             return Err(RecordBuilderError::ValueTooLarge { found: bytes.len() as u64, limit });
         }
-        let list = self.init_list(pointer, ElementSize::Byte, bytes.len() as u32 + zeros)?;
-        bytemuck::cast_slice_mut(&mut self.words[list.start as usize..])[..bytes.len()]
-            .copy_from_slice(bytes);
+        let len = bytes.len() as u32 + zeros;
+        let start = self.allocate(len.div_ceil(8).into())?;
+        self.words[pointer.0 as usize] =
+            relocated_pointer(list_pointer(ElementSize::Byte, len), pointer.0, start);
+        bytemuck::cast_slice_mut(&mut self.words[start as usize..])[..bytes.len()].copy_from_slice(bytes);
         Ok(())
     }
 
@@ -293,6 +304,7 @@ impl RecordBuilder {
         StructPosition { data, data_words, pointer_words }
     }
 
+    #[inline]
     fn write_bits(&mut self, section: u32, first_bit: u64, width: u32, bits: u64) {
         let mask = u64::MAX >> (64 - width);
         assert!(bits & !mask == 0, "a value fits its field");
@@ -301,13 +313,21 @@ impl RecordBuilder {
         *word = *word & !(mask << shift) | bits << shift;
     }
 
+    #[inline]
     fn allocate(&mut self, words: u64) -> Result<u32, RecordBuilderError> {
-        let start = self.words.len();
-        let end = start as u64 + words;
+        let end = self.len as u64 + words;
+        if end > self.words.len() as u64 {
+            self.grow(end)?;
+        }
+        Ok(std::mem::replace(&mut self.len, end as usize) as u32)
+    }
+
+    #[cold]
+    fn grow(&mut self, end: u64) -> Result<(), RecordBuilderError> {
         if end > MAX_VISITED_WORDS {
             return Err(RecordBuilderError::RecordTooLarge { found: end * 8, limit: MAX_VISITED_WORDS * 8 });
         }
         self.words.resize(end as usize, 0);
-        Ok(start as u32)
+        Ok(())
     }
 }

@@ -133,7 +133,7 @@ impl<T, F: FnMut(T) -> Result<(), InputError>> InOrder<T, F> {
 }
 
 /// Locks a mutex, also after a panic: the guarded values are always consistent, and the pool propagates the panic.
-fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
+pub(super) fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
 }
 

@@ -6,6 +6,9 @@
 //! 1. [`observe`] collects the names and types of all values. `hollowcast::schema::infer` infers, extends or checks a schema with them.
 //! 2. [`encode`] converts each line to a record and passes it to a sink.
 //!
+//! When a type is published again from CSV or JSON, the first pass also encodes the records by the stored schema, and compares them with the stored rows.
+//! If that schema holds, the second pass is left out.
+//!
 //! An [`InputError`] names the file, line and field, and the expected and the found value. It is always the first error of the file, in any order of the
 //! threads. Keeps semantics 4 (a record that does not fit the schema or the limits, or has a null in its key, fails the cycle by type, key and field) for
 //! records from files.
@@ -33,7 +36,7 @@ mod tests;
 
 #[cfg(feature = "parquet")]
 pub(crate) use self::parquet::with_leaves;
-pub(crate) use encode::{Delivery, bytes_of_base64, deliver};
+pub(crate) use encode::{Delivery, KeepRow, Restatement, Restater, bytes_of_base64, deliver};
 pub use encode::{EncodeOptions, KeyedEncoder, Order, encode, encode_with};
 pub use encoding::Encoding;
 pub use error::{Fault, InputError, MissingFields};

@@ -5,12 +5,13 @@ use hollowcast::schema::limits::NODES;
 use hollowcast::schema::{Schema, StructIndex};
 
 use super::chunks::{Chunk, process};
+use super::encode::{ChunkRestater, FileRestater};
 use super::error::{Fault, InputError};
 use super::format::Format;
 use super::json_lines::{Document, JsonParser, MAX_LINE, Number, Value};
 use super::source::Source;
 use super::table::{Remarks, is_too_precise, survey};
-use super::{BytesRead, LongNumbers};
+use super::{BytesRead, LongNumbers, Restater};
 
 /// Returns the shape of the records in these files.
 ///
@@ -24,11 +25,12 @@ pub fn observe(sources: &[Source], bytes_read: &BytesRead<'_>) -> Result<ObjectS
         adds_empty: true,
         reads_all: true,
         notice: &|_| {},
+        restater: None,
     };
     Ok(joined(observe_each(sources, &outlook, bytes_read, &mut Remarks::default())?))
 }
 
-/// What the first pass over Parquet and Arrow knows of the type, so that it can skip the values of most columns.
+/// What the first pass knows of the type. With it, Parquet and Arrow can skip the values of most columns, and other files the second pass.
 #[cfg_attr(not(feature = "columnar"), allow(dead_code))]
 pub(crate) struct Outlook<'a> {
     /// The struct of the records, if the type exists.
@@ -42,6 +44,7 @@ pub(crate) struct Outlook<'a> {
     pub(crate) adds_empty: bool,
     pub(crate) reads_all: bool,
     pub(crate) notice: &'a dyn Fn(String),
+    pub(crate) restater: Option<&'a Restater<'a>>,
 }
 
 /// Returns the shape of the records of all `files`.
@@ -57,7 +60,7 @@ pub(crate) fn joined(files: Vec<ObjectShape>) -> ObjectShape {
 /// Returns the shape of each file.
 pub(crate) fn observe_each(
     sources: &[Source],
-    #[cfg_attr(not(feature = "columnar"), allow(unused_variables))] outlook: &Outlook<'_>,
+    outlook: &Outlook<'_>,
     bytes_read: &BytesRead<'_>,
     remarks: &mut Remarks,
 ) -> Result<Vec<ObjectShape>, InputError> {
@@ -66,10 +69,20 @@ pub(crate) fn observe_each(
         remarks.about_encoding(source)?;
         match source.format() {
             Format::JsonLines | Format::Json => {
-                observe_lines(source, file, bytes_read, &mut records, &mut remarks.long_numbers)?;
+                let restater = outlook.restater.and_then(|restater| restater.file(source, None));
+                observe_lines(
+                    source,
+                    file,
+                    restater.as_ref(),
+                    bytes_read,
+                    &mut records,
+                    &mut remarks.long_numbers,
+                )?;
             }
             Format::Parquet => {}
-            Format::Csv | Format::Tsv => records = survey(source, file, bytes_read, remarks)?,
+            Format::Csv | Format::Tsv => {
+                records = survey(source, file, outlook.restater, bytes_read, remarks)?;
+            }
         }
         Ok(records)
     };
@@ -82,22 +95,30 @@ pub(crate) fn observe_each(
 fn observe_lines(
     source: &Source,
     file: u32,
+    restater: Option<&FileRestater<'_>>,
     bytes_read: &BytesRead<'_>,
     records: &mut ObjectShape,
     long_numbers: &mut LongNumbers,
 ) -> Result<(), InputError> {
     let work = |parser: &mut JsonParser, chunk: &Chunk| {
         let (mut observer, mut long) = (ObjectObserver::default(), LongNumbers::default());
+        let mut restated = restater.and_then(FileRestater::chunk);
         for_each_line(source, chunk, |line, bytes| {
             let Some(document) = parser.parse(bytes)? else { return Ok(()) };
             if observer.observe(&document, Place { file, line }) {
                 long.search(document.members(), (source.name(), line));
             }
+            if let Some(restated) = &mut restated {
+                restated.object(line, &document);
+            }
             Ok(())
         })?;
-        Ok((observer.shape, long))
+        Ok((observer.shape, long, restated.map(ChunkRestater::finish)))
     };
-    let merge = |(shape, long)| {
+    let merge = |(shape, long, restated)| {
+        if let (Some(restater), Some(part)) = (restater, restated) {
+            restater.add(&part);
+        }
         long_numbers.merge(long);
         records.merge(shape);
         records.shrink();

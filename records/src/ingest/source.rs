@@ -217,6 +217,11 @@ impl Source {
         Self { stops, ..self }
     }
 
+    /// Fails if reading was stopped.
+    pub(super) fn ensure_running(&self) -> io::Result<()> {
+        Meter { bytes_read: &|_| {}, stops: Arc::clone(&self.stops) }.advance(0)
+    }
+
     /// Fails if the file was written to since it was opened, because its records may be incomplete.
     pub(super) fn ensure_unchanged(&self) -> Result<(), InputError> {
         match written(&self.file).map_err(|source| unreadable(&self.name, source))? {
@@ -232,7 +237,7 @@ impl Source {
 
     /// Changes the size of the chunks, so that a short source has many.
     #[cfg(test)]
-    pub(super) fn in_chunks_of(self, chunk_bytes: usize) -> Self {
+    pub(crate) fn in_chunks_of(self, chunk_bytes: usize) -> Self {
         Self { chunk_bytes, ..self }
     }
 
@@ -326,11 +331,6 @@ impl Source {
 
     pub(super) fn allows_null_elements(&self) -> bool {
         self.allows_null_elements
-    }
-
-    /// Fails if reading was stopped.
-    pub(super) fn ensure_running(&self) -> io::Result<()> {
-        Meter { bytes_read: &|_| {}, stops: Arc::clone(&self.stops) }.advance(0)
     }
 }
 

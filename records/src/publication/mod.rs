@@ -3,7 +3,7 @@
 //! A [`Publisher`] takes all steps, for the command line, the producer service and Python alike.
 //!
 //! [`Input`] is a set of open files. [`Input::prepare`] groups them by type and finds their schema: that of the dataset, extended by new columns, or an
-//! inferred one. [`Records::publish`] then reads the files again and publishes their records. [`Checks`] are the usual checks of a new version,
+//! inferred one. [`Records::publish`] then publishes their records, for which it reads the files again if it must. [`Checks`] are the usual checks of a new version,
 //! and [`Rules`] those of its values. An [`Edit`] changes single records without a file.
 
 mod checks;
@@ -26,6 +26,8 @@ mod row_count;
 mod rules;
 mod schema;
 mod summary;
+#[cfg(test)]
+mod tests;
 mod typed;
 mod types;
 
@@ -36,7 +38,7 @@ use hollowcast::progress::{Progress, Stage, Unit};
 use hollowcast::schema::Schema;
 use hollowcast::{Result, State};
 
-use crate::ingest::Source;
+use crate::ingest::{EncodeOptions, Source};
 use known::{known_schema, refuse_new_types, refuse_references};
 use schema::{FoundSchema, SchemaSearch};
 use types::TypeInput;
@@ -107,6 +109,14 @@ pub struct InputOptions {
     pub allow_missing: bool,
     /// Allows files that do not match the dataset to get a new schema.
     pub accept_break: bool,
+}
+
+impl InputOptions {
+    fn encode_options(&self) -> EncodeOptions<'static> {
+        // The search for the schema has refused numbers in the text fields that these options do not concern.
+        let converts_to_text = self.widen || !self.columns.is_empty();
+        EncodeOptions { converts_to_text, ..EncodeOptions::default() }
+    }
 }
 
 impl Input {

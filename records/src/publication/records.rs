@@ -7,13 +7,13 @@ use hollowcast::Result;
 use hollowcast::producer::{ChangeWriter, CycleOptions, CycleOutcome, DryRun, Producer, Standby, Writer};
 use hollowcast::progress::Progress;
 use hollowcast::schema::Schema;
-use hollowcast::state::{State, Table};
+use hollowcast::state::{RowComparison, State, Table};
 use hollowcast::wire::{StructReader, key_text};
 
 use super::error::Mismatch;
 use super::types::TypeInput;
 use super::{Content, InputOptions, reading};
-use crate::ingest::{BytesRead, Delivery, EncodeOptions, InputError, Order, deliver, encode_with};
+use crate::ingest::{BytesRead, Delivery, EncodeOptions, InputError, KeepRow, Order, deliver, encode_with};
 
 /// The records of an [`Input`](super::Input) or an [`Edit`](super::Edit), ready to be published.
 #[derive(Debug)]
@@ -119,12 +119,19 @@ impl Records {
         let targets = targets.collect::<Result<Vec<_>>>()?;
         writer.carry_over_all_but(&targets);
         let bytes_read = reading("reading the files", &self.types, progress)?;
-        let (schema, options) = (writer.parent().schema(), self.encode_options());
+        let (schema, options) = (writer.parent().schema(), self.options.encode_options());
         for (input, index) in self.types.iter().zip(targets) {
             let add = |words: &[u64]| writer.add_words(index, words);
-            let stored = writer.parent().table(&input.name);
-            let stored = stored.filter(|table| !table.is_empty() && !table.keys().is_keyless());
-            let delivery = stored.map_or(Delivery::AtOnce, Delivery::Compared);
+            let (comparison, keep) = (RowComparison::new(writer.parent(), index), writer.row_keeper(index));
+            let stored = comparison.as_ref().zip(keep.as_ref().map(|keep| keep as &KeepRow<'_>));
+            if let Some((stored, restatement)) = stored.zip(input.restatement.get())
+                && restatement.applies_to(schema, stored.0)
+            {
+                restatement.deliver(&input.sources, stored, &bytes_read, &add)?;
+                continue;
+            }
+            let delivery =
+                stored.map_or(Delivery::AtOnce, |(comparison, keep)| Delivery::Compared(comparison, keep));
             deliver(&input.sources, schema, index, delivery, options, &bytes_read, &add)?;
         }
         self.types.iter().try_for_each(TypeInput::ensure_listed)
@@ -153,16 +160,10 @@ impl Records {
         let options = EncodeOptions {
             merge_into,
             needs_all_fields: !self.options.allow_missing,
-            ..self.encode_options()
+            ..self.options.encode_options()
         };
         encode_with(&input.sources, parent.schema(), index, Order::Lines, options, bytes_read, upsert)?;
         input.deletes.iter().try_for_each(|key| writer.delete_bytes(index, key))
-    }
-
-    fn encode_options(&self) -> EncodeOptions<'static> {
-        // The search for the schema has refused numbers in the text fields that these options do not concern.
-        let converts_to_text = self.options.widen || !self.options.columns.is_empty();
-        EncodeOptions { converts_to_text, ..EncodeOptions::default() }
     }
 }
 

@@ -17,7 +17,9 @@ use super::members::Loss;
 use super::summary::{INFERRED, summary};
 use super::types::TypeInput;
 use super::{ColumnType, Content, InputOptions, OptionsError, reading};
-use crate::ingest::{Format, InputError, Outlook, Remarks, joined, observe_each, observe_partitions};
+use crate::ingest::{
+    Format, InputError, Outlook, Remarks, Restater, joined, observe_each, observe_partitions,
+};
 
 /// Finds the schema for input files.
 pub(super) struct SchemaSearch<'s> {
@@ -70,6 +72,7 @@ impl SchemaSearch<'_> {
             let given: Vec<_> = self.options.columns.iter().map(|given| &given.column[..]).collect();
             let record = known
                 .and_then(|known| Some((known, known.record_type(known.find_type(&input.name)?).structure)));
+            let restater = self.restater(input, known);
             let outlook = Outlook {
                 record,
                 key: &input.key_or_known(self.stored),
@@ -81,11 +84,15 @@ impl SchemaSearch<'_> {
                     || record.is_none(),
                 reads_all: false,
                 notice: &|note| self.tell(note),
+                restater: restater.as_ref(),
             };
             let files = observe_each(&input.sources, &outlook, &bytes_read, remarks);
             remarks.take_notes().into_iter().for_each(|note| self.tell(note));
             input.long_numbers.get_or_init(|| std::mem::take(&mut remarks.long_numbers));
             let mut files = files?;
+            if let Some(restatement) = restater.and_then(|restater| restater.finish(files.len())) {
+                input.restatement.get_or_init(|| restatement);
+            }
             observe_partitions(&input.sources, &mut files);
             input.rows.get_or_init(|| files.iter().map(|file| file.side.count).sum());
             self.refuse_narrow_file(input, &files)?;
@@ -102,6 +109,14 @@ impl SchemaSearch<'_> {
             return Err(OptionsError::advising(problem));
         }
         Ok(shapes)
+    }
+
+    /// Prepares to compare complete files with the newest version while they are inspected, unless its schema is about to change.
+    fn restater(&self, input: &TypeInput, known: Option<&Schema>) -> Option<Restater<'_>> {
+        let is_restated = self.options.content == Content::Complete
+            && input.sources.iter().all(|source| source.format() != Format::Parquet)
+            && known == self.stored;
+        Restater::new(self.newest.filter(|_| is_restated)?, &input.name, self.options.encode_options())
     }
 
     /// Refuses a table that lacks a column of another file of its type. JSON may omit nulls.

@@ -11,7 +11,7 @@ use hollowcast::schema::{Field, Schema, Type, TypeIndex};
 use super::row_count::Notice;
 use super::{Input, InputOptions, OptionsError};
 use crate::filter::values::FieldReader;
-use crate::ingest::{Expected, InputError, KeyParser, LongNumbers, Source, read_keys};
+use crate::ingest::{Expected, InputError, KeyParser, LongNumbers, Restatement, Source, read_keys};
 
 /// The input files of a type.
 #[derive(Debug, Default)]
@@ -31,6 +31,8 @@ pub(super) struct TypeInput {
     pub(super) rows: OnceLock<u64>,
     /// The numbers in JSON that a float would round, once the files were inspected.
     pub(super) long_numbers: OnceLock<LongNumbers>,
+    /// The records, if the inspection of the files could compare them with the stored ones.
+    pub(super) restatement: OnceLock<Restatement>,
     /// Receives the notes that only the new version shows.
     pub(super) notice: Notice,
 }

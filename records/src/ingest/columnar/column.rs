@@ -91,7 +91,7 @@ impl<'a> Column<'a> {
     }
 
     /// Returns a value that is not nested. A decimal beyond 128 bits is its 32 bytes.
-    #[inline]
+    #[inline(always)]
     pub(super) fn stored(&self, at: usize) -> Stored<&[u8]> {
         self.values.get(at)
     }
@@ -146,7 +146,7 @@ impl<'a> Values<'a> {
         }
     }
 
-    #[inline]
+    #[inline(always)]
     fn get(&self, at: usize) -> Stored<&[u8]> {
         match self {
             Self::Bool(values) => Stored::Bool(values.value(at)),

@@ -34,11 +34,11 @@ pub(super) fn encode_table<'t>(
         text: String::new(),
     };
     let work = |encoder: &mut RowEncoder<'t>, rows: &Rows<'_>| {
-        outlet.chunk(|batch| {
+        outlet.chunk(|pending| {
             rows.for_each(|number, row| {
                 key.iter()
                     .try_for_each(|(names, route)| refuse_null_key(names, route, &rows.columns, row))?;
-                outlet.give(batch, number, encoder.record(&plan, &rows.columns, row)?)
+                outlet.give(pending, number, encoder.record(&plan, &rows.columns, row)?)
             })
         })
     };

@@ -3,6 +3,7 @@
 //! The mapping accepts the output of `hollowcast::tools::json`. It also accepts integers in strings, and members in any order; a missing member is null or
 //! has its default. No data is lost: unknown members with a value, integers that a float cannot represent exactly, and `null` for a plain number are refused.
 
+mod batch;
 #[cfg(feature = "columnar")]
 mod column_plan;
 #[cfg(feature = "columnar")]
@@ -14,7 +15,10 @@ mod object;
 mod outlet;
 mod partition;
 mod record;
+mod restatement;
+mod restater;
 mod scalar;
+mod slot;
 mod structure;
 
 use hollowcast::schema::{Schema, TypeIndex};
@@ -22,9 +26,12 @@ use hollowcast::state::Table;
 
 pub use keyed::KeyedEncoder;
 pub use object::ObjectEncoder;
-pub(crate) use outlet::Delivery;
-use outlet::Outlet;
+pub(crate) use outlet::{Delivery, KeepRow};
+use outlet::{Outlet, Sink};
 use record::{RecordEncoder, Target};
+pub(crate) use restatement::Restatement;
+pub(crate) use restater::Restater;
+pub(super) use restater::{ChunkRestater, FileRestater};
 pub(crate) use scalar::bytes_of_base64;
 pub(super) use scalar::{cell_value, misfit, plain_bits};
 
@@ -35,7 +42,7 @@ use super::format::Format;
 use super::json_lines::JsonParser;
 use super::observe::for_each_line;
 use super::source::Source;
-use super::table::{Cell, Expected, Header};
+use super::table::{Expected, Header};
 
 /// The order in which the sink receives records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -102,7 +109,7 @@ pub(crate) fn deliver(
     delivery: Delivery<'_>,
     options: EncodeOptions<'_>,
     bytes_read: &BytesRead<'_>,
-    sink: &(dyn Fn(&[u64]) -> hollowcast::Result<()> + Sync),
+    sink: &Sink<'_>,
 ) -> Result<(), InputError> {
     let mut target = Target::new(schema, record_type, options);
     for source in sources {
@@ -128,10 +135,10 @@ fn encode_lines(
 ) -> Result<(), InputError> {
     let source = outlet.source;
     let work = |(parser, encoder): &mut (JsonParser, RecordEncoder<'_>), chunk: &Chunk| {
-        outlet.chunk(|batch| {
+        outlet.chunk(|pending| {
             for_each_line(source, chunk, |line, bytes| {
                 let Some(document) = parser.parse(bytes)? else { return Ok(()) };
-                outlet.give(batch, line, encoder.object(&document)?)
+                outlet.give(pending, line, encoder.object(&document)?)
             })
         })
     };
@@ -149,9 +156,9 @@ fn encode_rows<'t>(
     let names: Vec<_> = header.names().cloned().collect();
     let columns = target.columns(&names).map_err(|fault| source.error(header.line, fault))?;
     let work = |encoder: &mut RecordEncoder<'t>, chunk: &Chunk| {
-        outlet.chunk(|batch| {
+        outlet.chunk(|pending| {
             let rows = header.for_each_row(source, chunk, |line, cells| {
-                outlet.give(batch, line, encoder.row(&columns, cells.iter().map(Cell::value))?)
+                outlet.give(pending, line, encoder.row(&columns, cells)?)
             });
             rows.map(drop)
         })

@@ -12,8 +12,10 @@ use hollowcast::wire::{RecordBuilder, StructPosition};
 use super::super::error::{Fault, shown};
 use super::super::json_lines::{Document, Value};
 use super::super::partition::PartitionColumn;
+use super::super::table::Cell;
 use super::EncodeOptions;
 use super::scalar::cell_value;
+use super::slot::Slot;
 use super::structure::Arms;
 
 /// The type of the records, with lookup tables for its schema. Shared by all threads.
@@ -40,6 +42,7 @@ pub(in super::super) struct Column<'s> {
     /// `None` for a column without a field, whose cells must be empty.
     field: Option<&'s Field>,
     is_key: bool,
+    slot: Option<Slot>,
 }
 
 impl Column<'_> {
@@ -85,13 +88,15 @@ impl<'s> Target<'s> {
 
     /// Finds the fields of these columns. Refuses a file without a key column.
     pub(in super::super) fn columns(&self, names: &[String]) -> Result<Vec<Column<'s>>, Fault> {
-        let fields = &self.schema.structure(self.record_type.structure).fields;
-        let fields: HashMap<_, _> = fields.iter().map(|field| (field.shown_name(), field)).collect();
+        let definition = self.schema.structure(self.record_type.structure);
+        let fields: HashMap<_, _> =
+            definition.fields.iter().map(|field| (field.shown_name(), field)).collect();
         let is_key = |name: &str| self.key.iter().any(|path| path == &[name]);
         let column = |name: &String| Column {
             name: name.clone(),
             field: fields.get(name.as_str()).copied(),
             is_key: is_key(name),
+            slot: fields.get(name.as_str()).and_then(|field| Slot::of(self, definition, field)),
         };
         let missing =
             self.key_in_file().find(|path| !names.is_empty() && !names.iter().any(|name| *path == &[name]));
@@ -174,16 +179,22 @@ impl<'t> RecordEncoder<'t> {
     }
 
     /// Encodes a row, like [`RecordEncoder::object`].
-    pub(in super::super) fn row<'c>(
+    pub(in super::super) fn row(
         &mut self,
         columns: &[Column<'t>],
-        cells: impl Iterator<Item = &'c str>,
+        cells: &[Cell<'_>],
     ) -> Result<&[u64], Fault> {
         let definition = self.target.schema.structure(self.target.record_type.structure);
         let root = self.root()?;
         let (mut arms, mut empty_key_parts) = (Arms::default(), 0);
         for (column, cell) in columns.iter().zip(cells) {
-            let within = |fault: Fault| fault.within(&column.name);
+            if let Some(slot) = &column.slot
+                && !cell.value().is_empty()
+                && slot.write(&mut self.builder, root, cell)
+            {
+                continue;
+            }
+            let (cell, within) = (cell.value(), |fault: Fault| fault.within(&column.name));
             if cell.is_empty() {
                 empty_key_parts += usize::from(column.is_key);
                 if !column.is_text_key() || empty_key_parts == self.target.key.len() {

@@ -4,6 +4,7 @@ use std::borrow::Cow;
 
 use super::expected::{Expected, Kind, folded};
 use super::rows::{Cell, Form};
+use super::short_number::ShortNumber;
 use super::spelling::{from_decimal_comma, has_three_decimals, plain_bool, plain_number, whole_length};
 use super::{Dialect, TableSettings};
 use crate::ingest::Fault;
@@ -11,7 +12,7 @@ use crate::ingest::error::shown;
 use crate::ingest::json_lines::Number;
 
 /// A column of a table.
-#[derive(Debug)]
+#[derive(Debug, PartialEq, Eq)]
 pub(super) struct Column {
     pub(super) name: String,
     /// `None` for a new column, whose cells decide.
@@ -71,6 +72,22 @@ impl Column {
 
     #[inline]
     fn respell_number(&self, cell: &mut Cell<'_>, kind: Kind, has_decimal_comma: bool) -> Result<(), Fault> {
+        if !has_decimal_comma
+            && let Some(number) = ShortNumber::parse(&cell.text)
+            && (kind != Kind::Integer || number.decimals == 0)
+        {
+            cell.form = Form::Number(number);
+            return Ok(());
+        }
+        self.respell_rare_number(cell, kind, has_decimal_comma)
+    }
+
+    fn respell_rare_number(
+        &self,
+        cell: &mut Cell<'_>,
+        kind: Kind,
+        has_decimal_comma: bool,
+    ) -> Result<(), Fault> {
         let plain = match has_decimal_comma {
             true => from_decimal_comma(&cell.text),
             false => plain_number(&cell.text),

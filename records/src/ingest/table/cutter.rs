@@ -2,6 +2,7 @@
 //!
 //! The syntax is that of RFC 4180 in any [`Dialect`]. A row ends with a line feed, a carriage return, or both.
 
+use super::marks::Marks;
 use super::{Dialect, MAX_COLUMNS};
 use crate::ingest::Fault;
 
@@ -52,7 +53,7 @@ impl RowCutter {
     pub(in crate::ingest) fn scan(&mut self, bytes: &[u8]) -> (Option<usize>, Option<(u64, Fault)>) {
         let Dialect { delimiter, has_quotes, skips_spaces, .. } = self.dialect;
         let (mut state, mut row_end, delimiter) = (self.state, None, delimiter.byte());
-        let mut next = 0;
+        let (marks, mut next) = (Marks::of(bytes, if has_quotes { b'"' } else { b'\n' }), 0);
         while let Some(&byte) = bytes.get(next) {
             let at = next;
             next += 1;
@@ -74,9 +75,9 @@ impl RowCutter {
                 }
                 (_, b'\n') => {
                     self.end_row(1);
-                    while let Some(length) = plain_row(&bytes[next..]) {
+                    while let Some(end) = tidy_row(bytes, &marks, next, delimiter) {
                         self.end_row(1);
-                        next += length;
+                        next = end;
                     }
                     row_end = Some(next);
                     State::CellStart
@@ -140,13 +141,26 @@ impl RowCutter {
     }
 }
 
-/// Returns the length of the first row with its line end, if it needs no check: it has no quote, and is too short for too many cells.
+/// Returns the end of the row at `start`, if it needs no other check: it has one line, is too short for too many cells, and its quotes enclose whole
+/// cells. `marks` has the line ends, and the quotes if they have a meaning.
 #[inline]
-fn plain_row(bytes: &[u8]) -> Option<usize> {
-    let end = memchr::memchr3(b'\n', b'\r', b'"', bytes).filter(|end| *end < MAX_COLUMNS)?;
-    match bytes[end..] {
-        [b'\n', ..] => Some(end + 1),
-        [b'\r', b'\n', ..] => Some(end + 2),
+fn tidy_row(bytes: &[u8], marks: &Marks, start: usize, delimiter: u8) -> Option<usize> {
+    let mut at = marks.next(start);
+    let mut may_open = at == start || bytes[at - 1] == delimiter;
+    while *bytes.get(at)? == b'"' {
+        let closing = marks.next(at + 1);
+        let [b'"', after, ..] = bytes[closing..] else { return None };
+        if !may_open || !(after == delimiter || matches!(after, b'"' | b'\n' | b'\r')) {
+            return None;
+        }
+        at = marks.next(closing + 1);
+        // A quote that is written twice closes the cell and opens it again.
+        may_open = at == closing + 1 || bytes[at - 1] == delimiter;
+    }
+    match bytes[at..] {
+        _ if at - start >= MAX_COLUMNS => None,
+        [b'\n', ..] => Some(at + 1),
+        [b'\r', b'\n', ..] => Some(at + 2),
         _ => None,
     }
 }

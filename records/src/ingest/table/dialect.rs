@@ -12,7 +12,7 @@ use crate::ingest::{Format, InputError, Source};
 const SAMPLE_ROWS: usize = 100;
 
 /// The way in which a table is written.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "independent traits")]
 pub(in crate::ingest) struct Dialect {
     pub(super) delimiter: Delimiter,

@@ -17,7 +17,7 @@ use crate::ingest::{Fault, InputError, Source};
 const SAMPLE_ROWS: usize = 20;
 
 /// The first row that is not blank, with the names of the columns.
-#[derive(Debug)]
+#[derive(Debug, PartialEq, Eq)]
 pub(in crate::ingest) struct Header {
     /// The columns, without unused ones. Empty for an empty file.
     pub(super) columns: Vec<Column>,

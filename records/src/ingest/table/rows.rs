@@ -7,6 +7,8 @@ use std::borrow::Cow;
 use hollowcast::advice::{Advice, Message};
 
 use super::Dialect;
+use super::marks::Marks;
+use super::short_number::ShortNumber;
 use crate::ingest::chunks::Chunk;
 use crate::ingest::error::shown;
 use crate::ingest::{Encoding, Fault, InputError, Source};
@@ -28,12 +30,21 @@ pub(super) enum Form {
     Text,
     /// It is a word that stands for null.
     NullWord,
+    /// It is this number, in a column of numbers.
+    Number(ShortNumber),
 }
 
 impl Cell<'_> {
     /// Returns the text, which is empty for null.
+    #[inline]
     pub(in crate::ingest) fn value(&self) -> &str {
-        if self.form == Form::NullWord { "" } else { &self.text }
+        if matches!(self.form, Form::NullWord) { "" } else { &self.text }
+    }
+
+    /// Returns the number, if it was parsed already.
+    #[inline]
+    pub(in crate::ingest) fn short_number(&self) -> Option<ShortNumber> {
+        if let Form::Number(number) = self.form { Some(number) } else { None }
     }
 
     pub(super) fn is_blank(&self) -> bool {
@@ -47,6 +58,8 @@ pub(in crate::ingest) struct Rows<'a> {
     /// The byte after the text, if it is not UTF-8.
     invalid: Option<u8>,
     dialect: Dialect,
+    /// The delimiters and line ends.
+    marks: Marks,
     at: usize,
     line: u64,
     row_start: usize,
@@ -59,7 +72,8 @@ impl<'a> Rows<'a> {
         let text = str::from_utf8(bytes)
             .unwrap_or_else(|_| bytes.utf8_chunks().next().map(|chunk| chunk.valid()).unwrap_or_default());
         let invalid = bytes.get(text.len()).copied();
-        Self { text, invalid, dialect, at: 0, line, row_start: 0, cells: Vec::new() }
+        let marks = Marks::of(text.as_bytes(), dialect.delimiter.byte());
+        Self { text, invalid, dialect, marks, at: 0, line, row_start: 0, cells: Vec::new() }
     }
 
     /// Reads the next row and returns its line.
@@ -71,13 +85,24 @@ impl<'a> Rows<'a> {
         let line = self.line;
         self.row_start = self.at;
         self.cells.clear();
+        let Dialect { delimiter, has_quotes, skips_spaces, trims_ends, .. } = self.dialect;
+        // The position stays in a register, because each cell has to wait for it.
+        let (text, bytes, mut at) = (self.text, self.text.as_bytes(), self.at);
         loop {
-            let cell = self.cell();
-            self.cells.push(cell);
-            if self.byte() != Some(self.dialect.delimiter.byte()) {
+            if skips_spaces || trims_ends || (has_quotes && bytes.get(at) == Some(&b'"')) {
+                self.at = at;
+                self.push_cell();
+                at = self.at;
+            } else {
+                let start = at;
+                at = self.marks.next(start);
+                self.cells.push(Cell { text: Cow::Borrowed(&text[start..at]), form: Form::Plain });
+            }
+            if bytes.get(at) != Some(&delimiter.byte()) {
+                self.at = at;
                 return Some(line);
             }
-            self.at += 1;
+            at += 1;
         }
     }
 
@@ -129,17 +154,19 @@ impl<'a> Rows<'a> {
         }
     }
 
-    #[inline]
-    fn cell(&mut self) -> Cell<'a> {
+    /// Reads a cell that may have quotes or spaces around it.
+    #[inline(never)]
+    fn push_cell(&mut self) {
         self.skip_spaces();
-        if self.dialect.has_quotes && self.byte() == Some(b'"') {
-            return self.quoted();
-        }
-        let (rest, delimiter) = (&self.text[self.at..], self.dialect.delimiter.byte());
-        let end = memchr::memchr3(delimiter, b'\n', b'\r', rest.as_bytes()).unwrap_or(rest.len());
-        self.at += end;
-        let text = if self.dialect.trims_ends { rest[..end].trim_end_matches(' ') } else { &rest[..end] };
-        Cell { text: Cow::Borrowed(text), form: Form::Plain }
+        let cell = if self.dialect.has_quotes && self.byte() == Some(b'"') {
+            self.quoted()
+        } else {
+            let text = &self.text[self.at..self.marks.next(self.at)];
+            self.at += text.len();
+            let text = if self.dialect.trims_ends { text.trim_end_matches(' ') } else { text };
+            Cell { text: Cow::Borrowed(text), form: Form::Plain }
+        };
+        self.cells.push(cell);
     }
 
     fn quoted(&mut self) -> Cell<'a> {

@@ -2,6 +2,7 @@
 //!
 //! The *plain* spelling is that of JSON. Only it makes a new column a number or a bool; others count where such a value is expected.
 
+use super::short_number::ShortNumber;
 use crate::ingest::json_lines::Number;
 
 /// The largest number of significant digits that a `Float64` tells apart.
@@ -23,8 +24,19 @@ impl CellKind {
         match cell.as_bytes() {
             [] => Self::Null,
             b"true" | b"True" | b"TRUE" | b"false" | b"False" | b"FALSE" => Self::Bool,
-            [b'-' | b'0'..=b'9', ..] => Number::parse(cell).map_or(Self::Text, Self::of_number),
+            [b'-' | b'0'..=b'9', ..] => match ShortNumber::parse(cell) {
+                Some(number) => Self::of_short(number),
+                None => Number::parse(cell).map_or(Self::Text, Self::of_number),
+            },
             _ => Self::Text,
+        }
+    }
+
+    #[inline]
+    pub(super) fn of_short(number: ShortNumber) -> Self {
+        match number.decimals {
+            0 => Self::Integer { negative: number.has_minus && number.digits > 0, magnitude: number.digits },
+            _ => Self::Float,
         }
     }
 
@@ -39,6 +51,21 @@ impl CellKind {
     pub(super) fn is_number(self) -> bool {
         matches!(self, Self::Integer { .. } | Self::Float)
     }
+}
+
+/// Whether the first letter and the length of a cell show that it is text which no other field could hold.
+#[inline]
+pub(super) fn is_clearly_text(cell: &str) -> bool {
+    /// For each first byte, the length of the bool or float that may begin with it.
+    const KEYWORD_LENGTHS: [u8; 256] = {
+        let mut lengths = [0; 256];
+        (lengths[b't' as usize], lengths[b'T' as usize]) = (4, 4);
+        (lengths[b'f' as usize], lengths[b'F' as usize]) = (5, 5);
+        (lengths[b'N' as usize], lengths[b'I' as usize]) = (3, 8);
+        lengths
+    };
+    let Some(&first) = cell.as_bytes().first() else { return false };
+    first > b'9' && cell.len() != usize::from(KEYWORD_LENGTHS[usize::from(first)])
 }
 
 /// Returns the plain spelling of a bool, if the cell has another one: that of databases, of people, or of Excel in some languages.

@@ -8,10 +8,13 @@ use hollowcast::schema::infer::{Member, ObjectShape, Place, Shape};
 use super::expected::Kind;
 use super::header::OddRows;
 use super::rows::{Cell, Form};
-use super::spelling::{CellKind, from_decimal_comma, has_three_decimals, is_dressed_number, is_too_precise};
+use super::spelling::{
+    CellKind, from_decimal_comma, has_three_decimals, is_clearly_text, is_dressed_number, is_too_precise,
+};
 use super::{Header, Remarks};
 use crate::ingest::chunks::{Chunk, ChunkReader, process};
-use crate::ingest::{BytesRead, InputError, Source};
+use crate::ingest::encode::{ChunkRestater, FileRestater};
+use crate::ingest::{BytesRead, InputError, Restater, Source};
 
 /// Number of values that the search for two spellings of one number remembers.
 const MAX_SPELLINGS: usize = 200_000;
@@ -64,6 +67,8 @@ pub(super) struct Seen {
     is_padded: bool,
     /// Whether a number ends in `.0`.
     has_point_zero: bool,
+    /// Whether one more cell that is clearly text would only be counted.
+    counts_texts: bool,
     /// Two spellings of one number.
     pub(super) twins: Option<[Sample; 2]>,
 }
@@ -82,23 +87,32 @@ pub(super) struct Survey {
 pub(in crate::ingest) fn survey(
     source: &Source,
     file: u32,
+    restater: Option<&Restater<'_>>,
     bytes_read: &BytesRead<'_>,
     remarks: &mut Remarks,
 ) -> Result<ObjectShape, InputError> {
     remarks.about_sheets(source)?;
     let expected = &*source.table().expected;
     let header = Header::read(source, expected)?;
+    let restater = restater.and_then(|restater| restater.file(source, Some(&header)));
     let work = |(): &mut (), chunk: &Chunk| {
-        let mut part = Survey::new(&header);
+        let (mut part, mut restated) =
+            (Survey::new(&header), restater.as_ref().and_then(FileRestater::chunk));
         let add = |line, cells: &[Cell<'_>]| {
             part.add(&header, Place { file, line }, cells);
+            if let Some(restated) = &mut restated {
+                restated.row(line, cells);
+            }
             Ok(())
         };
         part.odd_rows = header.for_each_row(source, chunk, add)?;
-        Ok(part)
+        Ok((part, restated.map(ChunkRestater::finish)))
     };
     let mut all = Survey::new(&header);
-    let merge = |part| {
+    let merge = |(part, restated)| {
+        if let (Some(restater), Some(part)) = (&restater, restated) {
+            restater.add(&part);
+        }
         all.merge(part);
         Ok(())
     };
@@ -157,6 +171,21 @@ impl Survey {
 impl Seen {
     #[inline]
     fn add(&mut self, expected: Option<Kind>, cell: &Cell<'_>, place: Place) {
+        match cell.form {
+            Form::Plain | Form::Quoted if self.counts_texts && is_clearly_text(&cell.text) => {
+                let Shape { text, no_integer, no_float, .. } = &mut self.shape;
+                (text.count, no_integer.count, no_float.count) =
+                    (text.count + 1, no_integer.count + 1, no_float.count + 1);
+            }
+            // Only a column of numbers has such cells, and each integer fits it.
+            Form::Number(number) if number.decimals == 0 => {
+                self.shape.observe_integer(number.has_minus && number.digits > 0, number.digits, place);
+            }
+            _ => self.inspect(expected, cell, place),
+        }
+    }
+
+    fn inspect(&mut self, expected: Option<Kind>, cell: &Cell<'_>, place: Place) {
         let text = &*cell.text;
         let keep =
             |first: &mut Option<Sample>| _ = first.get_or_insert_with(|| Sample::new(place.line, text));
@@ -166,6 +195,7 @@ impl Seen {
                 CellKind::Null
             }
             Form::Text if !text.is_empty() => CellKind::Text,
+            Form::Number(number) => CellKind::of_short(number),
             _ => CellKind::of(text),
         };
         if kind == CellKind::Float && is_too_precise(text) {
@@ -203,6 +233,9 @@ impl Seen {
                     keep(&mut self.text);
                     self.has_words = !is_dressed_number(text) && from_decimal_comma(text).is_none();
                 }
+                self.counts_texts = expected.map_or(self.has_words, |kind| kind == Kind::Text)
+                    && self.shape.no_integer.seen()
+                    && self.shape.no_float.seen();
                 expected.is_some_and(Kind::has_fractions) && matches!(text, "NaN" | "Infinity" | "-Infinity")
             }
         };

@@ -1,8 +1,9 @@
-//! Records that reach their sink in groups.
+//! Records that reach their sink through the queue of a comparison.
 
 use std::sync::Mutex;
 
-use hollowcast::producer::Memory;
+use hollowcast::producer::{Memory, Writer};
+use hollowcast::state::RowComparison;
 use hollowcast::wire::StructReader;
 use hollowcast::{Error, ErrorKind, Producer, Store};
 
@@ -13,7 +14,14 @@ use crate::ingest::{Delivery, EncodeOptions, deliver};
 async fn delivered(refused: u64, misfit: u64) -> (Vec<u64>, String) {
     let schema = inferred(&observed(csv("id,name\n1,a\n")).unwrap(), &["id"], None).schema;
     let dataset = Store::memory().dataset("items").unwrap();
-    let producer = Producer::builder(&dataset, schema.clone()).memory(Memory::Heap).start().await.unwrap();
+    let mut producer =
+        Producer::builder(&dataset, schema.clone()).memory(Memory::Heap).start().await.unwrap();
+    let (index, options) = (first_type(&schema), EncodeOptions::default());
+    let fill = |writer: &Writer| {
+        let (file, add) = (csv("id,name\n7,old\n"), |record: &[u64]| writer.add_words(index, record));
+        Ok(deliver(&[file], &schema, index, Delivery::AtOnce, options, &|_| {}, &add)?)
+    };
+    producer.cycle(fill).await.unwrap();
     let row = |id| {
         let name = "n".repeat(if id == 40 { 10_000 } else { 1 });
         format!("{id}{},{name}\n", if id == misfit { "x" } else { "" })
@@ -28,14 +36,14 @@ async fn delivered(refused: u64, misfit: u64) -> (Vec<u64>, String) {
         accepted.lock().unwrap().push(id);
         Ok(())
     };
-    let (index, options) = (first_type(&schema), EncodeOptions::default());
-    let delivery = Delivery::Compared(&producer.state().tables()[0]);
+    let comparison = RowComparison::new(producer.state(), index).unwrap();
+    let delivery = Delivery::Compared(&comparison, &|_| unreachable!("no record is unchanged"));
     let result = deliver(&[file], &schema, index, delivery, options, &|_| {}, &sink);
     (accepted.into_inner().unwrap(), result.err().map(|error| error.to_string()).unwrap_or_default())
 }
 
 #[tokio::test]
-async fn groups_keep_all_records_and_the_line_of_the_first_error() {
+async fn the_queue_keeps_all_records_and_the_line_of_the_first_error() {
     assert_eq!(delivered(100, 100).await, ((0..100).collect(), String::new()));
     for (refused, misfit) in [(0, 100), (31, 100), (35, 100), (40, 100), (99, 100), (5, 6), (6, 5), (31, 50)]
     {

@@ -259,6 +259,17 @@ proptest! {
         prop_assert_eq!(rows_in_chunks(&content, chunk), rows_in_chunks(&content, 1 << 20));
     }
 
+    /// Byte by byte, the cutter never sees a whole row, so it takes no short cut.
+    #[test]
+    fn rows_with_quotes_are_checked_like_single_bytes(content in "x\n(([a \"]{0,2}|\"[a,\r\n\"]{0,3}\")(,|,|\n|\r\n)){0,9}") {
+        let scan = |piece: usize| {
+            let mut cutter = RowCutter::new(Dialect::KEYS);
+            let fault = content.as_bytes().chunks(piece).find_map(|bytes| cutter.scan(bytes).1);
+            (cutter.row_line(), format!("{:?}", fault.or_else(|| cutter.finish().err())))
+        };
+        prop_assert_eq!(scan(1), scan(content.len()));
+    }
+
     /// The `csv` crate finds the same ends of rows, and the same cells.
     #[test]
     fn rows_are_cut_where_they_end(content in "([ab,\r\n]|\"([ab,\r\n]|\"\"){0,3}\"[,\n]|\r\n){0,12}") {
