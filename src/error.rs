@@ -27,6 +27,8 @@ pub enum ErrorKind {
     Cancelled,
     /// A defect in Hollowcast or an unexpected failure of the machine.
     Internal,
+    /// The trust file does not vouch for a log entry or a dataset: find out who wrote it. A consumer keeps its version.
+    Untrusted,
 }
 
 /// An error that has an [`ErrorKind`], so that it converts into an [`Error`].

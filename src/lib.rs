@@ -128,6 +128,7 @@ pub mod progress;
 pub mod retention;
 pub mod rollout;
 pub mod schema;
+pub mod signing;
 pub mod state;
 pub mod store;
 pub mod tools;
@@ -154,7 +155,9 @@ pub mod segment;
 #[doc(hidden)]
 pub mod wire;
 
+mod digest;
 mod json_text;
+mod keys;
 mod lines;
 mod listeners;
 mod small_message;

@@ -41,6 +41,7 @@ mod outage;
 mod read_ahead;
 mod reference;
 mod retry;
+mod trust;
 mod url;
 
 use std::ffi::OsStr;

@@ -8,6 +8,7 @@ pub fn command_line(advice: &Advice) -> String {
     match advice {
         Advice::AcceptBreak => "accept a break (`--accept-break`)".into(),
         Advice::AddKey(name) => format!("publish all records with --drop-type {name} and --key"),
+        Advice::Adopt => "run `hollowcast sign URL --adopt`".into(),
         Advice::AllowEmpty => "allow empty types (`--allow-empty`)".into(),
         Advice::AllowMissing => "pass --allow-missing".into(),
         Advice::AllowMissingOrDropType(name) => {
@@ -38,10 +39,16 @@ pub fn command_line(advice: &Advice) -> String {
         Advice::Null => "name it with --null".into(),
         Advice::NullWord(word) if word.starts_with('-') => format!("pass --null={}", argument(word)),
         Advice::NullWord(word) => format!("pass --null {}", argument(word)),
+        Advice::Repair { above } => format!(
+            "find the last good entry with `hollowcast log URL`, and repair the log with `hollowcast sign URL --from ENTRY{}`",
+            above.map_or_else(String::new, |above| format!(" --above {above}"))
+        ),
         Advice::Schema => "pass --schema".into(),
         Advice::Sheet => "pass --sheet".into(),
         Advice::ShowSchema => "`hollowcast schema` prints it in full".into(),
+        Advice::SigningKey => "pass --signing-key or set HOLLOWCAST_SIGNING_KEY".into(),
         Advice::SkipLines(lines) => format!("pass --skip-lines {lines}"),
+        Advice::TrustFile => "pass --trust or set HOLLOWCAST_TRUST".into(),
         Advice::WaitOrTakeOver => "wait for it (`--wait`), or take over (`--take-over`)".into(),
         Advice::Widen { column, to } => format!(
             "pass --widen with all records to make the field {to} (in a first version: --column {column}={to})"

@@ -43,6 +43,8 @@ pub enum Advice {
     AcceptBreak,
     /// Publish all records of this type again, with a key.
     AddKey(String),
+    /// Turn signing on, which creates a dataset that does not exist.
+    Adopt,
     /// Allow a type without records.
     AllowEmpty,
     /// Allow records without all fields.
@@ -88,14 +90,23 @@ pub enum Advice {
     Null,
     /// Declare that this cell stands for null: `WORD`, or `COLUMN=WORD`.
     NullWord(String),
+    /// Continue the log of a signed dataset from its last good entry.
+    Repair {
+        /// The highest entry that this host has accepted, if the log lacks it.
+        above: Option<u64>,
+    },
     /// Give a schema instead of an inferred one.
     Schema,
     /// Name the sheet of a workbook.
     Sheet,
     /// Print the whole schema that the previous notice sums up. The words are a whole notice.
     ShowSchema,
+    /// Name the file of the private key.
+    SigningKey,
     /// Skip this many lines above the header.
     SkipLines(u64),
+    /// Name the trust file.
+    TrustFile,
     /// Wait for the producer that the message names, or take the dataset from it.
     WaitOrTakeOver,
     /// Widen a field. The words state the purpose.

@@ -163,7 +163,7 @@ fn failure_line(verb: &str, error: &Error) -> String {
         ErrorKind::Conflict | ErrorKind::Fenced => "conflict",
         ErrorKind::Unavailable => "unavailable",
         ErrorKind::Invalid => "invalid",
-        ErrorKind::Corrupt => "corrupt",
+        ErrorKind::Corrupt | ErrorKind::Untrusted => "corrupt",
         ErrorKind::Cancelled | ErrorKind::Internal => "internal",
     };
     format!("{verb} {kind} {}\n", word(&error.to_string()))

@@ -112,7 +112,7 @@ impl Reader {
         is_tested: bool,
     ) -> Result<Option<String>> {
         let folder =
-            segments.state_directory().and_then(|directory| std::path::absolute(directory.path()).ok());
+            segments.state_directory().and_then(|directory| std::path::absolute(directory.root()).ok());
         let folder =
             folder.ok_or_else(|| Error::new(ErrorKind::Invalid, "an agent needs a state directory"))?;
         let mut exchange = self.exchange.lock().await;

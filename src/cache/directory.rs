@@ -10,11 +10,13 @@ use tempfile::{NamedTempFile, PathPersistError};
 use super::error::if_usable;
 use super::eviction::{Amount, Budget};
 use super::seal::{Seal, boot_name};
+use super::signed::SIGNED;
 use super::space::{file_system_bytes, with_room};
 use super::writer::{PendingSeal, SectionWriter, UnsealedSection};
 use super::{
     CacheError, SectionName, StateDirectoryOptions, VERIFIER_VERSION, eviction, open_files, temporary,
 };
+use crate::digest::Digest;
 use crate::environment::Environment;
 use crate::error::{Classify, ErrorKind};
 use crate::segment::Segment;
@@ -36,6 +38,8 @@ struct Inner {
     boot: String,
     budget: Budget,
     file_system_bytes: Option<u64>,
+    /// Whether sections are named by their digests.
+    is_signed: bool,
 }
 
 impl StateDirectory {
@@ -62,13 +66,39 @@ impl StateDirectory {
         options: StateDirectoryOptions,
         environment: Environment,
     ) -> Result<Self, CacheError> {
+        Self::open_as(path.into(), options, environment, false)
+    }
+
+    /// Opens the directory for processes with keys, which lies within this one and has a budget of its own.
+    pub(super) fn open_signed(&self) -> Result<Self, CacheError> {
+        Self::open_as(self.path().join(SIGNED), self.options().clone(), self.environment().clone(), true)
+    }
+
+    pub(crate) fn is_signed(&self) -> bool {
+        self.0.is_signed
+    }
+
+    /// Returns the name that a section has in this directory.
+    pub(super) fn name_of(&self, bytes: &[u8]) -> SectionName {
+        match self.is_signed() {
+            true => SectionName { hash: Digest::of(bytes).name(), length: bytes.len() as u64 },
+            false => SectionName::of(bytes),
+        }
+    }
+
+    fn open_as(
+        path: PathBuf,
+        options: StateDirectoryOptions,
+        environment: Environment,
+        is_signed: bool,
+    ) -> Result<Self, CacheError> {
         open_files::raise_limit();
-        let path = path.into();
         let boot = boot_name(environment.random.next_u64());
         let file_system_bytes = file_system_bytes(&path);
         let bytes = options.budget_on(file_system_bytes);
         let budget = Budget::new(Amount { bytes, sections: options.budget_sections });
-        let directory = Self(Arc::new(Inner { path, options, environment, boot, budget, file_system_bytes }));
+        let directory =
+            Self(Arc::new(Inner { path, options, environment, boot, budget, file_system_bytes, is_signed }));
         directory.ensure_exists()?;
         temporary::remove_stale(&directory.temporary_folder())?;
         let file = directory.create_temporary()?;
@@ -93,12 +123,12 @@ impl StateDirectory {
         &self.0.path
     }
 
-    /// Returns the size of all sections in bytes.
+    /// Returns the size of all sections in bytes, with those of processes with keys.
     ///
     /// # Errors
     /// [`CacheError`] if this process cannot open another file.
     pub fn used_bytes(&self) -> Result<u64, CacheError> {
-        Ok(eviction::sections(self)?.iter().map(|section| section.length).sum())
+        Ok(eviction::sections(self)?.iter().map(|section| section.length).sum::<u64>() + self.signed_bytes())
     }
 
     /// Maps the sealed section `name`, and marks it as used. Returns `None` if it has to be fetched, or verified with
@@ -155,8 +185,8 @@ impl StateDirectory {
         self.set_access(&file, &path, self.0.options.file_mode)?;
         let metadata = file.metadata().map_err(|source| CacheError::io("read", &path, source))?;
         let segment = Segment::mapped(file)?;
-        let name = name.unwrap_or_else(|| SectionName::of(segment.section_bytes()));
-        debug_assert_eq!(name, SectionName::of(segment.section_bytes()), "the caller has verified the bytes");
+        let name = name.unwrap_or_else(|| self.name_of(segment.section_bytes()));
+        debug_assert_eq!(name, self.name_of(segment.section_bytes()), "the caller has verified the bytes");
         let target = self.segment_path(name);
         if let Err(PathPersistError { path, .. }) = path.persist_noclobber(&target) {
             // Another process was first. Its file is used, so that the host has the section once, on disk and in memory.
@@ -196,7 +226,7 @@ impl StateDirectory {
         is_trusted: bool,
     ) -> Result<Option<Segment>, CacheError> {
         match Segment::mapped(file) {
-            Ok(segment) if is_trusted || SectionName::of(segment.section_bytes()) == name => {
+            Ok(segment) if is_trusted || self.name_of(segment.section_bytes()) == name => {
                 return Ok(Some(segment));
             }
             Err(error) if error.kind() != ErrorKind::Corrupt => return Err(error.into()),

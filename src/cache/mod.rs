@@ -20,6 +20,8 @@
 //!   consumers/<hash>-<number>               the journal of a named consumer, locked by its process
 //!   derived/<recipe>                        the name of a section that the host has computed, such as a run of an index
 //!   origins/<hash of a URL>                 the id of the dataset at that URL
+//!   signed/                                 the same folders for processes with keys, with digests as the names of sections
+//!          positions/<hash of a URL>        the last log entry that the host has accepted
 //!   tmp/                                    files that a process is writing; each has a lock
 //! ```
 //!
@@ -38,6 +40,7 @@ mod origin;
 mod seal;
 mod section;
 mod served;
+mod signed;
 mod slot;
 mod space;
 mod spool;

@@ -6,6 +6,7 @@ use std::fs;
 use std::path::PathBuf;
 
 use super::error::if_usable;
+use super::signed::SIGNED;
 use super::{CacheError, StateDirectory};
 use crate::identifiers::{ContentHash, DatasetId};
 use crate::store::{Dataset, Store};
@@ -40,12 +41,12 @@ impl StateDirectory {
             let content = fs::read_to_string(file.path()).ok()?;
             store.dataset_by_identity(content.strip_suffix('\n')?.split_once(' ')?.1)
         };
-        fs::read_dir(self.path().join("origins"))
-            .into_iter()
-            .flatten()
-            .flatten()
-            .filter_map(dataset_of)
-            .collect()
+        let folders = [self.path().join("origins"), self.path().join(SIGNED).join("origins")];
+        let files = folders.iter().flat_map(fs::read_dir).flatten().flatten();
+        let mut datasets: Vec<_> = files.filter_map(dataset_of).collect();
+        datasets.sort_by(|left, right| left.name().cmp(right.name()));
+        datasets.dedup_by(|left, right| left.name() == right.name());
+        datasets
     }
 
     fn origin_path(&self, url: &str) -> PathBuf {

@@ -7,7 +7,7 @@ use crate::identifiers::ContentHash;
 /// Names a section by its content, including the frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SectionName {
-    /// xxh3-128 of the bytes.
+    /// xxh3-128 of the bytes; for a process with keys, the first half of their digest.
     pub hash: ContentHash,
     /// Number of bytes.
     pub length: u64,

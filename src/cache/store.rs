@@ -92,7 +92,10 @@ impl SegmentStore {
 
     /// Stores a section that this process has built, unless it is there already. Such a section needs no verification, so it is sealed at once.
     pub(crate) fn store(&self, bytes: &[u8]) -> Result<(SectionName, Segment), CacheError> {
-        let name = SectionName::of(bytes);
+        let name = self
+            .directory
+            .as_ref()
+            .map_or_else(|| SectionName::of(bytes), |directory| directory.name_of(bytes));
         if let Some(segment) = self.find(&name)? {
             return Ok((name, segment));
         }

@@ -24,6 +24,7 @@ use crate::error::{ErrorKind, Result};
 use crate::fleet::{Fleet, Identity, Membership, Place, Reporter};
 use crate::identifiers::Version;
 use crate::identity::{host, variable};
+use crate::keys::TrustError;
 use crate::listeners::Listeners;
 use crate::loader::VersionLoader;
 use crate::loader::transfer::TransferOptions;
@@ -308,7 +309,7 @@ impl ConsumerBuilder {
     /// not exist, if data is corrupt, or if the program refuses the target and no rollout names a version before it.
     pub async fn start(self) -> Result<Consumer> {
         check_ring_name(&self.identity.ring)?;
-        let segments = self.memory.open(self.state_directory.clone(), self.dataset.environment())?;
+        let segments = self.memory.open_for(&self.dataset, self.state_directory.clone())?;
         if self.identity.name.is_empty() {
             return self.follow(segments, None).await;
         }
@@ -397,6 +398,7 @@ impl Shared {
             confirmed_at: ArcSwap::new(Arc::new(follower.confirmed_at())),
             pinned: ArcSwapOption::new(follower.pinned().map(Arc::new)),
             hold: ArcSwapOption::new(follower.hold().cloned().map(Arc::new)),
+            signed: ArcSwapOption::new(follower.signed().cloned().map(Arc::new)),
             reaper: Arc::clone(follower.reaper()),
             handles: Arc::clone(follower.handles()),
             identity: follower.identity().clone(),
@@ -430,7 +432,8 @@ async fn first_state(
         let refreshed = follower.refresh().await;
         follower.conclude(&refreshed).await;
         let Err(error) = refreshed else { return Ok(()) };
-        let is_no_version = matches!(error.downcast_ref(), Some(LogError::NoVersion { .. }));
+        let is_no_version = matches!(error.downcast_ref(), Some(LogError::NoVersion { .. }))
+            || matches!(error.downcast_ref(), Some(TrustError::BeforeSigning { .. }));
         let is_transient =
             matches!(error.kind(), ErrorKind::NotFound | ErrorKind::Unavailable) && !is_no_version;
         let left = deadline.map(|deadline| deadline.saturating_sub(environment.clock.monotonic()));

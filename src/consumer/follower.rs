@@ -27,7 +27,7 @@ use crate::identifiers::Version;
 use crate::listeners::Listeners;
 use crate::loader::{Chain, Loaded, REPLANS, VersionLoader};
 use crate::log::position::LogPosition;
-use crate::log::{Hold, LogEntry, Tail};
+use crate::log::{Hold, LogEntry, Signed, Tail};
 use crate::state::{Indexer, State};
 pub(super) use admission::Test;
 use history::History;
@@ -91,7 +91,8 @@ impl Follower {
             reaper,
             handles,
         } = options;
-        let tail = Tail::new(loader.dataset().clone());
+        let mut tail = Tail::new(loader.dataset().clone());
+        tail.keep_position_in(loader.segments().state_directory());
         let confirmed_at = loader.dataset().environment().clock.now();
         let (loaded, hold, position) = (None, None, LogPosition::default());
         Self {
@@ -131,6 +132,11 @@ impl Follower {
     /// The hold on the consumer's ring in the log.
     pub(super) fn hold(&self) -> Option<&Hold> {
         self.hold.as_ref()
+    }
+
+    /// The last accepted entry of a signed dataset.
+    pub(super) fn signed(&self) -> Option<&Signed> {
+        self.tail.signed()
     }
 
     /// Whether there is a state to serve; with a pin, it must be the pinned version.
@@ -241,8 +247,7 @@ impl Follower {
             let started = self.now();
             let mut replans = 0;
             loop {
-                let entry = self.tail.find().await?.map(|found| found.entry.clone());
-                let entry = Arc::new(entry.ok_or_else(|| self.no_version())?);
+                let entry = Arc::new(self.read_log().await?);
                 self.entry.store(Some(Arc::clone(&entry)));
                 self.check_history(&entry).await?;
                 let result = self.follow(&entry, pin, started).await;
@@ -260,6 +265,22 @@ impl Follower {
             }
         }
         .boxed()
+    }
+
+    /// Returns the tail. If it is not trusted, a consumer without a state takes the last entry that is.
+    async fn read_log(&mut self) -> Result<LogEntry> {
+        let error = match self.tail.find().await.map(|found| found.map(|found| found.entry.clone())) {
+            Ok(entry) => return entry.ok_or_else(|| self.no_version()),
+            Err(error) => Error::from(error),
+        };
+        if error.kind() == ErrorKind::Untrusted
+            && !self.has_state()
+            && let Some(entry) = self.tail.last_trusted().await?.filter(|entry| entry.latest.is_some())
+        {
+            self.tell_failed(&error);
+            return Ok(entry);
+        }
+        Err(error)
     }
 
     /// Moves to the target of `entry`, or to the version `pin`.

@@ -65,6 +65,7 @@ use crate::error::Result;
 use crate::fleet::{Identity, Place, Reporter, Trouble, TroubleKind};
 use crate::identifiers::Version;
 use crate::listeners::Listeners;
+use crate::log::Signed;
 use crate::state::{IndexKey, Key, SortedIndex, State, TypedIndex, TypedReference, TypedTable, find_type};
 use crate::store::Dataset;
 use follower::Follower;
@@ -87,6 +88,7 @@ struct Shared {
     confirmed_at: ArcSwap<SystemTime>,
     pinned: ArcSwapOption<Version>,
     hold: ArcSwapOption<Hold>,
+    signed: ArcSwapOption<Signed>,
     identity: Identity,
     environment: Environment,
     /// The dataset is in a folder, where a look at the log costs no request.
@@ -344,6 +346,12 @@ impl Consumer {
         self.shared.hold.load_full()
     }
 
+    /// The last log entry that the trust file vouched for. `None` if signatures are not checked.
+    #[must_use]
+    pub fn signed(&self) -> Option<Signed> {
+        self.shared.signed.load().as_deref().cloned()
+    }
+
     /// Old states that readers still hold. If memory grows, a reader probably never drops its state.
     #[must_use]
     pub fn retired(&self) -> RetiredStates {
@@ -409,6 +417,7 @@ impl Shared {
         self.confirmed_at.store(Arc::new(follower.confirmed_at()));
         self.pinned.store(follower.pinned().map(Arc::new));
         self.hold.store(follower.hold().cloned().map(Arc::new));
+        self.signed.store(follower.signed().cloned().map(Arc::new));
         self.shown.notify_one();
         self.refreshed.notify_waiters();
     }

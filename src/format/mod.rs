@@ -18,6 +18,7 @@
 //! memory or disk than the [limits](self#constants) allow. `docs/internals/format.md` specifies the format.
 
 mod blob;
+mod digest;
 mod error;
 mod header;
 mod manifest;
@@ -29,6 +30,7 @@ mod section;
 pub mod sections;
 
 pub use blob::{BlobWriter, BlobWriterOptions, Compression, FinishedBlob};
+pub(crate) use digest::{check_digest, known_digest};
 pub use error::FormatError;
 pub use header::{
     BlobDescription, BlobHeader, Codec, MAX_PARTS, MAX_SECTION_LENGTH, MAX_SECTIONS, MAX_TYPES,

@@ -8,6 +8,7 @@ use zstd::stream::raw::{DParameter, Decoder, Operation};
 
 use super::error::{Flaw, FormatError};
 use super::header::{Codec, SectionEntry};
+use crate::digest::Digest;
 use crate::identifiers::ContentHash;
 
 /// Number of decompressed bytes that are written at a time. Linux can give a file huge pages if it is written in aligned pieces of this size.
@@ -24,6 +25,8 @@ pub struct SectionDecoder<W: Write> {
     out: W,
     frame: Option<Frame>,
     hasher: Xxh3,
+    /// Replaces the hash for a process with keys.
+    digest: Option<(Digest, Box<blake3::Hasher>)>,
     stored: u64,
     plain: u64,
 }
@@ -45,7 +48,21 @@ impl<W: Write> SectionDecoder<W> {
             Codec::Plain => None,
             Codec::Zstd => Some(Frame::new(entry.plain_length).map_err(failed)?),
         };
-        Ok(Self { object: Arc::clone(object), entry, out, frame, hasher: Xxh3::new(), stored: 0, plain: 0 })
+        Ok(Self {
+            object: Arc::clone(object),
+            entry,
+            out,
+            frame,
+            hasher: Xxh3::new(),
+            digest: None,
+            stored: 0,
+            plain: 0,
+        })
+    }
+
+    /// Verifies the section by `digest` instead of its hash, if there is one.
+    pub(crate) fn with_digest(self, digest: Option<Digest>) -> Self {
+        Self { digest: digest.map(|digest| (digest, Box::default())), ..self }
     }
 
     /// Decodes the next stored bytes.
@@ -75,6 +92,13 @@ impl<W: Write> SectionDecoder<W> {
         }
         if self.plain != plain_length {
             return Err(self.corrupt("the plain length", plain_length, self.plain));
+        }
+        if let Some((expected, hasher)) = &self.digest {
+            let found = Digest(hasher.finalize().into());
+            if found != *expected {
+                return Err(self.corrupt("the digest of the plain bytes", expected, found));
+            }
+            return Ok(self.out);
         }
         let found = ContentHash(self.hasher.digest128().to_be_bytes());
         if found != hash {
@@ -110,7 +134,10 @@ impl<W: Write> SectionDecoder<W> {
             let found = format!("{} or more", self.plain);
             return Err(self.corrupt("the plain length", self.entry.plain_length, found));
         }
-        self.hasher.update(plain);
+        match &mut self.digest {
+            Some((_, hasher)) => _ = hasher.update(plain),
+            None => self.hasher.update(plain),
+        }
         self.out.write_all(plain).map_err(|source| FormatError::Output {
             object: self.object.to_string(),
             offset: self.entry.offset,

@@ -11,6 +11,7 @@ use super::transfer::fetch_manifest;
 use crate::error::{Error, Result};
 use crate::format::{Manifest, ManifestLink, ManifestReference};
 use crate::identifiers::{DatasetId, Version};
+use crate::keys::TrustError;
 use crate::log::{LogEntry, LogError, Tail};
 use crate::store::{Dataset, REQUESTS};
 
@@ -100,6 +101,9 @@ impl Chain {
             let manifest = self.manifest(&found).await?;
             let link = manifest.links.iter().find(|link| link.version == version).or(manifest.links.last());
             found = link.ok_or_else(missing)?.manifest_reference();
+            if !self.can_verify(&found) {
+                return Err(TrustError::BeforeSigning { version }.into());
+            }
         }
         Ok(found)
     }
@@ -131,8 +135,15 @@ impl Chain {
         &self,
         references: impl IntoIterator<Item = ManifestReference>,
     ) -> HashMap<ManifestReference, Manifest> {
-        let kept = references.into_iter().filter(|reference| reference.version >= self.entry.floor);
+        let kept: Vec<_> =
+            references.into_iter().filter(|reference| reference.version >= self.entry.floor).collect();
+        let unknown = kept.iter().filter(|reference| !self.can_verify(reference));
+        if let Some(oldest) = unknown.map(|reference| reference.version).min() {
+            // The manifests on the way have the digests.
+            let _ = self.find(Some(oldest)).await;
+        }
         let manifests: Vec<_> = kept
+            .into_iter()
             .map(|reference| async move { Some((reference, self.manifest(&reference).await.ok()?)) })
             .collect();
         stream::iter(manifests).buffered(REQUESTS).filter_map(future::ready).collect().await
@@ -227,10 +238,17 @@ impl Chain {
         Ok(links[older].version)
     }
 
-    /// The kept versions that `manifest` lists, newest first.
+    /// Whether signatures are not checked, or the digest of this manifest is known.
+    fn can_verify(&self, manifest: &ManifestReference) -> bool {
+        self.dataset.digests().is_none_or(|known| known.get(manifest.hash).is_some())
+    }
+
+    /// The kept versions that `manifest` lists, newest first. With keys, they end at the first signed version.
     fn kept_links<'m>(&self, manifest: &'m Manifest) -> impl Iterator<Item = &'m ManifestLink> + use<'m> {
-        let floor = self.entry.floor;
-        manifest.links.iter().take_while(move |link| link.version >= floor)
+        let is_kept = |link: &&ManifestLink| {
+            link.version >= self.entry.floor && self.can_verify(&link.manifest_reference())
+        };
+        manifest.links[..manifest.links.iter().take_while(is_kept).count()].iter()
     }
 
     async fn manifest(&self, reference: &ManifestReference) -> Result<Manifest> {

@@ -17,10 +17,12 @@ mod refused_blobs;
 pub(crate) mod transfer;
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use futures::{StreamExt, TryStreamExt, stream};
+use tempfile::TempDir;
 
 pub(crate) use blob::Blob;
 pub use blob::BlobError;
@@ -37,11 +39,11 @@ use refused_blobs::RefusedBlobs;
 use transfer::{Requests, TransferOptions};
 
 use crate::announce::Announcement;
-use crate::cache::{Memory, SegmentStore, StateDirectoryOptions};
+use crate::cache::{CacheError, Memory, SegmentStore, StateDirectoryOptions};
 use crate::error::{Error, ErrorKind, Result};
 use crate::format::{BlobReference, MAX_MANIFEST_LENGTH, Manifest, ManifestReference};
 use crate::identifiers::{DatasetId, Fingerprint, Version};
-use crate::log::LogEntry;
+use crate::log::{LogEntry, Tail};
 use crate::progress::{Progress, Stage, Unit};
 use crate::schema::TypeFilter;
 use crate::state::{State, Table};
@@ -102,6 +104,8 @@ pub struct VersionLoader {
     filter: TypeFilter,
     progress: Arc<dyn Progress>,
     refused_blobs: Arc<RefusedBlobs>,
+    /// See [`VersionLoader::notices_repair`].
+    repaired: Arc<AtomicU64>,
 }
 
 impl VersionLoader {
@@ -110,13 +114,33 @@ impl VersionLoader {
     /// # Errors
     /// `Invalid` if the state directory cannot be used.
     pub fn open(dataset: &Dataset, memory: &Memory) -> Result<Self> {
-        let segments = memory.open(StateDirectoryOptions::default(), dataset.environment())?;
-        Ok(Self::new(dataset, segments))
+        Ok(Self::new(dataset, memory.open_for(dataset, StateDirectoryOptions::default())?))
+    }
+
+    /// Fetches and verifies every section, whatever the host has. The sections lie in the returned folder while they are in use.
+    pub(crate) fn in_temporary_folder(dataset: &Dataset) -> Result<(Self, TempDir)> {
+        let folder = tempfile::tempdir().map_err(|source| CacheError::Io {
+            action: "make a folder in",
+            path: std::env::temp_dir(),
+            source,
+        })?;
+        let memory = Memory::Mapped(Some(folder.path().to_owned()));
+        let unused_sections = StateDirectoryOptions { budget_bytes: 0, ..StateDirectoryOptions::default() };
+        Ok((Self::new(dataset, memory.open_for(dataset, unused_sections)?.without_reuse()), folder))
     }
 
     /// Loads versions of `dataset` into `segments`.
+    ///
+    /// # Panics
+    /// If signatures are checked and `segments` do not come from [`Memory::open_for`].
     #[must_use]
     pub fn new(dataset: &Dataset, segments: SegmentStore) -> Self {
+        assert!(
+            segments
+                .state_directory()
+                .is_none_or(|directory| directory.is_signed() == dataset.digests().is_some()),
+            "processes with and without keys share no sections"
+        );
         Self {
             dataset: dataset.clone(),
             segments,
@@ -124,7 +148,14 @@ impl VersionLoader {
             filter: TypeFilter::all(),
             progress: Arc::new(()),
             refused_blobs: Arc::new(RefusedBlobs::new(dataset.environment().clone())),
+            repaired: Arc::default(),
         }
+    }
+
+    /// Tells whether the log was repaired since the last call. States that were loaded before may then come from a stolen key.
+    pub(crate) fn notices_repair(&self, tail: &Tail) -> bool {
+        let repaired = tail.repaired().0;
+        self.repaired.swap(repaired, Ordering::AcqRel) != repaired
     }
 
     /// Sets the limits of transfers.

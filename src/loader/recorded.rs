@@ -24,7 +24,11 @@ impl VersionLoader {
         let (loader, target) = (self.clone(), *target);
         let find = move || {
             let states = loader.segments.state_directory()?.served_states(dataset).ok()?;
-            let mut states = states.into_iter().flatten().filter(|state| state.manifest == target);
+            let repaired = loader.dataset.keys.repaired();
+            let mut states = states
+                .into_iter()
+                .flatten()
+                .filter(|state| state.manifest == target && state.sequence >= repaired);
             states.find_map(|state| loader.reopen(&state, false).ok())
         };
         workers::run(find).await

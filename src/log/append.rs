@@ -8,10 +8,12 @@ use futures::future::BoxFuture;
 use super::entry::{EntryKind, LogEntry, StoredEntry};
 use super::error::LogError;
 use super::operations::Operation;
+use super::signature::{Annex, sign};
 use super::tail::Tail;
 use crate::environment::{milliseconds, time_of};
 use crate::format::ensure_storable;
 use crate::identifiers::{Nonce, Sequence};
+use crate::keys::TrustError;
 use crate::store::{CreateOutcome, Dataset, Failure, ObjectName, StoreError};
 
 /// Maximum number of rounds that an append loses to other writers. One of them makes progress in each round.
@@ -69,7 +71,7 @@ impl Log {
         self.tail.written_at()
     }
 
-    /// Applies `operation` to the last known tail and appends the resulting entry (keeps R1, R2 and R4).
+    /// Applies `operation` to the last known tail and appends the resulting entry (keeps R1, R2, R4 and R13).
     ///
     /// [Find](Tail::find) the tail shortly before: an old one can make the operation fail, and the log may belong to another dataset by now. Only a
     /// log whose tail was never found searches for it here.
@@ -90,13 +92,23 @@ impl Log {
                 self.tail.find().await?;
             }
             for _ in 0..ROUNDS {
-                let before = self.tail.known();
+                let (before, keys) = (self.tail.known(), &self.dataset().keys);
+                let annex = before.and_then(|before| Annex::of(&before.bytes));
+                let signer = match keys.for_writer(self.dataset().name())? {
+                    Some((trusted, key)) => self.tail.check_known(&trusted).map(|()| Some(key))?,
+                    None if annex.is_some() => return Err(TrustError::Signed.into()),
+                    None => None,
+                };
+                let repaired = annex.map_or(Sequence(0), |annex| annex.repaired);
                 let nonce = Nonce(self.dataset().environment().random.next_bytes());
                 let Some(next) = operation.apply(before.map(|before| &before.entry), nonce)? else {
                     let tail = before.expect("without a tail there is something to change").entry.clone();
                     return Ok(Appended { entry: None, tail });
                 };
-                let next = self.complete(next, before, nonce).encode()?;
+                let mut next = self.complete(next, before, nonce).encode()?;
+                if let Some(key) = signer {
+                    next = sign(next, repaired, &key, keys)?;
+                }
                 let own = self.create(&next).await?.then_some(&next);
                 let entry = &next.entry;
                 if entry.kind == EntryKind::Commit {
@@ -112,6 +124,42 @@ impl Log {
                 }
             }
             Err(LogError::Contention { rounds: ROUNDS })
+        }
+        .boxed()
+    }
+
+    /// Applies `operation` once to an entry that a person vouches for: in an adoption, a repair, and at the end of signing. Returns the new entry.
+    ///
+    /// A `repair` is the number of the new entry, which may skip others. `base` must have been verified then.
+    pub(crate) fn append_to<'a>(
+        &'a mut self,
+        base: Option<&'a StoredEntry>,
+        operation: &'a dyn Operation,
+        repair: Option<Sequence>,
+    ) -> BoxFuture<'a, Result<LogEntry, LogError>> {
+        async move {
+            let dataset = self.dataset().clone();
+            let nonce = Nonce(dataset.environment().random.next_bytes());
+            let next =
+                operation.apply(base.map(|base| &base.entry), nonce)?.expect("the operation has an effect");
+            let mut next = self.complete(next, base, nonce);
+            if let (Some(sequence), Some(base)) = (repair, base) {
+                let skipped = std::iter::repeat_n(Nonce::default(), (sequence.0 - next.sequence.0) as usize);
+                next.recent = skipped.chain(next.recent).take(LogEntry::RECENT).collect();
+                next.sequence = sequence;
+                Annex::of(&base.bytes).expect("a verified entry is signed").vouch(&base.entry, &dataset.keys);
+            }
+            let mut next = next.encode()?;
+            if let Some((_, key)) = dataset.keys.for_writer(dataset.name())? {
+                next = sign(next, repair.unwrap_or_default(), &key, &dataset.keys)?;
+            }
+            let entry = next.entry.sequence;
+            let is_created = self.create(&next).await?
+                || dataset.find(&next.entry.name(), LogEntry::LIMIT).await?.as_ref() == Some(&next.bytes);
+            if !is_created || !is_confirmed(&next.entry, &self.find_from(entry, Some(&next)).await?)? {
+                return Err(TrustError::Overtaken { entry }.into());
+            }
+            Ok(next.entry)
         }
         .boxed()
     }

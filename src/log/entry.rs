@@ -40,7 +40,7 @@ pub struct LogEntry {
     pub recent: Vec<Nonce>,
     /// The hash of the previous entry's stored bytes; `None` for entry 1.
     pub previous: Option<ContentHash>,
-    /// Signatures of the entry. This release writes none.
+    /// The signature that the stored entry has, if any. It is verified only by a process with a trust file.
     pub signatures: Vec<Signature>,
     /// The operation that led to this entry.
     pub kind: EntryKind,
@@ -176,10 +176,10 @@ impl HoldReason {
     }
 }
 
-/// A signature of an entry's bytes without signatures.
+/// The signature of a stored entry.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Signature {
-    /// Identifies the key.
+    /// The public key.
     pub key: Vec<u8>,
     /// The signature.
     pub bytes: Vec<u8>,

@@ -5,6 +5,7 @@ use std::time::Duration;
 use crate::advice::{Advice, Message};
 use crate::error::{Classify, ErrorKind};
 use crate::identifiers::{DatasetId, Epoch, Sequence, Version};
+use crate::keys::TrustError;
 use crate::store::{ObjectName, StoreError};
 
 /// An error of the control log.
@@ -17,6 +18,9 @@ pub enum LogError {
     /// The state of the rollout does not allow the operation.
     #[error(transparent)]
     Rollout(#[from] RolloutError),
+    /// An entry is not trusted, or cannot be signed.
+    #[error(transparent)]
+    Trust(#[from] TrustError),
     /// An object is not a valid log entry or heartbeat.
     #[error(
         "{object} has an invalid {field}: expected {expected}, found {found}; it is damaged or was not written by Hollowcast"
@@ -225,6 +229,12 @@ pub enum RolloutError {
 }
 
 impl LogError {
+    /// The number of the entry, if the error is that it is too long to be read.
+    pub(crate) fn oversized_entry(&self) -> Option<Sequence> {
+        let Self::Store(StoreError::TooLarge { object, .. }) = self else { return None };
+        object.rsplit('/').next()?.parse().ok().map(Sequence)
+    }
+
     /// Whether the store had no space for an entry.
     pub(crate) fn is_full(&self) -> bool {
         matches!(self, Self::Store(StoreError::Full { .. }))
@@ -235,6 +245,7 @@ impl Classify for LogError {
     fn kind(&self) -> ErrorKind {
         match self {
             Self::Store(error) => error.kind(),
+            Self::Trust(error) => error.kind(),
             Self::NoDataset | Self::NoVersion { .. } | Self::NoRing { .. } => ErrorKind::NotFound,
             Self::Malformed { .. } => ErrorKind::Corrupt,
             Self::Rollout(RolloutError::NoPlan)
@@ -257,6 +268,7 @@ impl Classify for LogError {
 
     fn advised(&self) -> Option<Message> {
         let facts = match self {
+            Self::Trust(error) => return error.advised(),
             Self::Overtaken { sequence, writer } => {
                 format!("{writer} claimed the dataset first, with log entry {sequence}; ")
             }

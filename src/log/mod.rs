@@ -38,12 +38,15 @@
 //! | R9 | A consumer follows only the tail, and only forward in the log. | [`position`] |
 //! | R10 | Hints only say "look at the log", and which objects may be needed next. | [`Tail`], [`crate::announce`] |
 //! | R11 | A decision counts only for the rollout and the ring that it was made on. | [`Decide`] |
+//! | R12 | With keys, the tail counts only if a trusted key signed it and it continues the last accepted entry. | [`Tail`] |
+//! | R13 | A writer signs only on top of a tail that it has accepted. | [`Log::append`] |
 
 mod announcer;
 mod append;
 mod entries;
 mod entry;
 mod error;
+mod guard;
 pub(crate) mod idle;
 pub mod liveness;
 mod operations;
@@ -52,6 +55,7 @@ mod plan;
 pub mod position;
 mod refusal;
 mod ring;
+pub(crate) mod signature;
 mod tail;
 #[cfg(test)]
 mod tests;
@@ -65,6 +69,7 @@ pub use entry::{
     SnapshotReference, StoredEntry, Target,
 };
 pub use error::{LogError, RolloutError};
+pub use guard::Signed;
 pub use operations::{
     AddSnapshot, Claim, Commit, Decide, Decision, Operation, Pin, RaiseFloor, SetPolicy, StartRollout, Unpin,
 };

@@ -7,21 +7,31 @@
 //!
 //! The entry that is expected to be the tail is read while the log is listed. It counts only if the LIST confirms it.
 
+use std::pin::pin;
 use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
-use futures::FutureExt;
 use futures::future::BoxFuture;
+use futures::{FutureExt, StreamExt};
 
 use crate::announce::Announcement;
+use crate::cache::StateDirectory;
+use crate::error::{Classify, ErrorKind};
 use crate::format::MAX_MANIFEST_LENGTH;
 use crate::identifiers::Sequence;
+use crate::keys::{TrustError, Trusted};
+use crate::log::entries::newest_first;
 use crate::log::entry::{LogEntry, StoredEntry};
 use crate::log::error::LogError;
+use crate::log::guard::{Guard, Signed};
+use crate::log::signature::verify;
 use crate::store::{Dataset, ListedObject, ObjectKind, ObjectName, StoreError};
 
 /// An entry that was read beside a LIST is read again if both took longer. A restore from a backup may have given its number to another entry.
 const TOGETHER: Duration = Duration::from_secs(5);
+
+/// The number of entries in which a consumer without a state looks for a trusted one.
+const SEARCHED: usize = 64;
 
 /// Finds the tail of the log. Each search starts at the last known tail.
 #[derive(Clone, Debug)]
@@ -31,19 +41,67 @@ pub struct Tail {
     expected: Option<Sequence>,
     /// The last known tail, and the object that contained it.
     known: Option<(ListedObject, Box<StoredEntry>)>,
+    guard: Box<Guard>,
 }
 
 impl Tail {
     /// Starts at the announced hint.
     #[must_use]
     pub fn new(dataset: Dataset) -> Self {
-        Self { dataset, expected: None, known: None }
+        Self { dataset, expected: None, known: None, guard: Box::default() }
     }
 
     /// Starts at entry `sequence`.
     #[must_use]
     pub fn resume(dataset: Dataset, sequence: Sequence) -> Self {
-        Self { dataset, expected: Some(sequence), known: None }
+        Self { expected: Some(sequence), ..Self::new(dataset) }
+    }
+
+    /// Records the last accepted entry of a signed dataset in `directory`, and continues from the recorded one.
+    pub(crate) fn keep_position_in(&mut self, directory: Option<&StateDirectory>) {
+        self.guard.directory = directory.cloned();
+    }
+
+    /// Starts at entry `sequence`, which led to a recorded state. The log of a signed dataset must not end before it.
+    pub(crate) fn continue_at(&mut self, sequence: Sequence) {
+        (self.expected, self.guard.resumed) = (Some(sequence), sequence);
+    }
+
+    /// The last accepted entry; `None` if signatures are not checked.
+    pub(crate) fn signed(&self) -> Option<&Signed> {
+        self.guard.signed.as_ref()
+    }
+
+    /// The number of the last repair according to the last accepted entry; 0 if there was none, or if signatures are not checked.
+    pub(crate) fn repaired(&self) -> Sequence {
+        self.guard.repaired
+    }
+
+    /// Fails if the trust file no longer vouches for the last known tail.
+    pub(super) fn check_known(&self, trusted: &Trusted) -> Result<(), TrustError> {
+        self.guard.check(self.known().ok_or(TrustError::NoLog)?, trusted)
+    }
+
+    /// Finds the highest trusted entry below an untrusted tail. Whoever forged the tail could as well have deleted the entries in between.
+    pub(crate) fn last_trusted(&mut self) -> BoxFuture<'_, Result<Option<LogEntry>, LogError>> {
+        async move {
+            let dataset = self.dataset.clone();
+            let Some(trusted) = dataset.keys.trusted(dataset.name())? else { return Ok(None) };
+            let mut entries = pin!(newest_first(&dataset, SEARCHED).await?);
+            while let Some(found) = entries.next().await {
+                let (sequence, bytes) = match found {
+                    Err(error) if error.kind() == ErrorKind::Corrupt => continue,
+                    found => found?,
+                };
+                if let Ok(stored) = verify(bytes, sequence, &trusted, &dataset.keys)
+                    && self.guard.accept(&dataset, &stored, &trusted).await.is_ok()
+                {
+                    return Ok(Some(stored.entry));
+                }
+            }
+            Ok(None)
+        }
+        .boxed()
     }
 
     /// The dataset.
@@ -68,7 +126,7 @@ impl Tail {
         self.expected = Some(sequence);
     }
 
-    /// Finds the tail. Returns `None` if there is no log.
+    /// Finds the tail. Returns `None` if there is no log. With a trust file, an entry that breaks rule R12 is an error, and the known tail stays.
     ///
     /// Costs a LIST, and a GET if the tail is a new one, which waits for the LIST only if another entry was expected. The first search costs another GET
     /// for the hint, and another LIST if the hint is wrong.
@@ -82,6 +140,10 @@ impl Tail {
         own: Option<&'a StoredEntry>,
     ) -> BoxFuture<'a, Result<Option<&'a StoredEntry>, LogError>> {
         async move {
+            let trusted = self.dataset.keys.trusted(self.dataset.name())?;
+            if let Some(trusted) = &trusted {
+                self.guard.prepare(&self.dataset, trusted).await;
+            }
             let mut delays = self.dataset.retries().delays(self.dataset.environment());
             loop {
                 let (listed, expected) = self.search().await?;
@@ -91,7 +153,11 @@ impl Tail {
                 };
                 // The number is not sufficient: if the dataset was deleted and created again, another entry can have it.
                 if self.known.as_ref().is_some_and(|(known, _)| *known == object) {
+                    trusted.as_deref().map_or(Ok(()), |trusted| self.check_known(trusted))?;
                     break;
+                }
+                if trusted.is_some() && object.bytes > LogEntry::LIMIT {
+                    return Err(TrustError::Unsigned { entry: highest }.into());
                 }
                 let bytes = match (own, expected) {
                     (Some(own), _) if own.entry.sequence == highest => Some(own.bytes.clone()),
@@ -99,7 +165,15 @@ impl Tail {
                     _ => self.dataset.find(&object.name, LogEntry::LIMIT).await?,
                 };
                 if let Some(bytes) = bytes {
-                    self.known = Some((object, Box::new(LogEntry::decode(bytes, highest)?)));
+                    let stored = match &trusted {
+                        Some(trusted) => {
+                            let stored = verify(bytes, highest, trusted, &self.dataset.keys)?;
+                            self.guard.accept(&self.dataset, &stored, trusted).await?;
+                            stored
+                        }
+                        None => LogEntry::decode(bytes, highest)?,
+                    };
+                    self.known = Some((object, Box::new(stored)));
                     break;
                 }
                 // Retention deleted the entry after the LIST, because there is a newer one.
@@ -184,7 +258,6 @@ mod tests {
 
     use super::*;
     use crate::announce::conformance::announcement;
-    use crate::error::{Classify, ErrorKind};
     use crate::log::entry::tests::entry_numbered;
     use crate::store::faulty::{Faults, FaultyStore, environment};
 

@@ -220,12 +220,15 @@ impl ProducerBuilder {
         ensure_storable("the name of the writer", &self.writer)?;
         let Self { dataset, mut settings, .. } = self;
         dataset.remove_stale_files();
-        let segments = self.memory.open(self.state_directory, dataset.environment())?;
+        let segments = self.memory.open_for(&dataset, self.state_directory)?;
+        settings.blobs.digests = dataset.digests().is_some();
         if let (None, Some(directory)) = (&settings.blobs.temporary_folder, segments.state_directory()) {
             settings.blobs.temporary_folder = Some(directory.temporary_folder());
         }
         let loader =
             VersionLoader::new(&dataset, segments).with_transfer(self.transfer).with_progress(self.progress);
-        Ok(Standby { settings, log: Log::new(dataset, self.writer), loader, loaded: None })
+        let mut log = Log::new(dataset, self.writer);
+        log.tail().keep_position_in(loader.segments().state_directory());
+        Ok(Standby { settings, log, loader, loaded: None })
     }
 }

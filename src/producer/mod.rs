@@ -51,6 +51,7 @@ mod listener;
 mod newest;
 mod prepare;
 mod publish;
+mod republish;
 mod rollback;
 mod snapshot_builder;
 mod snapshot_policy;
@@ -78,6 +79,7 @@ pub use error::ProducerError;
 pub use listener::{
     CycleEvent, CycleKind, CycleListener, CycleOutcome, CycleStage, CycleStep, Publication, PublishedBytes,
 };
+pub(crate) use republish::republish;
 pub use snapshot_builder::{SnapshotBuilder, SnapshotOutcome};
 pub use snapshot_policy::DEFAULT_SNAPSHOT_EVERY;
 pub use standby::Standby;

@@ -63,6 +63,8 @@ impl Producer {
         let Self { log, loader, ownership, .. } = self;
         let (dataset, progress) = (log.dataset().clone(), loader.progress());
         let blobs = blobs.iter().filter_map(|(name, blob)| Some((name, blob.as_ref()?)));
+        // The manifest needs their digests.
+        blobs.clone().for_each(|(_, blob)| blob.vouch(dataset.digests()));
         let total: u64 = blobs.clone().map(|(_, blob)| blob.length()).sum();
         progress.stage(Stage { name: "uploading", unit: Unit::Bytes, total: Some(total) });
         let uploads = blobs.map(|(name, blob)| upload(&dataset, name, blob, loader.options(), progress));

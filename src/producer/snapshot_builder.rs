@@ -58,7 +58,11 @@ impl SnapshotBuilder {
     pub fn new(loader: VersionLoader, writer: impl Into<String>, compression: Compression) -> Self {
         let directory = loader.segments().state_directory();
         let temporary_folder = directory.map(StateDirectory::temporary_folder);
-        let blobs = BlobWriterOptions { compression, temporary_folder };
+        let blobs = BlobWriterOptions {
+            compression,
+            temporary_folder,
+            digests: loader.dataset().digests().is_some(),
+        };
         Self { log: Log::new(loader.dataset().clone(), writer), loader, blobs }
     }
 

@@ -143,6 +143,9 @@ impl Standby {
     }
 
     async fn restore(&mut self, ownership: &Ownership) -> Result<(Newest, LogEntry)> {
+        if self.loader.notices_repair(self.log.tail()) {
+            self.loaded = None;
+        }
         let (loaded, tail, claim) = (self.loaded.as_ref(), self.log.tail(), ownership.claim.clone());
         newest::restore(&self.settings, &self.loader, loaded, tail, ownership, claim).await
     }
@@ -219,6 +222,9 @@ async fn follow(loader: &VersionLoader, loaded: &mut Option<Loaded>) -> Infallib
 
 async fn load_newest(loader: &VersionLoader, tail: &mut Tail, loaded: &mut Option<Loaded>) -> Result<()> {
     let Some(entry) = tail.find().await?.map(|found| found.entry.clone()) else { return Ok(()) };
+    if loader.notices_repair(tail) {
+        *loaded = None;
+    }
     let Some(latest) = entry.latest else { return Ok(()) };
     if loaded.as_ref().is_none_or(|loaded| loaded.reference != latest) {
         *loaded = Some(loader.move_to(loaded.as_ref(), &entry, &latest).await?.loaded);

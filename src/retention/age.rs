@@ -30,6 +30,10 @@ pub(super) async fn oldest_within(
     if max_age.is_zero() {
         return Ok(limit);
     }
+    if loss.is_none() && dataset.digests().is_some() {
+        // The dates of versions from before the adoption cannot be verified. They stay until the first signed version is old.
+        oldest = chain.entry().oldest_version();
+    }
     let now = milliseconds(dataset.environment().clock.now());
     let begin = now.saturating_sub(max_age.as_millis().try_into().unwrap_or(u64::MAX));
     links.retain(|link| link.version <= limit);

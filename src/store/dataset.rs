@@ -3,6 +3,7 @@
 use std::ffi::OsStr;
 use std::fmt;
 use std::str::FromStr;
+use std::sync::Arc;
 
 use object_store::path::Path;
 
@@ -13,6 +14,7 @@ use super::retry::RetryOptions;
 use super::url::Place;
 use crate::environment::Environment;
 use crate::error::{Error, Result};
+use crate::keys::Keys;
 
 /// A dataset in a [`Store`], there or yet to be made. Cheap to clone.
 ///
@@ -37,6 +39,8 @@ pub struct Dataset {
     environment: Environment,
     retries: RetryOptions,
     pub(super) read_ahead: ReadAhead,
+    /// Clones share them.
+    pub(crate) keys: Arc<Keys>,
 }
 
 impl Dataset {
@@ -50,6 +54,7 @@ impl Dataset {
     /// | `az://container/path/airports` | Azure Blob Storage, with the feature `azure` |
     ///
     /// Region, endpoint and credentials come from the usual variables of each cloud, or from [`Dataset::open_with`]. Nothing is read or created yet.
+    /// The variables `HOLLOWCAST_TRUST` and `HOLLOWCAST_SIGNING_KEY` name the files of a signed dataset; see [`Dataset::with_trust`].
     ///
     /// # Errors
     /// `Invalid` if `url` names no dataset or a kind of store that is not supported.
@@ -74,7 +79,14 @@ impl Dataset {
 
     pub(super) fn new(store: Store, root: Path) -> Self {
         let (environment, retries) = (Environment::system(), RetryOptions::default());
-        Self { store, root, environment, retries, read_ahead: ReadAhead::default() }
+        Self {
+            store,
+            root,
+            environment,
+            retries,
+            read_ahead: ReadAhead::default(),
+            keys: Arc::new(Keys::of_process()),
+        }
     }
 
     /// The same dataset, used with another clock and another source of randomness than the machine's.

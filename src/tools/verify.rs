@@ -15,7 +15,6 @@ pub use error::VerifyError;
 use walk::Walk;
 
 use crate::announce::Announcement;
-use crate::cache::{CacheError, Memory, StateDirectoryOptions};
 use crate::error::Result;
 use crate::format::{Manifest, ManifestReference};
 use crate::identifiers::Version;
@@ -59,22 +58,16 @@ impl Default for VerifyOptions {
 /// Reads every log entry, manifest and blob of the kept versions and checks their hashes and structure. Each delta is applied in both directions, and
 /// each snapshot is loaded. Sections are stored in a temporary folder in the meantime (`TMPDIR`).
 ///
+/// With a trust file, it checks the signature of the tail and all digests, from the first signed version on.
+///
 /// # Errors
 /// `Corrupt` for a damaged object and `NotFound` for a missing one; the message names it. [`VerifyError::Several`] has the errors of several objects.
-/// `NotFound` also if there is no such version.
+/// `NotFound` also if there is no such version; `Untrusted` if the trust file refuses the tail.
 pub async fn verify(dataset: &Dataset, options: VerifyOptions) -> Result<VerificationReport> {
     // A section that is already on this host proves nothing about its copies in the store.
-    let folder = tempfile::tempdir().map_err(|source| CacheError::Io {
-        action: "make a folder in",
-        path: std::env::temp_dir(),
-        source,
-    })?;
-    let memory = Memory::Mapped(Some(folder.path().to_owned()));
-    let unused_sections = StateDirectoryOptions { budget_bytes: 0, ..StateDirectoryOptions::default() };
-    let segments = memory.open(unused_sections, dataset.environment())?.without_reuse();
+    let (loader, _folder) = VersionLoader::in_temporary_folder(dataset)?;
     let transfer = TransferOptions { requests: REQUESTS, ..TransferOptions::default() };
-    let loader =
-        VersionLoader::new(dataset, segments).with_transfer(transfer).with_progress(options.progress);
+    let loader = loader.with_transfer(transfer).with_progress(options.progress);
     // The log is read after the hint, so that it has the announced entry.
     let announced = Announcement::last(dataset).await?;
     let verify = |chain| verify_chain(&loader, chain, announced.as_ref(), options.version);

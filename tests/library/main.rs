@@ -16,6 +16,7 @@ mod rules;
 mod schema_growth;
 #[cfg(feature = "serde")]
 mod serialized;
+mod signing;
 #[cfg(target_os = "linux")]
 mod small_disk;
 mod support;

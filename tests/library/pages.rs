@@ -145,7 +145,7 @@ fn every_guarantee_has_a_module_and_a_test() {
     let tested: BTreeSet<u32> =
         tested.union(&numbers(&["src", "cli", "tests"], "Keeps semantics ")).copied().collect();
     let rules: Vec<u32> = rules.collect();
-    assert_eq!(rules.len(), 35);
+    assert_eq!(rules.len(), 36);
     for rule in rules {
         assert!(kept.contains(&rule), "no module says that it keeps semantics {rule}");
         assert!(tested.contains(&rule), "no test has the ending _semantics_{rule}");
@@ -160,7 +160,7 @@ fn every_rule_of_the_commit_protocol_has_code_and_a_test() {
     let kept = fs::read_to_string("src/log/mod.rs").unwrap();
     let tested = numbers(&["src", "cli", "tests"], "_r");
     let rules: Vec<u32> = rules.collect();
-    assert_eq!(rules, (1..=11).collect::<Vec<_>>());
+    assert_eq!(rules, (1..=13).collect::<Vec<_>>());
     for rule in rules {
         assert!(kept.contains(&format!("| R{rule} |")), "src/log/mod.rs does not list R{rule}");
         assert!(tested.contains(&rule), "no test has the ending _r{rule}");

@@ -4,6 +4,7 @@
 //! `HOLLOWCAST_SIMULATION_REFRESHES=<n>` runs seeds from 1 on until consumers have refreshed n times.
 
 mod bus;
+mod intrusion;
 mod judge;
 mod process;
 mod roles;
@@ -28,6 +29,7 @@ mod model {
 #[allow(dead_code, reason = "the tests of the library use the rest")]
 #[path = "../library/support"]
 mod support {
+    pub(crate) mod cities;
     pub(crate) mod declarations;
 }
 
@@ -60,6 +62,18 @@ fn all_checks_hold_under_faults() {
     if refreshes >= REFRESHES {
         summary.expect_every_event();
     }
+}
+
+#[test]
+fn all_checks_hold_against_a_writer_without_the_key() {
+    if let Some(seed) = variable("HOLLOWCAST_SIMULATION_SEED") {
+        intrusion::run(seed);
+        return;
+    }
+    let seeds = (variable("HOLLOWCAST_SIMULATION_REFRESHES").unwrap_or(REFRESHES) / 8000).max(4);
+    let untrusted: usize = (1..=seeds).map(intrusion::run).sum();
+    println!("consumers refused {untrusted} refreshes in {seeds} intrusions");
+    assert!(untrusted > 0);
 }
 
 #[test]

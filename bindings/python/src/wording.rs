@@ -30,11 +30,15 @@ pub(crate) fn keywords(advice: &Advice) -> String {
         Advice::NewType => "pass new_type=True".into(),
         Advice::NoKey => "pass no_key=True".into(),
         Advice::Schema => "pass `--schema` on the command line".into(),
+        Advice::SigningKey => "pass `signing_key`".into(),
+        Advice::TrustFile => "pass `trust`".into(),
         Advice::WaitOrTakeOver => "try again later, or pass take_over=True".into(),
         Advice::Widen { column, to } => format!(
             "pass widen=True with all records to make the field {to} (in a first version: columns={{{column:?}: {to:?}}})"
         ),
         Advice::Term(term) => name(term).unwrap_or_else(|| command_line(advice)),
+        // Only the command line adopts and repairs.
+        Advice::Adopt | Advice::Repair { .. } => command_line(advice),
         // Python reads no CSV, edits no single fields, and does not show an inferred schema.
         Advice::Delimiter | Advice::ExportAndWiden(_) | Advice::Null | Advice::ShowSchema => command_line(advice),
         Advice::DecimalComma | Advice::Encoding(_) | Advice::NoQuotes

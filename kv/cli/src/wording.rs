@@ -10,6 +10,8 @@ pub(crate) fn namespaces(advice: &Advice) -> String {
     match advice {
         Advice::DropType(_) | Advice::DropTypeOrAcceptBreak(_) => "create another namespace".into(),
         Advice::ShowSchema => "`hollowcast-kv namespace schema` prints it in full".into(),
+        Advice::SigningKey => "set HOLLOWCAST_SIGNING_KEY".into(),
+        Advice::TrustFile => "set HOLLOWCAST_TRUST".into(),
         Advice::Widen { column, to } => format!("create another namespace with --column {column}={to}"),
         // `namespace` has the same flags.
         Advice::ColumnAsText(_)
@@ -27,6 +29,7 @@ pub(crate) fn namespaces(advice: &Advice) -> String {
         // These concern only the publication of a version.
         Advice::AcceptBreak
         | Advice::AddKey(_)
+        | Advice::Adopt
         | Advice::AllowEmpty
         | Advice::AllowMissing
         | Advice::AllowMissingOrDropType(_)
@@ -37,6 +40,7 @@ pub(crate) fn namespaces(advice: &Advice) -> String {
         | Advice::NewColumn
         | Advice::NewType
         | Advice::NoKey
+        | Advice::Repair { .. }
         | Advice::WaitOrTakeOver => command_line(advice),
         _ => command_line(advice),
     }

@@ -35,6 +35,8 @@ pub(super) fn settings(advice: &Advice) -> String {
         Advice::Schema => by_hand("--schema"),
         Advice::Sheet => "set source.sheet".into(),
         Advice::SkipLines(lines) => format!("set source.skip_lines = {lines}"),
+        Advice::SigningKey => "set HOLLOWCAST_SIGNING_KEY".into(),
+        Advice::TrustFile => "set HOLLOWCAST_TRUST".into(),
         Advice::WaitOrTakeOver => "wait for it or stop it, and this service takes over".into(),
         Advice::Widen { column, to } => {
             let entry = format!("{column}={to}");
@@ -43,7 +45,7 @@ pub(super) fn settings(advice: &Advice) -> String {
             )
         }
         Advice::Term(term) => name(term).unwrap_or_else(|| command_line(advice)),
-        Advice::ShowSchema => command_line(advice),
+        Advice::Adopt | Advice::Repair { .. } | Advice::ShowSchema => command_line(advice),
         // The service publishes no changes.
         Advice::ExportAndWiden(_) | Advice::MergeOrAllowMissing | Advice::NewColumn => command_line(advice),
         _ => command_line(advice),

@@ -11,6 +11,7 @@ use super::super::listener::Replacement;
 use super::Follower;
 use crate::error::Result;
 use crate::format::ManifestReference;
+use crate::identifiers::Sequence;
 use crate::loader::{Chain, Loaded};
 use crate::log::LogEntry;
 use crate::log::position::LogPosition;
@@ -24,6 +25,8 @@ const MISSING: Duration = Duration::from_secs(10);
 pub(super) struct History {
     /// The newest entry of the store's history that was read; `None` after a start.
     newest: Option<Arc<LogEntry>>,
+    /// The last repair of a signed dataset according to that entry.
+    repaired: Option<Sequence>,
     /// Since when the last followed entry is missing, on the monotonic clock.
     missing_since: Option<Duration>,
     /// Whether the current state belongs to a history that was replaced.
@@ -40,10 +43,13 @@ impl Follower {
 
     /// Compares the tail of the log with what the consumer has followed. Fails if it may be an old tail.
     pub(super) async fn check_history(&mut self, entry: &Arc<LogEntry>) -> Result<()> {
-        let is_replaced = self.is_replaced(entry).await?;
+        let repaired = self.tail.repaired();
+        let is_void = self.is_void(entry, repaired);
+        let is_replaced = is_void || self.is_replaced(entry).await?;
         if is_replaced {
-            self.change_history(entry).await?;
+            self.change_history(entry, is_void).await?;
         }
+        self.history.repaired = Some(repaired);
         self.history.missing_since = None;
         if is_replaced || self.history.newest.as_ref().is_none_or(|known| known.sequence < entry.sequence) {
             self.history.newest = Some(Arc::clone(entry));
@@ -55,6 +61,14 @@ impl Follower {
     pub(super) fn join_history(&mut self) {
         self.history.is_lost = false;
         self.position = LogPosition::default();
+    }
+
+    /// Tells whether the state may come from a stolen key: the log was repaired since, or the key of the position was revoked, so that the tail
+    /// could be an earlier entry. Equal hashes prove nothing then.
+    fn is_void(&self, entry: &LogEntry, repaired: Sequence) -> bool {
+        let seen = self.position.seen();
+        let is_repaired = self.history.repaired.map_or(repaired > seen, |known| known != repaired);
+        self.own().is_some() && self.signed().is_some() && (is_repaired || entry.sequence < seen)
     }
 
     async fn is_replaced(&mut self, entry: &LogEntry) -> Result<bool> {
@@ -114,10 +128,11 @@ impl Follower {
     }
 
     /// Forgets what is remembered by number, and tells everybody. The current state stays in use until another one is loaded.
-    async fn change_history(&mut self, entry: &LogEntry) -> Result<()> {
+    async fn change_history(&mut self, entry: &LogEntry, is_void: bool) -> Result<()> {
         let Some(loaded) = &self.loaded else { return Ok(()) };
         let is_other_dataset = loaded.state.dataset() != entry.dataset;
-        let is_lost = is_other_dataset || self.has_version(entry, &loaded.reference).await? != Some(true);
+        let is_lost =
+            is_void || is_other_dataset || self.has_version(entry, &loaded.reference).await? != Some(true);
         let replacement = Replacement {
             served: loaded.state.version(),
             newest: entry.latest_version(),

@@ -7,8 +7,8 @@ use super::Follower;
 use crate::cache::ServedState;
 use crate::error::Result;
 use crate::loader::{Loaded, VersionLoader};
+use crate::log::LogEntry;
 use crate::log::position::LogPosition;
-use crate::log::{LogEntry, Tail};
 use crate::workers;
 
 impl Follower {
@@ -49,7 +49,7 @@ impl Follower {
         self.loaded = Some(loaded);
         self.position = LogPosition::at(record.sequence);
         self.confirmed_at = record.confirmed_at;
-        self.tail = Tail::resume(self.loader.dataset().clone(), record.sequence);
+        self.tail.continue_at(record.sequence);
         Ok(true)
     }
 
@@ -71,10 +71,10 @@ impl Follower {
             return;
         }
         let Some(directory) = self.loader.segments().state_directory().cloned() else { return };
-        let entry = entry.clone();
+        let (entry, repaired) = (entry.clone(), self.tail.repaired());
         let forgotten = workers::run(move || {
             directory.forget_served_states(entry.dataset, |record| {
-                record.sequence > entry.sequence
+                !(repaired..=entry.sequence).contains(&record.sequence)
                     || entry.named_versions().all(|named| named != record.manifest)
             })
         });
@@ -115,6 +115,9 @@ impl Follower {
 fn last_served(loader: &VersionLoader, keys: &[String]) -> Result<Option<(ServedState, Loaded)>> {
     let Some(directory) = loader.segments().state_directory() else { return Ok(None) };
     let Some(dataset) = directory.dataset_at(&loader.dataset().identity())? else { return Ok(None) };
+    if loader.dataset().keys.trusted(loader.dataset().name())?.is_some_and(|trusted| trusted.id != dataset) {
+        return Ok(None);
+    }
     let records: Vec<_> = directory.served_states(dataset)?.into_iter().filter_map(usable).collect();
     let key = records.iter().map(|record| &record.ring).find(|key| keys.contains(key));
     let mut records = records.iter().filter(|record| Some(&record.ring) == key);

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use super::super::header::BlobHeader;
 use super::super::manifest::BlobReference;
 use super::temporary_file::TemporaryFile;
+use crate::digest::{Digest, KnownDigests};
 use crate::identifiers::ContentHash;
 
 /// A complete blob in a temporary file. Cheap to clone; any part can be read from any thread.
@@ -15,6 +16,8 @@ pub struct FinishedBlob(Arc<Content>);
 
 struct Content {
     header: BlobHeader,
+    /// Of preamble and header, if the sections have digests.
+    digest: Option<Digest>,
     /// Preamble and header, then the sections. Bytes between two pieces are padding.
     pieces: Vec<Piece>,
     file: TemporaryFile,
@@ -34,8 +37,21 @@ impl Piece {
 }
 
 impl FinishedBlob {
-    pub(super) fn new(header: BlobHeader, pieces: Vec<Piece>, file: TemporaryFile) -> Self {
-        Self(Arc::new(Content { header, pieces, file }))
+    pub(super) fn new(
+        header: BlobHeader,
+        digest: Option<Digest>,
+        pieces: Vec<Piece>,
+        file: TemporaryFile,
+    ) -> Self {
+        Self(Arc::new(Content { header, digest, pieces, file }))
+    }
+
+    /// Makes the digest of the blob known, for the manifest or the log entry that will name it.
+    pub(crate) fn vouch(&self, known: Option<&KnownDigests>) {
+        if let Some(known) = known {
+            let digest = self.0.digest.expect("a writer with keys writes digests");
+            known.add(self.0.header.description().to_version, self.hash(), digest);
+        }
     }
 
     /// Returns the hash of the blob: the hash of its preamble and header.

@@ -16,6 +16,7 @@ use super::super::manifest::BlobReference;
 use super::super::preamble::{MAX_HEADER_LENGTH, PREAMBLE_LENGTH, Preamble};
 use super::finished::{FinishedBlob, Piece};
 use super::temporary_file::{RangeWriter, TemporaryFile};
+use crate::digest::{Digest, with_annex, write_pairs};
 use crate::identifiers::{ContentHash, TypeId};
 
 /// The compression of sections in the store.
@@ -44,12 +45,15 @@ pub struct BlobWriterOptions {
     pub compression: Compression,
     /// Folder of the temporary file, which grows to the size of the blob. Default: the system's folder for temporary files.
     pub temporary_folder: Option<PathBuf>,
+    /// Whether the header has the digests of the sections, as in a signed dataset. Default: no.
+    pub digests: bool,
 }
 
 /// Collects the sections of a blob, from many threads at once.
 #[derive(Debug)]
 pub struct BlobWriter {
     compression: Compression,
+    has_digests: bool,
     file: TemporaryFile,
     sections: Mutex<Vec<EncodedSection>>,
 }
@@ -60,6 +64,7 @@ struct EncodedSection {
     entry: SectionEntry,
     /// Position in the temporary file.
     position: u64,
+    digest: Option<Digest>,
 }
 
 impl BlobWriter {
@@ -74,7 +79,12 @@ impl BlobWriter {
                 .map_err(Flaw::refused)?;
         }
         let file = TemporaryFile::new(options.temporary_folder.as_deref())?;
-        Ok(Self { compression: options.compression, file, sections: Mutex::default() })
+        Ok(Self {
+            compression: options.compression,
+            has_digests: options.digests,
+            file,
+            sections: Mutex::default(),
+        })
     }
 
     /// Adds a section with the bytes `plain`.
@@ -87,7 +97,8 @@ impl BlobWriter {
         let (codec, stored) = self.encode(plain).map_err(|error| self.file.error(error))?;
         let (stored_length, hash) = (stored.written(), ContentHash::of(plain));
         let entry = SectionEntry { id, codec, offset: 0, stored_length, plain_length, hash };
-        let section = EncodedSection { entry, position: stored.start };
+        let digest = self.has_digests.then(|| Digest::of(plain));
+        let section = EncodedSection { entry, position: stored.start, digest };
         self.sections.lock().unwrap_or_else(PoisonError::into_inner).push(section);
         Ok(())
     }
@@ -118,13 +129,19 @@ impl BlobWriter {
         sort(&mut sections, description);
         let mut entries: Vec<SectionEntry> = sections.iter().map(|section| section.entry).collect();
         header::check(description, &entries)?;
-        let header_length = header::encode(description, &entries).len() as u64;
+        let pairs = sections.iter().filter_map(|section| Some((section.entry.hash, section.digest?)));
+        let annex = self.has_digests.then(|| write_pairs(pairs.collect()));
+        let encode = |entries: &[SectionEntry]| match &annex {
+            Some(annex) => with_annex(&header::encode(description, entries), annex),
+            None => header::encode(description, entries),
+        };
+        let header_length = encode(&entries).len() as u64;
         ensure(header_length <= MAX_HEADER_LENGTH, || {
             Flaw::new("a header", format!("at most {MAX_HEADER_LENGTH} bytes"), header_length)
         })
         .map_err(Flaw::refused)?;
         let length = place(&mut entries, PREAMBLE_LENGTH as u64 + header_length);
-        let header = header::encode(description, &entries);
+        let header = encode(&entries);
         let head = [&Preamble::of(description.kind, &header).encode(), header.as_slice()].concat();
 
         let mut out = self.file.reserve(head.len() as u64);
@@ -137,7 +154,7 @@ impl BlobWriter {
         }));
         let reference = BlobReference { name: "a new blob".to_owned(), length, hash: ContentHash::of(&head) };
         let header = BlobHeader::parse(&head, &reference).expect("a written header is valid");
-        Ok(FinishedBlob::new(header, pieces, self.file))
+        Ok(FinishedBlob::new(header, self.has_digests.then(|| Digest::of(&head)), pieces, self.file))
     }
 }
 

@@ -10,10 +10,14 @@ pub use check::{MAX_PARTS, MAX_SECTION_LENGTH, MAX_SECTIONS, MAX_TYPES, SECTION_
 pub(super) use message::encode;
 pub use table::{Codec, SectionEntry, SectionId, SectionKind};
 
+use std::collections::HashMap;
+
+use super::digest::{check_digest, missing};
 use super::error::{Flaw, FormatError, ensure};
 use super::manifest::BlobReference;
 use super::message::Tags;
 use super::preamble::{BlobKind, PREAMBLE_LENGTH, Preamble, head_length};
+use crate::digest::{Digest, annex_of, find_pair};
 use crate::identifiers::{ContentHash, DatasetId, Fingerprint, KeySeed, TypeId, Version};
 
 /// Describes the change that a blob contains.
@@ -61,6 +65,8 @@ pub struct BlobHeader {
     hash: ContentHash,
     header_end: u64,
     blob_length: u64,
+    /// The digests of the sections by their names; empty unless the header was checked against its own digest.
+    digests: HashMap<ContentHash, Digest>,
 }
 
 impl BlobHeader {
@@ -81,6 +87,31 @@ impl BlobHeader {
             .map_err(|flaw| flaw.at(object, 0))?;
         let preamble = Preamble::parse(head, object)?;
         read(head, &preamble, reference.length).map_err(|flaw| flaw.at(object, PREAMBLE_LENGTH as u64))
+    }
+
+    /// Like [`BlobHeader::parse`], for a process with keys. The hash of each section is replaced by the [name](Digest::name) of its digest.
+    pub(crate) fn parse_signed(
+        bytes: &[u8],
+        reference: &BlobReference,
+        digest: Digest,
+    ) -> Result<Self, FormatError> {
+        let object = reference.name.as_str();
+        let head = bytes.get(..head_length(bytes, object)? as usize).unwrap_or(bytes);
+        check_digest(head, digest, object)?;
+        let mut header = Self::parse(head, reference)?;
+        let pairs = annex_of(&head[PREAMBLE_LENGTH..]).unwrap_or_default();
+        for section in &mut header.sections {
+            let digest = find_pair(pairs, section.hash)
+                .ok_or_else(|| missing(section.id).at(object, section.offset))?;
+            section.hash = digest.name();
+            header.digests.insert(section.hash, digest);
+        }
+        Ok(header)
+    }
+
+    /// Returns the digest that `section` must have, if the header comes from [`BlobHeader::parse_signed`].
+    pub(crate) fn digest_of(&self, section: &SectionEntry) -> Option<Digest> {
+        self.digests.get(&section.hash).copied()
     }
 
     /// Returns the description of the change.
@@ -130,7 +161,14 @@ fn read(head: &[u8], preamble: &Preamble, blob_length: u64) -> Result<BlobHeader
     let (description, sections) = message::decode(header, preamble.kind, header_end..blob_length)?;
     check::description(&description)?;
     check::sections(&sections, &description)?;
-    Ok(BlobHeader { description, sections, hash: ContentHash::of(head), header_end, blob_length })
+    Ok(BlobHeader {
+        description,
+        sections,
+        hash: ContentHash::of(head),
+        header_end,
+        blob_length,
+        digests: HashMap::new(),
+    })
 }
 
 /// Rejects everything that [`BlobHeader::parse`] would reject, before it is written.

@@ -11,6 +11,7 @@ mod tests;
 use super::error::{Flaw, FormatError};
 use super::message::Tags;
 use super::sections::changes::ChangeCounts;
+use crate::digest::{KnownDigests, with_annex};
 use crate::identifiers::{Attempt, ContentHash, DatasetId, Epoch, Fingerprint, KeySeed, Version};
 pub use crate::store::ManifestReference;
 use crate::store::ObjectName;
@@ -190,6 +191,23 @@ impl Manifest {
         let bytes = message::encode(self);
         check::length(bytes.len()).map_err(Flaw::refused)?;
         Ok(bytes)
+    }
+
+    /// Like [`Manifest::encode`], with the digests of all objects that it names.
+    pub(crate) fn encode_signed(&self, known: &KnownDigests) -> Result<Vec<u8>, FormatError> {
+        let bytes = with_annex(&self.encode()?, &known.pairs(self.references()));
+        check::length(bytes.len()).map_err(Flaw::refused)?;
+        Ok(bytes)
+    }
+
+    /// Lists the hashes of the manifests and blobs that it names, with their versions.
+    pub(crate) fn references(&self) -> impl Iterator<Item = (Version, ContentHash)> {
+        let own = self.delta.iter().chain(&self.reverse_delta).map(|blob| (self.version, blob.hash));
+        let linked = self.links.iter().flat_map(|link| {
+            let blobs = link.delta.into_iter().chain(link.reverse_delta).map(|blob| blob.hash);
+            blobs.chain([link.manifest_hash]).map(|hash| (link.version, hash))
+        });
+        own.chain(linked).chain(self.parent.map(|parent| (parent.version, parent.hash)))
     }
 
     /// Decodes and verifies the manifest that `reference` names.

@@ -7,7 +7,7 @@ use tokio::sync::OwnedSemaphorePermit;
 
 use super::error::TransferError;
 use super::sink::SectionSink;
-use crate::format::{SectionDecoder, SectionEntry};
+use crate::format::{BlobHeader, SectionDecoder, SectionEntry};
 use crate::progress::Progress;
 
 /// Bytes of a request. Its permit is returned when all of them are dropped.
@@ -19,6 +19,7 @@ pub(super) struct Piece {
 /// Decodes the sections of a batch into a sink, piece by piece.
 pub(super) struct BatchDecoder<S: SectionSink> {
     object: Arc<str>,
+    header: Arc<BlobHeader>,
     /// In ascending order of offset.
     sections: Vec<SectionEntry>,
     sink: Arc<S>,
@@ -35,12 +36,13 @@ impl<S: SectionSink> BatchDecoder<S> {
     /// Starts at `offset` of the blob `object`. `sections` are in ascending order of offset.
     pub(super) fn new(
         object: Arc<str>,
+        header: Arc<BlobHeader>,
         offset: u64,
         sections: Vec<SectionEntry>,
         sink: Arc<S>,
         progress: Arc<dyn Progress>,
     ) -> Self {
-        Self { object, sections, sink, progress, offset, current: None, outputs: Vec::new() }
+        Self { object, header, sections, sink, progress, offset, current: None, outputs: Vec::new() }
     }
 
     /// Decodes the next bytes of the blob. Skips bytes that belong to no section.
@@ -80,7 +82,7 @@ impl<S: SectionSink> BatchDecoder<S> {
 
     fn begin(&self, section: &SectionEntry) -> Result<SectionDecoder<S::Writer>, TransferError> {
         let writer = self.sink.open(section).map_err(|source| self.failed(section, source))?;
-        Ok(SectionDecoder::new(&self.object, *section, writer)?)
+        Ok(SectionDecoder::new(&self.object, *section, writer)?.with_digest(self.header.digest_of(section)))
     }
 
     fn failed(&self, section: &SectionEntry, source: crate::Error) -> TransferError {

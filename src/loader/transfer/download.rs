@@ -13,7 +13,7 @@ use super::decode::{BatchDecoder, Piece};
 use super::error::TransferError;
 use super::plan::{Batch, batches, holds};
 use super::{Requests, SectionSink};
-use crate::format::{BlobHeader, BlobReference, PREAMBLE_LENGTH, SectionEntry, head_length};
+use crate::format::{BlobHeader, BlobReference, PREAMBLE_LENGTH, SectionEntry, head_length, known_digest};
 use crate::store::{Dataset, ObjectName};
 use crate::workers;
 
@@ -53,7 +53,14 @@ impl RemoteBlob {
             None | Some(0) => first,
             Some(_) => complete(dataset, &name, first, header_end).await?,
         };
-        let header = BlobHeader::parse(&head, reference)?;
+        let header = match dataset.digests() {
+            Some(known) => BlobHeader::parse_signed(
+                &head,
+                reference,
+                known_digest(known, reference.hash, &reference.name)?,
+            )?,
+            None => BlobHeader::parse(&head, reference)?,
+        };
         let object = Arc::from(reference.name.as_str());
         let (dataset, header) = (dataset.clone(), Arc::new(header));
         Ok(Self { dataset, name, object, header, head, requests: requests.clone() })
@@ -101,7 +108,8 @@ impl RemoteBlob {
         sink: &Arc<S>,
     ) -> Result<Vec<(usize, S::Output)>, TransferError> {
         let (object, progress) = (Arc::clone(&self.object), Arc::clone(&self.requests.progress));
-        let decoder = BatchDecoder::new(object, batch.start, wanted, Arc::clone(sink), progress);
+        let header = Arc::clone(&self.header);
+        let decoder = BatchDecoder::new(object, header, batch.start, wanted, Arc::clone(sink), progress);
         if batch.ranges.is_empty() {
             let head = self.head.clone();
             let decoded = workers::run(move || decoder.push(head)?.finish()).await?;

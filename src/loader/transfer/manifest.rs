@@ -1,7 +1,8 @@
 //! Uploads and downloads manifests.
 
 use super::error::TransferError;
-use crate::format::{MAX_MANIFEST_LENGTH, Manifest, ManifestReference};
+use crate::digest::{Digest, annex_of};
+use crate::format::{MAX_MANIFEST_LENGTH, Manifest, ManifestReference, check_digest, known_digest};
 use crate::identifiers::ContentHash;
 use crate::store::Dataset;
 
@@ -13,9 +14,13 @@ pub(crate) async fn upload_manifest(
     store: &Dataset,
     manifest: &Manifest,
 ) -> Result<ManifestReference, TransferError> {
-    let bytes = manifest.encode()?;
+    let digests = store.digests();
+    let bytes = digests.map_or_else(|| manifest.encode(), |known| manifest.encode_signed(known))?;
     let (version, attempt, hash) = (manifest.version, manifest.attempt, ContentHash::of(&bytes));
     let reference = ManifestReference { version, attempt, hash };
+    if let Some(known) = digests {
+        known.add(version, hash, Digest::of(&bytes));
+    }
     store.put(&reference.name(), bytes).await?;
     Ok(reference)
 }
@@ -23,11 +28,16 @@ pub(crate) async fn upload_manifest(
 /// Fetches and verifies a manifest.
 ///
 /// # Errors
-/// `NotFound` if it does not exist; `Corrupt` if it has another hash than `reference`; `Unavailable` if retries do not help.
+/// `NotFound` if it does not exist; `Corrupt` if it has another hash or digest than `reference`; `Unavailable` if retries do not help.
 pub(crate) async fn fetch_manifest(
     store: &Dataset,
     reference: &ManifestReference,
 ) -> Result<Manifest, TransferError> {
     let bytes = store.get(&reference.name(), MAX_MANIFEST_LENGTH as u64).await?;
-    Ok(Manifest::decode(&bytes, reference)?)
+    let Some(known) = store.digests() else { return Ok(Manifest::decode(&bytes, reference)?) };
+    let object = reference.name().to_string();
+    check_digest(&bytes, known_digest(known, reference.hash, &object)?, &object)?;
+    let manifest = Manifest::decode(&bytes, reference)?;
+    known.learn(manifest.references(), annex_of(&bytes).unwrap_or_default());
+    Ok(manifest)
 }

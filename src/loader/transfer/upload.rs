@@ -31,6 +31,7 @@ pub(crate) async fn upload(
     options: &TransferOptions,
     progress: &Arc<dyn Progress>,
 ) -> Result<BlobReference, TransferError> {
+    blob.vouch(dataset.digests());
     let upload = Upload { dataset, name, blob, options };
     if blob.length() <= options.range_length {
         let bytes = upload.read(0..blob.length()).await?;

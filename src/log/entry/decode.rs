@@ -11,6 +11,7 @@ use crate::environment::time_of;
 use crate::generated::log_capnp::{self as schema, entry, staged_entry};
 use crate::identifiers::{Attempt, ContentHash, DatasetId, Epoch, Nonce, Sequence, Version};
 use crate::log::error::LogError;
+use crate::log::signature::Annex;
 use crate::small_message::{MessageFault, read_message};
 use crate::store::ObjectName;
 
@@ -21,12 +22,15 @@ impl LogEntry {
     /// [`LogError::Malformed`] or [`LogError::Unsupported`] if `bytes` are not a valid entry with this number.
     pub fn decode(bytes: Bytes, sequence: Sequence) -> Result<StoredEntry, LogError> {
         let object = ObjectName::LogEntry(sequence);
-        let entry = read(&bytes, sequence).map_err(|fault| match fault {
+        let mut entry = read(&bytes, sequence).map_err(|fault| match fault {
             Fault::Malformed(MessageFault { field, expected, found }) => {
                 LogError::Malformed { object, field, expected, found }
             }
             Fault::Unsupported { field, found } => LogError::Unsupported { object, field, found },
         })?;
+        if let Some(annex) = Annex::of(&bytes) {
+            entry.signatures = vec![annex.signature()];
+        }
         Ok(StoredEntry { entry, bytes })
     }
 }

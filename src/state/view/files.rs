@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use bytemuck::cast_slice;
 
-use crate::cache::{CacheError, SectionName, SegmentStore};
+use crate::cache::{CacheError, SectionName, SegmentStore, StateDirectory};
 use crate::identifiers::ContentHash;
 use crate::segment::Segment;
 use crate::state::Section;
@@ -99,7 +99,8 @@ impl<'a> Files<'a> {
         }
         *self.before = self.now;
         let names = self.names.iter().filter_map(|name| name.or(new_name));
-        Ok(names.map(|name| format!("file {} {}\n", name.relative_path(), name.length)).collect())
+        let folder = self.segments.state_directory().map_or("", StateDirectory::within_root);
+        Ok(names.map(|name| format!("file {folder}{} {}\n", name.relative_path(), name.length)).collect())
     }
 
     fn known(&self, identity: ContentHash) -> Option<(Arc<Section>, usize)> {

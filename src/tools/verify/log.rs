@@ -13,6 +13,7 @@ use crate::announce::Announcement;
 use crate::error::Result;
 use crate::identifiers::{ContentHash, Sequence};
 use crate::loader::Chain;
+use crate::log::signature::Annex;
 use crate::log::{EntryKind, LogEntry, StoredEntry, idle, newest_first};
 use crate::store::{Dataset, ObjectName};
 
@@ -43,6 +44,7 @@ pub(super) async fn verify(
         // An entry below a gap may be void: a delayed request created it again after retention had deleted it.
         let next = after.take_if(|after| sequence.0 + 1 == after.entry.sequence.0);
         gaps.extend(after.and_then(|after| gap_below(&after.entry, entry.as_ref(), tail)));
+        let is_repair = Annex::of(&bytes).is_some_and(|annex| annex.repaired == sequence);
         let is_linked = sequence == tail.sequence || next.is_some();
         let hash = announced
             .filter(|announced| announced.sequence == sequence)
@@ -54,6 +56,10 @@ pub(super) async fn verify(
         };
         after = damage.note(decoded)?;
         checked += 1;
+        // The entries before a repair may be forged, and nothing depends on them.
+        if is_repair && after.take().is_some() {
+            break;
+        }
     }
     gaps.extend(after.and_then(|after| gap_below(&after.entry, None, tail)));
     if !gaps.is_empty() {

@@ -1,0 +1,154 @@
+//! The keys with which a process checks and signs the log of a dataset.
+
+mod error;
+mod public_key;
+mod reread;
+mod trust_file;
+
+use std::fmt;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
+
+use arc_swap::ArcSwapOption;
+use bytes::Bytes;
+use ed25519_dalek::SigningKey;
+use ed25519_dalek::pkcs8::DecodePrivateKey;
+
+pub use error::TrustError;
+pub(crate) use public_key::PublicKey;
+pub use public_key::key_pair;
+pub(crate) use trust_file::Trusted;
+
+use crate::digest::KnownDigests;
+use crate::identifiers::{DatasetId, Sequence};
+use reread::Reread;
+use trust_file::TrustFile;
+
+/// The trust file and the signing key of this process.
+static OF_PROCESS: [OnceLock<PathBuf>; 2] = [const { OnceLock::new() }; 2];
+
+/// Sets the trust file and the signing key for all datasets that this process opens from now on, in place of `HOLLOWCAST_TRUST` and
+/// `HOLLOWCAST_SIGNING_KEY`. The first value of each prevails; `None` and an empty path set nothing.
+pub fn set_defaults(trust: Option<PathBuf>, signing_key: Option<PathBuf>) {
+    for (setting, path) in OF_PROCESS.iter().zip([trust, signing_key]) {
+        if let Some(path) = path.filter(|path| !path.as_os_str().is_empty()) {
+            let _ = setting.set(path);
+        }
+    }
+}
+
+/// The keys of one dataset, and what was verified with them.
+#[derive(Default)]
+pub(crate) struct Keys {
+    trust: Option<Reread<TrustFile>>,
+    signing: Option<Reread<SigningKey>>,
+    /// Stands for the trust file while a dataset is adopted.
+    adopted: Option<Arc<Trusted>>,
+    /// Whether the trust file had keys at first. It cannot change, because it decides on the state directory.
+    has_keys: OnceLock<bool>,
+    /// The number of the last repair, according to the last accepted entry.
+    repaired: AtomicU64,
+    /// The last entry whose signature was verified or made.
+    pub(crate) verified: ArcSwapOption<Bytes>,
+    pub(crate) digests: KnownDigests,
+}
+
+impl Keys {
+    pub(crate) fn new(trust: Option<PathBuf>, signing_key: Option<PathBuf>) -> Self {
+        Self {
+            trust: trust.map(|path| Reread::new("trust file", path, TrustFile::parse)),
+            signing: signing_key.map(|path| Reread::new("signing key", path, parse_signing_key)),
+            ..Self::default()
+        }
+    }
+
+    /// The defaults of the process, or else those of the environment.
+    pub(crate) fn of_process() -> Self {
+        let path = |setting: &OnceLock<PathBuf>, variable: &str| {
+            let value = || std::env::var_os(variable).filter(|value| !value.is_empty()).map(PathBuf::from);
+            setting.get().cloned().or_else(value)
+        };
+        Self::new(path(&OF_PROCESS[0], "HOLLOWCAST_TRUST"), path(&OF_PROCESS[1], "HOLLOWCAST_SIGNING_KEY"))
+    }
+
+    /// Keys that trust only the own signing key, for the dataset `id`.
+    pub(crate) fn adopting(&self, id: DatasetId) -> Result<(Self, Arc<Trusted>), TrustError> {
+        let key = self.signing_key()?;
+        let name = self.signing_path().and_then(Path::file_stem).unwrap_or_default().to_string_lossy();
+        let keys = vec![(name.into_owned(), key.verifying_key())];
+        let trusted = Arc::new(Trusted { id, min_entry: Sequence(0), keys });
+        let keys = Self::new(None, self.signing_path().map(Path::to_owned));
+        Ok((Self { adopted: Some(Arc::clone(&trusted)), ..keys }, trusted))
+    }
+
+    pub(crate) fn trust_path(&self) -> Option<&Path> {
+        self.trust.as_ref().map(Reread::path)
+    }
+
+    pub(crate) fn signing_path(&self) -> Option<&Path> {
+        self.signing.as_ref().map(Reread::path)
+    }
+
+    /// Reads the trust file again. Returns `None` if the dataset called `name` is not checked.
+    pub(crate) fn trusted(&self, name: &str) -> Result<Option<Arc<Trusted>>, TrustError> {
+        let Some(file) = &self.trust else { return Ok(self.adopted.clone()) };
+        let (dataset, path) = (|| name.to_owned(), || file.path().to_owned());
+        let trusted = file.get()?.0.get(name).cloned();
+        let trusted = trusted.ok_or_else(|| TrustError::Unlisted { dataset: dataset(), file: path() })?;
+        if *self.has_keys.get_or_init(|| trusted.is_some()) != trusted.is_some() {
+            return Err(TrustError::Switched { dataset: dataset(), file: path() });
+        }
+        Ok(trusted)
+    }
+
+    /// Whether objects need digests. They do if the trust file cannot tell.
+    pub(crate) fn are_checked(&self, name: &str) -> bool {
+        self.has_keys.get().copied().unwrap_or_else(|| !matches!(self.trusted(name), Ok(None)))
+    }
+
+    /// Reads both files again. Returns what a writer needs to sign, or `None` if the dataset called `name` is not signed.
+    pub(crate) fn for_writer(
+        &self,
+        name: &str,
+    ) -> Result<Option<(Arc<Trusted>, Arc<SigningKey>)>, TrustError> {
+        let Some(trusted) = self.trusted(name)? else {
+            let lacks_trust = self.signing.is_some() && self.trust.is_none();
+            return if lacks_trust { Err(TrustError::NoTrustFile) } else { Ok(None) };
+        };
+        let key = self.signing_key()?;
+        let public = PublicKey(key.verifying_key().to_bytes());
+        if trusted.find(public).is_none() {
+            return Err(TrustError::OwnKey { dataset: name.to_owned(), key: public.to_string() });
+        }
+        Ok(Some((trusted, key)))
+    }
+
+    fn signing_key(&self) -> Result<Arc<SigningKey>, TrustError> {
+        self.signing.as_ref().ok_or(TrustError::NoSigningKey)?.get()
+    }
+
+    /// The number of the last repair; 0 if there was none, or if nothing is checked.
+    pub(crate) fn repaired(&self) -> Sequence {
+        Sequence(self.repaired.load(Ordering::Acquire))
+    }
+
+    pub(crate) fn set_repaired(&self, repaired: Sequence) {
+        self.repaired.store(repaired.0, Ordering::Release);
+    }
+}
+
+impl fmt::Debug for Keys {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut fields = out.debug_struct("Keys");
+        fields.field("trust", &self.trust_path()).field("signing", &self.signing_path());
+        fields.finish_non_exhaustive()
+    }
+}
+
+fn parse_signing_key(text: &str) -> Result<SigningKey, String> {
+    SigningKey::from_pkcs8_pem(text.trim()).map_err(|_| {
+        "expected a private key without a password, as `openssl genpkey -algorithm ed25519` writes it"
+            .to_owned()
+    })
+}

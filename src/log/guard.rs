@@ -1,0 +1,158 @@
+//! Decides whether a process with keys accepts a signed entry as the tail (keeps semantics 36, R12).
+
+use std::sync::Arc;
+use std::time::SystemTime;
+
+use super::entry::{LogEntry, StoredEntry};
+use super::signature::{Annex, check_dataset};
+use crate::cache::StateDirectory;
+use crate::environment::{milliseconds, time_of};
+use crate::identifiers::{ContentHash, DatasetId, Nonce, Sequence};
+use crate::keys::{PublicKey, TrustError, Trusted};
+use crate::store::Dataset;
+use crate::workers;
+
+/// Who signed a log entry, and when.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Signed {
+    /// The number of the entry.
+    pub entry: Sequence,
+    /// The time of the entry, by its writer's clock.
+    pub at: SystemTime,
+    /// The public key, as a trust file has it.
+    pub key: String,
+    /// The name of the key; `None` if the trust file does not list it.
+    pub key_name: Option<String>,
+}
+
+impl Signed {
+    pub(crate) fn new(entry: Sequence, at: SystemTime, key: PublicKey, trusted: Option<&Trusted>) -> Self {
+        let key_name = trusted.and_then(|trusted| trusted.find(key)).map(|(name, _)| name.clone());
+        Self { entry, at, key: key.to_string(), key_name }
+    }
+}
+
+/// Remembers the last accepted entry, and refuses a log that does not continue it.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Guard {
+    accepted: Option<Accepted>,
+    /// The same for people.
+    pub(super) signed: Option<Signed>,
+    /// The number of the last repair according to the last accepted entry, or 0.
+    pub(super) repaired: Sequence,
+    /// Keeps the position across restarts.
+    pub(super) directory: Option<StateDirectory>,
+    /// The entry of a recorded state. It stands in if the recorded position was lost.
+    pub(super) resumed: Sequence,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Accepted {
+    dataset: DatasetId,
+    sequence: Sequence,
+    nonce: Nonce,
+    key: PublicKey,
+    at: SystemTime,
+}
+
+impl Guard {
+    /// Takes over the position of the host, unless an entry was accepted already. It must be read before the log is listed.
+    pub(super) async fn prepare(&mut self, dataset: &Dataset, trusted: &Trusted) {
+        if let (None, Some(directory)) = (self.accepted, self.directory.clone()) {
+            let dataset = dataset.clone();
+            let recorded = workers::run(move || directory.read_position(&dataset)).await;
+            self.accepted = recorded.as_deref().and_then(Accepted::decode);
+        }
+        self.describe(trusted);
+    }
+
+    /// Checks a verified entry against the position and the trust file, which may have changed since the verification.
+    pub(super) fn check(&self, stored: &StoredEntry, trusted: &Trusted) -> Result<(), TrustError> {
+        let (entry, min_entry) = (stored.entry.sequence, trusted.min_entry);
+        let annex = Annex::of(&stored.bytes).ok_or(TrustError::Unsigned { entry })?;
+        if trusted.find(annex.key).is_none() {
+            return Err(TrustError::UnknownKey { entry, key: annex.key.to_string() });
+        }
+        check_dataset(&stored.entry, trusted)?;
+        if entry < min_entry {
+            return Err(TrustError::TooOld { entry, min_entry });
+        }
+        match self.accepted {
+            Some(last) if last.counts(trusted) && !last.leads_to(&stored.entry, annex.repaired) => {
+                Err(TrustError::Forked { entry, accepted: last.sequence })
+            }
+            None if entry < self.resumed => Err(TrustError::Forked { entry, accepted: self.resumed }),
+            _ => Ok(()),
+        }
+    }
+
+    /// Moves the position to a verified entry, unless [`Guard::check`] refuses it.
+    pub(super) async fn accept(
+        &mut self,
+        dataset: &Dataset,
+        stored: &StoredEntry,
+        trusted: &Arc<Trusted>,
+    ) -> Result<(), TrustError> {
+        self.check(stored, trusted)?;
+        let annex = Annex::of(&stored.bytes).expect("a checked entry is signed");
+        annex.vouch(&stored.entry, &dataset.keys);
+        let LogEntry { dataset: id, sequence, nonce, at, .. } = stored.entry;
+        let accepted = Accepted { dataset: id, sequence, nonce, key: annex.key, at };
+        if let Some(directory) = self.directory.clone().filter(|_| self.accepted != Some(accepted)) {
+            let (dataset, trusted) = (dataset.clone(), Arc::clone(trusted));
+            let replaces = move |recorded: &[u8]| {
+                Accepted::decode(recorded)
+                    .is_none_or(|last| last.sequence < sequence || !last.counts(&trusted))
+            };
+            let written =
+                workers::run(move || directory.write_position(&dataset, &accepted.encode(), replaces));
+            if let Err(error) = written.await {
+                tracing::warn!(%error, "the position in the log cannot be recorded; a restart may accept an older entry");
+            }
+        }
+        (self.accepted, self.repaired) = (Some(accepted), annex.repaired);
+        self.describe(trusted);
+        Ok(())
+    }
+
+    fn describe(&mut self, trusted: &Trusted) {
+        let accepted = self.accepted.filter(|last| last.dataset == trusted.id);
+        self.signed = accepted.map(|last| Signed::new(last.sequence, last.at, last.key, Some(trusted)));
+    }
+}
+
+impl Accepted {
+    /// A position counts only while its key is trusted: a thief may have signed any number.
+    fn counts(&self, trusted: &Trusted) -> bool {
+        self.dataset == trusted.id && trusted.find(self.key).is_some()
+    }
+
+    fn leads_to(&self, entry: &LogEntry, repaired: Sequence) -> bool {
+        let Some(ahead) = entry.sequence.0.checked_sub(self.sequence.0) else { return false };
+        entry.builds_on(self.nonce) || ahead > LogEntry::RECENT as u64 || repaired > self.sequence
+    }
+
+    /// Returns the hash of what follows, the dataset, the nonce, the key, the number and the time.
+    fn encode(&self) -> Vec<u8> {
+        let (sequence, at) = (self.sequence.0.to_le_bytes(), milliseconds(self.at).to_le_bytes());
+        let fields = [&self.dataset.0[..], &self.nonce.0, &self.key.0, &sequence, &at].concat();
+        [&ContentHash::of(&fields).0[..], &fields].concat()
+    }
+
+    fn decode(bytes: &[u8]) -> Option<Self> {
+        let (_, fields) =
+            bytes.split_first_chunk().filter(|(hash, fields)| **hash == ContentHash::of(fields).0)?;
+        let (dataset, rest) = fields.split_first_chunk()?;
+        let (nonce, rest) = rest.split_first_chunk()?;
+        let (key, rest) = rest.split_first_chunk()?;
+        let (sequence, at) = rest.split_first_chunk()?;
+        Some(Self {
+            dataset: DatasetId(*dataset),
+            sequence: Sequence(u64::from_le_bytes(*sequence)),
+            nonce: Nonce(*nonce),
+            key: PublicKey(*key),
+            at: time_of(u64::from_le_bytes(at.try_into().ok()?))?,
+        })
+    }
+}

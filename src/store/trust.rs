@@ -1,0 +1,51 @@
+//! The settings of a signed dataset.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use super::Dataset;
+use crate::digest::KnownDigests;
+use crate::error::Result;
+use crate::keys::Keys;
+
+impl Dataset {
+    /// The same dataset, checked against this trust file. Default: the variable `HOLLOWCAST_TRUST`.
+    #[must_use]
+    pub fn with_trust(self, file: impl Into<PathBuf>) -> Self {
+        let keys = Keys::new(Some(file.into()), self.keys.signing_path().map(Path::to_owned));
+        self.with_keys(keys)
+    }
+
+    /// The same dataset, whose writers sign with the private key in this file. Default: the variable `HOLLOWCAST_SIGNING_KEY`.
+    #[must_use]
+    pub fn with_signing_key(self, file: impl Into<PathBuf>) -> Self {
+        let keys = Keys::new(self.keys.trust_path().map(Path::to_owned), Some(file.into()));
+        self.with_keys(keys)
+    }
+
+    /// Tells whether there is a trust file with keys for this dataset. Needs no network.
+    ///
+    /// # Errors
+    /// `Invalid` if the file cannot be read; `Untrusted` if it does not list the dataset.
+    pub fn checks_signatures(&self) -> Result<bool> {
+        Ok(self.keys.trusted(self.name())?.is_some())
+    }
+
+    /// Tells whether writers sign their entries. Needs no network.
+    ///
+    /// # Errors
+    /// As [`Dataset::checks_signatures`]; `Invalid` if only one of the two files is set, or if the trust file does not list the signing key.
+    pub fn signs(&self) -> Result<bool> {
+        Ok(self.keys.for_writer(self.name())?.is_some())
+    }
+
+    pub(crate) fn with_keys(mut self, keys: Keys) -> Self {
+        self.keys = Arc::new(keys);
+        self
+    }
+
+    /// The digests that objects must have; `None` if signatures are not checked.
+    pub(crate) fn digests(&self) -> Option<&KnownDigests> {
+        self.keys.are_checked(self.name()).then_some(&self.keys.digests)
+    }
+}

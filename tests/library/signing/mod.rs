@@ -1,0 +1,7 @@
+//! Signed datasets: what a writer without the key achieves, and how the owner recovers.
+
+mod digests;
+mod forgeries;
+mod operations;
+mod settings;
+mod site;
