@@ -376,6 +376,12 @@ impl MappedWords {
     pub(crate) fn words(&self) -> &[u64] {
         bytemuck::cast_slice(&self.0)
     }
+
+    /// Begins to read `length` words from the index `first`, if they are only on disk. A fault would also read their neighbours, and wait.
+    pub(crate) fn read_ahead(&self, first: usize, length: usize) {
+        // This is only a hint.
+        let _ = self.0.advise_range(memmap2::Advice::WillNeed, first * WORD_BYTES, length * WORD_BYTES);
+    }
 }
 
 /// Maps a file that must never be written or truncated again.

@@ -9,7 +9,7 @@
 //! without a valid seal, for the caller to verify them.
 //!
 //! [`SegmentStore`] is the interface for the rest of the library: a state directory, or the heap. [`ServedState`] describes the last served state
-//! of a dataset by its sections. A [`Spool`] keeps temporary records of a producer out of its memory.
+//! of a dataset by its sections. A `Spool` keeps temporary records of a producer out of its memory.
 //!
 //! ```text
 //! <state directory>/
@@ -56,7 +56,7 @@ pub use section::SectionName;
 pub use served::{ServedShard, ServedState, ServedStep, ServedType};
 pub(crate) use slot::Slot;
 pub(crate) use space::{is_shortage, with_room};
-pub use spool::{Spool, SpoolOffset};
+pub(crate) use spool::{MappedSpool, Spool, SpoolOffset};
 pub use store::{Memory, SegmentStore};
 pub use writer::{PendingSeal, SectionWriter, UnsealedSection};
 

@@ -1,111 +1,135 @@
 //! Temporary storage for more records than a process should keep in its memory.
 //!
-//! A [`Spool`] fills one chunk of memory at a time. A full chunk is written to a file without a name and mapped: its bytes then belong to the page
-//! cache, and the operating system can write them to disk when memory is short.
+//! A [`Spool`] appends words to a file without a name. They then belong to the page cache, and the operating system can write them to disk when
+//! memory is short. The complete spool is mapped as a whole, so it takes one file and one mapping at any size, or two if a disk fills up.
 
 use std::fs::File;
-use std::io::Write;
+use std::io;
+use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
+use std::sync::{PoisonError, RwLock};
 
 use super::{CacheError, StateDirectory, is_shortage, with_room};
 use crate::segment::MappedWords;
 
-/// Number of bits of an offset that count words in a chunk.
-const WORD_BITS: u32 = 32;
+/// The number of the file in the folder of the spool.
+const OWN: usize = 0;
+/// The number of the file in the system's folder for temporary files.
+const OVERFLOW: usize = 1;
 
-/// The position of a record in its [`Spool`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct SpoolOffset(u64);
+/// The position of a word in a [`Spool`].
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct SpoolOffset {
+    file: usize,
+    word: usize,
+}
 
 impl SpoolOffset {
-    fn new(chunk: usize, word: usize) -> Self {
-        Self(((chunk as u64) << WORD_BITS) | word as u64)
-    }
-
-    fn chunk(self) -> usize {
-        (self.0 >> WORD_BITS) as usize
-    }
-
-    fn word(self) -> usize {
-        (self.0 & ((1 << WORD_BITS) - 1)) as usize
+    pub(crate) fn plus(self, words: usize) -> Self {
+        Self { word: self.word + words, ..self }
     }
 }
 
-/// A growing list of records that moves to temporary files. The files are removed when it is dropped, or when the process ends.
+/// Words that many threads append to a temporary file. The file is created at the first write, and is gone when the process ends.
 #[derive(Debug)]
-pub struct Spool {
+pub(crate) struct Spool {
     folder: PathBuf,
-    /// Makes room if the disk is full.
     directory: Option<StateDirectory>,
-    chunk_words: usize,
-    /// Full chunks, in order.
-    spilled: Vec<MappedWords>,
-    /// The current chunk. Its index is the number of spilled chunks.
-    filling: Vec<u64>,
+    files: RwLock<[SpoolFile; 2]>,
+}
+
+#[derive(Debug, Default)]
+struct SpoolFile {
+    file: Option<File>,
+    words: usize,
 }
 
 impl Spool {
-    /// Creates a spool that uses about `chunk_bytes` bytes of memory. Its files are in `folder`, or in the system's folder for temporary files.
-    #[must_use]
-    pub fn new(folder: Option<&Path>, chunk_bytes: u64) -> Self {
-        Self {
-            folder: folder.map_or_else(std::env::temp_dir, Path::to_owned),
-            directory: None,
-            chunk_words: chunk_bytes.div_ceil(8) as usize,
-            spilled: Vec::new(),
-            filling: Vec::new(),
-        }
-    }
-
-    /// If the disk is full, evicts unused sections of `directory`, and then uses the system's folder for temporary files.
-    pub(crate) fn evicting(self, directory: Option<&StateDirectory>) -> Self {
-        Self { directory: directory.cloned(), ..self }
-    }
-
-    /// Appends a record and returns its position. A record that is larger than a chunk gets a file of its own.
+    /// Creates a spool in `folder`, or in the system's folder for temporary files.
     ///
-    /// # Errors
-    /// [`CacheError`] if a full chunk cannot be written. The spool then contains all records but this one.
-    pub fn push(&mut self, words: &[u64]) -> Result<SpoolOffset, CacheError> {
-        if self.filling.len() + words.len() > self.chunk_words && !self.filling.is_empty() {
-            self.spilled.push(self.to_file(&self.filling)?);
-            self.filling.clear();
-        }
-        let offset = SpoolOffset::new(self.spilled.len(), self.filling.len());
-        if words.len() > self.chunk_words {
-            self.spilled.push(self.to_file(words)?);
-        } else {
-            self.filling.extend_from_slice(words);
-        }
-        Ok(offset)
+    /// If the disk is full and there is a `directory`, the spool evicts its unused sections, and then goes on in the system's folder.
+    pub(crate) fn new(folder: Option<&Path>, directory: Option<&StateDirectory>) -> Self {
+        let folder = folder.map_or_else(std::env::temp_dir, Path::to_owned);
+        Self { folder, directory: directory.cloned(), files: RwLock::default() }
     }
 
-    /// Returns the record of `length_words` words at `offset`.
-    ///
-    /// # Panics
-    /// If `offset` belongs to another spool.
-    #[must_use]
-    pub fn get(&self, offset: SpoolOffset, length_words: usize) -> &[u64] {
-        let chunk = self.spilled.get(offset.chunk()).map_or(&*self.filling, MappedWords::words);
-        assert!(offset.chunk() <= self.spilled.len(), "{offset:?} belongs to another spool");
-        &chunk[offset.word()..][..length_words]
-    }
-
-    /// Writes and maps a temporary file. It is written and not only extended, so that a full disk is an error here and not a fault of a later reader.
-    fn to_file(&self, words: &[u64]) -> Result<MappedWords, CacheError> {
-        let write = |mut file: File| {
-            #[cfg(test)]
-            super::tests::small_disk::admit(&self.folder, size_of_val(words))?;
-            file.write_all(bytemuck::cast_slice(words))?;
-            MappedWords::of_file(&file)
+    /// Appends `parts` without a gap, and returns the position of the first. After an error, the spool has all earlier words.
+    pub(crate) fn append(&self, parts: &[&[u64]]) -> Result<SpoolOffset, CacheError> {
+        let mut files = self.files.write().unwrap_or_else(PoisonError::into_inner);
+        let has_overflowed = files[OVERFLOW].words > 0;
+        let mut append = |file: usize, folder: &Path| {
+            files[file].append(folder, parts).map(|word| SpoolOffset { file, word })
         };
-        let mapped =
-            with_room(self.directory.as_ref(), || tempfile::tempfile_in(&self.folder).and_then(write));
-        let mapped = mapped.or_else(|error| match self.directory.is_some() && is_shortage(&error) {
-            true => tempfile::tempfile().and_then(write).map_err(|_| error),
+        if has_overflowed && let Ok(offset) = append(OVERFLOW, &std::env::temp_dir()) {
+            return Ok(offset);
+        }
+        let appended = with_room(self.directory.as_ref(), || append(OWN, &self.folder));
+        let appended = appended.or_else(|error| match self.directory.is_some() && is_shortage(&error) {
+            true => append(OVERFLOW, &std::env::temp_dir()).map_err(|_| error),
             false => Err(error),
         });
-        mapped.map_err(|source| CacheError::io("write a temporary file in", &self.folder, source))
+        appended.map_err(|source| CacheError::io("write a temporary file in", &self.folder, source))
+    }
+
+    /// Fills `words` with the words at `offset`.
+    pub(crate) fn read(&self, offset: SpoolOffset, words: &mut [u64]) -> Result<(), CacheError> {
+        let files = self.files.read().unwrap_or_else(PoisonError::into_inner);
+        let file = files[offset.file].file.as_ref().expect("the offset belongs to this spool");
+        let read = file.read_exact_at(bytemuck::cast_slice_mut(words), 8 * offset.word as u64);
+        read.map_err(|source| CacheError::io("read a temporary file in", &self.folder, source))
+    }
+
+    /// Ends writing.
+    pub(crate) fn map(self) -> Result<MappedSpool, CacheError> {
+        let [own, overflow] =
+            self.files.into_inner().unwrap_or_else(PoisonError::into_inner).map(|written| {
+                let file = written.file.filter(|_| written.words > 0);
+                let mapped = file.as_ref().map(MappedWords::of_file).transpose();
+                mapped.map_err(|source| CacheError::io("map a temporary file in", &self.folder, source))
+            });
+        Ok(MappedSpool([own?, overflow?]))
+    }
+}
+
+impl SpoolFile {
+    /// Returns the index of the first new word.
+    fn append(&mut self, folder: &Path, parts: &[&[u64]]) -> io::Result<usize> {
+        let file = match &mut self.file {
+            Some(file) => file,
+            none => none.insert(tempfile::tempfile_in(folder)?),
+        };
+        let mut end = self.words;
+        for part in parts {
+            #[cfg(test)]
+            super::tests::small_disk::admit(folder, size_of_val(*part))?;
+            if let Err(error) = file.write_all_at(bytemuck::cast_slice(part), 8 * end as u64) {
+                // A mapping needs whole words.
+                file.set_len(8 * self.words as u64)?;
+                return Err(error);
+            }
+            end += part.len();
+        }
+        Ok(std::mem::replace(&mut self.words, end))
+    }
+}
+
+/// A complete [`Spool`].
+#[derive(Debug, Default)]
+pub(crate) struct MappedSpool([Option<MappedWords>; 2]);
+
+impl MappedSpool {
+    /// Returns `length` words at `offset`.
+    pub(crate) fn get(&self, offset: SpoolOffset, length: usize) -> &[u64] {
+        &self.file(offset).words()[offset.word..][..length]
+    }
+
+    /// Begins to read `length` words at `offset`, if they are only on disk.
+    pub(crate) fn read_ahead(&self, offset: SpoolOffset, length: usize) {
+        self.file(offset).read_ahead(offset.word, length);
+    }
+
+    fn file(&self, offset: SpoolOffset) -> &MappedWords {
+        self.0[offset.file].as_ref().expect("the offset belongs to this spool")
     }
 }
 
@@ -116,49 +140,28 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_spool_of_one_chunk_writes_no_file() {
-        let mut spool = Spool::new(Some(Path::new("/nowhere/at/all")), 32);
-        let first = spool.push(&[1, 2]).unwrap();
-        let none = spool.push(&[]).unwrap();
-        let second = spool.push(&[3, 4]).unwrap();
-        assert_eq!(
-            (spool.get(first, 2), spool.get(none, 0), spool.get(second, 2)),
-            (&[1, 2][..], &[][..], &[3, 4][..])
-        );
-        let error = spool.push(&[5]).unwrap_err();
+    fn a_spool_needs_its_folder_only_to_write() {
+        let spool = Spool::new(Some(Path::new("/nowhere/at/all")), None);
+        let error = spool.append(&[&[5]]).unwrap_err();
         assert!(error.to_string().contains("/nowhere/at/all"), "{error}");
-        assert_eq!(spool.get(second, 2), [3, 4], "earlier records are kept");
-    }
-
-    #[test]
-    fn full_chunks_are_moved_to_files() {
-        let mut spool = Spool::new(None, 1024);
-        for number in 0..1000 {
-            spool.push(&[number; 10]).unwrap();
-        }
-        assert_eq!(spool.spilled.len(), 83, "1000 records of 80 bytes, 12 a chunk");
-        assert!(spool.filling.capacity() <= 256);
-    }
-
-    #[test]
-    fn a_record_that_is_larger_than_a_chunk_has_its_own_file() {
-        let mut spool = Spool::new(None, 16);
-        let small = spool.push(&[1]).unwrap();
-        let large = spool.push(&[2; 100]).unwrap();
-        let last = spool.push(&[3]).unwrap();
-        assert_eq!(spool.get(large, 100), [2; 100]);
-        assert_eq!((spool.get(small, 1), spool.get(last, 1)), (&[1][..], &[3][..]));
+        spool.map().unwrap();
     }
 
     proptest! {
         #![proptest_config(ProptestConfig::with_cases(50))]
         #[test]
-        fn every_record_is_read_back(lengths in prop::collection::vec(0_usize..40, 0..100), chunk_bytes in 0_u64..200) {
-            let mut spool = Spool::new(None, chunk_bytes);
+        fn all_words_are_read_back(lengths in prop::collection::vec(0_usize..400, 0..50)) {
+            let spool = Spool::new(None, None);
             let records: Vec<Vec<u64>> = (0..).zip(&lengths).map(|(number, length)| vec![number; *length]).collect();
-            let offsets: Vec<_> = records.iter().map(|record| spool.push(record).unwrap()).collect();
+            let offsets: Vec<_> = records.iter().map(|record| spool.append(&[&[u64::MAX], record]).unwrap()).collect();
+            for (record, offset) in records.iter().zip(&offsets) {
+                let mut read = vec![u64::MAX; record.len()];
+                spool.read(offset.plus(1), &mut read).unwrap();
+                prop_assert_eq!(&read, record);
+            }
+            let mapped = spool.map().unwrap();
             for (record, offset) in records.iter().zip(offsets) {
-                prop_assert_eq!(spool.get(offset, record.len()), record);
+                prop_assert_eq!(mapped.get(offset.plus(1), record.len()), record);
             }
         }
     }

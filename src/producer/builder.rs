@@ -3,11 +3,10 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use super::staged_records::SpoolPlace;
 use super::{CycleListener, DEFAULT_SNAPSHOT_EVERY, Producer, Standby, Validator};
 use crate::advice::{Wording, command_line};
 use crate::announce::Bus;
-use crate::cache::{Memory, StateDirectoryOptions};
+use crate::cache::{Memory, Spool, StateDirectoryOptions};
 use crate::error::Result;
 use crate::format::{BlobWriterOptions, Compression, ensure_storable};
 use crate::identity::user_and_host;
@@ -47,11 +46,8 @@ pub(super) struct Settings {
 }
 
 impl Settings {
-    pub(super) fn spool_place<'p>(&'p self, loader: &'p VersionLoader) -> SpoolPlace<'p> {
-        SpoolPlace {
-            folder: self.blobs.temporary_folder.as_deref(),
-            directory: loader.segments().state_directory(),
-        }
+    pub(super) fn spool(&self, loader: &VersionLoader) -> Spool {
+        Spool::new(self.blobs.temporary_folder.as_deref(), loader.segments().state_directory())
     }
 }
 

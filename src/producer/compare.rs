@@ -4,11 +4,17 @@ use std::sync::Arc;
 
 use rayon::prelude::*;
 
-use super::staged_records::{Entry, SeenRows, Spooled, StagedRecords, Stripe, stripe_of};
+use super::staged_records::{
+    Entry, Partition, Partitions, SeenRows, StatedRecord, StatedType, Statement, Totals, partitioning,
+};
+use crate::cache::MappedSpool;
 use crate::format::sections::changes::{Change, ChangeCounts, Written};
 use crate::identifiers::{Fingerprint, KeyHash};
 use crate::state::{Position, Row, RowError, State, Table};
-use crate::wire::{StructReader, record_hash, row_equals};
+use crate::wire::{StructReader, row_equals};
+
+/// The least number of partitions for one task.
+const PARTITIONS_AT_ONCE: usize = 8;
 
 /// The changes of a cycle.
 pub(super) struct Changes {
@@ -22,24 +28,19 @@ pub(super) struct Changes {
 
 /// The changes of one type.
 pub(super) struct TypeChange {
-    stripes: Vec<Stripe>,
-    /// The records to write and the hashes to remove.
-    pub(super) forward: Change<StripedRecord>,
+    /// The added and changed records.
+    pub(super) written: Partitions,
+    /// The records to write and the hashes to remove, for a delta. [`TypeChange::for_snapshot`] leaves it empty.
+    pub(super) forward: Change<StatedRecord>,
     /// The rows of the parent that are replaced or removed, by ascending hash.
     pub(super) old_rows: Vec<OldRow>,
+    pub(super) counts: ChangeCounts,
     /// The number of records after the change.
     pub(super) count: u64,
     /// The fingerprint after the change, computed from the stated records. That of the encoded version is compared with it.
     pub(super) fingerprint: Fingerprint,
-    /// Whether two records have the same key hash, which a delta cannot express.
+    /// Whether two records are known to have the same key hash, which a delta cannot express.
     pub(super) collides: bool,
-}
-
-/// The place of a stated record: its stripe, and its place in the stripe's spool.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct StripedRecord {
-    stripe: u32,
-    record: Spooled,
 }
 
 /// A row of the parent that is replaced or removed.
@@ -52,55 +53,70 @@ pub(super) struct OldRow {
 }
 
 impl TypeChange {
-    pub(super) fn between(parent: &Table, stated: StagedRecords) -> Result<Self, RowError> {
-        let (seen, stripes) = stated.finish();
-        let mut unseen = vec![Vec::new(); stripes.len()];
-        if let Some(seen) = seen {
-            for old in unseen_rows(parent, &seen)? {
-                unseen[stripe_of(old.hash)].push(old);
-            }
+    pub(super) fn between(parent: &Table, stated: StatedType) -> Result<Self, RowError> {
+        let StatedType { seen, mut partitions } = stated;
+        let unseen_rows = seen.map_or(Ok(Vec::new()), |seen| unseen_rows(parent, &seen))?;
+        if !unseen_rows.is_empty() {
+            partitions.all.resize_with(partitioning().shards() as usize, Partition::default);
         }
-        let parts = stripes
-            .par_iter()
-            .zip(unseen)
-            .enumerate()
-            .map(|(number, (stripe, unseen))| StripeChange::of(number as u32, stripe, unseen, parent));
+        let mut unseen = vec![Vec::new(); partitions.all.len()];
+        for old in unseen_rows {
+            unseen[partitioning().shard(old.hash) as usize].push(old);
+        }
+        let parts = partitions.all.par_iter_mut().zip(unseen).enumerate().with_min_len(PARTITIONS_AT_ONCE);
+        let parts = parts.map(|(number, (partition, unseen))| {
+            PartitionChange::of(number as u32, partition, &partitions.spool, unseen, parent)
+        });
         let parts = parts.collect::<Result<Vec<_>, _>>()?;
-        Ok(Self::join(parts, stripes, parent))
+        Ok(Self::join(parts, partitions, parent))
     }
 
-    fn join(parts: Vec<StripeChange>, stripes: Vec<Stripe>, parent: &Table) -> Self {
+    /// Returns the change for a version without a delta. If `parent` is empty, this neither reads nor lists the records.
+    pub(super) fn for_snapshot(parent: &Table, stated: StatedType) -> Result<Self, RowError> {
+        if !parent.is_empty() {
+            return Self::between(parent, stated);
+        }
+        let change = Self::join(Vec::new(), stated.partitions, parent);
+        Ok(Self { counts: ChangeCounts { added: change.count, ..change.counts }, ..change })
+    }
+
+    /// Returns the change that removes all records of `parent`.
+    pub(super) fn removal(parent: &Table) -> Result<Self, RowError> {
+        let seen = Some(SeenRows::none_of(parent));
+        Self::between(parent, StatedType { seen, partitions: Partitions::default() })
+    }
+
+    fn join(parts: Vec<PartitionChange>, written: Partitions, parent: &Table) -> Self {
+        let gained = written.totals();
         let mut change = Self {
-            stripes,
+            written,
             forward: Change::default(),
             old_rows: Vec::new(),
-            count: parent.count,
-            fingerprint: parent.fingerprint,
+            counts: ChangeCounts::default(),
+            count: parent.count + gained.records,
+            fingerprint: parent.fingerprint.plus(gained.fingerprint),
             collides: false,
         };
+        change.forward.written.reserve_exact(parts.iter().map(|part| part.written.len()).sum());
         for part in parts {
-            change.count = change.count + part.written.len() as u64 - part.old_rows.len() as u64;
-            change.fingerprint = change.fingerprint.plus(part.gained).minus(part.lost);
+            change.count -= part.old_rows.len() as u64;
+            change.fingerprint = change.fingerprint.minus(part.lost);
             change.collides |= part.collides;
             let removed = part.old_rows.iter().filter(|old| old.is_removed);
             change.forward.removed.extend(removed.map(|old| old.hash));
             change.forward.written.extend(part.written);
             change.old_rows.extend(part.old_rows);
         }
-        change
+        Self { counts: change.forward.counts(), ..change }
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.forward.is_empty()
-    }
-
-    pub(super) fn counts(&self) -> ChangeCounts {
-        self.forward.counts()
+        self.counts == ChangeCounts::default()
     }
 
     /// Returns the canonical message of a stated record.
-    pub(super) fn message(&self, record: StripedRecord) -> &[u64] {
-        self.stripes[record.stripe as usize].message(record.record)
+    pub(super) fn message(&self, record: StatedRecord) -> &[u64] {
+        self.written.message(record)
     }
 
     /// Returns the change that leads back to the parent.
@@ -130,23 +146,36 @@ fn unseen_rows(parent: &Table, seen: &SeenRows) -> Result<Vec<OldRow>, RowError>
     Ok(rows)
 }
 
-/// The changes of one stripe.
+/// The changes of one partition.
 #[derive(Default)]
-struct StripeChange {
-    written: Vec<Written<StripedRecord>>,
+struct PartitionChange {
+    written: Vec<Written<StatedRecord>>,
     old_rows: Vec<OldRow>,
-    gained: Fingerprint,
+    /// The positions of the records that equal those of the parent.
+    unchanged: Vec<(u32, Totals)>,
     lost: Fingerprint,
     collides: bool,
 }
 
-impl StripeChange {
-    fn of(number: u32, stripe: &Stripe, unseen: Vec<OldRow>, parent: &Table) -> Result<Self, RowError> {
-        let mut change = Self { old_rows: unseen, ..Self::default() };
+impl PartitionChange {
+    /// Finds the changes, and withdraws the records that change nothing.
+    fn of(
+        number: u32,
+        partition: &mut Partition,
+        spool: &MappedSpool,
+        unseen: Vec<OldRow>,
+        parent: &Table,
+    ) -> Result<Self, RowError> {
+        let written = Vec::with_capacity(partition.totals().records as usize);
+        let mut change = Self { written, old_rows: unseen, ..Self::default() };
         let mut key = Vec::new();
-        for entry in &stripe.entries {
-            change.add(number, stripe, *entry, parent, &mut key)?;
+        for entry in partition.entries(spool) {
+            change.add(number, entry, parent, &mut key)?;
         }
+        for (position, totals) in std::mem::take(&mut change.unchanged) {
+            partition.withdraw(position, totals);
+        }
+        partition.settle();
         change.written.sort_unstable_by_key(|written| written.hash);
         change.old_rows.sort_unstable_by_key(|old| old.hash);
         change.reuse_hashes(parent);
@@ -161,28 +190,27 @@ impl StripeChange {
     fn add(
         &mut self,
         number: u32,
-        stripe: &Stripe,
-        entry: Entry,
+        entry: Entry<'_>,
         parent: &Table,
         key: &mut Vec<u8>,
     ) -> Result<(), RowError> {
-        match entry {
-            Entry::Delete { hash, start, length } => {
-                if let Some((position, _)) = parent.locate(hash, stripe.deleted_key(start, length)) {
+        let hash = entry.hash;
+        match entry.statement {
+            Statement::Delete(key) => {
+                if let Some((position, _)) = parent.locate(hash, key) {
                     self.old_rows.push(OldRow { hash, position, is_removed: true });
                 }
             }
-            Entry::Put { hash, record } => {
-                let message = stripe.message(record);
+            Statement::Put(message) => {
                 let old = find(parent, hash, message, key)?;
                 if let Some((position, row)) = old {
                     if row_equals(row.reader(), message) {
+                        self.unchanged.push((entry.position, Totals::of(parent, entry.statement)?));
                         return Ok(());
                     }
                     self.old_rows.push(OldRow { hash, position, is_removed: false });
                 }
-                self.gained = self.gained.plus(parent.fingerprint_of_record(record_hash(message)));
-                let record = StripedRecord { stripe: number, record };
+                let record = StatedRecord { partition: number, position: entry.position };
                 self.written.push(Written { hash, added: old.is_none(), record });
             }
         }

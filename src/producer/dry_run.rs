@@ -71,7 +71,7 @@ impl Standby {
             let Self { settings, log, loader, loaded } = self;
             let newest = newest::read(settings, loader, loaded.as_ref(), log.tail()).await?;
             let baseline = newest.baseline(kind, &settings.schema, options)?;
-            Ok((newest, CycleWriter::new(kind, &settings.schema, baseline, settings.spool_place(loader))))
+            Ok((newest, CycleWriter::new(kind, &settings.schema, baseline, settings.spool(loader))))
         }
         .boxed()
     }

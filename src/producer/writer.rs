@@ -7,19 +7,20 @@ use std::cell::RefCell;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use capnp::introspect::Introspect;
-use capnp::message::{Builder, HeapAllocator};
+use capnp::message::{Builder, ScratchSpaceHeapAllocator};
 use capnp::traits::Owned;
 
 use super::newest::Baseline;
-use super::staged_records::{SpoolPlace, StageError, StagedRecords};
+use super::staged_records::{StageError, StagedRecords};
 use super::{CycleKind, ProducerError};
+use crate::cache::Spool;
 use crate::error::Result;
 use crate::schema::{Labels, Schema, StructIndex, TypeIndex, node_id_of};
 use crate::state::{Key, NaturalKey, RowId, State, Table, check_key, natural_key_bytes};
 use crate::wire::{CopyError, CopyPlans, key_text};
 
-/// Size of the first segment of a new record. Larger records get more segments.
-const FIRST_SEGMENT_WORDS: u32 = 128;
+/// Size of the first segment of a new record, which is on the stack. Larger records get more segments.
+const FIRST_SEGMENT_WORDS: usize = 128;
 
 /// Takes the records of a full cycle, from any number of threads.
 pub struct Writer(pub(super) CycleWriter);
@@ -46,10 +47,9 @@ impl Writer {
 
     /// Keeps all records of the types that are not in `stated` (keeps semantics 3).
     pub fn carry_over_all_but(&self, stated: &[TypeIndex]) {
-        for (index, records) in (0..).map(TypeIndex).zip(&self.0.types) {
-            if !stated.contains(&index) {
-                records.carry_over();
-            }
+        let types = (0..self.parent().tables().len() as u32).map(TypeIndex);
+        for index in types.filter(|index| !stated.contains(index)) {
+            self.0.records.carry_over(index.0 as usize);
         }
     }
 
@@ -58,9 +58,9 @@ impl Writer {
     #[doc(hidden)]
     #[must_use]
     pub fn row_keeper(&self, index: TypeIndex) -> Option<impl Fn(RowId) -> bool + Sync> {
-        let (records, is_unknown) = (&self.0.types[index.0 as usize], &self.0.is_unknown[index.0 as usize]);
+        let (records, is_unknown) = (&self.0.records, &self.0.is_unknown[index.0 as usize]);
         let may_keep = self.0.baseline.relabelled.is_empty() && !is_unknown.load(Ordering::Relaxed);
-        may_keep.then_some(|row: RowId| records.keep(row.0))
+        may_keep.then_some(move |row: RowId| records.keep(index.0 as usize, row.0))
     }
 
     /// Returns the newest version, which the next one builds on. It has no records across a break.
@@ -151,7 +151,7 @@ impl ChangeWriter {
 pub(super) struct CycleWriter {
     baseline: Baseline,
     plans: CopyPlans,
-    types: Vec<StagedRecords>,
+    records: StagedRecords,
     /// Node ids of the producer's record types, with the indexes of these types in the dataset.
     generated: Vec<(u64, TypeIndex)>,
     /// For each type, whether a full cycle leaves it as it is: the producer's schema lacks it, and no record of it was stated (keeps semantics 9).
@@ -173,7 +173,7 @@ thread_local! {
 
 impl CycleWriter {
     /// `own` is the schema of the producer. The dataset may have more types.
-    pub(super) fn new(kind: CycleKind, own: &Schema, baseline: Baseline, spool: SpoolPlace<'_>) -> Self {
+    pub(super) fn new(kind: CycleKind, own: &Schema, baseline: Baseline, spool: Spool) -> Self {
         let (schema, tables) = (baseline.parent.schema(), baseline.parent.tables());
         let generated = own.types().iter().filter_map(|record_type| {
             Some((own.structure(record_type.structure).id, schema.find_type(&record_type.name)?))
@@ -190,7 +190,7 @@ impl CycleWriter {
         };
         Self {
             plans,
-            types: tables.iter().map(|table| StagedRecords::new(kind, table, spool)).collect(),
+            records: StagedRecords::new(kind, &baseline.parent, spool),
             generated: generated.collect(),
             is_unknown: is_unknown.map(AtomicBool::new).collect(),
             has_failed: AtomicBool::new(false),
@@ -199,28 +199,23 @@ impl CycleWriter {
         }
     }
 
-    /// Returns the records of each type.
-    pub(super) fn finish(self) -> Result<(Baseline, Vec<StagedRecords>), ProducerError> {
-        for (records, is_unknown) in self.types.iter().zip(self.is_unknown) {
+    /// Returns the stated records.
+    pub(super) fn finish(self) -> Result<(Baseline, StagedRecords), ProducerError> {
+        for (index, is_unknown) in self.is_unknown.into_iter().enumerate() {
             if is_unknown.into_inner() {
-                records.carry_over();
+                self.records.carry_over(index);
             }
         }
-        let mut carried = self
-            .baseline
-            .parent
-            .tables()
-            .iter()
-            .zip(&self.types)
-            .filter(|(_, records)| records.is_carried_over());
-        if let Some((table, _)) =
-            carried.find(|(table, _)| self.baseline.relabelled.iter().any(|name| name == table.name()))
+        let tables = self.baseline.parent.tables().iter().enumerate();
+        let mut carried = tables.filter(|(index, _)| self.records.is_carried_over(*index));
+        if let Some((_, table)) =
+            carried.find(|(_, table)| self.baseline.relabelled.iter().any(|name| name == table.name()))
         {
             return Err(ProducerError::Relabelled { type_name: table.name().to_owned() });
         }
         match self.has_failed.into_inner() {
             true => Err(ProducerError::RefusedRecord),
-            false => Ok((self.baseline, self.types)),
+            false => Ok((self.baseline, self.records)),
         }
     }
 
@@ -235,7 +230,9 @@ impl CycleWriter {
 
     fn put<T: Owned + Introspect>(&self, fill: impl FnOnce(<T as Owned>::Builder<'_>)) -> Result<()> {
         let index = self.index_of::<T>()?;
-        let mut builder = Builder::new(HeapAllocator::new().first_segment_words(FIRST_SEGMENT_WORDS));
+        let mut first = [0_u64; FIRST_SEGMENT_WORDS];
+        let allocator = ScratchSpaceHeapAllocator::new(bytemuck::cast_slice_mut(&mut first));
+        let mut builder = Builder::new(allocator.second_segment_words(2 * FIRST_SEGMENT_WORDS as u32));
         fill(builder.init_root::<<T as Owned>::Builder<'_>>());
         self.put_copy(index, |structure, message| self.plans.copy_builder(structure, &builder, message))
     }
@@ -256,7 +253,7 @@ impl CycleWriter {
             message.clear();
             let put = copy(schema.record_type(index).structure, message)
                 .map_err(StageError::from)
-                .and_then(|()| self.types[index.0 as usize].put(table, message, key));
+                .and_then(|()| self.records.put(index.0 as usize, table, message, key));
             put.map_err(|error| {
                 let key = key_text(table.keys().kinds(), key);
                 self.refuse(ProducerError::stage(table.name(), &key, error))
@@ -269,7 +266,7 @@ impl CycleWriter {
         if table.keys.is_keyless() {
             return Err(self.refuse(ProducerError::Keyless { type_name: table.name().to_owned() }));
         }
-        let delete = |key: &[u8]| self.types[index.0 as usize].delete(table, key);
+        let delete = |key: &[u8]| self.records.delete(index.0 as usize, table, key);
         let deleted = delete(key).and_then(|()| table.keys.respelled(key).map_or(Ok(()), |key| delete(&key)));
         deleted.map_err(|error| self.refuse(ProducerError::stage(table.name(), "", error)))
     }

@@ -48,7 +48,7 @@ pub use compaction::{CompactionError, CompactionThresholds};
 pub use comparison::{ComparisonQueue, RowComparison, Stored};
 pub use dynamic::DynamicTable;
 pub use encode::EncodeError;
-pub(crate) use encode::{BaseRecord, PutRow, TableEncoder, put_row};
+pub(crate) use encode::{AddedRecords, BaseEncoder, TableEncoder, put_row, write_bases};
 pub(crate) use index::Indexer;
 pub use index::{
     Index, IndexDefinition, IndexError, IndexField, IndexKey, IndexKind, IndexValue, SortedIndex, TypedIndex,

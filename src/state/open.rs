@@ -42,15 +42,26 @@ impl State {
         mut types: Vec<TypeSections>,
         verify: bool,
     ) -> Result<Self, OpenError> {
-        let mut tables = Vec::with_capacity(schema.types().len());
-        for (index, record_type) in schema.types().iter().enumerate() {
+        let sections = schema.types().iter().map(|record_type| {
+            types
+                .iter()
+                .position(|sections| sections.name == record_type.name)
+                .map(|at| types.swap_remove(at))
+        });
+        let sections: Vec<_> = sections.collect();
+        let open = |(index, sections): (usize, Option<TypeSections>)| {
             let mut table = Table::empty(&schema, TypeIndex(index as u32), seed);
-            if let Some(at) = types.iter().position(|sections| sections.name == record_type.name) {
-                let sections = types.swap_remove(at);
+            if let Some(sections) = sections {
                 table.open_base(sections.shards, sections.expected, verify)?;
             }
-            tables.push(Arc::new(table));
-        }
+            Ok(Arc::new(table))
+        };
+        // Without `verify`, the caller may be outside of the workers' pool, and there is little to do.
+        let tables: Vec<Result<_, OpenError>> = match verify {
+            true => sections.into_par_iter().enumerate().map(open).collect(),
+            false => sections.into_iter().enumerate().map(open).collect(),
+        };
+        let tables = tables.into_iter().collect::<Result<_, _>>()?;
         if let Some(unknown) = types.pop() {
             return Err(OpenError::UnknownType { name: unknown.name });
         }

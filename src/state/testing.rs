@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::{BaseRecord, PutRow, Row, State, Step, Table, TableEncoder, TypeSections, TypeStep};
+use super::encode::PutRow;
+use super::{Row, State, Step, TableEncoder, TypeSections, TypeStep};
 use crate::cache::SegmentStore;
 use crate::format::Tags;
 use crate::format::sections::changes::{Change, Written};
@@ -42,12 +43,10 @@ pub(crate) fn fingerprint_of(items: &Items) -> Fingerprint {
 /// Opens a snapshot of `items` as version 1, on the heap.
 pub(crate) fn base_of(items: &Items) -> State {
     let schema = Arc::new(schema());
-    let table = Table::empty(&schema, crate::schema::TypeIndex(0), SEED);
-    let segments = SegmentStore::heap();
-    let encoder = TableEncoder { table: &table, segments: &segments, blob: None };
-    let record = |(id, value): (&u64, &u64)| BaseRecord { hash: hash(*id), words: 3, record: (*id, *value) };
-    let put = |(id, value): (u64, u64), row: PutRow<'_>| row(&message(id, value));
-    let shards = encoder.write_base_of(items.iter().map(record).collect(), put).unwrap();
+    let empty = State::without_records(DatasetId([1; 16]), Version::NONE, SEED, Arc::clone(&schema));
+    let (filled, segments) = (step(&empty, &Items::new(), items), SegmentStore::heap());
+    let encoder = TableEncoder { table: &filled.tables()[0], segments: &segments, blob: None };
+    let shards = encoder.write_base(|| false).unwrap();
     let expected = Some((items.len() as u64, fingerprint_of(items)));
     let types = vec![TypeSections { name: "Item".to_owned(), expected, shards }];
     State::open(DatasetId([1; 16]), Version(1), SEED, schema, Tags::new(), types, true).unwrap()

@@ -98,7 +98,7 @@ fn raise(width: &mut u16, section: &[u64]) {
 
 /// Returns a section without its trailing zeros.
 #[inline]
-pub(super) fn without_zeros(section: &[u64]) -> &[u64] {
+pub(crate) fn without_zeros(section: &[u64]) -> &[u64] {
     let len = section.iter().rposition(|word| *word != 0).map_or(0, |last| last + 1);
     &section[..len]
 }

@@ -68,6 +68,7 @@ pub use key_bytes::KeyBytes;
 pub use key_text::key_text;
 pub use limits::{MAX_NESTING, MAX_RECORD_BYTES, MAX_VALUE_BYTES, MAX_VISITED_WORDS};
 pub use list::{ElementSize, ListReader};
+pub(crate) use measure::without_zeros;
 pub use plan::CopyPlans;
 pub(crate) use pointer::{EMPTY_STRUCT, moved_pointer, relocated_pointer};
 pub use reader::{Pointer, StructReader};

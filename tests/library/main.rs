@@ -11,6 +11,7 @@ mod format_page;
 mod golden;
 mod logical;
 mod pages;
+mod partitions;
 mod round_trips;
 mod rules;
 mod schema_growth;

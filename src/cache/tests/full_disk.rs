@@ -59,8 +59,8 @@ fn seals_records_and_spools_make_room() {
             host.directory.write_served_state(&served_state(DatasetId([1; 16])), &TypeFilter::all()).unwrap();
         },
         |host| {
-            let spool = Spool::new(Some(&host.directory.temporary_folder()), 8);
-            spool.evicting(Some(&host.directory)).push(&[7; 100]).unwrap();
+            let spool = Spool::new(Some(&host.directory.temporary_folder()), Some(&host.directory));
+            spool.append(&[&[7; 100]]).unwrap();
         },
     ];
     for write in writes {
@@ -70,6 +70,17 @@ fn seals_records_and_spools_make_room() {
         write(&host);
         assert!(!host.has(unused));
     }
+}
+
+#[test]
+fn a_spool_goes_on_in_the_folder_of_the_system() {
+    let host = Host::new();
+    let spool = Spool::new(Some(&host.directory.temporary_folder()), Some(&host.directory));
+    let before = spool.append(&[&[1; 100]]).unwrap();
+    leave_free(&host, 64);
+    let offsets = [before, spool.append(&[&[2], &[2; 99]]).unwrap(), spool.append(&[&[3; 100]]).unwrap()];
+    let spool = spool.map().unwrap();
+    assert_eq!(offsets.map(|offset| spool.get(offset, 100)), [[1; 100], [2; 100], [3; 100]]);
 }
 
 #[test]

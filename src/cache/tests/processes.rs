@@ -73,10 +73,10 @@ fn fill(directory: &StateDirectory) {
     is_full(&directory.write_served_state(&state, &TypeFilter::all()).unwrap_err());
     assert_eq!(served(), before);
 
-    let mut spool = Spool::new(Some(directory.path()), LARGE as u64 / 2);
-    let offset = spool.push(&[7; 1000]).unwrap();
-    is_full(&spool.push(&vec![8; LARGE / 8]).unwrap_err());
-    assert_eq!(spool.get(offset, 1000), [7; 1000]);
+    let spool = Spool::new(Some(directory.path()), None);
+    let offset = spool.append(&[&[7; 1000]]).unwrap();
+    is_full(&spool.append(&[&vec![8; LARGE / 8]]).unwrap_err());
+    assert_eq!(spool.map().unwrap().get(offset, 1000), [7; 1000]);
     assert_eq!(fs::read_dir(directory.temporary_folder()).unwrap().count(), 0);
 }
 
@@ -105,15 +105,17 @@ fn sections() -> impl Iterator<Item = Vec<u8>> {
     (0..100).map(|fill| section(16, fill))
 }
 
-/// A spool with 96 MiB of records takes at most two chunks of memory.
+/// A spool with 96 MiB of records takes little memory, and one mapping.
 fn spool_much(directory: &StateDirectory) {
-    let chunk_bytes = 4 << 20;
-    let mut spool = Spool::new(Some(directory.path()), chunk_bytes);
+    let spool = Spool::new(Some(directory.path()), None);
     let before = own_memory_bytes();
     let record = vec![0x5555_5555; 1 << 14];
-    let offsets: Vec<_> = (0..768).map(|_| spool.push(&record).unwrap()).collect();
+    let offsets: Vec<_> = (0..768).map(|_| spool.append(&[&record]).unwrap()).collect();
+    let spool = spool.map().unwrap();
     let grown = own_memory_bytes() - before;
-    assert!(grown <= 2 * chunk_bytes, "{grown} bytes");
+    assert!(grown <= 8 << 20, "{grown} bytes");
+    let mappings = fs::read_to_string("/proc/self/maps").unwrap();
+    assert_eq!(mappings.matches(directory.path().to_str().unwrap()).count(), 1, "{mappings}");
     assert!(offsets.iter().all(|offset| spool.get(*offset, record.len()) == record));
     assert_eq!(fs::read_dir(directory.path()).unwrap().count(), 5, "temporary files have no name");
 }

@@ -4,7 +4,7 @@ use hashbrown::HashTable;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::message::{SectionBuilder, SectionError};
-use crate::wire::{Child, EMPTY_STRUCT, StructReader, moved_pointer, subtree};
+use crate::wire::{Child, EMPTY_STRUCT, StructReader, moved_pointer, subtree, without_zeros};
 
 /// The width of a row: the struct size that the stored schema declares.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,18 +50,29 @@ impl RowWriter {
         row: u32,
         record: &[u64],
     ) -> Result<(), SectionError> {
-        let root = StructReader::root(record)?;
-        let (data, pointers) = (root.data_section(), root.pointer_words());
-        if data.len() > usize::from(self.width.data_words) || pointers > self.width.pointer_words {
-            let (data_words, pointer_words) = (data.len() as u64, u64::from(pointers));
+        self.put_record(section, row, StructReader::root(record)?)
+    }
+
+    /// Writes `record` into row `row`. It must be a row itself, or the root of a canonical message.
+    pub(super) fn put_record(
+        &mut self,
+        section: &mut SectionBuilder,
+        row: u32,
+        record: StructReader<'_>,
+    ) -> Result<(), SectionError> {
+        let (data, pointers) =
+            (without_zeros(record.data_section()), without_zeros(record.pointer_section()).len());
+        if data.len() > usize::from(self.width.data_words) || pointers > usize::from(self.width.pointer_words)
+        {
+            let (data_words, pointer_words) = (data.len() as u64, pointers as u64);
             return Err(SectionError::RecordTooWide { data_words, pointer_words, width: self.width });
         }
         let at = self.first_word(row);
         section.words_mut()[at..at + data.len()].copy_from_slice(data);
         let first_pointer = at + usize::from(self.width.data_words);
-        for index in 0..usize::from(pointers) {
+        for index in 0..pointers {
             let at = first_pointer + index;
-            section.words_mut()[at] = match subtree(record, root.pointer_at(index as u32))? {
+            section.words_mut()[at] = match subtree(record.segment(), record.pointer_at(index as u32))? {
                 Child::Null => 0,
                 Child::EmptyStruct => EMPTY_STRUCT,
                 Child::Subtree(subtree) => {

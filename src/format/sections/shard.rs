@@ -1,18 +1,26 @@
 //! A shard of a snapshot: rows in the order of a perfect hash of their keys, and the perfect hash.
 
+use std::hint::black_box;
 use std::ops::Range;
+
+use arrayvec::ArrayVec;
 
 use super::message::{SectionBuilder, SectionError, SectionReader, inconsistent};
 use super::rows::{RowList, RowWidth, RowWriter};
 use crate::identifiers::KeyHash;
 use crate::index::perfect_hash::{BuildError, PerfectHash, PerfectHashRef};
 use crate::segment::Words;
+use crate::wire::{StructReader, touch};
 
 const ROWS_RECORDS: u16 = 0;
 const ROWS_POPULATED: u16 = 1;
 const KEYS_PILOTS: u16 = 0;
 const KEYS_CONSTANT: u32 = 0;
 const KEYS_SLOTS: u32 = 1;
+/// Stands for the index of a record in a slot that has none.
+const UNUSED: u32 = u32::MAX;
+/// The number of records that are loaded from memory at the same time.
+const GROUP: usize = 32;
 
 /// The two sections of a shard, with their frames.
 #[derive(Debug)]
@@ -35,30 +43,60 @@ pub enum ShardError {
     Rows(#[from] SectionError),
 }
 
-/// Writes the shard of the records with the key hashes `hashes`. `expected_bytes` is a hint for its size.
-///
-/// `record(i, row)` passes the canonical message of the record with `hashes[i]` to `row`.
-pub fn write_shard(
-    width: RowWidth,
-    hashes: &[KeyHash],
-    expected_bytes: u64,
-    mut record: impl FnMut(usize, &mut dyn FnMut(&[u64]) -> Result<(), SectionError>) -> Result<(), SectionError>,
-) -> Result<ShardSections, ShardError> {
-    let plain: Vec<u64> = hashes.iter().map(|hash| hash.0).collect();
-    let function = PerfectHash::build(&plain)?;
-    let slots = function.slots();
-    let slot_of = function.function();
-    let mut section = SectionBuilder::new(&[], 2, (expected_bytes / 8) as usize);
-    let mut rows = RowWriter::new(&mut section, ROWS_RECORDS, slots, width)?;
-    let mut populated = vec![0u8; slots.div_ceil(8) as usize];
-    for (index, hash) in plain.iter().enumerate() {
-        let slot = slot_of.slot(*hash);
-        populated[slot as usize / 8] |= 1 << (slot % 8);
-        record(index, &mut |message| rows.put(&mut section, slot, message))?;
+/// The records of a shard, in any order.
+#[derive(Debug)]
+pub struct ShardRecords<'r> {
+    hashes: Vec<u64>,
+    records: Vec<StructReader<'r>>,
+}
+
+impl<'r> ShardRecords<'r> {
+    /// Creates an empty list with room for `records` records.
+    #[must_use]
+    pub fn with_capacity(records: usize) -> Self {
+        Self { hashes: Vec::with_capacity(records), records: Vec::with_capacity(records) }
     }
-    fill_unused(&mut rows, &mut section, slots, &populated);
-    section.data(ROWS_POPULATED, &populated)?;
-    Ok(ShardSections { rows: section.finish(), keys: write_keys(&function)? })
+
+    /// Adds a row, or the root of a canonical message.
+    #[inline]
+    pub fn push(&mut self, hash: KeyHash, record: StructReader<'r>) {
+        self.hashes.push(hash.0);
+        self.records.push(record);
+    }
+
+    /// Iterates over the records with the key hash `hash`.
+    pub fn with_hash(&self, hash: u64) -> impl Iterator<Item = StructReader<'r>> {
+        self.hashes.iter().zip(&self.records).filter(move |(own, _)| **own == hash).map(|(_, record)| *record)
+    }
+
+    /// Writes the shard. `expected_bytes` is a hint for its size.
+    ///
+    /// Records are written in the order of their slots. The bytes thus depend only on the set of records, and a scan reads texts in sequence.
+    pub fn write(&self, width: RowWidth, expected_bytes: usize) -> Result<ShardSections, ShardError> {
+        let function = PerfectHash::build(&self.hashes)?;
+        let (slots, slot_of) = (function.slots(), function.function());
+        let mut indexes = vec![UNUSED; slots as usize];
+        for (index, hash) in (0..).zip(&self.hashes) {
+            indexes[slot_of.slot(*hash) as usize] = index;
+        }
+        let mut section = SectionBuilder::new(&[], 2, expected_bytes / 8);
+        let mut rows = RowWriter::new(&mut section, ROWS_RECORDS, slots, width)?;
+        let mut populated = vec![0u8; slots.div_ceil(8) as usize];
+        for (first, indexes) in (0..).step_by(GROUP).zip(indexes.chunks(GROUP)) {
+            let used = (first..).zip(indexes).filter(|(_, index)| **index != UNUSED);
+            let group: ArrayVec<(u32, _), GROUP> =
+                used.map(|(slot, index)| (slot, self.records[*index as usize])).collect();
+            black_box(group.iter().fold(0, |sum, (_, record)| sum ^ record.data_word(0)));
+            black_box(group.iter().fold(0, |sum, (_, record)| sum ^ touch(*record)));
+            for (slot, record) in &group {
+                populated[*slot as usize / 8] |= 1 << (slot % 8);
+                rows.put_record(&mut section, *slot, *record)?;
+            }
+        }
+        fill_unused(&mut rows, &mut section, slots, &populated);
+        section.data(ROWS_POPULATED, &populated)?;
+        Ok(ShardSections { rows: section.finish(), keys: write_keys(&function)? })
+    }
 }
 
 /// Copies a used row to each unused slot, so that a lookup can compare keys without checking whether the slot is used.

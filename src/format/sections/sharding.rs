@@ -6,7 +6,9 @@ use crate::identifiers::KeyHash;
 
 /// Intended size of a shard in bytes, including texts and lists.
 /// It gives enough shards to encode, fetch and verify in parallel.
-pub const SHARD_BYTES: u64 = 32 << 20;
+const SHARD_BYTES: u64 = 32 << 20;
+/// Intended number of records in a shard of a base. A larger perfect hash is built outside of the cache, at up to three times the cost a key.
+const SHARD_RECORDS: u64 = 1 << 18;
 /// A shard with more bytes is split further.
 const SHARD_BYTES_MAX: u64 = 1 << 30;
 /// A shard with more records is split further.
@@ -89,9 +91,14 @@ impl ShardSizes {
 
     /// Adds a record of `bytes` bytes.
     pub fn add(&mut self, hash: KeyHash, bytes: u64) {
+        self.add_many(hash, 1, bytes);
+    }
+
+    /// Adds `records` records of `bytes` bytes in all, as if they had the same hash.
+    pub fn add_many(&mut self, hash: KeyHash, records: u64, bytes: u64) {
         let finest = Sharding { bits: FINEST_BITS };
         let part = &mut self.parts[finest.shard(hash) as usize];
-        *part = (part.0 + 1, part.1 + bytes);
+        *part = (part.0 + records, part.1 + bytes);
     }
 
     /// Returns the sum of both counts.
@@ -103,11 +110,26 @@ impl ShardSizes {
         self
     }
 
-    /// Chooses a sharding with shards of about [`SHARD_BYTES`]. If a shard would be too large, it uses up to 16 times as many.
+    /// Returns the number of all records, and their bytes.
+    #[must_use]
+    pub fn total(&self) -> (u64, u64) {
+        sum(&self.parts)
+    }
+
+    /// Chooses a sharding with shards of about 32 MiB. If a shard would be too large, it uses up to 16 times as many.
     #[must_use]
     pub fn choose(&self) -> Sharding {
-        let total: u64 = self.parts.iter().map(|(_, bytes)| bytes).sum();
-        let plain = total.div_ceil(SHARD_BYTES).max(1).next_power_of_two().trailing_zeros();
+        self.choose_at_least(1)
+    }
+
+    /// As [`ShardSizes::choose`], but also with no more than about 260,000 records in a shard.
+    #[must_use]
+    pub fn choose_for_base(&self) -> Sharding {
+        self.choose_at_least(self.total().0.div_ceil(SHARD_RECORDS))
+    }
+
+    fn choose_at_least(&self, shards: u64) -> Sharding {
+        let plain = self.total().1.div_ceil(SHARD_BYTES).max(shards).next_power_of_two().trailing_zeros();
         let finest = (plain + EXTRA_BITS).min(FINEST_BITS);
         let bits = (plain.min(finest)..finest).find(|bits| self.fits(*bits)).unwrap_or(finest);
         Sharding { bits }
@@ -115,10 +137,14 @@ impl ShardSizes {
 
     fn fits(&self, bits: u32) -> bool {
         self.parts.chunks(1 << (FINEST_BITS - bits)).all(|shard| {
-            let (count, bytes) = shard.iter().fold((0, 0), |sum, part| (sum.0 + part.0, sum.1 + part.1));
+            let (count, bytes) = sum(shard);
             count <= SHARD_RECORDS_MAX && bytes <= SHARD_BYTES_MAX
         })
     }
+}
+
+fn sum(parts: &[(u64, u64)]) -> (u64, u64) {
+    parts.iter().fold((0, 0), |sum, part| (sum.0 + part.0, sum.1 + part.1))
 }
 
 impl Default for ShardSizes {
@@ -164,6 +190,15 @@ mod tests {
         assert_eq!(Sharding::choose(inseparable.into_par_iter()).shards(), 64 * 16);
         let beyond = [(hash(0), 1 << 50)];
         assert_eq!(Sharding::choose(beyond.into_par_iter()).shards(), 4096);
+    }
+
+    #[test]
+    fn only_a_base_is_split_by_its_records() {
+        for (records, shards) in [(0, 1), (262_144, 1), (262_145, 2), (1_000_000, 4)] {
+            let mut sizes = ShardSizes::new();
+            sizes.add_many(hash(0), records, 8 * records);
+            assert_eq!((sizes.choose_for_base().shards(), sizes.choose().shards()), (shards, 1));
+        }
     }
 
     #[test]

@@ -2,12 +2,10 @@
 
 use std::sync::Arc;
 
-use super::super::compare::StripedRecord;
-use super::super::staged_records::SpoolPlace;
-use super::{Preparation, ProducerError, StagedRecords, TypeChange};
+use super::super::staged_records::StatedRecord;
+use super::{Preparation, ProducerError, TypeChange};
 use crate::format::{BlobDescription, BlobKind, BlobWriter, FinishedBlob, Tags, TypeTransition};
 use crate::identifiers::Version;
-use crate::producer::CycleKind;
 use crate::schema::Schema;
 use crate::state::{EncodeError, Position, Section, State, Step, Table, TableEncoder, TypeStep, put_row};
 use crate::wire::StructReader;
@@ -49,8 +47,7 @@ impl Preparation {
 
     /// Encodes the step that adds all records of `table` to an empty table.
     fn restore(&self, table: &Table, reverse: &BlobWriter) -> Result<TypeStep, ProducerError> {
-        let removal =
-            TypeChange::between(table, StagedRecords::new(CycleKind::Full, table, SpoolPlace::default()));
+        let removal = TypeChange::removal(table);
         let removal = removal.map_err(|error| ProducerError::record(table.name(), error))?;
         Ok(reverse_step(&removal, TableEncoder { table, segments: &self.segments, blob: Some(reverse) })?)
     }
@@ -63,7 +60,7 @@ impl Preparation {
 }
 
 fn encode(change: &TypeChange, encoder: TableEncoder<'_>) -> Result<Vec<Arc<Section>>, EncodeError> {
-    let words = |record: &StripedRecord| encoder.table.words_of(StructReader::root(change.message(*record))?);
+    let words = |record: &StatedRecord| encoder.table.words_of(StructReader::root(change.message(*record))?);
     encoder.write_changes(&change.forward, words, |record, row| row(change.message(*record)))
 }
 

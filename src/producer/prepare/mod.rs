@@ -8,6 +8,8 @@ mod tests;
 
 use std::sync::Arc;
 
+use rayon::prelude::*;
+
 use super::builder::Settings;
 use super::compare::{Changes, TypeChange};
 use super::newest::{Baseline, Newest};
@@ -103,10 +105,7 @@ impl Preparation {
     }
 
     /// Prepares the next version. Returns `None` if nothing changed (keeps semantics 2).
-    pub(super) fn run(
-        &self,
-        stated: Vec<StagedRecords>,
-    ) -> Result<Option<(Prepared, Changes)>, ProducerError> {
+    pub(super) fn run(&self, stated: StagedRecords) -> Result<Option<(Prepared, Changes)>, ProducerError> {
         let changes = self.compare(stated)?;
         let has_same_records = changes.iter().all(TypeChange::is_empty) && self.dropped().next().is_none();
         let (before, after) = (self.published.schema(), self.parent.schema());
@@ -123,7 +122,7 @@ impl Preparation {
         }
         let (state, blobs) = self.encode_with_room(&changes)?;
         let counts = self.parent.tables().iter().zip(&changes);
-        let counts = counts.map(|(table, change)| (table.name().to_owned(), change.counts())).collect();
+        let counts = counts.map(|(table, change)| (table.name().to_owned(), change.counts)).collect();
         let dropped_types = self.dropped().map(|table| table.name().to_owned()).collect();
         let prepared = Prepared { state: Arc::new(state), blobs, counts, dropped_types };
         let (parent, counts_before) = (Arc::clone(&self.parent), self.counts_before.clone());
@@ -135,12 +134,17 @@ impl Preparation {
         self.published.tables().iter().filter(|table| self.parent.table(table.name()).is_none())
     }
 
-    fn compare(&self, stated: Vec<StagedRecords>) -> Result<Vec<TypeChange>, ProducerError> {
-        let tables = self.parent.tables().iter();
-        let changes = tables.zip(stated).map(|(table, stated)| {
-            TypeChange::between(table, stated).map_err(|error| ProducerError::record(table.name(), error))
+    fn compare(&self, stated: StagedRecords) -> Result<Vec<TypeChange>, ProducerError> {
+        let compare = if self.allows_delta() { TypeChange::between } else { TypeChange::for_snapshot };
+        let changes = self.parent.tables().par_iter().zip(stated.finish()?).map(|(table, stated)| {
+            compare(table, stated).map_err(|error| ProducerError::record(table.name(), error))
         });
         changes.collect()
+    }
+
+    /// Tells whether there is a version that a delta could start from.
+    fn allows_delta(&self) -> bool {
+        !self.published.version().is_none() && !self.is_break
     }
 
     /// Fails if a type loses all of its records.
@@ -160,13 +164,8 @@ impl Preparation {
     }
 
     fn encode(&self, changes: &[TypeChange]) -> Result<(State, Blobs<FinishedBlob>), ProducerError> {
-        let collides = changes.iter().any(|change| change.collides);
-        if self.published.version().is_none() || self.is_break || collides {
-            let encoded = match collides {
-                true => self.encode_snapshot_with_new_seed(changes),
-                false => self.encode_snapshot(changes, self.parent.seed()),
-            };
-            let (state, snapshot) = encoded?;
+        if !self.allows_delta() || changes.iter().any(|change| change.collides) {
+            let (state, snapshot) = self.encode_snapshot_with_any_seed(changes)?;
             return Ok((state, Blobs { delta: None, reverse: None, snapshot: Some(snapshot) }));
         }
         let [(forward, delta), (backward, reverse)] = self.encode_deltas(changes)?;
@@ -176,7 +175,7 @@ impl Preparation {
             // The sections of the deltas make room for the snapshot.
             drop(state);
             self.segments.state_directory().into_iter().for_each(StateDirectory::evict_unneeded);
-            let (compacted, blob) = self.encode_snapshot(changes, self.parent.seed())?;
+            let (compacted, blob) = self.encode_snapshot(changes)?;
             (state, snapshot) = (compacted, Some(blob));
         } else if self.snapshot.is_due(delta.length()) {
             let (compacted, blob) = snapshot_of(&state, &self.segments, &self.blobs)?;
@@ -185,18 +184,25 @@ impl Preparation {
         Ok((state, Blobs { delta: Some(delta), reverse: Some(reverse), snapshot }))
     }
 
-    fn encode_snapshot_with_new_seed(
+    /// Keeps the key seed unless two keys have the same hash under it.
+    fn encode_snapshot_with_any_seed(
         &self,
         changes: &[TypeChange],
     ) -> Result<(State, FinishedBlob), ProducerError> {
-        let (last, seeds) = self.seeds.split_last().expect("there are seeds");
-        for seed in seeds {
-            match self.encode_snapshot(changes, *seed) {
+        if !changes.iter().any(|change| change.collides) {
+            match self.encode_snapshot(changes) {
                 Err(error) if error.is_collision() => (),
                 encoded => return encoded,
             }
         }
-        self.encode_snapshot(changes, *last)
+        let (last, seeds) = self.seeds.split_last().expect("there are seeds");
+        for seed in seeds {
+            match self.encode_snapshot_with_new_seed(changes, *seed) {
+                Err(error) if error.is_collision() => (),
+                encoded => return encoded,
+            }
+        }
+        self.encode_snapshot_with_new_seed(changes, *last)
     }
 
     fn version(&self) -> Version {

@@ -36,9 +36,7 @@ impl Preparation {
 
     /// Estimates the space for two deltas or a snapshot, as sections and as blobs.
     fn needed_bytes(&self, changes: &[TypeChange]) -> u64 {
-        let records = changes.iter().flat_map(|change| {
-            change.forward.written.iter().map(|written| size_of_val(change.message(written.record)) as u64)
-        });
+        let records = changes.iter().map(|change| change.written.totals().bytes);
         2 * (records.sum::<u64>() + self.parent.memory_bytes())
     }
 }

@@ -4,15 +4,14 @@ use std::sync::Arc;
 
 use rayon::prelude::*;
 
-use super::super::compare::StripedRecord;
+use super::super::CycleKind;
+use super::super::staged_records::{Partitions, StageError, StagedRecords};
 use super::{Preparation, ProducerError, TypeChange};
-use crate::cache::SegmentStore;
+use crate::cache::{SegmentStore, Spool};
 use crate::format::{BlobDescription, BlobKind, BlobWriter, BlobWriterOptions, FinishedBlob, TypeTransition};
 use crate::identifiers::{Fingerprint, KeySeed, Version};
-use crate::state::{
-    BaseRecord, Position, PutRow, Row, RowError, State, Table, TableEncoder, TypeSections, put_row,
-};
-use crate::wire::StructReader;
+use crate::state::{BaseEncoder, State, Table, TableEncoder, TypeSections, write_bases};
+use crate::wire::gather;
 
 /// Encodes a snapshot of `state`, and opens it.
 pub(in crate::producer) fn snapshot_of(
@@ -21,18 +20,27 @@ pub(in crate::producer) fn snapshot_of(
     blobs: &BlobWriterOptions,
 ) -> Result<(State, FinishedBlob), ProducerError> {
     let blob = BlobWriter::new(blobs)?;
-    let types = state.tables().iter().map(|table| {
-        Ok(TypeSections {
-            name: table.name().to_owned(),
-            expected: Some((table.len(), table.fingerprint())),
-            shards: TableEncoder { table, segments, blob: Some(&blob) }.write_base(|| false)?,
-        })
-    });
-    let types = types.collect::<Result<_, ProducerError>>()?;
+    let encoders = state.tables().iter().map(|table| TableEncoder { table, segments, blob: Some(&blob) });
+    let bases: Vec<_> = encoders.map(|encoder| BaseEncoder { encoder, added: None }).collect();
+    let types = write_types(&bases, state.tables().iter().map(|table| (table.len(), table.fingerprint())))?;
     let (dataset, version, seed) = (state.dataset(), state.version(), state.seed());
     let schema = Arc::clone(state.schema());
     let opened = State::open(dataset, version, seed, schema, state.tags().clone(), types, true)?;
     finish(blob, opened)
+}
+
+/// Writes the bases of all types. `expected` has the number of records and the fingerprint of each.
+fn write_types(
+    bases: &[BaseEncoder<'_>],
+    expected: impl Iterator<Item = (u64, Fingerprint)>,
+) -> Result<Vec<TypeSections>, ProducerError> {
+    let types = bases.iter().zip(expected).zip(write_bases(bases, &|| false)?);
+    let types = types.map(|((base, expected), shards)| TypeSections {
+        name: base.encoder.table.name().to_owned(),
+        expected: Some(expected),
+        shards,
+    });
+    Ok(types.collect())
 }
 
 /// Finishes the blob of a snapshot. `opened` was opened from its sections as consumers do, with all slots verified: each key leads to its record
@@ -59,69 +67,69 @@ fn finish(blob: BlobWriter, opened: State) -> Result<(State, FinishedBlob), Prod
 }
 
 impl Preparation {
-    /// Encodes a snapshot of the parent with `changes` and with keys hashed by `seed`, and opens it.
+    /// Encodes a snapshot of the parent with `changes`, and opens it.
     pub(super) fn encode_snapshot(
+        &self,
+        changes: &[TypeChange],
+    ) -> Result<(State, FinishedBlob), ProducerError> {
+        let kept: Vec<_> = self.kept_rows(changes).collect();
+        let types = kept.iter().zip(changes.iter().map(|change| &change.written));
+        self.encode_types(types, changes, self.parent.seed())
+    }
+
+    /// As [`Preparation::encode_snapshot`], with keys hashed by `seed`. All records go through the spool again, to find their new partitions.
+    pub(super) fn encode_snapshot_with_new_seed(
         &self,
         changes: &[TypeChange],
         seed: KeySeed,
     ) -> Result<(State, FinishedBlob), ProducerError> {
-        let blob = BlobWriter::new(&self.blobs)?;
-        let mut types = Vec::new();
-        for (table, change) in self.parent.tables().iter().zip(changes) {
-            let records = records_of(table, change, seed);
-            let records = records.map_err(|error| ProducerError::record(table.name(), error))?;
-            let put = |source: Source, row: PutRow<'_>| match source {
-                Source::Kept(position) => put_row(table, position, row),
-                Source::Stated(record) => row(change.message(record)),
-            };
-            let encoder = TableEncoder { table, segments: &self.segments, blob: Some(&blob) };
-            types.push(TypeSections {
-                name: table.name().to_owned(),
-                expected: Some((change.count, change.fingerprint)),
-                shards: encoder.write_base_of(records, put)?,
-            });
+        let schema = Arc::clone(self.parent.schema());
+        let empty = State::without_records(self.parent.dataset(), self.parent.version(), seed, schema);
+        let spool = Spool::new(self.blobs.temporary_folder.as_deref(), self.segments.state_directory());
+        let staged = StagedRecords::new(CycleKind::Full, &empty, spool);
+        for (index, (kept, change)) in self.kept_rows(changes).zip(changes).enumerate() {
+            let put =
+                |key: &mut Vec<u8>, message: &[u64]| staged.put(index, &empty.tables()[index], message, key);
+            let rows =
+                kept.par_rows().try_for_each_init(<(Vec<u8>, Vec<u64>)>::default, |(key, message), row| {
+                    message.clear();
+                    gather(row.reader(), message).map_err(StageError::from).and_then(|()| put(key, message))
+                });
+            let all = rows.and_then(|()| change.written.par_messages().try_for_each_init(Vec::new, put));
+            all.map_err(|error| ProducerError::stage(kept.name(), "", error))?;
         }
+        let stated = staged.finish()?;
+        let types = empty.tables().iter().zip(&stated).map(|(table, stated)| (&**table, &stated.partitions));
+        self.encode_types(types, changes, seed)
+    }
+
+    /// Returns the tables of the parent without the rows that `changes` replace or remove. Only their rows are valid, not their sums.
+    fn kept_rows(&self, changes: &[TypeChange]) -> impl Iterator<Item = Table> {
+        self.parent.tables().iter().zip(changes).map(|(table, change)| {
+            let mut kept = Table::clone(table);
+            for old in &change.old_rows {
+                kept.kill(old.position);
+            }
+            kept
+        })
+    }
+
+    /// Encodes each type from the rows of a table and from further records. Together they must be the result of `changes`.
+    fn encode_types<'r>(
+        &self,
+        types: impl Iterator<Item = (&'r Table, &'r Partitions)>,
+        changes: &[TypeChange],
+        seed: KeySeed,
+    ) -> Result<(State, FinishedBlob), ProducerError> {
+        let blob = BlobWriter::new(&self.blobs)?;
+        let bases = types.map(|(table, added)| BaseEncoder {
+            encoder: TableEncoder { table, segments: &self.segments, blob: Some(&blob) },
+            added: Some(added),
+        });
+        let expected = changes.iter().map(|change| (change.count, change.fingerprint));
+        let types = write_types(&bases.collect::<Vec<_>>(), expected)?;
         let (dataset, schema) = (self.parent.dataset(), Arc::clone(self.parent.schema()));
         let opened = State::open(dataset, self.version(), seed, schema, self.tags.clone(), types, true)?;
         finish(blob, opened)
     }
-}
-
-/// The place from which a record of a snapshot is copied.
-#[derive(Clone, Copy)]
-enum Source {
-    /// A row of the parent.
-    Kept(Position),
-    Stated(StripedRecord),
-}
-
-/// Collects all records of `table` after `change`, hashed by `seed`.
-fn records_of(
-    table: &Table,
-    change: &TypeChange,
-    seed: KeySeed,
-) -> Result<Vec<BaseRecord<Source>>, RowError> {
-    let is_same_seed = seed == table.seed;
-    let stated = change.forward.written.par_iter().map(|written| {
-        let record = StructReader::root(change.message(written.record))?;
-        let hash = if is_same_seed { written.hash } else { table.keys.hash_of(seed, record)? };
-        Ok(BaseRecord { hash, words: table.words_of(record)?, record: Source::Stated(written.record) })
-    });
-    let mut records = stated.collect::<Result<Vec<_>, RowError>>()?;
-
-    let mut old: Vec<Position> = change.old_rows.iter().map(|old| old.position).collect();
-    old.sort_unstable();
-    let kept = |rows: &mut dyn Iterator<Item = (Position, Row<'_>)>| {
-        let kept = rows.filter(|(position, _)| old.binary_search(position).is_err());
-        let kept = kept.map(|(position, row)| {
-            let hash = table.keys.hash_of(seed, row.reader())?;
-            Ok(BaseRecord { hash, words: table.words_of(row.reader())?, record: Source::Kept(position) })
-        });
-        kept.collect::<Result<Vec<_>, RowError>>()
-    };
-    let shards = (0..table.base.shards().len()).into_par_iter();
-    let shards = shards.map(|shard| kept(&mut table.shard_rows(shard))).collect::<Result<Vec<_>, _>>()?;
-    shards.into_iter().for_each(|rows| records.extend(rows));
-    records.extend(kept(&mut table.overlay_rows())?);
-    Ok(records)
 }

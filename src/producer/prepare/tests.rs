@@ -1,10 +1,12 @@
 use super::*;
+use crate::cache::Spool;
+use crate::format::sections::shard::ShardRecords;
+use crate::format::sections::sharding::Sharding;
 use crate::identifiers::DatasetId;
 use crate::producer::CycleKind;
-use crate::producer::staged_records::SpoolPlace;
-use crate::state::Step;
 use crate::state::testing::{SEED, schema};
-use crate::wire::RecordBuilder;
+use crate::state::{AddedRecords, Step};
+use crate::wire::{KeyPlan, RecordBuilder};
 
 /// Prepares the version after `published`.
 fn after(published: Arc<State>) -> Preparation {
@@ -24,17 +26,17 @@ fn after(published: Arc<State>) -> Preparation {
 }
 
 /// States items with these values and with the ids 0, 1, 2, …
-fn stated(preparation: &Preparation, values: &[u64]) -> Vec<StagedRecords> {
+fn stated(preparation: &Preparation, values: &[u64]) -> StagedRecords {
     let table = &preparation.parent.tables()[0];
-    let stated = StagedRecords::new(CycleKind::Full, table, SpoolPlace::default());
+    let stated = StagedRecords::new(CycleKind::Full, &preparation.parent, Spool::new(None, None));
     for (id, value) in (0..).zip(values) {
         let mut record = RecordBuilder::new();
         let root = record.root(2, 0).unwrap();
         record.set_bits_at(root, 0, 64, id);
         record.set_bits_at(root, 1, 64, *value);
-        stated.put(table, record.words(), &mut Vec::new()).unwrap();
+        stated.put(0, table, record.words(), &mut Vec::new()).unwrap();
     }
-    vec![stated]
+    stated
 }
 
 /// A version with three items, and the steps to the next one and back.
@@ -73,4 +75,23 @@ fn wrong_deltas_are_refused_semantics_8() {
     backward.types.clear();
     let refused = delta::apply_both(&first, forward, backward);
     assert!(matches!(refused, Err(ProducerError::NotReversible { .. })));
+}
+
+#[test]
+fn shards_may_be_wider_or_narrower_than_partitions() {
+    let none = State::without_records(DatasetId([7; 16]), Version::NONE, SEED, Arc::new(schema()));
+    let none = after(Arc::new(none));
+    let partitions = stated(&none, &[1; 3000]).finish().unwrap().remove(0).partitions;
+    for sharding in [4, 256, 1024].map(|shards| Sharding::of_parts(shards).unwrap()) {
+        let hashes = (0..3000_u64).map(|id| (id, KeyPlan::hash(SEED, &id.to_le_bytes())));
+        let hashes: Vec<_> = hashes.collect();
+        for shard in 0..sharding.shards() {
+            let mut records = ShardRecords::with_capacity(0);
+            partitions.collect(sharding, shard, &mut records).unwrap();
+            for (id, hash) in hashes.iter().filter(|(_, hash)| sharding.shard(*hash).abs_diff(shard) <= 1) {
+                let found: Vec<u64> = records.with_hash(hash.0).map(|record| record.u64(0)).collect();
+                assert_eq!(found, Vec::from_iter((sharding.shard(*hash) == shard).then_some(*id)));
+            }
+        }
+    }
 }

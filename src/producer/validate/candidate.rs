@@ -1,5 +1,6 @@
 //! The version that validators judge.
 
+use either::Either;
 use rayon::prelude::*;
 
 use super::super::CycleKind;
@@ -47,10 +48,13 @@ impl<'c> Candidate<'c> {
     pub fn changes(&self, type_name: &str) -> impl Iterator<Item = ChangedRecord<'c>> + use<'c> {
         let changes = self.index_of(type_name).map(|index| ChangedTable::new(*self, index));
         changes.into_iter().flat_map(|changes| {
+            if changes.parent.is_empty() {
+                return Either::Left(changes.after.rows().map(move |row| changes.record(None, Some(row))));
+            }
             let (mut written_key, mut old_key) = (Vec::new(), Vec::new());
             let written = (0..changes.written_count()).map(move |at| changes.written(at, &mut written_key));
             let old_rows = 0..changes.old_row_count();
-            written.chain(old_rows.filter_map(move |at| changes.removed(at, &mut old_key)))
+            Either::Right(written.chain(old_rows.filter_map(move |at| changes.removed(at, &mut old_key))))
         })
     }
 
@@ -63,7 +67,7 @@ impl<'c> Candidate<'c> {
     pub(super) fn removed_count(&self, type_name: &str) -> Option<u64> {
         let index =
             self.index_of(type_name).filter(|index| !self.changes.parent.tables()[*index].is_empty())?;
-        Some(self.changes.types[index].counts().removed)
+        Some(self.changes.types[index].counts.removed)
     }
 
     /// Returns the index of a type among the tables of the new state.
@@ -77,9 +81,12 @@ impl<'c> Candidate<'c> {
         index: usize,
     ) -> impl ParallelIterator<Item = ChangedRecord<'c>> + use<'c> {
         let changes = ChangedTable::new(*self, index);
+        if changes.parent.is_empty() {
+            return Either::Left(changes.after.par_rows().map(move |row| changes.record(None, Some(row))));
+        }
         let written = (0..changes.written_count()).into_par_iter();
         let written = written.map_init(Vec::new, move |key, at| changes.written(at, key));
-        written.chain(self.par_removed(index))
+        Either::Right(written.chain(self.par_removed(index)))
     }
 
     /// Iterates over the removed records in parallel.
@@ -93,7 +100,7 @@ impl<'c> Candidate<'c> {
     }
 }
 
-/// The changes of one type, with the tables before and after.
+/// The changes of one type, with the tables before and after. If the parent is empty, they may not be listed: all rows are added then.
 #[derive(Clone, Copy)]
 struct ChangedTable<'c> {
     schema: &'c Schema,

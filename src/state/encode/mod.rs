@@ -10,7 +10,7 @@ mod since;
 
 use std::sync::Arc;
 
-pub(crate) use base::BaseRecord;
+pub(crate) use base::{AddedRecords, BaseEncoder, write_bases};
 pub use error::EncodeError;
 
 use super::{Position, Row, Section, Table};
