@@ -109,6 +109,8 @@ export interface Options {
   bus?: string;
   /** Default: the variable `HOLLOWCAST_STATE_DIR`, or else the user's cache. */
   stateDirectory?: string;
+  /** The file with the public keys of signed datasets. Default: the variable `HOLLOWCAST_TRUST`. */
+  trust?: string;
   /** Settings of the store, such as `aws_region`. They prevail over the environment. */
   storageOptions?: Readonly<Record<string, string>>;
   /** How many milliseconds {@link open} waits for a first version. Default: 30,000. */
@@ -264,5 +266,5 @@ export class Index<R = Fields> {
 export class HollowcastError extends Error {
   private constructor();
   /** After `"UNAVAILABLE"`, try again later. `"INVALID"` is a wrong option or name, or a version that the program refuses. */
-  readonly code: "NOT_FOUND" | "UNAVAILABLE" | "INVALID" | "CORRUPT" | "CONFLICT" | "CLOSED" | (string & {});
+  readonly code: "NOT_FOUND" | "UNAVAILABLE" | "INVALID" | "CORRUPT" | "UNTRUSTED" | "CONFLICT" | "CLOSED" | (string & {});
 }

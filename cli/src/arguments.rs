@@ -6,19 +6,21 @@ use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use std::time::Duration;
 
-use clap::{Args, Parser, Subcommand};
+use clap::{Arg, Args, Command, Parser, Subcommand};
 use hollowcast::error::without_secrets;
 use hollowcast::log::liveness::TakeoverPolicy;
 use hollowcast::{Dataset, Store};
 
 use crate::cmd;
+use crate::signing::SigningFlags;
 use crate::state_directory::StateFlags;
 
 /// Distributes read-only, in-memory datasets to fleets of services.
 #[derive(Debug, Parser)]
 #[command(name = "hollowcast", version, max_term_width = 110, after_help = EXIT_STATUS)]
-// Programs may match all variants of `Verb`, so it cannot get one for `agent` or `generate`.
-#[command(args = StateFlags::global(), subcommands = [cmd::agent::Agent::command(), cmd::generate::Generate::command()])]
+// Programs may match all variants of `Verb`, so it cannot get one for `agent`, `generate` or `sign`.
+#[command(subcommands = [cmd::agent::Agent::command(), cmd::generate::Generate::command(), cmd::sign::Sign::command()])]
+#[command(args = [global::<StateFlags>(), global::<SigningFlags>()].concat())]
 pub struct Arguments {
     /// Options of all commands.
     #[command(flatten)]
@@ -28,11 +30,16 @@ pub struct Arguments {
     pub verb: Verb,
 }
 
+/// Returns the flags of `A` for all commands of the program.
+fn global<A: Args>() -> Vec<Arg> {
+    A::augment_args(Command::new("")).get_arguments().map(|flag| flag.clone().global(true)).collect()
+}
+
 const EXIT_STATUS: &str = "Exit status:
   0 success                  4 not found (dataset, version, type, key)
   1 other error              5 conflict with another producer
   2 wrong usage              6 store unavailable, after retries
-  3 invalid input            7 stored data is damaged or missing
+  3 invalid input            7 stored data is damaged, missing or not trusted
   8 and 9: see `rollout run --help`
 
 Examples:

@@ -13,6 +13,8 @@ mod orphans;
 pub mod schema_file;
 pub mod session;
 #[doc(hidden)]
+pub mod signing;
+#[doc(hidden)]
 pub mod state_directory;
 
 use std::process::ExitCode;
@@ -25,8 +27,10 @@ use tokio::runtime::Runtime;
 use arguments::{Arguments, Common};
 use cmd::agent::Agent;
 use cmd::generate::Generate;
+use cmd::sign::Sign;
 pub use hollowcast_runtime::{exit, interrupt, log, output, progress};
 use output::message;
+use signing::SigningFlags;
 use state_directory::StateFlags;
 
 /// Parses the command line and runs the command.
@@ -36,6 +40,7 @@ pub fn run() -> ExitCode {
         .try_get_matches()
         .unwrap_or_else(|error| without_changing_suggestions(error).exit());
     parsed::<StateFlags>(&matches).apply();
+    parsed::<SigningFlags>(&matches).apply();
     if let Some(own) = matches.subcommand_matches(Agent::NAME) {
         let (agent, common) = (parsed::<Agent>(own), parsed::<Common>(&matches));
         return complete(|runtime| runtime.block_on(agent.run(&common)));
@@ -43,6 +48,10 @@ pub fn run() -> ExitCode {
     if let Some(own) = matches.subcommand_matches(Generate::NAME) {
         let (generate, common) = (parsed::<Generate>(own), parsed::<Common>(&matches));
         return complete(|runtime| runtime.block_on(generate.run(&common)));
+    }
+    if let Some(own) = matches.subcommand_matches(Sign::NAME) {
+        let (sign, common) = (parsed::<Sign>(own), parsed::<Common>(&matches));
+        return complete(|runtime| runtime.block_on(interrupt::unless_interrupted(false, sign.run(common))));
     }
     let arguments = parsed::<Arguments>(&matches);
     let is_by_environment = matches.value_source("log") == Some(ValueSource::EnvVariable);
@@ -95,9 +104,9 @@ fn end_with(error: &anyhow::Error) -> ExitCode {
 
 /// Removes suggestions of commands that change a dataset, so that nobody runs one after a typing error.
 fn without_changing_suggestions(mut error: clap::Error) -> clap::Error {
-    const CHANGING: [&str; 12] = [
+    const CHANGING: [&str; 13] = [
         "publish", "set", "delete", "pin", "unpin", "rollback", "retain", "snapshot", "start", "promote",
-        "halt", "back",
+        "halt", "back", "sign",
     ];
     if let Some(ContextValue::Strings(mut names)) = error.remove(ContextKind::SuggestedSubcommand) {
         names.retain(|name| !CHANGING.contains(&name.as_str()));

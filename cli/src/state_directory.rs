@@ -1,6 +1,6 @@
 //! The flags for budget, modes and group of the state directory.
 
-use clap::{Arg, Args, Command};
+use clap::Args;
 use hollowcast::cache::StateSetting;
 
 const HEADING: &str = "State directory";
@@ -28,11 +28,6 @@ pub struct StateFlags {
 }
 
 impl StateFlags {
-    /// Returns the flags for all commands of a program.
-    pub(crate) fn global() -> Vec<Arg> {
-        Self::augment_args(Command::new("")).get_arguments().map(|flag| flag.clone().global(true)).collect()
-    }
-
     /// Applies the flags to all state directories that this process opens.
     pub fn apply(self) {
         let flags = [self.state_budget, self.state_directory_mode, self.state_file_mode, self.state_group];

@@ -25,7 +25,7 @@ pub const NOT_FOUND: u8 = 4;
 pub const CONFLICT: u8 = 5;
 /// The store is unavailable.
 pub const UNAVAILABLE: u8 = 6;
-/// Stored data is damaged or missing.
+/// Stored data is damaged or missing, or does not fit the trust file.
 pub const CORRUPT: u8 = 7;
 /// The awaited version was taken back.
 pub const TAKEN_BACK: u8 = 8;
@@ -76,7 +76,7 @@ fn code_of_kind(kind: ErrorKind) -> u8 {
         ErrorKind::NotFound => NOT_FOUND,
         ErrorKind::Conflict | ErrorKind::Fenced => CONFLICT,
         ErrorKind::Unavailable => UNAVAILABLE,
-        ErrorKind::Corrupt => CORRUPT,
+        ErrorKind::Corrupt | ErrorKind::Untrusted => CORRUPT,
         _ => OTHER,
     }
 }

@@ -38,6 +38,7 @@ const RULES = {
   pollInterval: MILLISECONDS,
   bus: STRING,
   stateDirectory: STRING,
+  trust: STRING,
   storageOptions: [
     "an object of strings",
     (value) => typeof value === "object" && Object.values(value ?? [0]).every(isString),
@@ -93,7 +94,7 @@ function settingsOf(url, options) {
   check(options, RULES);
   const { name, types, version, pollInterval, indexes = [], storageOptions = {}, wait = DEFAULT_WAIT_MS } = options;
   // A worker thread has variables of its own, which the addon cannot see.
-  const { HOLLOWCAST_RING, HOLLOWCAST_BUS, HOLLOWCAST_STATE_DIR } = process.env;
+  const { HOLLOWCAST_RING, HOLLOWCAST_BUS, HOLLOWCAST_STATE_DIR, HOLLOWCAST_TRUST } = process.env;
   return {
     url: url instanceof URL && url.protocol === "file:" ? fileURLToPath(url) : String(url),
     name,
@@ -103,6 +104,7 @@ function settingsOf(url, options) {
     ring: options.ring ?? HOLLOWCAST_RING,
     bus: (options.bus ?? HOLLOWCAST_BUS) || undefined,
     stateDirectory: (options.stateDirectory ?? HOLLOWCAST_STATE_DIR) || undefined,
+    trust: options.trust || HOLLOWCAST_TRUST || undefined,
     pollInterval: pollInterval && finite(pollInterval),
     wait: finite(wait),
     indexes: indexes.map(({ name, type, fields, kind = "hash" }) => ({ name, type: nameOf(type), fields, kind })),

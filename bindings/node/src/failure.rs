@@ -45,6 +45,7 @@ impl From<&Error> for Failure {
             ErrorKind::Unavailable => "UNAVAILABLE",
             ErrorKind::Invalid => "INVALID",
             ErrorKind::Corrupt => "CORRUPT",
+            ErrorKind::Untrusted => "UNTRUSTED",
             ErrorKind::Conflict => "CONFLICT",
             _ => "INTERNAL",
         };

@@ -31,6 +31,7 @@ pub(crate) struct Options {
     bus: Option<String>,
     state_directory: Option<PathBuf>,
     storage_options: BTreeMap<String, String>,
+    trust: Option<PathBuf>,
     wait: f64,
 }
 
@@ -46,7 +47,8 @@ impl Options {
     pub(crate) async fn open(self, sender: Sender) -> Result<Consumer> {
         let storage: Vec<_> =
             self.storage_options.iter().map(|(name, value)| (&name[..], &value[..])).collect();
-        let mut builder = Consumer::builder(&Dataset::open_with(&self.url, &storage)?)
+        let dataset = self.trust.iter().fold(Dataset::open_with(&self.url, &storage)?, Dataset::with_trust);
+        let mut builder = Consumer::builder(&dataset)
             .name(self.name.unwrap_or_default())
             .memory(Memory::Mapped(self.state_directory))
             .wait(Wait::AtMost(milliseconds(self.wait)))

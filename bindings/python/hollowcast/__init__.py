@@ -7,7 +7,15 @@ Example:
 """
 
 from ._consumer import Consumer, open
-from ._errors import ConflictError, CorruptError, Error, InvalidError, NotFoundError, UnavailableError
+from ._errors import (
+    ConflictError,
+    CorruptError,
+    Error,
+    InvalidError,
+    NotFoundError,
+    UnavailableError,
+    UntrustedError,
+)
 from ._history import Version, diff, versions
 from ._native import VERSION as __version__
 from ._notes import NoteWarning
@@ -33,6 +41,7 @@ __all__ = [
     "State",
     "Table",
     "UnavailableError",
+    "UntrustedError",
     "Version",
     "__version__",
     "diff",

@@ -21,16 +21,25 @@ def _state_options(given: StateOptions) -> dict[str, str]:
     return options
 
 
+def _path(given: Path | None, variable: str) -> str | None:
+    path = given or os.environ.get(variable)
+    return os.path.abspath(os.path.expanduser(path)) if path else None
+
+
 def location(
     url: Path,
     storage_options: Mapping[str, str] | None,
     state_dir: Path | None,
     state_options: StateOptions = None,
+    *,
+    trust: Path | None,
+    signing_key: Path | None = None,
 ) -> dict[str, Any]:
-    state_dir = state_dir or os.environ.get("HOLLOWCAST_STATE_DIR")
     return {
         "url": os.path.expanduser(url),
         "storage_options": dict(storage_options or {}),
-        "state_dir": os.path.abspath(os.path.expanduser(state_dir)) if state_dir else None,
+        "state_dir": _path(state_dir, "HOLLOWCAST_STATE_DIR"),
         "state_options": _state_options(state_options),
+        "trust": _path(trust, "HOLLOWCAST_TRUST"),
+        "signing_key": _path(signing_key, "HOLLOWCAST_SIGNING_KEY"),
     }

@@ -36,6 +36,7 @@ def open(
     storage_options: Mapping[str, str] | None = None,
     state_dir: Path | None = None,
     state_options: StateOptions = None,
+    trust: Path | None = None,
 ) -> Consumer:
     """Loads a dataset, and follows it in the background.
 
@@ -56,10 +57,13 @@ def open(
             `$HOLLOWCAST_STATE_DIR`, or else `~/.cache/hollowcast`.
         state_options: Its `budget`, `directory_mode`, `file_mode` and `group`, such as
             `{"budget": "2GiB", "file_mode": 0o444}`. They prevail over `$HOLLOWCAST_STATE_BUDGET` and so on.
+        trust: The file with the public keys of signed datasets; see `docs/security.md`. Default:
+            `$HOLLOWCAST_TRUST`.
 
     Raises:
         NotFoundError: The dataset or the version does not exist.
         UnavailableError: The store does not answer, and the host has no version.
+        UntrustedError: The dataset does not fit the trust file.
     """
     if not poll > 0:
         raise InvalidError(f"poll: expected more than 0 seconds, found {poll}")
@@ -72,7 +76,7 @@ def open(
         "wait": wait,
         "poll": poll,
     }
-    return Consumer(location(url, storage_options, state_dir, state_options), options)
+    return Consumer(location(url, storage_options, state_dir, state_options, trust=trust), options)
 
 
 class Consumer(Tables):

@@ -25,6 +25,10 @@ class CorruptError(Error):
     """Stored bytes are damaged. The message names the object."""
 
 
+class UntrustedError(Error):
+    """The dataset does not fit the trust file, or a writer lacks the key for a signed dataset."""
+
+
 _KINDS: dict[str, type[Error]] = {
     "NotFound": NotFoundError,
     "Invalid": InvalidError,
@@ -32,6 +36,7 @@ _KINDS: dict[str, type[Error]] = {
     "Fenced": ConflictError,
     "Unavailable": UnavailableError,
     "Corrupt": CorruptError,
+    "Untrusted": UntrustedError,
 }
 
 

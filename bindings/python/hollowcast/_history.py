@@ -39,13 +39,15 @@ class Version:
     pinned: bool
 
 
-def versions(url: Path, *, storage_options: Mapping[str, str] | None = None) -> list[Version]:
+def versions(
+    url: Path, *, storage_options: Mapping[str, str] | None = None, trust: Path | None = None
+) -> list[Version]:
     """Lists the kept versions, newest first. The arguments are those of `open`.
 
     Raises:
         NotFoundError: The dataset does not exist.
     """
-    listed = json.loads(_native.versions(location(url, storage_options, None)))
+    listed = json.loads(_native.versions(location(url, storage_options, None, trust=trust)))
     for version in listed:
         version["time"] = datetime.fromtimestamp(version["time"] / 1000, timezone.utc)
     return [Version(**version) for version in listed]
@@ -61,6 +63,7 @@ def diff(
     storage_options: Mapping[str, str] | None = None,
     state_dir: Path | None = None,
     state_options: StateOptions = None,
+    trust: Path | None = None,
 ) -> list[dict[str, Any]]:
     """Returns the records in which two versions differ, sorted by key, as `hollowcast diff --json` prints them.
 
@@ -69,7 +72,7 @@ def diff(
     are those of JSON, so bytes are base64.
 
     Args:
-        url: As for `open`, like `storage_options`, `state_dir` and `state_options`.
+        url: As for `open`, like `storage_options`, `state_dir`, `state_options` and `trust`.
         older: Default: the version before `newer`.
         newer: Default: the newest version.
         type: Compares only this type.
@@ -79,6 +82,6 @@ def diff(
         NotFoundError: The dataset, a version or the type does not exist.
     """
     lines = _native.diff(
-        location(url, storage_options, state_dir, state_options), (older, newer), type, limit
+        location(url, storage_options, state_dir, state_options, trust=trust), (older, newer), type, limit
     )
     return [json.loads(line) for line in lines]

@@ -16,11 +16,13 @@ def pin(
     ring: str = "",
     message: str = "",
     storage_options: Mapping[str, str] | None = None,
+    trust: Path | None = None,
+    signing_key: Path | None = None,
 ) -> None:
     """Moves consumers to a version, also to an older one, and holds them there until `unpin`.
 
     Args:
-        url: As for `open`, like `storage_options`.
+        url: As for `publish`, like `storage_options`, `trust` and `signing_key`.
         version: The version.
         ring: Holds only this ring, such as `"canary"` or `"10%"`. Default: all consumers, which ends a rollout.
         message: Why consumers are held. Each publication warns with it.
@@ -29,7 +31,8 @@ def pin(
         NotFoundError: The dataset or the version does not exist.
     """
     with warning_of_notes() as notes:
-        _native.pin(location(url, storage_options, None), version, ring, message, notes)
+        place = location(url, storage_options, None, trust=trust, signing_key=signing_key)
+        _native.pin(place, version, ring, message, notes)
 
 
 def unpin(
@@ -39,11 +42,13 @@ def unpin(
     plan: str | None = None,
     message: str = "",
     storage_options: Mapping[str, str] | None = None,
+    trust: Path | None = None,
+    signing_key: Path | None = None,
 ) -> int:
     """Releases consumers that are pinned or held back, and returns the version that they go to.
 
     Args:
-        url: As for `open`, like `storage_options`.
+        url: As for `publish`, like `storage_options`, `trust` and `signing_key`.
         ring: Releases only this ring, which joins the other consumers.
         plan: As for `publish`. During a rollout, the result is the version of the rings that still wait.
         message: Why consumers are released; `hollowcast log` shows it.
@@ -51,7 +56,8 @@ def unpin(
     if ring and plan:
         raise InvalidError("a single ring is released without a rollout: omit ring or plan")
     with warning_of_notes() as notes:
-        return _native.unpin(location(url, storage_options, None), ring, plan, message, notes)
+        place = location(url, storage_options, None, trust=trust, signing_key=signing_key)
+        return _native.unpin(place, ring, plan, message, notes)
 
 
 def rollback(
@@ -64,6 +70,8 @@ def rollback(
     storage_options: Mapping[str, str] | None = None,
     state_dir: Path | None = None,
     state_options: StateOptions = None,
+    trust: Path | None = None,
+    signing_key: Path | None = None,
 ) -> Publication:
     """Publishes the content of an older version as a new version, and ends a rollout.
 
@@ -71,7 +79,7 @@ def rollback(
     stay so. After an exception, they stay at the older version until `unpin` or a second call.
 
     Args:
-        url: As for `open`, like `storage_options`, `state_dir` and `state_options`.
+        url: As for `publish`, like `storage_options`, `state_dir`, `state_options`, `trust` and `signing_key`.
         version: The version to publish again.
         message: Why it is published again. Default: `back to version N`.
         accept_break: Accepts another schema, or a newest version that cannot be read.
@@ -82,5 +90,5 @@ def rollback(
         ConflictError: Another producer owns the dataset.
     """
     with warning_of_notes() as notes:
-        place = location(url, storage_options, state_dir, state_options)
+        place = location(url, storage_options, state_dir, state_options, trust=trust, signing_key=signing_key)
         return publication(_native.rollback(place, version, message, accept_break, take_over, notes))

@@ -75,6 +75,8 @@ def publish(
     storage_options: Mapping[str, str] | None = None,
     state_dir: Path | None = None,
     state_options: StateOptions = None,
+    trust: Path | None = None,
+    signing_key: Path | None = None,
 ) -> Publication:
     """Publishes a data frame as the next version, and creates the dataset if it does not exist.
 
@@ -85,7 +87,7 @@ def publish(
     their types. pandas has days as timestamps, so convert them with `.dt.date` first.
 
     Args:
-        url: As for `open`, like `storage_options`, `state_dir` and `state_options`.
+        url: As for `open`, like `storage_options`, `state_dir`, `state_options` and `trust`.
         frame: A table of pandas, Polars, DuckDB, pyarrow or any other library with the Arrow C interface, or
             dicts of JSON values. `{"Item": items, "Sale": sales}` publishes several types in one version.
         key: The key columns of a new type; `{"Item": "id", "Sale": ["shop", "day"]}` for several types.
@@ -123,6 +125,7 @@ def publish(
         no_key: Allows a new type without a key, whose records cannot be looked up.
         widen: Widens fields that cannot hold the values: integers to floats, numbers and bools to text.
         take_over: Takes the dataset from another producer that is running.
+        signing_key: The file with the private key for a signed dataset. Default: `$HOLLOWCAST_SIGNING_KEY`.
 
     Raises:
         InvalidError: The frame does not fit the dataset, or a check has failed. `frame:7` is its seventh row.
@@ -171,7 +174,7 @@ def publish(
         "widen": widen,
         "take_over": take_over,
     }
-    place = location(url, storage_options, state_dir, state_options)
+    place = location(url, storage_options, state_dir, state_options, trust=trust, signing_key=signing_key)
     with warning_of_notes() as notes:
         return publication(_native.publish(place, frames, options, notes))
 

@@ -16,12 +16,16 @@ pub(crate) struct Location {
     storage_options: BTreeMap<String, String>,
     state_dir: Option<PathBuf>,
     state_options: BTreeMap<String, String>,
+    trust: Option<PathBuf>,
+    signing_key: Option<PathBuf>,
 }
 
 impl Location {
     pub(crate) fn dataset(&self) -> Result<Dataset> {
         let options = self.storage_options.iter().map(|(name, value)| (name.as_str(), value.as_str()));
-        Dataset::open_with(&self.url, &options.collect::<Vec<_>>())
+        let dataset = Dataset::open_with(&self.url, &options.collect::<Vec<_>>())?;
+        let dataset = self.trust.iter().fold(dataset, Dataset::with_trust);
+        Ok(self.signing_key.iter().fold(dataset, Dataset::with_signing_key))
     }
 
     pub(crate) fn state_options(&self) -> Result<StateDirectoryOptions> {

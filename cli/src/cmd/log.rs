@@ -1,21 +1,27 @@
 //! `log` prints the control log.
 
+use std::collections::HashMap;
+
 use anyhow::Result;
 use clap::Args;
-use hollowcast::format::Manifest;
+use hollowcast::format::{Manifest, ManifestReference};
 use hollowcast::loader::{Chain, LoadError};
-use hollowcast::log::{EntryKind, LogEntry, last_entries};
+use hollowcast::log::{EntryKind, LogEntry};
 use hollowcast::rollout::ring_label;
+use hollowcast::signing::{self, CheckedEntry};
 use serde_json::json;
 
 use crate::arguments::{Common, DatasetUrl};
 use crate::describe::authors::{changes_json, changes_text};
 use crate::describe::holds::{DEFAULT_RING, hold_json, reason_name, rings_json};
 use crate::describe::rollouts::{holding_rollout, plan_json, plan_text, rollout_json};
+use crate::describe::signatures::{Signature, print_signed_table};
 use crate::exit;
-use crate::output::{print_json, print_table, time};
+use crate::output::{print_json, time};
 
 /// Print the control log: all publications, pins and other decisions, newest last
+///
+/// The log of a signed dataset also shows who signed each entry. With a trust file, it tells which entries are not trusted, and why.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast log ./data/airports
@@ -34,33 +40,61 @@ impl Log {
     pub async fn run(&self, common: &Common) -> Result<u8> {
         let dataset = self.dataset.open(common)?;
         let limit = self.limit.map_or(usize::MAX, |limit| limit as usize);
-        let entries = last_entries(&dataset, limit).await.map_err(hollowcast::Error::from)?;
+        let (entries, is_checked) = (signing::entries(&dataset, limit).await?, dataset.checks_signatures()?);
         if entries.is_empty() {
             let none = LoadError::NoDataset { dataset: dataset.to_string() };
             return Err(hollowcast::Error::from(none).into());
         }
-        let newest = entries.last().expect("there is an entry").clone();
-        let committed = entries.iter().filter(|entry| entry.kind == EntryKind::Commit);
-        let manifests =
-            Chain::at(&dataset, newest).readable(committed.filter_map(|entry| entry.latest)).await;
-        let rows = entries.iter().map(|entry| {
-            let is_commit = entry.kind == EntryKind::Commit;
-            Row {
-                entry,
-                manifest: entry.latest.filter(|_| is_commit).and_then(|latest| manifests.get(&latest)),
-            }
+        // With a trust file, only a trusted tail vouches for manifests.
+        let chain = match is_checked {
+            true => Chain::open(&dataset).await.ok(),
+            false => entries.last().and_then(accepted).map(|newest| Chain::at(&dataset, newest.clone())),
+        };
+        let manifests = match chain {
+            Some(chain) => chain.readable(entries.iter().filter_map(committed)).await,
+            None => HashMap::new(),
+        };
+        let rows = entries.iter().map(|checked| {
+            let manifest = committed(checked).and_then(|latest| manifests.get(&latest));
+            (checked, checked.entry.as_ref().map(|entry| Row { entry, manifest }))
         });
         if common.json {
-            print_json(&rows.map(|row| row.json()).collect::<Vec<_>>())?;
+            let rows = rows.map(|(checked, row)| {
+                let mut json = row.map_or_else(|| json!({"entry": checked.sequence.0}), |row| row.json());
+                json["signature"] = json!(Signature::of(checked, is_checked).map(Signature::json));
+                json["repair"] = checked.is_repair.into();
+                json
+            });
+            print_json(&rows.collect::<Vec<_>>())?;
         } else {
-            let headings = [
-                "ENTRY", "TIME", "WHAT", "EPOCH", "OLDEST", "NEWEST", "TARGET", "", "BY", "CHANGES",
-                "MESSAGE",
-            ];
-            print_table(&headings, &[0, 3, 4, 5, 6], rows.map(|row| row.cells()).collect())?;
+            let rows = rows.map(|(checked, row)| {
+                let cells = row.map_or_else(|| unreadable(checked), |row| row.cells(checked.is_repair));
+                (cells, Signature::of(checked, is_checked))
+            });
+            print_signed_table(&HEADINGS, &[0, 3, 4, 5, 6], rows.collect())?;
         }
         Ok(exit::DONE)
     }
+}
+
+const HEADINGS: [&str; 11] =
+    ["ENTRY", "TIME", "WHAT", "EPOCH", "OLDEST", "NEWEST", "TARGET", "", "BY", "CHANGES", "MESSAGE"];
+
+/// Returns the entry unless the trust file refuses it.
+fn accepted(checked: &CheckedEntry) -> Option<&LogEntry> {
+    checked.entry.as_ref().filter(|_| checked.refusal.is_none())
+}
+
+/// Returns the version that an accepted entry has published.
+fn committed(checked: &CheckedEntry) -> Option<ManifestReference> {
+    accepted(checked).filter(|entry| entry.kind == EntryKind::Commit)?.latest
+}
+
+/// Returns the cells for an object in the log that is no entry.
+fn unreadable(checked: &CheckedEntry) -> Vec<String> {
+    let mut cells = vec![checked.sequence.to_string()];
+    cells.resize(HEADINGS.len(), String::new());
+    cells
 }
 
 fn kind_name(kind: EntryKind) -> &'static str {
@@ -149,12 +183,12 @@ impl Row<'_> {
         notes
     }
 
-    fn cells(&self) -> Vec<String> {
+    fn cells(&self, is_repair: bool) -> Vec<String> {
         let Self { entry, manifest } = self;
         vec![
             entry.sequence.to_string(),
             time(entry.at),
-            kind_name(entry.kind).to_owned(),
+            if is_repair { "repair" } else { kind_name(entry.kind) }.to_owned(),
             entry.epoch.to_string(),
             entry.oldest_version().to_string(),
             entry.latest_version().to_string(),

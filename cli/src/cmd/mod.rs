@@ -26,6 +26,7 @@ pub mod rollout;
 pub mod schema;
 #[cfg(feature = "services")]
 pub mod serve;
+pub(crate) mod sign;
 pub mod snapshot;
 pub mod stats;
 pub mod verify;

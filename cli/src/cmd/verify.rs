@@ -1,20 +1,24 @@
 //! `verify` checks all objects of a dataset.
 
+use std::time::Duration;
+
 use anyhow::Result;
 use clap::Args;
 use hollowcast::Version;
+use hollowcast::signing::Signed;
 use hollowcast::tools::VerifyOptions;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::arguments::{Common, DatasetUrl};
+use crate::describe::signatures::{key_json, key_text};
 use crate::exit;
-use crate::output::{bytes, counted, print, print_json};
+use crate::output::{bytes, counted, print, print_json, time};
 use crate::progress::bars;
 
 /// Fetch and check all objects of a dataset
 ///
 /// Checks checksums and structure, and the fingerprint of each version along the deltas and reverse deltas. Names each object that is damaged or
-/// missing.
+/// missing. With a trust file, it also checks signatures and digests, and tells how old the newest signature is.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast verify ./data/airports
@@ -32,7 +36,9 @@ impl Verify {
     /// Verifies the dataset and prints a summary.
     pub async fn run(&self, common: &Common) -> Result<u8> {
         let options = VerifyOptions { version: self.version.map(Version), progress: bars() };
-        let checked = hollowcast::tools::verify(&self.dataset.open(common)?, options).await?;
+        let dataset = self.dataset.open(common)?;
+        let checked = hollowcast::tools::verify(&dataset, options).await?;
+        let signed = hollowcast::signing::newest(&dataset).await?;
         if common.json {
             print_json(&json!({
                 "clean": true,
@@ -41,18 +47,37 @@ impl Verify {
                 "deltas": checked.deltas,
                 "snapshots": checked.snapshots,
                 "bytes": checked.bytes,
+                "signatures_checked": signed.is_some(),
+                "signature": signed.as_ref().map(signature_json),
             }))?;
         } else {
             let line = format!(
-                "clean: {}, {}, {} and reverse deltas, {}, {}\n",
+                "clean: {}, {}, {} and reverse deltas, {}, {}\n{}\n",
                 counted(checked.entries, "log entry", "log entries"),
                 counted(checked.versions, "version", "versions"),
                 counted(checked.deltas, "delta", "deltas"),
                 counted(checked.snapshots, "snapshot", "snapshots"),
-                bytes(checked.bytes)
+                bytes(checked.bytes),
+                signed.as_ref().map_or_else(|| "signatures not checked".to_owned(), signature_text),
             );
             print(line.as_bytes())?;
         }
         Ok(exit::DONE)
     }
+}
+
+fn signature_text(signed: &Signed) -> String {
+    let age = match signed.at.elapsed().unwrap_or_default().as_secs() {
+        seconds @ ..120 => format!("{seconds} s"),
+        seconds => humantime::format_duration(Duration::from_secs(seconds / 60 * 60)).to_string(),
+    };
+    let key = key_text(signed);
+    format!("signatures checked: {key} signed entry {} at {}, {age} ago", signed.entry, time(signed.at))
+}
+
+fn signature_json(signed: &Signed) -> Value {
+    let mut json = key_json(signed);
+    json["entry"] = signed.entry.0.into();
+    json["time"] = time(signed.at).into();
+    json
 }

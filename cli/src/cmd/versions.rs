@@ -1,13 +1,16 @@
 //! `versions` lists the versions of a dataset.
 
+use std::collections::HashMap;
 use std::time::{Duration, SystemTime};
 
 use anyhow::Result;
 use clap::Args;
-use hollowcast::format::Manifest;
+use hollowcast::Dataset;
+use hollowcast::format::{Manifest, ManifestReference};
 use hollowcast::identifiers::Fingerprint;
 use hollowcast::loader::Chain;
-use hollowcast::log::{LogEntry, Rollout, RolloutState, SnapshotReference, Target};
+use hollowcast::log::{EntryKind, LogEntry, Rollout, RolloutState, SnapshotReference, Target};
+use hollowcast::signing::{self, CheckedEntry};
 use hollowcast::tools::Refusal;
 use serde_json::{Map, Value, json};
 
@@ -16,8 +19,14 @@ use crate::describe::authors::{changes_json, changes_text};
 use crate::describe::holds::{DEFAULT_RING, hold_json, reason_name};
 use crate::describe::refusals::{refusal_json, refusal_text, refusals_of, refused_after};
 use crate::describe::rollouts::rollout_json;
+use crate::describe::signatures::{Signature, print_signed_table};
 use crate::exit;
-use crate::output::{bytes, print, print_json, print_table, time};
+use crate::output::{bytes, print, print_json, time};
+
+/// A version usually takes a claim and a commit, and sometimes a snapshot.
+const ENTRIES_OF_A_VERSION: usize = 3;
+/// The entries that are read beyond those, for renewals, pins and rollouts.
+const OTHER_ENTRIES: usize = 500;
 
 /// List the versions, newest first
 ///
@@ -56,19 +65,47 @@ impl Versions {
             Err(error) => return Err(error.into()),
         };
         let refusals = refusals_of(&dataset).await;
-        let rows = manifests.iter().map(|(_, manifest)| Row::new(manifest, &entry, &refusals));
+        let commits = signed_commits(&dataset, &entry, manifests.len()).await?;
+        let is_checked = dataset.checks_signatures()?;
+        let rows = manifests.iter().map(|(reference, manifest)| {
+            let signature = commits.get(reference).and_then(|commit| Signature::of(commit, is_checked));
+            (Row::new(manifest, &entry, &refusals), signature)
+        });
         if common.json {
-            let rows: Vec<Value> = rows.map(|row| row.json()).collect();
-            print_json(&rows)?;
+            let rows = rows.map(|(row, signature)| {
+                let mut json = row.json();
+                json["signature"] = json!(signature.map(Signature::json));
+                json
+            });
+            print_json(&rows.collect::<Vec<_>>())?;
         } else {
             let headings =
                 ["VERSION", "TIME", "BY", "RECORDS", "CHANGES", "SNAPSHOT", "DELTA", "", "MESSAGE", "TAGS"];
-            print_table(&headings, &[0, 3, 5, 6], rows.map(|row| row.cells()).collect())?;
+            let rows = rows.map(|(row, signature)| (row.cells(), signature));
+            print_signed_table(&headings, &[0, 3, 5, 6], rows.collect())?;
             let refused = refused_after(&refusals, entry.latest_version()).map(refusal_text);
             print(refused.collect::<String>().as_bytes())?;
         }
         lost.map_or(Ok(exit::DONE), |error| Err(error.into()))
     }
+}
+
+/// Returns the entries that have published the versions of a signed dataset, as far as they are among its newest entries.
+async fn signed_commits(
+    dataset: &Dataset,
+    tail: &LogEntry,
+    versions: usize,
+) -> Result<HashMap<ManifestReference, CheckedEntry>> {
+    if signing::signer_of(dataset, tail).is_none() {
+        return Ok(HashMap::new());
+    }
+    let entries = signing::entries(dataset, versions * ENTRIES_OF_A_VERSION + OTHER_ENTRIES).await?;
+    let with_version = |checked: CheckedEntry| {
+        let commit = checked.entry.as_ref().filter(|entry| entry.kind == EntryKind::Commit)?;
+        Some((commit.latest?, checked))
+    };
+    // The first entry that names a version has published it.
+    Ok(entries.into_iter().rev().filter_map(with_version).collect())
 }
 
 struct Row<'m> {
@@ -207,11 +244,11 @@ impl<'m> Row<'m> {
 mod tests {
     use std::time::SystemTime;
 
-    use hollowcast::format::{BlobReference, ManifestReference, Tags};
+    use hollowcast::format::{BlobReference, Tags};
     use hollowcast::identifiers::{
         Attempt, ContentHash, DatasetId, Epoch, KeySeed, Nonce, Sequence, Version,
     };
-    use hollowcast::log::{EntryKind, Hold, HoldReason};
+    use hollowcast::log::{Hold, HoldReason};
 
     use super::*;
 

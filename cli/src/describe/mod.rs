@@ -1,6 +1,7 @@
 //! Text and JSON that several commands print about versions and the log.
 
 pub(crate) mod refusals;
+pub(crate) mod signatures;
 
 use hollowcast::log::LogEntry;
 pub(crate) use hollowcast_records::describe::{authors, differences, holds, notes, rollouts};

@@ -3,7 +3,7 @@
 use std::fs;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::os::unix::net::UnixStream;
-use std::process::Stdio;
+use std::process::{Command, Stdio};
 
 use rustix::process::{Pid, Signal, kill_process};
 
@@ -12,7 +12,7 @@ use crate::support::waiting::{Running, WithDeadline, until};
 use crate::support::{RunResult, Sandbox};
 
 /// The reader's side of a conversation.
-struct Reader {
+pub(crate) struct Reader {
     input: BufReader<Box<dyn Read>>,
     output: Box<dyn Write>,
     agent: Option<Running>,
@@ -29,8 +29,12 @@ struct View {
 
 impl Reader {
     fn of_child(sandbox: &Sandbox, options: &str) -> Self {
+        Self::of_program(&mut sandbox.program(), sandbox, options)
+    }
+
+    pub(crate) fn of_program(program: &mut Command, sandbox: &Sandbox, options: &str) -> Self {
         let mut agent =
-            sandbox.program().args(["agent", "--stdio"]).stdin(Stdio::piped()).stdout(Stdio::piped()).start();
+            program.args(["agent", "--stdio"]).stdin(Stdio::piped()).stdout(Stdio::piped()).start();
         let (input, output) = (agent.stdout.take().unwrap(), agent.stdin.take().unwrap());
         let reader =
             Self { input: BufReader::new(Box::new(input)), output: Box::new(output), agent: Some(agent) };
@@ -54,7 +58,7 @@ impl Reader {
     }
 
     /// Returns the next line that is not about the status.
-    fn line(&mut self) -> String {
+    pub(crate) fn line(&mut self) -> String {
         let mut lines = self.input.by_ref().lines().map(Result::unwrap);
         let is_status =
             |line: &String| ["status ", "refreshed", "failure "].iter().any(|verb| line.starts_with(verb));

@@ -219,6 +219,7 @@ fn json_output_has_these_members() {
         "restores",
         "rings",
         "rollout",
+        "signature",
         "tags",
         "target",
         "time",
@@ -228,8 +229,23 @@ fn json_output_has_these_members() {
     assert_eq!((members(version), members(&version["bytes"])), (expected.to_vec(), sizes.to_vec()));
     let entry = &sandbox.run("log", &["--json"]).json()[0];
     let expected = [
-        "changes", "entry", "epoch", "floor", "hold", "kind", "message", "newest", "oldest", "policy",
-        "rings", "rollout", "target", "time", "writer",
+        "changes",
+        "entry",
+        "epoch",
+        "floor",
+        "hold",
+        "kind",
+        "message",
+        "newest",
+        "oldest",
+        "policy",
+        "repair",
+        "rings",
+        "rollout",
+        "signature",
+        "target",
+        "time",
+        "writer",
     ];
     assert_eq!(members(entry), expected);
     let planned = sandbox.run("retain", &["--dry-run", "--json"]).json();
@@ -247,7 +263,19 @@ fn json_output_has_these_members() {
     assert_eq!(members(&part["bytes"]), ["keys", "overlay", "rows"]);
     assert_eq!(members(&part["fields"][0]), ["bytes", "distinct", "field"]);
     let verified = sandbox.run("verify", &["--json"]).json();
-    assert_eq!(members(&verified), ["bytes", "clean", "deltas", "log_entries", "snapshots", "versions"]);
+    assert_eq!(
+        members(&verified),
+        [
+            "bytes",
+            "clean",
+            "deltas",
+            "log_entries",
+            "signature",
+            "signatures_checked",
+            "snapshots",
+            "versions"
+        ]
+    );
     let lines = sandbox.run("diff", &["1", "2", "--json"]).lines();
     let of = |change: &str| members(lines.iter().find(|line| line["change"] == change).unwrap());
     assert_eq!(of("added"), ["change", "key", "record", "type"]);

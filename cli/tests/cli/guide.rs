@@ -3,7 +3,8 @@
 //!
 //! A code block with a file name (`csv monday.csv`) is written to that file. In a `console` block, the shell runs each line that begins with `$ `, and the
 //! lines after it are the expected output. A line `...` stands for any number of lines. Times, sizes, durations, hashes and the padding of columns
-//! are not compared. The command of a block `sh background` runs until the end of the page. Plain `sh` and `json` blocks are skipped.
+//! are not compared. The command of a block `sh background` runs until the end of the page. Plain `sh` and `json` blocks are skipped. An `export` lasts until
+//! the end of the page.
 
 #![cfg(unix)]
 
@@ -15,7 +16,7 @@ use crate::support::service::Service;
 use crate::support::waiting::WithDeadline;
 use crate::support::{Sandbox, hollowcast};
 
-fn page(path: &str) -> String {
+pub(crate) fn page(path: &str) -> String {
     fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(path)).unwrap()
 }
 
@@ -54,16 +55,19 @@ fn commands<'g>(block: &Block<'g>) -> Vec<(&'g str, Vec<&'g str>)> {
 struct Shell<'f> {
     folder: &'f Path,
     status: i32,
+    /// The commands that have set variables, each with a semicolon.
+    exports: String,
 }
 
 impl Shell<'_> {
     fn command(&self, command: &str) -> Command {
         let program = hollowcast();
         let programs = Path::new(program.get_program()).parent().unwrap().display().to_string();
-        let path = format!("{programs}:{}", std::env::var("PATH").unwrap_or_default());
+        let path =
+            format!("{}/bin:{programs}:{}", self.folder.display(), std::env::var("PATH").unwrap_or_default());
         let mut shell = Command::new("sh");
         shell
-            .args(["-c", &format!("exec 2>&1; (exit {}); {command}", self.status)])
+            .args(["-c", &format!("exec 2>&1; {} (exit {}); {command}", self.exports, self.status)])
             .current_dir(self.folder)
             .envs([("PATH", path.as_str()), ("USER", "ada"), ("HOLLOWCAST_HOST", "jobs-2")])
             .env("HOLLOWCAST_STATE_DIR", self.folder.join("state"))
@@ -76,6 +80,9 @@ impl Shell<'_> {
     fn run(&mut self, command: &str) -> String {
         let output = self.command(command).run_to_end();
         self.status = output.status.code().expect("an exit status");
+        if command.starts_with("export ") {
+            self.exports.extend([command, ";"]);
+        }
         String::from_utf8(output.stdout).unwrap()
     }
 }
@@ -178,8 +185,12 @@ fn the_output_in_the_guide_to_rollouts_is_right() {
 
 /// Does what the blocks of a page say, in an empty folder.
 fn follow(page: &str) {
-    let sandbox = Sandbox::new();
-    let mut shell = Shell { folder: sandbox.folder(), status: 0 };
+    follow_in(&Sandbox::new(), page, || {});
+}
+
+/// Does what the blocks of a page say, and calls `after_step` after each command and each file. Programs in `bin` of the sandbox replace others.
+pub(crate) fn follow_in(sandbox: &Sandbox, page: &str, mut after_step: impl FnMut()) {
+    let mut shell = Shell { folder: sandbox.folder(), status: 0, exports: String::new() };
     let (mut run, mut background) = (0, Vec::new());
     for block in blocks(page) {
         match block.info[..] {
@@ -194,14 +205,18 @@ fn follow(page: &str) {
                         output.join("\n")
                     );
                     run += 1;
+                    after_step();
                 }
             }
             ["sh" | "json"] => {}
             ["sh", "background"] => {
                 let mut command = shell.command(&format!("exec {}", block.lines[0]));
-                background.push(Service::spawn(&sandbox, "background", &mut command));
+                background.push(Service::spawn(sandbox, "background", &mut command));
             }
-            [_, name] => fs::write(sandbox.folder().join(name), block.lines.join("\n") + "\n").unwrap(),
+            [_, name] => {
+                sandbox.file(name, block.lines.join("\n") + "\n");
+                after_step();
+            }
             _ => panic!("a block needs a file name or `console`: {:?}", block.info),
         }
     }

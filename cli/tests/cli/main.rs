@@ -43,6 +43,7 @@ mod schemas;
 #[cfg(feature = "services")]
 mod serve;
 mod several_types;
+mod signing;
 #[cfg(all(feature = "services", target_os = "linux"))]
 mod state_directory;
 mod support;

@@ -7,6 +7,7 @@ mod error;
 mod log;
 mod secret;
 mod settings;
+mod signing;
 mod state;
 
 use std::collections::BTreeMap;
@@ -23,6 +24,7 @@ pub use error::ConfigurationError;
 pub use log::{LogConfiguration, LogFormat};
 pub use secret::Secret;
 use settings::{Setting, insert};
+use signing::SigningFiles;
 pub use state::{Additions, StateConfiguration};
 
 /// The variable with the token of the HTTP server. It has no key, so that files contain no secret.
@@ -34,8 +36,14 @@ pub trait Configuration: DeserializeOwned {
     const DEFAULTS: &'static str;
     /// Begins the names of all variables.
     const PREFIX: &'static str = "HOLLOWCAST";
+    /// Whether the service has the key `trust`, and `signing_key` if it writes.
+    #[doc(hidden)]
+    const OPENS_DATASETS: bool = false;
 
     /// Reads `file` and the variables of this process.
+    ///
+    /// The keys `trust` and `signing_key` of Hollowcast's services take effect here, so that no program can overlook them. They become the
+    /// [defaults of the process](hollowcast::signing::set_defaults), of which the first value prevails.
     ///
     /// # Errors
     /// The place of the first error, the value found, and the expected one.
@@ -44,11 +52,19 @@ pub trait Configuration: DeserializeOwned {
             // Other variables may have any bytes.
             Some((name.into_string().ok()?, value.into_string().ok()?))
         });
-        let Some(path) = file else { return read(None, &variables.collect()) };
-        let text = fs::read_to_string(path).map_err(|error| {
-            ConfigurationError::new(path.display(), format_args!("cannot be read: {error}"))
-        })?;
-        read(Some((path, &text)), &variables.collect())
+        let text = file.map(|path| {
+            fs::read_to_string(path).map_err(|error| {
+                ConfigurationError::new(path.display(), format_args!("cannot be read: {error}"))
+            })
+        });
+        let text = text.transpose()?;
+        let (file, variables) = (file.zip(text.as_deref()), variables.collect());
+        if !Self::OPENS_DATASETS {
+            return read(file, &variables);
+        }
+        let With(configuration, files) = read::<With<Self, SigningFiles>>(file, &variables)?;
+        files.apply();
+        Ok(configuration)
     }
 
     /// As [`Configuration::load`], and also reads the keys for which `Self` has no field: a released struct cannot get another one.
@@ -74,6 +90,7 @@ impl<'de, C: DeserializeOwned, A: DeserializeOwned> Deserialize<'de> for With<C,
 impl<C: Configuration, A: DeserializeOwned> Configuration for With<C, A> {
     const DEFAULTS: &'static str = C::DEFAULTS;
     const PREFIX: &'static str = C::PREFIX;
+    const OPENS_DATASETS: bool = C::OPENS_DATASETS;
 }
 
 /// Applies the settings of a file, then those of environment variables, to the defaults.

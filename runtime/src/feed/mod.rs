@@ -33,7 +33,7 @@ use hollowcast::{Dataset, ErrorKind, Schema, State};
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-use crate::producing::{Outage, RetentionConfiguration, retention};
+use crate::producing::{Outage, RetentionConfiguration, renewal, retention};
 pub use context::SourceContext;
 pub use health::Health;
 pub use pace::DEFAULT_SNAPSHOT_EVERY;
@@ -155,6 +155,7 @@ impl Feed {
         tracing::info!("active in epoch {}", producer.epoch());
         self.health.rights.are_proven();
         self.health.producer.begins_turn(producer);
+        let _renewal = renewal::begin(&self.dataset);
         let mut outage = Outage::new("feeding", &self.dataset);
         let mut session = Session::new(self, source, producer);
         // After the shutdown there is no pause, so an error that needs no waiting would repeat for ever.

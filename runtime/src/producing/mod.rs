@@ -1,7 +1,9 @@
-//! What all services that publish have: metrics, a trial of their rights, the deletion of old versions, and pauses after errors.
+//! What all services that publish have: metrics, a trial of their rights, the deletion of old versions, the renewal of signatures, and pauses after errors.
 
 mod metrics;
 mod outage;
+#[doc(hidden)]
+pub mod renewal;
 mod report;
 pub mod retention;
 mod rights;

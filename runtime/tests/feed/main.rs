@@ -2,6 +2,7 @@
 
 mod journal;
 mod safeguards;
+mod signing;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -107,9 +107,10 @@ async fn versions(visit: Visit) -> Answer {
     if let Some(seen) = parameters.live {
         return Ok(live::dataset_parts(&subject.dataset, seen, subject.clock));
     }
-    let timeline = visit.with_history()?.timeline(parameters.before, VERSIONS).await;
+    let followed = visit.with_history()?;
+    let timeline = followed.timeline(parameters.before, VERSIONS).await;
     let timeline = timeline.map_err(|error| visit.failure(&error))?;
-    Ok(timeline::page(subject, &timeline, parameters.before))
+    Ok(timeline::page(subject, &timeline, &followed.signers(), parameters.before))
 }
 
 async fn schema(visit: Visit) -> Result<Response, Failure> {

@@ -9,10 +9,11 @@ use super::rollout;
 use super::subject::{Page, Subject, Tab};
 use super::undo::Undo;
 use super::words::{Units, bytes, duration, number};
+use crate::read::Signers;
 use crate::read::answers::{Event, EventKind, Hold, HoldReason, RolloutState, Timeline, VersionSummary};
 
 /// Shows versions and events. `before` is the version that the address names as the end of the page.
-pub(super) fn page(subject: &Subject, timeline: &Timeline, before: Option<u64>) -> Markup {
+pub(super) fn page(subject: &Subject, timeline: &Timeline, signers: &Signers, before: Option<u64>) -> Markup {
     let address = subject.address(&[]).with("before", before);
     subject.render(Page {
         tab: Tab::Versions,
@@ -21,8 +22,8 @@ pub(super) fn page(subject: &Subject, timeline: &Timeline, before: Option<u64>) 
         answer: answer(subject),
         notice: html! { (rollout::notice(&subject.dataset)) (notice(subject, timeline)) },
         content: html! {
-            div.overview { (chart::of(subject, &timeline.versions)) (facts(subject, timeline)) }
-            (versions(subject, timeline))
+            div.overview { (chart::of(subject, &timeline.versions)) (facts(subject, timeline, signers)) }
+            (versions(subject, timeline, signers))
             (pages(subject, timeline, before))
         },
         has_search: false,
@@ -86,7 +87,7 @@ fn release(hold: &Hold, url: &str) -> String {
     format!("hollowcast unpin {url}{ring}")
 }
 
-fn facts(subject: &Subject, timeline: &Timeline) -> Markup {
+fn facts(subject: &Subject, timeline: &Timeline, signers: &Signers) -> Markup {
     let dataset = &subject.dataset;
     let Some(current) = &dataset.current else { return html! {} };
     let holder = match &dataset.hold {
@@ -102,6 +103,13 @@ fn facts(subject: &Subject, timeline: &Timeline) -> Markup {
         facts.push(("Sent to a new reader", html! { (bytes(size)) }));
     }
     facts.push(("Versions kept", html! { (timeline.oldest) " to " (dataset.newest) }));
+    if let Some(signed) = &signers.newest {
+        let key = signed.key_name.as_deref().unwrap_or("A removed key");
+        let age = subject.clock.age(signed.at.into(), Units::Short);
+        facts.push(("Signed by", html! { bdi { (key) } ", " (age) " ago" }));
+    } else if signers.is_signed {
+        facts.push(("Signature", html! { "Not checked" }));
+    }
     html! { dl.facts { @for (name, value) in facts { div { dt { (name) } dd { (value) } } } } }
 }
 
@@ -146,7 +154,7 @@ fn ends_a_hold(event: &Event, events: &[Event]) -> bool {
     matches!(event.what, EventKind::Released { .. }) && events.iter().any(is_end)
 }
 
-fn versions(subject: &Subject, timeline: &Timeline) -> Markup {
+fn versions(subject: &Subject, timeline: &Timeline, signers: &Signers) -> Markup {
     html! {
         div.scroll tabindex="0" role="region" aria-label="Versions" {
             table.fold.versions {
@@ -162,7 +170,7 @@ fn versions(subject: &Subject, timeline: &Timeline) -> Markup {
                 tbody {
                     @for row in rows(timeline) {
                         @match row {
-                            Row::Version(version) => { (version_row(subject, timeline, version)) }
+                            Row::Version(version) => { (version_row(subject, timeline, version, signers.of_versions.get(&version.version))) }
                             Row::Event(event) => { (event_row(subject, event)) }
                         }
                     }
@@ -172,7 +180,12 @@ fn versions(subject: &Subject, timeline: &Timeline) -> Markup {
     }
 }
 
-fn version_row(subject: &Subject, timeline: &Timeline, version: &VersionSummary) -> Markup {
+fn version_row(
+    subject: &Subject,
+    timeline: &Timeline,
+    version: &VersionSummary,
+    key: Option<&String>,
+) -> Markup {
     let changes = subject.changes_of(version.version).filter(|_| version.version > timeline.oldest);
     html! {
         tr {
@@ -185,7 +198,7 @@ fn version_row(subject: &Subject, timeline: &Timeline, version: &VersionSummary)
             td {
                 @if let Some(reason) = events::reason(version) { bdi { (reason) } }
                 (tags(subject, timeline, version))
-                @if !version.writer.is_empty() { small { bdi { (version.writer) } } }
+                @if !version.writer.is_empty() { small { bdi { (version.writer) } @if let Some(key) = key { ", signed by " bdi { (key) } } } }
             }
             (counts::cells(counts::of_version(version)))
             td.n.soft.extra { @if let Some(size) = version.delta_bytes.or(version.snapshot_bytes) { (bytes(size)) } }

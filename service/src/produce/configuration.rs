@@ -131,6 +131,7 @@ impl SourceConfiguration {
 
 impl Configuration for ProducerConfiguration {
     const DEFAULTS: &'static str = include_str!("../../produce.toml");
+    const OPENS_DATASETS: bool = true;
 }
 
 impl ProducerConfiguration {
@@ -158,9 +159,11 @@ impl ProducerConfiguration {
         Err(ConfigurationError::new(place, reason))
     }
 
-    /// Opens the dataset with the options for its store.
+    /// Opens the dataset with the options for its store, and checks the trust file and the signing key.
     pub fn open_dataset(&self) -> Result<Dataset> {
-        self.file_search()?.open_dataset()
+        let dataset = self.file_search()?.open_dataset()?;
+        dataset.signs()?;
+        Ok(dataset)
     }
 
     pub(super) fn file_search(&self) -> Result<FileSearch> {

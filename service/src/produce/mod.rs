@@ -28,7 +28,7 @@ use hollowcast::producer::{DEFAULT_SNAPSHOT_EVERY, Memory, Producer, Standby};
 use hollowcast::store::{StoreError, uploads_aborted};
 use hollowcast::{Dataset, Result, Schema};
 use hollowcast_records::publication::Publisher;
-use hollowcast_runtime::producing::StoreRights;
+use hollowcast_runtime::producing::{StoreRights, renewal};
 use tokio::runtime::Handle;
 use tokio_util::sync::CancellationToken;
 
@@ -199,6 +199,7 @@ impl ProducerService {
         self.metrics.begins_turn(&producer);
         source.begin_turn();
         let _retention = retention::begin(&self.dataset, &self.configuration.retention, &self.metrics);
+        let _renewal = renewal::begin(&self.dataset);
         let mut turn = Turn::new(self, producer, source, shutdown);
         turn.run().await;
         Ok(turn.end().await)

@@ -52,6 +52,18 @@ impl Source {
         }
     }
 
+    /// Fails if the trust file is broken, or does not list a dataset that is named.
+    pub(crate) fn check_trust(&self) -> hollowcast::Result<()> {
+        match self {
+            Self::Dataset(dataset) => dataset.checks_signatures().map(drop),
+            // Datasets that are found and not listed are only left out.
+            Self::All(store) => match store.dataset("any")?.checks_signatures() {
+                Err(error) if error.kind() != ErrorKind::Untrusted => Err(error),
+                _ => Ok(()),
+            },
+        }
+    }
+
     /// Returns the URL.
     #[must_use]
     pub fn url(&self) -> String {

@@ -142,7 +142,9 @@ impl From<hollowcast::Error> for ReadError {
     fn from(error: hollowcast::Error) -> Self {
         match error.kind() {
             ErrorKind::Invalid => Self::Invalid(error.to_string()),
-            ErrorKind::Corrupt | ErrorKind::Internal => Self::Damaged(error.to_string()),
+            ErrorKind::Corrupt | ErrorKind::Untrusted | ErrorKind::Internal => {
+                Self::Damaged(error.to_string())
+            }
             _ => Self::Unavailable(error.to_string()),
         }
     }

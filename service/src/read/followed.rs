@@ -10,13 +10,14 @@ use std::time::Instant;
 use arc_swap::{ArcSwapOption, Guard};
 use hollowcast::consumer::Memory;
 use hollowcast::loader::VersionLoader;
+use hollowcast::signing::Signed;
 use hollowcast::{Consumer, Dataset, State};
 use tokio::sync::broadcast;
 
 use super::answers::{
     DatasetStatus, Difference, Problem, RecordHistory, Refreshed, Timeline, TypeSummary, VersionSummary,
 };
-use super::known::Page;
+use super::known::{Page, Signers};
 use super::older::OlderVersions;
 use super::past::Past;
 use super::prepared::Prepared;
@@ -100,6 +101,16 @@ impl Followed {
             retired_states: consumer.map_or(0, |consumer| consumer.retired().count),
             refusal: self.past.refusal(),
         }
+    }
+
+    /// Returns the last entry whose signature was accepted; `None` if signatures are not checked.
+    pub(crate) fn signed(&self) -> Option<Signed> {
+        self.consumer.get()?.signed()
+    }
+
+    /// Returns who has signed the dataset, from memory.
+    pub(crate) fn signers(&self) -> Signers {
+        Signers { newest: self.signed(), ..self.past.signers() }
     }
 
     /// Returns the current version; `None` until the first one is loaded. Takes a few nanoseconds.

@@ -6,7 +6,8 @@ use std::sync::Arc;
 
 use hollowcast::format::{Manifest, ManifestReference};
 use hollowcast::identifiers::Sequence;
-use hollowcast::log::LogEntry;
+use hollowcast::log::{EntryKind, LogEntry};
+use hollowcast::signing::{CheckedEntry, Signed};
 
 use super::answers::{ChangeCounts, Event, EventKind, Refusal, Time, TypeSummary, VersionSummary};
 use super::holds;
@@ -29,6 +30,19 @@ pub(super) struct Known {
     references: BTreeMap<u64, ManifestReference>,
     /// Versions whose manifest was read; `None` if it is damaged or missing.
     versions: BTreeMap<u64, Option<VersionSummary>>,
+    /// The names of the trusted keys that have published versions.
+    keys: BTreeMap<u64, String>,
+}
+
+/// Who has signed a dataset.
+#[derive(Default)]
+pub(crate) struct Signers {
+    /// Whether the newest entry has a signature, checked or not.
+    pub(crate) is_signed: bool,
+    /// The last entry whose signature was accepted.
+    pub(crate) newest: Option<Signed>,
+    /// The names of the trusted keys that have published versions, as far as the log was read.
+    pub(crate) of_versions: BTreeMap<u64, String>,
 }
 
 /// Versions of a dataset and what happened between them.
@@ -56,6 +70,7 @@ impl Known {
         self.references.extend(entry.latest.map(|latest| (latest.version.0, latest)));
         self.references = self.references.split_off(&entry.floor.0);
         self.versions = self.versions.split_off(&entry.floor.0);
+        self.keys = self.keys.split_off(&entry.floor.0);
         self.entry = Some(entry);
     }
 
@@ -64,8 +79,28 @@ impl Known {
         self.entry.as_ref().map_or(0, |entry| entry.sequence.0.saturating_sub(self.events_until.0))
     }
 
+    /// Adds events and signers of the entries that the trust file does not refuse.
+    pub(super) fn add_entries(&mut self, entries: Vec<CheckedEntry>) {
+        let mut accepted = Vec::new();
+        for checked in entries {
+            let (Some(entry), None) = (checked.entry, checked.refusal) else { continue };
+            let name = checked.signed.and_then(|signed| signed.key_name);
+            if let Some(name) = name.filter(|_| entry.kind == EntryKind::Commit) {
+                self.keys.insert(entry.latest_version().0, name);
+            }
+            accepted.push(entry);
+        }
+        self.add_events(&accepted);
+    }
+
+    /// Returns the signers, without the newest one, which only the consumer knows.
+    pub(super) fn signers(&self) -> Signers {
+        let is_signed = self.entry.as_ref().is_some_and(|entry| !entry.signatures.is_empty());
+        Signers { is_signed, newest: None, of_versions: self.keys.clone() }
+    }
+
     /// Adds the events of these log entries, of which the first is known already. If the log has gaps, more may be known.
-    pub(super) fn add_entries(&mut self, entries: &[LogEntry]) {
+    fn add_events(&mut self, entries: &[LogEntry]) {
         let Some(last) = entries.last() else { return };
         let known = entries.iter().rposition(|entry| entry.sequence <= self.events_until).unwrap_or(0);
         self.holds.extend(holds::events(&entries[known..]));

@@ -28,5 +28,6 @@ mod words;
 pub use datasets::{Datasets, ListenerOf, Options, Source};
 pub use error::ReadError;
 pub use followed::Followed;
+pub(crate) use known::Signers;
 pub use view::{RecordQuery, View};
 pub(crate) use visible::{Guarded, Permitted, Visible};

@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use futures::{StreamExt, TryStreamExt, stream};
 use hollowcast::loader::VersionLoader;
-use hollowcast::log::{LogEntry, last_entries};
-use hollowcast::{Consumer, tools};
+use hollowcast::log::LogEntry;
+use hollowcast::{Consumer, signing, tools};
 use tokio::sync::Notify;
 
 use super::answers::{Event, Hold, Refusal, Rollout, VersionSummary};
 use super::holds;
-use super::known::{Known, Page};
+use super::known::{Known, Page, Signers};
 
 /// Number of versions that are read in the background, so that the first page is complete at once, and while the store is down.
 const VERSIONS: usize = 60;
@@ -60,10 +60,10 @@ impl Past {
         };
         if let Some(entry) = entry.filter(|_| unread > 0) {
             // An event is the difference to the entry before.
-            let entries = last_entries(self.loader.dataset(), unread.min(ENTRIES) as usize + 1).await?;
+            let entries = signing::entries(self.loader.dataset(), unread.min(ENTRIES) as usize + 1).await?;
             let mut known = self.known();
             if known.continues(&entry) {
-                known.add_entries(&entries);
+                known.add_entries(entries);
             }
         }
         self.read_refusals().await
@@ -120,6 +120,11 @@ impl Past {
     /// Returns the hold of a consumer.
     pub(super) fn hold(&self, consumer: &Consumer) -> Option<Hold> {
         holds::hold_of(self.known().entry.as_ref()?.target_of(consumer.ring(), consumer.place()))
+    }
+
+    /// Returns the signers that the log names.
+    pub(super) fn signers(&self) -> Signers {
+        self.known().signers()
     }
 
     /// Returns the latest rollout.

@@ -13,7 +13,6 @@ use crate::configuration::{Configuration, ConfigurationError, optional};
 
 /// The configuration of `hollowcast rollout run`. `rollout.toml` explains the keys.
 #[derive(Clone, Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
 pub struct ControllerConfiguration {
     /// The URL of the dataset.
     pub dataset: String,
@@ -39,6 +38,7 @@ pub struct ListenConfiguration {
 
 impl Configuration for ControllerConfiguration {
     const DEFAULTS: &'static str = include_str!("../../rollout.toml");
+    const OPENS_DATASETS: bool = true;
 }
 
 /// The table `[rollout]` of the configuration.

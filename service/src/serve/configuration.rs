@@ -94,6 +94,7 @@ fn ring<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> 
 
 impl Configuration for ServeConfiguration {
     const DEFAULTS: &'static str = include_str!("../../serve.toml");
+    const OPENS_DATASETS: bool = true;
 
     /// Refuses the keys of [`AccessConfiguration`], because a service that ignored them would be open to all.
     fn load(file: Option<&Path>) -> Result<Self, ConfigurationError> {

@@ -2,6 +2,7 @@
 
 use std::time::UNIX_EPOCH;
 
+use hollowcast::signing::Signed;
 use prometheus::GaugeVec;
 
 use crate::metrics::Metrics;
@@ -20,6 +21,8 @@ pub(super) struct Gauges {
     memory: GaugeVec,
     retired: GaugeVec,
     directory: GaugeVec,
+    trusted: GaugeVec,
+    signed: GaugeVec,
 }
 
 impl Gauges {
@@ -63,13 +66,22 @@ impl Gauges {
                 &[],
                 "Files in the state directory, which all processes of the host share. Old ones are removed when it is full.",
             ),
+            trusted: metrics.gauge(
+                "hollowcast_trust_entry",
+                &["dataset", "key"],
+                "The last log entry whose signature was accepted, and the name of its key. Absent if signatures are not checked.",
+            ),
+            signed: gauge(
+                "hollowcast_trust_signed_timestamp_seconds",
+                "When that entry was signed. If this is long ago, newer entries may be withheld.",
+            ),
         }
     }
 
     /// Shows the current state of all datasets.
     pub(super) fn update(&self, datasets: &Datasets) {
-        // Types, holds and datasets can disappear.
-        for gauge in [&self.hold, &self.records] {
+        // Types, holds, keys and datasets can disappear.
+        for gauge in [&self.hold, &self.records, &self.trusted] {
             gauge.reset();
         }
         if let Some(bytes) = datasets.state_directory_bytes() {
@@ -77,6 +89,11 @@ impl Gauges {
         }
         for dataset in datasets.names().iter().filter_map(|name| datasets.get(name)) {
             self.show(&dataset.status());
+            if let Some(Signed { entry, at, key, key_name, .. }) = dataset.signed() {
+                let key = key_name.unwrap_or(key);
+                self.trusted.with_label_values(&[dataset.name(), &key]).set(entry.0 as f64);
+                self.signed.with_label_values(&[dataset.name()]).set(seconds(at.into()));
+            }
         }
     }
 

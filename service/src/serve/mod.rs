@@ -109,7 +109,7 @@ impl ServeConfiguration {
     /// Opens the places of all datasets. Reads nothing yet.
     ///
     /// # Errors
-    /// There is none, a URL or an option of the store is wrong, or an index names another dataset.
+    /// There is none, a URL or an option of the store is wrong, the trust file is broken or lacks a dataset, or an index names another dataset.
     pub fn sources(&self) -> Result<Vec<Source>> {
         if self.datasets.is_empty() {
             let reason = "no dataset to follow: pass a URL, or set `datasets` in the configuration file or HOLLOWCAST_DATASETS";
@@ -120,6 +120,7 @@ impl ServeConfiguration {
         let sources = self.datasets.iter().map(|url| Source::open(url, &options));
         let sources = sources.collect::<hollowcast::Result<Vec<_>>>()?;
         self.indexes.check(&sources)?;
+        sources.iter().try_for_each(Source::check_trust)?;
         Ok(sources)
     }
 }

@@ -58,7 +58,10 @@ impl Run {
     /// Opens the dataset of the command line, or else the configured one.
     pub(super) fn open(&self, configured: Option<DatasetUrl>, common: &Common) -> Result<Dataset> {
         let missing = || Usage("name the dataset: `hollowcast rollout run URL`".to_owned());
-        Ok(self.dataset.clone().or(configured).ok_or_else(missing)?.open(common)?)
+        let dataset = self.dataset.clone().or(configured).ok_or_else(missing)?.open(common)?;
+        // A missing key would otherwise show only at the first decision.
+        dataset.signs()?;
+        Ok(dataset)
     }
 
     pub(super) fn controller(&self, dataset: &Dataset) -> Controller {

@@ -84,6 +84,7 @@ impl Feed {
 
     /// Reads the configuration, over which the command line prevails.
     fn configuration(self) -> Result<FeedConfiguration> {
+        self.store.signing.apply();
         let (mut file, additions) = FeedConfiguration::load_with::<Additions>(self.config.as_deref())?;
         self.store.state.apply();
         additions.state.apply();

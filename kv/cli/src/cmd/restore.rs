@@ -39,6 +39,7 @@ pub(crate) struct Restore {
 
 impl Restore {
     pub(super) async fn run(self, common: &Common) -> Result<u8> {
+        self.store.signing.apply();
         let options: Vec<_> =
             self.store.options.iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
         let (dataset, client) = (Dataset::open_with(&self.dataset, &options)?, common.connect().await?);

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use hollowcast_cli::signing::SigningFlags;
 use hollowcast_cli::state_directory::StateFlags;
 
 #[derive(Args, Debug)]
@@ -15,6 +16,8 @@ pub(super) struct StoreOptions {
     pub(super) options: Vec<(String, String)>,
     #[command(flatten)]
     pub(super) state: StateFlags,
+    #[command(flatten)]
+    pub(super) signing: SigningFlags,
 }
 
 fn key_and_value(text: &str) -> Result<(String, String), &'static str> {

@@ -42,10 +42,11 @@ pub struct FeedConfiguration {
 impl Configuration for FeedConfiguration {
     const DEFAULTS: &'static str = include_str!("../../feed.toml");
     const PREFIX: &'static str = "HOLLOWCAST_KV";
+    const OPENS_DATASETS: bool = true;
 }
 
 impl FeedConfiguration {
-    /// Opens the dataset with the options for its store.
+    /// Opens the dataset with the options for its store, and checks the trust file and the signing key.
     pub fn open_dataset(&self) -> anyhow::Result<Dataset> {
         if self.dataset.is_empty() {
             return Err(ConfigurationError::new(
@@ -55,7 +56,9 @@ impl FeedConfiguration {
             .into());
         }
         let options: Vec<_> = self.store.iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
-        Ok(Dataset::open_with(&self.dataset, &options)?)
+        let dataset = Dataset::open_with(&self.dataset, &options)?;
+        dataset.signs()?;
+        Ok(dataset)
     }
 
     pub(super) fn selection(&self) -> Selection {

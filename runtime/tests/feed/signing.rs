@@ -1,0 +1,69 @@
+//! A feed of a signed dataset.
+
+use std::fs;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::SystemTime;
+
+use futures::future::BoxFuture;
+use hollowcast::environment::{Clock, SystemClock};
+use hollowcast::signing::{self, Signer, key_pair};
+
+use super::*;
+
+/// A clock that the test sets forward, and on which pauses of minutes pass at once.
+#[derive(Default)]
+struct HastyClock {
+    system: SystemClock,
+    minutes_ahead: AtomicU64,
+    long_pauses: AtomicU64,
+}
+
+impl Clock for HastyClock {
+    fn now(&self) -> SystemTime {
+        self.system.now() + Duration::from_secs(60 * self.minutes_ahead.load(Ordering::SeqCst))
+    }
+
+    fn monotonic(&self) -> Duration {
+        self.system.monotonic()
+    }
+
+    fn sleep(&self, duration: Duration) -> BoxFuture<'static, ()> {
+        let is_long = duration > Duration::from_secs(120);
+        self.long_pauses.fetch_add(is_long.into(), Ordering::SeqCst);
+        self.system.sleep(if is_long { Duration::from_millis(5) } else { duration })
+    }
+}
+
+impl HastyClock {
+    /// Sets the clock, and waits until the feed has looked at it and paused again.
+    async fn show(&self, minutes_ahead: u64) {
+        self.minutes_ahead.store(minutes_ahead, Ordering::SeqCst);
+        let pauses = self.long_pauses.load(Ordering::SeqCst) + 3;
+        until("the feed looks at the age", || self.long_pauses.load(Ordering::SeqCst) > pauses).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_feed_signs_and_renews_the_signature_once_after_an_idle_hour() {
+    let (world, folder) = (World::new(&[(1, Some(10))]), tempfile::tempdir().unwrap());
+    let (key, trust) = (folder.path().join("feed.pem"), folder.path().join("trust.toml"));
+    fs::write(&key, key_pair([1; 32]).0).unwrap();
+    let clock = Arc::new(HastyClock::default());
+    let environment = Environment { clock: Arc::clone(&clock) as _, ..Environment::system() };
+    let dataset = dataset(world.store.clone()).with_environment(environment).with_signing_key(key);
+    fs::write(&trust, Signer::new(&dataset, "ada").adopt().await.unwrap().table).unwrap();
+    let dataset = dataset.with_trust(trust);
+    let context = SourceContext::new(dataset.clone(), Metrics::default(), CancellationToken::new());
+    let feed = world.start_with(context, None);
+    world.published().await;
+
+    let tail = async || signing::newest(&dataset).await.unwrap().unwrap().entry.0;
+    let published = tail().await;
+    for (minutes, renewals) in [(50, 0), (70, 1), (120, 1), (140, 2)] {
+        clock.show(minutes).await;
+        assert_eq!(tail().await, published + renewals, "after {minutes} minutes");
+    }
+    world.write(&[(2, Some(20))]);
+    assert_eq!(content(&*world.published().await), (2, Some(2), vec![[1, 10], [2, 20]]));
+    feed.stop().await;
+}
