@@ -95,6 +95,8 @@ check_chart() {
     refuses "is called hollowcast" "${minimal[@]}" --set 'reader.sidecars[0].name=hollowcast,reader.sidecars[0].image=proxy'
     refuses "/reader/sidecars/0" "${minimal[@]}" --set 'reader.sidecars[0].name=proxy'
     refuses "by which the chart finds its pods" "${minimal[@]}" --set 'reader.podLabels.app\.kubernetes\.io/name=other'
+    refuses "trustConfigMap is missing" "${minimal[@]}" --set controller.enabled=true,controller.signingKeySecret=key
+    refuses "/reader/config/http/operations_listen" "${minimal[@]}" --set reader.config.http.operations_listen=0.0.0.0:8080
     local agent=(--values "$chart/ci/agent-values.yaml")
     refuses "agent.datasets is missing" "${agent[@]}" --set-json 'agent.datasets=[]'
     refuses "have no pod" "${agent[@]}" --set 'agent.manifests=kind: Service'
@@ -144,15 +146,17 @@ check_configuration() {
     for objects in "$output"/*.yaml; do
         awk -v name="${objects%.yaml}" '/^  [a-z]+\.toml: \|/ { file = name "." substr($1, 1, length($1) - 1); next } /^[^ ]/ { file = "" } file { print substr($0, 5) > file }' "$objects"
     done
-    accepts_keys reader service/serve.toml bus state_dir
-    accepts_keys producer service/produce.toml bus state_dir
+    accepts_keys reader service/serve.toml bus state_dir trust
+    accepts_keys producer service/produce.toml bus state_dir trust signing_key
     for file in deploy/serve.toml "$output"/*.serve.toml; do
-        target/debug/hollowcast serve --config "$file" --check >/dev/null || fail "hollowcast serve refuses $file"
+        # The files of Secrets exist only in a pod.
+        HOLLOWCAST_HTTP_TOKENS_FILE='' HOLLOWCAST_HTTP_TLS_CERTIFICATE='' HOLLOWCAST_HTTP_TLS_KEY='' \
+            target/debug/hollowcast serve --config "$file" --check >/dev/null || fail "hollowcast serve refuses $file"
     done
     for file in deploy/producer.toml deploy/postgres.toml "$output"/*.producer.toml; do
         check_producer "$file" || fail "hollowcast produce refuses $file"
     done
-    accepts_keys controller service/rollout.toml bus http
+    accepts_keys controller service/rollout.toml bus http trust signing_key
     for file in "$output"/*.rollout.toml; do
         target/debug/hollowcast rollout run --config "$file" --check >/dev/null || fail "hollowcast rollout run refuses $file"
     done
@@ -162,7 +166,7 @@ check_configuration() {
 check_kv() {
     has target/debug/hollowcast-kv "run cargo build -p hollowcast-kv" && has openssl "install it" && has "$output/kv.node.toml" "see above" || return
     accepts_keys kv kv/cli/node.toml node address data join nodes tls access
-    accepts_keys kv.feed kv/datasets/feed.toml bus state_dir
+    accepts_keys kv.feed kv/datasets/feed.toml bus state_dir trust signing_key
     openssl req -x509 -newkey ed25519 -nodes -subj /CN=node -addext subjectAltName=DNS:node -keyout "$output/tls.key" -out "$output/tls.crt" 2>/dev/null
     cp "$output/tls.crt" "$output/ca.crt"
     for file in "$output"/*.node.toml; do

@@ -9,6 +9,9 @@ image: ""
 # Announces new versions within milliseconds: nats://nats.example.com or kafka://kafka.example.com:9092. Without it, readers look for them every 10 seconds.
 bus: ""
 
+# For signed datasets: an existing ConfigMap with the key trust.toml, for all pods and the sidecar. Changes need no restart. See docs/security.md.
+trustConfigMap: ""
+
 # Environment variables of all pods, as in a pod. The store reads AWS_REGION, AWS_ENDPOINT_URL, AZURE_STORAGE_ACCOUNT_NAME and others: see docs/clouds.
 env: []
 #  - { name: AWS_REGION, value: eu-central-1 }
@@ -35,11 +38,19 @@ reader:
   # Existing Secrets whose keys become environment variables, such as AWS_ACCESS_KEY_ID or NATS_PASSWORD.
   # HOLLOWCAST_HTTP_TOKEN is a token that all requests then need.
   secrets: []
+  # An existing Secret with the key tokens.toml: named tokens with rights for each dataset, as in docs/http.md. Changes need no restart.
+  tokensSecret: ""
+  # An existing Secret with tls.crt and tls.key, for example from cert-manager. The Service then has port 443.
+  # With either Secret, probes and metrics use port 9090 of the pods.
+  tlsSecret: ""
 
   # More settings of the read service, with the keys of service/serve.toml.
   config: {}
   #  ready: { max_unconfirmed: 5m }
   #  indexes: { sorted: [airports/Airport/country+elevation] }
+  #  http:
+  #    hosts: [data.example.com]         # the chart adds the names of the Service and of the ingress
+  #    operations_listen: 0.0.0.0:9090   # probes and scraping follow
 
   # Memory: the datasets and 128 MiB. Too little makes lookups slow, because the system drops mapped data and reads it again.
   # Disk: five times the datasets, if a version can replace all records.
@@ -94,6 +105,8 @@ producer:
   identity: ""
   serviceAccount: ""
   secrets: []
+  # For signed datasets: an existing Secret with the key signing.pem. Changes need no restart.
+  signingKeySecret: ""
 
   # Settings of the producer service, with the keys of service/produce.toml. It needs `source` (files from a volume below, or a command), `postgres` or `kafka`.
   config: {}
@@ -131,6 +144,7 @@ controller:
   identity: ""
   serviceAccount: ""
   secrets: []
+  signingKeySecret: ""
 
   # The policy and its checks, with the keys of service/rollout.toml.
   config: {}
@@ -195,6 +209,7 @@ kv:
     identity: ""
     serviceAccount: ""
     secrets: []
+    signingKeySecret: ""
     tlsSecret: ""
     # The keys of kv/datasets/feed.toml.
     config: {}
@@ -212,7 +227,8 @@ kv:
     sidecars: []
     pod: {}
 
-# Opens the readers' pages and API to the outside, if there is a host. Set HOLLOWCAST_HTTP_TOKEN in reader.secrets unless everybody there may read the data.
+# Opens the readers' pages and API to the outside, if there is a host. Set reader.tokensSecret, or HOLLOWCAST_HTTP_TOKEN in reader.secrets, unless everybody there may read the data.
+# With reader.tlsSecret, tell the ingress controller that the readers speak HTTPS, unless it follows the appProtocol of the Service.
 ingress:
   host: ""
   className: ""

@@ -1,5 +1,8 @@
 url: s3://acme-data/airports
 image: registry.example.com/hollowcast:0.1.0
+reader:
+  config:
+    http: { operations_listen: "0.0.0.0:9090" }
 monitoring:
   enabled: true
   labels: { release: kube-prometheus-stack }

@@ -22,6 +22,36 @@ groups:
           summary: '{{ $labels.instance }} cannot refresh {{ $labels.dataset }}: {{ $labels.kind }}'
           description: The reader answers from its last version and tries again at least every 30 seconds.
 
+      # Has somebody written to the store without a trusted key? A reader that refuses at its start has no sample of 0.
+      - alert: HollowcastUntrusted
+        expr: |
+          count by (dataset) (
+            increase(hollowcast_refresh_failures_total{kind="untrusted"}[10m]) > 0
+              or (hollowcast_refresh_failures_total{kind="untrusted"} > 0 unless last_over_time(hollowcast_refresh_failures_total{kind="untrusted"}[10m] offset 10m))
+          )
+        labels: { severity: critical }
+        annotations:
+          summary: 'Readers refuse the log of {{ $labels.dataset }}: it does not fit their trust file'
+          description: Somebody without a trusted key has written to the store, or the trust file is out of date. Readers keep their version.
+
+      # Are new entries withheld? Producers renew the signature after an idle hour.
+      - alert: HollowcastSignatureOld
+        expr: max by (dataset) (time() - hollowcast_trust_signed_timestamp_seconds) > 3 * 3600
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: A reader has seen no new signature of {{ $labels.dataset }} for {{ $value | humanizeDuration }}
+          description: Nobody renews the signature, or newer log entries are withheld from the reader.
+
+      # Has a change of tokens or certificates arrived?
+      - alert: HollowcastReloadFailing
+        expr: hollowcast_http_reload_failing == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} cannot read {{ $labels.setting }} again'
+          description: The last good file stays in use, so a revoked token still works, or an old certificate expires.
+
       # Has the store lost versions? A reader that notices it at its start has no sample of 0.
       - alert: HollowcastDatasetReplaced
         expr: |

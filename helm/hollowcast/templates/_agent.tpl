@@ -38,7 +38,8 @@ Returns manifests in which each pod has the agent as a sidecar. Other charts inc
 {{- if not (hasKey $security "fsGroup") -}}{{- $_ := set $security "fsGroup" 65532 -}}{{- end -}}
 {{- $_ := set $pod "securityContext" $security -}}
 {{- $_ := set $pod "initContainers" (prepend $first (include "hollowcast.agentContainer" . | fromYaml)) -}}
-{{- $_ := set $pod "volumes" (append ($pod.volumes | default list) (dict "name" "hollowcast-agent" "emptyDir" (dict "sizeLimit" .Values.agent.size))) -}}
+{{- $trust := include "hollowcast.securityVolumes" (dict "role" "agent" "settings" dict "Values" .Values) | fromYamlArray -}}
+{{- $_ := set $pod "volumes" (append (concat ($pod.volumes | default list) $trust) (dict "name" "hollowcast-agent" "emptyDir" (dict "sizeLimit" .Values.agent.size))) -}}
 {{- end -}}
 
 {{- define "hollowcast.agentContainer" -}}
@@ -79,4 +80,5 @@ resources:
   {{- mergeOverwrite (dict "requests" (dict "ephemeral-storage" $agent.size)) ($agent.resources | default dict) | toYaml | nindent 2 }}
 volumeMounts:
   - { name: hollowcast-agent, mountPath: /var/lib/hollowcast }
+  {{- include "hollowcast.securityMounts" (dict "role" "agent" "settings" dict "Values" .Values) | nindent 2 }}
 {{- end -}}

@@ -55,6 +55,9 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- if and .Values.controller.enabled (hasSuffix "/*" .Values.url) (not .Values.controller.config.dataset) -}}
 {{- $problems = append $problems "controller.config.dataset is missing: url names many datasets, and a controller has one" -}}
 {{- end -}}
+{{- if and (not .Values.trustConfigMap) (or .Values.producer.signingKeySecret .Values.controller.signingKeySecret .Values.kv.feed.signingKeySecret) -}}
+{{- $problems = append $problems "trustConfigMap is missing: a writer with a signingKeySecret checks the log before it signs, so it needs the trust file too" -}}
+{{- end -}}
 {{- if .Values.kv.enabled -}}
 {{- $problems = concat $problems (include "hollowcast.kvProblems" . | splitList "\n" | compact) -}}
 {{- end -}}
@@ -76,6 +79,8 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
   { {{ include "hollowcast.toml" . | trim | replace "\n" ", " }} },
 {{- end }}
 ]
+{{- else if kindIs "map" $value }}
+{{ $key }} = { {{ include "hollowcast.toml" $value | trim | replace "\n" ", " }} }
 {{- else }}
 {{ $key }} = {{ toJson $value }}
 {{- end }}

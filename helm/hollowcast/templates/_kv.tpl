@@ -19,6 +19,8 @@
 {{- define "hollowcast.tlsSecret" -}}
 {{- if and (eq .role "kv" "feed") .Values.kv.tls.enabled -}}
 {{- .settings.tlsSecret | default (printf "%s-%s-tls" (include "hollowcast.name" .) .role) -}}
+{{- else if eq .role "reader" -}}
+{{- .settings.tlsSecret | default "" -}}
 {{- end -}}
 {{- end -}}
 

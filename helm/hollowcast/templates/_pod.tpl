@@ -56,6 +56,8 @@ spec:
 {{- end -}}
 
 {{- define "hollowcast.podSpec" -}}
+{{- $probed := "http" -}}
+{{- if and (eq .role "reader") (include "hollowcast.hasOperationsPort" .) -}}{{- $probed = "operations" -}}{{- end -}}
 serviceAccountName: {{ include "hollowcast.account" . }}
 # The cloud's own webhook mounts the token that the store needs.
 automountServiceAccountToken: false
@@ -97,15 +99,18 @@ containers:
     {{- end }}
     ports:
       - { name: http, containerPort: {{ .port }} }
+      {{- if eq $probed "operations" }}
+      - { name: operations, containerPort: 9090 }
+      {{- end }}
       {{- if eq .role "kv" }}
       - { name: kv, containerPort: 7400 }
       {{- end }}
     # Ready means that all datasets are loaded, which can take minutes. A live process answers also while it loads.
     readinessProbe:
-      httpGet: { path: /readyz, port: http }
+      httpGet: { path: /readyz, port: {{ $probed }} }
       periodSeconds: 5
     livenessProbe:
-      httpGet: { path: /healthz, port: http }
+      httpGet: { path: /healthz, port: {{ $probed }} }
       timeoutSeconds: 5
       failureThreshold: 6
     {{- if eq .role "reader" }}
@@ -127,6 +132,7 @@ containers:
       {{- if include "hollowcast.tlsSecret" . }}
       - { name: tls, mountPath: /etc/hollowcast-tls, readOnly: true }
       {{- end }}
+      {{- include "hollowcast.securityMounts" . | nindent 6 }}
       {{- with .settings.volumeMounts }}
       {{- toYaml . | nindent 6 }}
       {{- end }}
@@ -143,6 +149,7 @@ volumes:
   {{- end }}
   - name: tmp
     emptyDir: {}
+  {{- include "hollowcast.securityVolumes" . | nindent 2 }}
   {{- with .settings.volumes }}
   {{- toYaml . | nindent 2 }}
   {{- end }}

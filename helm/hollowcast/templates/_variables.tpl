@@ -35,6 +35,7 @@
 {{- with .Values.bus }}
 - { name: HOLLOWCAST_BUS, value: {{ . | quote }} }
 {{- end }}
+{{- include "hollowcast.signingVariables" . }}
 {{- if eq .role "kv" "feed" }}
 {{ include "hollowcast.kvVariables" . }}
 {{- end }}

@@ -25,6 +25,6 @@ spec:
           - path: /
             pathType: Prefix
             backend:
-              service: { name: {{ include "hollowcast.name" $ }}-reader, port: { name: http } }
+              service: { name: {{ include "hollowcast.name" $ }}-reader, port: { name: {{ include "hollowcast.readerScheme" $ }} } }
 {{- end }}
 {{- end }}

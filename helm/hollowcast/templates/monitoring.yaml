@@ -10,6 +10,11 @@ spec:
     {{- include "hollowcast.allPods" . | nindent 4 }}
   podMetricsEndpoints:
     - port: http
+    {{- if include "hollowcast.hasOperationsPort" . }}
+      relabelings:
+        - { action: drop, sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_component], regex: reader }
+    - port: operations
+    {{- end }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule

@@ -17,7 +17,7 @@ spec:
     - ports: [{ port: kv }]
       from: [{{ toJson $cluster }}]
     {{- end }}
-    - ports: [{ port: http }{{ if $.Values.kv.enabled }}, { port: kv }{{ end }}]
+    - ports: [{ port: http }{{ if include "hollowcast.hasOperationsPort" $ }}, { port: operations }{{ end }}{{ if $.Values.kv.enabled }}, { port: kv }{{ end }}]
       {{- with .from }}
       from:
         {{- toYaml . | nindent 8 }}

@@ -1,7 +1,9 @@
 {{- include "hollowcast.check" . }}
 {{- if .Values.reader.enabled }}
-{{- $defaults := dict "datasets" (list .Values.url) "http" (dict "listen" "0.0.0.0:8080") "ready" (dict "all_datasets" true) "log" (dict "format" "json") }}
-{{- $reader := merge (dict "role" "reader" "settings" .Values.reader "command" "serve" "file" "serve.toml" "port" 8080 "defaults" $defaults) . }}
+{{- $defaults := dict "datasets" (list .Values.url) "ready" (dict "all_datasets" true) "log" (dict "format" "json") }}
+{{- $settings := deepCopy .Values.reader }}
+{{- $_ := set $settings.config "http" (include "hollowcast.readerHttp" . | fromYaml) }}
+{{- $reader := merge (dict "role" "reader" "settings" $settings "command" "serve" "file" "serve.toml" "port" 8080 "defaults" $defaults) . }}
 {{- $is_daemon := eq .Values.reader.kind "DaemonSet" }}
 {{- $canaries := (.Values.reader.canary).replicas }}
 {{- include "hollowcast.surroundings" $reader }}
@@ -19,7 +21,11 @@ spec:
     {{- if $canaries }}{{ $selector = omit $selector "app.kubernetes.io/name" }}{{ end }}
     {{- toYaml $selector | nindent 4 }}
   ports:
+    {{- if eq (include "hollowcast.readerScheme" .) "https" }}
+    - { name: https, port: 443, targetPort: http, appProtocol: https }
+    {{- else }}
     - { name: http, port: 80, targetPort: http }
+    {{- end }}
   {{- if $is_daemon }}
   # Pods ask the reader of their own node.
   internalTrafficPolicy: Local

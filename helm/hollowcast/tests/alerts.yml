@@ -39,6 +39,65 @@ tests:
               summary: 'a cannot refresh airports: unavailable'
               description: The reader answers from its last version and tries again at least every 30 seconds.
 
+  - name: one log is refused again and again, another once, and a third store is down
+    interval: 1m
+    input_series:
+      - { series: 'hollowcast_refresh_failures_total{dataset="airports", instance="a", kind="untrusted"}', values: _x20 1+2x30 61+0x30 }
+      - { series: 'hollowcast_refresh_failures_total{dataset="airports", instance="b", kind="untrusted"}', values: _x20 1+2x30 61+0x30 }
+      - { series: 'hollowcast_refresh_failures_total{dataset="movies", instance="a", kind="untrusted"}', values: _x20 1+0x60 }
+      - { series: 'hollowcast_refresh_failures_total{dataset="prices", instance="a", kind="unavailable"}', values: 0+2x80 }
+    alert_rule_test:
+      - alertname: HollowcastUntrusted
+        eval_time: 19m
+      - alertname: HollowcastUntrusted
+        eval_time: 22m
+        exp_alerts:
+          - &airports_untrusted
+            exp_labels: { severity: critical, dataset: airports }
+            exp_annotations:
+              summary: 'Readers refuse the log of airports: it does not fit their trust file'
+              description: Somebody without a trusted key has written to the store, or the trust file is out of date. Readers keep their version.
+          - exp_labels: { severity: critical, dataset: movies }
+            exp_annotations:
+              summary: 'Readers refuse the log of movies: it does not fit their trust file'
+              description: Somebody without a trusted key has written to the store, or the trust file is out of date. Readers keep their version.
+      - alertname: HollowcastUntrusted
+        eval_time: 45m
+        exp_alerts: [*airports_untrusted]
+      - alertname: HollowcastUntrusted
+        eval_time: 70m
+
+  - name: entries are withheld from one of two readers, while both see the renewals of another dataset
+    interval: 1m
+    input_series:
+      - { series: 'hollowcast_trust_signed_timestamp_seconds{dataset="airports", instance="a"}', values: 0+0x240 }
+      - { series: 'hollowcast_trust_signed_timestamp_seconds{dataset="airports", instance="b"}', values: 0+60x240 }
+      - { series: 'hollowcast_trust_signed_timestamp_seconds{dataset="movies", instance="a"}', values: 0+0x69 4200+0x69 8400+0x69 12600+0x30 }
+    alert_rule_test:
+      - alertname: HollowcastSignatureOld
+        eval_time: 185m
+      - alertname: HollowcastSignatureOld
+        eval_time: 200m
+        exp_alerts:
+          - exp_labels: { severity: warning, dataset: airports }
+            exp_annotations:
+              summary: A reader has seen no new signature of airports for 3h 20m 0s
+              description: Nobody renews the signature, or newer log entries are withheld from the reader.
+
+  - name: a file of tokens stays broken, and a certificate does not fit its key for a minute
+    interval: 1m
+    input_series:
+      - { series: 'hollowcast_http_reload_failing{instance="a", setting="http.tokens_file"}', values: 0+0x9 1+0x20 }
+      - { series: 'hollowcast_http_reload_failing{instance="a", setting="http.tls"}', values: 0+0x19 1 0+0x10 }
+    alert_rule_test:
+      - alertname: HollowcastReloadFailing
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a, setting: http.tokens_file }
+            exp_annotations:
+              summary: a cannot read http.tokens_file again
+              description: The last good file stays in use, so a revoked token still works, or an old certificate expires.
+
   - name: one dataset is replaced while its reader runs, another before its reader starts
     interval: 1m
     input_series:

@@ -206,4 +206,74 @@ class Sidecars(unittest.TestCase):
         self.assertEqual(names(shop["containers"][0]["env"]), ["HOLLOWCAST_RING", "HOLLOWCAST_AGENT"])
 
 
+def source_of(spec, container, path):
+    """The Secret or ConfigMap from which a container gets the file at `path`."""
+    [mount] = [each for each in container["volumeMounts"] if each["mountPath"] == str(Path(path).parent)]
+    assert mount["readOnly"] and "subPath" not in mount, mount
+    [volume] = [each for each in spec["volumes"] if each["name"] == mount["name"]]
+    source = volume.get("secret") or volume["configMap"]
+    assert all(item["path"] == Path(path).name for item in source.get("items", [])), source
+    return source.get("secretName") or source["name"]
+
+
+class Signatures(unittest.TestCase):
+    def sources(self, spec, container):
+        paths = {each["name"]: each.get("value") for each in container["env"]}
+        wanted = [paths.get("HOLLOWCAST_TRUST"), paths.get("HOLLOWCAST_SIGNING_KEY")]
+        return [path and source_of(spec, container, path) for path in wanted]
+
+    def test_all_that_open_a_dataset_have_the_trust_file_and_each_writer_its_own_key(self):
+        for name, expected in {
+            "reader": ["hollowcast-trust", None],
+            "producer": ["hollowcast-trust", "importer-key"],
+            "controller": ["hollowcast-trust", "controller-key"],
+            "feed": ["hollowcast-trust", "feed-key"],
+            "kv": [None, None],
+        }.items():
+            spec = pod("signed", name)["spec"]
+            self.assertEqual(self.sources(spec, spec["containers"][0]), expected, name)
+
+    def test_the_sidecar_has_the_trust_file(self):
+        spec = objects("signed", "Pod")["shop"]["spec"]
+        self.assertEqual(self.sources(spec, spec["initContainers"][0]), ["hollowcast-trust", None])
+
+
+class Access(unittest.TestCase):
+    def http(self, release):
+        return tomllib.loads(objects(release, "ConfigMap")["reader"]["data"]["serve.toml"])["http"]
+
+    def test_readers_and_canaries_get_tokens_and_certificate_from_their_secrets(self):
+        http = self.http("guarded")
+        for name in "reader", "canary":
+            spec = pod("guarded", name)["spec"]
+            paths = http["tokens_file"], http["tls"]["certificate"], http["tls"]["key"]
+            found = [source_of(spec, spec["containers"][0], path) for path in paths]
+            self.assertEqual(found, ["reader-tokens", "reader-certificate", "reader-certificate"])
+
+    def test_service_and_ingress_lead_to_tls(self):
+        [port] = objects("guarded", "Service")["reader"]["spec"]["ports"]
+        self.assertEqual((port["port"], port["appProtocol"], port["targetPort"]), (443, "https", "http"))
+        [path] = objects("guarded", "Ingress")["reader"]["spec"]["rules"][0]["http"]["paths"]
+        self.assertEqual(path["backend"]["service"]["port"], {"name": port["name"]})
+
+    def test_the_hosts_include_service_and_ingress(self):
+        wanted = {"reference.internal", "data.example.com", "guarded-hollowcast-reader.default.svc"}
+        self.assertLessEqual(wanted, set(self.http("guarded")["hosts"]))
+        self.assertNotIn("hosts", self.http("ingress"))
+
+    def test_probes_go_where_monitoring_listens(self):
+        for release, port in ("guarded", 9090), ("tokens", 9090), ("monitored", 9090), ("minimal", 8080):
+            http, container = self.http(release), pod(release, "reader")["spec"]["containers"][0]
+            self.assertEqual(http.get("operations_listen", http["listen"]), f"0.0.0.0:{port}")
+            ports = {each["name"]: each["containerPort"] for each in container["ports"]}
+            for probe in "readinessProbe", "livenessProbe":
+                self.assertEqual(ports[container[probe]["httpGet"]["port"]], port, release)
+
+    def test_prometheus_reaches_that_port_and_leaves_the_api_alone(self):
+        others, readers = objects("guarded", "PodMonitor")["hollowcast"]["spec"]["podMetricsEndpoints"]
+        self.assertEqual(readers, {"port": "operations"})
+        self.assertEqual([(rule["action"], rule["regex"]) for rule in others["relabelings"]], [("drop", "reader")])
+        self.assertIn({"port": "operations"}, objects("guarded", "NetworkPolicy")["hollowcast"]["spec"]["ingress"][-1]["ports"])
+
+
 unittest.main(argv=sys.argv[:1])
