@@ -84,8 +84,8 @@ test-rollouts: ## Try rollouts on 200 consumers with bad data, kills and outages
 	scripts/servers.sh nats-server
 	cargo run --profile examples --locked -p hollowcast-rollout-trials -- $(OPTIONS)
 
-test-small-disk: ## Follow VERSIONS=500 versions that each replace all RECORDS=1000 records, on disks of five times a version; needs Linux and `unshare -rm`
-	HOLLOWCAST_VERSIONS=$(or $(VERSIONS),500) HOLLOWCAST_RECORDS=$(or $(RECORDS),1000) \
+test-small-disk: ## Follow VERSIONS=500 versions that each replace all RECORDS=1000 records, with DELTAS=rows, on disks of five times a version; needs Linux and `unshare -rm`
+	HOLLOWCAST_VERSIONS=$(or $(VERSIONS),500) HOLLOWCAST_RECORDS=$(or $(RECORDS),1000) HOLLOWCAST_DELTAS=$(or $(DELTAS),rows) \
 		cargo test --locked --test library small_disk:: -- --ignored --nocapture
 
 test-upgrade: ## Run producers, consumers and commands of an older commit beside today's

@@ -36,6 +36,10 @@ struct Manifest {
   # Why the version was published, for people. Empty if nobody said it.
   restores @16 :UInt64;
   # The version whose content a rollback published again; 0 for other versions.
+  deltas @17 :UInt16;
+  # The owner's choice for the next deltas: 0 whole rows, 1 changed fields. Readers take other values for 0.
+  expandedLengths @18 :List(UInt64);
+  # For the delta to this version and then for those of the links: about the length that it would have with whole rows; 0 or absent if it has no patches.
 }
 
 struct Parent {

@@ -15,13 +15,23 @@ use crate::segment::Segment;
 impl SegmentStore {
     /// Returns the section that a process of the host has computed by `recipe`, or `None` if it is missing or damaged.
     pub(crate) fn find_derived(&self, recipe: ContentHash) -> Result<Option<Segment>, CacheError> {
-        let name = self.state_directory().and_then(|directory| read_note(&directory.note_path(recipe)));
-        name.map_or(Ok(None), |name| self.find(&name))
+        self.derived_name(recipe).map_or(Ok(None), |name| self.find(&name))
+    }
+
+    /// Returns the name of the section that was computed by `recipe`. The section may be gone.
+    pub(crate) fn derived_name(&self, recipe: ContentHash) -> Option<SectionName> {
+        read_note(&self.state_directory()?.note_path(recipe))
     }
 
     /// Stores the section that was computed by `recipe`.
     pub(crate) fn store_derived(&self, recipe: ContentHash, bytes: &[u8]) -> Result<Segment, CacheError> {
         let (name, segment) = self.store(bytes)?;
+        self.note_derived(recipe, name);
+        Ok(segment)
+    }
+
+    /// Notes that `recipe` results in the stored section `name`.
+    pub(crate) fn note_derived(&self, recipe: ContentHash, name: SectionName) {
         if let Some(directory) = self.state_directory() {
             let note = format!("{recipe} {name}\n");
             let noted = directory
@@ -31,7 +41,6 @@ impl SegmentStore {
                 tracing::warn!(%error, "cannot note a computed section; the next start will compute it again");
             }
         }
-        Ok(segment)
     }
 }
 

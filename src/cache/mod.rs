@@ -18,7 +18,7 @@
 //!   current/<dataset id>                    the last served state of a dataset
 //!           <dataset id>-<hash>             the same for a ring, a place, some of the types, a fallback, or tools
 //!   consumers/<hash>-<number>               the journal of a named consumer, locked by its process
-//!   derived/<recipe>                        the name of a section that the host has computed, such as a run of an index
+//!   derived/<recipe>                        the name of a section that the host has computed, such as a run of an index or an expansion of patches
 //!   origins/<hash of a URL>                 the id of the dataset at that URL
 //!   signed/                                 the same folders for processes with keys, with digests as the names of sections
 //!          positions/<hash of a URL>        the last log entry that the host has accepted

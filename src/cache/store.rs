@@ -7,6 +7,9 @@ use super::{CacheError, SectionName, SectionWriter, StateDirectory, StateDirecto
 use crate::environment::Environment;
 use crate::segment::Segment;
 
+/// Patches of at most this length arrive with the header of their blob, so a file would cost time and save no request.
+const SMALL_PATCHES_BYTES: u64 = 32 << 10;
+
 /// The kind of memory for a dataset.
 #[derive(Clone, Debug)]
 pub enum Memory {
@@ -84,6 +87,11 @@ impl SegmentStore {
     /// As [`StateDirectory::find`].
     pub fn find_unsealed(&self, name: &SectionName) -> Result<Option<UnsealedSection>, CacheError> {
         self.reusable().map_or(Ok(None), |directory| directory.find_unsealed(name))
+    }
+
+    /// Returns the store for a patches section of `length` bytes, which is needed only until it is expanded.
+    pub(crate) fn for_patches(&self, length: u64) -> Self {
+        if length <= SMALL_PATCHES_BYTES { Self::heap() } else { self.clone() }
     }
 
     fn reusable(&self) -> Option<&StateDirectory> {

@@ -38,11 +38,12 @@ pub use header::{
 };
 pub(crate) use manifest::ensure_storable;
 pub use manifest::{
-    BlobReference, LinkedBlob, MANIFEST_FORMAT_VERSION, MAX_LINKS, MAX_MANIFEST_LENGTH, Manifest,
-    ManifestLink, ManifestReference, TypeSummary,
+    BlobReference, Deltas, LinkedBlob, MANIFEST_FORMAT_VERSION, MAX_LINKS, MAX_MANIFEST_LENGTH, Manifest,
+    ManifestLink, ManifestReference, Patching, TypeSummary,
 };
 pub use message::{MAX_NAME_LENGTH, MAX_TAGS, MAX_TEXT_LENGTH, Tags};
 pub use preamble::{
-    BLOB_FORMAT_VERSION, BlobKind, MAX_HEADER_LENGTH, PREAMBLE_LENGTH, Preamble, head_length,
+    BLOB_FORMAT_VERSION, BlobKind, MAX_HEADER_LENGTH, PATCHES_FORMAT_VERSION, PREAMBLE_LENGTH, Preamble,
+    head_length,
 };
 pub use section::SectionDecoder;

@@ -3,7 +3,7 @@
 //! | offset | bytes | field |
 //! |---|---|---|
 //! | 0 | 8 | magic `89 48 43 42 0d 0a 1a 0a`: a byte outside ASCII, `HCB`, and line ends that a transfer in text mode would change |
-//! | 8 | 4 | format version, 1 |
+//! | 8 | 4 | format version: 1, or 2 with patches |
 //! | 12 | 4 | kind: 1 snapshot, 2 delta, 3 reverse delta |
 //! | 16 | 8 | offset of the header, 64 |
 //! | 24 | 8 | length of the header in bytes, a multiple of 8 |
@@ -18,8 +18,10 @@ use crate::identifiers::ContentHash;
 
 /// Length of the preamble, in bytes.
 pub const PREAMBLE_LENGTH: usize = 64;
-/// The version of the blob format that this release reads and writes.
+/// The format version of a blob without patches.
 pub const BLOB_FORMAT_VERSION: u32 = 1;
+/// The format version of a blob with patches. Readers of version 1 refuse it, and would otherwise skip the patches.
+pub const PATCHES_FORMAT_VERSION: u32 = 2;
 /// Maximum length of a header, in bytes: room for [`MAX_SECTIONS`](super::MAX_SECTIONS) and a schema.
 pub const MAX_HEADER_LENGTH: u64 = 32 << 20;
 
@@ -73,13 +75,17 @@ impl Preamble {
         PREAMBLE_LENGTH as u64 + self.header_length
     }
 
-    /// Returns the stored bytes.
+    /// Returns the stored bytes for a blob without patches.
     #[must_use]
     pub fn encode(&self) -> [u8; PREAMBLE_LENGTH] {
+        self.encode_as(BLOB_FORMAT_VERSION)
+    }
+
+    pub(super) fn encode_as(&self, format_version: u32) -> [u8; PREAMBLE_LENGTH] {
         let mut bytes = [0; PREAMBLE_LENGTH];
         let mut put = |at: usize, field: &[u8]| bytes[at..at + field.len()].copy_from_slice(field);
         put(MAGIC_AT, &MAGIC);
-        put(VERSION_AT, &BLOB_FORMAT_VERSION.to_le_bytes());
+        put(VERSION_AT, &format_version.to_le_bytes());
         put(KIND_AT, &(self.kind as u32).to_le_bytes());
         put(HEADER_OFFSET_AT, &(PREAMBLE_LENGTH as u64).to_le_bytes());
         put(HEADER_LENGTH_AT, &self.header_length.to_le_bytes());
@@ -93,11 +99,11 @@ impl Preamble {
     pub fn parse(bytes: &[u8], object: &str) -> Result<Self, FormatError> {
         let header_length = head_length(bytes, object)? - PREAMBLE_LENGTH as u64;
         let version = u32::from_le_bytes(field(bytes, VERSION_AT));
-        if version != BLOB_FORMAT_VERSION {
+        if ![BLOB_FORMAT_VERSION, PATCHES_FORMAT_VERSION].contains(&version) {
             return Err(FormatError::UnknownFormatVersion {
                 object: object.to_owned(),
                 found: version,
-                supported: BLOB_FORMAT_VERSION,
+                supported: PATCHES_FORMAT_VERSION,
             });
         }
         let corrupt = |at: usize, flaw: Flaw| flaw.at(object, at as u64);
@@ -174,10 +180,10 @@ mod tests {
     #[test]
     fn another_format_version_is_named() {
         let mut bytes = sample().encode();
-        bytes[8] = 2;
+        bytes[8] = 9;
         let error = Preamble::parse(&bytes, "deltas/1-2").unwrap_err();
         assert_eq!(error.kind(), ErrorKind::Invalid);
-        assert!(error.to_string().starts_with("deltas/1-2: unknown format version 2"), "{error}");
+        assert!(error.to_string().starts_with("deltas/1-2: unknown format version 9"), "{error}");
     }
 
     #[test]

@@ -128,5 +128,6 @@ pub(crate) fn manifest(version: u64) -> Manifest {
         writer: "importer@jobs-2".to_owned(),
         message: "nightly import".to_owned(),
         restores: version.checked_sub(2).filter(|restored| *restored > 0).map(Version),
+        patching: super::Patching::default(),
     }
 }

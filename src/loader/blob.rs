@@ -50,8 +50,8 @@ impl Blob {
         Ok(state?.narrowed(&self.filter))
     }
 
-    /// Applies a delta or reverse delta to `state`.
-    pub(super) fn apply_to(&self, state: &mut State) -> Result<(), BlobError> {
+    /// Returns the step of a delta or reverse delta. Types with patches have no sections in it.
+    pub(super) fn step(&self) -> Result<Step, BlobError> {
         let description = self.header.description();
         let types = description.types.iter().map(|change| TypeStep {
             name: change.name.clone(),
@@ -60,14 +60,13 @@ impl Blob {
             records: change.records,
             sections: self.parts(&change.name, SectionKind::Changes),
         });
-        let step = Step {
+        Ok(Step {
             to: description.to_version,
             seed: description.key_seed,
             schema: schema_of(description)?.map(Arc::new),
             tags: description.tags.clone(),
             types: types.collect(),
-        };
-        Ok(state.apply(step)?)
+        })
     }
 
     /// Seals the sections in the state directory, after the state was verified.
@@ -76,7 +75,7 @@ impl Blob {
     }
 
     /// Returns the sections of one kind and type in order. The header contains all of them or none.
-    fn parts(&self, name: &str, kind: SectionKind) -> Vec<Arc<Section>> {
+    pub(super) fn parts(&self, name: &str, kind: SectionKind) -> Vec<Arc<Section>> {
         let type_id = TypeId::of(name);
         let of_kind = self.fetched.sections.iter().filter(|(id, _)| id.kind == kind && id.type_id == type_id);
         let mut parts: Vec<_> = of_kind.map(|(id, section)| (id.part, Arc::clone(section))).collect();

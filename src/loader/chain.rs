@@ -156,7 +156,10 @@ impl Chain {
     ) -> impl Stream<Item = Result<(ManifestReference, Manifest)>> {
         let manifests = stream::iter(links).map(move |link| async move {
             let reference = link.manifest_reference();
-            Ok((reference, Manifest { links: Vec::new(), ..self.manifest(&reference).await? }))
+            let mut manifest = Manifest { links: Vec::new(), ..self.manifest(&reference).await? };
+            manifest.patching.expanded_lengths =
+                manifest.patching.expanded_lengths.first().copied().into_iter().collect();
+            Ok((reference, manifest))
         });
         manifests.buffered(REQUESTS)
     }

@@ -107,7 +107,10 @@ impl SectionSink for SegmentStore {
     type Output = (Arc<Section>, PendingSeal);
 
     fn open(&self, section: &SectionEntry) -> Result<SectionWriter> {
-        Ok(self.create(section.plain_length)?)
+        Ok(match section.id.kind {
+            SectionKind::Patches => self.for_patches(section.plain_length).create(section.plain_length)?,
+            _ => self.create(section.plain_length)?,
+        })
     }
 
     fn close(&self, section: &SectionEntry, writer: SectionWriter) -> Result<Self::Output> {

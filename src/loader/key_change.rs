@@ -8,6 +8,7 @@ use super::transfer::{RemoteBlob, Requests};
 use super::{LoadError, VersionLoader};
 use crate::error::Result;
 use crate::format::sections::changes::Changes;
+use crate::format::sections::patches::Patches;
 use crate::format::sections::sharding::Sharding;
 use crate::format::{BlobReference, SectionEntry, SectionKind};
 use crate::identifiers::{KeyHash, TypeId};
@@ -23,7 +24,7 @@ pub(crate) struct KeyChange {
     pub(crate) schema: Option<Schema>,
     /// Whether the delta changes a record with the hash of the key. Another key can have the same hash.
     pub(crate) is_changed: bool,
-    /// The canonical message of the new record with this hash, if there is one.
+    /// The canonical message of the new record with this hash, if there is one. Patches do not tell it; reverse deltas have none.
     pub(crate) record: Option<Vec<u64>>,
 }
 
@@ -49,15 +50,19 @@ impl VersionLoader {
         let hash = KeyPlan::hash(description.key_seed, key);
         let schema = schema_of(description).map_err(|error| invalid(error.into()))?;
         let is_of_key = |entry: &&SectionEntry| {
-            entry.id.kind == SectionKind::Changes
+            matches!(entry.id.kind, SectionKind::Changes | SectionKind::Patches)
                 && Sharding::of_parts(entry.id.parts).is_some_and(|parts| parts.shard(hash) == entry.id.part)
         };
         let entry = remote.header().sections_of(TypeId::of(type_name)).find(is_of_key).copied();
         let Some(entry) = entry else { return Ok(KeyChange { schema, ..KeyChange::default() }) };
         let fetched = fetch_sections(&remote, vec![entry], &self.segments).await?;
         let section = Arc::clone(&fetched.sections[&entry.id]);
-        let (is_changed, record) =
-            workers::run(move || find_change(&section, hash)).await.map_err(invalid)?;
+        let seed = description.key_seed;
+        let find = move || match entry.id.kind {
+            SectionKind::Patches => Ok((Patches::open(section.words(), seed)?.contains(hash), None)),
+            _ => find_change(&section, hash),
+        };
+        let (is_changed, record) = workers::run(find).await.map_err(invalid)?;
         Ok(KeyChange { schema, is_changed, record })
     }
 }

@@ -3,12 +3,13 @@
 use futures::FutureExt;
 use futures::future::BoxFuture;
 
+use super::expansion::expanded_bytes;
 use super::fetch::{first_length, wanted_sections};
 use super::transfer::{RemoteBlob, TransferError};
 use super::{Loaded, Route, VersionLoader};
 use crate::cache::{CacheError, is_shortage};
 use crate::error::Error;
-use crate::format::FormatError;
+use crate::format::{FormatError, Manifest};
 use crate::identifiers::Version;
 
 /// Tells whether the state directory or the memory has failed, and not the store or a blob.
@@ -27,6 +28,7 @@ impl VersionLoader {
         &self,
         routes: R,
         current: Option<&Loaded>,
+        target: &Manifest,
     ) -> impl Iterator<Item = Route> + Send {
         let place = self.segments.state_directory().zip(current);
         let is_small =
@@ -34,8 +36,8 @@ impl VersionLoader {
         let mut routes = routes.fuse();
         let mut first: Vec<_> = routes.by_ref().take(if is_small { 2 } else { 0 }).collect();
         first.sort_by_key(|route| match route {
-            Route::Snapshot { .. } => route.bytes() / 2,
-            _ => route.bytes(),
+            Route::Snapshot { .. } => route.expanded_bytes(target) / 2,
+            _ => route.expanded_bytes(target),
         });
         first.into_iter().chain(routes)
     }
@@ -58,7 +60,8 @@ impl VersionLoader {
                     RemoteBlob::open(&self.dataset, blob, first_length(&self.filter), &requests).await;
                 let Ok(remote) = opened else { return error };
                 for section in wanted_sections(remote.header(), &self.filter) {
-                    needed_bytes = needed_bytes.saturating_add(section.plain_length);
+                    let Some(expanded) = expanded_bytes(&remote, section).await else { return error };
+                    needed_bytes = needed_bytes.saturating_add(section.plain_length + expanded);
                 }
             }
             directory.too_small(&error, version, needed_bytes).map_or(error, Error::from)

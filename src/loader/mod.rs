@@ -8,6 +8,7 @@ mod blob;
 mod chain;
 mod compaction;
 mod error;
+mod expansion;
 mod fetch;
 mod key_change;
 mod local_failure;
@@ -283,7 +284,7 @@ impl VersionLoader {
         let mut refused = Vec::new();
         let (mut failure, mut skipped) = (None, None);
         let routes = plan(version, newer.as_deref(), &manifest, &entry.snapshots, entry.floor);
-        for route in self.for_the_disk(routes, current) {
+        for route in self.for_the_disk(routes, current, &manifest) {
             if let Some(blob) = route.blobs().find(|blob| self.refused_blobs.contains(&blob.name)) {
                 let error = Error::from(LoadError::Refused { object: blob.name.clone() });
                 refused.push(RouteFailure::new(&route, &error));
@@ -339,9 +340,9 @@ impl VersionLoader {
     ) -> Result<Loaded> {
         let start = start.map(|loaded| Arc::clone(&loaded.state));
         let (expected, object) = (Arc::clone(manifest), target.name().to_string());
-        let refused_blobs = Arc::clone(&self.refused_blobs);
+        let (refused_blobs, segments) = (Arc::clone(&self.refused_blobs), self.segments.clone());
         let state = workers::run(move || {
-            let state = build(start, &blobs, &refused_blobs)?;
+            let state = build(start, &blobs, &refused_blobs, &segments)?;
             if let Err(error) = check(&state, &expected, object) {
                 // Any of the blobs may be the wrong one.
                 blobs.iter().for_each(|blob| refused_blobs.add(&blob.name));
@@ -403,7 +404,8 @@ fn build(
     start: Option<Arc<State>>,
     blobs: &[Blob],
     refused_blobs: &RefusedBlobs,
-) -> Result<State, LoadError> {
+    segments: &SegmentStore,
+) -> Result<State> {
     let refuse = |blob: &Blob, source: BlobError| {
         refused_blobs.add(&blob.name);
         LoadError::Blob { object: blob.name.clone(), source }
@@ -416,7 +418,7 @@ fn build(
         (None, []) => unreachable!("a route without a current state begins with a snapshot"),
     };
     for delta in deltas {
-        delta.apply_to(&mut state).map_err(|error| refuse(delta, error))?;
+        delta.expand_and_apply(&mut state, segments)?.map_err(|error| refuse(delta, error))?;
     }
     Ok(state)
 }

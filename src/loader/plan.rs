@@ -39,6 +39,17 @@ impl Route {
         self.blobs().map(|blob| blob.length).sum()
     }
 
+    /// The length of all blobs if none of them had patches. The route must lead to `target`.
+    pub(super) fn expanded_bytes(&self, target: &Manifest) -> u64 {
+        let last =
+            |deltas: &[BlobReference]| forward_bytes(Version(target.version.0 - deltas.len() as u64), target);
+        match self {
+            Self::Forward(deltas) => last(deltas),
+            Self::Snapshot { snapshot, deltas } => snapshot.length + last(deltas),
+            Self::Reverse(_) | Self::Recorded => self.bytes(),
+        }
+    }
+
     /// The name for people: the kind of the first blob.
     #[must_use]
     pub fn name(&self) -> &'static str {
@@ -51,7 +62,7 @@ impl Route {
     }
 }
 
-/// Returns all routes from the version `current` to another version, `target`, in the order of their bytes (keeps semantics 16 and R9).
+/// Returns all routes from the version `current` to another version, `target`, in the order of their expanded bytes (keeps semantics 16 and R9).
 ///
 /// `current` is `None` if no version is loaded. Blobs that lead to versions below `floor` may have been deleted and are not used.
 ///
@@ -74,7 +85,7 @@ pub(super) fn plan(
     let bytes = |snapshot: &SnapshotReference| snapshot.bytes + forward_bytes(snapshot.version, target);
     let mut shorter = snapshots.to_vec();
     shorter.sort_by_cached_key(bytes);
-    let direct_bytes = direct.as_ref().map_or(0, Route::bytes);
+    let direct_bytes = direct.as_ref().map_or(0, |route| route.expanded_bytes(target));
     let longer = shorter.split_off(shorter.partition_point(|snapshot| bytes(snapshot) < direct_bytes));
     let route = move |snapshot: SnapshotReference| from_snapshot(&snapshot, target);
     shorter.into_iter().filter_map(route).chain(direct).chain(longer.into_iter().filter_map(route))
@@ -86,11 +97,9 @@ fn from_snapshot(snapshot: &SnapshotReference, target: &Manifest) -> Option<Rout
     Some(Route::Snapshot { snapshot: snapshot.blob(), deltas })
 }
 
-/// Returns the bytes of the deltas after version `from` that `target` lists.
+/// Returns the expanded bytes of the deltas after version `from` that `target` lists.
 fn forward_bytes(from: Version, target: &Manifest) -> u64 {
-    let own = target.delta.iter().filter(|_| target.version > from).map(|delta| delta.length);
-    let links = target.links.iter().filter(|link| link.version > from);
-    own.chain(links.filter_map(|link| Some(link.delta?.length))).sum()
+    target.expanded_lengths_after(from).flatten().sum()
 }
 
 /// Returns the deltas from version `from` to `target`; `None` if `from` is newer or too old, or there is a break between them.
@@ -150,6 +159,7 @@ mod tests {
             writer: String::new(),
             message: String::new(),
             restores: None,
+            patching: crate::format::Patching::default(),
         }
     }
 

@@ -8,7 +8,7 @@ use crate::advice::{Wording, command_line};
 use crate::announce::Bus;
 use crate::cache::{Memory, Spool, StateDirectoryOptions};
 use crate::error::Result;
-use crate::format::{BlobWriterOptions, Compression, ensure_storable};
+use crate::format::{BlobWriterOptions, Compression, Deltas, ensure_storable};
 use crate::identity::user_and_host;
 use crate::loader::VersionLoader;
 use crate::loader::transfer::TransferOptions;
@@ -35,6 +35,8 @@ pub(super) struct Settings {
     pub(super) takeover: TakeoverPolicy,
     pub(super) writers: Writers,
     pub(super) snapshot_every: u64,
+    /// `None` keeps the choice of the newest version.
+    pub(super) deltas: Option<Deltas>,
     pub(super) background_snapshots: bool,
     pub(super) break_if_unreadable: bool,
     /// The temporary folder also takes the spooled records.
@@ -58,6 +60,7 @@ impl ProducerBuilder {
             takeover: TakeoverPolicy::default(),
             writers: Writers::default(),
             snapshot_every: DEFAULT_SNAPSHOT_EVERY,
+            deltas: None,
             background_snapshots: false,
             break_if_unreadable: false,
             blobs: BlobWriterOptions::default(),
@@ -139,6 +142,16 @@ impl ProducerBuilder {
     #[must_use]
     pub fn snapshot_every(mut self, versions: u64) -> Self {
         self.settings.snapshot_every = versions;
+        self
+    }
+
+    /// Sets whether deltas contain whole records or only their changed fields. Default: as in the newest version, and whole records in a new dataset.
+    ///
+    /// Upgrade all consumers before you choose [`Deltas::Fields`]. The manifest keeps the choice, so a new one is published even if no record has
+    /// changed. The version that returns to [`Deltas::Rows`] has a snapshot, from which consumers of any release can continue.
+    #[must_use]
+    pub fn deltas(mut self, deltas: Deltas) -> Self {
+        self.settings.deltas = Some(deltas);
         self
     }
 

@@ -204,9 +204,11 @@ impl Producer {
             if !verdicts.iter().all(Verdict::passed) {
                 return Err(ProducerError::refused(verdicts).into());
             }
+            let expanded_length = prepared.blobs.expanded_length;
             let publication = self.publish(prepared, options, restores).await?;
             let bytes = publication.bytes;
-            if bytes.snapshot.is_none() && due_later.is_some_and(|due| due.is_due(bytes.delta.unwrap_or(0))) {
+            let delta_bytes = expanded_length.or(bytes.delta).unwrap_or(0);
+            if bytes.snapshot.is_none() && due_later.is_some_and(|due| due.is_due(delta_bytes)) {
                 self.begin_background_snapshot();
             }
             Ok(CycleOutcome::Published(Box::new(publication)))

@@ -68,7 +68,7 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 
 pub use crate::cache::{Memory, StateDirectoryOptions};
-pub use crate::format::Compression;
+pub use crate::format::{Compression, Deltas};
 pub use crate::loader::transfer::TransferOptions;
 pub use crate::log::liveness::TakeoverPolicy;
 pub use crate::store::Writers;

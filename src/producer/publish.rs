@@ -10,7 +10,9 @@ use super::{CycleOptions, CycleStep, Producer, Publication};
 use crate::environment::milliseconds;
 use crate::error::{Error, ErrorKind, Result};
 use crate::format::sections::changes::ChangeCounts;
-use crate::format::{BlobReference, FinishedBlob, Manifest, ManifestLink, ManifestReference, TypeSummary};
+use crate::format::{
+    BlobReference, FinishedBlob, Manifest, ManifestLink, ManifestReference, Patching, TypeSummary,
+};
 use crate::identifiers::{Attempt, ContentHash, Version};
 use crate::loader::Loaded;
 use crate::loader::transfer::{upload, upload_manifest};
@@ -27,7 +29,8 @@ impl Producer {
         options: CycleOptions,
         restores: Option<Version>,
     ) -> Result<Publication> {
-        let Prepared { state, blobs: Blobs { delta, reverse, snapshot }, counts, dropped_types } = prepared;
+        let Prepared { state, blobs, counts, dropped_types, deltas } = prepared;
+        let Blobs { delta, reverse, snapshot, expanded_length } = blobs;
         let (old, version) = (self.version(), state.version());
         let attempt = Attempt(self.log.dataset().environment().random.next_u64());
         let blobs = [
@@ -39,10 +42,11 @@ impl Producer {
             blob.as_ref().map(|blob| blob.reference(name.to_string()))
         };
         let [delta, reverse, snapshot] = blobs.each_ref().map(reference);
-        let references = Blobs { delta, reverse, snapshot };
+        let references = Blobs { delta, reverse, snapshot, expanded_length };
         let bytes = references.bytes(|blob| blob.length);
         let manifest = self.manifest(&state, attempt, &references, &counts);
-        let manifest = Manifest { message: options.message, restores, ..manifest };
+        let patching = Patching::after(self.newest.manifest.as_deref(), deltas, expanded_length);
+        let manifest = Manifest { message: options.message, restores, patching, ..manifest };
         let reference = self.upload(&blobs, &manifest).await?;
         self.tracker.reach(CycleStep::Uploaded { bytes });
         self.commit(reference, &references, options.hold_back, options.staging).await?;
@@ -111,6 +115,7 @@ impl Producer {
             writer: self.log.writer().to_owned(),
             message: String::new(),
             restores: None,
+            patching: Patching::default(),
         }
     }
 

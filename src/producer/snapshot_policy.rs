@@ -1,7 +1,6 @@
 //! Decides when a version gets a snapshot (keeps semantics 11).
 
 use crate::format::{MAX_LINKS, Manifest};
-use crate::identifiers::Version;
 use crate::log::SnapshotReference;
 
 /// The number of versions after which a snapshot is due. It limits what a new consumer fetches besides the snapshot.
@@ -17,6 +16,8 @@ pub(super) enum SnapshotDue {
 
 impl SnapshotDue {
     /// A snapshot is due with the first version, after `every` versions, and if the deltas since the last snapshot exceed half of its size.
+    ///
+    /// Patches count like whole rows, because a new consumer has to expand them.
     pub(super) fn after(latest: Option<&Manifest>, snapshots: &[SnapshotReference], every: u64) -> Self {
         let Some(latest) = latest else { return Self::Always };
         let at_or_before = snapshots.iter().filter(|snapshot| snapshot.version <= latest.version);
@@ -25,7 +26,9 @@ impl SnapshotDue {
         if next.0 - last.version.0 >= every.clamp(1, MAX_LINKS as u64) {
             return Self::Always;
         }
-        let Some(spent) = delta_bytes_since(latest, last.version) else { return Self::Always };
+        let Some(spent) = latest.expanded_lengths_after(last.version).sum::<Option<u64>>() else {
+            return Self::Always;
+        };
         Self::BeyondDelta((last.bytes / 2).saturating_sub(spent))
     }
 
@@ -46,21 +49,11 @@ impl SnapshotDue {
     }
 }
 
-/// Sums up the deltas after `snapshot` up to `latest`. Returns `None` across a break.
-fn delta_bytes_since(latest: &Manifest, snapshot: Version) -> Option<u64> {
-    if latest.version == snapshot {
-        return Some(0);
-    }
-    let own = latest.delta.as_ref().map(|delta| delta.length);
-    let links = latest.links.iter().filter(|link| link.version > snapshot);
-    std::iter::once(own).chain(links.map(|link| link.delta.map(|delta| delta.length))).sum()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::format::samples::manifest;
-    use crate::identifiers::ContentHash;
+    use crate::identifiers::{ContentHash, Version};
 
     /// The policy after the version `latest`, if only the first version has a snapshot.
     fn due(latest: u64, bytes: u64, every: u64) -> SnapshotDue {

@@ -15,6 +15,7 @@ mod compaction;
 mod comparison;
 mod dynamic;
 mod encode;
+mod expansion;
 mod index;
 mod key;
 mod many;
@@ -49,6 +50,7 @@ pub use comparison::{ComparisonQueue, RowComparison, Stored};
 pub use dynamic::DynamicTable;
 pub use encode::EncodeError;
 pub(crate) use encode::{AddedRecords, BaseEncoder, TableEncoder, put_row, write_bases};
+pub(crate) use expansion::{ExpandError, Expansion};
 pub(crate) use index::Indexer;
 pub use index::{
     Index, IndexDefinition, IndexError, IndexField, IndexKey, IndexKind, IndexValue, SortedIndex, TypedIndex,

@@ -11,7 +11,7 @@ use crate::identifiers::{Fingerprint, KeySeed, Version};
 use crate::schema::Schema;
 
 /// The content of a delta or reverse delta.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Step {
     pub(crate) to: Version,
     /// The seed of the key hashes in the sections.
@@ -23,7 +23,7 @@ pub(crate) struct Step {
 }
 
 /// The changes of a step to one type.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct TypeStep {
     pub(crate) name: String,
     /// The fingerprint before the step.

@@ -70,7 +70,10 @@ pub use limits::{MAX_NESTING, MAX_RECORD_BYTES, MAX_VALUE_BYTES, MAX_VISITED_WOR
 pub use list::{ElementSize, ListReader};
 pub(crate) use measure::without_zeros;
 pub use plan::CopyPlans;
-pub(crate) use pointer::{EMPTY_STRUCT, moved_pointer, relocated_pointer};
+pub(crate) use pointer::{
+    EMPTY_STRUCT, composite_pointer, composite_tag, list_pointer, moved_pointer, relocated_pointer,
+    struct_pointer,
+};
 pub use reader::{Pointer, StructReader};
 pub use record_builder::{ListPosition, PointerPosition, RecordBuilder, RecordBuilderError, StructPosition};
 pub(crate) use reference::{HeldKey, ReferencePlan};

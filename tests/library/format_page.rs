@@ -2,6 +2,7 @@
 
 use hollowcast::Version;
 use hollowcast::announce::Announcement;
+use hollowcast::format::sections::patches::{MAX_EXPANDED_BYTES, MAX_PATCHES};
 use hollowcast::format::{
     BLOB_FORMAT_VERSION, BlobKind, MANIFEST_FORMAT_VERSION, MAX_HEADER_LENGTH, MAX_LINKS,
     MAX_MANIFEST_LENGTH, MAX_PARTS, MAX_SECTION_LENGTH, MAX_SECTIONS, MAX_TYPES, PREAMBLE_LENGTH, Preamble,
@@ -32,7 +33,7 @@ fn the_page_has_the_layout_of_the_preamble() {
     let bytes = preamble.encode();
     let field_of = |row: &[&str]| match row[2] {
         "magic `89 48 43 42 0d 0a 1a 0a`" => vec![0x89, 0x48, 0x43, 0x42, 0x0d, 0x0a, 0x1a, 0x0a],
-        "format version, 1" => BLOB_FORMAT_VERSION.to_le_bytes().to_vec(),
+        "format version: 1, or 2 with patches" => BLOB_FORMAT_VERSION.to_le_bytes().to_vec(),
         "kind: 1 snapshot, 2 delta, 3 reverse delta" => vec![3, 0, 0, 0],
         "offset of the header, 64" => vec![64, 0, 0, 0, 0, 0, 0, 0],
         "length of the header, a multiple of 8" => vec![0x08, 0x03, 0x02, 0x01, 0, 0, 0, 0],
@@ -87,6 +88,8 @@ fn the_page_has_the_limits() {
         ("sections of a blob", MAX_SECTIONS as u64),
         ("parts of a kind and type", MAX_PARTS.into()),
         ("plain bytes of a section", MAX_SECTION_LENGTH),
+        ("patches of a section", MAX_PATCHES as u64),
+        ("bytes that they expand to", MAX_EXPANDED_BYTES),
     ];
     let found: Vec<_> =
         table("| limit | value |").iter().map(|row| (row[0], row[1].parse().unwrap())).collect();

@@ -140,6 +140,7 @@ fn first_manifest() -> Manifest {
         writer: String::new(),
         message: String::new(),
         restores: None,
+        patching: hollowcast::format::Patching::default(),
     }
 }
 

@@ -12,6 +12,7 @@ mod golden;
 mod logical;
 mod pages;
 mod partitions;
+mod patches;
 mod round_trips;
 mod rules;
 mod schema_growth;

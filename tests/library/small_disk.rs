@@ -10,6 +10,7 @@ use std::{env, fs, thread};
 use hollowcast::consumer::Memory;
 use hollowcast::dynamic::{DynamicValue, RecordBuilder};
 use hollowcast::identifiers::ContentHash;
+use hollowcast::producer::Deltas;
 use hollowcast::{Consumer, Dataset, Producer, Store};
 
 use crate::support::{cities, published};
@@ -36,8 +37,9 @@ async fn five_times_a_version_suffice() {
 
     let [of_producer, of_consumer] = disks.map(|disk| Memory::Mapped(Some(disk.join("state"))));
     let dataset = Dataset::open(folder.join("cities")).unwrap();
-    let mut producer =
-        Producer::builder(&dataset, cities::schema()).memory(of_producer).start().await.unwrap();
+    let deltas = env::var("HOLLOWCAST_DELTAS").map_or(Deltas::Rows, |text| text.parse().unwrap());
+    let producer = Producer::builder(&dataset, cities::schema()).memory(of_producer).deltas(deltas);
+    let mut producer = producer.start().await.unwrap();
     replace_all(&mut producer, records).await;
     let consumer = Arc::new(Consumer::builder(&dataset).memory(of_consumer).start().await.unwrap());
     let (is_over, begun) = (Arc::new(AtomicBool::new(false)), Instant::now());

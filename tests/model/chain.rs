@@ -7,6 +7,7 @@ use std::time::SystemTime;
 use hollowcast::consumer::Memory;
 use hollowcast::environment::{Clock, Environment, PausableClock, SeededRandom};
 use hollowcast::operator::LogEntry;
+use hollowcast::producer::Deltas;
 use hollowcast::{Consumer, Dataset, Producer, Store};
 
 use super::choices::Choices;
@@ -50,6 +51,7 @@ pub(crate) struct Chain {
     /// Memory mode of the producer.
     pub(crate) memory: Memory,
     pub(crate) snapshot_every: u64,
+    pub(crate) deltas: Deltas,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) compactions: Arc<Compactions>,
     pub(crate) dataset: Dataset,
@@ -91,6 +93,7 @@ impl Chain {
             ],
             memory: Memory::Heap,
             snapshot_every: *choices.pick(&[2, 5, 9, 100]),
+            deltas: if seed.is_multiple_of(2) { Deltas::Fields } else { Deltas::Rows },
             clock,
             compactions: Arc::default(),
             dataset,

@@ -68,6 +68,7 @@ impl Chain {
             .spool_folder(self.folder.path())
             .takeover(TakeoverPolicy::TakeOver)
             .snapshot_every(self.snapshot_every)
+            .deltas(self.deltas)
             .background_snapshots(self.choices.chance(35))
     }
 }

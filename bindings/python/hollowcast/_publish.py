@@ -54,6 +54,7 @@ def publish(
     tags: Mapping[str, object] | None = None,
     plan: str | None = None,
     hold_back: str | None = None,
+    deltas: Literal["rows", "fields"] | None = None,
     columns: Mapping[str, str] | None = None,
     drop_types: Names = (),
     min_count: int | Mapping[str, int] | None = None,
@@ -103,6 +104,8 @@ def publish(
         plan: Releases the version ring by ring, such as `"canary:10m,10%:20m,100%"`, which needs a running
             controller; `"100%"` releases it at once. Default: the policy of the dataset.
         hold_back: Keeps consumers at their version until `unpin`, for this reason.
+        deltas: What a delta contains of a changed record: all of it, or only the changed fields. The dataset
+            keeps the choice, and begins with `"rows"`. Upgrade its consumers before `"fields"`.
         columns: Types of fields instead of those of the frame: `{"price": "Float64", "zip": "Text"}`.
             Logical types such as `"timestamp"`, `"decimal(9,2)"`, `"map"` and `"json"` are remembered.
         drop_types: Types to remove. A type that has a frame is replaced, with its fields and its key.
@@ -150,6 +153,7 @@ def publish(
         "keys": [(name, names(fields)) for name, fields in _by_type(key or {})],
         "mode": mode,
         "deletes": deletes,
+        "deltas": deltas,
         "dry_run": dry_run,
         "hold_back": hold_back,
         "message": message,

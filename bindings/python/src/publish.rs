@@ -43,6 +43,7 @@ pub(crate) struct Options {
     drop_types: Vec<String>,
     /// The keys to remove, each as the texts of its fields.
     deletes: ByType<Vec<Vec<String>>>,
+    deltas: Option<String>,
     dry_run: bool,
     hold_back: Option<String>,
     message: String,
@@ -91,7 +92,10 @@ impl Options {
         let (publisher, options) =
             (self.publisher()?.warnings(move |note| sink.add([note])), self.cycle_options()?);
         let producer = Producer::builder(&location.dataset()?, Schema::default()).memory(location.memory());
-        let producer = producer.state_directory(location.state_options()?);
+        let mut producer = producer.state_directory(location.state_options()?);
+        if let Some(deltas) = &self.deltas {
+            producer = producer.deltas(deltas.parse()?);
+        }
         let draft = publisher.draft_records(producer, |newest| {
             let mut records = publisher.prepare(self.input(frames, newest, interrupt)?, newest)?;
             for (type_name, value) in self.deletes.iter().cloned() {

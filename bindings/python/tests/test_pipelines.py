@@ -3,6 +3,7 @@
 import json
 import warnings
 from datetime import datetime, timezone
+from pathlib import Path
 
 import pandas
 import polars
@@ -138,6 +139,15 @@ def test_diff_has_records_and_changed_fields():
     for missing in [{"older": 9}, {"newer": 9}, {"type": "Sale"}]:
         with pytest.raises(NotFoundError):
             hollowcast.diff("items", **missing)
+
+
+def test_the_dataset_keeps_the_form_of_deltas(publish_items):
+    for turn, deltas in enumerate([None, None, "fields", None, "rows"], 1):
+        publish_items(turn, deltas=deltas)
+        assert price() == turn
+    assert [delta.read_bytes()[8] for delta in sorted(Path("items/deltas").iterdir())] == [1, 2, 2, 1]
+    with pytest.raises(InvalidError, match="expected rows or fields"):
+        publish_items(6, deltas="columns")
 
 
 def test_a_publication_warns_that_consumers_are_held(publish_items):

@@ -11,6 +11,7 @@ use std::path::PathBuf;
 use anyhow::Result;
 use clap::Args;
 use hollowcast::error::without_secrets;
+use hollowcast::producer::Deltas;
 use hollowcast::rollout::Controller;
 use hollowcast_records::publication::{Checks, Rules};
 use hollowcast_service::configuration::{Additions, Configuration};
@@ -45,6 +46,9 @@ pub struct Produce {
     /// The configuration file
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
+    /// What deltas contain of a changed record: `rows`, all of it, or `fields`, only what changed; overrides the key `deltas`. Upgrade the consumers before `fields`
+    #[arg(long, value_name = "rows|fields")]
+    deltas: Option<Deltas>,
     /// Only check the configuration and print what it means
     #[arg(long)]
     check: bool,
@@ -86,6 +90,7 @@ impl Produce {
         additions.state.apply();
         configuration.bus = common.bus.clone().or(configuration.bus);
         configuration.state_dir = common.state_dir.clone().or(configuration.state_dir);
+        configuration.source.deltas = self.deltas.or(configuration.source.deltas);
         configuration.store.extend(common.store_options.iter().cloned());
         configuration.check().map_err(|error| Usage(error.to_string()))?;
         Ok(configuration)

@@ -275,6 +275,7 @@ mod tests {
             writer: "importer@jobs-2".to_owned(),
             message: "nightly import".to_owned(),
             restores: None,
+            patching: hollowcast::format::Patching::default(),
         }
     }
 

@@ -10,6 +10,7 @@ mod checks;
 mod clouds;
 mod collections;
 mod commands;
+mod deltas;
 mod demo;
 mod dry_run;
 mod edits;

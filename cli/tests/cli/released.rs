@@ -15,14 +15,15 @@ const TYPES: [&str; 2] = ["Product", "Sale"];
 /// Copies of the datasets with this name, of all releases that have one.
 fn copies(name: &str) -> Vec<Sandbox> {
     let datasets = fs::read_dir(RELEASED).unwrap().map(|release| release.unwrap().path().join(name));
-    let copy = |dataset: PathBuf| {
-        let sandbox = Sandbox::new();
-        println!("{} is a copy of {}", sandbox.dataset().display(), dataset.display());
-        fs::create_dir(sandbox.dataset().parent().unwrap()).unwrap();
-        assert!(Command::new("cp").arg("-R").args([dataset, sandbox.dataset()]).status().unwrap().success());
-        sandbox
-    };
     datasets.filter(|dataset| dataset.exists()).map(copy).collect()
+}
+
+fn copy(dataset: PathBuf) -> Sandbox {
+    let sandbox = Sandbox::new();
+    println!("{} is a copy of {}", sandbox.dataset().display(), dataset.display());
+    fs::create_dir(sandbox.dataset().parent().unwrap()).unwrap();
+    assert!(Command::new("cp").arg("-R").args([dataset, sandbox.dataset()]).status().unwrap().success());
+    sandbox
 }
 
 fn input(type_name: &str, version: u64) -> PathBuf {
@@ -83,6 +84,16 @@ fn pinned_datasets_open_whole_and_take_a_further_version() {
         reaches(&consumer, 5);
         is_whole(&sandbox, 5);
     }
+}
+
+/// `tests/golden/patches` has the four inputs, published with `--deltas fields`. Never change it.
+#[test]
+fn stored_patches_open_whole_and_are_continued() {
+    let sandbox = copy(Path::new(RELEASED).join("../golden/patches"));
+    is_whole(&sandbox, 4);
+    publish(&sandbox, 5);
+    is_whole(&sandbox, 5);
+    assert_eq!(sandbox.delta_formats(), [2; 4]);
 }
 
 #[test]

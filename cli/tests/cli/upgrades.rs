@@ -12,6 +12,7 @@ use crate::support::{RunResult, Sandbox};
 const ROWS: usize = 500;
 const PLAN: &[&str] = &["--plan", "canary:1h,10%:1h,100%"];
 const REFUSAL: &str = "has format version 2, which this release does not support; use a newer release";
+const PATCHES_REFUSAL: &str = "unknown format version 2, this release reads version 1; upgrade the reader";
 
 /// The older and the newer release in one folder.
 fn releases() -> [Sandbox; 2] {
@@ -143,6 +144,62 @@ fn a_consumer_starts_without_the_store_from_the_state_directory_of_the_other_rel
         Reader::start(&second, "after", "host").serves(2);
         before.serves(2);
     }
+}
+
+#[test]
+#[ignore = "needs an older release"]
+fn an_older_consumer_refuses_patches_by_name_keeps_serving_and_continues_from_a_snapshot() {
+    let [older, newer] = releases();
+    let rename = |name: &str, options: &[&str]| {
+        newer.run("set", &[&["A00001", &format!("name={name}")], options].concat()).succeeds();
+    };
+    let serves = |reader: &Reader, name| reader.0.answers("/api/airports/Airport/A00001", name);
+    publish(&older, 1, &[]).succeeds();
+    let [old, new] = [Reader::start(&older, "older", "host-a"), Reader::start(&newer, "newer", "host-b")];
+    old.serves(1);
+    rename("Patched", &["--deltas", "fields"]);
+    serves(&new, "Patched");
+    old.0.logs(PATCHES_REFUSAL);
+    old.serves(1);
+    older.run("watch", &["--heap"]).fails(3, &[PATCHES_REFUSAL]);
+    older.run("verify", &[]).fails(3, &[PATCHES_REFUSAL]);
+    // An expansion is a section like any other.
+    serves(&Reader::start(&older, "restarted", "host-b"), "Patched");
+
+    newer.run("snapshot", &[]).succeeds();
+    serves(&old, "Patched");
+    rename("Patched again", &[]);
+    rename("Whole", &["--deltas", "rows"]);
+    rename("Whole again", &[]);
+    for reader in [&old, &new] {
+        serves(reader, "Whole again");
+    }
+    publish(&older, 2, &[]).succeeds();
+    for reader in [&old, &new] {
+        reader.serves(2);
+    }
+    newer.run("verify", &[]).succeeds();
+}
+
+#[test]
+#[ignore = "needs an older release"]
+fn patches_continue_the_versions_of_an_older_release() {
+    let [older, newer] = releases();
+    for turn in 1..=2 {
+        publish(&older, turn, &[]).succeeds();
+    }
+    let before = Reader::start(&older, "before", "host");
+    before.serves(2);
+    publish(&newer, 3, &["--deltas", "fields"]).succeeds();
+    let after = Reader::start(&newer, "after", "host");
+    after.serves(3);
+    older.run("pin", &["1"]).succeeds();
+    for reader in [&before, &after] {
+        reader.serves(1);
+    }
+    newer.run("unpin", &[]).succeeds();
+    after.serves(3);
+    newer.run("verify", &[]).succeeds();
 }
 
 #[test]

@@ -5,6 +5,7 @@ mod http;
 mod kv;
 mod logical;
 mod objects;
+mod patches;
 mod publication;
 mod schema;
 mod sections;
@@ -15,7 +16,7 @@ use anyhow::{Context, Result};
 /// Parses an input and uses the result. An error means that the input was refused, which is no failure.
 pub(crate) type Target = Box<dyn FnMut(&[u8]) -> Result<()>>;
 
-pub(crate) const TARGETS: [(&str, fn() -> Result<Target>); 20] = [
+pub(crate) const TARGETS: [(&str, fn() -> Result<Target>); 21] = [
     ("announcement", || Ok(Box::new(objects::announcement))),
     ("blob", || Ok(Box::new(objects::blob))),
     ("csv", || files::start("input.csv")),
@@ -31,6 +32,7 @@ pub(crate) const TARGETS: [(&str, fn() -> Result<Target>); 20] = [
     ("options", || Ok(Box::new(publication::options))),
     ("parquet", || files::start("input.parquet")),
     ("partitions", || Ok(Box::new(publication::partitions))),
+    ("patches", patches::start),
     ("report", || Ok(Box::new(objects::report))),
     ("schema", schema::start),
     ("sections", sections::start),

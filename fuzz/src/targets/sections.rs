@@ -1,15 +1,16 @@
 //! Rows, keys and changes, in a blob whose hashes and fingerprints confirm them.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
-use anyhow::{Result, bail};
-use hollowcast::Version;
+use anyhow::{Context, Result, bail};
 use hollowcast::format::sections::changes::Changes;
 use hollowcast::format::sections::shard::{ShardKeys, ShardRows};
-use hollowcast::format::{BlobWriter, BlobWriterOptions, SectionDecoder, SectionKind};
+use hollowcast::format::{BlobWriter, BlobWriterOptions, SectionDecoder, SectionId, SectionKind};
 use hollowcast::identifiers::{Fingerprint, TypeId};
 use hollowcast::store::ObjectKind;
 use hollowcast::wire::{StructReader, gather, record_hash};
+use hollowcast::{State, Version};
 
 use super::{Target, labelled};
 use crate::reading::{consumer, travel};
@@ -19,7 +20,7 @@ use crate::sample::{SAMPLE, TYPE, header_of};
 type Records = BTreeMap<u64, Fingerprint>;
 
 pub(super) fn start() -> Result<Target> {
-    let first = first_version()?;
+    let first = records_of(&*first_state()?)?;
     Ok(Box::new(move |input| {
         let (label, bytes) = labelled(input)?;
         let words: Vec<u64> = bytes.as_chunks().0.iter().copied().map(u64::from_le_bytes).collect();
@@ -31,23 +32,30 @@ pub(super) fn start() -> Result<Target> {
             "changes" => (SectionKind::Changes, after_changes(&words, first.clone())?),
             _ => bail!("no kind of section"),
         };
-        let frame = (words.len() as u64) << 32;
-        let section = [&frame.to_le_bytes(), &bytes[..8 * words.len()]].concat();
-        SAMPLE.with_blob(blob_with(kind, &section, &records)?)?.run(travel)
+        travel_with(kind, &words, &records)
     }))
 }
 
-fn first_version() -> Result<Records> {
-    let mut records = Records::new();
+/// Reads the sample with another section, whose message is `words` and leads to `records`.
+pub(super) fn travel_with(kind: SectionKind, words: &[u64], records: &[Fingerprint]) -> Result<()> {
+    let frame = (words.len() as u64) << 32;
+    let section: Vec<u8> = [frame].iter().chain(words).flat_map(|word| word.to_le_bytes()).collect();
+    SAMPLE.with_blob(blob_with(kind, &section, records)?)?.run(travel)
+}
+
+pub(super) fn first_state() -> Result<Arc<State>> {
+    let mut state = None;
     SAMPLE.run(async |dataset| {
-        let state = consumer(dataset).pinned(Version(1)).start().await?.state();
-        let table = &state.tables()[0];
-        for row in table.rows() {
-            records.insert(table.keys().hash_of(state.seed(), row.reader())?.0, fingerprint(row.reader())?);
-        }
+        state = Some(consumer(dataset).pinned(Version(1)).start().await?.state());
         Ok(())
     })?;
-    Ok(records)
+    state.context("no state")
+}
+
+pub(super) fn records_of(state: &State) -> Result<Records> {
+    let table = &state.tables()[0];
+    let rows = table.rows().map(|row| row.reader());
+    rows.map(|row| Ok((table.keys().hash_of(state.seed(), row)?.0, fingerprint(row)?))).collect()
 }
 
 fn in_rows(words: &[u64]) -> Result<Vec<Fingerprint>> {
@@ -56,7 +64,7 @@ fn in_rows(words: &[u64]) -> Result<Vec<Fingerprint>> {
     slots.map(|slot| fingerprint(rows.row(words, slot))).collect()
 }
 
-fn after_changes(words: &[u64], mut kept: Records) -> Result<Vec<Fingerprint>> {
+pub(super) fn after_changes(words: &[u64], mut kept: Records) -> Result<Vec<Fingerprint>> {
     let changes = Changes::open(words)?;
     let replaced = (0..).zip(changes.hashes(words)).filter(|(row, _)| !changes.added(words, *row));
     for hash in replaced.map(|(_, hash)| hash).chain(changes.removed(words)) {
@@ -74,15 +82,22 @@ fn fingerprint(row: StructReader<'_>) -> Result<Fingerprint> {
 
 /// Writes a blob of the sample again, with another section that leads to `records`.
 fn blob_with(kind: SectionKind, section: &[u8], records: &[Fingerprint]) -> Result<Vec<u8>> {
-    let (_, old) =
-        SAMPLE.last(if kind == SectionKind::Changes { ObjectKind::Deltas } else { ObjectKind::Snapshots });
+    let replaced = if kind == SectionKind::Patches { SectionKind::Changes } else { kind };
+    let (_, old) = SAMPLE.last(if replaced == SectionKind::Changes {
+        ObjectKind::Deltas
+    } else {
+        ObjectKind::Snapshots
+    });
     let header = header_of(old)?;
     let writer = BlobWriter::new(&BlobWriterOptions::default())?;
     for entry in header.sections() {
         let mut decoder = SectionDecoder::new(&"sample".into(), *entry, Vec::new())?;
         decoder.push(&old[entry.offset as usize..entry.end() as usize])?;
         let plain = decoder.finish()?;
-        writer.add_section(entry.id, if entry.id.kind == kind { section } else { &plain })?;
+        match entry.id.kind == replaced {
+            true => writer.add_section(SectionId { kind, ..entry.id }, section)?,
+            false => writer.add_section(entry.id, &plain)?,
+        }
     }
     let mut description = header.description().clone();
     description.types[0].records = records.len() as u64;

@@ -6,6 +6,7 @@ producer:
   secrets: [shop-database]
   config:
     snapshot_every: 256
+    deltas: fields
     postgres:
       url: postgres://hollowcast@database.example.com/shop?sslmode=verify-full
       publication: shop

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use hollowcast::producer::Deltas;
 use hollowcast::{Dataset, State};
 use hollowcast_records::publication::{ColumnType, TypedKey};
 use tokio_util::sync::CancellationToken;
@@ -35,6 +36,8 @@ pub struct SourceContext {
     pub new_type: bool,
     /// The version that a copy may replace, whatever has published it; 0 for none.
     pub replace_version: u64,
+    /// What deltas contain of a changed record; none keeps the choice of the dataset.
+    pub deltas: Option<Deltas>,
 }
 
 impl SourceContext {
@@ -53,6 +56,7 @@ impl SourceContext {
             widen: false,
             new_type: false,
             replace_version: 0,
+            deltas: None,
         }
     }
 

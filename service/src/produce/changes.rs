@@ -74,6 +74,7 @@ impl ProducerConfiguration {
         context.allow_missing = self.source.allow_missing;
         context.widen = self.source.widen;
         context.new_type = self.source.new_type;
+        context.deltas = self.source.deltas;
         context.replace_version = self.source.replace_version;
         Ok(context)
     }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use hollowcast::producer::Deltas;
 use hollowcast::{Dataset, Result};
 use hollowcast_records::ingest::{Delimiter, Encoding, FileSearch, Format, TextOptions};
 use hollowcast_records::publication::{Checks, ColumnType, Rules, TypedKey, TypedPath};
@@ -109,6 +110,9 @@ pub struct SourceConfiguration {
     /// The number of versions after which a snapshot is due; none for the default of the source. Its key is outside this table.
     #[serde(skip)]
     pub snapshot_every: Option<u64>,
+    /// What deltas contain of a changed record; none keeps the choice of the dataset. Its key is outside this table.
+    #[serde(skip)]
+    pub deltas: Option<Deltas>,
     /// The names of the tables of streaming sources that have a URL.
     #[serde(skip)]
     pub streams: Vec<&'static str>,

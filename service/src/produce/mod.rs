@@ -181,6 +181,9 @@ impl ProducerService {
         if let Some(bus) = &self.bus {
             producer = producer.bus(bus);
         }
+        if let Some(deltas) = self.configuration.source.deltas {
+            producer = producer.deltas(deltas);
+        }
         self.publisher.stand_by(producer)
     }
 

@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use hollowcast::format::MAX_LINKS;
+use hollowcast::producer::Deltas;
 use hollowcast_records::publication::{Checks, Rules};
 use serde::de::Error;
 use serde::{Deserialize, Deserializer};
@@ -28,6 +29,8 @@ pub(super) struct Tables {
     shutdown_timeout: Duration,
     #[serde(deserialize_with = "snapshot_every")]
     snapshot_every: Option<u64>,
+    #[serde(deserialize_with = "deltas")]
+    deltas: Option<Deltas>,
     store: BTreeMap<String, String>,
     source: SourceConfiguration,
     postgres: StreamTable,
@@ -66,7 +69,13 @@ impl From<Tables> for ProducerConfiguration {
             message: tables.message,
             shutdown_timeout: tables.shutdown_timeout,
             store: tables.store,
-            source: SourceConfiguration { snapshot_every, streams, rules, ..tables.source },
+            source: SourceConfiguration {
+                snapshot_every,
+                deltas: tables.deltas,
+                streams,
+                rules,
+                ..tables.source
+            },
             checks: tables.checks.checks,
             rollout: tables.rollout,
             retention: tables.retention,
@@ -82,4 +91,8 @@ fn snapshot_every<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u
         versions if versions <= MAX_LINKS as u64 => Ok(Some(versions)),
         _ => Err(D::Error::custom(format!("expected at most {MAX_LINKS} versions"))),
     }
+}
+
+fn deltas<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Deltas>, D::Error> {
+    optional::<String, D>(deserializer)?.map(|text| text.parse().map_err(D::Error::custom)).transpose()
 }

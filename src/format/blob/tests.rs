@@ -108,6 +108,9 @@ fn sections_that_do_not_match_the_description_are_refused() {
     assert_refused(snapshot(&[id("Director", SectionKind::Rows, 0, 1)]), "the type of rows");
     assert_refused(snapshot(&[id("Movie", SectionKind::Changes, 0, 1)]), "the kind of changes");
     assert_refused(finish(BlobKind::Delta, &[rows(0, 1)]), "the kind of rows");
+    let [changes, patches] = [SectionKind::Changes, SectionKind::Patches].map(|kind| id("Movie", kind, 0, 1));
+    assert_refused(finish(BlobKind::ReverseDelta, &[patches]), "the kind of patches");
+    assert_refused(finish(BlobKind::Delta, &[changes, patches]), "changes or patches for a type");
 }
 
 #[test]

@@ -11,13 +11,21 @@ use zstd::zstd_safe::compress_bound;
 use super::super::error::{Flaw, FormatError, ensure};
 use super::super::header::{
     self, BlobDescription, BlobHeader, Codec, MAX_SECTION_LENGTH, SECTION_ALIGNMENT, SectionEntry, SectionId,
+    SectionKind,
 };
 use super::super::manifest::BlobReference;
-use super::super::preamble::{MAX_HEADER_LENGTH, PREAMBLE_LENGTH, Preamble};
+use super::super::preamble::{
+    BLOB_FORMAT_VERSION, MAX_HEADER_LENGTH, PATCHES_FORMAT_VERSION, PREAMBLE_LENGTH, Preamble,
+};
 use super::finished::{FinishedBlob, Piece};
 use super::temporary_file::{RangeWriter, TemporaryFile};
 use crate::digest::{Digest, with_annex, write_pairs};
 use crate::identifiers::{ContentHash, TypeId};
+
+/// The least number of bytes that pay for a zstd block with a table of codes of its own.
+const BLOCK_BYTES: usize = 256;
+/// The length of the header of a zstd block.
+const BLOCK_HEADER_BYTES: usize = 3;
 
 /// The compression of sections in the store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -89,12 +97,17 @@ impl BlobWriter {
 
     /// Adds a section with the bytes `plain`.
     pub fn add_section(&self, id: SectionId, plain: &[u8]) -> Result<(), FormatError> {
+        self.add_streams(id, plain, &[])
+    }
+
+    /// Adds a section whose bytes change their nature at the ascending offsets `starts`.
+    pub fn add_streams(&self, id: SectionId, plain: &[u8], starts: &[usize]) -> Result<(), FormatError> {
         let plain_length = plain.len() as u64;
         ensure(plain_length <= MAX_SECTION_LENGTH, || {
             Flaw::new(id, format!("at most {MAX_SECTION_LENGTH} bytes"), plain_length)
         })
         .map_err(Flaw::refused)?;
-        let (codec, stored) = self.encode(plain).map_err(|error| self.file.error(error))?;
+        let (codec, stored) = self.encode(plain, starts).map_err(|error| self.file.error(error))?;
         let (stored_length, hash) = (stored.written(), ContentHash::of(plain));
         let entry = SectionEntry { id, codec, offset: 0, stored_length, plain_length, hash };
         let digest = self.has_digests.then(|| Digest::of(plain));
@@ -103,7 +116,7 @@ impl BlobWriter {
         Ok(())
     }
 
-    fn encode(&self, plain: &[u8]) -> io::Result<(Codec, RangeWriter<'_>)> {
+    fn encode(&self, plain: &[u8], starts: &[usize]) -> io::Result<(Codec, RangeWriter<'_>)> {
         match self.compression {
             Compression::Plain => {
                 let mut out = self.file.reserve(plain.len() as u64);
@@ -111,10 +124,20 @@ impl BlobWriter {
                 Ok((Codec::Plain, out))
             }
             Compression::Zstd { level } => {
-                let out = self.file.reserve(compress_bound(plain.len()) as u64);
+                let out = self
+                    .file
+                    .reserve((compress_bound(plain.len()) + BLOCK_HEADER_BYTES * starts.len()) as u64);
                 let mut encoder = Encoder::new(out, level)?;
                 encoder.set_pledged_src_size(Some(plain.len() as u64))?;
-                encoder.write_all(plain)?;
+                let mut written = 0;
+                for &start in starts {
+                    if start - written >= BLOCK_BYTES {
+                        encoder.write_all(&plain[written..start])?;
+                        encoder.flush()?;
+                        written = start;
+                    }
+                }
+                encoder.write_all(&plain[written..])?;
                 Ok((Codec::Zstd, encoder.finish()?))
             }
         }
@@ -142,7 +165,9 @@ impl BlobWriter {
         .map_err(Flaw::refused)?;
         let length = place(&mut entries, PREAMBLE_LENGTH as u64 + header_length);
         let header = encode(&entries);
-        let head = [&Preamble::of(description.kind, &header).encode(), header.as_slice()].concat();
+        let has_patches = entries.iter().any(|entry| entry.id.kind == SectionKind::Patches);
+        let version = if has_patches { PATCHES_FORMAT_VERSION } else { BLOB_FORMAT_VERSION };
+        let head = [&Preamble::of(description.kind, &header).encode_as(version), header.as_slice()].concat();
 
         let mut out = self.file.reserve(head.len() as u64);
         out.write_all(&head).map_err(|error| self.file.error(error))?;

@@ -92,8 +92,14 @@ fn check_section(section: &SectionEntry, kind: BlobKind, types: &HashSet<TypeId>
     ensure(types.contains(&id.type_id), || {
         Flaw::new(format!("the type of {id}"), "one of the blob's types", "unknown")
     })?;
-    ensure((id.kind == SectionKind::Changes) == (kind != BlobKind::Snapshot), || {
-        Flaw::new(format!("the kind of {id}"), "rows or keys in a snapshot, changes in a delta", id.kind)
+    let fits = match id.kind {
+        SectionKind::Rows | SectionKind::Keys => kind == BlobKind::Snapshot,
+        SectionKind::Changes => kind != BlobKind::Snapshot,
+        SectionKind::Patches => kind == BlobKind::Delta,
+    };
+    ensure(fits, || {
+        let expected = "rows or keys in a snapshot, changes in a delta, or patches in a forward delta";
+        Flaw::new(format!("the kind of {id}"), expected, id.kind)
     })?;
     ensure(id.parts.is_power_of_two() && id.parts <= MAX_PARTS, || {
         flaw("the number of parts", format!("a power of two, at most {MAX_PARTS}"), id.parts.into())
@@ -115,6 +121,11 @@ fn check_section(section: &SectionEntry, kind: BlobKind, types: &HashSet<TypeId>
 fn check_parts(sections: &[SectionEntry]) -> Result<(), Flaw> {
     let mut ids: Vec<SectionId> = sections.iter().map(|section| section.id).collect();
     ids.sort_unstable();
+    for pair in ids.windows(2).filter(|pair| pair[0].type_id == pair[1].type_id) {
+        ensure([pair[0].kind, pair[1].kind] != [SectionKind::Changes, SectionKind::Patches], || {
+            Flaw::new(format!("the kind of {}", pair[1]), "changes or patches for a type", "both")
+        })?;
+    }
     for group in ids.chunk_by(|a, b| (a.type_id, a.kind) == (b.type_id, b.kind)) {
         let SectionId { kind, parts, .. } = group[0];
         let flaw = |expected: String, found: String| {

@@ -13,11 +13,13 @@ pub enum SectionKind {
     Keys = 2,
     /// Added, changed and removed records, in a delta or reverse delta.
     Changes = 3,
+    /// The same as changed fields, in a delta.
+    Patches = 4,
 }
 
 impl SectionKind {
     pub(super) fn from_stored(stored: u16) -> Option<Self> {
-        [Self::Rows, Self::Keys, Self::Changes].into_iter().find(|kind| *kind as u16 == stored)
+        [Self::Rows, Self::Keys, Self::Changes, Self::Patches].into_iter().find(|kind| *kind as u16 == stored)
     }
 }
 
@@ -27,6 +29,7 @@ impl fmt::Display for SectionKind {
             Self::Rows => "rows",
             Self::Keys => "keys",
             Self::Changes => "changes",
+            Self::Patches => "patches",
         })
     }
 }

@@ -82,12 +82,12 @@ fn every_flipped_bit_of_preamble_and_header_is_refused() {
 fn a_later_format_version_is_told_from_a_damaged_one() {
     let blob = blob(BlobKind::Snapshot, ZSTD, &snapshot_sections(100));
     let (mut bytes, reference) = (bytes_of(&blob), blob.reference("blobs/1"));
-    bytes[8] = 2;
+    bytes[8] = 9;
     assert_corrupt(BlobHeader::parse(&bytes, &reference), "the hash of the blob");
     let hash = ContentHash::of(&bytes[..blob.header().header_end() as usize]);
     let error = BlobHeader::parse(&bytes, &BlobReference { hash, ..reference }).unwrap_err();
     assert_eq!(error.kind(), ErrorKind::Invalid);
-    assert!(error.to_string().contains("format version 2"), "{error}");
+    assert!(error.to_string().contains("format version 9"), "{error}");
 }
 
 #[test]

@@ -42,6 +42,11 @@ pub(super) fn manifest(manifest: &Manifest) -> Result<(), Flaw> {
             check_blob(what, blob)?;
         }
     }
+    let expanded = &manifest.patching.expanded_lengths;
+    check_count("expanded lengths", expanded.len(), MAX_LINKS + 1)?;
+    for length in expanded.iter().filter(|length| **length > 0) {
+        check_blob_length("expanded delta", *length)?;
+    }
     check_links(manifest)
 }
 

@@ -1,16 +1,18 @@
 //! Encodes and decodes the Cap'n Proto message of a manifest.
 
 use capnp::message::{Builder, Reader};
+use capnp::private::layout::{PointerBuilder, StructSize};
 use capnp::serialize::{self, OwnedSegments};
 use capnp::struct_list;
+use capnp::traits::FromPointerBuilder;
 
 use super::super::error::{Flaw, FormatError};
 use super::super::header::MAX_TYPES;
 use super::super::message;
 use super::super::sections::changes::ChangeCounts;
 use super::{
-    BlobReference, LinkedBlob, MANIFEST_FORMAT_VERSION, MAX_LINKS, Manifest, ManifestLink, ManifestReference,
-    TypeSummary,
+    BlobReference, Deltas, LinkedBlob, MANIFEST_FORMAT_VERSION, MAX_LINKS, Manifest, ManifestLink,
+    ManifestReference, Patching, TypeSummary,
 };
 use crate::generated::hash_capnp::hash;
 use crate::generated::manifest_capnp::{self, blob, changes, link, parent, type_summary};
@@ -22,11 +24,36 @@ const FIXED_WORDS: usize = 512;
 /// Size of a link with its three hashes, in words.
 const LINK_WORDS: usize = 19;
 
+/// The root of a manifest without room for `expandedLengths`, so that the bytes of a dataset without patches do not depend on the release.
+struct PlainRoot<'m>(manifest_capnp::manifest::Builder<'m>);
+
+impl<'m> FromPointerBuilder<'m> for PlainRoot<'m> {
+    fn init_pointer(builder: PointerBuilder<'m>, _length: u32) -> Self {
+        Self(builder.init_struct(StructSize { data: 7, pointers: 10 }).into())
+    }
+
+    fn get_from_pointer(
+        builder: PointerBuilder<'m>,
+        default: Option<&'m [capnp::Word]>,
+    ) -> capnp::Result<Self> {
+        FromPointerBuilder::get_from_pointer(builder, default).map(Self)
+    }
+}
+
 pub(super) fn encode(manifest: &Manifest) -> Vec<u8> {
     let first_segment = FIXED_WORDS + LINK_WORDS * manifest.links.len();
     let allocator = capnp::message::HeapAllocator::new().first_segment_words(first_segment as u32);
     let mut message = Builder::new(allocator);
-    let mut stored: manifest_capnp::manifest::Builder = message.init_root();
+    let Patching { deltas, expanded_lengths } = &manifest.patching;
+    let mut stored = match expanded_lengths.is_empty() {
+        true => message.init_root::<PlainRoot>().0,
+        false => {
+            let mut stored: manifest_capnp::manifest::Builder = message.init_root();
+            stored.set_expanded_lengths(expanded_lengths.as_slice()).expect("a list of numbers can be set");
+            stored
+        }
+    };
+    stored.set_deltas(u16::from(*deltas == Deltas::Fields));
     stored.set_format_version(MANIFEST_FORMAT_VERSION);
     stored.set_dataset_id(&manifest.dataset_id.0);
     stored.set_version(manifest.version.0);
@@ -141,7 +168,15 @@ pub(super) fn decode(message: &Reader<OwnedSegments>) -> Result<Manifest, Flaw> 
         writer: stored.get_writer()?.to_str()?.to_owned(),
         message: stored.get_message()?.to_str()?.to_owned(),
         restores: Some(Version(stored.get_restores())).filter(|version| !version.is_none()),
+        patching: read_patching(stored)?,
     })
+}
+
+fn read_patching(stored: manifest_capnp::manifest::Reader) -> Result<Patching, Flaw> {
+    let lengths = stored.get_expanded_lengths()?;
+    message::check_count("expanded lengths", lengths.len() as usize, MAX_LINKS + 1)?;
+    let deltas = if stored.get_deltas() == 1 { Deltas::Fields } else { Deltas::Rows };
+    Ok(Patching { deltas, expanded_lengths: lengths.iter().collect() })
 }
 
 fn read_parent(stored: parent::Reader) -> Result<ManifestReference, Flaw> {

@@ -5,6 +5,7 @@
 
 mod check;
 mod message;
+mod patching;
 #[cfg(test)]
 mod tests;
 
@@ -15,6 +16,7 @@ use crate::digest::{KnownDigests, with_annex};
 use crate::identifiers::{Attempt, ContentHash, DatasetId, Epoch, Fingerprint, KeySeed, Version};
 pub use crate::store::ManifestReference;
 use crate::store::ObjectName;
+pub use patching::{Deltas, Patching};
 
 /// Maximum length of a manifest, in bytes. One is fetched with every version; most are below 40 KiB.
 pub const MAX_MANIFEST_LENGTH: usize = 1 << 20;
@@ -58,6 +60,8 @@ pub struct Manifest {
     pub message: String,
     /// The version whose content a rollback published again; `None` for other versions.
     pub restores: Option<Version>,
+    /// Whether the next deltas have patches, and what the earlier ones expand to.
+    pub patching: Patching,
 }
 
 /// Identifies a blob by name and hash.

@@ -1,8 +1,9 @@
-//! The content of sections: rows and keys of a shard, changes of a type, and the slot bits and index runs that only a state directory stores.
+//! The content of sections: rows and keys of a shard, changes and patches of a type, and the slot bits and index runs that only a state directory stores.
 
 pub mod changes;
 pub(crate) mod index;
 pub mod message;
+pub mod patches;
 pub mod rows;
 pub mod shard;
 pub mod sharding;

@@ -4,29 +4,42 @@ use std::sync::Arc;
 
 use super::super::staged_records::StatedRecord;
 use super::{Preparation, ProducerError, TypeChange};
-use crate::format::{BlobDescription, BlobKind, BlobWriter, FinishedBlob, Tags, TypeTransition};
+use crate::format::{BlobDescription, BlobKind, BlobWriter, Deltas, FinishedBlob, Tags, TypeTransition};
 use crate::identifiers::Version;
 use crate::schema::Schema;
-use crate::state::{EncodeError, Position, Section, State, Step, Table, TableEncoder, TypeStep, put_row};
+use crate::state::{
+    EncodeError, Expansion, Position, Section, State, Step, Table, TableEncoder, TypeStep, put_row,
+};
 use crate::wire::StructReader;
 
 impl Preparation {
-    /// Encodes the delta and the reverse delta. Returns each with the step that consumers will apply.
+    /// Encodes the delta and the reverse delta. Returns each with the step that consumers will apply, and the expansions in the first step.
     pub(super) fn encode_deltas(
         &self,
         changes: &[TypeChange],
-    ) -> Result<[(Step, FinishedBlob); 2], ProducerError> {
+    ) -> Result<([(Step, FinishedBlob); 2], Vec<Expansion>), ProducerError> {
         let (delta, reverse) = (BlobWriter::new(&self.blobs)?, BlobWriter::new(&self.blobs)?);
-        let (mut forward, mut backward) = (Vec::new(), Vec::new());
+        let (mut forward, mut backward, mut expansions) = (Vec::new(), Vec::new(), Vec::new());
         let changed = self.parent.tables().iter().zip(changes).filter(|(_, change)| !change.is_empty());
         for (table, change) in changed {
             let encoder = |blob| TableEncoder { table, segments: &self.segments, blob: Some(blob) };
+            let expanded = match self.deltas[1] {
+                Deltas::Fields => {
+                    encoder(&delta).write_patches(&change.forward, |record| change.message(*record))?
+                }
+                Deltas::Rows => None,
+            };
+            let sections = match &expanded {
+                Some(parts) => parts.iter().map(|part| Arc::clone(part.section())).collect(),
+                None => encode(change, encoder(&delta))?,
+            };
+            expansions.extend(expanded.into_iter().flatten());
             forward.push(TypeStep {
                 name: table.name().to_owned(),
                 from: table.fingerprint(),
                 to: change.fingerprint,
                 records: change.count,
-                sections: encode(change, encoder(&delta))?,
+                sections,
             });
             // The older schema has no new types, so the reverse delta has nothing to remove from them.
             if self.published.table(table.name()).is_some() {
@@ -42,7 +55,7 @@ impl Preparation {
         let backward = self.step(old.version(), old.schema(), old.tags(), backward);
         let delta = finish(delta, BlobKind::Delta, old, &forward)?;
         let reverse = finish(reverse, BlobKind::ReverseDelta, old, &backward)?;
-        Ok([(forward, delta), (backward, reverse)])
+        Ok(([(forward, delta), (backward, reverse)], expansions))
     }
 
     /// Encodes the step that adds all records of `table` to an empty table.

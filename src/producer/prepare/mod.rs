@@ -1,6 +1,7 @@
 //! Encodes a version, and verifies the result with the code that consumers run. This is all of a cycle's processor work and needs no network.
 
 mod delta;
+mod patches;
 mod room;
 mod snapshot;
 #[cfg(test)]
@@ -18,7 +19,7 @@ use super::staged_records::StagedRecords;
 use super::{CycleOptions, ProducerError, PublishedBytes};
 use crate::cache::{SegmentStore, StateDirectory};
 use crate::format::sections::changes::ChangeCounts;
-use crate::format::{BlobWriterOptions, FinishedBlob, Tags};
+use crate::format::{BlobWriterOptions, Deltas, FinishedBlob, Tags};
 use crate::identifiers::{KeySeed, Version};
 use crate::loader::VersionLoader;
 use crate::state::{CompactionThresholds, State, Table};
@@ -35,6 +36,8 @@ pub(super) struct Prepared {
     /// The name of each type and its numbers of changed records.
     pub(super) counts: Vec<(String, ChangeCounts)>,
     pub(super) dropped_types: Vec<String>,
+    /// The choice that the manifest keeps.
+    pub(super) deltas: Deltas,
 }
 
 /// The blobs of a version: as files before the upload, as references after it.
@@ -43,6 +46,8 @@ pub(super) struct Blobs<B> {
     pub(super) delta: Option<B>,
     pub(super) reverse: Option<B>,
     pub(super) snapshot: Option<B>,
+    /// About the length that the delta would have with whole rows; `None` unless it has patches.
+    pub(super) expanded_length: Option<u64>,
 }
 
 impl<B> Blobs<B> {
@@ -70,6 +75,8 @@ pub(super) struct Preparation {
     pub(super) tags: Tags,
     /// The tags alone justify a version.
     pub(super) has_new_tags: bool,
+    /// The form of deltas that the newest version keeps, and that of the next one. A new choice justifies a version, too.
+    pub(super) deltas: [Deltas; 2],
     pub(super) allow_empty: bool,
     pub(super) snapshot: SnapshotDue,
     /// Key seeds to try if two keys have the same hash.
@@ -89,6 +96,9 @@ impl Preparation {
         let mut counts_before = newest.counts();
         counts_before.retain(|(name, _)| parent.table(name).is_some() || !options.drop_types.contains(name));
         let random = &loader.dataset().environment().random;
+        let kept = newest.manifest.as_ref().map(|manifest| manifest.patching.deltas);
+        let chosen = settings.deltas.or(kept).unwrap_or_default();
+        let deltas = [kept.unwrap_or(chosen), chosen];
         Self {
             published: Arc::clone(&newest.state),
             parent,
@@ -99,7 +109,9 @@ impl Preparation {
             tags: options.tags.clone(),
             has_new_tags: options.publish_tags && options.tags != *newest.state.tags(),
             allow_empty: options.allow_empty,
-            snapshot,
+            deltas,
+            // Consumers that refuse patches need a version to continue from.
+            snapshot: if deltas == [Deltas::Fields, Deltas::Rows] { SnapshotDue::Always } else { snapshot },
             seeds: (0..SEEDS).map(|_| KeySeed(random.next_u64())).collect(),
         }
     }
@@ -112,6 +124,7 @@ impl Preparation {
         if has_same_records
             && !self.is_break
             && !self.has_new_tags
+            && self.deltas[0] == self.deltas[1]
             && !after.relabels(before)
             && !before.relabels(after)
         {
@@ -124,7 +137,8 @@ impl Preparation {
         let counts = self.parent.tables().iter().zip(&changes);
         let counts = counts.map(|(table, change)| (table.name().to_owned(), change.counts)).collect();
         let dropped_types = self.dropped().map(|table| table.name().to_owned()).collect();
-        let prepared = Prepared { state: Arc::new(state), blobs, counts, dropped_types };
+        let prepared =
+            Prepared { state: Arc::new(state), blobs, counts, dropped_types, deltas: self.deltas[1] };
         let (parent, counts_before) = (Arc::clone(&self.parent), self.counts_before.clone());
         Ok(Some((prepared, Changes { parent, counts_before, types: changes })))
     }
@@ -166,10 +180,14 @@ impl Preparation {
     fn encode(&self, changes: &[TypeChange]) -> Result<(State, Blobs<FinishedBlob>), ProducerError> {
         if !self.allows_delta() || changes.iter().any(|change| change.collides) {
             let (state, snapshot) = self.encode_snapshot_with_any_seed(changes)?;
-            return Ok((state, Blobs { delta: None, reverse: None, snapshot: Some(snapshot) }));
+            return Ok((
+                state,
+                Blobs { delta: None, reverse: None, snapshot: Some(snapshot), expanded_length: None },
+            ));
         }
-        let [(forward, delta), (backward, reverse)] = self.encode_deltas(changes)?;
+        let ([(forward, delta), (backward, reverse)], expansions) = self.encode_deltas(changes)?;
         let mut state = delta::apply_both(&self.published, forward, backward)?;
+        let expanded_length = self.share_and_measure(expansions, &delta);
         let mut snapshot = None;
         if state.crowds(&self.segments, &CompactionThresholds::default()) {
             // The sections of the deltas make room for the snapshot.
@@ -177,11 +195,11 @@ impl Preparation {
             self.segments.state_directory().into_iter().for_each(StateDirectory::evict_unneeded);
             let (compacted, blob) = self.encode_snapshot(changes)?;
             (state, snapshot) = (compacted, Some(blob));
-        } else if self.snapshot.is_due(delta.length()) {
+        } else if self.snapshot.is_due(expanded_length.unwrap_or(delta.length())) {
             let (compacted, blob) = snapshot_of(&state, &self.segments, &self.blobs)?;
             (state, snapshot) = (compacted, Some(blob));
         }
-        Ok((state, Blobs { delta: Some(delta), reverse: Some(reverse), snapshot }))
+        Ok((state, Blobs { delta: Some(delta), reverse: Some(reverse), snapshot, expanded_length }))
     }
 
     /// Keeps the key seed unless two keys have the same hash under it.

@@ -19,6 +19,7 @@ fn after(published: Arc<State>) -> Preparation {
         blobs: BlobWriterOptions::default(),
         tags: Tags::new(),
         has_new_tags: false,
+        deltas: [Deltas::Rows; 2],
         allow_empty: false,
         snapshot: SnapshotDue::BeyondDelta(u64::MAX),
         seeds: vec![SEED],
@@ -47,7 +48,7 @@ fn steps() -> (Arc<State>, Step, Step) {
     let first = none.run(items).unwrap().unwrap().0.state;
     let next = after(Arc::clone(&first));
     let changes = next.compare(stated(&next, &[1, 20, 3, 4])).unwrap();
-    let [(forward, _), (backward, _)] = next.encode_deltas(&changes).unwrap();
+    let [(forward, _), (backward, _)] = next.encode_deltas(&changes).unwrap().0;
     (first, forward, backward)
 }
 

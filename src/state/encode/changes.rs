@@ -73,6 +73,6 @@ impl TableEncoder<'_> {
 }
 
 /// Returns the bytes of a record and its hash. A malformed record counts as empty here; writing it fails later.
-fn bytes_of(words: Result<u32, WireError>) -> u64 {
+pub(super) fn bytes_of(words: Result<u32, WireError>) -> u64 {
     words.map_or(0, |words| u64::from(words + 1) * 8)
 }

@@ -6,6 +6,7 @@
 mod base;
 mod changes;
 mod error;
+mod patches;
 mod since;
 
 use std::sync::Arc;

@@ -14,7 +14,7 @@ use hollowcast::format::{BlobHeader, BlobReference, Codec, SectionEntry, head_le
 use hollowcast::identifiers::ContentHash;
 use hollowcast::loader::Loaded;
 use hollowcast::operator::LogEntry;
-use hollowcast::producer::{Compression, CycleOptions};
+use hollowcast::producer::{Compression, CycleOptions, Deltas};
 use hollowcast::{Consumer, Error, ErrorKind};
 
 use super::fixture::{DATASET, Events, Fixture};
@@ -87,11 +87,16 @@ struct Site {
 
 impl Site {
     async fn new(compression: Compression) -> Self {
+        Self::with(compression, Deltas::Rows, 3).await
+    }
+
+    async fn with(compression: Compression, deltas: Deltas, snapshot_every: u64) -> Self {
         let fixture = Fixture::new();
-        let builder = fixture.producer_builder(schema()).snapshot_every(3).compression(compression);
+        let builder = fixture.producer_builder(schema()).snapshot_every(snapshot_every);
+        let builder = builder.compression(compression).deltas(deltas);
         let mut producer = builder.start().await.unwrap();
         let mut versions = BTreeMap::new();
-        published(producer.cycle(|writer| add_many(writer, 60)).await);
+        published(producer.cycle(|writer| add_many(writer, if snapshot_every > 3 { 600 } else { 60 })).await);
         versions.insert(1, cities(producer.state()));
         let first = load(&fixture).await;
         for turn in 2..=4 {
@@ -233,9 +238,13 @@ fn is_unhashed(object: &str, bytes: &[u8], at: usize) -> bool {
 #[tokio::test(start_paused = true)]
 async fn a_damaged_object_never_leads_to_a_wrong_record_semantics_19() {
     let mut outcomes = Vec::new();
-    for compression in [Compression::Plain, Compression::default()] {
-        let site = Site::new(compression).await;
-        for (object, bytes) in &site.objects {
+    let zstd = Compression::default();
+    for (compression, deltas) in
+        [(Compression::Plain, Deltas::Rows), (zstd, Deltas::Rows), (zstd, Deltas::Fields)]
+    {
+        let site = Site::with(compression, deltas, 3).await;
+        let is_new = |object: &str| deltas == Deltas::Rows || object.contains("/deltas/");
+        for (object, bytes) in site.objects.iter().filter(|(object, _)| is_new(object)) {
             for damage in damages(bytes.len(), &site.neighbours(object)) {
                 site.inflict(object, &damage).await;
                 outcomes.push(outcome(&site, object, &damage).await);
@@ -360,14 +369,26 @@ async fn sections_without_seals_are_verified_and_not_fetched_semantics_24() {
 /// A consumer starts on the damaged directory with the store and without it.
 #[tokio::test(start_paused = true)]
 async fn a_damaged_state_directory_never_leads_to_a_wrong_record_semantics_19_24() {
-    let site = Site::new(Compression::default()).await;
+    damage_state_directory(Site::new(Compression::default()).await, |_| true).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn damaged_expansions_never_lead_to_a_wrong_record_semantics_19_24() {
+    let site = Site::with(Compression::default(), Deltas::Fields, 32).await;
+    assert_eq!(site.fixture.objects("snapshots").await.len(), 1, "consumers have to expand patches");
+    let is_expansion = |bytes: &[u8]| bytes.windows(9).any(|text| text == b"Elsewhere");
+    damage_state_directory(site, is_expansion).await;
+}
+
+/// Damages the files whose bytes are `chosen`.
+async fn damage_state_directory(site: Site, chosen: fn(&[u8]) -> bool) {
     let folder = site.fixture.folder.path();
     let builder = || site.fixture.consumer_builder().memory(Memory::Mapped(Some(folder.to_owned())));
     drop(builder().start().await.unwrap());
     let whole = files(folder);
     assert!(whole.len() >= 6, "sections, seals, the current state and its origin: {:?}", whole.keys());
     let mut outcomes = Vec::new();
-    for (path, bytes) in &whole {
+    for (path, bytes) in whole.iter().filter(|(_, bytes)| chosen(bytes)) {
         let same = whole.keys().filter(|other| *other != path && other.extension() == path.extension());
         let swaps: Vec<String> = same.map(|other| other.display().to_string()).collect();
         for damage in damages(bytes.len().max(2), &swaps) {
@@ -397,5 +418,6 @@ async fn a_damaged_state_directory_never_leads_to_a_wrong_record_semantics_19_24
             site.assert_is_version(4, &cities(&consumer.read()), &context);
         }
     }
+    assert!(!outcomes.is_empty());
     print_counts("the state directory", &outcomes);
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use hollowcast::consumer::Memory;
 use hollowcast::environment::{Random, SeededRandom};
-use hollowcast::producer::ChangeWriter;
+use hollowcast::producer::{ChangeWriter, Deltas};
 use hollowcast::tools::{History, HistoryOptions, RecordChange};
 
 use super::fixture::Fixture;
@@ -71,10 +71,16 @@ fn expected(id: u32, versions: &[(u64, Option<String>)]) -> Vec<(u64, String)> {
 
 #[tokio::test]
 async fn a_history_is_what_was_published() {
+    compare_histories(Deltas::Rows).await;
+    compare_histories(Deltas::Fields).await;
+}
+
+async fn compare_histories(deltas: Deltas) {
     let fixture = Fixture::new();
     let random = SeededRandom::new(11);
     let below = |end: u64| random.next_u64() % end;
-    let mut producer = fixture.producer_builder(schema()).snapshot_every(7).start().await.unwrap();
+    let mut producer =
+        fixture.producer_builder(schema()).snapshot_every(7).deltas(deltas).start().await.unwrap();
     let mut content: BTreeMap<u32, String> = BTreeMap::new();
     let mut versions = Vec::new();
     while versions.len() < 60 {

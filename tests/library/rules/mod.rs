@@ -17,6 +17,7 @@ mod listeners;
 mod operator;
 mod overtaken;
 mod parcels;
+mod patches;
 mod producer;
 mod references;
 mod restored;

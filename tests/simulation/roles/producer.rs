@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use hollowcast::producer::{
-    Candidate, ChangeWriter, Check, Compression, CycleOptions, CycleOutcome, Finding, Memory, Standby,
-    TakeoverPolicy, Writer,
+    Candidate, ChangeWriter, Check, Compression, CycleOptions, CycleOutcome, Deltas, Finding, Memory,
+    Standby, TakeoverPolicy, Writer,
 };
 use hollowcast::rollout::Staging;
 use hollowcast::{Error, ErrorKind, Producer, Result};
@@ -61,6 +61,7 @@ impl Publisher<'_> {
             .compression(if world.chance(10) { Compression::default() } else { Compression::Plain })
             .takeover(TakeoverPolicy::TakeOver)
             .snapshot_every(world.pick(&[2, 5, 32]))
+            .deltas(world.pick(&[Deltas::Rows, Deltas::Fields]))
             .background_snapshots(world.chance(40))
             .validator(Check::new("quality", validate));
         if world.chance(70) { builder.bus(&world.bus) } else { builder }.stand_by()

@@ -7,7 +7,7 @@ use clap::Args;
 use hollowcast::advice::escaped;
 use hollowcast::format::MAX_LINKS;
 use hollowcast::log::{EntryKind, LogError, last_entries};
-use hollowcast::producer::{CycleOptions, DEFAULT_SNAPSHOT_EVERY, Producer, ProducerBuilder};
+use hollowcast::producer::{CycleOptions, DEFAULT_SNAPSHOT_EVERY, Deltas, Producer, ProducerBuilder};
 use hollowcast::{Dataset, Schema};
 use hollowcast_records::publication::{Checks, Draft, InputOptions, Publisher, Rules};
 
@@ -44,6 +44,9 @@ pub(in crate::cmd) struct VersionArgs {
     /// Upload a snapshot if the last one is this many versions old; more save uploads and storage, but a new consumer fetches more deltas
     #[arg(long, value_name = "VERSIONS", default_value_t = DEFAULT_SNAPSHOT_EVERY, value_parser = clap::value_parser!(u64).range(1..=MAX_LINKS as u64))]
     snapshot_every: u64,
+    /// What deltas contain of a changed record: `rows`, all of it, or `fields`, only what changed. The dataset keeps the choice and begins with `rows`; upgrade its consumers before `fields`
+    #[arg(long, value_name = "rows|fields")]
+    deltas: Option<Deltas>,
     #[command(flatten)]
     staging: StagingArgs,
     #[command(flatten)]
@@ -65,6 +68,7 @@ impl VersionArgs {
     /// Returns a producer with the memory and the bus of the common options.
     pub(in crate::cmd) fn producer(&self, dataset: &Dataset, common: &Common) -> Result<ProducerBuilder> {
         let producer = Producer::builder(dataset, Schema::default()).snapshot_every(self.snapshot_every);
+        let producer = self.deltas.into_iter().fold(producer, ProducerBuilder::deltas);
         Ok(producer.memory(memory(common)).bus(&bus::open(common)?))
     }
 

@@ -113,6 +113,13 @@ impl Sandbox {
         let versions = self.run("versions", &["--json"]).json();
         versions.as_array().unwrap().iter().map(|version| version["version"].as_u64().unwrap()).collect()
     }
+
+    /// The format version of each delta, oldest first: 2 if it has patches.
+    pub(crate) fn delta_formats(&self) -> Vec<u8> {
+        let deltas = fs::read_dir(self.dataset().join("deltas")).unwrap().map(|delta| delta.unwrap().path());
+        let deltas: BTreeSet<_> = deltas.collect();
+        deltas.iter().map(|delta| fs::read(delta).unwrap()[8]).collect()
+    }
 }
 
 /// Offset of a byte that a hash covers in every log entry and blob. A flipped bit in a compressed section may change nothing.

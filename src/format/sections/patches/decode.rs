@@ -1,0 +1,256 @@
+//! Builds records from their patches and their old rows.
+
+use std::ops::Range;
+
+use super::super::message::{SectionError, inconsistent};
+use super::super::rows::RowWidth;
+use super::streams::{Field, Inputs};
+use super::value::{
+    Elements, INSERT, KEEP, LIST, NULL, ONE_POINTER, POINTER_LIST, SKIP, STRUCT, STRUCT_LIST, Value,
+    bytes_of, child, empty,
+};
+use crate::segment::Words;
+use crate::wire::{
+    Child, EMPTY_STRUCT, ElementSize, MAX_NESTING, StructReader, composite_pointer, composite_tag,
+    list_pointer, relocated_pointer, struct_pointer,
+};
+
+/// Maximum number of elements of a list in Cap'n Proto.
+const MAX_ELEMENTS: usize = (1 << 29) - 1;
+/// The elements of the lists without pointers, by their size code.
+const PLAIN_ELEMENTS: [ElementSize; 6] = [
+    ElementSize::Void,
+    ElementSize::Bit,
+    ElementSize::Byte,
+    ElementSize::TwoBytes,
+    ElementSize::FourBytes,
+    ElementSize::EightBytes,
+];
+
+/// Builds messages one after the other. Each step reads a byte or adds a word, so the section and `limit` bound time and memory.
+pub(super) struct Decoder<'i, 's> {
+    inputs: &'i mut Inputs<'s>,
+    messages: Words,
+    /// Maximum number of words in `messages`.
+    limit: usize,
+}
+
+impl<'i, 's> Decoder<'i, 's> {
+    pub(super) fn new(inputs: &'i mut Inputs<'s>, limit: usize) -> Self {
+        Self { inputs, messages: Words::with_capacity(limit), limit }
+    }
+
+    pub(super) fn into_messages(self) -> Words {
+        self.messages
+    }
+
+    /// Builds the next record, and returns the place of its message. That is canonical, except that its root is as wide as a row.
+    pub(super) fn record(
+        &mut self,
+        width: RowWidth,
+        old: Option<StructReader<'_>>,
+    ) -> Result<Range<usize>, SectionError> {
+        let root = self.allocate(1)?;
+        let at = self.allocate_struct(root, width)?;
+        self.structure(Field::RECORD, at, width, old.unwrap_or_else(empty), 0)?;
+        Ok(root..self.messages.len())
+    }
+
+    /// Reads the mask of the struct at word `at`, and builds it.
+    fn structure(
+        &mut self,
+        field: Field,
+        at: usize,
+        width: RowWidth,
+        old: StructReader<'_>,
+        depth: u32,
+    ) -> Result<(), SectionError> {
+        let mask = self.inputs.bytes(field.control(), width.words().div_ceil(8) as usize)?;
+        self.fill(field, at, width, old, mask, depth)
+    }
+
+    /// Takes the words whose bit is set in `mask` from the streams, and the others from `old`.
+    fn fill(
+        &mut self,
+        field: Field,
+        at: usize,
+        width: RowWidth,
+        old: StructReader<'_>,
+        mask: &[u8],
+        depth: u32,
+    ) -> Result<(), SectionError> {
+        let is_changed = |word: usize| mask.get(word / 8).is_some_and(|bits| bits >> (word % 8) & 1 == 1);
+        let data_words = usize::from(width.data_words);
+        for index in 0..data_words {
+            let mut word = old.data_word(index as u32);
+            if is_changed(index) {
+                let field = self.inputs.fields.data_word(field, index);
+                word = self.word(field, word)?;
+            }
+            self.messages[at + index] = word;
+        }
+        for index in 0..usize::from(width.pointer_words) {
+            let pointer = at + data_words + index;
+            if !is_changed(data_words + index) {
+                self.copy(pointer, child(old, index)?)?;
+            } else if depth == MAX_NESTING {
+                return Err(inconsistent(
+                    "nesting of a patch",
+                    format!("at most {MAX_NESTING} levels"),
+                    "deeper",
+                ));
+            } else {
+                let field = self.inputs.fields.pointer(field, index);
+                self.value(field, pointer, Value::at(old, index)?, depth + 1)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn word(&mut self, field: Field, old: u64) -> Result<u64, SectionError> {
+        let (mut mask, mut bytes) = (self.inputs.byte(field.control())?, old.to_le_bytes());
+        for byte in self.inputs.bytes(field.values(), mask.count_ones() as usize)? {
+            bytes[mask.trailing_zeros() as usize] = *byte;
+            mask &= mask - 1;
+        }
+        Ok(u64::from_le_bytes(bytes))
+    }
+
+    fn copy(&mut self, pointer: usize, old: Child<'_>) -> Result<(), SectionError> {
+        match old {
+            Child::Null => {}
+            Child::EmptyStruct => self.messages[pointer] = EMPTY_STRUCT,
+            Child::Subtree(subtree) => {
+                let at = self.allocate(subtree.words().len() as u64)?;
+                self.messages[at..].copy_from_slice(subtree.words());
+                self.messages[pointer] = subtree.pointer_from(pointer as u32, at as u32);
+            }
+        }
+        Ok(())
+    }
+
+    /// Builds the new target of the pointer in word `pointer`.
+    fn value(
+        &mut self,
+        field: Field,
+        pointer: usize,
+        old: Value<'_>,
+        depth: u32,
+    ) -> Result<(), SectionError> {
+        match self.inputs.byte(field.control())? {
+            NULL => Ok(()),
+            STRUCT => {
+                let width = self.width(field)?;
+                let at = self.allocate_struct(pointer, width)?;
+                self.structure(field, at, width, old.structure(), depth)
+            }
+            kind @ LIST..POINTER_LIST => {
+                let element = PLAIN_ELEMENTS[usize::from(kind - LIST)];
+                let len = self.inputs.at_most(field.control(), MAX_ELEMENTS)?;
+                let at = self.allocate_list(pointer, element, len)?;
+                self.bytes(field, at, bytes_of(element, len), old.bytes())
+            }
+            POINTER_LIST => {
+                let len = self.inputs.at_most(field.control(), MAX_ELEMENTS)?;
+                let at = self.allocate_list(pointer, ElementSize::Pointer, len)?;
+                self.elements(field, at, len, ONE_POINTER, old.elements(), depth)
+            }
+            STRUCT_LIST => {
+                let len = self.inputs.at_most(field.control(), MAX_ELEMENTS)?;
+                let width = self.width(field)?;
+                let room = len as u64 * width.words();
+                let tag = self.allocate(1 + room)?;
+                self.messages[tag] = composite_tag(len as u32, width.data_words, width.pointer_words);
+                self.point(pointer, composite_pointer(room as u32), tag);
+                self.elements(field, tag + 1, if room == 0 { 0 } else { len }, width, old.elements(), depth)
+            }
+            kind => Err(inconsistent("kind of a value in a patch", format!("at most {STRUCT_LIST}"), kind)),
+        }
+    }
+
+    fn width(&mut self, field: Field) -> Result<RowWidth, SectionError> {
+        let mut words = || self.inputs.at_most(field.control(), u16::MAX.into()).map(|words| words as u16);
+        Ok(RowWidth { data_words: words()?, pointer_words: words()? })
+    }
+
+    /// Builds `length` bytes from word `at` on.
+    fn bytes(&mut self, field: Field, at: usize, length: usize, old: &[u8]) -> Result<(), SectionError> {
+        let (mut prefix, mut suffix) = (0, 0);
+        if !old.is_empty() {
+            prefix = self.inputs.at_most(field.control(), length.min(old.len()))?;
+            suffix = self.inputs.at_most(field.control(), length.min(old.len()) - prefix)?;
+        }
+        let middle = self.inputs.bytes(field.values(), length - prefix - suffix)?;
+        let new: &mut [u8] = bytemuck::cast_slice_mut(&mut self.messages[at..]);
+        new[..prefix].copy_from_slice(&old[..prefix]);
+        new[prefix..length - suffix].copy_from_slice(middle);
+        new[length - suffix..length].copy_from_slice(&old[old.len() - suffix..]);
+        Ok(())
+    }
+
+    /// Builds `len` elements from word `at` on.
+    fn elements(
+        &mut self,
+        field: Field,
+        at: usize,
+        len: usize,
+        width: RowWidth,
+        old: Elements<'_>,
+        depth: u32,
+    ) -> Result<(), SectionError> {
+        let (mut from, mut to) = (0, 0);
+        while to < len {
+            let number = self.inputs.number(field.values())?;
+            let (edit, count) = (number & 3, number >> 2);
+            let taken = if edit == INSERT { 0 } else { count };
+            let built = if edit == SKIP { 0 } else { count };
+            if taken > (old.len - from) as u64 || built > (len - to) as u64 {
+                return Err(inconsistent("number of elements in an edit", "within both lists", count));
+            }
+            for index in 0..built as usize {
+                let at = at + (to + index) * width.words() as usize;
+                let before = if edit == INSERT { empty() } else { old.get(from + index) };
+                match edit {
+                    KEEP => self.fill(field, at, width, before, &[], depth)?,
+                    _ => self.structure(field, at, width, before, depth)?,
+                }
+            }
+            (from, to) = (from + taken as usize, to + built as usize);
+        }
+        Ok(())
+    }
+
+    fn allocate_struct(&mut self, pointer: usize, width: RowWidth) -> Result<usize, SectionError> {
+        let at = self.allocate(width.words())?;
+        match width.words() {
+            0 => self.messages[pointer] = EMPTY_STRUCT,
+            _ => self.point(pointer, struct_pointer(width.data_words, width.pointer_words), at),
+        }
+        Ok(at)
+    }
+
+    fn allocate_list(
+        &mut self,
+        pointer: usize,
+        element: ElementSize,
+        len: usize,
+    ) -> Result<usize, SectionError> {
+        let at = self.allocate(element.words_for(len as u32))?;
+        self.point(pointer, list_pointer(element, len as u32), at);
+        Ok(at)
+    }
+
+    /// Appends zeros, and returns the position of the first one.
+    fn allocate(&mut self, words: u64) -> Result<usize, SectionError> {
+        let at = self.messages.len();
+        if words > (self.limit - at) as u64 {
+            return Err(inconsistent("number of expanded words", self.limit, "more"));
+        }
+        self.messages.extend_zeros(words as usize);
+        Ok(at)
+    }
+
+    fn point(&mut self, pointer: usize, shape: u64, target: usize) {
+        self.messages[pointer] = relocated_pointer(shape, pointer as u32, target as u32);
+    }
+}

@@ -1,0 +1,90 @@
+//! Writing patches sections.
+
+use rayon::prelude::*;
+
+use super::changes::bytes_of;
+use super::{EncodeError, TableEncoder};
+use crate::cache::with_room;
+use crate::format::sections::changes::Change;
+use crate::format::sections::message::SectionError;
+use crate::format::sections::patches::{
+    LOOKUPS_AT_ONCE, MAX_EXPANDED_BYTES, MAX_PATCHES, Patch, write_patches,
+};
+use crate::format::sections::sharding::Sharding;
+use crate::format::{SectionId, SectionKind};
+use crate::identifiers::{KeyHash, TypeId};
+use crate::state::{ExpandError, Expansion, Section};
+use crate::wire::{StructReader, touch};
+
+impl TableEncoder<'_> {
+    /// Writes a change as patches, in the parts that its changes sections would have, and expands them as a consumer will.
+    ///
+    /// `message` returns the canonical message of a record. Writes nothing and returns `None` if a part is too large for patches.
+    pub(crate) fn write_patches<'m, R: Sync>(
+        &self,
+        change: &Change<R>,
+        message: impl Fn(&R) -> &'m [u64] + Sync,
+    ) -> Result<Option<Vec<Expansion>>, EncodeError> {
+        let root = |record: &R| StructReader::root(message(record));
+        let bytes = |record: &R| bytes_of(root(record).and_then(|root| self.table.words_of(root)));
+        let written = change.written.par_iter().map(|written| (written.hash, bytes(&written.record)));
+        let parts = Sharding::choose(written.chain(change.removed.par_iter().map(|hash| (*hash, 8))));
+        let of_part = |part| {
+            let written = parts.range(&change.written, part, |written| written.hash);
+            (&change.written[written], &change.removed[parts.range(&change.removed, part, |hash| *hash)])
+        };
+        let fit = (0..parts.shards()).into_par_iter().map(of_part).all(|(written, removed)| {
+            let expanded =
+                written.iter().map(|written| bytes(&written.record)).sum::<u64>() + 8 * removed.len() as u64;
+            expanded <= MAX_EXPANDED_BYTES && written.len() + removed.len() <= MAX_PATCHES
+        });
+        if !fit {
+            return Ok(None);
+        }
+        let old = |hash: KeyHash| {
+            let row = self.table.locate_hash(hash).expect("an updated or removed record exists").1.reader();
+            std::hint::black_box(touch(row));
+            row
+        };
+        let expansions = (0..parts.shards()).into_par_iter().map(|part| {
+            let (written, removed) = of_part(part);
+            let written = written.par_iter().map(|written| {
+                let (hash, new) = (written.hash, Some(root(&written.record)?));
+                Ok(Patch { hash, old: (!written.added).then(|| old(hash)), new })
+            });
+            let removed =
+                removed.par_iter().map(|hash| Ok(Patch { hash: *hash, old: Some(old(*hash)), new: None }));
+            let patches = written
+                .chain(removed)
+                .with_min_len(LOOKUPS_AT_ONCE)
+                .collect::<Result<Vec<_>, SectionError>>()?;
+            self.add_patches(&patches, part, parts)
+        });
+        expansions.collect::<Result<_, _>>().map(Some)
+    }
+
+    /// Adds one part to the blob, and its expansion to the segment store.
+    fn add_patches(
+        &self,
+        patches: &[Patch<'_>],
+        part: u32,
+        parts: Sharding,
+    ) -> Result<Expansion, EncodeError> {
+        let written = write_patches(self.table.width, &self.table.keys, patches)?;
+        let bytes = bytemuck::cast_slice::<u64, u8>(&written.framed);
+        if let Some(blob) = self.blob {
+            let type_id = TypeId::of(self.table.name());
+            let id = SectionId { type_id, kind: SectionKind::Patches, part, parts: parts.shards() };
+            with_room(self.segments.state_directory(), || {
+                blob.add_streams(id, bytes, &written.stream_starts)
+            })?;
+        }
+        let (name, segment) = self.segments.for_patches(bytes.len() as u64).store(bytes)?;
+        Expansion::compute(self.table, &Section::new(name, segment), self.segments).map_err(|error| {
+            match error {
+                ExpandError::Patches(error) => error.into(),
+                ExpandError::Cache(error) => error.into(),
+            }
+        })
+    }
+}
