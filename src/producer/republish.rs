@@ -8,7 +8,7 @@ use crate::cache::StateDirectory;
 use crate::environment::milliseconds;
 use crate::error::Result;
 use crate::format::sections::changes::ChangeCounts;
-use crate::format::{BlobWriterOptions, Manifest, TypeSummary};
+use crate::format::{BlobWriterOptions, Manifest, Patching, TypeSummary};
 use crate::identifiers::Attempt;
 use crate::loader::transfer::{upload, upload_manifest};
 use crate::loader::{Chain, VersionLoader};
@@ -67,6 +67,7 @@ pub(crate) async fn republish(
         writer: writer.to_owned(),
         message: message.to_owned(),
         restores: None,
+        patching: Patching::after(Some(parent), parent.patching.deltas, None),
         ..Manifest::clone(parent)
     };
     Ok(Commit {

@@ -5,7 +5,8 @@
 use std::sync::Arc;
 
 use super::{Section, Table};
-use crate::cache::{CacheError, SegmentStore};
+use crate::cache::{CacheError, SegmentStore, StateDirectory};
+use crate::digest::Digest;
 use crate::format::sections::message::SectionError;
 use crate::format::sections::patches::Patches;
 use crate::identifiers::ContentHash;
@@ -37,7 +38,7 @@ impl Expansion {
         patches: &Section,
         segments: &SegmentStore,
     ) -> Result<Option<Self>, CacheError> {
-        let Some(name) = segments.derived_name(recipe(table, patches)) else { return Ok(None) };
+        let Some(name) = segments.derived_name(recipe(table, patches, segments)) else { return Ok(None) };
         let found = segments.find(&name)?;
         Ok(found.map(|segment| Self { section: Arc::new(Section::new(name, segment)), unshared: None }))
     }
@@ -51,7 +52,10 @@ impl Expansion {
         let old = |hash| table.locate_hash(hash).map(|(_, row)| row.reader());
         let framed = Patches::open(patches.words(), table.seed)?.expand(table.width, old)?;
         let (name, segment) = segments.store(bytemuck::cast_slice(&framed))?;
-        Ok(Self { section: Arc::new(Section::new(name, segment)), unshared: Some(recipe(table, patches)) })
+        Ok(Self {
+            section: Arc::new(Section::new(name, segment)),
+            unshared: Some(recipe(table, patches, segments)),
+        })
     }
 
     pub(crate) fn section(&self) -> &Arc<Section> {
@@ -67,14 +71,24 @@ impl Expansion {
 }
 
 /// Hashes everything that an expansion depends on: the patches, the records before, the seed of their key hashes, and the width of rows.
-fn recipe(table: &Table, patches: &Section) -> ContentHash {
-    let inputs = [
+fn recipe(table: &Table, patches: &Section, segments: &SegmentStore) -> ContentHash {
+    let mut inputs = [
         RECIPE_PREFIX,
-        &patches.name().hash.0,
         &table.fingerprint.0.to_le_bytes(),
         &table.seed.0.to_le_bytes(),
         &table.width.data_words.to_le_bytes(),
         &table.width.pointer_words.to_le_bytes(),
-    ];
-    ContentHash::of(&inputs.concat())
+    ]
+    .concat();
+    if !segments.state_directory().is_some_and(StateDirectory::is_signed) {
+        inputs.extend(patches.name().hash.0);
+        return ContentHash::of(&inputs);
+    }
+    // Other records can be made to have the same fingerprint. The names of the sections are digests here, and leave no such doubt.
+    inputs.extend(Digest::of(patches.segment().section_bytes()).0);
+    let shards = table.base.shards().iter();
+    let base = shards.flat_map(|shard| [shard.records.section().name(), shard.keys_section.name()]);
+    let steps = table.applied.iter().flat_map(|step| step.sections.iter().copied());
+    inputs.extend(base.chain(steps).flat_map(|name| name.hash.0));
+    Digest::of(&inputs).name()
 }

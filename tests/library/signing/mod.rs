@@ -3,5 +3,6 @@
 mod digests;
 mod forgeries;
 mod operations;
+mod patches;
 mod settings;
 mod site;

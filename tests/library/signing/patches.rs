@@ -1,0 +1,56 @@
+//! A process with keys expands patches only onto sections that digests have verified, and finds expansions only by digests.
+
+use std::fs;
+use std::path::Path;
+
+use hollowcast::Version;
+use hollowcast::loader::{Chain, Loaded, VersionLoader};
+use hollowcast::producer::{CycleOptions, Deltas};
+
+use super::site::{OWNER, Site, consumer, producer, publish, served};
+use crate::support::cities::{cities, upsert};
+
+/// The names of the sections that the notes of a state directory lead to.
+fn expansions(directory: &Path) -> Vec<String> {
+    let notes = fs::read_dir(directory.join("derived")).unwrap();
+    let notes = notes.map(|note| fs::read_to_string(note.unwrap().path()).unwrap());
+    notes.map(|note| note.split_whitespace().nth(1).unwrap().to_owned()).collect()
+}
+
+#[tokio::test]
+async fn a_process_with_keys_has_expansions_of_its_own_that_are_named_by_digests() {
+    let site = Site::new().await;
+    let keyless = consumer(&site.keyless()).memory(site.host("a")).start().await.unwrap();
+    let checked = site.start("a").await.unwrap();
+    publish(producer(&site.signing(OWNER)).deltas(Deltas::Fields), "three").await.unwrap();
+    let (shared, own) = (site.folder.path().join("a"), site.folder.path().join("a/signed"));
+    keyless.refresh().await.unwrap();
+    assert_eq!((expansions(&shared).len(), expansions(&own).len()), (1, 0));
+    checked.refresh().await.unwrap();
+    assert_eq!([served(&keyless), served(&checked)], ["three", "three"]);
+    let [name] = &expansions(&own)[..] else { panic!("one delta has patches") };
+    let bytes = fs::read(own.join(format!("segments/{name}.seg"))).unwrap();
+    assert_eq!(*name, format!("{}-{}", &blake3::hash(&bytes).to_hex()[..32], bytes.len()));
+    site.verify().await.unwrap();
+}
+
+/// No test can make other records with the same fingerprint. Other sections with the same records stand in for them.
+#[tokio::test]
+async fn an_equal_fingerprint_does_not_lead_a_process_with_keys_to_an_expansion() {
+    let site = Site::new().await;
+    let mut owner = producer(&site.signing(OWNER)).deltas(Deltas::Fields).start().await.unwrap();
+    for (name, snapshot) in [("there", false), ("two", true), ("there", false)] {
+        let options = CycleOptions { snapshot, ..CycleOptions::default() };
+        owner.incremental_with(options, |writer| upsert(writer, &[(1, name)])).await.unwrap();
+    }
+    // Versions 3 and 5 have the same patches, and the same fingerprint before.
+    for (dataset, folder, notes) in [(site.keyless(), "a", 1), (site.checked(), "a/signed", 2)] {
+        let (loader, chain) =
+            (VersionLoader::open(&dataset, &site.host("a")).unwrap(), Chain::open(&dataset).await.unwrap());
+        for version in [3, 5] {
+            let Loaded { state, .. } = loader.load(&chain, Some(Version(version)), None).await.unwrap();
+            assert_eq!(cities(&state)[&1], "there");
+        }
+        assert_eq!(expansions(&site.folder.path().join(folder)).len(), notes, "{folder}");
+    }
+}
