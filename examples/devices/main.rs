@@ -60,7 +60,7 @@ struct Arguments {
 
 #[tokio::main]
 async fn main() -> Result<()> {
-    run(&Arguments::parse()).await
+    Box::pin(run(&Arguments::parse())).await
 }
 
 async fn run(arguments: &Arguments) -> Result<()> {
@@ -165,6 +165,6 @@ mod tests {
     #[tokio::test(flavor = "multi_thread")]
     async fn runs() {
         let arguments = ["devices", "--devices", "2000", "--gateways", "1", "--versions", "3"];
-        run(&Arguments::parse_from(arguments)).await.unwrap();
+        Box::pin(run(&Arguments::parse_from(arguments))).await.unwrap();
     }
 }

@@ -59,7 +59,7 @@ struct Arguments {
 
 #[tokio::main]
 async fn main() -> Result<()> {
-    run(&Arguments::parse()).await
+    Box::pin(run(&Arguments::parse())).await
 }
 
 async fn run(arguments: &Arguments) -> Result<()> {
@@ -233,6 +233,6 @@ mod tests {
     #[tokio::test(flavor = "multi_thread")]
     async fn runs() {
         let arguments = ["flags", "--flips", "5", "--users", "5000", "--threads", "1"];
-        run(&Arguments::parse_from(arguments)).await.unwrap();
+        Box::pin(run(&Arguments::parse_from(arguments))).await.unwrap();
     }
 }
