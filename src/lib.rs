@@ -106,6 +106,7 @@
 //!   a **hold** (a pin, a rollout, or a version that was held back) keeps the ring at another one.
 //! - The **floor** is the oldest version that is kept.
 //! - A **break** is a version without a delta from the version before. Consumers load its snapshot.
+//! - A delta has whole rows, or **patches** with only the changed fields. A host turns patches into rows, their **expansion**.
 //! - A table of a state is a **base** (the rows of a snapshot) under an **overlay** (the changes since). A **compaction** merges both in the
 //!   background.
 //! - An **index** finds the records of a table by other fields than their key. It consists of **runs**: one over the base, a few over the overlay.

@@ -20,7 +20,8 @@ use crate::sample::{SAMPLE, TYPE, header_of};
 type Records = BTreeMap<u64, Fingerprint>;
 
 pub(super) fn start() -> Result<Target> {
-    let first = records_of(&*first_state()?)?;
+    let state = first_state()?;
+    let first = records_of(&state)?;
     Ok(Box::new(move |input| {
         let (label, bytes) = labelled(input)?;
         let words: Vec<u64> = bytes.as_chunks().0.iter().copied().map(u64::from_le_bytes).collect();
