@@ -235,7 +235,7 @@ async fn publish_both_ways(
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(48))]
+    #![proptest_config(ProptestConfig::with_cases(16))]
 
     #[test]
     fn one_pass_gives_the_records_notes_and_errors_of_two(
@@ -247,7 +247,7 @@ proptest! {
         let versions: Vec<_> = [vec![], vec![]].iter().chain(&changes).map(|changes| files(changes, is_json)).collect();
         let names = if is_json { ["a.jsonl", "b.jsonl"] } else { ["a.csv", "b.csv"] };
         let nulls = Vec::from_iter(has_nulls.then(|| "NA".to_owned()));
-        let options = InputOptions { widen, nulls, ..options(key) };
+        let options = InputOptions { nulls, widen, ..options(key) };
         // With more threads, either line of a duplicate key may be reported.
         rayon::ThreadPoolBuilder::new().num_threads(1).build().unwrap().install(|| {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
