@@ -46,11 +46,20 @@ impl SharedBits {
 
     /// Returns the words of `length` bits from bit `start` on. The last word has no other bits set.
     pub(crate) fn range(&self, start: u64, length: u64) -> Vec<u64> {
-        let word = |at: u64| {
-            let both = u128::from(self.word(start + at + 64)) << 64 | u128::from(self.word(start + at));
-            (both >> (start % 64)) as u64 & u64::MAX >> 64u64.saturating_sub(length - at)
-        };
+        let word = |at: u64| self.window(start + at) & u64::MAX >> 64u64.saturating_sub(length - at);
         (0..length).step_by(64).map(word).collect()
+    }
+
+    /// Returns the first bit of each of the 64 pairs from bit `start` on.
+    #[inline]
+    pub(crate) fn firsts_of_pairs(&self, start: u64) -> u64 {
+        even_bits(self.window(start)) | even_bits(self.window(start + 64)) << 32
+    }
+
+    /// Returns the 64 bits from bit `start` on.
+    #[inline]
+    fn window(&self, start: u64) -> u64 {
+        ((u128::from(self.word(start + 64)) << 64 | u128::from(self.word(start))) >> (start % 64)) as u64
     }
 
     /// Returns the number of bits.
@@ -100,8 +109,20 @@ impl SharedBits {
     }
 }
 
+/// Moves the bits 0, 2, 4 … of `word` into its lower half.
+#[inline]
+fn even_bits(mut word: u64) -> u64 {
+    word &= 0x5555_5555_5555_5555;
+    word = (word | word >> 1) & 0x3333_3333_3333_3333;
+    word = (word | word >> 2) & 0x0F0F_0F0F_0F0F_0F0F;
+    word = (word | word >> 4) & 0x00FF_00FF_00FF_00FF;
+    word = (word | word >> 8) & 0x0000_FFFF_0000_FFFF;
+    (word | word >> 16) & 0xFFFF_FFFF
+}
+
 /// Iterates over the numbers of all set bits.
-fn ones(mut word: u64) -> impl Iterator<Item = u64> {
+#[inline]
+pub(crate) fn ones(mut word: u64) -> impl Iterator<Item = u64> {
     std::iter::from_fn(move || {
         let lowest = (word != 0).then(|| u64::from(word.trailing_zeros()))?;
         word &= word - 1;
@@ -131,6 +152,16 @@ mod tests {
         let bits = SharedBits::new(0);
         assert!(!bits.get(0) && !bits.get(u64::MAX));
         assert_eq!(bits.pair(2), 0);
+    }
+
+    #[test]
+    fn the_first_bits_of_pairs_are_found_from_any_pair_on() {
+        let mut bits = SharedBits::new(CHUNK_BITS + 100);
+        (0..bits.len()).filter(|at| at * at % 7 == 1 || at % 11 == 0).for_each(|at| _ = bits.set(at));
+        for start in (CHUNK_BITS - 200..bits.len()).step_by(2) {
+            let expected = (0..64).map(|pair| u64::from(bits.get(start + 2 * pair)) << pair);
+            assert_eq!(bits.firsts_of_pairs(start), expected.sum::<u64>(), "{start}");
+        }
     }
 
     #[test]

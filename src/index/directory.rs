@@ -2,7 +2,7 @@
 
 use std::iter::Peekable;
 
-use crate::segment::WordBuffer;
+use crate::segment::{WordBuffer, prefetch};
 
 /// Ranges of at most this many entries are searched by bisection alone.
 const SHORT: usize = 8;
@@ -38,6 +38,18 @@ pub(crate) fn position(length: usize, hash: u64, at: impl Fn(usize) -> u64) -> O
         }
     }
     None
+}
+
+/// Loads most of what [`position`] reads into the cache, and returns about where `hash` is.
+// It has no branch that depends on the hashes, so the processor overlaps several calls.
+#[inline]
+pub(crate) fn prefetch_position(hashes: &[u64], hash: u64) -> usize {
+    let Some(last) = hashes.len().checked_sub(1) else { return 0 };
+    let scaled = |hash: u64| ((u128::from(hash) * hashes.len() as u128) >> 64) as usize;
+    let closer = |at: usize| (at + scaled(hash)).saturating_sub(scaled(hashes[at])).min(last);
+    let at = closer(closer(scaled(hash)));
+    prefetch(&hashes[at]);
+    at
 }
 
 /// The position of a row in an overlay.
@@ -111,6 +123,13 @@ impl Directory {
             any - first..any + rest
         });
         positions[range].iter().map(|word| OverlayPosition::of_word(*word))
+    }
+
+    /// Loads most of what [`Directory::find`] reads into the cache.
+    #[inline]
+    pub(crate) fn prefetch(&self, hash: u64) {
+        let (hashes, positions) = self.halves();
+        positions.get(prefetch_position(hashes, hash)).into_iter().for_each(prefetch);
     }
 
     /// Iterates over all entries, sorted by hash.

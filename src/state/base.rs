@@ -12,11 +12,12 @@ use crate::format::sections::message::SectionError;
 use crate::format::sections::shard::{Populated, ShardKeys, ShardRows};
 use crate::format::sections::sharding::Sharding;
 use crate::identifiers::{Fingerprint, KeyHash, TypeId};
+use crate::index::bits::{SharedBits, ones};
 use crate::segment::SegmentBytes;
 use crate::wire::WireError;
 
-/// Number of slots that a thread of a parallel scan reads at least.
-const SLOTS_PER_TASK: u32 = 4096;
+/// Number of blocks of 64 slots that a thread of a parallel scan reads at least.
+const BLOCKS_PER_TASK: u32 = 64;
 
 /// The shards of one type in a snapshot. A type that was added after the snapshot has none.
 #[derive(Debug, Default)]
@@ -124,21 +125,35 @@ impl Shard {
         self.keys.function(self.pilots.bytes()).slot(hash.0)
     }
 
-    /// Iterates over the populated slots.
-    pub(crate) fn rows(&self) -> impl Iterator<Item = (Slot, Row<'_>)> {
-        self.rows_in(0..self.records.len())
+    /// Iterates over the populated slots that are not dead in `bits`, the slot bits of a table.
+    #[inline]
+    pub(crate) fn rows<'s>(&'s self, bits: &'s SharedBits) -> impl Iterator<Item = (Slot, Row<'s>)> {
+        self.rows_in(0..self.records.len().div_ceil(64), bits)
     }
 
-    /// Splits the populated slots into parts. Many types have only one shard, so the threads of a scan share it.
-    pub(crate) fn parts(&self) -> impl Iterator<Item = impl Iterator<Item = (Slot, Row<'_>)>> {
-        let end = self.records.len();
-        let starts = (0..end).step_by(SLOTS_PER_TASK as usize);
-        starts.map(move |start| self.rows_in(start..end.min(start + SLOTS_PER_TASK)))
+    /// Splits [`Shard::rows`] into parts. Many types have only one shard, so the threads of a scan share it.
+    pub(crate) fn parts<'s>(
+        &'s self,
+        bits: &'s SharedBits,
+    ) -> impl Iterator<Item = impl Iterator<Item = Row<'s>>> {
+        let end = self.records.len().div_ceil(64);
+        let starts = (0..end).step_by(BLOCKS_PER_TASK as usize);
+        starts
+            .map(move |start| self.rows_in(start..end.min(start + BLOCKS_PER_TASK), bits).map(|(_, row)| row))
     }
 
-    fn rows_in(&self, slots: Range<u32>) -> impl Iterator<Item = (Slot, Row<'_>)> {
-        let slots = slots.filter(|slot| self.populated(*slot));
-        slots.map(|slot| (Slot(self.first_slot + u64::from(slot)), self.records.row(slot)))
+    #[inline]
+    fn rows_in<'s>(
+        &'s self,
+        blocks: Range<u32>,
+        bits: &'s SharedBits,
+    ) -> impl Iterator<Item = (Slot, Row<'s>)> {
+        let slots = blocks.flat_map(|block| {
+            let first = 64 * u64::from(block);
+            let dead = bits.firsts_of_pairs(2 * (self.first_slot + first));
+            ones(self.populated.block(self.records.words(), block) & !dead).map(move |bit| first + bit)
+        });
+        slots.map(|slot| (Slot(self.first_slot + slot), self.records.row(slot as u32)))
     }
 
     /// Returns the fingerprint of the records, which are of type `type_id`. An error comes with the slot of its record.

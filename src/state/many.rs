@@ -1,14 +1,14 @@
 //! Looks many keys up at once.
 //!
-//! A lookup mostly waits for memory. The rows of a group of keys are therefore located first, and then read in a loop so short that the processor
-//! waits for all of them at the same time.
-
-use std::hint::black_box;
+//! A lookup mostly waits for memory. Each step is therefore taken for a whole group of keys, and prefetches what the next step reads.
 
 use arrayvec::ArrayVec;
 
+use super::table::DEAD;
 use super::{Row, Table};
-use crate::wire::{KeyKind, KeyPlan, StructReader, touch};
+use crate::identifiers::KeyHash;
+use crate::index::bits::ones;
+use crate::wire::{KeyPlan, prefetch_struct, prefetch_values};
 
 /// The number of keys in a group. A processor has room for about as many outstanding loads.
 const GROUP: usize = 32;
@@ -31,9 +31,9 @@ impl Table {
     }
 
     fn get_group(&self, keys: &[impl AsRef<[u8]>]) -> ArrayVec<Option<Row<'_>>, GROUP> {
-        let candidate = |key: &[u8]| self.candidate(KeyPlan::hash(self.seed, key));
-        let mut rows: ArrayVec<_, GROUP> = keys.iter().map(|key| candidate(key.as_ref())).collect();
-        self.prefetch(&rows);
+        let hashes: ArrayVec<_, GROUP> =
+            keys.iter().map(|key| KeyPlan::hash(self.seed, key.as_ref())).collect();
+        let mut rows = self.candidates(&hashes);
         for (row, key) in rows.iter_mut().zip(keys) {
             if !row.is_some_and(|row| self.has_key(row, key.as_ref())) {
                 *row = self.get_other(key.as_ref());
@@ -42,13 +42,27 @@ impl Table {
         rows
     }
 
-    /// Brings the keys of these rows into the cache.
-    fn prefetch(&self, rows: &[Option<Row<'_>>]) {
-        let readers: ArrayVec<_, GROUP> = rows.iter().flatten().map(Row::reader).collect();
-        black_box(readers.iter().fold(0, |sum, row| sum ^ touch_ends(*row)));
-        if self.keys.kinds().iter().any(|kind| matches!(kind, KeyKind::Text | KeyKind::Data)) {
-            black_box(readers.iter().fold(0, |sum, row| sum ^ touch(*row)));
+    /// Returns for each key hash the live row that most likely has it, and prefetches its key.
+    fn candidates(&self, hashes: &[KeyHash]) -> ArrayVec<Option<Row<'_>>, GROUP> {
+        let (mut rows, mut changed) = (ArrayVec::<_, GROUP>::new(), 0);
+        for (at, hash) in hashes.iter().enumerate() {
+            let in_base = self.base.find(*hash);
+            let bits = in_base.map_or(DEAD, |(slot, row)| {
+                prefetch_struct(row.reader());
+                self.slots.pair(2 * slot.0)
+            });
+            changed |= u64::from(bits != 0) << at;
+            rows.push(in_base.map(|(_, row)| row));
         }
+        let wanted: ArrayVec<_, GROUP> = ones(changed).map(|at| hashes[at as usize]).collect();
+        self.overlay.prefetch(&wanted);
+        for (at, hash) in ones(changed).zip(wanted) {
+            rows[at as usize] = self.candidate(hash).inspect(|row| prefetch_struct(row.reader()));
+        }
+        if !self.keys.is_number() {
+            rows.iter().flatten().for_each(|row| prefetch_values(row.reader()));
+        }
+        rows
     }
 
     /// Looks up a key that its candidate lacks: it is absent, or has another spelling.
@@ -56,12 +70,4 @@ impl Table {
     fn get_other(&self, key: &[u8]) -> Option<Row<'_>> {
         self.get_bytes(key)
     }
-}
-
-/// Reads the first and the last word of a row, which may lie in two cache lines.
-#[inline(always)]
-fn touch_ends(row: StructReader<'_>) -> u64 {
-    let (words, first) = (row.segment(), row.start() as usize);
-    let last = (first + usize::from(row.data_words()) + usize::from(row.pointer_words())).wrapping_sub(1);
-    words.get(first).unwrap_or(&0) ^ words.get(last).unwrap_or(&0)
 }

@@ -6,12 +6,14 @@ use std::sync::Arc;
 use rayon::prelude::*;
 
 use super::base::{Base, BaseError, Shard};
+use super::rows_fingerprint::ROWS_AHEAD;
 use super::{ContentError, Section, State, Table};
 use crate::error::{Classify, ErrorKind};
 use crate::format::Tags;
 use crate::identifiers::{DatasetId, Fingerprint, KeySeed, TypeId, Version};
 use crate::index::bits::SharedBits;
 use crate::schema::{Schema, TypeFilter, TypeIndex};
+use crate::wire::prefetch_values;
 
 /// The least number of slots for one task.
 const BATCH: usize = 4096;
@@ -112,6 +114,9 @@ fn verify_base(table: &Table) -> Result<Fingerprint, OpenError> {
 
 /// Verifies that a slot has the right record. Returns the problem with the slot.
 fn verify_slot(table: &Table, number: u32, shard: &Shard, slot: u32) -> Result<(), String> {
+    if let Some(ahead) = shard.records.get(slot + ROWS_AHEAD).filter(|_| !table.keys.is_number()) {
+        prefetch_values(ahead.reader());
+    }
     let hash = table.key_hash(shard.records.row(slot)).map_err(malformed)?;
     if table.base.sharding().shard(hash) != number {
         return Err("has a record of another shard".to_owned());

@@ -13,7 +13,7 @@ use crate::format::sections::changes::Changes;
 use crate::format::sections::sharding::Sharding;
 use crate::identifiers::KeyHash;
 use crate::index::bits::SharedBits;
-use crate::index::directory::{Directory, OverlayPosition, position};
+use crate::index::directory::{Directory, OverlayPosition, position, prefetch_position};
 
 /// The most entries that a refresh merges, which takes about 3 ms. Larger levels are merged by a compaction.
 const MERGED_BY_REFRESH: usize = if cfg!(test) { 8 } else { 1 << 16 };
@@ -50,6 +50,7 @@ impl OverlaySection {
         &self.records
     }
 
+    #[inline]
     pub(crate) fn row(&self, row: u32) -> Row<'_> {
         self.records.row(row)
     }
@@ -119,6 +120,19 @@ impl Overlay {
                 directory.find(hash.0).find_map(|at| self.live(at).filter(|(_, row)| matches(*row)))
             }
         })
+    }
+
+    /// Loads what [`Overlay::find`] reads for these hashes into the cache. The processor waits for all levels and hashes at the same time.
+    pub(super) fn prefetch(&self, wanted: &[KeyHash]) {
+        for level in &self.levels {
+            match level {
+                Level::Section(number) => {
+                    let Some(live) = &self.sections[*number as usize] else { continue };
+                    wanted.iter().for_each(|hash| _ = prefetch_position(live.section.hashes(), hash.0));
+                }
+                Level::Merged(directory) => wanted.iter().for_each(|hash| directory.prefetch(hash.0)),
+            }
+        }
     }
 
     /// Returns the row at `at`, or `None` if it is dead.

@@ -249,6 +249,7 @@ impl Table {
     }
 
     /// Iterates over all records, in no particular order.
+    #[inline]
     pub fn rows(&self) -> impl Iterator<Item = Row<'_>> {
         let shards = 0..self.base.shards().len();
         let base = shards.flat_map(|shard| self.shard_rows(shard));
@@ -283,16 +284,14 @@ impl Table {
         &'t self,
         shards: &'t [Shard],
     ) -> impl Iterator<Item = impl Iterator<Item = Row<'t>> + Send> {
-        let live = |(slot, row): (Slot, Row<'t>)| (self.slots.pair(2 * slot.0) & DEAD == 0).then_some(row);
-        let base = shards.iter().flat_map(Shard::parts).map(move |rows| Either::Left(rows.filter_map(live)));
+        let base = shards.iter().flat_map(|shard| shard.parts(&self.slots)).map(Either::Left);
         base.chain(self.overlay.parts().map(Either::Right))
     }
 
     /// Iterates over the live rows of one shard of the base.
+    #[inline]
     pub(crate) fn shard_rows(&self, shard: usize) -> impl Iterator<Item = (Position, Row<'_>)> {
-        let populated = self.base.shards()[shard].rows();
-        let live = populated.filter(|(slot, _)| self.slots.pair(2 * slot.0) & DEAD == 0);
-        live.map(|(slot, row)| (Position::Base(slot), row))
+        self.base.shards()[shard].rows(&self.slots).map(|(slot, row)| (Position::Base(slot), row))
     }
 
     /// Iterates over the live rows of the overlay.

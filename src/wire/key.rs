@@ -195,6 +195,12 @@ impl KeyPlan {
         self.fields.is_empty()
     }
 
+    /// Returns whether the key is a single number, bool or enum of the record itself, so that no pointer leads to it.
+    #[inline]
+    pub(crate) fn is_number(&self) -> bool {
+        self.number.is_some()
+    }
+
     /// Appends the key bytes of `record` to `out`, which is unchanged after an error. Records of a type without a key must be rows or canonical.
     pub fn write_bytes(&self, record: StructReader<'_>, out: &mut Vec<u8>) -> Result<(), KeyError> {
         let before = out.len();
@@ -217,6 +223,9 @@ impl KeyPlan {
 
     /// Hashes the key of `record`. Records of a type without a key must be rows or canonical.
     pub fn hash_of(&self, seed: KeySeed, record: StructReader<'_>) -> Result<KeyHash, KeyError> {
+        if let Some(number) = &self.number {
+            return Ok(Self::hash(seed, &number.of_record(record).to_le_bytes()[..number.width]));
+        }
         let mut hasher = KeyHasher::new(seed);
         self.visit(record, |bytes| {
             hasher.update(bytes);

@@ -8,23 +8,34 @@ use crate::segment::prefetch;
 const CACHE_LINE_WORDS: usize = 8;
 
 /// Begins to load the data and the pointers of a struct.
-#[inline]
+#[inline(always)]
 pub(crate) fn prefetch_struct(row: StructReader<'_>) {
     let words = usize::from(row.data_words()) + usize::from(row.pointer_words());
     let words = &row.segment()[row.start() as usize..][..words];
-    words.iter().step_by(CACHE_LINE_WORDS).chain(words.last()).for_each(prefetch);
+    if let (Some(first), Some(last)) = (words.first(), words.last()) {
+        prefetch(first);
+        prefetch(last);
+    }
+    for line in 1..words.len().div_ceil(CACHE_LINE_WORDS) {
+        prefetch(&words[line * CACHE_LINE_WORDS]);
+    }
 }
 
 /// Begins to load the first two cache lines of each value that a struct points to.
 #[inline]
 pub(crate) fn prefetch_values(row: StructReader<'_>) {
-    let (words, first) = (row.segment(), i64::from(row.start()) + i64::from(row.data_words()));
-    for (after, pointer) in (first + 1..).zip(row.pointer_section()) {
-        let start = (after + distance(*pointer)) as usize;
-        if let Some(value) = words.get(start..).and_then(<[u64]>::first_chunk::<{ CACHE_LINE_WORDS + 1 }>) {
-            prefetch(&value[0]);
-            prefetch(&value[CACHE_LINE_WORDS]);
-        }
+    (0..row.pointer_words()).for_each(|index| prefetch_value(row, index.into()));
+}
+
+/// Begins to load the first two cache lines of the value that pointer `index` of a struct leads to.
+#[inline]
+pub(crate) fn prefetch_value(row: StructReader<'_>, index: u32) {
+    let Some(pointer) = row.pointer_section().get(index as usize) else { return };
+    let start = (i64::from(row.pointer_at(index)) + 1 + distance(*pointer)) as usize;
+    if let Some(value) = row.segment().get(start..).and_then(<[u64]>::first_chunk::<{ CACHE_LINE_WORDS + 1 }>)
+    {
+        prefetch(&value[0]);
+        prefetch(&value[CACHE_LINE_WORDS]);
     }
 }
 

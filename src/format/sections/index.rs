@@ -53,6 +53,13 @@ pub(crate) struct Group<'a> {
     pub(crate) rows: &'a [[u8; 4]],
 }
 
+impl Group<'_> {
+    /// Returns the size of the group if both of its lengths take five bytes.
+    pub(crate) fn most_bytes(&self) -> usize {
+        10 + self.key.len() + 4 * self.rows.len()
+    }
+}
+
 /// Reads groups that follow each other. Ends at bytes that are not a group.
 #[derive(Clone, Debug)]
 pub(crate) struct Groups<'a>(&'a [u8]);
@@ -69,6 +76,15 @@ impl<'a> Iterator for Groups<'a> {
 }
 
 impl Groups<'_> {
+    /// Removes and returns the groups before the first one whose key is not `wanted`.
+    pub(crate) fn split_off_while(&mut self, wanted: impl Fn(&[u8]) -> bool) -> Self {
+        let (all, mut ahead) = (self.0, self.clone());
+        while ahead.next().is_some_and(|group| wanted(group.key)) {
+            self.0 = ahead.0;
+        }
+        Self(&all[..all.len() - self.0.len()])
+    }
+
     #[inline(always)]
     fn length(&mut self) -> Option<usize> {
         match *self.0.split_off_first()? {
@@ -90,58 +106,66 @@ impl GroupWriter {
         Self { words: Words::with_capacity(bytes.div_ceil(8)), bytes: 0, groups: 0 }
     }
 
-    /// Returns the size of all groups in bytes.
-    pub(crate) fn bytes(&self) -> usize {
-        self.bytes
+    /// Returns the number of groups.
+    pub(crate) fn len(&self) -> usize {
+        self.groups
     }
 
     pub(crate) fn groups(&self) -> Groups<'_> {
         Groups(&bytemuck::cast_slice(&self.words)[..self.bytes])
     }
 
+    #[inline]
     pub(crate) fn push(&mut self, group: Group<'_>) {
+        let words = (self.bytes + group.most_bytes()).div_ceil(8);
+        self.words.extend_zeros(words.saturating_sub(self.words.len()));
+        let room: &mut [u8] = bytemuck::cast_slice_mut(&mut self.words);
+        let mut append = |bytes: &[u8]| {
+            room[self.bytes..][..bytes.len()].copy_from_slice(bytes);
+            self.bytes += bytes.len();
+        };
         for length in [group.key.len(), group.rows.len()] {
-            self.append(&[length.min(u8::MAX.into()) as u8]);
+            append(&[length.min(u8::MAX.into()) as u8]);
             if length >= u8::MAX.into() {
-                self.append(&(length as u32).to_le_bytes());
+                append(&(length as u32).to_le_bytes());
             }
         }
-        self.append(group.key);
-        self.append(group.rows.as_flattened());
+        append(group.key);
+        group.rows.iter().for_each(|row| append(row));
         self.groups += 1;
     }
+}
 
-    #[inline]
-    fn append(&mut self, bytes: &[u8]) {
-        let end = self.bytes + bytes.len();
-        self.words.extend_zeros(end.div_ceil(8) - self.words.len());
-        bytemuck::cast_slice_mut(&mut self.words)[self.bytes..end].copy_from_slice(bytes);
-        self.bytes = end;
-    }
+/// Writes `IndexRun { groups @0 :List(UInt64); starts @1 :Data; }` with the groups of all `parts`, which follow each other.
+pub(crate) fn write_groups(parts: &[GroupWriter], order: KeyOrder) -> Result<Words, SectionError> {
+    let groups: usize = parts.iter().map(GroupWriter::len).sum();
+    let buckets = if order == KeyOrder::Sorted { groups } else { groups.div_ceil(BUCKET_KEYS) };
+    let parts: Vec<_> = parts.iter().map(|part| part.groups().0).collect();
+    let bytes: usize = parts.iter().map(|part| part.len()).sum();
+    let mut section = SectionBuilder::new(&[], 2, bytes.div_ceil(8) + (buckets + 1).div_ceil(2));
+    let (copied, starts) =
+        rayon::join(|| section.padded_u64_list(GROUPS, &parts), || starts(&parts, order, buckets));
+    copied?;
+    section.data(STARTS, bytemuck::cast_slice(&starts))?;
+    Ok(section.finish())
+}
 
-    /// Writes `IndexRun { groups @0 :List(UInt64); starts @1 :Data; }`.
-    pub(crate) fn finish(self, order: KeyOrder) -> Result<Words, SectionError> {
-        let starts = self.starts(order);
-        let mut section = SectionBuilder::new(&[], 2, self.words.len() + starts.len().div_ceil(2));
-        section.u64_list(GROUPS, self.words.iter().copied())?;
-        section.data(STARTS, bytemuck::cast_slice(&starts))?;
-        Ok(section.finish())
-    }
-
-    /// Returns the offset of each bucket, and the end of the last one.
-    fn starts(&self, order: KeyOrder) -> Vec<u32> {
-        let buckets = if order == KeyOrder::Sorted { self.groups } else { self.groups.div_ceil(BUCKET_KEYS) };
-        let (mut starts, mut groups) = (Vec::with_capacity(buckets + 1), self.groups());
+/// Returns the offset of each bucket, and the end of the last one.
+fn starts(parts: &[&[u8]], order: KeyOrder, buckets: usize) -> Vec<u32> {
+    let (mut starts, mut end) = (Vec::with_capacity(buckets + 1), 0);
+    for part in parts {
+        end += part.len();
+        let mut groups = Groups(part);
         while let (left, Some(group)) = (groups.0.len(), groups.next()) {
             let bucket = match order {
                 KeyOrder::Hashed(_) => bucket_of(order.rank(group.key), buckets as u32) as usize,
                 KeyOrder::Sorted => starts.len(),
             };
-            starts.resize(bucket + 1, (self.bytes - left) as u32);
+            starts.resize(bucket + 1, (end - left) as u32);
         }
-        starts.resize(buckets + 1, self.bytes as u32);
-        starts
     }
+    starts.resize(buckets + 1, end as u32);
+    starts
 }
 
 /// The buckets of a stored run.
@@ -207,10 +231,10 @@ mod tests {
     }
 
     fn sample() -> Words {
-        let mut writer = GroupWriter::with_capacity(0);
-        writer.push(Group { key: b"ab", rows: &[[7, 0, 0, 0], [0, 1, 0, 0]] });
-        writer.push(Group { key: &[b'c'; 255], rows: &[[9, 0, 0, 0]] });
-        writer.finish(KeyOrder::Sorted).unwrap()
+        let mut parts = [0; 3].map(GroupWriter::with_capacity);
+        parts[0].push(Group { key: b"ab", rows: &[[7, 0, 0, 0], [0, 1, 0, 0]] });
+        parts[2].push(Group { key: &[b'c'; 255], rows: &[[9, 0, 0, 0]] });
+        write_groups(&parts, KeyOrder::Sorted).unwrap()
     }
 
     #[test]

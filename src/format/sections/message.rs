@@ -136,14 +136,28 @@ impl SectionBuilder {
         self.point_list(field, at, LIST_EIGHT_BYTES, count)
     }
 
+    /// Adds the bytes of all `pieces`, padded with zeros, as a `List(UInt64)` in pointer field `field`.
+    pub(super) fn padded_u64_list(&mut self, field: u16, pieces: &[&[u8]]) -> Result<(), SectionError> {
+        let (at, bytes) = self.append_bytes(pieces)?;
+        self.point_list(field, at, LIST_EIGHT_BYTES, bytes.div_ceil(8))
+    }
+
     /// Adds `Data` as pointer field `field`.
     pub(super) fn data(&mut self, field: u16, bytes: &[u8]) -> Result<(), SectionError> {
-        let words = bytes.len().div_ceil(8);
-        let at = self.reserve(words)?;
-        self.framed.extend_zeros(words);
-        let room = &mut self.words_mut()[at..];
-        bytemuck::cast_slice_mut::<u64, u8>(room)[..bytes.len()].copy_from_slice(bytes);
-        self.point_list(field, at, LIST_BYTES, bytes.len() as u64)
+        let (at, bytes) = self.append_bytes(&[bytes])?;
+        self.point_list(field, at, LIST_BYTES, bytes)
+    }
+
+    /// Appends all `pieces` and pads them to whole words. Returns the index of the first word, and the number of bytes.
+    fn append_bytes(&mut self, pieces: &[&[u8]]) -> Result<(usize, u64), SectionError> {
+        let bytes: usize = pieces.iter().map(|piece| piece.len()).sum();
+        let at = self.reserve(bytes.div_ceil(8))?;
+        self.framed.extend_zeros(bytes.div_ceil(8));
+        let mut room: &mut [u8] = bytemuck::cast_slice_mut(&mut self.words_mut()[at..]);
+        for piece in pieces {
+            room.split_off_mut(..piece.len()).expect("there is room for all pieces").copy_from_slice(piece);
+        }
+        Ok((at, bytes as u64))
     }
 
     /// Returns the section with its frame.

@@ -163,6 +163,13 @@ impl Populated {
         slot < self.slots && bytes[self.at + slot as usize / 8] >> (slot % 8) & 1 == 1
     }
 
+    /// Returns the bits of the 64 slots from `64 * block` on, of which the first must exist.
+    #[inline]
+    pub(crate) fn block(&self, words: &[u64], block: u32) -> u64 {
+        // Data begins at a word. Its padding need not be clear.
+        words[self.at / 8 + block as usize] & u64::MAX >> 64u32.saturating_sub(self.slots - 64 * block)
+    }
+
     /// Returns the index of the first byte of the bits in the message.
     pub(crate) fn first_byte(&self) -> usize {
         self.at

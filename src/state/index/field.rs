@@ -13,6 +13,8 @@ pub struct IndexField {
     /// The logical type of a text.
     pub(super) label: Option<Logical>,
     pub(super) steps: Vec<Step>,
+    /// The pointer of the record that the steps follow, if any.
+    pub(super) pointer: Option<u32>,
     /// Describes everything in the schema that decides which values the steps read from the words of a record.
     pub(super) layout: String,
 }
@@ -30,8 +32,14 @@ impl IndexField {
     /// Finds the field at the dotted `path` in a struct.
     pub(super) fn new(schema: &Schema, structure: StructIndex, path: &str) -> Result<Self, Problem> {
         let (name, layout) = (String::new(), String::new());
-        let mut found =
-            Self { name, value_type: Type::Struct(structure), label: None, steps: Vec::new(), layout };
+        let mut found = Self {
+            name,
+            value_type: Type::Struct(structure),
+            label: None,
+            steps: Vec::new(),
+            pointer: None,
+            layout,
+        };
         let (mut rest, mut names) = (Some(path), Vec::new());
         while let Type::Struct(parent) = found.value_type {
             let is_optional = schema.optional_value(parent).is_some();
@@ -60,6 +68,9 @@ impl IndexField {
             FieldKind::Group(group) => Type::Struct(*group),
             FieldKind::Slot { offset, value_type, default } => {
                 self.layout += &format!(" {offset} {} {default:?}", schema.type_name(value_type));
+                if matches!(value_type, Type::Text | Type::Data | Type::Struct(_) | Type::List(_)) {
+                    self.pointer.get_or_insert(*offset);
+                }
                 value_type.clone()
             }
         };

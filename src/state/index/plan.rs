@@ -11,7 +11,7 @@ use crate::format::sections::index::KeyOrder;
 use crate::identifiers::ContentHash;
 use crate::schema::{Schema, StructIndex};
 use crate::state::{Row, State};
-use crate::wire::{DynamicStruct, DynamicValue};
+use crate::wire::{DynamicStruct, DynamicValue, prefetch_value};
 
 /// The most keys of one record. Fields of different lists multiply their number.
 pub(super) const MAX_RECORD_KEYS: u32 = 1 << 22;
@@ -58,6 +58,12 @@ impl Plan {
         let text =
             |field: &IndexField| format!("{} ({})", field.name(), self.schema.type_name(field.value_type()));
         self.fields.iter().map(text).collect::<Vec<_>>().join(", ")
+    }
+
+    /// Starts to load the values that the keys of `row` consist of into the cache.
+    pub(super) fn prefetch(&self, row: Row<'_>) {
+        let pointers = self.fields.iter().filter_map(|field| field.pointer);
+        pointers.for_each(|pointer| prefetch_value(row.reader(), pointer));
     }
 
     pub(super) fn key_reader(&self) -> KeyReader<'_> {

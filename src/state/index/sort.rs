@@ -1,79 +1,92 @@
-//! Writes a run: batches of rows are sorted in parallel, each within the processor's cache, and then merged.
+//! Writes a run. Batches of rows are sorted, each within the processor's cache, and then merged range by range of keys. Both steps use all cores.
 
-use std::cmp::Reverse;
-use std::collections::binary_heap::{BinaryHeap, PeekMut};
+use std::slice;
 
 use rayon::prelude::*;
 
 use super::error::Problem;
 use super::plan::Plan;
 use super::span::Span;
-use crate::format::sections::index::{Group, GroupWriter, KeyOrder};
+use crate::format::sections::index::{Group, GroupWriter, KeyOrder, write_groups};
 use crate::segment::Words;
+use crate::state::rows_fingerprint::ROWS_AHEAD;
 use crate::state::{Row, Table};
 
 /// The number of rows in a batch.
 const BATCH: u32 = 1 << 14;
+/// The most ranges of keys. Each batch is cut into that many pieces.
+const RANGES: usize = 256;
 
 /// Returns the framed section with the keys of all rows in `span`.
 pub(super) fn write_run(plan: &Plan, table: &Table, span: &Span) -> Result<Words, Problem> {
     let rows = u32::try_from(span.rows()).map_err(|_| Problem::TooLarge)?;
     let batches = (0..rows.div_ceil(BATCH)).into_par_iter().map(|batch| {
         let numbers = (batch * BATCH..rows).take(BATCH as usize);
-        sort(plan, numbers.filter_map(|number| Some((number, span.stored_row(table, number)?))))
+        let rows = numbers.filter_map(|number| Some((number, span.stored_row(table, number)?)));
+        sort(plan, &rows.collect::<Vec<_>>())
     });
-    let merged = merge(batches.collect::<Result<_, _>>()?, plan.order);
-    merged.finish(plan.order).map_err(|_| Problem::TooLarge)
+    let ranges = merge(batches.collect::<Result<_, _>>()?, plan.order);
+    write_groups(&ranges, plan.order).map_err(|_| Problem::TooLarge)
 }
 
 /// Groups rows, whose numbers ascend, by their keys.
-fn sort<'t>(plan: &Plan, rows: impl Iterator<Item = (u32, Row<'t>)>) -> Result<GroupWriter, Problem> {
-    let (mut reader, mut keys, mut places) = (plan.key_reader(), Vec::new(), Vec::new());
-    for (number, row) in rows {
-        reader.visit(row, |key, _| {
-            places.push((keys.len()..keys.len() + key.len(), number));
+fn sort(plan: &Plan, rows: &[(u32, Row<'_>)]) -> Result<GroupWriter, Problem> {
+    let (mut reader, mut keys, mut places) = (plan.key_reader(), Vec::new(), Vec::with_capacity(rows.len()));
+    for (at, (number, row)) in rows.iter().enumerate() {
+        if let Some((_, ahead)) = rows.get(at + ROWS_AHEAD as usize) {
+            plan.prefetch(*ahead);
+        }
+        reader.visit(*row, |key, _| {
+            places.push((keys.len()..keys.len() + key.len(), number.to_le_bytes()));
             keys.extend_from_slice(key);
         })?;
     }
-    let entries = places.into_iter().map(|(place, number)| (&keys[place], number.to_le_bytes()));
-    let mut entries: Vec<_> = entries.map(|(key, row)| ((plan.order.rank(key), key), row)).collect();
-    entries.sort_by_key(|(key, _)| *key);
-    let (mut groups, mut rows) = (GroupWriter::with_capacity(keys.len() + 6 * entries.len()), Vec::new());
-    for group in entries.chunk_by(|(left, _), (right, _)| left == right) {
-        let ((_, key), _) = group[0];
-        rows.clear();
-        rows.extend(group.iter().map(|(_, row)| *row));
-        rows.dedup();
-        groups.push(Group { key, rows: &rows });
-    }
-    Ok(groups)
+    let groups =
+        places.iter().map(|(place, row)| Group { key: &keys[place.clone()], rows: slice::from_ref(row) });
+    Ok(join(&groups.collect::<Vec<_>>(), plan.order))
 }
 
-/// Merges batches, and joins their groups with equal keys.
-fn merge(mut batches: Vec<GroupWriter>, order: KeyOrder) -> GroupWriter {
-    if batches.len() == 1 {
-        return batches.remove(0);
-    }
-    let mut merged = GroupWriter::with_capacity(batches.iter().map(GroupWriter::bytes).sum());
-    let mut readers: Vec<_> = batches.iter().map(GroupWriter::groups).collect();
-    let mut next = |batch: usize| {
-        readers[batch].next().map(|group| Reverse((order.rank(group.key), group.key, batch, group.rows)))
-    };
-    let mut heads: BinaryHeap<_> = (0..batches.len()).filter_map(&mut next).collect();
+/// Merges batches into ascending ranges of keys.
+fn merge(batches: Vec<GroupWriter>, order: KeyOrder) -> Vec<GroupWriter> {
+    let [sample, _, ..] = &batches[..] else { return batches };
+    // Rows lie in the order of a hash, so the keys of any batch are a random sample.
+    let step = sample.len().div_ceil(batches.len().min(RANGES)).max(1);
+    let ends: Vec<_> =
+        sample.groups().step_by(step).skip(1).map(|group| (order.rank(group.key), group.key)).collect();
+    let pieces = batches.par_iter().map(|batch| {
+        let mut rest = batch.groups();
+        let mut pieces: Vec<_> =
+            ends.iter().map(|end| rest.split_off_while(|key| (order.rank(key), key) < *end)).collect();
+        pieces.push(rest);
+        pieces
+    });
+    let pieces: Vec<_> = pieces.collect();
+    let ranges = (0..=ends.len()).into_par_iter().map(|range| {
+        let groups: Vec<_> = pieces.iter().flat_map(|of_batch| of_batch[range].clone()).collect();
+        join(&groups, order)
+    });
+    ranges.collect()
+}
+
+/// Sorts groups, and joins those with equal keys. The rows of these must ascend from each to the next.
+fn join(groups: &[Group<'_>], order: KeyOrder) -> GroupWriter {
+    let mut ranked: Vec<_> = groups.iter().map(|group| (order.rank(group.key), group)).collect();
+    // A sort by numbers alone needs no branches.
+    ranked.sort_by_key(|(rank, _)| *rank);
+    let mut joined = GroupWriter::with_capacity(groups.iter().map(Group::most_bytes).sum());
     let mut rows = Vec::new();
-    while let Some(&Reverse((rank, key, ..))) = heads.peek() {
-        rows.clear();
-        while let Some(mut head) = heads.peek_mut()
-            && let Reverse((head_rank, head_key, batch, more)) = *head
-            && (head_rank, head_key) == (rank, key)
-        {
-            rows.extend_from_slice(more);
-            match next(batch) {
-                Some(following) => *head = following,
-                None => _ = PeekMut::pop(head),
-            }
+    for tied in ranked.chunk_by_mut(|left, right| left.0 == right.0) {
+        if let [(_, only)] = tied {
+            joined.push(**only);
+            continue;
         }
-        merged.push(Group { key, rows: &rows });
+        tied.sort_by_key(|(_, group)| group.key);
+        for equal in tied.chunk_by(|left, right| left.1.key == right.1.key) {
+            rows.clear();
+            rows.extend(equal.iter().flat_map(|(_, group)| group.rows).copied());
+            rows.dedup();
+            joined.push(Group { key: equal[0].1.key, rows: &rows });
+        }
     }
-    merged
+    joined
 }

@@ -109,6 +109,31 @@ async fn unused_runs_are_evicted_with_their_notes() {
 }
 
 #[tokio::test]
+async fn a_key_that_occurs_in_several_batches_has_all_of_its_rows() {
+    let fixture = Fixture::new();
+    // Names differ only after the eight bytes that a sorted index compares first.
+    let name = |id: u32| format!("Saint Name {}", if id.is_multiple_of(4) { 0 } else { id % 997 });
+    let mut producer = producer(&fixture).await;
+    let renamed =
+        producer.incremental(|writer| (0..35_000).try_for_each(|id| upsert(writer, &[(id, &name(id))])));
+    published(renamed.await);
+    let consumer = fixture.quiet_consumer().index(IndexDefinition::hash("hash", "City", ["name"]));
+    let consumer = consumer.index(IndexDefinition::sorted("order", "City", ["name"])).start().await.unwrap();
+    let mut expected = BTreeMap::<_, Vec<_>>::new();
+    (0..35_000).for_each(|id| expected.entry(name(id)).or_default().push(id));
+    let state = consumer.read();
+    for (index, (name, ids)) in
+        state.indexes().iter().flat_map(|index| expected.iter().map(move |key| (index, key)))
+    {
+        let mut found: Vec<_> =
+            index.find(&[name.as_str().into()]).unwrap().map(|row| row.reader().u32(0)).collect();
+        found.sort_unstable();
+        assert_eq!(&found, ids, "{name}");
+    }
+    assert!(state.indexes()[1].rows().unwrap().map(|row| name(row.reader().u32(0))).is_sorted());
+}
+
+#[tokio::test]
 async fn duplicates_are_found_in_a_state_that_another_consumer_recorded() {
     let fixture = Fixture::new();
     let mut producer = producer(&fixture).await;
