@@ -139,18 +139,19 @@ bench-python: wheel ## Measure lookups in Python beside json.loads, and to_arrow
 	target/venv/bin/pip install --quiet --no-index target/wheels/*.whl
 	PYTHONPATH=$(SERVERS)/pytest target/venv/bin/python bindings/python/benches/movies.py $(RECORDS)
 
-bench-sizes: ## Measure many types, records, versions and log entries, and large records, beside a tenth of each; CASES="types versions" chooses them
-	cargo bench --profile examples --locked -p hollowcast-benches --bench sizes -- $(CASES)
+bench-sizes: ## Measure many types, records, versions and log entries, and large records, beside a tenth of each; CASES="types versions" chooses them, CASES=movies runs 60 M movies
+	cargo bench --locked -p hollowcast-benches --bench sizes -- $(CASES)
 
 bench-uploads: ## Count the bytes that 2,000 small versions upload with a snapshot every 32 and every 128 versions; RECORDS=1000000
 	cargo bench --profile examples --locked -p hollowcast-benches --bench sizes -- --uploads $(or $(RECORDS),1000000)
 
-rivals: ## Measure Hollowcast beside Netflix Hollow, SQLite, LMDB and a HashMap, also in Go, Java and Node, and write docs/performance.md; OPTIONS=--help lists the options
-	scripts/servers.sh hollow
-	cargo build --release --locked -p hollowcast-rivals -p hollowcast-cli --no-default-features
-	cargo rustc --release --locked -p hollowcast-node --crate-type cdylib
-	target/release/hollowcast-rivals --hollow $(SERVERS)/hollow/hollow.jar --agent target/release/hollowcast \
-		--addon target/release/libhollowcast_node.$(if $(filter Darwin,$(shell uname)),dylib,so) --page docs/performance.md $(OPTIONS)
+rivals: ## Measure Hollowcast beside its rivals, and write docs/performance.md; PARTS="files releases" chooses parts, OPTIONS=--help lists them and the options
+	scripts/servers.sh hollow sparkey duckdb releases
+	cargo build --release --locked -p hollowcast-rivals -p hollowcast-cli --no-default-features --features hollowcast-cli/parquet
+	$(if $(filter languages,$(or $(PARTS),languages)),cargo rustc --release --locked -p hollowcast-node --crate-type cdylib)
+	target/release/hollowcast-rivals --program target/release/hollowcast --addon target/release/libhollowcast_node.$(if $(filter Darwin,$(shell uname)),dylib,so) \
+		--hollow $(SERVERS)/hollow/hollow.jar --sparkey $(SERVERS)/sparkey --duckdb $(SERVERS)/duckdb \
+		--releases $(SERVERS)/releases/emojibase=hexcode --page docs/performance.md $(PARTS) $(OPTIONS)
 
 kv-programs:
 	cargo build --profile examples $(KV_BUILD) --bins

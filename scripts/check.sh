@@ -57,9 +57,10 @@ tiers_share_features() {
 scripts_pass_their_linters() {
     "$tools/shellcheck/shellcheck" .ci/run scripts/{check,demo-languages,readers,rustc-for-tests}.sh tests/released/*.sh bindings/corpus/{.,accessors}/*.sh || return
     local python=(env "PYTHONPATH=$(realpath "$tools/pytest")" python3 -B -m)
-    "${python[@]}" ruff check --quiet --no-cache tests/released helm bindings/corpus examples/languages || return
+    "${python[@]}" ruff check --quiet --no-cache tests/released helm bindings/corpus examples/languages benches/rivals integration/servers || return
     (cd tests/released && "${python[@]}" mypy --strict --cache-dir /dev/null names.py rust/*.py) || return
     MYPYPATH=bindings/python "${python[@]}" mypy --strict --follow-imports silent --cache-dir /dev/null examples/languages/follow.py || return
+    "${python[@]}" mypy --strict --follow-imports silent --cache-dir /dev/null benches/rivals/*.py integration/servers/releases/*.py || return
     (cd bindings/corpus && "${python[@]}" mypy --strict --cache-dir /dev/null ./*.py)
 }
 

@@ -47,6 +47,11 @@ from_npm() {
     install "$1" "$(cksum <"integration/servers/$1/package-lock.json")" "$2" "$3" npm_install "$1"
 }
 
+# Keeps one file of each release, in the folder emojibase.
+releases_install() {
+    npm_install releases "$1" && python3 integration/servers/releases/extract.py "$1" && rm -r "$1/node_modules"
+}
+
 maven_install() {
     mvn -B -q -f integration/servers/kafka/pom.xml org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies \
         -DincludeScope=runtime -DoutputDirectory="$1"
@@ -59,6 +64,11 @@ pip_install() {
 
 jar_install() {
     mvn -B -q org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy -Dartifact="$1" -Dmdep.stripVersion=true -DoutputDirectory="$2"
+}
+
+# It needs a logger, but its other dependencies only to compress and to sort on disk.
+sparkey_install() {
+    jar_install com.spotify.sparkey:sparkey:3.2.5 "$1" && jar_install org.slf4j:slf4j-api:1.7.36 "$1" && jar_install org.slf4j:slf4j-nop:1.7.36 "$1"
 }
 
 # The program, and the packages that its clients in Python need.
@@ -159,7 +169,10 @@ if [[ "$wanted" = *" maturin "* ]]; then install maturin maturin==1.16.0 pip3 "i
 install postgres "15 or newer" "" "" postgres_install & installs+=($!)
 # Only `make kv-bench` needs it.
 if [[ "$wanted" = *" etcd "* ]]; then from_system etcd etcd-server etcd & installs+=($!); fi
-# Only `make rivals` needs it.
+# Only `make rivals` needs them.
+if [[ "$wanted" = *" sparkey "* ]]; then install sparkey "sparkey:3.2.5 slf4j:1.7.36" mvn "install Java 17 or newer and Maven" sparkey_install & installs+=($!); fi
+if [[ "$wanted" = *" duckdb "* ]]; then install duckdb "duckdb==2.0.1 $(python3 -V 2>&1)" pip3 "install Python 3.11 or newer, and pip" pip_install duckdb==2.0.1 & installs+=($!); fi
+if [[ "$wanted" = *" releases "* ]]; then install releases "$(cat integration/servers/releases/* | cksum)" "npm python3" "install Node.js 20 or newer, and Python" releases_install & installs+=($!); fi
 if [[ "$wanted" = *" hollow "* ]]; then install hollow hollow:7.14.23 mvn "install Java 17 or newer and Maven" jar_install com.netflix.hollow:hollow:7.14.23 & installs+=($!); fi
 install kafka "$(cksum <integration/servers/kafka/pom.xml)" mvn "install Java 17 or newer and Maven" maven_install & installs+=($!)
 

@@ -3,6 +3,7 @@
 //! Each step runs in a process of its own, so that it inherits no memory. `make bench-sizes` needs Linux, and room in `TMPDIR`.
 
 mod cost;
+mod movies;
 mod shape;
 mod site;
 mod uploads;

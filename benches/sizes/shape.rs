@@ -5,7 +5,9 @@ use hollowcast::Schema;
 use hollowcast::dynamic::RecordBuilder;
 use hollowcast::schema::{DeclaredType, MemberDeclaration, SchemaDeclaration};
 use hollowcast_measure::generator::Stream;
+use hollowcast_measure::movies_capnp::movie;
 
+/// The cases that run unless others are chosen.
 pub(crate) const CASES: [&str; 5] = ["types", "records", "bytes", "versions", "entries"];
 
 #[derive(Clone, Copy)]
@@ -19,12 +21,22 @@ pub(crate) struct Shape {
     pub(crate) versions: u32,
     /// Log entries without a version.
     pub(crate) entries: u32,
+    /// Whether the records are the movies of `make rivals`.
+    pub(crate) has_movies: bool,
 }
 
 impl Shape {
-    /// Returns the shape of one of the [`CASES`], with `tenths` of its size.
+    /// Returns the shape of one of the [`CASES`] or of `movies`, with `tenths` of its size.
     pub(crate) fn of(case: &str, tenths: u32) -> Result<Self> {
-        let usual = Self { title: "", types: 1, records: 10_000, bytes: 32, versions: 1, entries: 0 };
+        let usual = Self {
+            title: "",
+            types: 1,
+            records: 10_000,
+            bytes: 32,
+            versions: 1,
+            entries: 0,
+            has_movies: false,
+        };
         Ok(match case {
             "types" => Self { title: "200 types (20)", types: 20 * tenths, ..usual },
             "records" => Self {
@@ -41,7 +53,10 @@ impl Shape {
             },
             "versions" => Self { title: "10,000 versions (1,000)", versions: 1000 * tenths, ..usual },
             "entries" => Self { title: "100,000 log entries (10,000)", entries: 10_000 * tenths, ..usual },
-            _ => bail!("there is no case {case}; choose from {}", CASES.join(", ")),
+            "movies" => {
+                Self { title: "60 M movies (6 M)", records: 6_000_000 * tenths, has_movies: true, ..usual }
+            }
+            _ => bail!("there is no case {case}; choose from {}, movies", CASES.join(", ")),
         })
     }
 
@@ -50,6 +65,9 @@ impl Shape {
     }
 
     pub(crate) fn schema(self) -> Result<Schema> {
+        if self.has_movies {
+            return Ok(Schema::of::<movie::Owned>()?);
+        }
         let mut declaration = SchemaDeclaration::default();
         for name in self.type_names() {
             let mut members = vec![

@@ -16,6 +16,7 @@ use hollowcast::{Dataset, Operator, Producer, Retention, RetentionPolicy, Versio
 use hollowcast_measure::dataset::{consumer, published};
 use rayon::prelude::*;
 
+use crate::movies;
 use crate::shape::Shape;
 
 #[derive(Clone, Copy)]
@@ -41,8 +42,10 @@ impl Step {
             ("start a consumer on a new host", Self::Start),
             ("restart the producer, change 1 %", Self::Change),
             ("restart the consumer, refresh", Self::Refresh),
-            ("verify", Self::Verify),
         ];
+        if !shape.has_movies {
+            steps.push(("verify", Self::Verify));
+        }
         if shape.versions > 1 {
             steps.extend([
                 ("list the versions", Self::Versions),
@@ -102,6 +105,9 @@ impl Site {
     async fn publish(&self) -> Result<()> {
         let mut producer = self.producer()?.start().await?;
         let cycle = producer.cycle(|writer| {
+            if self.shape.has_movies {
+                return movies::add_all(writer, self.shape.records);
+            }
             (0..).zip(self.shape.type_names()).try_for_each(|(number, name)| {
                 let index = writer.type_index(&name)?;
                 (0..self.shape.records).into_par_iter().try_for_each_init(RecordBuilder::new, |to, id| {
@@ -123,6 +129,9 @@ impl Site {
         for _ in 0..versions {
             let version = producer.version().next().0 as u32;
             let cycle = producer.incremental(|writer| {
+                if self.shape.has_movies {
+                    return movies::change(writer, self.shape.records, version);
+                }
                 for (number, name) in (0..).zip(self.shape.type_names()) {
                     let index = writer.type_index(&name)?;
                     for id in (0..self.shape.records).step_by(100) {
@@ -159,6 +168,9 @@ impl Site {
     async fn read(&self, version: u32) -> Result<()> {
         let consumer = consumer(&self.dataset, &self.folder.join("consumer")).await?;
         consumer.refresh().await?;
+        if self.shape.has_movies {
+            return movies::check(&consumer, self.shape.records, version);
+        }
         let state = consumer.state();
         for name in self.shape.type_names() {
             let records = state.records(&name)?;

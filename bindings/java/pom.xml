@@ -94,6 +94,10 @@
         <configuration>
           <configLocation>checkstyle.xml</configLocation>
           <includeTestSourceDirectory>true</includeTestSourceDirectory>
+          <testSourceDirectories>
+            <directory>src/test/java</directory>
+            <directory>../../benches/rivals/java</directory>
+          </testSourceDirectories>
           <!-- Checkstyle cannot parse it. -->
           <excludes>module-info.java</excludes>
         </configuration>

@@ -10,8 +10,6 @@ use crate::figure::Figure;
 use crate::program::{Column, Program, Reader};
 use crate::workload::{Question, Workload};
 
-/// Each program publishes all records this often.
-const BEGINNINGS: u32 = 3;
 /// These first versions are not measured, so that Java can compile its code.
 const WARM_UP_ROUNDS: u32 = 2;
 /// The time after a refresh in which work in the background can end, so that it does not slow down the next program.
@@ -28,12 +26,17 @@ impl Contest {
         Ok(Self { programs, folder: tempfile::tempdir()? })
     }
 
-    /// Returns the figures of each program.
-    pub(crate) fn run(mut self, workload: &mut Workload, rounds: u32) -> Result<Vec<Column>> {
+    /// Returns the figures of each program, which publishes all records `beginnings` times and then changes them.
+    pub(crate) fn run(
+        mut self,
+        workload: &mut Workload,
+        beginnings: u32,
+        rounds: u32,
+    ) -> Result<Vec<Column>> {
         let (mut measured, mut ignored) = (self.empty_columns(), self.empty_columns());
         let movies = workload.movies();
-        for beginning in 1..=BEGINNINGS {
-            eprintln!("publishing all records, {beginning} of {BEGINNINGS}");
+        for beginning in 1..=beginnings {
+            eprintln!("publishing all records, {beginning} of {beginnings}");
             let folder = self.folder.path().join(beginning.to_string());
             self.each(&mut measured, |program, column| {
                 let folder = folder.join(program.name());
@@ -60,6 +63,12 @@ impl Contest {
             let Some(answer) = program.answer(&questions)? else { return Ok(()) };
             ensure!(answer.sum == expected, "{kind:?}: expected the sum {expected}, found {}", answer.sum);
             column.add(Figure::Read(kind), answer.time.as_nanos() as f64 / questions.records() as f64);
+            if kind == Question::Scan
+                && let Some(raw) = program.scan_raw_words()
+            {
+                ensure!(raw.sum == expected, "raw words: expected the sum {expected}, found {}", raw.sum);
+                column.add(Figure::RawScan, raw.time.as_nanos() as f64 / questions.records() as f64);
+            }
             if let Some((figure, bytes)) = Figure::allocation(kind).zip(answer.allocated_bytes) {
                 column.add(figure, bytes as f64 / questions.records() as f64);
             }
@@ -77,7 +86,7 @@ impl Contest {
     }
 
     fn empty_columns(&self) -> Vec<Column> {
-        self.programs.iter().map(|program| Column { name: program.name(), ..Column::default() }).collect()
+        self.programs.iter().map(|program| Column::new(program.name())).collect()
     }
 }
 
@@ -87,8 +96,11 @@ mod tests {
 
     #[test]
     fn all_programs_in_rust_give_the_right_answers() -> Result<()> {
-        let columns =
-            Contest::new(crate::programs::Choice::default().rivals()?)?.run(&mut Workload::new(2000), 1)?;
+        let columns = Contest::new(crate::programs::Tools::default().rivals(true)?)?.run(
+            &mut Workload::new(2000),
+            2,
+            1,
+        )?;
         assert!(columns.iter().all(|column| column.median(Figure::Read(Question::Index)).is_some()));
         Ok(())
     }

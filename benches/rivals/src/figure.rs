@@ -6,18 +6,47 @@ use crate::workload::Question;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Figure {
     Build,
+    BuildCpu,
     Publish,
+    PublishCpu,
     Start,
+    LateStart,
     Refresh,
     Back,
     Read(Question),
+    RawScan,
     Memory,
     MemoryIndexed,
+    SnapshotWritten,
     Snapshot,
     Delta,
     DeltaCompressed,
     NumberAllocation,
     TextAllocation,
+    FileElapsed(Input),
+    FileCpu(Input),
+    FileMemory(Input),
+    ReleaseMemory,
+    FirstRelease,
+    LaterReleases,
+}
+
+/// A file that is published.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Input {
+    Csv,
+    ChangedCsv,
+    Parquet,
+}
+
+impl Input {
+    fn label(self) -> &'static str {
+        match self {
+            Self::Csv => "CSV",
+            Self::ChangedCsv => "CSV again, 1 % changed",
+            Self::Parquet => "Parquet",
+        }
+    }
 }
 
 impl Figure {
@@ -25,8 +54,11 @@ impl Figure {
     pub(crate) fn label(self) -> (&'static str, &'static str) {
         match self {
             Self::Build => ("publish all records", "ms"),
+            Self::BuildCpu => ("publish all records", "CPU ms"),
             Self::Publish => ("publish changes of 1 %", "ms"),
+            Self::PublishCpu => ("publish changes of 1 %", "CPU ms"),
             Self::Start => ("start a reader on a new host", "ms"),
+            Self::LateStart => ("start just before a snapshot is due", "ms"),
             Self::Refresh => ("refresh a reader, 1 % changed", "ms"),
             Self::Back => ("return a reader to the version before", "ms"),
             Self::Read(Question::Key) => ("number by key, isolated", "ns"),
@@ -36,13 +68,30 @@ impl Figure {
             Self::Read(Question::Index) => ("number by index, isolated", "ns"),
             Self::Read(Question::Range) => ("ranges of 100, per record", "ns"),
             Self::Read(Question::Scan) => ("scan of one number, per record", "ns"),
+            Self::RawScan => ("its limit, a scan of the raw words", "ns"),
             Self::Memory => ("memory per record, without the index", "B"),
             Self::MemoryIndexed => ("memory per record, with the index", "B"),
+            Self::SnapshotWritten => ("download of all records, as written", "MB"),
             Self::Snapshot => ("download of all records, compressed", "MB"),
             Self::Delta => ("download of a refresh, as written", "MB"),
             Self::DeltaCompressed => ("download of a refresh, compressed", "MB"),
             Self::NumberAllocation => ("allocated for a number", "B"),
             Self::TextAllocation => ("allocated for a text", "B"),
+            Self::FileElapsed(input) => (input.label(), "s"),
+            Self::FileCpu(input) => (input.label(), "CPU s"),
+            Self::FileMemory(input) => (input.label(), "private MB"),
+            Self::ReleaseMemory => ("memory per record", "B"),
+            Self::FirstRelease => ("first snapshot, compressed", "kB"),
+            Self::LaterReleases => ("sum of the deltas, compressed", "kB"),
+        }
+    }
+
+    /// Returns the figure for the CPU time of the same work, if there is one.
+    pub(crate) fn cpu(self) -> Option<Self> {
+        match self {
+            Self::Build => Some(Self::BuildCpu),
+            Self::Publish => Some(Self::PublishCpu),
+            _ => None,
         }
     }
 

@@ -2,74 +2,149 @@
 //!
 //! `make rivals` runs it and writes the tables of `docs/performance.md`.
 
+mod catalogue;
+mod command_line;
 mod contest;
-mod delta_sizes;
+mod cost;
+mod deltas;
 mod figure;
+mod files;
 mod packed;
 mod program;
 mod programs;
+mod releases;
 mod table;
 mod workload;
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use anyhow::{Context, Result};
-use clap::Parser;
+use clap::{Parser, ValueEnum};
 use hollowcast_measure::machine;
 
 use contest::Contest;
-use programs::Choice;
+use programs::Tools;
+use releases::Releases;
+use table::Table;
 use workload::Workload;
 
 /// Measure Hollowcast beside its rivals
 #[derive(Parser)]
 struct Arguments {
+    /// The parts to measure [default: all]
+    parts: Vec<Part>,
     /// Number of records
     #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u32).range(1000..))]
     records: u32,
-    /// Number of measured versions
+    /// Number of measured versions of movies and languages
     #[arg(long, default_value_t = 7, value_parser = clap::value_parser!(u32).range(1..))]
     rounds: u32,
+    /// How often files and first versions are published, and readers are started
+    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..))]
+    repeats: u32,
+    /// A folder with a file for each release of a dataset, in the order of their names, and the key: data/airports=icao; can be repeated
+    #[arg(long, value_name = "FOLDER=KEY")]
+    releases: Vec<Releases>,
     #[command(flatten)]
-    choice: Choice,
-    /// A page whose tables are replaced
+    tools: Tools,
+    /// A page in which the tables of the measured parts are replaced
     #[arg(long, value_name = "FILE")]
     page: Option<PathBuf>,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum Part {
+    /// Publish, follow and read generated movies, beside all rivals but DuckDB
+    #[expect(clippy::doc_markdown, reason = "it is the text of --help")]
+    Movies,
+    /// Read them in Go, Java and Node
+    Languages,
+    /// Publish and follow them with both forms of deltas
+    Deltas,
+    /// Publish CSV and Parquet
+    Files,
+    /// Compare the sizes of --releases
+    Releases,
+}
+
 fn main() -> Result<()> {
-    let Arguments { records, rounds, choice, page } = Arguments::parse();
-    let mut workload = Workload::new(records);
-    let mut programs = choice.rivals()?;
-    let count = programs.len();
-    programs.extend(choice.languages());
-    let columns = Contest::new(programs)?.run(&mut workload, rounds)?;
-    let (rivals, readers) = columns.split_at(count);
-    let setting = format!("{records} records, medians of {rounds} versions. {}.", machine::description());
-    let mut parts = Vec::new();
-    if !choice.only_languages {
-        parts.push(("figures", format!("{setting}\n\n{}", table::figures(rivals))));
-        parts.push(("losses", table::losses(rivals)));
-        parts.push(("deltas", delta_sizes::table(&mut workload)?));
+    let arguments = Arguments::parse();
+    let Arguments { records, repeats, tools, .. } = &arguments;
+    if arguments.has(Part::Movies) || arguments.has(Part::Languages) {
+        arguments.run_contest()?;
     }
-    if choice.only_languages || !readers.is_empty() {
-        parts.push(("languages", format!("{setting}\n\n{}", table::languages(rivals, readers))));
+    if arguments.has(Part::Deltas) {
+        arguments.report("deltas", deltas::measure(tools, *records, *repeats)?)?;
     }
-    for (name, text) in parts {
-        println!("\n{}", table::without_links(&text));
-        if let Some(page) = &page {
-            replace_part(page, name, &text).with_context(|| format!("cannot update {}", page.display()))?;
-        }
+    if arguments.has(Part::Files) {
+        arguments.report("files", files::measure(tools, *records, *repeats)?)?;
+    }
+    for releases in arguments.releases.iter().filter(|_| arguments.has(Part::Releases)) {
+        arguments.report(&format!("releases of {}", releases.name()), releases.measure(tools)?)?;
     }
     Ok(())
 }
 
-/// Replaces the text between `<!-- name -->` and the next `<!-- end -->`.
-fn replace_part(page: &Path, name: &str, text: &str) -> Result<()> {
-    let (begin, end) = (format!("<!-- {name} -->"), "<!-- end -->");
-    let old = fs::read_to_string(page)?;
-    let (before, rest) = old.split_once(&begin).with_context(|| format!("{begin} is missing"))?;
-    let (_, after) = rest.split_once(end).with_context(|| format!("{end} is missing after {begin}"))?;
-    Ok(fs::write(page, format!("{before}{begin}\n\n{text}\n{end}{after}"))?)
+impl Arguments {
+    fn has(&self, part: Part) -> bool {
+        self.parts.is_empty() || self.parts.contains(&part)
+    }
+
+    /// Measures movies and languages, which share their turns.
+    fn run_contest(&self) -> Result<()> {
+        let Self { records, rounds, .. } = *self;
+        let mut programs = self.tools.rivals(self.has(Part::Movies))?;
+        let count = programs.len();
+        if self.has(Part::Languages) {
+            programs.extend(self.tools.languages());
+        }
+        let mut columns = Contest::new(programs)?.run(&mut Workload::new(records), self.repeats, rounds)?;
+        let readers = columns.split_off(count);
+        let setting = format!("{records} records, medians of {rounds} versions");
+        let table = Table { setting, own_columns: 2, columns };
+        let mut parts = Vec::new();
+        if self.has(Part::Movies) {
+            parts.push(("figures", format!("{}{}", heading(&table), table.figures(true))));
+            parts.push(("losses", table.losses()));
+        }
+        if !readers.is_empty() {
+            parts.push((
+                "languages",
+                format!("{}{}", heading(&table), table::languages(&table.columns, &readers)),
+            ));
+        }
+        parts.iter().try_for_each(|(name, text)| {
+            println!("\n{}", table::without_links(text));
+            self.replace(name, text)
+        })
+    }
+
+    /// Prints a table, and writes it to the page without the column of the baseline.
+    fn report(&self, name: &str, mut table: Table) -> Result<()> {
+        println!("\n{}{}", heading(&table), table.figures(false));
+        table.columns.retain(|column| column.name != command_line::BASELINE);
+        self.replace(name, &format!("{}{}", heading(&table), table.figures(false)))
+    }
+
+    /// Replaces the text of the page between `<!-- name -->` and the next `<!-- end -->`.
+    fn replace(&self, name: &str, text: &str) -> Result<()> {
+        let Some(page) = &self.page else { return Ok(()) };
+        let (begin, end) = (format!("<!-- {name} -->"), "<!-- end -->");
+        let old = fs::read_to_string(page).with_context(|| format!("cannot read {}", page.display()))?;
+        let Some((before, (_, after))) =
+            old.split_once(&begin).and_then(|(before, rest)| Some((before, rest.split_once(end)?)))
+        else {
+            eprintln!(
+                "{} does not get this table, because it lacks the lines {begin} and {end}",
+                page.display()
+            );
+            return Ok(());
+        };
+        Ok(fs::write(page, format!("{before}{begin}\n\n{text}\n{end}{after}"))?)
+    }
+}
+
+fn heading(table: &Table) -> String {
+    format!("{}. {}.\n\n", table.setting, machine::description())
 }

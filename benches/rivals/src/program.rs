@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fs::File;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
@@ -10,8 +10,12 @@ use hollowcast_measure::generator::Movie;
 use hollowcast_measure::lookups::sum_of_answers;
 use hollowcast_measure::report::Samples;
 
+use crate::cost::own_cpu_time;
 use crate::figure::Figure;
 use crate::workload::{BATCH, Changes, Question, Questions};
+
+/// Only the first download of this size is measured.
+const COMPRESSED_ONCE_BYTES: u64 = 10_000_000;
 
 /// A writer and a reader of movies, with a key on `id` and an index on `title`. Each step adds its figures to the program's column.
 pub(crate) trait Program {
@@ -25,6 +29,11 @@ pub(crate) trait Program {
 
     /// Answers all questions of a kind, or returns `None` if the program cannot.
     fn answer(&mut self, questions: &Questions) -> Result<Option<Answer>>;
+
+    /// Adds up all years from bare rows, which no scan can beat. Only Hollowcast has this limit.
+    fn scan_raw_words(&self) -> Option<Answer> {
+        None
+    }
 }
 
 /// The sum of all answers, and the time that they took.
@@ -76,13 +85,16 @@ pub(crate) trait Reader {
 }
 
 /// The figures of a program.
-#[derive(Default)]
 pub(crate) struct Column {
     pub(crate) name: &'static str,
     pub(crate) figures: BTreeMap<Figure, Samples>,
 }
 
 impl Column {
+    pub(crate) fn new(name: &'static str) -> Self {
+        Self { name, figures: BTreeMap::new() }
+    }
+
     pub(crate) fn add(&mut self, figure: Figure, value: f64) {
         self.figures.entry(figure).or_default().push(value);
     }
@@ -91,21 +103,43 @@ impl Column {
         self.add(figure, bytes as f64 / 1e6);
     }
 
-    /// Adds the size of a file after the compression that Hollowcast uses.
-    pub(crate) fn add_compressed(&mut self, figure: Figure, file: &Path) -> Result<()> {
-        self.add_megabytes(figure, zstd::encode_all(File::open(file)?, 1)?.len() as u64);
+    pub(crate) fn add_milliseconds(&mut self, figure: Figure, time: Duration) {
+        self.add(figure, time.as_secs_f64() * 1e3);
+    }
+
+    /// Adds the size of `files` as the figure `written`, and after compression as `compressed`.
+    pub(crate) fn add_download(
+        &mut self,
+        written: Figure,
+        compressed: Figure,
+        files: &[PathBuf],
+    ) -> Result<()> {
+        let bytes = files.iter().map(|file| Ok(file.metadata()?.len())).sum::<Result<u64>>()?;
+        // Compressing a whole database takes seconds, and its size hardly varies.
+        if bytes < COMPRESSED_ONCE_BYTES || !self.figures.contains_key(&compressed) {
+            self.add_megabytes(written, bytes);
+            self.add_megabytes(compressed, compressed_bytes(files)?);
+        }
         Ok(())
     }
 
-    /// Adds the milliseconds that `work` takes.
+    /// Adds the milliseconds that `work` takes, and its CPU time if there is a figure for it.
     pub(crate) fn time<T>(&mut self, figure: Figure, work: impl FnOnce() -> T) -> T {
-        let begun = Instant::now();
+        let (cpu_before, begun) = (own_cpu_time(), Instant::now());
         let result = work();
-        self.add(figure, begun.elapsed().as_secs_f64() * 1e3);
+        self.add_milliseconds(figure, begun.elapsed());
+        if let Some(cpu) = figure.cpu() {
+            self.add_milliseconds(cpu, own_cpu_time() - cpu_before);
+        }
         result
     }
 
     pub(crate) fn median(&self, figure: Figure) -> Option<f64> {
         self.figures.get(&figure).map(Samples::median)
     }
+}
+
+/// Returns the size of files after the compression that Hollowcast uses.
+pub(crate) fn compressed_bytes(files: &[PathBuf]) -> Result<u64> {
+    files.iter().map(|file| Ok(zstd::encode_all(File::open(file)?, 1)?.len() as u64)).sum()
 }

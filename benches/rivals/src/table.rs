@@ -9,27 +9,52 @@ use crate::program::Column;
 use crate::programs::HOLLOW;
 use crate::workload::Question;
 
-/// The first columns are those of Hollowcast: with a hash index, and with a sorted one.
-const OWN_COLUMNS: usize = 2;
 /// Only the table of languages has these rows.
 const ALLOCATIONS: [Figure; 2] = [Figure::NumberAllocation, Figure::TextAllocation];
 
-/// Returns the table of all figures. Those of rivals are also given as multiples of Hollowcast's.
-pub(crate) fn figures(columns: &[Column]) -> String {
-    let mut table = line("", columns.iter().map(|column| column.name.to_owned()).collect());
-    table += &line("---", vec!["--:".to_owned(); columns.len()]);
-    for (figure, own) in rows(columns) {
-        let cell = |(at, column): (usize, &Column)| match column.median(figure) {
-            None => "–".to_owned(),
-            Some(value) if at < OWN_COLUMNS => digits(value),
-            Some(value) if value < own => format!("**{} ({} ×)**", digits(value), digits(value / own)),
-            Some(value) => format!("{} ({} ×)", digits(value), digits(value / own)),
-        };
-        let (name, unit) = figure.label();
-        let label = format!("<a id=\"{}\"></a>{:<42}", figure.anchor(), format!("{name}, {unit}"));
-        table += &line(&label, columns.iter().enumerate().map(cell).collect());
+/// The figures of a part.
+pub(crate) struct Table {
+    /// Says what was measured.
+    pub(crate) setting: String,
+    /// The number of first columns that are Hollowcast's.
+    pub(crate) own_columns: usize,
+    pub(crate) columns: Vec<Column>,
+}
+
+impl Table {
+    /// Returns all figures, also as multiples of the first column's. With `has_anchors`, rows can be linked to.
+    pub(crate) fn figures(&self, has_anchors: bool) -> String {
+        let mut table = line("", self.columns.iter().map(|column| column.name.to_owned()).collect());
+        table += &line("---", vec!["--:".to_owned(); self.columns.len()]);
+        for (figure, own) in rows(&self.columns) {
+            let cell = |(at, column): (usize, &Column)| match column.median(figure) {
+                None => "–".to_owned(),
+                Some(value) if at == 0 => digits(value),
+                Some(value) if at >= self.own_columns && value < own => {
+                    format!("**{} ({} ×)**", digits(value), digits(value / own))
+                }
+                Some(value) => format!("{} ({} ×)", digits(value), digits(value / own)),
+            };
+            let (name, unit) = figure.label();
+            let anchor =
+                if has_anchors { format!("<a id=\"{}\"></a>", figure.anchor()) } else { String::new() };
+            let label = format!("{anchor}{:<42}", format!("{name}, {unit}"));
+            table += &line(&label, self.columns.iter().enumerate().map(cell).collect());
+        }
+        table
     }
-    table
+
+    /// Returns a list of all figures in which a rival is better.
+    pub(crate) fn losses(&self) -> String {
+        let loss = |(figure, own): (Figure, f64)| {
+            let rivals = self.columns[self.own_columns..].iter();
+            let better = rivals.filter(|rival| rival.median(figure).is_some_and(|value| value < own));
+            let better = better.map(|rival| rival.name).collect::<Vec<_>>().join(", ");
+            let (name, unit) = figure.label();
+            (!better.is_empty()).then(|| format!("- {name}, {unit}: {better}\n"))
+        };
+        rows(&self.columns).filter_map(loss).collect()
+    }
 }
 
 /// Returns the table of the readers in other languages, between Rust and Hollow from `rivals`.
@@ -61,19 +86,6 @@ pub(crate) fn languages(rivals: &[Column], readers: &[Column]) -> String {
     table
 }
 
-/// Returns a list of all figures in which a rival is better.
-pub(crate) fn losses(columns: &[Column]) -> String {
-    let loss = |(figure, own): (Figure, f64)| {
-        let better = columns[OWN_COLUMNS..].iter().filter_map(|rival| {
-            let value = rival.median(figure).filter(|value| *value < own)?;
-            Some(format!("{} {}", rival.name, digits(value)))
-        });
-        let ((name, unit), better) = (figure.label(), better.collect::<Vec<_>>().join(", "));
-        (!better.is_empty()).then(|| format!("- {name}: Hollowcast needs {} {unit}; {better}\n", digits(own)))
-    };
-    rows(columns).filter_map(loss).collect()
-}
-
 /// Removes the targets of links, for a terminal.
 pub(crate) fn without_links(text: &str) -> String {
     text.split("<a id").map(|part| part.split_once("</a>").map_or(part, |(_, rest)| rest)).collect()
@@ -99,7 +111,7 @@ mod tests {
     #[test]
     fn languages_are_compared_with_rust_and_java_with_hollow() {
         let column = |name, nanoseconds, bytes: Option<f64>| {
-            let mut column = Column { name, ..Column::default() };
+            let mut column = Column::new(name);
             column.add(Figure::Read(Question::Key), nanoseconds);
             bytes.into_iter().for_each(|bytes| column.add(Figure::NumberAllocation, bytes));
             column
@@ -117,6 +129,7 @@ mod tests {
             "| number by key, isolated, ns | 200 | 220 (1.10 ×) | 250 (1.25 ×) | 500 (2.50 ×) | 0.50 |";
         assert_eq!(rows[2], number);
         assert_eq!(rows[5], "| allocated for a number, B | – | 0 | 32 | 24 | – |");
-        assert!(!figures(&rivals).contains("allocated"));
+        let table = Table { setting: String::new(), own_columns: 1, columns: rivals.into() };
+        assert!(!table.figures(true).contains("allocated"));
     }
 }

@@ -2,6 +2,7 @@
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
+use std::slice;
 
 use anyhow::Result;
 use hollowcast_measure::generator::Movie;
@@ -13,12 +14,14 @@ use crate::workload::{Changes, Questions};
 /// A database in a single file, opened for reading.
 pub(super) trait Database: Sized {
     const NAME: &'static str;
+    /// What the writer keeps besides its file.
+    type Writer: Default;
 
     /// Writes a new file in one transaction.
-    fn create(file: &Path, movies: &[Movie]) -> Result<()>;
+    fn create(writer: &mut Self::Writer, file: &Path, movies: &[Movie]) -> Result<()>;
 
     /// Changes the file in one transaction.
-    fn change(file: &Path, changes: &Changes) -> Result<()>;
+    fn change(writer: &mut Self::Writer, file: &Path, changes: &Changes) -> Result<()>;
 
     fn open(file: &Path) -> Result<Self>;
 
@@ -26,7 +29,8 @@ pub(super) trait Database: Sized {
     fn answer(&self, questions: &Questions) -> Result<Option<Answer>>;
 }
 
-pub(super) struct FileInBucket<D> {
+pub(super) struct FileInBucket<D: Database> {
+    writer: D::Writer,
     /// The file of the writer.
     original: PathBuf,
     version: u32,
@@ -35,7 +39,7 @@ pub(super) struct FileInBucket<D> {
 
 impl<D: Database> FileInBucket<D> {
     pub(super) fn new() -> Self {
-        Self { original: PathBuf::new(), version: 0, reader: None }
+        Self { writer: D::Writer::default(), original: PathBuf::new(), version: 0, reader: None }
     }
 
     /// The file of the reader.
@@ -64,20 +68,20 @@ impl<D: Database> Program for FileInBucket<D> {
 
     fn begin(&mut self, folder: &Path, movies: &[Movie], column: &mut Column) -> Result<()> {
         self.original = folder.join("movies");
-        column.time(Figure::Build, || D::create(&self.original, movies))?;
+        self.writer = D::Writer::default();
+        column.time(Figure::Build, || D::create(&mut self.writer, &self.original, movies))?;
         let bytes = self.fetch(Figure::Start, column)?;
         column.add(Figure::MemoryIndexed, bytes as f64 / movies.len() as f64);
-        column.add_compressed(Figure::Snapshot, &self.original)
+        column.add_download(Figure::SnapshotWritten, Figure::Snapshot, slice::from_ref(&self.original))
     }
 
     fn change(&mut self, changes: &Changes, column: &mut Column) -> Result<()> {
         let before = self.copy();
-        column.time(Figure::Publish, || D::change(&self.original, changes))?;
-        let bytes = self.fetch(Figure::Refresh, column)?;
+        column.time(Figure::Publish, || D::change(&mut self.writer, &self.original, changes))?;
+        self.fetch(Figure::Refresh, column)?;
         column.time(Figure::Back, || D::open(&before))?;
         fs::remove_file(before)?;
-        column.add_megabytes(Figure::Delta, bytes);
-        column.add_compressed(Figure::DeltaCompressed, &self.original)
+        column.add_download(Figure::Delta, Figure::DeltaCompressed, slice::from_ref(&self.original))
     }
 
     fn answer(&mut self, questions: &Questions) -> Result<Option<Answer>> {

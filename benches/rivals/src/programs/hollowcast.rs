@@ -1,8 +1,11 @@
 //! Hollowcast with a folder as its store, and a state directory each for producer and consumer.
 
+use std::hint::black_box;
 use std::path::{Path, PathBuf};
+use std::time::Instant;
 
 use anyhow::{Context, Result};
+use hollowcast::segment::Words;
 use hollowcast::state::{IndexDefinition, SortedIndex, TypedIndex, TypedTable};
 use hollowcast::{Consumer, Operator, State};
 use hollowcast_measure::dataset::{Setup, consumer_builder, published};
@@ -56,7 +59,9 @@ impl Program for Hollowcast {
             movies.par_iter().try_for_each(|movie| writer.add::<movie::Owned>(|to| movie.write_to(to)))
         });
         let publication = published(column.time(Figure::Build, || self.runtime.block_on(cycle))?)?;
-        column.add_megabytes(Figure::Snapshot, publication.bytes.snapshot.context("there is no snapshot")?);
+        for figure in [Figure::SnapshotWritten, Figure::Snapshot] {
+            column.add_megabytes(figure, publication.bytes.snapshot.context("there is no snapshot")?);
+        }
 
         let builder = consumer_builder(&setup.dataset, &folder.join("consumer")).index(match self.order {
             Order::Hashed => IndexDefinition::hash(INDEX, "Movie", ["title"]),
@@ -100,6 +105,21 @@ impl Program for Hollowcast {
         let (movies, by_title, sorted) =
             (consumer.table()?, consumer.index(INDEX)?, consumer.sorted_index(INDEX).ok());
         Ok(View { state: &consumer.state(), movies, by_title, sorted }.answer(questions))
+    }
+
+    fn scan_raw_words(&self) -> Option<Answer> {
+        let state = self.parts.as_ref()?.1.state();
+        let (table, mut words) = (&state.tables()[0], Words::with_capacity(0));
+        for row in table.rows().map(|row| row.reader()) {
+            words.extend_from_slice(row.data_section());
+            words.extend_from_slice(row.pointer_section());
+        }
+        // The year follows the 32 bits of the key.
+        let rows = || black_box(&words).chunks_exact(words.len() / table.len() as usize);
+        let scan = || rows().map(|row| row[0] >> 32 & 0xFFFF).sum::<u64>();
+        black_box(scan());
+        let begun = Instant::now();
+        Some(Answer { sum: black_box(scan()), time: begun.elapsed(), allocated_bytes: None })
     }
 }
 

@@ -16,7 +16,7 @@ use anyhow::{Context, Result, ensure};
 use hollowcast_measure::generator::Movie;
 
 use super::process::Process;
-use super::{hollow, hollowcast};
+use super::{hollowcast, jvm};
 use crate::figure::Figure;
 use crate::program::{Answer, Column, Program};
 use crate::workload::{Changes, Question, Questions};
@@ -48,15 +48,15 @@ impl Language {
                     javac.arg(source?.path());
                 }
                 let status =
-                    javac.status().with_context(|| format!("cannot start javac: install {}", hollow::JDK))?;
+                    javac.status().with_context(|| format!("cannot start javac: install {}", jvm::JDK))?;
                 ensure!(status.success(), "javac cannot compile the reader");
                 let mut java = Command::new("java");
-                java.args(["-Xms1g", "-Xmx1g"]).args(hollow::COLLECTOR);
+                java.args(["-Xms1g", "-Xmx1g"]).args(jvm::COLLECTOR);
                 java.arg("-cp")
                     .arg(folder)
                     .arg("hollowcast.Rivals")
                     .env("HOLLOWCAST_PROGRAM", absolute(agent)?);
-                Ok((java, hollow::JDK))
+                Ok((java, jvm::JDK))
             }
             Self::Node { addon } => {
                 let mut node = Command::new("node");

@@ -35,8 +35,9 @@ impl Lmdb {
 
 impl Database for Lmdb {
     const NAME: &'static str = "LMDB";
+    type Writer = ();
 
-    fn create(file: &Path, movies: &[Movie]) -> Result<()> {
+    fn create((): &mut (), file: &Path, movies: &[Movie]) -> Result<()> {
         let database = Self::open(file)?;
         let (trees, mut writer) = (database.trees()?, database.0.write_txn()?);
         for movie in movies {
@@ -48,7 +49,7 @@ impl Database for Lmdb {
         Ok(writer.commit()?)
     }
 
-    fn change(file: &Path, changes: &Changes) -> Result<()> {
+    fn change((): &mut (), file: &Path, changes: &Changes) -> Result<()> {
         let database = Self::open(file)?;
         let (trees, mut writer) = (database.trees()?, database.0.write_txn()?);
         for movie in &changes.before {

@@ -2,55 +2,73 @@
 
 mod file;
 mod hash_map;
-mod hollow;
 mod hollowcast;
+mod java;
+mod jvm;
 mod language;
 mod lmdb;
 mod process;
+mod rkyv;
 mod sqlite;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use clap::Args;
 
 use self::hollowcast::{Hollowcast, Order};
 use crate::program::Program;
 use file::FileInBucket;
+use java::{Java, Library};
 use language::{Follower, Language};
 
-pub(crate) use hollow::NAME as HOLLOW;
+pub(crate) use java::HOLLOW;
+pub(crate) use jvm::Jvm;
 
-/// The programs that take part.
+/// The programs and libraries that are not linked into this one.
 #[derive(Args, Default)]
-pub(crate) struct Choice {
-    /// The library of Netflix Hollow, which is left out without it
-    #[arg(long, value_name = "JAR")]
-    hollow: Option<PathBuf>,
-    /// The built program hollowcast, as the agent of Go and Java, which are left out without it
+pub(crate) struct Tools {
+    /// The built program hollowcast; only movies and Node do without it
     #[arg(long, value_name = "PROGRAM")]
-    agent: Option<PathBuf>,
+    program: Option<PathBuf>,
+    /// Another program hollowcast, such as an older one, as a column of deltas, files and releases that the page does not get
+    #[arg(long, value_name = "PROGRAM")]
+    pub(crate) baseline: Option<PathBuf>,
     /// The built addon for Node, which is left out without it
     #[arg(long, value_name = "LIBRARY")]
     addon: Option<PathBuf>,
-    /// Measure and write only the table of languages
-    #[arg(long)]
-    pub(crate) only_languages: bool,
+    /// The library of Netflix Hollow, which is left out without it
+    #[arg(long, value_name = "JAR")]
+    pub(crate) hollow: Option<PathBuf>,
+    /// A folder with the jars of Sparkey, which is left out without it
+    #[arg(long, value_name = "FOLDER")]
+    sparkey: Option<PathBuf>,
+    /// A folder with the Python package duckdb, which files need
+    #[arg(long, value_name = "FOLDER")]
+    pub(crate) duckdb: Option<PathBuf>,
 }
 
-impl Choice {
-    /// Returns the programs in the order of their columns, without the readers in other languages.
-    pub(crate) fn rivals(&self) -> Result<Vec<Box<dyn Program>>> {
+impl Tools {
+    pub(crate) fn program(&self) -> Result<&Path> {
+        self.program.as_deref().context("this part needs --program")
+    }
+
+    /// Returns the programs in the order of their columns: `all`, or only those that the readers in other languages are compared with.
+    pub(crate) fn rivals(&self, all: bool) -> Result<Vec<Box<dyn Program>>> {
         let mut programs: Vec<Box<dyn Program>> = vec![Box::new(Hollowcast::new(Order::Hashed)?)];
-        if !self.only_languages {
+        if all {
             programs.push(Box::new(Hollowcast::new(Order::Sorted)?));
         }
-        if let Some(library) = &self.hollow {
-            programs.push(Box::new(hollow::Hollow::start(library)?));
+        if let Some(jar) = &self.hollow {
+            programs.push(Box::new(Java::start(Library::Hollow, jar)?));
         }
-        if !self.only_languages {
+        if all {
             programs.push(Box::new(FileInBucket::<sqlite::Sqlite>::new()));
             programs.push(Box::new(FileInBucket::<lmdb::Lmdb>::new()));
+            if let Some(folder) = &self.sparkey {
+                programs.push(Box::new(Java::start(Library::Sparkey, &folder.join("*"))?));
+            }
+            programs.push(Box::new(FileInBucket::<rkyv::Rkyv>::new()));
             programs.push(Box::new(hash_map::Maps::default()));
         }
         Ok(programs)
@@ -59,8 +77,8 @@ impl Choice {
     /// Returns the readers in other languages. They must take their turns after the first of the rivals.
     pub(crate) fn languages(&self) -> Vec<Box<dyn Program>> {
         let languages = [
-            self.agent.clone().map(|agent| Language::Go { agent }),
-            self.agent.clone().map(|agent| Language::Java { agent }),
+            self.program.clone().map(|agent| Language::Go { agent }),
+            self.program.clone().map(|agent| Language::Java { agent }),
             self.addon.clone().map(|addon| Language::Node { addon }),
         ];
         languages.into_iter().flatten().map(|language| Box::new(Follower::new(language)) as _).collect()

@@ -15,8 +15,9 @@ pub(super) struct Sqlite(Connection);
 
 impl Database for Sqlite {
     const NAME: &'static str = "SQLite";
+    type Writer = ();
 
-    fn create(file: &Path, movies: &[Movie]) -> Result<()> {
+    fn create((): &mut (), file: &Path, movies: &[Movie]) -> Result<()> {
         let writer = begin_writing(file)?;
         writer.execute_batch(
             "CREATE TABLE movies (id INTEGER PRIMARY KEY, year INTEGER, title TEXT, lists BLOB)",
@@ -25,7 +26,7 @@ impl Database for Sqlite {
         Ok(writer.execute_batch("CREATE INDEX titles ON movies (title); COMMIT")?)
     }
 
-    fn change(file: &Path, changes: &Changes) -> Result<()> {
+    fn change((): &mut (), file: &Path, changes: &Changes) -> Result<()> {
         let writer = begin_writing(file)?;
         upsert(&writer, &changes.upserts)?;
         let mut delete = writer.prepare("DELETE FROM movies WHERE id = ?")?;

@@ -1,0 +1,44 @@
+//! Runs a class of the folder `java`.
+
+use std::env::join_paths;
+use std::path::Path;
+use std::process::Command;
+
+use anyhow::{Context, Result};
+use tempfile::TempDir;
+
+use super::process::Process;
+use crate::cost;
+
+pub(super) const JDK: &str = "a JDK 17 or newer";
+/// The options that all Java processes share.
+pub(super) const COLLECTOR: [&str; 2] = ["-XX:+AlwaysPreTouch", "-XX:+UseParallelGC"];
+const SOURCES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/java");
+
+pub(crate) struct Jvm {
+    process: Process,
+    _classes: TempDir,
+}
+
+impl Jvm {
+    /// Compiles and starts `class`, with `library` in its class path.
+    pub(crate) fn start(library: &Path, class: &str, arguments: &[&str]) -> Result<Self> {
+        let (classes, mut javac, mut java) =
+            (tempfile::tempdir()?, Command::new("javac"), Command::new("java"));
+        javac.args(["-sourcepath", SOURCES, "-cp"]).arg(library).arg("-d").arg(classes.path());
+        cost::run(javac.arg(format!("{SOURCES}/{class}.java")))
+            .with_context(|| format!("{class} needs {JDK}"))?;
+        // Only Hollow keeps a dataset on the heap.
+        let initial_share = if class == "HollowMovies" { 20 } else { 5 };
+        java.arg(format!("-XX:InitialRAMPercentage={initial_share}"))
+            .arg("-XX:MaxRAMPercentage=40")
+            .args(COLLECTOR);
+        java.arg("-cp").arg(join_paths([library, classes.path()])?).arg(class).args(arguments);
+        Ok(Self { process: Process::start(&mut java, JDK)?, _classes: classes })
+    }
+
+    /// Sends `input`, and returns the numbers of the reply.
+    pub(crate) fn call<const N: usize>(&mut self, input: &[u8]) -> Result<[u64; N]> {
+        self.process.call(input)
+    }
+}
