@@ -47,6 +47,13 @@ impl StateDirectory {
         names.map(|name| name.length).sum()
     }
 
+    /// Forgets which sections were computed from others. Recipes contain fingerprints, for which a stolen key could have signed other records.
+    pub(crate) fn forget_derived(&self) {
+        for note in fs::read_dir(self.path().join("derived")).into_iter().flatten().flatten() {
+            let _ = fs::remove_file(note.path());
+        }
+    }
+
     /// Returns the recorded position in the log of `dataset`.
     pub(crate) fn read_position(&self, dataset: &Dataset) -> Option<Vec<u8>> {
         fs::read(self.position_path(dataset)).ok()

@@ -105,8 +105,14 @@ impl Guard {
                 Accepted::decode(recorded)
                     .is_none_or(|last| last.sequence < sequence || !last.counts(&trusted))
             };
-            let written =
-                workers::run(move || directory.write_position(&dataset, &accepted.encode(), replaces));
+            let is_after_repair =
+                self.accepted.is_some_and(|last| last.sequence < annex.repaired || last.sequence > sequence);
+            let written = workers::run(move || {
+                if is_after_repair {
+                    directory.forget_derived();
+                }
+                directory.write_position(&dataset, &accepted.encode(), replaces)
+            });
             if let Err(error) = written.await {
                 tracing::warn!(%error, "the position in the log cannot be recorded; a restart may accept an older entry");
             }

@@ -37,7 +37,8 @@ pub struct Dataset {
     /// Path in the store; the last part is the name.
     root: Path,
     environment: Environment,
-    retries: RetryOptions,
+    /// Shared, because many futures contain several datasets.
+    retries: Arc<RetryOptions>,
     pub(super) read_ahead: ReadAhead,
     /// Clones share them.
     pub(crate) keys: Arc<Keys>,
@@ -78,7 +79,7 @@ impl Dataset {
     }
 
     pub(super) fn new(store: Store, root: Path) -> Self {
-        let (environment, retries) = (Environment::system(), RetryOptions::default());
+        let (environment, retries) = (Environment::system(), Arc::default());
         Self {
             store,
             root,
@@ -99,7 +100,7 @@ impl Dataset {
     /// The same dataset, with other retries of failed requests.
     #[must_use]
     pub fn with_retries(mut self, retries: RetryOptions) -> Self {
-        self.retries = retries;
+        self.retries = Arc::new(retries);
         self
     }
 

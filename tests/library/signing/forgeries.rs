@@ -218,7 +218,7 @@ async fn a_forged_announcement_only_leads_to_the_log() {
     forged.target = Version(1);
     for sequence in [3, 99] {
         forged.sequence = Sequence(sequence);
-        site.put(ObjectName::AnnouncedHint, forged.encode().unwrap().to_vec()).await;
+        site.put(ObjectName::AnnouncedHint, forged.encode().unwrap()).await;
         let events = Arc::new(Events::default());
         let new = consumer(&site.checked()).listener(Arc::clone(&events) as _).start().await.unwrap();
         assert_eq!((served(&new).as_str(), events.failures()), ("two", Vec::new()));
