@@ -12,7 +12,7 @@ log=$work/log
 simulate() {
     ${CARGO:-cargo} test --locked -p hollowcast --test simulation --target-dir "$work/target" \
         --config profile.dev.package.hollowcast.opt-level=0 --config profile.dev.package.hollowcast.debug=false \
-        all_checks_hold >"$log" 2>&1
+        "all_checks_hold${1:-}" >"$log" 2>&1
 }
 
 plant() {
@@ -36,7 +36,11 @@ done
 seeds=() missed=()
 for bug; do
     plant "$bug"
-    if simulate; then
+    case $bug in
+        r12-*) runs=_against_a_writer ;;
+        *) runs=_under_faults ;;
+    esac
+    if simulate "$runs"; then
         missed+=("$bug")
         printf '%-36s not found\n' "$bug"
     else

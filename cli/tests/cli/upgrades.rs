@@ -289,3 +289,28 @@ fn before_rollouts_older_writers_change_nothing_during_rollouts() {
     assert_eq!(log(), before);
     newer.run("verify", &[]).succeeds();
 }
+
+#[test]
+#[ignore = "needs an older release"]
+fn an_older_consumer_follows_a_signed_dataset_and_an_older_writer_needs_a_repair() {
+    let [older, newer] = releases();
+    let key = newer.file("owner.pem", hollowcast::signing::key_pair([1; 32]).0);
+    publish(&older, 1, &[]).succeeds();
+    let reader = Reader::start(&older, "a", "host-a");
+    let key = ["--signing-key", key.to_str().unwrap()];
+    let trust =
+        newer.file("trust.toml", newer.run("sign", &[&key[..], &["--adopt"]].concat()).succeeds().stdout);
+    let keys = [key[0], key[1], "--trust", trust.to_str().unwrap()];
+    publish(&newer, 2, &keys).succeeds();
+    reader.serves(2);
+    older.run("verify", &[]).succeeds();
+
+    publish(&older, 3, &[]).succeeds();
+    reader.serves(3);
+    publish(&newer, 4, &keys).fails(7, &["log entry 7 is not signed", "hollowcast sign URL --from"]);
+    newer.run("sign", &[&keys[..], &["--from", "5", "--yes"]].concat()).succeeds();
+    publish(&newer, 4, &keys).succeeds();
+    publish(&newer, 5, &keys).succeeds();
+    reader.serves(5);
+    newer.run("verify", &keys[2..]).succeeds();
+}
