@@ -42,6 +42,8 @@ impl Site {
     fn program(&self, variables: &[(&str, &str)]) -> Command {
         let mut program = self.sandbox.program();
         program.current_dir(self.sandbox.folder()).envs(variables.iter().copied());
+        // The random tests have a variable of this name, which would replace `datasets` of a configuration.
+        program.env_remove("HOLLOWCAST_DATASETS");
         program
     }
 

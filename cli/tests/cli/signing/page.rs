@@ -57,10 +57,10 @@ impl Member {
     fn look_up(&mut self, runtime: &Runtime) {
         let _ = runtime.block_on(self.consumer.refresh());
         let state = self.consumer.state();
-        let price = match state.records("Price").unwrap().get("T-1").unwrap().unwrap().get("price").unwrap() {
-            Some(DynamicValue::Int(price)) => price,
-            other => panic!("{other:?} is no price"),
-        };
+        let record = state.records("Price").unwrap().get("T-1").unwrap().unwrap();
+        // A number that may be null is a group.
+        let Ok(Some(DynamicValue::Struct(price))) = record.get("price") else { panic!("there is no price") };
+        let Ok(Some(DynamicValue::Int(price))) = price.get("value") else { panic!("the price is null") };
         self.prices.push(price);
         self.prices.dedup();
     }
