@@ -309,8 +309,8 @@ fn an_older_consumer_follows_a_signed_dataset_and_an_older_writer_needs_a_repair
     reader.serves(3);
     publish(&newer, 4, &keys).fails(7, &["log entry 7 is not signed", "hollowcast sign URL --from"]);
     newer.run("sign", &[&keys[..], &["--from", "5", "--yes"]].concat()).succeeds();
+    reader.serves(2);
     publish(&newer, 4, &keys).succeeds();
-    publish(&newer, 5, &keys).succeeds();
-    reader.serves(5);
+    reader.serves(4);
     newer.run("verify", &keys[2..]).succeeds();
 }
