@@ -39,8 +39,8 @@ def test_all_readers_take_the_trust_file_from_argument_or_variable(read, publish
     monkeypatch.setenv("HOLLOWCAST_SIGNING_KEY", "owner.pem")
     publish_items(1)
     publish_items(2)
-    Path("empty.toml").write_text("")
-    monkeypatch.setenv("HOLLOWCAST_TRUST", "empty.toml")
+    Path("other.toml").write_text("[other]\nunsigned = true\n")
+    monkeypatch.setenv("HOLLOWCAST_TRUST", "other.toml")
     with pytest.raises(hollowcast.UntrustedError, match="items"):
         read("items")
     read("items", trust="trust.toml")

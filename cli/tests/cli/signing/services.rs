@@ -48,11 +48,11 @@ fn producer_and_controller_sign() {
 fn wrong_files_fail_the_start_of_each_service() {
     let site = Site::new();
     site.sandbox.file("broken.toml", "[airports");
-    site.sandbox.file("empty.toml", "");
+    site.sandbox.file("other.toml", "[other]\nunsigned = true\n");
     site.sandbox.file("stranger.pem", key_pair([2; 32]).0);
     let reader = |url: &str, file: &str| format!("datasets = ['{url}']\ntrust = '{file}'\n{LISTEN}");
     let mut cases = vec![
-        ("serve", reader("data/airports", "empty.toml"), "empty.toml"),
+        ("serve", reader("data/airports", "other.toml"), "other.toml"),
         ("serve", reader("data/airports", "absent.toml"), "absent.toml"),
         ("serve", reader("data/*", "broken.toml"), "broken.toml"),
     ];
