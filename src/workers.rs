@@ -3,12 +3,16 @@
 // The pool is separate from rayon's global one, which belongs to the program. Async runtimes may start hundreds of threads for blocking work,
 // and the allocator keeps memory for each thread, so this work gets few threads of its own.
 
+mod budget;
+
 use std::cell::Cell;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use arc_swap::ArcSwapOption;
 use rayon::{ThreadPool, ThreadPoolBuilder};
+
+pub(crate) use budget::{map_few_at_once, threads_for};
 
 /// Threads that start at their first use in each process. The child of a fork, such as a worker of a Python server, has none of its parent's.
 struct Pool {

@@ -2,8 +2,6 @@
 
 use std::sync::Arc;
 
-use rayon::prelude::*;
-
 use super::blob::{Blob, BlobError};
 use super::fetch::fetch_sections;
 use super::transfer::RemoteBlob;
@@ -72,11 +70,13 @@ fn apply(
     found: Vec<Option<Expansion>>,
     segments: &SegmentStore,
 ) -> Result<Result<(), BlobError>, CacheError> {
-    let expanded = pending.par_iter().zip(found);
-    let expanded = expanded.map(|((patches, table, _), found)| {
-        found.map_or_else(|| Expansion::compute(table, patches, segments), Ok)
+    let largest = pending.iter().map(|(patches, ..)| Patches::memory_bytes(patches.words())).max();
+    let parts: Vec<_> = pending.iter().zip(found).collect();
+    let threads = workers::threads_for(largest.unwrap_or(0));
+    let expanded = workers::map_few_at_once(&parts, threads, |((patches, table, _), found)| {
+        found.clone().map_or_else(|| Expansion::compute(table, patches, segments), Ok)
     });
-    let expanded = match expanded.collect::<Result<Vec<_>, _>>() {
+    let expanded = match expanded {
         Ok(expanded) => expanded,
         Err(ExpandError::Patches(error)) => return Ok(Err(error.into())),
         Err(ExpandError::Cache(error)) => return Err(error),

@@ -15,7 +15,7 @@ use crate::identifiers::ContentHash;
 const RECIPE_PREFIX: &[u8] = b"expansion 1";
 
 /// The changes section that a patches section stands for.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Expansion {
     section: Arc<Section>,
     /// The recipe, unless the host has noted it already.

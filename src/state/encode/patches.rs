@@ -8,13 +8,14 @@ use crate::cache::with_room;
 use crate::format::sections::changes::Change;
 use crate::format::sections::message::SectionError;
 use crate::format::sections::patches::{
-    LOOKUPS_AT_ONCE, MAX_EXPANDED_BYTES, MAX_PATCHES, Patch, write_patches,
+    LOOKUPS_AT_ONCE, MAX_EXPANDED_BYTES, MAX_PATCHES, Patch, memory_bytes, write_patches,
 };
 use crate::format::sections::sharding::Sharding;
 use crate::format::{SectionId, SectionKind};
 use crate::identifiers::{KeyHash, TypeId};
 use crate::state::{ExpandError, Expansion, Section};
 use crate::wire::{StructReader, touch};
+use crate::workers::{map_few_at_once, threads_for};
 
 impl TableEncoder<'_> {
     /// Writes a change as patches, in the parts that its changes sections would have, and expands them as a consumer will.
@@ -33,21 +34,24 @@ impl TableEncoder<'_> {
             let written = parts.range(&change.written, part, |written| written.hash);
             (&change.written[written], &change.removed[parts.range(&change.removed, part, |hash| *hash)])
         };
-        let fit = (0..parts.shards()).into_par_iter().map(of_part).all(|(written, removed)| {
+        let by_part: Vec<_> = (0..parts.shards()).map(|part| (part, of_part(part))).collect();
+        let memory = by_part.par_iter().map(|(_, (written, removed))| {
             let expanded =
                 written.iter().map(|written| bytes(&written.record)).sum::<u64>() + 8 * removed.len() as u64;
-            expanded <= MAX_EXPANDED_BYTES && written.len() + removed.len() <= MAX_PATCHES
+            let changes = written.len() + removed.len();
+            // The patches take at most half as much as their expansion.
+            let memory = memory_bytes(changes as u64, expanded) * 3 / 2;
+            (expanded <= MAX_EXPANDED_BYTES && changes <= MAX_PATCHES).then_some(memory)
         });
-        if !fit {
+        let Some(largest) = memory.try_reduce(|| 0, |left, right| Some(left.max(right))) else {
             return Ok(None);
-        }
+        };
         let old = |hash: KeyHash| {
             let row = self.table.locate_hash(hash).expect("an updated or removed record exists").1.reader();
             std::hint::black_box(touch(row));
             row
         };
-        let expansions = (0..parts.shards()).into_par_iter().map(|part| {
-            let (written, removed) = of_part(part);
+        let expansions = map_few_at_once(&by_part, threads_for(largest), |&(part, (written, removed))| {
             let written = written.par_iter().map(|written| {
                 let (hash, new) = (written.hash, Some(root(&written.record)?));
                 Ok(Patch { hash, old: (!written.added).then(|| old(hash)), new })
@@ -60,7 +64,7 @@ impl TableEncoder<'_> {
                 .collect::<Result<Vec<_>, SectionError>>()?;
             self.add_patches(&patches, part, parts)
         });
-        expansions.collect::<Result<_, _>>().map(Some)
+        expansions.map(Some)
     }
 
     /// Adds one part to the blob, and its expansion to the segment store.

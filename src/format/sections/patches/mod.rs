@@ -81,6 +81,13 @@ pub fn write_patches(
     Ok(WrittenPatches { framed, stream_starts: starts.collect() })
 }
 
+/// Estimates the memory for expanding this number of changes to this number of bytes.
+///
+/// The records are built once, and copied into a section that doubles while it grows. Each change is in three lists.
+pub(crate) fn memory_bytes(changes: u64, expanded_bytes: u64) -> u64 {
+    4 * expanded_bytes + 96 * changes
+}
+
 /// An opened patches section. Its bytes are not trusted.
 #[derive(Debug)]
 pub struct Patches<'s> {
@@ -101,6 +108,14 @@ impl<'s> Patches<'s> {
         let mut inputs = Inputs::new(section.u64_list(LENGTHS)?.words, section.data(STREAMS)?.bytes)?;
         let names = names::read(Naming::of_word(section.data_word(NAMING))?, seed, &mut inputs)?;
         Ok(Self { expanded_words: expanded_words as usize, names, inputs })
+    }
+
+    /// Estimates the memory for expanding the section with the message `words`, without reading its streams. An invalid one takes none.
+    pub(crate) fn memory_bytes(words: &[u64]) -> u64 {
+        let Ok(section) = SectionReader::new(words) else { return 0 };
+        let changes = section.u64_list(LENGTHS).ok().and_then(|lengths| lengths.words.first().copied());
+        let expanded_words = section.data_word(EXPANDED_WORDS).min(MAX_EXPANDED_BYTES / 8);
+        memory_bytes(changes.unwrap_or(0).min(MAX_PATCHES as u64), 8 * expanded_words)
     }
 
     /// Returns the size of the expansion in bytes, if its rows share no values.
