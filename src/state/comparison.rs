@@ -1,26 +1,32 @@
 //! Compares a stream of records with the rows that have their keys.
 //!
-//! Rows lie in the order of a hash, and their texts and lists elsewhere, so a comparison waits for memory twice. A record therefore passes through a
-//! short queue: its row is prefetched when it enters, the values of the row halfway, and both are compared when it leaves. Meanwhile the caller encodes
-//! the next records.
+//! Rows lie in the order of a hash, and their texts and lists elsewhere, so a comparison mostly waits for memory. Records therefore wait in a queue,
+//! until short loops can prefetch the rows and values of many. A prefetch for each record as it comes would wait for the translation of its address
+//! alone.
 
-use super::{Row, RowId, State, Table};
+use std::sync::OnceLock;
+
+use arrayvec::ArrayVec;
+
+use super::{RowId, State, Table};
 use crate::identifiers::KeyHash;
-use crate::schema::{StructIndex, TypeIndex};
+use crate::schema::{Schema, StructIndex, TypeIndex};
 use crate::wire::{
-    CopyPlans, KeyPlan, StructReader, has_values_of, prefetch_struct, prefetch_values, row_equals,
+    CopyPlans, KeyPlan, StructReader, has_values_of, prefetch_struct, prefetch_value, row_equals,
 };
 
 /// The number of records in a queue.
-const QUEUED: usize = 8;
+const QUEUED: usize = 32;
 /// A record with more words is not worth the copy into the queue.
 const QUEUED_WORDS: usize = 1024;
 
 /// Compares records with the rows of a type that has a key. Shared by all threads.
 pub struct RowComparison<'t> {
     table: &'t Table,
+    schema: &'t Schema,
     structure: StructIndex,
-    plans: CopyPlans,
+    /// Covers all types of the schema, and is rarely needed for flat records.
+    plans: OnceLock<CopyPlans>,
 }
 
 /// What a table has for the key of a record.
@@ -37,21 +43,19 @@ pub enum Stored {
 /// The records of one thread that wait for their comparison.
 pub struct ComparisonQueue<'c> {
     comparison: &'c RowComparison<'c>,
-    records: [Queued<'c>; QUEUED],
-    /// The numbers of records that have entered and left.
-    entered: usize,
-    left: usize,
+    records: [Queued; QUEUED],
+    /// The number of `records` that wait. The others only keep their buffers.
+    len: usize,
     canonical: Vec<u64>,
 }
 
 #[derive(Default)]
-struct Queued<'t> {
+struct Queued {
     line: u64,
     words: Vec<u64>,
     key: Vec<u8>,
     /// `None` without a valid key.
     hash: Option<KeyHash>,
-    candidate: Option<Row<'t>>,
 }
 
 impl<'t> RowComparison<'t> {
@@ -61,8 +65,9 @@ impl<'t> RowComparison<'t> {
         let (schema, table) = (state.schema(), state.table(&state.schema().record_type(index).name)?);
         (!table.is_empty() && !table.keys().is_keyless()).then(|| Self {
             table,
+            schema,
             structure: schema.record_type(index).structure,
-            plans: CopyPlans::new(schema),
+            plans: OnceLock::new(),
         })
     }
 
@@ -76,7 +81,7 @@ impl<'t> RowComparison<'t> {
     #[must_use]
     pub fn queue(&self) -> ComparisonQueue<'_> {
         let (records, canonical) = (Default::default(), Vec::new());
-        ComparisonQueue { comparison: self, records, entered: 0, left: 0, canonical }
+        ComparisonQueue { comparison: self, records, len: 0, canonical }
     }
 
     /// Replaces `key` by that of a record, and returns its hash.
@@ -93,7 +98,8 @@ impl<'t> RowComparison<'t> {
         };
         let is_equal = has_values_of(row.reader(), root).unwrap_or_else(|| {
             canonical.clear();
-            self.plans.copy(self.structure, root, canonical).is_ok() && row_equals(row.reader(), canonical)
+            let plans = self.plans.get_or_init(|| CopyPlans::new(self.schema));
+            plans.copy(self.structure, root, canonical).is_ok() && row_equals(row.reader(), canonical)
         });
         if is_equal { Stored::Equal(RowId(position)) } else { Stored::Other(RowId(position)) }
     }
@@ -109,33 +115,32 @@ impl ComparisonQueue<'_> {
             let hash = comparison.key_of(record, key);
             return each(line, record, comparison.compare(record, hash, key, &mut self.canonical));
         }
-        let queued = &mut self.records[self.entered % QUEUED];
+        let queued = &mut self.records[self.len];
         queued.hash = comparison.key_of(record, &mut queued.key);
-        queued.candidate = queued.hash.and_then(|hash| comparison.table.candidate(hash));
-        if let Some(row) = queued.candidate {
-            prefetch_struct(row.reader());
-        }
         queued.line = line;
         record.clone_into(&mut queued.words);
-        self.entered += 1;
-        if let Some(row) = self.records[(self.entered + QUEUED / 2) % QUEUED].candidate {
-            prefetch_values(row.reader());
-        }
-        if self.entered - self.left == QUEUED {
-            self.pop(each);
+        self.len += 1;
+        if self.len == QUEUED {
+            self.drain(each);
         }
     }
 
-    /// Passes the remaining records to `each`.
+    /// Passes the waiting records to `each`.
     pub fn drain(&mut self, each: &mut dyn FnMut(u64, &[u64], Stored)) {
-        while self.left < self.entered {
-            self.pop(each);
+        let (table, records) = (self.comparison.table, &self.records[..std::mem::take(&mut self.len)]);
+        let rows = records.iter().filter_map(|queued| table.candidate(queued.hash?));
+        let rows: ArrayVec<_, QUEUED> = rows.map(|row| row.reader()).collect();
+        for row in &rows {
+            prefetch_struct(*row);
         }
-    }
-
-    fn pop(&mut self, each: &mut dyn FnMut(u64, &[u64], Stored)) {
-        let Queued { line, words, key, hash, .. } = &self.records[self.left % QUEUED];
-        self.left += 1;
-        each(*line, words, self.comparison.compare(words, *hash, key, &mut self.canonical));
+        // Field by field, because the values of one row mostly share a page.
+        for index in 0..table.width.pointer_words {
+            for row in &rows {
+                prefetch_value(*row, index.into());
+            }
+        }
+        for Queued { line, words, key, hash } in records {
+            each(*line, words, self.comparison.compare(words, *hash, key, &mut self.canonical));
+        }
     }
 }

@@ -68,11 +68,12 @@ impl SchemaSearch<'_> {
     ) -> Result<Vec<(&TypeInput, ObjectShape)>> {
         let bytes_read = reading("inspecting the files", self.types, self.progress)?;
         let inputs = self.types.iter().filter(|input| !input.sources.is_empty());
+        let keeps_schema = known == self.stored;
         let shapes = inputs.map(|input| {
             let given: Vec<_> = self.options.columns.iter().map(|given| &given.column[..]).collect();
             let record = known
                 .and_then(|known| Some((known, known.record_type(known.find_type(&input.name)?).structure)));
-            let restater = self.restater(input, known);
+            let restater = keeps_schema.then(|| self.restater(input)).flatten();
             let outlook = Outlook {
                 record,
                 key: &input.key_or_known(self.stored),
@@ -111,11 +112,10 @@ impl SchemaSearch<'_> {
         Ok(shapes)
     }
 
-    /// Prepares to compare complete files with the newest version while they are inspected, unless its schema is about to change.
-    fn restater(&self, input: &TypeInput, known: Option<&Schema>) -> Option<Restater<'_>> {
+    /// Prepares to compare complete files with the newest version while they are inspected.
+    fn restater(&self, input: &TypeInput) -> Option<Restater<'_>> {
         let is_restated = self.options.content == Content::Complete
-            && input.sources.iter().all(|source| source.format() != Format::Parquet)
-            && known == self.stored;
+            && input.sources.iter().all(|source| source.format() != Format::Parquet);
         Restater::new(self.newest.filter(|_| is_restated)?, &input.name, self.options.encode_options())
     }
 

@@ -30,7 +30,8 @@ pub(crate) struct Restatement {
 impl Restatement {
     /// Whether the files were encoded by this schema, and compared with these very rows.
     pub(crate) fn applies_to(&self, schema: &Schema, comparison: &RowComparison<'_>) -> bool {
-        *self.schema == *schema && self.unchanged.is_of(comparison.table())
+        (std::ptr::eq(&raw const *self.schema, schema) || *self.schema == *schema)
+            && self.unchanged.is_of(comparison.table())
     }
 
     /// Does what [`deliver`](super::deliver) would do with the files, without reading them.

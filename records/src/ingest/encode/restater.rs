@@ -1,7 +1,8 @@
 //! Encodes records by the stored schema during the first pass, and compares them with the stored rows.
 //!
-//! This is a guess, and never fails: at the first record that does not fit, or has the key of an earlier one, the [`Restater`] gives up. The second pass
-//! then finds the result, or words the error. The first pass observes all values either way, so its notes and errors do not depend on the guess.
+//! This is a guess, and never fails: at the first record that does not fit, or repeats a stored key, the [`Restater`] gives up. The second pass
+//! then finds the result, or words the error. A new key that occurs twice is left to the producer.
+//! The first pass observes all values either way, so its notes and errors do not depend on the guess.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
