@@ -103,11 +103,19 @@ pub struct Replacement {
     pub is_other_dataset: bool,
     /// Whether the store has lost the served version. It may have another one with the same number.
     pub is_lost: bool,
+    /// Whether the owner has repaired the log of a signed dataset. The served version then counts as lost.
+    pub is_repaired: bool,
 }
 
 impl fmt::Display for Replacement {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { served, newest, is_other_dataset, is_lost } = self;
+        let Self { served, newest, is_other_dataset, is_lost, is_repaired } = self;
+        if *is_repaired {
+            return write!(
+                out,
+                "the dataset was replaced: its log was repaired, so the served version {served} is void; the newest version is {newest}"
+            );
+        }
         let cause = if *is_other_dataset { "deleted and created again" } else { "restored from a backup" };
         let has = if *is_lost { "has lost" } else { "still has" };
         write!(

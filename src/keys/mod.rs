@@ -8,7 +8,7 @@ mod trust_file;
 use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use arc_swap::ArcSwapOption;
 use bytes::Bytes;
@@ -38,6 +38,17 @@ pub fn set_defaults(trust: Option<PathBuf>, signing_key: Option<PathBuf>) {
     }
 }
 
+/// Returns the trust file and the signing key of this process.
+#[doc(hidden)]
+#[must_use]
+pub fn defaults() -> [Option<PathBuf>; 2] {
+    let path = |setting: &OnceLock<PathBuf>, variable: &str| {
+        let value = || std::env::var_os(variable).filter(|value| !value.is_empty()).map(PathBuf::from);
+        setting.get().cloned().or_else(value)
+    };
+    [path(&OF_PROCESS[0], "HOLLOWCAST_TRUST"), path(&OF_PROCESS[1], "HOLLOWCAST_SIGNING_KEY")]
+}
+
 /// The keys of one dataset, and what was verified with them.
 #[derive(Default)]
 pub(crate) struct Keys {
@@ -52,6 +63,8 @@ pub(crate) struct Keys {
     /// The last entry whose signature was verified or made.
     pub(crate) verified: ArcSwapOption<Bytes>,
     pub(crate) digests: KnownDigests,
+    /// The newest position in the log among all users of the dataset in this process, as a state directory records it. Empty at first.
+    pub(crate) position: Mutex<Vec<u8>>,
 }
 
 impl Keys {
@@ -65,11 +78,8 @@ impl Keys {
 
     /// The defaults of the process, or else those of the environment.
     pub(crate) fn of_process() -> Self {
-        let path = |setting: &OnceLock<PathBuf>, variable: &str| {
-            let value = || std::env::var_os(variable).filter(|value| !value.is_empty()).map(PathBuf::from);
-            setting.get().cloned().or_else(value)
-        };
-        Self::new(path(&OF_PROCESS[0], "HOLLOWCAST_TRUST"), path(&OF_PROCESS[1], "HOLLOWCAST_SIGNING_KEY"))
+        let [trust, signing_key] = defaults();
+        Self::new(trust, signing_key)
     }
 
     /// Keys that trust only the own signing key, for the dataset `id`.

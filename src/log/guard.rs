@@ -1,6 +1,6 @@
 //! Decides whether a process with keys accepts a signed entry as the tail (keeps semantics 36, R12).
 
-use std::sync::Arc;
+use std::sync::{Arc, PoisonError};
 use std::time::SystemTime;
 
 use super::entry::{LogEntry, StoredEntry};
@@ -54,15 +54,28 @@ struct Accepted {
     nonce: Nonce,
     key: PublicKey,
     at: SystemTime,
+    /// Whether a signed entry was seen that is not older and does not build on this one. Its successors stay refused, however many there are.
+    has_fork: bool,
 }
 
 impl Guard {
-    /// Takes over the position of the host, unless an entry was accepted already. It must be read before the log is listed.
+    /// Takes over the position of the process or the host, unless an entry was accepted already. It must be read before the log is listed.
     pub(super) async fn prepare(&mut self, dataset: &Dataset, trusted: &Trusted) {
-        if let (None, Some(directory)) = (self.accepted, self.directory.clone()) {
-            let dataset = dataset.clone();
-            let recorded = workers::run(move || directory.read_position(&dataset)).await;
-            self.accepted = recorded.as_deref().and_then(Accepted::decode);
+        if self.accepted.is_none() {
+            let mut known =
+                Accepted::decode(&dataset.keys.position.lock().unwrap_or_else(PoisonError::into_inner));
+            if let Some(directory) = self.directory.clone() {
+                let dataset = dataset.clone();
+                let recorded = workers::run(move || directory.read_position(&dataset)).await;
+                let recorded = recorded.as_deref().and_then(Accepted::decode);
+                known = known
+                    .filter(|known| known.counts(trusted) && known.replaces(recorded, trusted))
+                    .or(recorded);
+            }
+            if let Some(known) = known {
+                known.share(dataset, trusted);
+            }
+            self.accepted = known;
         }
         self.describe(trusted);
     }
@@ -94,17 +107,29 @@ impl Guard {
         stored: &StoredEntry,
         trusted: &Arc<Trusted>,
     ) -> Result<(), TrustError> {
-        self.check(stored, trusted)?;
+        if let Err(error) = self.check(stored, trusted) {
+            if let (TrustError::Forked { entry, .. }, Some(last)) = (&error, self.accepted)
+                && *entry >= last.sequence
+            {
+                self.record(dataset, Accepted { has_fork: true, ..last }, trusted).await;
+            }
+            return Err(error);
+        }
         let annex = Annex::of(&stored.bytes).expect("a checked entry is signed");
         annex.vouch(&stored.entry, &dataset.keys);
         let LogEntry { dataset: id, sequence, nonce, at, .. } = stored.entry;
-        let accepted = Accepted { dataset: id, sequence, nonce, key: annex.key, at };
+        let accepted = Accepted { dataset: id, sequence, nonce, key: annex.key, at, has_fork: false };
+        self.record(dataset, accepted, trusted).await;
+        self.repaired = annex.repaired;
+        self.describe(trusted);
+        Ok(())
+    }
+
+    async fn record(&mut self, dataset: &Dataset, accepted: Accepted, trusted: &Arc<Trusted>) {
+        accepted.share(dataset, trusted);
         if let Some(directory) = self.directory.clone().filter(|_| self.accepted != Some(accepted)) {
             let (dataset, trusted) = (dataset.clone(), Arc::clone(trusted));
-            let replaces = move |recorded: &[u8]| {
-                Accepted::decode(recorded)
-                    .is_none_or(|last| last.sequence < sequence || !last.counts(&trusted))
-            };
+            let replaces = move |recorded: &[u8]| accepted.replaces(Accepted::decode(recorded), &trusted);
             let is_after_repair =
                 self.accepted.is_some_and(|last| last.sequence < annex.repaired || last.sequence > sequence);
             let written = workers::run(move || {
@@ -117,9 +142,7 @@ impl Guard {
                 tracing::warn!(%error, "the position in the log cannot be recorded; a restart may accept an older entry");
             }
         }
-        (self.accepted, self.repaired) = (Some(accepted), annex.repaired);
-        self.describe(trusted);
-        Ok(())
+        self.accepted = Some(accepted);
     }
 
     fn describe(&mut self, trusted: &Trusted) {
@@ -134,15 +157,32 @@ impl Accepted {
         self.dataset == trusted.id && trusted.find(self.key).is_some()
     }
 
-    fn leads_to(&self, entry: &LogEntry, repaired: Sequence) -> bool {
-        let Some(ahead) = entry.sequence.0.checked_sub(self.sequence.0) else { return false };
-        entry.builds_on(self.nonce) || ahead > LogEntry::RECENT as u64 || repaired > self.sequence
+    fn replaces(&self, other: Option<Self>, trusted: &Trusted) -> bool {
+        other.is_none_or(|other| {
+            (other.sequence, other.has_fork) < (self.sequence, self.has_fork) || !other.counts(trusted)
+        })
     }
 
-    /// Returns the hash of what follows, the dataset, the nonce, the key, the number and the time.
+    /// Makes this the position at which retention, tools and other new readers of the log in this process start.
+    fn share(&self, dataset: &Dataset, trusted: &Trusted) {
+        let mut shared = dataset.keys.position.lock().unwrap_or_else(PoisonError::into_inner);
+        if self.replaces(Accepted::decode(&shared), trusted) {
+            *shared = self.encode();
+        }
+    }
+
+    fn leads_to(&self, entry: &LogEntry, repaired: Sequence) -> bool {
+        let Some(ahead) = entry.sequence.0.checked_sub(self.sequence.0) else { return false };
+        let is_too_far_to_tell = ahead > LogEntry::RECENT as u64 && !self.has_fork;
+        entry.builds_on(self.nonce) || is_too_far_to_tell || repaired > self.sequence
+    }
+
+    /// Returns the hash of what follows, the dataset, the nonce, the key, the number, whether there is a fork, and the time.
     fn encode(&self) -> Vec<u8> {
         let (sequence, at) = (self.sequence.0.to_le_bytes(), milliseconds(self.at).to_le_bytes());
-        let fields = [&self.dataset.0[..], &self.nonce.0, &self.key.0, &sequence, &at].concat();
+        let fields =
+            [&self.dataset.0[..], &self.nonce.0, &self.key.0, &sequence, &[self.has_fork.into()], &at]
+                .concat();
         [&ContentHash::of(&fields).0[..], &fields].concat()
     }
 
@@ -152,13 +192,15 @@ impl Accepted {
         let (dataset, rest) = fields.split_first_chunk()?;
         let (nonce, rest) = rest.split_first_chunk()?;
         let (key, rest) = rest.split_first_chunk()?;
-        let (sequence, at) = rest.split_first_chunk()?;
+        let (sequence, rest) = rest.split_first_chunk()?;
+        let (has_fork, at) = rest.split_first()?;
         Some(Self {
             dataset: DatasetId(*dataset),
             sequence: Sequence(u64::from_le_bytes(*sequence)),
             nonce: Nonce(*nonce),
             key: PublicKey(*key),
             at: time_of(u64::from_le_bytes(at.try_into().ok()?))?,
+            has_fork: *has_fork != 0,
         })
     }
 }

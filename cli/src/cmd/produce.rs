@@ -133,8 +133,11 @@ fn summary(configuration: &ProducerConfiguration, from: &str) -> String {
     };
     let refused = refusals(checks, &source.rules);
     let (dataset, rollout) = (without_secrets(dataset), configuration.rollout.summary());
+    let deltas = if source.deltas == Some(Deltas::Fields) { "sends only changed fields\n" } else { "" };
+    let [_, key] = hollowcast::signing::defaults();
+    let signs = key.map(|key| format!("signs with {}\n", key.display())).unwrap_or_default();
     format!(
-        "publishes {from}\nto {dataset}\n{refused}{rollout}keeps {kept}\nlistens on http://{}\n",
+        "publishes {from}\nto {dataset}\n{deltas}{signs}{refused}{rollout}keeps {kept}\nlistens on http://{}\n",
         http.listen
     )
 }

@@ -154,7 +154,9 @@ fn summary(configuration: &ServeConfiguration, access: &AccessConfiguration) -> 
         (Some(_), Some(count)) => format!("with named tokens ({count}) and one that has all rights"),
     };
     let scheme = if access.tls.certificate.is_some() { "https" } else { "http" };
+    let [trust, _] = hollowcast::signing::defaults();
     let options = [
+        trust.map(|file| format!("checks signatures against {}\n", file.display())),
         (!access.hosts.is_empty()).then(|| format!("answers to {}\n", access.hosts.join(", "))),
         access.access_log.as_ref().map(|file| format!("writes an access log to {}\n", file.display())),
         access.operations_listen.map(|address| format!("is monitored on http://{address}\n")),

@@ -30,7 +30,7 @@ use crate::{bus, log};
 #[command(group = ArgGroup::new("action").args(["adopt", "from", "off"]))]
 #[command(after_help = "Examples:
   openssl genpkey -algorithm ed25519 -out importer-1.pem
-  hollowcast sign ./data/prices --adopt --signing-key importer-1.pem > trust.toml
+  hollowcast sign ./data/prices --adopt --signing-key importer-1.pem >> trust.toml
   export HOLLOWCAST_TRUST=trust.toml HOLLOWCAST_SIGNING_KEY=importer-1.pem
   hollowcast sign ./data/prices
   hollowcast sign ./data/prices --from 41 --above 45

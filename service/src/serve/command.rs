@@ -119,6 +119,8 @@ impl Runner {
             .env("HOLLOWCAST_DATASET", &self.dataset)
             .env("HOLLOWCAST_VERSION", version.to_string())
             .env("HOLLOWCAST_PREVIOUS_VERSION", previous.to_string());
+        let [trust, _] = hollowcast::signing::defaults();
+        command.envs(trust.map(|file| ("HOLLOWCAST_TRUST", file)));
         match shell::run(command, self.limit).await? {
             Some(status) if status.success() => Ok(()),
             Some(status) => Err(RunError::Failed(status)),

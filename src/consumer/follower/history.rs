@@ -138,6 +138,7 @@ impl Follower {
             newest: entry.latest_version(),
             is_other_dataset,
             is_lost,
+            is_repaired: is_void && !is_other_dataset,
         };
         self.drop_kept();
         self.history.has_lost_records = true;

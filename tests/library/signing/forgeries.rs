@@ -7,7 +7,7 @@ use hollowcast::ErrorKind::{Invalid, Untrusted};
 use hollowcast::announce::Announcement;
 use hollowcast::consumer::LogEntry;
 use hollowcast::identifiers::{Nonce, Sequence};
-use hollowcast::loader::VersionLoader;
+use hollowcast::loader::{Chain, VersionLoader};
 use hollowcast::producer::{Compression, Memory, SnapshotBuilder};
 use hollowcast::rollout::{Controller, RolloutState};
 use hollowcast::store::ObjectName;
@@ -179,6 +179,26 @@ async fn a_deleted_take_back_is_missed_by_those_who_saw_it_even_after_a_restart(
     fails(saw_it.refresh().await, Untrusted, &["log entry 7 does not build on entry 6"]);
     slept.refresh().await.unwrap();
     assert_eq!([served(&saw_it), served(&slept)], ["two", "three"]);
+
+    let mut signer = site.signer(OWNER);
+    for _ in 0..LogEntry::RECENT {
+        signer.renew().await.unwrap();
+    }
+    fails(saw_it.refresh().await, Untrusted, &["log entry 263 does not build on entry 6"]);
+    drop(saw_it);
+    fails(site.start("a").await.unwrap().refresh().await, Untrusted, &["log entry 263"]);
+}
+
+#[tokio::test]
+async fn all_users_of_a_dataset_refuse_an_old_log_that_one_of_them_would() {
+    let site = Site::new().await;
+    let dataset = site.signing(OWNER);
+    publish(producer(&dataset), "three").await.unwrap();
+    site.delete_entries(6..=7).await;
+    let texts = ["log entry 5 does not build on entry 7"];
+    fails(Chain::open(&dataset).await, Untrusted, &texts);
+    fails(Retention::new(&dataset, "keeper", RetentionPolicy::default()).run(&()).await, Untrusted, &texts);
+    fails(signing::Signer::new(&dataset, "ops").renew().await, Untrusted, &texts);
 }
 
 #[tokio::test]

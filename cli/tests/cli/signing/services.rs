@@ -80,10 +80,15 @@ fn a_reader_serves_only_listed_datasets_and_shows_what_it_trusts() {
     planted.args(["publish", "data/planted", "1.csv", "--type=Airport", "--key=icao"]);
     RunResult::from(planted.run_to_end()).succeeds();
     let valid = site.forge();
-    let configuration = format!("datasets = ['data/*']\ntrust = 'trust.toml'\n{LISTEN}");
+    let configuration = format!(
+        "datasets = ['data/*']\ntrust = 'trust.toml'\nexec = 'echo hook has $(basename $HOLLOWCAST_TRUST)'\n{LISTEN}"
+    );
+    let checked = RunResult::from(site.configured("serve --check", &configuration).run_to_end()).succeeds();
+    assert!(checked.stdout.contains("checks signatures against "), "{checked:?}");
     let reader = site.start("serve", &configuration);
     reader.answers("/api/airports/Airport/EDDF", "Frankfurt");
     reader.logs("a dataset is left out");
+    reader.logs("hook has trust.toml");
     assert!(reader.get("/api/planted/Airport/EDDF").starts_with("HTTP/1.1 404"));
     reader.answers("/metrics", "hollowcast_refresh_failures_total{dataset=\"airports\",kind=\"untrusted\"}");
     reader.measures(&format!("hollowcast_trust_entry{{dataset=\"airports\",key=\"owner\"}} {valid}"));
