@@ -403,7 +403,7 @@ fn populate(_: &Mmap) -> io::Result<()> {
 
 /// Begins to load the cache line of `word`. Unlike a read, this does not hold up the instructions after it.
 #[inline(always)]
-pub(crate) fn prefetch(word: &u64) {
+pub(crate) fn prefetch<W: Copy>(word: &W) {
     #[cfg(all(target_arch = "x86_64", not(miri)))]
     // SAFETY: Every x86-64 processor has SSE. A prefetch cannot fault, and changes no memory.
     unsafe {

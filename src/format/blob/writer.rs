@@ -21,6 +21,7 @@ use super::finished::{FinishedBlob, Piece};
 use super::temporary_file::{RangeWriter, TemporaryFile};
 use crate::digest::{Digest, with_annex, write_pairs};
 use crate::identifiers::{ContentHash, TypeId};
+use crate::segment::WordBuffer;
 
 /// The least number of bytes that pay for a zstd block with a table of codes of its own.
 const BLOCK_BYTES: usize = 256;
@@ -122,6 +123,15 @@ impl BlobWriter {
                 let mut out = self.file.reserve(plain.len() as u64);
                 out.write_all(plain)?;
                 Ok((Codec::Plain, out))
+            }
+            // One call is a tenth faster than a stream.
+            Compression::Zstd { level } if starts.is_empty() => {
+                let mut words = WordBuffer::zeroed(compress_bound(plain.len()).div_ceil(8))?;
+                let buffer = bytemuck::cast_slice_mut::<u64, u8>(&mut words);
+                let length = zstd::bulk::compress_to_buffer(plain, buffer, level)?;
+                let mut out = self.file.reserve(length as u64);
+                out.write_all(&buffer[..length])?;
+                Ok((Codec::Zstd, out))
             }
             Compression::Zstd { level } => {
                 let out = self

@@ -107,7 +107,8 @@ impl RowWriter {
 /// among the first [`Pool::SAMPLE`] repeats.
 #[derive(Default)]
 struct Pool {
-    known: HashTable<(u32, u32)>,
+    /// Start, length and hash of each value. With the hashes, the table grows without reading the values.
+    known: HashTable<(u32, u32, u32)>,
     values: u32,
     hits: u32,
     given_up: bool,
@@ -122,19 +123,21 @@ impl Pool {
         if subtree.is_empty() || self.given_up {
             return section.append(subtree);
         }
-        let hash_of = |words: &[u64]| xxh3_64(bytemuck::cast_slice(words));
-        let stored = |&(start, length): &(u32, u32)| start as usize..(start + length) as usize;
-        let hash = hash_of(subtree);
+        // The table looks at both ends of a hash.
+        let widened = |hash: u32| u64::from(hash) << 32 | u64::from(hash);
+        let hash = xxh3_64(bytemuck::cast_slice(subtree)) as u32;
         self.values += 1;
         let words = section.words_mut();
-        if let Some(found) = self.known.find(hash, |entry| words[stored(entry)] == *subtree) {
+        let is_equal = |&(start, length, other): &(u32, u32, u32)| {
+            other == hash && words[start as usize..(start + length) as usize] == *subtree
+        };
+        if let Some(found) = self.known.find(widened(hash), is_equal) {
             self.hits += 1;
             return Ok(found.0 as usize);
         }
         let start = section.append(subtree)?;
-        let words = section.words_mut();
-        let entry = (start as u32, subtree.len() as u32);
-        self.known.insert_unique(hash, entry, |entry| hash_of(&words[stored(entry)]));
+        let entry = (start as u32, subtree.len() as u32, hash);
+        self.known.insert_unique(widened(hash), entry, |entry| widened(entry.2));
         if self.values == Self::SAMPLE && self.hits < Self::SAMPLE / Self::WORTHWHILE {
             *self = Self { given_up: true, ..Self::default() };
         }

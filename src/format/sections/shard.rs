@@ -1,6 +1,5 @@
 //! A shard of a snapshot: rows in the order of a perfect hash of their keys, and the perfect hash.
 
-use std::hint::black_box;
 use std::ops::Range;
 
 use arrayvec::ArrayVec;
@@ -10,7 +9,7 @@ use super::rows::{RowList, RowWidth, RowWriter};
 use crate::identifiers::KeyHash;
 use crate::index::perfect_hash::{BuildError, PerfectHash, PerfectHashRef};
 use crate::segment::Words;
-use crate::wire::{StructReader, touch};
+use crate::wire::{StructReader, prefetch_struct, prefetch_values};
 
 const ROWS_RECORDS: u16 = 0;
 const ROWS_POPULATED: u16 = 1;
@@ -82,12 +81,18 @@ impl<'r> ShardRecords<'r> {
         let mut section = SectionBuilder::new(&[], 2, expected_bytes / 8);
         let mut rows = RowWriter::new(&mut section, ROWS_RECORDS, slots, width)?;
         let mut populated = vec![0u8; slots.div_ceil(8) as usize];
-        for (first, indexes) in (0..).step_by(GROUP).zip(indexes.chunks(GROUP)) {
+        let groups = (0..).step_by(GROUP).zip(indexes.chunks(GROUP)).map(|(first, indexes)| {
             let used = (first..).zip(indexes).filter(|(_, index)| **index != UNUSED);
             let group: ArrayVec<(u32, _), GROUP> =
                 used.map(|(slot, index)| (slot, self.records[*index as usize])).collect();
-            black_box(group.iter().fold(0, |sum, (_, record)| sum ^ record.data_word(0)));
-            black_box(group.iter().fold(0, |sum, (_, record)| sum ^ touch(*record)));
+            group.iter().for_each(|(_, record)| prefetch_struct(*record));
+            group
+        });
+        let mut groups = groups.peekable();
+        while let Some(group) = groups.next() {
+            group.iter().for_each(|(_, record)| prefetch_values(*record));
+            // The next group arrives in the cache while this one is written.
+            groups.peek();
             for (slot, record) in &group {
                 populated[*slot as usize / 8] |= 1 << (slot % 8);
                 rows.put_record(&mut section, *slot, *record)?;

@@ -2,10 +2,12 @@
 
 use super::PARTITION_BITS;
 use crate::identifiers::KeyHash;
-use crate::segment::WordBuffer;
+use crate::segment::{WordBuffer, prefetch};
 
 /// The number of slots for the first keys.
 const FIRST_SLOTS: usize = 8;
+/// Most searches end within so many slots.
+const USUAL_PROBES: usize = 7;
 
 /// A hash table with linear probing, which has no keys: the caller compares them.
 ///
@@ -30,6 +32,13 @@ impl Default for KeyIndex {
 }
 
 impl KeyIndex {
+    /// Starts to load the slots that [`KeyIndex::slot`] will read.
+    #[inline]
+    pub(super) fn prefetch(&self, hash: KeyHash) {
+        let at = home(tag_of(hash), &self.slots);
+        [at, at + USUAL_PROBES].into_iter().filter_map(|at| self.slots.get(at)).for_each(prefetch);
+    }
+
     /// Returns the slot of a key. `has_key` tells whether the entry at a position has that key; it is rarely asked about another one.
     #[inline]
     pub(super) fn slot<E>(
@@ -40,7 +49,7 @@ impl KeyIndex {
         if 5 * self.keys >= 4 * self.slots.len() {
             self.grow();
         }
-        let (slots, tag) = (&mut *self.slots, hash.0 << PARTITION_BITS >> 32);
+        let (slots, tag) = (&mut *self.slots, tag_of(hash));
         let mut at = home(tag, slots);
         while slots[at] != 0 && !(slots[at] >> 32 == tag && has_key(slots[at] as u32 - 1)?) {
             at = next(at, slots);
@@ -74,6 +83,10 @@ impl KeySlot<'_> {
         *self.keys += usize::from(*self.slot == 0);
         *self.slot = self.tag << 32 | u64::from(position + 1);
     }
+}
+
+fn tag_of(hash: KeyHash) -> u64 {
+    hash.0 << PARTITION_BITS >> 32
 }
 
 fn home(tag: u64, slots: &[u64]) -> usize {

@@ -157,8 +157,11 @@ impl StagedRecords {
         (hash, key): (KeyHash, &[u8]),
         statement: Statement<'_>,
     ) -> Result<bool, StageError> {
-        let totals = Totals::of(parent, statement)?;
         let OpenPartition { entries, keys } = &mut *staged.lock(hash);
+        // Both cache misses overlap with each other, and with hashing the record.
+        keys.prefetch(hash);
+        entries.prefetch(statement);
+        let totals = Totals::of(parent, statement)?;
         let mut replaced = Totals::default();
         let slot = keys.slot(hash, |position| {
             let words = entries.read(&self.spool, position)?;

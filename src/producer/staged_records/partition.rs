@@ -13,6 +13,7 @@ use std::borrow::Cow;
 use super::StageError;
 use crate::cache::{CacheError, MappedSpool, Spool, SpoolOffset};
 use crate::identifiers::{Fingerprint, KeyHash};
+use crate::segment::prefetch;
 use crate::state::Table;
 use crate::wire::{KeyPlan, StructReader, WireError, record_hash};
 
@@ -121,6 +122,16 @@ impl Totals {
 }
 
 impl Partition {
+    /// Starts to load the memory that the next entry will take, as far as it is short.
+    #[inline]
+    pub(super) fn prefetch(&mut self, statement: Statement<'_>) {
+        const CACHE_LINE_WORDS: usize = 8;
+        let Statement::Put(message) = statement else { return };
+        let words = (HEAD_WORDS + message.len()).min(8 * CACHE_LINE_WORDS);
+        let room = self.filling.spare_capacity_mut().iter();
+        room.take(words + CACHE_LINE_WORDS).step_by(CACHE_LINE_WORDS).for_each(prefetch);
+    }
+
     /// Appends an entry whose record has these `totals`, and returns its position. Keeps at least `buffer_words` in memory before it writes a chunk.
     #[inline]
     pub(super) fn push(
