@@ -59,23 +59,22 @@ struct Accepted {
 }
 
 impl Guard {
-    /// Takes over the position of the process or the host, unless an entry was accepted already. It must be read before the log is listed.
+    /// Takes over the position of the host, or without a state directory that of the process, unless an entry was accepted already. It must be read before the log is listed.
     pub(super) async fn prepare(&mut self, dataset: &Dataset, trusted: &Trusted) {
         if self.accepted.is_none() {
-            let mut known =
-                Accepted::decode(&dataset.keys.position.lock().unwrap_or_else(PoisonError::into_inner));
-            if let Some(directory) = self.directory.clone() {
-                let dataset = dataset.clone();
-                let recorded = workers::run(move || directory.read_position(&dataset)).await;
-                let recorded = recorded.as_deref().and_then(Accepted::decode);
-                known = known
-                    .filter(|known| known.counts(trusted) && known.replaces(recorded, trusted))
-                    .or(recorded);
-            }
-            if let Some(known) = known {
+            self.accepted = match self.directory.clone() {
+                Some(directory) => {
+                    let dataset = dataset.clone();
+                    let recorded = workers::run(move || directory.read_position(&dataset)).await;
+                    recorded.as_deref().and_then(Accepted::decode)
+                }
+                None => {
+                    Accepted::decode(&dataset.keys.position.lock().unwrap_or_else(PoisonError::into_inner))
+                }
+            };
+            if let Some(known) = self.accepted {
                 known.share(dataset, trusted);
             }
-            self.accepted = known;
         }
         self.describe(trusted);
     }
@@ -119,8 +118,8 @@ impl Guard {
         annex.vouch(&stored.entry, &dataset.keys);
         let LogEntry { dataset: id, sequence, nonce, at, .. } = stored.entry;
         let accepted = Accepted { dataset: id, sequence, nonce, key: annex.key, at, has_fork: false };
-        self.record(dataset, accepted, trusted).await;
         self.repaired = annex.repaired;
+        self.record(dataset, accepted, trusted).await;
         self.describe(trusted);
         Ok(())
     }
@@ -130,8 +129,9 @@ impl Guard {
         if let Some(directory) = self.directory.clone().filter(|_| self.accepted != Some(accepted)) {
             let (dataset, trusted) = (dataset.clone(), Arc::clone(trusted));
             let replaces = move |recorded: &[u8]| accepted.replaces(Accepted::decode(recorded), &trusted);
-            let is_after_repair =
-                self.accepted.is_some_and(|last| last.sequence < annex.repaired || last.sequence > sequence);
+            let is_after_repair = self
+                .accepted
+                .is_some_and(|last| last.sequence < self.repaired || last.sequence > accepted.sequence);
             let written = workers::run(move || {
                 if is_after_repair {
                     directory.forget_derived();
