@@ -2,6 +2,7 @@
 
 use std::path::Path;
 use std::process::Command;
+use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 
@@ -72,7 +73,9 @@ impl Importer<'_> {
             Self::DuckDb(packages) => {
                 let (output, cost) =
                     cost::run(python(packages).arg("import").args([file, &folder.join("database")]))?;
-                Ok((String::from_utf8(output)?.trim().parse()?, cost))
+                let [records, elapsed, cpu]: [u64; 3] = serde_json::from_slice(&output)?;
+                let [elapsed, cpu] = [elapsed, cpu].map(Duration::from_nanos);
+                Ok((records, Cost { elapsed, cpu, ..cost }))
             }
         }
     }
