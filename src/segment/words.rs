@@ -43,6 +43,12 @@ impl Words {
         self.length = length;
     }
 
+    /// Removes all words, and keeps their memory.
+    pub fn clear(&mut self) {
+        self.fill(0);
+        self.length = 0;
+    }
+
     #[cold]
     fn grow(&mut self, needed: usize) {
         let mut buffer = WordBuffer::allocated(needed.max(2 * self.buffer.len()));

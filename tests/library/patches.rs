@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use capnp::message::{Reader, ReaderOptions, SegmentArray};
 use hollowcast::environment::{Random, SeededRandom};
-use hollowcast::format::sections::changes::{Changes, write_changes};
+use hollowcast::format::sections::changes::Changes;
 use hollowcast::format::sections::message::SectionError;
 use hollowcast::format::sections::patches::{MAX_EXPANDED_BYTES, MAX_PATCHES, Patch, Patches, write_patches};
 use hollowcast::format::sections::rows::RowWidth;
 use hollowcast::identifiers::{KeyHash, KeySeed};
 use hollowcast::wire::{
-    ElementSize, KeyPlan, MAX_NESTING, PointerPosition, RecordBuilder, StructPosition, StructReader,
+    ElementSize, KeyPlan, MAX_NESTING, PointerPosition, RecordBuilder, StructPosition, StructReader, gather,
 };
 use proptest::prelude::*;
 
@@ -157,6 +157,9 @@ fn keys(type_name: &str) -> KeyPlan {
     KeyPlan::new(&schema, schema.find_type(type_name).unwrap())
 }
 
+/// For each changed key, unless it is removed: whether it is added, and the canonical message.
+type Content = BTreeMap<KeyHash, Option<(bool, Vec<u64>)>>;
+
 /// Records before and after, by key hash.
 struct Case {
     width: RowWidth,
@@ -203,29 +206,28 @@ impl Case {
         write_patches(self.width, &self.keys, &patches.collect::<Vec<_>>()).unwrap().framed[1..].to_vec()
     }
 
-    fn expand(&self, patches: &[u64]) -> Result<Vec<u64>, SectionError> {
+    fn expand(&self, patches: &[u64]) -> Result<Content, SectionError> {
         let old = |hash| self.records.get(&hash)?[0].as_deref().map(root);
-        Ok(Patches::open(patches, SEED)?.expand(self.width, old)?.to_vec())
+        let words = &Patches::open(patches, SEED)?.expand(self.width, old)?[1..];
+        let changes = Changes::open(words)?;
+        let mut content: Content = changes.removed(words).iter().map(|hash| (KeyHash(*hash), None)).collect();
+        for (row, hash) in (0..).zip(changes.hashes(words)) {
+            let mut message = Vec::new();
+            gather(changes.rows.row(words, row), &mut message)?;
+            content.insert(KeyHash(*hash), Some((changes.added(words, row), message)));
+        }
+        Ok(content)
     }
 
-    /// Returns the section that a delta with whole rows has.
-    fn changes(&self) -> Vec<u64> {
-        let (written, removed): (Vec<_>, Vec<_>) =
-            self.records.iter().partition(|(_, [_, new])| new.is_some());
-        let [hashes, removed] =
-            [&written, &removed].map(|list| list.iter().map(|(hash, _)| **hash).collect::<Vec<_>>());
-        let is_added = |at: usize| written[at].1[0].is_none();
-        let changes =
-            write_changes(self.width, hashes.into_iter(), is_added, removed.into_iter(), |at, row| {
-                row(written[at].1[1].as_ref().unwrap())
-            });
-        changes.unwrap().to_vec()
+    fn changes(&self) -> Content {
+        let content = |[old, new]: &[Option<Vec<u64>>; 2]| Some((old.is_none(), new.clone()?));
+        self.records.iter().map(|(hash, sides)| (*hash, content(sides))).collect()
     }
 }
 
 proptest! {
     #[test]
-    fn patches_expand_to_the_section_of_whole_rows(seed: u64) {
+    fn patches_expand_to_the_new_records(seed: u64) {
         let case = Case::random(seed);
         let patches = case.patches();
         prop_assert_eq!(case.expand(&patches).unwrap(), case.changes());
@@ -234,16 +236,14 @@ proptest! {
     }
 
     #[test]
-    fn damaged_patches_are_refused_or_expand_to_a_section(seed: u64, damage: [(usize, u8); 16]) {
+    fn damaged_patches_cause_no_panic(seed: u64, damage: [(usize, u8); 16]) {
         let case = Case::random(seed);
         let whole = case.patches();
         for (at, value) in damage {
             let mut patches = whole.clone();
             let bytes = bytemuck::cast_slice_mut::<u64, u8>(&mut patches);
             bytes[at % bytes.len()] = value >> (at / bytes.len() % 8);
-            if let Ok(expanded) = case.expand(&patches) {
-                let _ = Changes::open(&expanded[1..]);
-            }
+            let _ = case.expand(&patches);
         }
     }
 }
@@ -334,6 +334,7 @@ fn patches_that_ask_for_too_much_are_refused() {
         (name(1000, &[&[4, 3, 0, 0], &[1]]), "cut off"),
         (name(3, &[&[0, 0]]), "after the last patch"),
         (name(4, &[&[0]]), "number of expanded words"),
+        (name(2, &[&[0]]), "3 or more"),
         (section(2, 4, &[vec![2, 2], vec![7, 0]]), "repeated"),
         (section(3, 4, &[vec![0], vec![8]]), "an existing record"),
         (section(1, 9, &[vec![2], vec![0, 0x81, 2], vec![0; 257]]), "at most 256"),

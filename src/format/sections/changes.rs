@@ -75,18 +75,33 @@ pub fn write_changes(
     removed: impl ExactSizeIterator<Item = KeyHash> + Clone,
     mut message: impl FnMut(usize, &mut dyn FnMut(&[u64]) -> Result<(), SectionError>) -> Result<(), SectionError>,
 ) -> Result<Words, SectionError> {
+    let count = written.len();
+    let expected_words = count * (2 + width.words() as usize) + removed.len();
+    write_changes_in_any_order(width, written, is_added, removed, expected_words, |put| {
+        (0..count).try_for_each(|row| message(row, &mut |record| put(row, record)))
+    })
+}
+
+/// As [`write_changes`], but `messages` passes each record with the number of its row. The section begins with room for `expected_words`.
+pub(super) fn write_changes_in_any_order(
+    width: RowWidth,
+    written: impl ExactSizeIterator<Item = KeyHash> + Clone,
+    is_added: impl Fn(usize) -> bool,
+    removed: impl ExactSizeIterator<Item = KeyHash> + Clone,
+    expected_words: usize,
+    messages: impl FnOnce(&mut dyn FnMut(usize, &[u64]) -> Result<(), SectionError>) -> Result<(), SectionError>,
+) -> Result<Words, SectionError> {
     assert!(written.clone().is_sorted_by(|before, after| before < after), "written hashes ascend");
     assert!(removed.clone().is_sorted_by(|before, after| before < after), "removed hashes ascend");
     let count = written.len();
-    let expected_words = count * (2 + width.words() as usize) + removed.len();
     let mut section = SectionBuilder::new(&[], 4, expected_words);
     section.u64_list(HASHES, written.map(|hash| hash.0))?;
     let mut rows = RowWriter::new(&mut section, RECORDS, count as u32, width)?;
     let mut added = vec![0u8; count.div_ceil(8)];
     for row in 0..count {
         added[row / 8] |= u8::from(is_added(row)) << (row % 8);
-        message(row, &mut |record| rows.put(&mut section, row as u32, record))?;
     }
+    messages(&mut |row, record| rows.put(&mut section, row as u32, record))?;
     section.data(ADDED, &added)?;
     section.u64_list(REMOVED, removed.map(|hash| hash.0))?;
     Ok(section.finish())

@@ -39,8 +39,8 @@ impl TableEncoder<'_> {
             let expanded =
                 written.iter().map(|written| bytes(&written.record)).sum::<u64>() + 8 * removed.len() as u64;
             let changes = written.len() + removed.len();
-            // The patches take at most half as much as their expansion.
-            let memory = memory_bytes(changes as u64, expanded) * 3 / 2;
+            // Writing the patches takes about as much as expanding them.
+            let memory = memory_bytes(changes as u64, expanded) * 2;
             (expanded <= MAX_EXPANDED_BYTES && changes <= MAX_PATCHES).then_some(memory)
         });
         let Some(largest) = memory.try_reduce(|| 0, |left, right| Some(left.max(right))) else {

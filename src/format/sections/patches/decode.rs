@@ -1,7 +1,5 @@
 //! Builds records from their patches and their old rows.
 
-use std::ops::Range;
-
 use super::super::message::{SectionError, inconsistent};
 use super::super::rows::RowWidth;
 use super::streams::{Field, Inputs};
@@ -27,33 +25,30 @@ const PLAIN_ELEMENTS: [ElementSize; 6] = [
     ElementSize::EightBytes,
 ];
 
-/// Builds messages one after the other. Each step reads a byte or adds a word, so the section and `limit` bound time and memory.
+/// Builds one record after the other. Each step reads a byte or adds a word, so the section and `left` bound time and memory.
 pub(super) struct Decoder<'i, 's> {
     inputs: &'i mut Inputs<'s>,
-    messages: Words,
-    /// Maximum number of words in `messages`.
-    limit: usize,
+    message: Words,
+    /// The number of words that the records may still take.
+    pub(super) left: usize,
 }
 
 impl<'i, 's> Decoder<'i, 's> {
-    pub(super) fn new(inputs: &'i mut Inputs<'s>, limit: usize) -> Self {
-        Self { inputs, messages: Words::with_capacity(limit), limit }
+    pub(super) fn new(inputs: &'i mut Inputs<'s>, words: usize) -> Self {
+        Self { inputs, message: Words::with_capacity(0), left: words }
     }
 
-    pub(super) fn into_messages(self) -> Words {
-        self.messages
-    }
-
-    /// Builds the next record, and returns the place of its message. That is canonical, except that its root is as wide as a row.
+    /// Builds the next record, and returns its message. That is canonical, except that its root is as wide as a row.
     pub(super) fn record(
         &mut self,
         width: RowWidth,
         old: Option<StructReader<'_>>,
-    ) -> Result<Range<usize>, SectionError> {
+    ) -> Result<&[u64], SectionError> {
+        self.message.clear();
         let root = self.allocate(1)?;
         let at = self.allocate_struct(root, width)?;
         self.structure(Field::RECORD, at, width, old.unwrap_or_else(empty), 0)?;
-        Ok(root..self.messages.len())
+        Ok(&self.message)
     }
 
     /// Reads the mask of the struct at word `at`, and builds it.
@@ -87,7 +82,7 @@ impl<'i, 's> Decoder<'i, 's> {
                 let field = self.inputs.fields.data_word(field, index);
                 word = self.word(field, word)?;
             }
-            self.messages[at + index] = word;
+            self.message[at + index] = word;
         }
         for index in 0..usize::from(width.pointer_words) {
             let pointer = at + data_words + index;
@@ -119,11 +114,11 @@ impl<'i, 's> Decoder<'i, 's> {
     fn copy(&mut self, pointer: usize, old: Child<'_>) -> Result<(), SectionError> {
         match old {
             Child::Null => {}
-            Child::EmptyStruct => self.messages[pointer] = EMPTY_STRUCT,
+            Child::EmptyStruct => self.message[pointer] = EMPTY_STRUCT,
             Child::Subtree(subtree) => {
                 let at = self.allocate(subtree.words().len() as u64)?;
-                self.messages[at..].copy_from_slice(subtree.words());
-                self.messages[pointer] = subtree.pointer_from(pointer as u32, at as u32);
+                self.message[at..].copy_from_slice(subtree.words());
+                self.message[pointer] = subtree.pointer_from(pointer as u32, at as u32);
             }
         }
         Ok(())
@@ -160,7 +155,7 @@ impl<'i, 's> Decoder<'i, 's> {
                 let width = self.width(field)?;
                 let room = len as u64 * width.words();
                 let tag = self.allocate(1 + room)?;
-                self.messages[tag] = composite_tag(len as u32, width.data_words, width.pointer_words);
+                self.message[tag] = composite_tag(len as u32, width.data_words, width.pointer_words);
                 self.point(pointer, composite_pointer(room as u32), tag);
                 self.elements(field, tag + 1, if room == 0 { 0 } else { len }, width, old.elements(), depth)
             }
@@ -181,7 +176,7 @@ impl<'i, 's> Decoder<'i, 's> {
             suffix = self.inputs.at_most(field.control(), length.min(old.len()) - prefix)?;
         }
         let middle = self.inputs.bytes(field.values(), length - prefix - suffix)?;
-        let new: &mut [u8] = bytemuck::cast_slice_mut(&mut self.messages[at..]);
+        let new: &mut [u8] = bytemuck::cast_slice_mut(&mut self.message[at..]);
         new[..prefix].copy_from_slice(&old[..prefix]);
         new[prefix..length - suffix].copy_from_slice(middle);
         new[length - suffix..length].copy_from_slice(&old[old.len() - suffix..]);
@@ -207,6 +202,13 @@ impl<'i, 's> Decoder<'i, 's> {
             if taken > (old.len - from) as u64 || built > (len - to) as u64 {
                 return Err(inconsistent("number of elements in an edit", "within both lists", count));
             }
+            // Unchanged structs without pointers are copied at once.
+            if edit == KEEP && width == old.width && width.pointer_words == 0 {
+                let words = old.words_of(from, built as usize);
+                self.message[at + to * usize::from(width.data_words)..][..words.len()].copy_from_slice(words);
+                (from, to) = (from + taken as usize, to + built as usize);
+                continue;
+            }
             for index in 0..built as usize {
                 let at = at + (to + index) * width.words() as usize;
                 let before = if edit == INSERT { empty() } else { old.get(from + index) };
@@ -223,7 +225,7 @@ impl<'i, 's> Decoder<'i, 's> {
     fn allocate_struct(&mut self, pointer: usize, width: RowWidth) -> Result<usize, SectionError> {
         let at = self.allocate(width.words())?;
         match width.words() {
-            0 => self.messages[pointer] = EMPTY_STRUCT,
+            0 => self.message[pointer] = EMPTY_STRUCT,
             _ => self.point(pointer, struct_pointer(width.data_words, width.pointer_words), at),
         }
         Ok(at)
@@ -242,15 +244,16 @@ impl<'i, 's> Decoder<'i, 's> {
 
     /// Appends zeros, and returns the position of the first one.
     fn allocate(&mut self, words: u64) -> Result<usize, SectionError> {
-        let at = self.messages.len();
-        if words > (self.limit - at) as u64 {
-            return Err(inconsistent("number of expanded words", self.limit, "more"));
+        let at = self.message.len();
+        if words > self.left as u64 {
+            return Err(inconsistent("number of expanded words", "that of the section", "higher"));
         }
-        self.messages.extend_zeros(words as usize);
+        self.left -= words as usize;
+        self.message.extend_zeros(words as usize);
         Ok(at)
     }
 
     fn point(&mut self, pointer: usize, shape: u64, target: usize) {
-        self.messages[pointer] = relocated_pointer(shape, pointer as u32, target as u32);
+        self.message[pointer] = relocated_pointer(shape, pointer as u32, target as u32);
     }
 }

@@ -11,7 +11,7 @@ mod value;
 
 use rayon::prelude::*;
 
-use super::changes::write_changes;
+use super::changes::write_changes_in_any_order;
 use super::message::{SectionBuilder, SectionError, SectionReader, inconsistent};
 use super::rows::RowWidth;
 use crate::identifiers::{KeyHash, KeySeed};
@@ -83,9 +83,9 @@ pub fn write_patches(
 
 /// Estimates the memory for expanding this number of changes to this number of bytes.
 ///
-/// The records are built once, and copied into a section that doubles while it grows. Each change is in three lists.
+/// Besides the section, there are the largest record and the search for equal values. Each change is in four lists.
 pub(crate) fn memory_bytes(changes: u64, expanded_bytes: u64) -> u64 {
-    4 * expanded_bytes + 96 * changes
+    2 * expanded_bytes + 96 * changes
 }
 
 /// An opened patches section. Its bytes are not trusted.
@@ -144,36 +144,54 @@ impl<'s> Patches<'s> {
             row
         });
         let old_rows: Vec<_> = old_rows.collect();
-        let mut decoder = Decoder::new(&mut inputs, expanded_words);
-        let (mut written, mut removed) = (Vec::new(), Vec::new());
-        for (&Name { hash, action }, old) in names.iter().zip(old_rows) {
-            match (action, old) {
-                (Action::Remove, _) => removed.push(hash),
-                (Action::Update, None) => {
-                    let found = format!("{:016x}", hash.0);
-                    return Err(inconsistent("key hash of a patch", "that of an existing record", found));
-                }
-                _ => written.push((hash, old.is_none(), decoder.record(width, old)?)),
-            }
+        let (written, removed) = (sorted(&names, false)?, sorted(&names, true)?);
+        let least_words = written.len() as u64 * (1 + width.words()) + removed.len() as u64;
+        if least_words > expanded_words as u64 {
+            return Err(inconsistent(
+                "number of expanded words",
+                format!("{least_words} or more"),
+                expanded_words,
+            ));
         }
-        let messages = decoder.into_messages();
-        if messages.len() + removed.len() != expanded_words {
-            let found = messages.len() + removed.len();
-            return Err(inconsistent("number of expanded words", expanded_words, found));
+        let mut rows = vec![0; names.len()];
+        written.iter().enumerate().for_each(|(row, (_, at))| rows[*at] = row);
+        let mut decoder = Decoder::new(&mut inputs, expanded_words - removed.len());
+        // Besides its records and hashes, the section has a tag and a bit for each row.
+        let section_words = expanded_words + 1 + written.len().div_ceil(64);
+        let is_added = |row: usize| names[written[row].1].action == Action::Add;
+        let [hashes, gone] = [&written, &removed].map(|list| list.iter().map(|(hash, _)| *hash));
+        let section = write_changes_in_any_order(width, hashes, is_added, gone, section_words, |put| {
+            for ((name, old), row) in names.iter().zip(old_rows).zip(rows) {
+                match (name.action, old) {
+                    (Action::Remove, _) => {}
+                    (Action::Update, None) => {
+                        let found = format!("{:016x}", name.hash.0);
+                        return Err(inconsistent("key hash of a patch", "that of an existing record", found));
+                    }
+                    _ => put(row, decoder.record(width, old)?)?,
+                }
+            }
+            Ok(())
+        })?;
+        if decoder.left > 0 {
+            return Err(inconsistent(
+                "number of expanded words",
+                expanded_words,
+                expanded_words - decoder.left,
+            ));
         }
         inputs.expect_end()?;
-        written.sort_unstable_by_key(|(hash, ..)| *hash);
-        removed.sort_unstable();
-        let (hashes, removed) = (written.iter().map(|(hash, ..)| *hash), removed.into_iter());
-        if !hashes.clone().is_sorted_by(|a, b| a < b) || !removed.clone().is_sorted_by(|a, b| a < b) {
-            return Err(inconsistent("key of a patch", "unique", "repeated"));
-        }
-        write_changes(
-            width,
-            hashes,
-            |at| written[at].1,
-            removed,
-            |at, row| row(&messages[written[at].2.clone()]),
-        )
+        Ok(section)
     }
+}
+
+/// Returns the hashes of the removed or of the written records in ascending order, each with its position in `names`.
+fn sorted(names: &[Name], are_removed: bool) -> Result<Vec<(KeyHash, usize)>, SectionError> {
+    let chosen = names.iter().zip(0..).filter(|(name, _)| (name.action == Action::Remove) == are_removed);
+    let mut hashes: Vec<(KeyHash, usize)> = chosen.map(|(name, at)| (name.hash, at)).collect();
+    hashes.sort_unstable_by_key(|(hash, _)| *hash);
+    if hashes.windows(2).any(|pair| pair[0].0 == pair[1].0) {
+        return Err(inconsistent("key of a patch", "unique", "repeated"));
+    }
+    Ok(hashes)
 }

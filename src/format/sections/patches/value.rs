@@ -82,6 +82,12 @@ pub(super) struct Elements<'r> {
 }
 
 impl<'r> Elements<'r> {
+    /// Returns the words of `count` elements from `first` on.
+    pub(super) fn words_of(self, first: usize, count: usize) -> &'r [u64] {
+        let stride = self.width.words() as usize;
+        &self.words[self.start as usize + first * stride..][..count * stride]
+    }
+
     pub(super) fn get(self, index: usize) -> StructReader<'r> {
         assert!(index < self.len, "element {index} of {}", self.len);
         let widths = u32::from(self.width.data_words) | u32::from(self.width.pointer_words) << 16;
