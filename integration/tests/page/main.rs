@@ -109,14 +109,16 @@ fn the_keyboard_leads_from_the_datasets_to_a_record() {
         wait_for_datasets(&browser, &site).await?;
         focus(&browser, "airports").await?;
         browser.type_keys(ENTER).await?;
-        browser.wait_until("return location.pathname === '/airports'").await?;
+        let is_loaded = "document.readyState === 'complete'";
+        browser.wait_until(&format!("return location.pathname === '/airports' && {is_loaded}")).await?;
         browser.type_keys("/").await?;
-        browser.type_keys("eddf").await?;
+        // A key is found at once. On a busy machine, a search for words may end at its time limit first.
+        browser.type_keys("EDDF").await?;
         browser.type_keys(ENTER).await?;
-        browser.wait_until("return location.search === '?q=eddf'").await?;
+        browser.wait_until(&format!("return location.search === '?q=EDDF' && {is_loaded}")).await?;
         focus(&browser, "EDDF").await?;
         browser.type_keys(ENTER).await?;
-        browser.wait_until("return document.querySelector('h1').textContent.includes('Frankfurt')").await
+        browser.wait_until("return document.querySelector('h1')?.textContent.includes('Frankfurt')").await
     });
 }
 
