@@ -72,16 +72,24 @@ static_checks() {
     step "features of make demo" "${cargo[@]}" clippy --locked --quiet --package hollowcast-cli --no-default-features -- -D warnings
 }
 
-# Tests on servers mostly wait, so the static checks take the CPU time that they leave.
-tests_beside_static_checks() {
-    local log=$target/static-checks.log result=0 checks
-    # The pause lets the tests take Cargo's lock first.
-    (sleep 10 && static_checks) >"$log" 2>&1 &
-    checks=$!
-    run_tests other-tests.log "${rest[@]}" -- --skip the_project_on_the_page || result=1
-    wait "$checks" || result=1
+# beside FUNCTION COMMAND...: runs both at once, and prints the output of the function last.
+beside() {
+    local log=$target/$1.log result=0 background
+    # The pause lets the command take Cargo's lock first.
+    (sleep 10 && "$1") >"$log" 2>&1 &
+    background=$!
+    "${@:2}" || result=1
+    wait "$background" || result=1
     cat "$log"
     return "$result"
+}
+
+build_other_tests() {
+    step "build of the other tests" nice -n 19 cargo test --locked --no-run "${rest[@]}"
+}
+
+deployment() {
+    step "deployment" scripts/deployment.sh
 }
 
 quick_tier() {
@@ -98,18 +106,18 @@ other_tier() {
     # Without advisories, because `cargo deny` downloads their database.
     step "licences and bans" "$tools/cargo-deny/cargo-deny" --log-level error check licenses bans sources
     # Without these variables, each of the two tests runs 1,000 cases.
-    HOLLOWCAST_MODEL_CHAINS=120 HOLLOWCAST_DATASETS=300 step "long tests, and those with capnp" run_tests long-tests.log "${quick[@]}" --lib --test '*' -- --include-ignored \
+    HOLLOWCAST_MODEL_CHAINS=120 HOLLOWCAST_DATASETS=300 step "long tests, and those with capnp" beside build_other_tests \
+        run_tests long-tests.log "${quick[@]}" --lib --test '*' -- --include-ignored \
         with_capnp states_match_plain_maps all_checks_hold_under_faults random_datasets while_10_000_deltas_land
-    step "build of the other tests" cargo test --locked --no-run "${rest[@]}"
     # The program of the quick tier lacks Kafka. With a test among the targets, dependencies keep the features that they were built with.
     step "build of the program with all features" cargo build --locked --workspace --bin hollowcast --test new_project
     # This test runs Cargo, and would wait for the lock of the lints.
     step "a new project" run_tests new-project.log "${rest[@]}" --test new_project
-    step "other tests, lints and documentation" tests_beside_static_checks
+    # Tests on servers mostly wait, so the static checks take the CPU time that they leave.
+    step "other tests, lints and documentation" beside static_checks run_tests other-tests.log "${rest[@]}" -- --skip the_project_on_the_page
     # These use the programs that the tests have built.
     step "released names" python3 -B tests/released/names.py "$target/debug"
-    step "readers in other languages" scripts/readers.sh
-    step "deployment" scripts/deployment.sh
+    step "readers in other languages, and deployment" beside deployment scripts/readers.sh
 }
 
 # A panic names its line without debug information, which would slow each build and each start of a program.
