@@ -110,6 +110,7 @@
 //! - A table of a state is a **base** (the rows of a snapshot) under an **overlay** (the changes since). A **compaction** merges both in the
 //!   background.
 //! - An **index** finds the records of a table by other fields than their key. It consists of **runs**: one over the base, a few over the overlay.
+//! - A **part** ([`Part`]) is a range of key hashes. A consumer may hold only one part of a type, which is then **partial**.
 //! - A **seal** marks a section in the state directory as verified, so that other processes of the host need not verify it again.
 
 #![deny(unsafe_code)]
@@ -161,6 +162,7 @@ mod json_text;
 mod keys;
 mod lines;
 mod listeners;
+mod part;
 mod small_message;
 #[cfg(test)]
 mod waiting;
@@ -206,6 +208,7 @@ pub use consumer::Consumer;
 pub use error::{Error, ErrorKind, Result};
 pub use identifiers::Version;
 pub use operator::Operator;
+pub use part::Part;
 pub use producer::Producer;
 pub use retention::{Retention, RetentionPolicy};
 pub use schema::Schema;
