@@ -40,6 +40,10 @@ struct Manifest {
   # The owner's choice for the next deltas: 0 whole rows, 1 changed fields. Readers take other values for 0.
   expandedLengths @18 :List(UInt64);
   # For the delta to this version and then for those of the links: about the length that it would have with whole rows; 0 or absent if it has no patches.
+  parts @19 :UInt16;
+  # The owner's choice: into how many parts consumers may split a type, a power of two from 2 to 64. Readers take other values for 0, which is none.
+  partSums @20 :Data;
+  # For each of the types, and each of its parts by ascending key hashes: the number of records (8 bytes) and their fingerprint (16), little-endian.
 }
 
 struct Parent {

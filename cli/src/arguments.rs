@@ -86,6 +86,12 @@ pub fn positive_time(text: &str) -> Result<Duration, &'static str> {
     time.ok_or("expected a time above zero, such as 500ms, 10s or 5m")
 }
 
+/// Parses the number of parts of a dataset.
+pub(crate) fn number_of_parts(text: &str) -> Result<u32, String> {
+    let count = text.parse().map_err(|_| "expected a number such as 64")?;
+    hollowcast::Part::new(0, count).map(|_| count).map_err(|error| error.to_string())
+}
+
 fn parse_option(text: &str) -> Result<(String, String), &'static str> {
     let (key, value) = text.split_once('=').ok_or("expected KEY=VALUE")?;
     Ok((key.to_owned(), value.to_owned()))

@@ -39,6 +39,7 @@ pub fn command_line(advice: &Advice) -> String {
         Advice::Null => "name it with --null".into(),
         Advice::NullWord(word) if word.starts_with('-') => format!("pass --null={}", argument(word)),
         Advice::NullWord(word) => format!("pass --null {}", argument(word)),
+        Advice::Parts(count) => format!("pass --parts {count}"),
         Advice::Repair { above } => format!(
             "find the last good entry with `hollowcast log URL`, and repair the log with `hollowcast sign URL --from ENTRY{}`",
             above.map_or_else(String::new, |above| format!(" --above {above}"))

@@ -90,6 +90,8 @@ pub enum Advice {
     Null,
     /// Declare that this cell stands for null: `WORD`, or `COLUMN=WORD`.
     NullWord(String),
+    /// Publish with this number of parts.
+    Parts(u32),
     /// Continue the log of a signed dataset from its last good entry.
     Repair {
         /// The highest entry that this host has accepted, if the log lacks it.

@@ -36,11 +36,11 @@ pub use header::{
     BlobDescription, BlobHeader, Codec, MAX_PARTS, MAX_SECTION_LENGTH, MAX_SECTIONS, MAX_TYPES,
     SECTION_ALIGNMENT, SectionEntry, SectionId, SectionKind, TypeTransition,
 };
-pub(crate) use manifest::ensure_storable;
 pub use manifest::{
     BlobReference, Deltas, LinkedBlob, MANIFEST_FORMAT_VERSION, MAX_LINKS, MAX_MANIFEST_LENGTH, Manifest,
-    ManifestLink, ManifestReference, Patching, TypeSummary,
+    ManifestLink, ManifestReference, PartSums, Patching, TypeSummary,
 };
+pub(crate) use manifest::{RangeSums, ensure_storable};
 pub use message::{MAX_NAME_LENGTH, MAX_TAGS, MAX_TEXT_LENGTH, Tags};
 pub use preamble::{
     BLOB_FORMAT_VERSION, BlobKind, MAX_HEADER_LENGTH, PATCHES_FORMAT_VERSION, PREAMBLE_LENGTH, Preamble,

@@ -129,5 +129,6 @@ pub(crate) fn manifest(version: u64) -> Manifest {
         message: "nightly import".to_owned(),
         restores: version.checked_sub(2).filter(|restored| *restored > 0).map(Version),
         patching: super::Patching::default(),
+        parts: super::PartSums::default(),
     }
 }

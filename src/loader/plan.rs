@@ -160,6 +160,7 @@ mod tests {
             message: String::new(),
             restores: None,
             patching: crate::format::Patching::default(),
+            parts: crate::format::PartSums::default(),
         }
     }
 

@@ -14,6 +14,7 @@ use crate::loader::VersionLoader;
 use crate::loader::transfer::TransferOptions;
 use crate::log::liveness::TakeoverPolicy;
 use crate::log::{Announcer, Log};
+use crate::part::Part;
 use crate::progress::Progress;
 use crate::schema::Schema;
 use crate::store::{Dataset, Writers};
@@ -37,6 +38,8 @@ pub(super) struct Settings {
     pub(super) snapshot_every: u64,
     /// `None` keeps the choice of the newest version.
     pub(super) deltas: Option<Deltas>,
+    /// `None` keeps the choice of the newest version.
+    pub(super) parts: Option<u32>,
     pub(super) background_snapshots: bool,
     pub(super) break_if_unreadable: bool,
     /// The temporary folder also takes the spooled records.
@@ -61,6 +64,7 @@ impl ProducerBuilder {
             writers: Writers::default(),
             snapshot_every: DEFAULT_SNAPSHOT_EVERY,
             deltas: None,
+            parts: None,
             background_snapshots: false,
             break_if_unreadable: false,
             blobs: BlobWriterOptions::default(),
@@ -155,6 +159,16 @@ impl ProducerBuilder {
         self
     }
 
+    /// Sets into how many [parts](Part) consumers may split a type: a power of two up to 64. Default: as in the newest version, and 1 in a new dataset.
+    ///
+    /// Each manifest then has the fingerprints of so many ranges, 24 bytes for each range of each type, by which a consumer verifies its part. Consumers
+    /// may use fewer parts. The manifest keeps the choice, so a new one is published even if no record has changed.
+    #[must_use]
+    pub fn parts(mut self, count: u32) -> Self {
+        self.settings.parts = Some(count);
+        self
+    }
+
     /// Sets whether snapshots are built in the background, so that no cycle waits for one. Default: no.
     ///
     /// The first version, a break, a rollback, and the 256th version after a snapshot get theirs within the cycle nevertheless.
@@ -224,9 +238,10 @@ impl ProducerBuilder {
     /// producer is live.
     ///
     /// # Errors
-    /// `Invalid` if the state directory cannot be used, or if the name of the producer is too long.
+    /// `Invalid` if the state directory cannot be used, if the name of the producer is too long, or if the number of parts is not allowed.
     pub fn stand_by(self) -> Result<Standby> {
         ensure_storable("the name of the writer", &self.writer)?;
+        Part::new(0, self.settings.parts.unwrap_or(1))?;
         let Self { dataset, mut settings, .. } = self;
         dataset.remove_stale_files();
         let segments = self.memory.open_for(&dataset, self.state_directory)?;

@@ -68,6 +68,16 @@ pub enum ProducerError {
         "the last type of a dataset cannot be dropped; publish another type with this version, or delete the dataset"
     )]
     NoTypeLeft,
+    /// A manifest has no room for the fingerprints of all parts of all types.
+    #[error("{}", Message::of(self))]
+    TooManyParts {
+        /// The chosen number of parts.
+        parts: u32,
+        /// The number of types.
+        types: usize,
+        /// The largest number of parts that fits.
+        most: u32,
+    },
     /// The log was deleted while the producer was running.
     #[error(
         "the log of dataset {dataset} has been deleted; start a new producer to create the dataset again"
@@ -197,6 +207,10 @@ impl Classify for ProducerError {
             Self::Refused(verdicts) => {
                 let heading = Message::new("the version was refused by validators:");
                 findings(verdicts).fold(heading, |lines, finding| lines + "\n  " + finding)
+            }
+            Self::TooManyParts { parts, types, most } => {
+                let facts = format!("a manifest has no room for {parts} parts of each of {types} types; ");
+                Message::new(facts) + Advice::Parts(*most) + ", or move some types to another dataset"
             }
             Self::Break { reason } => {
                 Message::new(reason) + "; " + Advice::AcceptBreak + " to publish a full snapshot"

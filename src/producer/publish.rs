@@ -11,7 +11,7 @@ use crate::environment::milliseconds;
 use crate::error::{Error, ErrorKind, Result};
 use crate::format::sections::changes::ChangeCounts;
 use crate::format::{
-    BlobReference, FinishedBlob, Manifest, ManifestLink, ManifestReference, Patching, TypeSummary,
+    BlobReference, FinishedBlob, Manifest, ManifestLink, ManifestReference, PartSums, Patching, TypeSummary,
 };
 use crate::identifiers::{Attempt, ContentHash, Version};
 use crate::loader::Loaded;
@@ -29,7 +29,7 @@ impl Producer {
         options: CycleOptions,
         restores: Option<Version>,
     ) -> Result<Publication> {
-        let Prepared { state, blobs, counts, dropped_types, deltas } = prepared;
+        let Prepared { state, blobs, counts, dropped_types, deltas, parts } = prepared;
         let Blobs { delta, reverse, snapshot, expanded_length } = blobs;
         let (old, version) = (self.version(), state.version());
         let attempt = Attempt(self.log.dataset().environment().random.next_u64());
@@ -46,7 +46,7 @@ impl Producer {
         let bytes = references.bytes(|blob| blob.length);
         let manifest = self.manifest(&state, attempt, &references, &counts);
         let patching = Patching::after(self.newest.manifest.as_deref(), deltas, expanded_length);
-        let manifest = Manifest { message: options.message, restores, patching, ..manifest };
+        let manifest = Manifest { message: options.message, restores, patching, parts, ..manifest };
         let reference = self.upload(&blobs, &manifest).await?;
         self.tracker.reach(CycleStep::Uploaded { bytes });
         self.commit(reference, &references, options.hold_back, options.staging).await?;
@@ -116,6 +116,7 @@ impl Producer {
             message: String::new(),
             restores: None,
             patching: Patching::default(),
+            parts: PartSums::default(),
         }
     }
 

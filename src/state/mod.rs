@@ -23,6 +23,7 @@ mod natural_key;
 mod open;
 mod overlay;
 mod per_schema;
+mod range_sums;
 mod records;
 mod reference;
 mod replay;

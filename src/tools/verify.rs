@@ -3,6 +3,7 @@
 mod damage;
 mod error;
 mod log;
+mod parts;
 mod walk;
 
 use std::pin::pin;

@@ -141,6 +141,7 @@ fn first_manifest() -> Manifest {
         message: String::new(),
         restores: None,
         patching: hollowcast::format::Patching::default(),
+        parts: hollowcast::format::PartSums::default(),
     }
 }
 

@@ -55,6 +55,7 @@ def publish(
     plan: str | None = None,
     hold_back: str | None = None,
     deltas: Literal["rows", "fields"] | None = None,
+    parts: int | None = None,
     columns: Mapping[str, str] | None = None,
     drop_types: Names = (),
     min_count: int | Mapping[str, int] | None = None,
@@ -106,6 +107,8 @@ def publish(
         hold_back: Keeps consumers at their version until `unpin`, for this reason.
         deltas: What a delta contains of a changed record: all of it, or only the changed fields. The dataset
             keeps the choice, and begins with `"rows"`. Upgrade its consumers before `"fields"`.
+        parts: Into how many parts consumers may split a type, a power of two up to 64. The dataset keeps the
+            choice, and begins with 1.
         columns: Types of fields instead of those of the frame: `{"price": "Float64", "zip": "Text"}`.
             Logical types such as `"timestamp"`, `"decimal(9,2)"`, `"map"` and `"json"` are remembered.
         drop_types: Types to remove. A type that has a frame is replaced, with its fields and its key.
@@ -154,6 +157,7 @@ def publish(
         "mode": mode,
         "deletes": deletes,
         "deltas": deltas,
+        "parts": parts,
         "dry_run": dry_run,
         "hold_back": hold_back,
         "message": message,

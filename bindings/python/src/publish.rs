@@ -44,6 +44,7 @@ pub(crate) struct Options {
     /// The keys to remove, each as the texts of its fields.
     deletes: ByType<Vec<Vec<String>>>,
     deltas: Option<String>,
+    parts: Option<u32>,
     dry_run: bool,
     hold_back: Option<String>,
     message: String,
@@ -95,6 +96,9 @@ impl Options {
         let mut producer = producer.state_directory(location.state_options()?);
         if let Some(deltas) = &self.deltas {
             producer = producer.deltas(deltas.parse()?);
+        }
+        if let Some(parts) = self.parts {
+            producer = producer.parts(parts);
         }
         let draft = publisher.draft_records(producer, |newest| {
             let mut records = publisher.prepare(self.input(frames, newest, interrupt)?, newest)?;

@@ -36,6 +36,7 @@ pub(crate) fn keywords(advice: &Advice) -> String {
         Advice::Widen { column, to } => format!(
             "pass widen=True with all records to make the field {to} (in a first version: columns={{{column:?}: {to:?}}})"
         ),
+        Advice::Parts(count) => format!("pass parts={count}"),
         Advice::Term(term) => name(term).unwrap_or_else(|| command_line(advice)),
         // Only the command line adopts and repairs.
         Advice::Adopt | Advice::Repair { .. } => command_line(advice),

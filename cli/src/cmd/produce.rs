@@ -49,6 +49,9 @@ pub struct Produce {
     /// What deltas contain of a changed record: `rows`, all of it, or `fields`, only what changed; overrides the key `deltas`. Upgrade the consumers before `fields`
     #[arg(long, value_name = "rows|fields")]
     deltas: Option<Deltas>,
+    /// Into how many parts consumers may split a type, a power of two up to 64; overrides the key `parts`
+    #[arg(long, value_name = "COUNT", value_parser = crate::arguments::number_of_parts)]
+    parts: Option<u32>,
     /// Only check the configuration and print what it means
     #[arg(long)]
     check: bool,
@@ -91,6 +94,7 @@ impl Produce {
         configuration.bus = common.bus.clone().or(configuration.bus);
         configuration.state_dir = common.state_dir.clone().or(configuration.state_dir);
         configuration.source.deltas = self.deltas.or(configuration.source.deltas);
+        configuration.source.parts = self.parts.or(configuration.source.parts);
         configuration.store.extend(common.store_options.iter().cloned());
         configuration.check().map_err(|error| Usage(error.to_string()))?;
         Ok(configuration)
@@ -134,10 +138,13 @@ fn summary(configuration: &ProducerConfiguration, from: &str) -> String {
     let refused = refusals(checks, &source.rules);
     let (dataset, rollout) = (without_secrets(dataset), configuration.rollout.summary());
     let deltas = if source.deltas == Some(Deltas::Fields) { "sends only changed fields\n" } else { "" };
+    let parts = source.parts.filter(|parts| *parts > 1);
+    let parts =
+        parts.map(|parts| format!("lets consumers hold one of up to {parts} parts\n")).unwrap_or_default();
     let [_, key] = hollowcast::signing::defaults();
     let signs = key.map(|key| format!("signs with {}\n", key.display())).unwrap_or_default();
     format!(
-        "publishes {from}\nto {dataset}\n{deltas}{signs}{refused}{rollout}keeps {kept}\nlistens on http://{}\n",
+        "publishes {from}\nto {dataset}\n{deltas}{parts}{signs}{refused}{rollout}keeps {kept}\nlistens on http://{}\n",
         http.listen
     )
 }

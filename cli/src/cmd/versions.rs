@@ -192,6 +192,7 @@ impl<'m> Row<'m> {
                 "reverse": self.reverse_bytes(),
             },
             "late_snapshot": self.has_late_snapshot(),
+            "parts": self.manifest.parts.count(),
             "fingerprint": self.fingerprint().to_string(),
             "target": self.default_target().is_some(),
             "pinned": self.default_target().is_some_and(Target::is_pinned),
@@ -220,7 +221,7 @@ impl<'m> Row<'m> {
         ]
     }
 
-    /// Returns remarks: target, rings, rollout, break, late snapshot.
+    /// Returns remarks: target, rings, rollout, break, late snapshot, parts.
     fn notes(&self) -> Vec<String> {
         let mut notes = Vec::new();
         for target in &self.targets {
@@ -236,6 +237,8 @@ impl<'m> Row<'m> {
         notes.extend(unfinished.map(|rollout| format!("rollout {}", rollout.state)));
         notes.extend(self.is_break().then(|| "break".to_owned()));
         notes.extend(self.has_late_snapshot().then(|| "late snapshot".to_owned()));
+        let parts = self.manifest.parts.count();
+        notes.extend((parts > 1).then(|| format!("{parts} parts")));
         notes
     }
 }
@@ -276,6 +279,7 @@ mod tests {
             message: "nightly import".to_owned(),
             restores: None,
             patching: hollowcast::format::Patching::default(),
+            parts: hollowcast::format::PartSums::default(),
         }
     }
 

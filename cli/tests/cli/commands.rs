@@ -213,6 +213,7 @@ fn json_output_has_these_members() {
         "late_snapshot",
         "message",
         "parent",
+        "parts",
         "pinned",
         "records",
         "refusals",

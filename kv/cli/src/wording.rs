@@ -40,6 +40,7 @@ pub(crate) fn namespaces(advice: &Advice) -> String {
         | Advice::NewColumn
         | Advice::NewType
         | Advice::NoKey
+        | Advice::Parts(_)
         | Advice::Repair { .. }
         | Advice::WaitOrTakeOver => command_line(advice),
         _ => command_line(advice),

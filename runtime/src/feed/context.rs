@@ -38,6 +38,8 @@ pub struct SourceContext {
     pub replace_version: u64,
     /// What deltas contain of a changed record; none keeps the choice of the dataset.
     pub deltas: Option<Deltas>,
+    /// Into how many parts consumers may split a type; none keeps the choice of the dataset.
+    pub parts: Option<u32>,
 }
 
 impl SourceContext {
@@ -57,6 +59,7 @@ impl SourceContext {
             new_type: false,
             replace_version: 0,
             deltas: None,
+            parts: None,
         }
     }
 

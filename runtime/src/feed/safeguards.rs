@@ -26,6 +26,7 @@ pub struct Safeguards {
 impl Safeguards {
     pub(super) fn add_to(&self, producer: ProducerBuilder) -> ProducerBuilder {
         let producer = self.context.deltas.into_iter().fold(producer, ProducerBuilder::deltas);
+        let producer = self.context.parts.into_iter().fold(producer, ProducerBuilder::parts);
         self.checks.add_to_feed(self.rules.add_to(producer)).wording(self.wording)
     }
 

@@ -75,6 +75,7 @@ impl ProducerConfiguration {
         context.widen = self.source.widen;
         context.new_type = self.source.new_type;
         context.deltas = self.source.deltas;
+        context.parts = self.source.parts;
         context.replace_version = self.source.replace_version;
         Ok(context)
     }

@@ -113,6 +113,9 @@ pub struct SourceConfiguration {
     /// What deltas contain of a changed record; none keeps the choice of the dataset. Its key is outside this table.
     #[serde(skip)]
     pub deltas: Option<Deltas>,
+    /// Into how many parts consumers may split a type; none keeps the choice of the dataset. Its key is outside this table.
+    #[serde(skip)]
+    pub parts: Option<u32>,
     /// The names of the tables of streaming sources that have a URL.
     #[serde(skip)]
     pub streams: Vec<&'static str>,

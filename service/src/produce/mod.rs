@@ -184,6 +184,9 @@ impl ProducerService {
         if let Some(deltas) = self.configuration.source.deltas {
             producer = producer.deltas(deltas);
         }
+        if let Some(parts) = self.configuration.source.parts {
+            producer = producer.parts(parts);
+        }
         self.publisher.stand_by(producer)
     }
 

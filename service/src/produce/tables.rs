@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use hollowcast::Part;
 use hollowcast::format::MAX_LINKS;
 use hollowcast::producer::Deltas;
 use hollowcast_records::publication::{Checks, Rules};
@@ -31,6 +32,8 @@ pub(super) struct Tables {
     snapshot_every: Option<u64>,
     #[serde(deserialize_with = "deltas")]
     deltas: Option<Deltas>,
+    #[serde(deserialize_with = "parts")]
+    parts: Option<u32>,
     store: BTreeMap<String, String>,
     source: SourceConfiguration,
     postgres: StreamTable,
@@ -72,6 +75,7 @@ impl From<Tables> for ProducerConfiguration {
             source: SourceConfiguration {
                 snapshot_every,
                 deltas: tables.deltas,
+                parts: tables.parts,
                 streams,
                 rules,
                 ..tables.source
@@ -90,6 +94,13 @@ fn snapshot_every<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u
         0 => Ok(None),
         versions if versions <= MAX_LINKS as u64 => Ok(Some(versions)),
         _ => Err(D::Error::custom(format!("expected at most {MAX_LINKS} versions"))),
+    }
+}
+
+fn parts<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u32>, D::Error> {
+    match u32::deserialize(deserializer)? {
+        0 => Ok(None),
+        count => Part::new(0, count).map(|_| Some(count)).map_err(D::Error::custom),
     }
 }
 

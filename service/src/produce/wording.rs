@@ -32,6 +32,7 @@ pub(super) fn settings(advice: &Advice) -> String {
         Advice::NoQuotes => "set source.no_quotes".into(),
         Advice::Null => "add it to source.nulls".into(),
         Advice::NullWord(word) => format!("add {word:?} to source.nulls"),
+        Advice::Parts(count) => format!("set parts = {count}"),
         Advice::Schema => by_hand("--schema"),
         Advice::Sheet => "set source.sheet".into(),
         Advice::SkipLines(lines) => format!("set source.skip_lines = {lines}"),

@@ -30,6 +30,7 @@ pub(super) fn manifest(manifest: &Manifest) -> Result<(), Flaw> {
     ensure(!manifest.version.is_none(), || Flaw::new("the version of the manifest", "1 or more", 0))?;
     check_parent(manifest)?;
     check_types(&manifest.types)?;
+    manifest.parts.check(&manifest.types)?;
     check_tags(&manifest.tags)?;
     check_text("the name of the writer", &manifest.writer)?;
     check_text("the message", &manifest.message)?;

@@ -12,7 +12,7 @@ use super::super::message;
 use super::super::sections::changes::ChangeCounts;
 use super::{
     BlobReference, Deltas, LinkedBlob, MANIFEST_FORMAT_VERSION, MAX_LINKS, Manifest, ManifestLink,
-    ManifestReference, Patching, TypeSummary,
+    ManifestReference, PartSums, Patching, TypeSummary,
 };
 use crate::generated::hash_capnp::hash;
 use crate::generated::manifest_capnp::{self, blob, changes, link, parent, type_summary};
@@ -24,12 +24,12 @@ const FIXED_WORDS: usize = 512;
 /// Size of a link with its three hashes, in words.
 const LINK_WORDS: usize = 19;
 
-/// The root of a manifest without room for `expandedLengths`, so that the bytes of a dataset without patches do not depend on the release.
-struct PlainRoot<'m>(manifest_capnp::manifest::Builder<'m>);
+/// The root of a manifest without room for its last pointers, so that the bytes of a dataset that does not use them do not depend on the release.
+struct ShortRoot<'m, const POINTERS: u16>(manifest_capnp::manifest::Builder<'m>);
 
-impl<'m> FromPointerBuilder<'m> for PlainRoot<'m> {
+impl<'m, const POINTERS: u16> FromPointerBuilder<'m> for ShortRoot<'m, POINTERS> {
     fn init_pointer(builder: PointerBuilder<'m>, _length: u32) -> Self {
-        Self(builder.init_struct(StructSize { data: 7, pointers: 10 }).into())
+        Self(builder.init_struct(StructSize { data: 7, pointers: POINTERS }).into())
     }
 
     fn get_from_pointer(
@@ -41,18 +41,24 @@ impl<'m> FromPointerBuilder<'m> for PlainRoot<'m> {
 }
 
 pub(super) fn encode(manifest: &Manifest) -> Vec<u8> {
-    let first_segment = FIXED_WORDS + LINK_WORDS * manifest.links.len();
+    let part_sums = manifest.parts.to_bytes(&manifest.types);
+    let first_segment = FIXED_WORDS + LINK_WORDS * manifest.links.len() + part_sums.len() / 8;
     let allocator = capnp::message::HeapAllocator::new().first_segment_words(first_segment as u32);
     let mut message = Builder::new(allocator);
     let Patching { deltas, expanded_lengths } = &manifest.patching;
-    let mut stored = match expanded_lengths.is_empty() {
-        true => message.init_root::<PlainRoot>().0,
-        false => {
-            let mut stored: manifest_capnp::manifest::Builder = message.init_root();
-            stored.set_expanded_lengths(expanded_lengths.as_slice()).expect("a list of numbers can be set");
-            stored
-        }
+    let has_parts = manifest.parts.count() > 1;
+    let mut stored: manifest_capnp::manifest::Builder = match (has_parts, expanded_lengths.is_empty()) {
+        (false, true) => message.init_root::<ShortRoot<10>>().0,
+        (false, false) => message.init_root::<ShortRoot<11>>().0,
+        (true, _) => message.init_root(),
     };
+    if !expanded_lengths.is_empty() {
+        stored.set_expanded_lengths(expanded_lengths.as_slice()).expect("a list of numbers can be set");
+    }
+    if has_parts {
+        stored.set_parts(manifest.parts.count() as u16);
+        stored.set_part_sums(&part_sums);
+    }
     stored.set_deltas(u16::from(*deltas == Deltas::Fields));
     stored.set_format_version(MANIFEST_FORMAT_VERSION);
     stored.set_dataset_id(&manifest.dataset_id.0);
@@ -147,6 +153,8 @@ pub(super) fn check_format_version(message: &Reader<OwnedSegments>, object: &str
 /// Decodes a manifest. Checks only the length of its lists.
 pub(super) fn decode(message: &Reader<OwnedSegments>) -> Result<Manifest, Flaw> {
     let stored: manifest_capnp::manifest::Reader = message.get_root()?;
+    let types = read_types(stored.get_types()?)?;
+    let parts = PartSums::from_bytes(stored.get_parts().into(), stored.get_part_sums()?, &types)?;
     Ok(Manifest {
         dataset_id: message::read_dataset_id(stored.get_dataset_id()?)?,
         version: Version(stored.get_version()),
@@ -156,7 +164,7 @@ pub(super) fn decode(message: &Reader<OwnedSegments>) -> Result<Manifest, Flaw> 
         created_at_ms: stored.get_created_at_ms(),
         schema_hash: message::read_hash(stored.get_schema_hash()?)?,
         key_seed: KeySeed(stored.get_key_seed()),
-        types: read_types(stored.get_types()?)?,
+        types,
         tags: message::read_tags(stored.get_tags()?)?,
         delta: if stored.has_delta() { Some(read_blob(stored.get_delta()?)?) } else { None },
         reverse_delta: if stored.has_reverse_delta() {
@@ -169,6 +177,7 @@ pub(super) fn decode(message: &Reader<OwnedSegments>) -> Result<Manifest, Flaw> 
         message: stored.get_message()?.to_str()?.to_owned(),
         restores: Some(Version(stored.get_restores())).filter(|version| !version.is_none()),
         patching: read_patching(stored)?,
+        parts,
     })
 }
 

@@ -5,6 +5,7 @@
 
 mod check;
 mod message;
+mod parts;
 mod patching;
 #[cfg(test)]
 mod tests;
@@ -16,6 +17,8 @@ use crate::digest::{KnownDigests, with_annex};
 use crate::identifiers::{Attempt, ContentHash, DatasetId, Epoch, Fingerprint, KeySeed, Version};
 pub use crate::store::ManifestReference;
 use crate::store::ObjectName;
+pub use parts::PartSums;
+pub(crate) use parts::RangeSums;
 pub use patching::{Deltas, Patching};
 
 /// Maximum length of a manifest, in bytes. One is fetched with every version; most are below 40 KiB.
@@ -62,6 +65,8 @@ pub struct Manifest {
     pub restores: Option<Version>,
     /// Whether the next deltas have patches, and what the earlier ones expand to.
     pub patching: Patching,
+    /// Into how many parts consumers may split a type, and the fingerprints of these parts.
+    pub parts: PartSums,
 }
 
 /// Identifies a blob by name and hash.

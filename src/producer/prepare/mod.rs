@@ -1,6 +1,7 @@
 //! Encodes a version, and verifies the result with the code that consumers run. This is all of a cycle's processor work and needs no network.
 
 mod delta;
+mod parts;
 mod patches;
 mod room;
 mod snapshot;
@@ -19,10 +20,11 @@ use super::staged_records::StagedRecords;
 use super::{CycleOptions, ProducerError, PublishedBytes};
 use crate::cache::{SegmentStore, StateDirectory};
 use crate::format::sections::changes::ChangeCounts;
-use crate::format::{BlobWriterOptions, Deltas, FinishedBlob, Tags};
+use crate::format::{BlobWriterOptions, Deltas, FinishedBlob, PartSums, Tags};
 use crate::identifiers::{KeySeed, Version};
 use crate::loader::VersionLoader;
 use crate::state::{CompactionThresholds, State, Table};
+pub(crate) use parts::ensure_room_for_parts;
 pub(super) use snapshot::snapshot_of;
 
 /// Key seeds that are tried if two keys have the same hash. That is rare; so many times in a row, it is a bug.
@@ -38,6 +40,7 @@ pub(super) struct Prepared {
     pub(super) dropped_types: Vec<String>,
     /// The choice that the manifest keeps.
     pub(super) deltas: Deltas,
+    pub(super) parts: PartSums,
 }
 
 /// The blobs of a version: as files before the upload, as references after it.
@@ -77,6 +80,10 @@ pub(super) struct Preparation {
     pub(super) has_new_tags: bool,
     /// The form of deltas that the newest version keeps, and that of the next one. A new choice justifies a version, too.
     pub(super) deltas: [Deltas; 2],
+    /// The sums of parts in the newest version, if its manifest is known.
+    pub(super) kept_parts: Option<PartSums>,
+    /// The number of parts of the next version. A new one justifies a version.
+    pub(super) parts: u32,
     pub(super) allow_empty: bool,
     pub(super) snapshot: SnapshotDue,
     /// Key seeds to try if two keys have the same hash.
@@ -99,6 +106,7 @@ impl Preparation {
         let kept = newest.manifest.as_ref().map(|manifest| manifest.patching.deltas);
         let chosen = settings.deltas.or(kept).unwrap_or_default();
         let deltas = [kept.unwrap_or(chosen), chosen];
+        let kept_parts = newest.manifest.as_ref().map(|manifest| manifest.parts.clone());
         Self {
             published: Arc::clone(&newest.state),
             parent,
@@ -110,6 +118,8 @@ impl Preparation {
             has_new_tags: options.publish_tags && options.tags != *newest.state.tags(),
             allow_empty: options.allow_empty,
             deltas,
+            parts: settings.parts.or(kept_parts.as_ref().map(PartSums::count)).unwrap_or(1),
+            kept_parts,
             // Consumers that refuse patches need a version to continue from.
             snapshot: if deltas == [Deltas::Fields, Deltas::Rows] { SnapshotDue::Always } else { snapshot },
             seeds: (0..SEEDS).map(|_| KeySeed(random.next_u64())).collect(),
@@ -118,6 +128,7 @@ impl Preparation {
 
     /// Prepares the next version. Returns `None` if nothing changed (keeps semantics 2).
     pub(super) fn run(&self, stated: StagedRecords) -> Result<Option<(Prepared, Changes)>, ProducerError> {
+        ensure_room_for_parts(self.parts, self.parent.tables().len())?;
         let changes = self.compare(stated)?;
         let has_same_records = changes.iter().all(TypeChange::is_empty) && self.dropped().next().is_none();
         let (before, after) = (self.published.schema(), self.parent.schema());
@@ -125,6 +136,7 @@ impl Preparation {
             && !self.is_break
             && !self.has_new_tags
             && self.deltas[0] == self.deltas[1]
+            && self.kept_parts.as_ref().is_none_or(|kept| kept.count() == self.parts)
             && !after.relabels(before)
             && !before.relabels(after)
         {
@@ -134,11 +146,12 @@ impl Preparation {
             self.refuse_emptied(&changes)?;
         }
         let (state, blobs) = self.encode_with_room(&changes)?;
+        let parts = self.part_sums(&state, &changes)?;
         let counts = self.parent.tables().iter().zip(&changes);
         let counts = counts.map(|(table, change)| (table.name().to_owned(), change.counts)).collect();
         let dropped_types = self.dropped().map(|table| table.name().to_owned()).collect();
         let prepared =
-            Prepared { state: Arc::new(state), blobs, counts, dropped_types, deltas: self.deltas[1] };
+            Prepared { state: Arc::new(state), blobs, counts, dropped_types, deltas: self.deltas[1], parts };
         let (parent, counts_before) = (Arc::clone(&self.parent), self.counts_before.clone());
         Ok(Some((prepared, Changes { parent, counts_before, types: changes })))
     }

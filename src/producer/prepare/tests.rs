@@ -20,6 +20,8 @@ fn after(published: Arc<State>) -> Preparation {
         tags: Tags::new(),
         has_new_tags: false,
         deltas: [Deltas::Rows; 2],
+        kept_parts: None,
+        parts: 1,
         allow_empty: false,
         snapshot: SnapshotDue::BeyondDelta(u64::MAX),
         seeds: vec![SEED],

@@ -2,6 +2,7 @@
 
 use crate::error::{Classify, Error, ErrorKind};
 use crate::identifiers::{Fingerprint, Version};
+use crate::part::Part;
 
 /// A damaged dataset.
 #[derive(Debug, thiserror::Error)]
@@ -76,6 +77,23 @@ pub enum VerifyError {
         expected: Fingerprint,
         /// The fingerprint after the reverse delta.
         found: Fingerprint,
+    },
+    /// The sums of a part in a manifest are not those of its records.
+    #[error(
+        "part {part} of type {type_name} has {} records with fingerprint {}, but {object} states {} with {}; consumers of that part refuse the version, so publish with 1 part, and then with {} again",
+        found.0, found.1, expected.0, expected.1, part.count()
+    )]
+    PartSum {
+        /// The manifest.
+        object: String,
+        /// The type.
+        type_name: String,
+        /// The first part that differs.
+        part: Part,
+        /// The number of records and the fingerprint in the manifest.
+        expected: (u64, Fingerprint),
+        /// Those of the records.
+        found: (u64, Fingerprint),
     },
 }
 

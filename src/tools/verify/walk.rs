@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use futures::{StreamExt, stream};
 
-use super::{Damage, VerificationReport, VerifyError};
+use super::{Damage, VerificationReport, VerifyError, parts};
 use crate::error::Result;
 use crate::format::{BlobReference, Manifest, ManifestReference};
 use crate::identifiers::Version;
@@ -28,6 +28,8 @@ pub(super) struct Walk<'w> {
     /// The only version to check; `None` for all.
     requested: Option<Version>,
     loaded: Option<Loaded>,
+    /// The last version whose sums of parts were found right.
+    summed: Option<Version>,
     damage: &'w mut Damage,
     report: VerificationReport,
 }
@@ -39,7 +41,15 @@ impl<'w> Walk<'w> {
         requested: Option<Version>,
         damage: &'w mut Damage,
     ) -> Self {
-        Self { loader, entry, requested, loaded: None, damage, report: VerificationReport::default() }
+        Self {
+            loader,
+            entry,
+            requested,
+            loaded: None,
+            summed: None,
+            damage,
+            report: VerificationReport::default(),
+        }
     }
 
     /// Visits the versions of `manifests`, which begin with the oldest.
@@ -115,6 +125,10 @@ impl<'w> Walk<'w> {
         self.report.versions += 1;
         if self.loaded.is_none() && self.damage.is_empty() {
             self.damage.add(VerifyError::Unreachable { version: manifest.version });
+        }
+        if let Some(loaded) = &self.loaded {
+            let verified = before.as_ref().filter(|before| Some(before.reference.version) == self.summed);
+            self.summed = self.damage.note(parts::check(loaded, verified).await)?.map(|()| manifest.version);
         }
         let checked = self.check_reverse_delta(before, manifest, reverse).await;
         self.damage.note(checked).map(drop)

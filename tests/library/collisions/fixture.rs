@@ -11,10 +11,13 @@ use hollowcast::producer::Publication;
 use hollowcast::{Consumer, Dataset, Producer, State, Store};
 
 use super::keys::{add_all, colliding, delete, key_bytes, schema, upsert};
+use crate::support::part_sums::check_part_sums;
 use crate::support::published;
 
 /// Seed of the randomness of every test here.
 const RANDOM: u64 = 20_261;
+/// A new seed moves the records to other parts.
+const PARTS: u32 = 4;
 
 /// Randomness whose next numbers a test can read in advance.
 pub(crate) struct PredictableRandom {
@@ -58,7 +61,12 @@ impl Fixture {
             Environment { clock: Arc::new(SystemClock::default()), random: Arc::clone(&random) as _ };
         let dataset = Store::memory().dataset("items").unwrap().with_environment(environment);
         Self {
-            producer: Producer::builder(&dataset, schema()).memory(Memory::Heap).start().await.unwrap(),
+            producer: Producer::builder(&dataset, schema())
+                .memory(Memory::Heap)
+                .parts(PARTS)
+                .start()
+                .await
+                .unwrap(),
             random,
             dataset,
             consumers: Vec::new(),
@@ -116,6 +124,7 @@ impl Fixture {
             assert_eq!(refresh.route.map(RefreshRoute::name), Some(route));
             assert!(refresh.refused.is_empty(), "{:?}", refresh.refused);
         }
+        check_part_sums(&self.dataset, self.producer.state(), PARTS).await;
         self.check();
     }
 

@@ -17,6 +17,7 @@ mod listeners;
 mod operator;
 mod overtaken;
 mod parcels;
+mod part_sums;
 mod patches;
 mod producer;
 mod references;

@@ -4,6 +4,7 @@ pub(crate) mod cities;
 pub(crate) mod declarations;
 pub(crate) mod documents;
 pub(crate) mod moves;
+pub(crate) mod part_sums;
 
 use std::time::Duration;
 

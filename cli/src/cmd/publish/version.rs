@@ -12,7 +12,7 @@ use hollowcast::{Dataset, Schema};
 use hollowcast_records::publication::{Checks, Draft, InputOptions, Publisher, Rules};
 
 use super::report::{report, report_dry_run};
-use crate::arguments::{Common, TakeoverArgs};
+use crate::arguments::{Common, TakeoverArgs, number_of_parts};
 use crate::cmd::rollout::StagingArgs;
 use crate::describe::notes;
 use crate::output::message;
@@ -47,6 +47,9 @@ pub(in crate::cmd) struct VersionArgs {
     /// What deltas contain of a changed record: `rows`, all of it, or `fields`, only what changed. The dataset keeps the choice and begins with `rows`; upgrade its consumers before `fields`
     #[arg(long, value_name = "rows|fields")]
     deltas: Option<Deltas>,
+    /// Into how many parts consumers may split a type, a power of two up to 64; see `serve --part`. The dataset keeps the choice and begins with 1
+    #[arg(long, value_name = "COUNT", value_parser = number_of_parts)]
+    parts: Option<u32>,
     #[command(flatten)]
     staging: StagingArgs,
     #[command(flatten)]
@@ -69,6 +72,7 @@ impl VersionArgs {
     pub(in crate::cmd) fn producer(&self, dataset: &Dataset, common: &Common) -> Result<ProducerBuilder> {
         let producer = Producer::builder(dataset, Schema::default()).snapshot_every(self.snapshot_every);
         let producer = self.deltas.into_iter().fold(producer, ProducerBuilder::deltas);
+        let producer = self.parts.into_iter().fold(producer, ProducerBuilder::parts);
         Ok(producer.memory(memory(common)).bus(&bus::open(common)?))
     }
 
