@@ -16,7 +16,7 @@ use super::follower::{Follower, FollowerOptions, Test};
 use super::kept::{DEFAULT_KEPT, KeptStates};
 use super::listener::RefreshListener;
 use super::reaper::Reaper;
-use super::{CompactionThresholds, Consumer, Remote, Shared, StateChange};
+use super::{CompactionThresholds, Consumer, ConsumerError, Remote, Shared, StateChange};
 use crate::announce::{AnnouncementWatcher, Bus, PollOptions, watch};
 use crate::cache::{Memory, SegmentStore, StateDirectoryOptions};
 use crate::environment::{Backoff, Environment};
@@ -29,6 +29,7 @@ use crate::listeners::Listeners;
 use crate::loader::VersionLoader;
 use crate::loader::transfer::TransferOptions;
 use crate::log::{LogError, check_ring_name};
+use crate::part::Part;
 use crate::progress::Progress;
 use crate::schema::{Schema, TypeFilter};
 use crate::state::{IndexDefinition, Indexer, State, find_type};
@@ -59,6 +60,8 @@ pub struct ConsumerBuilder {
     tests: Vec<Test>,
     remote: Option<Arc<dyn Remote>>,
     types: TypeFilter,
+    /// The index and the count of the part, and its types.
+    part: Option<(u32, u32, Vec<String>)>,
     indexes: Vec<IndexDefinition>,
     kept_states: usize,
     pinned: Option<Version>,
@@ -99,6 +102,7 @@ impl ConsumerBuilder {
             tests: Vec::new(),
             remote: None,
             types: TypeFilter::all(),
+            part: None,
             indexes: Vec::new(),
             kept_states: DEFAULT_KEPT,
             pinned: None,
@@ -231,6 +235,18 @@ impl ConsumerBuilder {
         self
     }
 
+    /// Holds only part `index` of `count` of these types, and fetches only that (keeps semantics 37). Other types are whole. Default: no part.
+    ///
+    /// [`Consumer::part`] and [`State::part`] read such a type. Its scans, counts, indexes and changed keys cover the part.
+    ///
+    /// The start fails if there is no such [part](Part::new), if a type does not exist or has no key, or if the owner of the dataset allows fewer
+    /// parts. If a later version allows fewer, the consumer stays at its version.
+    #[must_use]
+    pub fn part<N: AsRef<str>>(mut self, index: u32, count: u32, types: impl IntoIterator<Item = N>) -> Self {
+        self.part = Some((index, count, types.into_iter().map(|name| name.as_ref().to_owned()).collect()));
+        self
+    }
+
     /// Declares an index, which every state of the consumer then has (keeps semantics 28). [`Consumer::index`] and [`State::index`](crate::State::index) return it.
     ///
     /// The start or a refresh fails if the version lacks a field of the index, or has duplicates in a unique one.
@@ -307,8 +323,15 @@ impl ConsumerBuilder {
     /// # Errors
     /// `NotFound` or `Unavailable` if there is no state after the time set with [`ConsumerBuilder::wait`]; at once if a chosen type or the pinned version does
     /// not exist, if data is corrupt, or if the program refuses the target and no rollout names a version before it.
-    pub async fn start(self) -> Result<Consumer> {
+    pub async fn start(mut self) -> Result<Consumer> {
         check_ring_name(&self.identity.ring)?;
+        if let Some((index, count, types)) = self.part.take() {
+            let part = Part::new(index, count)?;
+            if types.is_empty() {
+                return Err(ConsumerError::NoPartialType { part }.into());
+            }
+            self.types = self.types.with_part(part, types);
+        }
         let segments = self.memory.open_for(&self.dataset, self.state_directory.clone())?;
         if self.identity.name.is_empty() {
             return self.follow(segments, None).await;

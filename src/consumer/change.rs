@@ -43,11 +43,13 @@ impl StateChange {
     /// After deltas, this reads the records that changed since the base was written. After a snapshot, it reads all records of the type.
     /// [`Difference::between`](crate::tools::Difference::between) returns the records themselves, also for types without a key.
     ///
+    /// Of a partial type, these are the keys of the part. A new key seed adds and removes the keys that it moves between the parts.
+    ///
     /// # Errors
     /// `Invalid` if neither state has the type, or if its records have no key.
     pub fn keys(&self, type_name: &str) -> Result<ChangedKeys<'_>> {
         let (previous, state) = (&*self.previous, &*self.state);
-        previous.records(type_name).or_else(|_| state.records(type_name))?;
+        previous.held_records(type_name).or_else(|_| state.held_records(type_name))?;
         workers::work(|| {
             Comparison::new(previous, state).fold(
                 type_name,
@@ -58,7 +60,7 @@ impl StateChange {
                         RecordPair::Removed(row) => (&mut keys.removed, previous, row),
                         RecordPair::Changed(_, row) => (&mut keys.changed, state, row),
                     };
-                    keys.push(holder.records(type_name)?.key(row)?);
+                    keys.push(holder.held_records(type_name)?.key(row)?);
                     Ok(())
                 },
                 ChangedKeys::append,

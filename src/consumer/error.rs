@@ -5,6 +5,7 @@ use std::any::Any;
 use crate::error::{Classify, Error, ErrorKind};
 use crate::identifiers::{Sequence, Version};
 use crate::listeners::panic_text;
+use crate::part::Part;
 
 /// An error of a consumer.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -23,6 +24,12 @@ pub enum ConsumerError {
         name: String,
         /// The types of the newest version.
         known: String,
+    },
+    /// A part was chosen, but no type to hold in part.
+    #[error("part {part} was chosen without a type; name the types that are to be held in part")]
+    NoPartialType {
+        /// The part.
+        part: Part,
     },
     /// The handles of this consumer cannot read a version, because its schema is incompatible, or the version does not fit one of its indexes.
     #[error(
@@ -97,6 +104,7 @@ impl Classify for ConsumerError {
         match self {
             Self::NoVersion { .. } => ErrorKind::NotFound,
             Self::NoSuchType { .. }
+            | Self::NoPartialType { .. }
             | Self::Incompatible { .. }
             | Self::Refused { .. }
             | Self::Fatal { .. } => ErrorKind::Invalid,

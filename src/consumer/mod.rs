@@ -66,7 +66,9 @@ use crate::fleet::{Identity, Place, Reporter, Trouble, TroubleKind};
 use crate::identifiers::Version;
 use crate::listeners::Listeners;
 use crate::log::Signed;
-use crate::state::{IndexKey, Key, SortedIndex, State, TypedIndex, TypedReference, TypedTable, find_type};
+use crate::state::{
+    IndexKey, Key, SortedIndex, State, TypedIndex, TypedPart, TypedReference, TypedTable, find_type,
+};
 use crate::store::Dataset;
 use follower::Follower;
 use handles::Handles;
@@ -235,6 +237,21 @@ impl Consumer {
         Ok(table)
     }
 
+    /// As [`Consumer::table`], for a type that may be held in [part](ConsumerBuilder::part). The lookups of this handle fail for keys of other parts.
+    ///
+    /// # Errors
+    /// As [`Consumer::table`].
+    pub fn part<T, K>(&self) -> Result<TypedPart<T, K>>
+    where
+        T: OwnedStruct + Introspect + 'static,
+        K: Key + ?Sized,
+    {
+        let part = self.handle(TypedPart::new)?;
+        let handle = part.clone();
+        self.shared.handles.add(type_name::<(T, Box<K>)>().to_owned(), move |state| handle.check(state));
+        Ok(part)
+    }
+
     /// Creates a handle that follows the references in the field `path` of `S` to records of `T`. [`State::reference`] explains paths.
     ///
     /// # Errors
@@ -292,10 +309,10 @@ impl Consumer {
     /// This protects a program that reads with [`State::records`] as [`Consumer::table`] protects generated code. New fields are accepted.
     ///
     /// # Errors
-    /// As [`State::records`].
+    /// As [`State::held_records`].
     pub fn require_layout(&self, type_name: &str) -> Result<()> {
         let state = self.read();
-        state.records(type_name)?;
+        state.held_records(type_name)?;
         let own = state.schema().with_types(|name| name == type_name)?;
         self.shared.handles.add(type_name.to_owned(), move |state| find_type(&own, state).map(|_| ()));
         Ok(())

@@ -9,7 +9,7 @@ use crate::format::sections::message::SectionError;
 use crate::format::{BlobDescription, BlobHeader, SectionKind};
 use crate::identifiers::TypeId;
 use crate::schema::{Schema, SchemaError, TypeFilter};
-use crate::state::{OpenError, Section, State, Step, StepError, TypeSections, TypeStep};
+use crate::state::{NarrowError, OpenError, Section, State, Step, StepError, TypeSections, TypeStep};
 use crate::wire::WireError;
 
 /// A blob whose sections are in memory, except for those of filtered types.
@@ -21,11 +21,12 @@ pub(crate) struct Blob {
 }
 
 impl Blob {
-    /// Opens the state of a snapshot. Verifies the sections, unless all of them are sealed.
+    /// Opens the state of a snapshot. Verifies the sections, unless all of them are sealed. Partial types stay empty.
     pub(super) fn open(&self) -> Result<State, BlobError> {
         let description = self.header.description();
         let schema = schema_of(description)?.ok_or(BlobError::NoSchema)?;
-        let types = description.types.iter().filter(|transition| self.filter.has(&transition.name));
+        let is_whole = |name: &str| self.filter.has(name) && self.filter.part_of(name).is_none();
+        let types = description.types.iter().filter(|transition| is_whole(&transition.name));
         let types = types.map(|transition| {
             let rows = self.parts(&transition.name, SectionKind::Rows);
             let keys = self.parts(&transition.name, SectionKind::Keys);
@@ -114,6 +115,9 @@ pub enum BlobError {
     /// The sections do not form a valid state.
     #[error(transparent)]
     Open(#[from] OpenError),
+    /// A section cannot be cut down to a part.
+    #[error("a section cannot be narrowed to a part: {0}")]
+    Narrow(#[from] NarrowError),
     /// The changes do not fit the state.
     #[error(transparent)]
     Step(#[from] StepError),

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use super::blob::BlobError;
 use crate::error::{Classify, Error, ErrorKind};
 use crate::identifiers::{DatasetId, Fingerprint, Version};
+use crate::part::Part;
 
 /// An error of loading a version.
 #[derive(Debug, thiserror::Error)]
@@ -77,6 +78,21 @@ pub enum LoadError {
         /// Tells whether the disk is full or a quota is exhausted.
         source: io::Error,
     },
+    /// The manifest has no fingerprint for the part.
+    #[error(
+        "part {part} of version {version} cannot be verified, because the version allows {}; the owner of the dataset must publish a \
+         version with `parts` set to {} or more (see docs/parts.md)",
+        if *allowed > 1 { format!("at most {allowed} parts") } else { "no parts".to_owned() },
+        part.count()
+    )]
+    NoPartSums {
+        /// The version.
+        version: Version,
+        /// The part that was asked for.
+        part: Part,
+        /// The number of parts that the version has fingerprints of.
+        allowed: u32,
+    },
     /// A manifest belongs to another dataset.
     #[error("{object} belongs to dataset {found}, expected {expected}")]
     OtherDataset {
@@ -131,6 +147,7 @@ impl Classify for LoadError {
             | Self::NoRoute { .. }
             | Self::SectionGone { .. }
             | Self::Missing { .. } => ErrorKind::NotFound,
+            Self::NoPartSums { .. } => ErrorKind::Invalid,
             Self::NoSpace { .. } => ErrorKind::Unavailable,
             Self::Refused { .. }
             | Self::Blob { .. }

@@ -21,7 +21,7 @@ impl Blob {
         state: &mut State,
         segments: &SegmentStore,
     ) -> Result<Result<(), BlobError>, CacheError> {
-        let step = match self.step() {
+        let step = match self.step_from(state, segments)? {
             Ok(step) => step,
             Err(error) => return Ok(Err(error)),
         };
@@ -42,7 +42,8 @@ impl Blob {
         apply(state, step, &pending, pending.iter().map(|_| None).collect(), segments)
     }
 
-    /// Lists the patches in the order of types and parts. Leaves out those that do not belong to `state`, which [`State::apply`] reports.
+    /// Lists the patches in the order of types and parts. Leaves out those of partial types, and those that do not belong to `state`, which
+    /// [`State::apply`] reports.
     fn pending(&self, state: &State, step: &Step) -> Vec<Pending> {
         if !self.fetched.sections.keys().any(|id| id.kind == SectionKind::Patches)
             || step.seed != state.seed()
@@ -54,7 +55,7 @@ impl Blob {
             step.schema.as_ref().map(|schema| state.clone().with_schema(Arc::clone(schema)));
         let tables = with_new_schema.as_ref().unwrap_or(state).tables();
         let types = step.types.iter().enumerate().filter_map(|(at, change)| {
-            let table = tables.iter().find(|table| table.name() == change.name)?;
+            let table = tables.iter().find(|table| table.name() == change.name && table.part().is_none())?;
             let parts = self.parts(&change.name, SectionKind::Patches).into_iter();
             (table.fingerprint() == change.from).then(|| parts.map(move |part| (part, Arc::clone(table), at)))
         });

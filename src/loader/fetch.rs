@@ -4,6 +4,7 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use super::blob::Blob;
+use super::partial::{is_wide, part_of};
 use super::transfer::{RemoteBlob, Requests, SectionSink};
 use crate::cache::{PendingSeal, SectionName, SectionWriter, SegmentStore, UnsealedSection};
 use crate::error::Result;
@@ -17,7 +18,7 @@ use crate::workers;
 
 /// Length of the first request if all types are loaded. It covers most headers, and all of a small delta.
 pub(super) const BLOB_LENGTH: u64 = 64 << 10;
-/// Length of the first request if some types are loaded. It covers most headers, and few bytes of other types.
+/// Length of the first request if some types or a part are loaded. It covers most headers, and few other bytes.
 const HEADER_LENGTH: u64 = 8 << 10;
 
 /// Sections in memory.
@@ -29,7 +30,15 @@ pub(crate) struct FetchedSections {
     pub(super) fetched_bytes: u64,
 }
 
-/// Fetches a blob without the types that `filter` excludes (keeps semantics 22).
+impl FetchedSections {
+    /// Adds sections that will not be verified as a whole, and thus must not be sealed.
+    pub(super) fn add_unverified(&mut self, other: Self) {
+        self.sections.extend(other.sections);
+        self.fetched_bytes += other.fetched_bytes;
+    }
+}
+
+/// Fetches a blob without the types and parts that `filter` excludes (keeps semantics 22).
 ///
 /// Costs one request for the header, and further ones for sections that are not in the state directory.
 pub(super) async fn fetch_blob(
@@ -41,13 +50,20 @@ pub(super) async fn fetch_blob(
 ) -> Result<Blob> {
     let remote = RemoteBlob::open(dataset, reference, first_length(filter), requests).await?;
     let header = Arc::clone(remote.header());
-    let fetched = fetch_sections(&remote, wanted_sections(&header, filter), segments).await?;
+    let (wide, own): (Vec<_>, _) =
+        wanted_sections(&header, filter).into_iter().partition(|entry| is_wide(entry.id, filter));
+    let mut fetched = fetch_sections(&remote, own, segments).await?;
+    if !wide.is_empty() {
+        // Like patches, they are needed only until they are rewritten.
+        let segments = segments.for_patches(wide.iter().map(|entry| entry.plain_length).sum());
+        fetched.add_unverified(fetch_sections(&remote, wide, &segments).await?);
+    }
     Ok(Blob { name: reference.name.clone(), header, filter: filter.clone(), fetched })
 }
 
 /// Length of the first request of a blob.
 pub(super) fn first_length(filter: &TypeFilter) -> u64 {
-    if filter.chosen().is_some() { HEADER_LENGTH } else { BLOB_LENGTH }
+    if filter.is_everything() { BLOB_LENGTH } else { HEADER_LENGTH }
 }
 
 /// Fetches the `wanted` sections of a blob.
@@ -91,11 +107,13 @@ fn find(segments: &SegmentStore, name: SectionName) -> Result<Option<(Segment, O
     Ok(unsealed.map(|(segment, seal)| (segment, Some(seal))))
 }
 
-/// Returns the sections of the types that `filter` has.
+/// Returns the sections of the types that `filter` has. Of a partial type, these are the ones that overlap its part.
 pub(super) fn wanted_sections(header: &BlobHeader, filter: &TypeFilter) -> Vec<SectionEntry> {
     let types = header.description().types.iter().filter(|transition| filter.has(&transition.name));
     let types: HashSet<TypeId> = types.map(|transition| TypeId::of(&transition.name)).collect();
-    header.sections().iter().filter(|entry| types.contains(&entry.id.type_id)).copied().collect()
+    let overlaps = |id: SectionId| part_of(id, filter).is_none_or(|part| part.overlaps(id.range()));
+    let sections = header.sections().iter();
+    sections.filter(|entry| types.contains(&entry.id.type_id) && overlaps(entry.id)).copied().collect()
 }
 
 fn name_of(entry: &SectionEntry) -> SectionName {

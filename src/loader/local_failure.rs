@@ -5,12 +5,14 @@ use futures::future::BoxFuture;
 
 use super::expansion::expanded_bytes;
 use super::fetch::{first_length, wanted_sections};
+use super::partial::part_of;
 use super::transfer::{RemoteBlob, TransferError};
 use super::{Loaded, Route, VersionLoader};
 use crate::cache::{CacheError, is_shortage};
 use crate::error::Error;
 use crate::format::{FormatError, Manifest};
 use crate::identifiers::Version;
+use crate::part::Part;
 
 /// Tells whether the state directory or the memory has failed, and not the store or a blob.
 pub(super) fn is_local(error: &Error) -> bool {
@@ -24,6 +26,8 @@ pub(super) fn is_local(error: &Error) -> bool {
 
 impl VersionLoader {
     /// On a small disk, puts a snapshot before deltas that are half as large. Deltas stay beside the `current` state, and a snapshot replaces it.
+    ///
+    /// A part, too, compares the first two routes again: it fetches only its share of a snapshot, but all of each small delta.
     pub(super) fn for_the_disk<R: Iterator<Item = Route> + Send>(
         &self,
         routes: R,
@@ -33,11 +37,12 @@ impl VersionLoader {
         let place = self.segments.state_directory().zip(current);
         let is_small =
             place.is_some_and(|(directory, own)| directory.is_crowded_by(own.state.memory_bytes()));
+        let parts = self.filter.part().map_or(1, Part::count);
         let mut routes = routes.fuse();
-        let mut first: Vec<_> = routes.by_ref().take(if is_small { 2 } else { 0 }).collect();
+        let mut first: Vec<_> = routes.by_ref().take(if is_small || parts > 1 { 2 } else { 0 }).collect();
         first.sort_by_key(|route| match route {
-            Route::Snapshot { .. } => route.expanded_bytes(target) / 2,
-            _ => route.expanded_bytes(target),
+            Route::Snapshot { .. } if is_small => route.bytes_of_part(target, parts) / 2,
+            _ => route.bytes_of_part(target, parts),
         });
         first.into_iter().chain(routes)
     }
@@ -61,7 +66,13 @@ impl VersionLoader {
                 let Ok(remote) = opened else { return error };
                 for section in wanted_sections(remote.header(), &self.filter) {
                     let Some(expanded) = expanded_bytes(&remote, section).await else { return error };
-                    needed_bytes = needed_bytes.saturating_add(section.plain_length + expanded);
+                    let parts = part_of(section.id, &self.filter).map_or(1, Part::count);
+                    let bytes = match u64::from(parts / section.id.parts) {
+                        0 | 1 => section.plain_length + expanded,
+                        // The old rows of other parts are about as large as the expansion.
+                        cut => section.plain_length + expanded + section.plain_length.max(expanded) / cut,
+                    };
+                    needed_bytes = needed_bytes.saturating_add(bytes);
                 }
             }
             directory.too_small(&error, version, needed_bytes).map_or(error, Error::from)

@@ -12,6 +12,7 @@ mod expansion;
 mod fetch;
 mod key_change;
 mod local_failure;
+mod partial;
 mod plan;
 mod recorded;
 mod refused_blobs;
@@ -35,6 +36,7 @@ pub use plan::Route;
 
 use fetch::{fetch_blob, first_length};
 use local_failure::is_local;
+use partial::sums_of;
 use plan::plan;
 use refused_blobs::RefusedBlobs;
 use transfer::{Requests, TransferOptions};
@@ -103,6 +105,8 @@ pub struct VersionLoader {
     segments: SegmentStore,
     options: TransferOptions,
     filter: TypeFilter,
+    /// See [`VersionLoader::without_part_sums`].
+    checks_parts: bool,
     progress: Arc<dyn Progress>,
     refused_blobs: Arc<RefusedBlobs>,
     /// See [`VersionLoader::notices_repair`].
@@ -147,6 +151,7 @@ impl VersionLoader {
             segments,
             options: TransferOptions::default(),
             filter: TypeFilter::all(),
+            checks_parts: true,
             progress: Arc::new(()),
             refused_blobs: Arc::new(RefusedBlobs::new(dataset.environment().clone())),
             repaired: Arc::default(),
@@ -166,7 +171,7 @@ impl VersionLoader {
         self
     }
 
-    /// Loads only the types of `filter`, and fetches nothing of the others (keeps semantics 22).
+    /// Loads only the types and the part of `filter`, and fetches nothing of the others (keeps semantics 22).
     #[must_use]
     pub fn with_types(mut self, filter: TypeFilter) -> Self {
         self.filter = filter;
@@ -243,7 +248,7 @@ impl VersionLoader {
         }
         let entry = chain.entry();
         let Moved { loaded, route, .. } = self.move_to(from, entry, &target).await?;
-        if entry.latest == Some(target) && route != Route::Recorded {
+        if entry.latest == Some(target) && route != Route::Recorded && self.checks_parts {
             self.remember(&loaded, entry.sequence).await;
         }
         Ok(loaded)
@@ -271,6 +276,7 @@ impl VersionLoader {
             async { if current.is_none() { self.recorded(entry.dataset, target).await } else { None } };
         let (manifest, newer, recorded) = tokio::join!(self.manifest(entry.dataset, target), newer, recorded);
         let manifest = Arc::new(manifest?);
+        self.expect_part_sums(&manifest)?;
         if let Some(loaded) = recorded {
             let loaded = Loaded { manifest: Some(manifest), ..loaded };
             return Ok(Moved { loaded, route: Route::Recorded, fetched_bytes: 0, refused: Vec::new() });
@@ -318,10 +324,11 @@ impl VersionLoader {
         target: &'a ManifestReference,
     ) -> BoxFuture<'a, Result<(Loaded, u64)>> {
         async move {
-            let total = self.filter.chosen().is_none().then(|| route.bytes());
+            let total = self.filter.is_everything().then(|| route.bytes());
             self.progress.stage(Stage { name: "fetching", unit: Unit::Bytes, total });
             let requests = self.requests();
-            let fetches: Vec<_> = route.blobs().map(|blob| self.fetch(blob, &requests)).collect();
+            let fetches: Vec<_> =
+                route.blobs().map(|blob| self.fetch_on_route(blob, manifest, &requests)).collect();
             let blobs: Vec<Blob> = stream::iter(fetches).buffered(requests.limit()).try_collect().await?;
             let fetched_bytes = blobs.iter().map(|blob| blob.fetched.fetched_bytes).sum();
             let start = current.filter(|_| !matches!(route, Route::Snapshot { .. }));
@@ -341,14 +348,15 @@ impl VersionLoader {
         let start = start.map(|loaded| Arc::clone(&loaded.state));
         let (expected, object) = (Arc::clone(manifest), target.name().to_string());
         let (refused_blobs, segments) = (Arc::clone(&self.refused_blobs), self.segments.clone());
+        let checks_parts = self.checks_parts;
         let state = workers::run(move || {
             let state = build(start, &blobs, &refused_blobs, &segments)?;
-            if let Err(error) = check(&state, &expected, object) {
+            if let Err(error) = check(&state, &expected, object, checks_parts) {
                 // Any of the blobs may be the wrong one.
                 blobs.iter().for_each(|blob| refused_blobs.add(&blob.name));
                 return Err(error.into());
             }
-            blobs.into_iter().for_each(Blob::seal);
+            blobs.into_iter().filter(|_| checks_parts).for_each(Blob::seal);
             Ok::<_, Error>(Arc::new(state))
         });
         let (state, manifest) = (state.await?, Some(Arc::clone(manifest)));
@@ -368,14 +376,17 @@ impl VersionLoader {
     ) -> BoxFuture<'a, Result<Blob>> {
         async move {
             let fetched = fetch_blob(&self.dataset, &self.segments, reference, &self.filter, requests).await;
-            fetched.map_err(|error| {
-                if error.kind() == ErrorKind::Corrupt {
-                    self.refused_blobs.add(&reference.name);
-                }
-                LoadError::for_object(&reference.name, error)
-            })
+            fetched.map_err(|error| self.blame(reference, error))
         }
         .boxed()
+    }
+
+    /// Converts an error of fetching `blob`, and remembers the blob if it is damaged.
+    fn blame(&self, blob: &BlobReference, error: Error) -> Error {
+        if error.kind() == ErrorKind::Corrupt {
+            self.refused_blobs.add(&blob.name);
+        }
+        LoadError::for_object(&blob.name, error)
     }
 
     /// Returns the manifest of `loaded`. Without it, there are no reverse routes.
@@ -413,7 +424,8 @@ fn build(
     let (mut state, deltas) = match (start, blobs) {
         (Some(state), deltas) => (State::clone(&state), deltas),
         (None, [snapshot, deltas @ ..]) => {
-            (snapshot.open().map_err(|error| refuse(snapshot, error))?, deltas)
+            let whole = snapshot.open().map_err(|error| refuse(snapshot, error))?;
+            (snapshot.open_parts(whole, segments)?.map_err(|error| refuse(snapshot, error))?, deltas)
         }
         (None, []) => unreachable!("a route without a current state begins with a snapshot"),
     };
@@ -424,16 +436,19 @@ fn build(
 }
 
 /// Compares the loaded types of a state with the manifest `object`.
-fn check(state: &State, manifest: &Manifest, object: String) -> Result<(), LoadError> {
+fn check(state: &State, manifest: &Manifest, object: String, checks_parts: bool) -> Result<(), LoadError> {
     if state.version() != manifest.version {
         return Err(LoadError::Version { object, expected: manifest.version, found: state.version() });
     }
     for summary in manifest.types.iter().filter(|summary| state.filter().has(&summary.name)) {
-        let table = state.table(&summary.name);
+        if !checks_parts && state.filter().part_of(&summary.name).is_some() {
+            continue;
+        }
+        let (records, expected) = sums_of(manifest, summary, state.filter()).unwrap_or_default();
+        let table = state.held(&summary.name);
         let found = table.map_or(Fingerprint::default(), Table::fingerprint);
-        if found != summary.fingerprint || table.map_or(0, Table::len) != summary.records {
-            let (name, expected) = (summary.name.clone(), summary.fingerprint);
-            return Err(LoadError::Fingerprint { object, name, expected, found });
+        if found != expected || table.map_or(0, Table::len) != records {
+            return Err(LoadError::Fingerprint { object, name: summary.name.clone(), expected, found });
         }
     }
     Ok(())

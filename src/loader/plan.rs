@@ -4,6 +4,9 @@ use crate::format::{BlobReference, Manifest, ManifestLink};
 use crate::identifiers::Version;
 use crate::log::SnapshotReference;
 
+/// The usual length of a compressed section in a blob that has several.
+const STORED_SECTION_BYTES: u64 = 8 << 20;
+
 /// Blobs that lead to a version.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Route {
@@ -41,12 +44,20 @@ impl Route {
 
     /// The length of all blobs if none of them had patches. The route must lead to `target`.
     pub(super) fn expanded_bytes(&self, target: &Manifest) -> u64 {
-        let last =
-            |deltas: &[BlobReference]| forward_bytes(Version(target.version.0 - deltas.len() as u64), target);
+        self.bytes_of_part(target, 1)
+    }
+
+    /// Estimates how many of the [expanded bytes](Route::expanded_bytes) one of `count` parts fetches: its share of each blob, but at least a section.
+    pub(super) fn bytes_of_part(&self, target: &Manifest, count: u32) -> u64 {
+        let share = |length: u64| (length / u64::from(count)).max(length.min(STORED_SECTION_BYTES));
+        let last = |deltas: &[BlobReference]| -> u64 {
+            let from = Version(target.version.0 - deltas.len() as u64);
+            target.expanded_lengths_after(from).flatten().map(share).sum()
+        };
         match self {
             Self::Forward(deltas) => last(deltas),
-            Self::Snapshot { snapshot, deltas } => snapshot.length + last(deltas),
-            Self::Reverse(_) | Self::Recorded => self.bytes(),
+            Self::Snapshot { snapshot, deltas } => share(snapshot.length) + last(deltas),
+            Self::Reverse(_) | Self::Recorded => self.blobs().map(|blob| share(blob.length)).sum(),
         }
     }
 

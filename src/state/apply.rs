@@ -12,6 +12,7 @@ use crate::error::{Classify, ErrorKind};
 use crate::format::sections::message::SectionError;
 use crate::format::sections::sharding::Sharding;
 use crate::identifiers::{Fingerprint, KeyHash};
+use crate::part::Part;
 
 /// The least number of changes for one task.
 pub(super) const BATCH: usize = 512;
@@ -27,7 +28,7 @@ impl Table {
         let opened = opened.collect::<Result<Vec<_>, _>>()?;
         let parts = opened.len();
         for (part, section) in opened.into_iter().enumerate() {
-            check_part(&section, part, parts)?;
+            check_part(&section, self.range(), part, parts)?;
             self.apply_changes(section.hashes(), |effects, row, hash| {
                 if !section.added(row) {
                     effects.remove(hash)?;
@@ -78,14 +79,14 @@ impl Table {
     }
 }
 
-/// Checks that all hashes of a section belong to its part, so that the sections of a step do not change the same rows.
-fn check_part(section: &OverlaySection, part: usize, parts: usize) -> Result<(), ApplyError> {
+/// Checks that all hashes of a section belong to its part of `held`, so that the sections of a step do not change the same rows.
+fn check_part(section: &OverlaySection, held: Part, part: usize, parts: usize) -> Result<(), ApplyError> {
     let sharding = Sharding::of_parts(parts as u32).ok_or(ApplyError::Parts { parts })?;
     // Hashes are sorted, so the first and the last tell about all.
     let ends =
         [section.hashes(), section.removed()].into_iter().flat_map(|hashes| [hashes.first(), hashes.last()]);
-    let foreign =
-        ends.flatten().map(|hash| KeyHash(*hash)).find(|hash| sharding.shard(*hash) as usize != part);
+    let is_own = |hash| held.contains(hash) && sharding.shard(held.stretch(hash)) as usize == part;
+    let foreign = ends.flatten().map(|hash| KeyHash(*hash)).find(|hash| !is_own(*hash));
     foreign.map_or(Ok(()), |hash| Err(ApplyError::OtherPart { hash, part, parts }))
 }
 

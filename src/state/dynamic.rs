@@ -4,9 +4,9 @@ use rayon::prelude::*;
 
 use super::natural_key::{KeyValue, KeyValues, NaturalKey, natural_key_bytes};
 use super::row::batches;
-use super::typed::table_index;
+use super::typed::{table_index, whole_table_index};
 use super::{Row, State, Table, TableMismatch};
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::schema::{RecordType, Schema};
 use crate::wire::{DynamicStruct, KeyError};
 
@@ -34,8 +34,14 @@ impl State {
     /// Returns the records of the type `type_name`, to be read without generated code.
     ///
     /// # Errors
-    /// `Invalid` if the version has no such type, or the type was not loaded.
+    /// `Invalid` if the version has no such type, or the type was not loaded whole.
     pub fn records(&self, type_name: &str) -> Result<DynamicTable<'_>> {
+        whole_table_index(type_name, self)?;
+        self.held_records(type_name)
+    }
+
+    /// As [`State::records`], but also for a type that is held in [part](State::part). Scans and counts then cover only the part.
+    pub fn held_records(&self, type_name: &str) -> Result<DynamicTable<'_>> {
         let table = &self.tables[table_index(type_name, self)?];
         let index = self.schema.find_type(type_name).expect("a table is of a type of its schema");
         Ok(DynamicTable { schema: &self.schema, record_type: self.schema.record_type(index), table })
@@ -46,10 +52,15 @@ impl<'s> DynamicTable<'s> {
     /// Finds a record by its key. A lookup takes no lock and does not allocate, except for keys of more than 256 bytes.
     ///
     /// # Errors
-    /// `Invalid` if the key of the type has other fields, such as a number instead of a text.
+    /// `Invalid` if the key of the type has other fields, such as a number instead of a text. In a partial type, a
+    /// [`ForeignKey`](super::ForeignKey) if another part has the key.
     pub fn get<'k>(self, key: impl NaturalKey<'k>) -> Result<Option<DynamicStruct<'s>>> {
-        let bytes = natural_key_bytes(self.schema, self.table, key)?;
-        Ok(bytes.and_then(|bytes| self.table.get_bytes(bytes.as_ref())).map(|row| self.record(row)))
+        let row = match natural_key_bytes(self.schema, self.table, key)? {
+            Some(bytes) => self.table.get_in_part(bytes.as_ref())?,
+            // No record has this key, but only one part may say so.
+            None => self.table.check_key(&[]).map(|()| None)?,
+        };
+        Ok(row.map(|row| self.record(row)))
     }
 
     /// Returns the result of [`DynamicTable::get`] for each key, in the order of the keys.
@@ -66,10 +77,12 @@ impl<'s> DynamicTable<'s> {
         // No record has a key without bytes.
         let keys = keys.into_iter().map_while(|key| {
             let bytes = natural_key_bytes(self.schema, self.table, key);
-            bytes.map(Option::unwrap_or_default).map_err(|error| failure = Some(error)).ok()
+            let bytes = bytes.map_err(|error| failure = Some(Error::from(error))).ok()?.unwrap_or_default();
+            self.table.check_key(bytes.as_ref()).map_err(|error| failure = Some(error.into())).ok()?;
+            Some(bytes)
         });
         let records = self.table.get_many_bytes(keys).map(|row| row.map(|row| self.record(row))).collect();
-        failure.map_or(Ok(records), |error| Err(error.into()))
+        failure.map_or(Ok(records), Err)
     }
 
     /// Iterates over all records, in no particular order.
@@ -101,6 +114,10 @@ impl<'s> DynamicTable<'s> {
     #[must_use]
     pub fn is_empty(self) -> bool {
         self.table.is_empty()
+    }
+
+    pub(super) fn table(self) -> &'s Table {
+        self.table
     }
 
     /// Reads a row, which must be of this table.

@@ -5,6 +5,7 @@
 //!
 //! Records are read through generated code with a [`TypedTable`], or through the schema at run time with a [`DynamicTable`]. References between records are
 //! followed with a [`TypedReference`] or a [`Reference`]. A [`TypedIndex`], a [`SortedIndex`] or an [`Index`] finds records by other fields than their key.
+//! A type that is held only in part is read with a [`TypedPart`] or a [`PartTable`].
 
 // A table is a base (the shards of a snapshot) under an overlay (the changes since then). `State::open` loads a snapshot,
 // `State::apply` applies a delta or reverse delta, `Compaction` merges base and overlay. All of them check fingerprints.
@@ -19,9 +20,11 @@ mod expansion;
 mod index;
 mod key;
 mod many;
+mod narrow;
 mod natural_key;
 mod open;
 mod overlay;
+mod partial;
 mod per_schema;
 mod range_sums;
 mod records;
@@ -37,6 +40,7 @@ mod table;
 #[cfg(test)]
 pub(crate) mod testing;
 mod typed;
+mod typed_part;
 mod typed_reference;
 mod view;
 
@@ -58,10 +62,12 @@ pub use index::{
 };
 pub use key::Key;
 pub(crate) use key::check_key;
+pub use narrow::NarrowError;
 pub(crate) use natural_key::natural_key_bytes;
 pub use natural_key::{KeyValue, KeyValues, NaturalKey};
 pub use open::OpenError;
 pub(crate) use open::{ShardedSections, TypeSections};
+pub use partial::{ForeignKey, PartTable};
 pub use reference::Reference;
 pub use row::{Row, RowError};
 #[doc(hidden)]
@@ -74,6 +80,7 @@ pub(crate) use table::Position;
 pub use table::{ContentError, Table};
 pub(crate) use typed::find_type;
 pub use typed::{TableMismatch, TypedTable};
+pub use typed_part::TypedPart;
 pub use typed_reference::TypedReference;
 pub(crate) use view::Written;
 
@@ -125,9 +132,16 @@ impl State {
     }
 
     /// Drops the tables of all types that `filter` excludes; later steps do not bring them back (keeps semantics 22).
+    ///
+    /// The tables of partial types must have no rows of other parts.
     #[must_use]
     pub(crate) fn narrowed(mut self, filter: &TypeFilter) -> Self {
         self.tables.retain(|table| filter.has(table.name()));
+        for table in &mut self.tables {
+            if let Some(part) = filter.part_of(table.name()) {
+                Arc::make_mut(table).part = Some(part);
+            }
+        }
         self.filter = filter.clone();
         self
     }
@@ -139,9 +153,9 @@ impl State {
         let types = types.filter(|index| self.filter.has(&schema.record_type(*index).name));
         let tables = types.map(|index| {
             let empty = Table::empty(&schema, index, self.seed);
-            Arc::new(match self.table(empty.name()) {
+            Arc::new(match self.held(empty.name()) {
                 Some(table) => table.with_layout(&empty),
-                None => empty,
+                None => Table { part: self.filter.part_of(empty.name()), ..empty },
             })
         });
         self.tables = tables.collect();
@@ -185,15 +199,21 @@ impl State {
         &self.filter
     }
 
-    /// Returns the tables of all loaded types, in the order of the schema.
+    /// Returns the tables of all loaded types, in the order of the schema. That includes [partial](Table::part) ones.
     #[must_use]
     pub fn tables(&self) -> &[Arc<Table>] {
         &self.tables
     }
 
-    /// Returns the table of the type `name`, or `None` if the schema has no such type or the type was not loaded.
+    /// Returns the table of the type `name`, or `None` if the schema has no such type or the type was not loaded whole.
     #[must_use]
     pub fn table(&self, name: &str) -> Option<&Table> {
+        self.held(name).filter(|table| table.part.is_none())
+    }
+
+    /// As [`State::table`], but also for a type that is held in [part](State::part). Call [`Table::check_key`] after a lookup that finds nothing.
+    #[must_use]
+    pub fn held(&self, name: &str) -> Option<&Table> {
         self.tables.iter().find(|table| table.name() == name).map(|table| &**table)
     }
 
@@ -213,7 +233,7 @@ impl State {
         ContentHash::of(&bytes)
     }
 
-    /// Returns the number of records in all tables.
+    /// Returns the number of records in all tables. Of a partial type, only the part counts.
     #[must_use]
     pub fn len(&self) -> u64 {
         self.tables.iter().map(|table| table.len()).sum()

@@ -70,6 +70,15 @@ impl State {
         let (tags, filter) = (Arc::new(tags), TypeFilter::all());
         Ok(Self { dataset, version, seed, schema, tags, filter, tables, indexes: Arc::default() })
     }
+
+    /// Opens `shards` as the base of the partial type `name`. All of them are verified, because no header has the fingerprint of a part.
+    pub(crate) fn open_part(&mut self, name: &str, shards: Vec<ShardedSections>) -> Result<(), OpenError> {
+        let table = self.tables.iter_mut().find(|table| table.name() == name);
+        let table = Arc::make_mut(table.expect("the state has the type"));
+        table.open_base(shards, None, false)?;
+        table.fingerprint = verify_base(table)?;
+        Ok(())
+    }
 }
 
 impl Table {

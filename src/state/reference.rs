@@ -4,7 +4,7 @@ use either::Either;
 use rayon::prelude::*;
 
 use super::per_schema::PerSchema;
-use super::typed::table_index;
+use super::typed::{table_index, whole_table_index};
 use super::{Row, State, TableMismatch};
 use crate::schema::{RecordType, Schema, TypeIndex};
 use crate::wire::{HeldKey, ReferencePlan, WireError};
@@ -49,6 +49,8 @@ impl State {
     ///
     /// A path can lead through groups, structs and lists of structs: `cast.person` references one record for each member of the cast.
     /// The path of an optional group stands for the value in the group.
+    ///
+    /// The referenced type must be loaded whole. If `type_name` is [partial](State::part), the way back finds only the records of the part.
     pub fn reference(&self, type_name: &str, path: &str) -> Result<Reference, TableMismatch> {
         let plans = PerSchema::new(self, Plan::new(self, type_name, path)?);
         Ok(Reference { type_name: type_name.to_owned(), path: path.to_owned(), plans })
@@ -142,7 +144,7 @@ impl Plan {
         let index = state.indexes().iter().position(|index| index.is_on(type_name, &fields));
         Ok(Self {
             source: table_index(type_name, state)?,
-            target: table_index(&target.name, state)?,
+            target: whole_table_index(&target.name, state)?,
             keys,
             index,
         })

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::rows_fingerprint;
-use crate::cache::SectionName;
+use crate::cache::{CacheError, SectionName, SegmentStore};
 use crate::identifiers::{Fingerprint, TypeId};
 use crate::segment::Segment;
 
@@ -20,6 +20,12 @@ impl Section {
     /// Names a segment. The caller has checked that its bytes match `name`.
     pub(crate) fn new(name: SectionName, segment: Segment) -> Self {
         Self { name, segment: Arc::new(segment), fingerprint: None }
+    }
+
+    /// Stores a section that this process has built. `framed` includes its frame.
+    pub(crate) fn store(framed: &[u64], segments: &SegmentStore) -> Result<Arc<Self>, CacheError> {
+        let (name, segment) = segments.store(bytemuck::cast_slice(framed))?;
+        Ok(Arc::new(Self::new(name, segment)))
     }
 
     /// Computes the fingerprint of the records, which are of type `type_id`, so that [`State::open`](super::State::open) need not do it.

@@ -25,7 +25,7 @@ impl State {
         confirmed_at: SystemTime,
     ) -> ServedState {
         let types = self.tables.iter().map(|table| ServedType {
-            name: table.name().to_owned(),
+            name: recorded_name(table.name(), &self.filter),
             record_count: table.len(),
             fingerprint: table.fingerprint(),
             base: table
@@ -71,16 +71,20 @@ impl State {
         find: impl Fn(&[SectionName]) -> Result<Vec<Arc<Section>>, crate::Error>,
     ) -> Result<Self, crate::Error> {
         let schema = Arc::new(Schema::from_stored_bytes(&current.schema).map_err(ReopenError::Schema)?);
-        let is_recorded = |name: &String| current.types.iter().any(|recorded| recorded.name == *name);
+        let usable: Vec<_> = current.types.iter().filter_map(|recorded| chosen(recorded, filter)).collect();
+        let is_recorded = |name: &String| usable.iter().any(|recorded| recorded.name == *name);
         let mut names = schema.types().iter().map(|record_type| &record_type.name);
         if let Some(name) = names.find(|name| filter.has(name) && !is_recorded(name)) {
             return Err(ReopenError::NotRecorded { name: name.clone() }.into());
         }
-        let types = || current.types.iter().filter(|recorded| filter.has(&recorded.name));
+        let types = || usable.iter();
         let in_bases = types().flat_map(|recorded| &recorded.base).flat_map(|shard| [shard.rows, shard.keys]);
         let in_steps =
             types().flat_map(|recorded| &recorded.overlay).flat_map(|step| step.changes.iter().copied());
-        let names: Vec<SectionName> = in_bases.chain(in_steps).collect();
+        let mut names: Vec<SectionName> = in_bases.chain(in_steps).collect();
+        // The shards of other parts have the same sections, and each mapping is an open file.
+        names.sort_unstable();
+        names.dedup();
         let sections: HashMap<SectionName, Arc<Section>> = names.iter().copied().zip(find(&names)?).collect();
         let section = |name: &SectionName| Arc::clone(&sections[name]);
         let bases = types().filter(|recorded| !recorded.base.is_empty()).map(|recorded| TypeSections {
@@ -122,6 +126,21 @@ impl State {
         table.fingerprint = recorded.fingerprint;
         Ok(table.check_content(recorded.record_count, recorded.fingerprint)?)
     }
+}
+
+/// Separates the name of a partial type from its part. The names of types have no control characters.
+const BEFORE_PART: char = '\u{1}';
+
+/// Returns the name under which a type is recorded. A new field for the part would be ignored by older releases, which share the directory.
+fn recorded_name(name: &str, filter: &TypeFilter) -> String {
+    filter.part_of(name).map_or_else(|| name.to_owned(), |part| format!("{name}{BEFORE_PART}{part}"))
+}
+
+/// Returns a recorded type under its own name, if it has the records that `filter` selects.
+fn chosen(recorded: &ServedType, filter: &TypeFilter) -> Option<ServedType> {
+    let name = recorded.name.split(BEFORE_PART).next()?;
+    let is_chosen = filter.has(name) && recorded.name == recorded_name(name, filter);
+    is_chosen.then(|| ServedType { name: name.to_owned(), ..recorded.clone() })
 }
 
 /// An error while opening a recorded state.

@@ -61,14 +61,21 @@ impl State {
         let Some(table) = self.tables.iter_mut().find(|table| table.name() == step.name) else {
             return Err(StepError::UnknownType { name: step.name });
         };
+        // The sums of a step are those of the whole type. The caller checks a part at the end of its route.
+        let is_whole = table.part.is_none();
+        if !is_whole && step.sections.is_empty() {
+            return Ok(());
+        }
         let table = Arc::make_mut(table);
-        if table.fingerprint != step.from {
+        if is_whole && table.fingerprint != step.from {
             return Err(StepError::Start { name: step.name, expected: step.from, found: table.fingerprint });
         }
         let applied = table.apply(step.sections.clone());
         applied.map_err(|error| StepError::Apply { name: step.name, error })?;
-        table.check_content(step.records, step.to)?;
-        table.applied.push(Arc::new(AppliedStep::new((self.version, to), step.to, step.sections)));
+        if is_whole {
+            table.check_content(step.records, step.to)?;
+        }
+        table.applied.push(Arc::new(AppliedStep::new((self.version, to), table.fingerprint, step.sections)));
         Ok(())
     }
 }

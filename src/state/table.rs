@@ -14,6 +14,7 @@ use crate::format::sections::rows::RowWidth;
 use crate::identifiers::{Fingerprint, KeyHash, KeySeed, RecordHash, TypeId, Version};
 use crate::index::bits::SharedBits;
 use crate::index::directory::OverlayPosition;
+use crate::part::Part;
 use crate::schema::{Schema, TypeIndex};
 use crate::wire::{KeyError, KeyPlan, WireError, gather, record_hash};
 
@@ -36,6 +37,8 @@ pub struct Table {
     pub(crate) applied: Vec<Arc<AppliedStep>>,
     pub(crate) count: u64,
     pub(crate) fingerprint: Fingerprint,
+    /// `None` for a whole type. The shards of other parts are empty, and the sections of a step divide the part.
+    pub(crate) part: Option<Part>,
 }
 
 /// A step between two versions that was applied to a table.
@@ -113,7 +116,8 @@ impl Table {
 
     /// Returns an empty table of the same type.
     pub(crate) fn emptied(&self) -> Self {
-        Self::without_records(Arc::clone(&self.name), Arc::clone(&self.keys), self.seed, self.width)
+        let (name, keys) = (Arc::clone(&self.name), Arc::clone(&self.keys));
+        Self { part: self.part, ..Self::without_records(name, keys, self.seed, self.width) }
     }
 
     fn without_records(name: Arc<str>, keys: Arc<KeyPlan>, seed: KeySeed, width: RowWidth) -> Self {
@@ -128,6 +132,7 @@ impl Table {
             applied: Vec::new(),
             count: 0,
             fingerprint: Fingerprint::default(),
+            part: None,
         }
     }
 

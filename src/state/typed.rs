@@ -13,6 +13,7 @@ use super::per_schema::PerSchema;
 use super::row::batches;
 use super::{State, Table};
 use crate::error::{Classify, ErrorKind};
+use crate::part::Part;
 use crate::schema::{Compatibility, Schema, SchemaBuilder, SchemaError, TypeFilter};
 
 /// Reads the records of the generated type `T` by their key.
@@ -46,15 +47,26 @@ pub struct TypedTable<T, K: ?Sized> {
     tables: PerSchema<usize>,
     /// The schema of `T`.
     own: Arc<Schema>,
+    /// Whether a [`TypedPart`](super::TypedPart) wraps this handle, which may then read a partial table.
+    reads_part: bool,
     types: PhantomData<fn() -> (T, Box<K>)>,
 }
 
 impl<T: OwnedStruct + Introspect, K: Key + ?Sized> TypedTable<T, K> {
     /// Creates a handle after checking `T` and `K` against the schema of `state`.
     pub(crate) fn new(state: &State) -> Result<Self, TableMismatch> {
+        Self::create(state, false)
+    }
+
+    /// As [`TypedTable::new`], for a type that may be partial.
+    pub(super) fn of_held(state: &State) -> Result<Self, TableMismatch> {
+        Self::create(state, true)
+    }
+
+    fn create(state: &State, reads_part: bool) -> Result<Self, TableMismatch> {
         let own = SchemaBuilder::default().record::<T>().build()?;
-        let tables = PerSchema::new(state, find::<K>(&own, state)?);
-        Ok(Self { tables, own: Arc::new(own), types: PhantomData })
+        let tables = PerSchema::new(state, find::<K>(&own, state, reads_part)?);
+        Ok(Self { tables, own: Arc::new(own), reads_part, types: PhantomData })
     }
 
     /// Finds a record by its key.
@@ -125,7 +137,7 @@ impl<T: OwnedStruct + Introspect, K: Key + ?Sized> TypedTable<T, K> {
     ///
     /// This fails after a [break](crate#terms) to an incompatible schema. The other methods then treat the table as empty.
     pub fn check(&self, state: &State) -> Result<(), TableMismatch> {
-        find::<K>(&self.own, state).map(|_| ())
+        find::<K>(&self.own, state, self.reads_part).map(|_| ())
     }
 
     pub(super) fn name(&self) -> &str {
@@ -133,21 +145,25 @@ impl<T: OwnedStruct + Introspect, K: Key + ?Sized> TypedTable<T, K> {
     }
 
     #[inline(always)]
-    fn table<'s>(&self, state: &'s State) -> Option<&'s Table> {
-        let index = self.tables.with(state, |state| find::<K>(&self.own, state).ok(), |index| *index)?;
+    pub(super) fn table<'s>(&self, state: &'s State) -> Option<&'s Table> {
+        let position = |state: &State| find::<K>(&self.own, state, self.reads_part).ok();
+        let index = self.tables.with(state, position, |index| *index)?;
         state.tables().get(index).map(|table| &**table)
     }
 }
 
 impl<T, K: ?Sized> Clone for TypedTable<T, K> {
     fn clone(&self) -> Self {
-        Self { tables: self.tables.clone(), own: Arc::clone(&self.own), types: PhantomData }
+        Self { tables: self.tables.clone(), own: Arc::clone(&self.own), ..*self }
     }
 }
 
 /// Finds the table of the only type in `own`, and checks the schema and the key.
-fn find<K: Key + ?Sized>(own: &Schema, state: &State) -> Result<usize, TableMismatch> {
+fn find<K: Key + ?Sized>(own: &Schema, state: &State, reads_part: bool) -> Result<usize, TableMismatch> {
     let at = find_type(own, state)?;
+    if !reads_part {
+        whole_table_index(state.tables()[at].name(), state)?;
+    }
     check_key::<K>(state.tables()[at].name(), state.tables()[at].keys())?;
     Ok(at)
 }
@@ -174,6 +190,15 @@ pub(super) fn table_index(type_name: &str, state: &State) -> Result<usize, Table
     })
 }
 
+/// As [`table_index`], but refuses a partial table, where a lookup would miss the keys of other parts (keeps semantics 37).
+pub(super) fn whole_table_index(type_name: &str, state: &State) -> Result<usize, TableMismatch> {
+    let at = table_index(type_name, state)?;
+    match state.tables()[at].part {
+        Some(part) => Err(TableMismatch::Partial { type_name: type_name.to_owned(), part }),
+        None => Ok(at),
+    }
+}
+
 /// The error for a table or reference that the dataset does not have in the requested form.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
@@ -191,6 +216,16 @@ pub enum TableMismatch {
         type_name: String,
         /// The types that were loaded.
         filter: TypeFilter,
+    },
+    /// The state has only one part of the type.
+    #[error(
+        "only part {part} of type {type_name} is held here, but this needs all of its records; read it as a part, or load the whole type"
+    )]
+    Partial {
+        /// The requested type.
+        type_name: String,
+        /// The part that is held.
+        part: Part,
     },
     /// The generated code has no usable schema.
     #[error(transparent)]

@@ -35,7 +35,7 @@ impl<'s> Difference<'s> {
     /// Compares all types of two states, which can be any two versions.
     ///
     /// Looks up each record of one state in the other, in parallel. If a delta led from one to the other, this costs time proportional to the changes.
-    /// A type that only one state has is empty in the other.
+    /// A type that only one state has is empty in the other. Of a partial type, the parts are compared.
     ///
     /// # Errors
     /// `Corrupt` for a malformed record.
@@ -99,8 +99,7 @@ impl<'s> Comparison<'s> {
     pub fn type_names(&self) -> impl Iterator<Item = &'s str> + use<'s> {
         let (older, newer) = (self.older, self.newer);
         let names = newer.tables().iter().map(|table| table.name());
-        names
-            .chain(older.tables().iter().map(|table| table.name()).filter(|name| newer.table(name).is_none()))
+        names.chain(older.tables().iter().map(|table| table.name()).filter(|name| newer.held(name).is_none()))
     }
 
     /// Passes the differing records of a type to `add`, in parallel. Each thread adds them to values of `start`, which `append` then joins in order.
@@ -164,7 +163,7 @@ impl<'s> Side<'s> {
     fn of(state: &'s State, name: &str) -> Option<Self> {
         let schema = state.schema();
         let structure = schema.record_type(schema.find_type(name)?).structure;
-        Some(Self { table: state.table(name)?, structure })
+        Some(Self { table: state.held(name)?, structure })
     }
 }
 

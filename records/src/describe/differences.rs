@@ -86,7 +86,7 @@ impl<'s> Differences<'s> {
             RecordPair::Added(row) | RecordPair::Changed(_, row) => (self.newer, row),
             RecordPair::Removed(row) => (self.older, row),
         };
-        sort_key(state.table(name).expect("a row belongs to a table of its state"), row)
+        sort_key(state.held(name).expect("a row belongs to a table of its state"), row)
     }
 
     fn fields(&self, name: &str, before: Row<'_>, after: Row<'_>) -> Result<Vec<Field>> {

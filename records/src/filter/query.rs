@@ -81,7 +81,7 @@ impl<'s> Query<'s> {
         Ok(Self {
             state,
             record_type,
-            table: state.table(&record.name).expect("the type is loaded"),
+            table: state.held(&record.name).expect("the type is loaded"),
             within_row: comparisons.iter().filter_map(Comparison::within_row).collect(),
             beyond_row: comparisons.iter().filter(|each| each.within_row().is_none()).cloned().collect(),
             comparisons,

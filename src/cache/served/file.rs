@@ -1,7 +1,8 @@
 //! The files in `current/`.
 //!
 //! The hash in the name of a file covers a zero byte, the ring and a line feed, unless the ring is "". Then it covers
-//! each chosen type and a line feed, in ascending order. Fingerprints in a file are 16 bytes, little-endian.
+//! each chosen type and a line feed, in ascending order. Then, if there is a part, it covers for each partial type a zero
+//! byte, the type, a space, the part and a line feed. Fingerprints in a file are 16 bytes, little-endian.
 
 use std::cmp::Reverse;
 use std::collections::HashSet;
@@ -107,8 +108,11 @@ impl StateDirectory {
         for name in filter.chosen().into_iter().flatten() {
             choice.extend([name.as_str(), "\n"]);
         }
-        let name = match (ring, filter.chosen()) {
-            ("", None) => dataset.to_string(),
+        if let Some(part) = filter.part() {
+            choice.extend(filter.partial_types().map(|name| format!("\0{name} {part}\n")));
+        }
+        let name = match (ring, filter.is_everything()) {
+            ("", true) => dataset.to_string(),
             _ => format!("{dataset}-{}", ContentHash::of(choice.as_bytes())),
         };
         self.path().join("current").join(name)

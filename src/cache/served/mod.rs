@@ -1,7 +1,7 @@
 //! The last served state of a dataset, so that a restart needs no network (keeps semantics 24).
 //!
 //! A [`ServedState`] names the sections of a state. If the state directory still has them, a consumer restores the state without replaying a chain of
-//! deltas. It is written after each refresh, when all sections are sealed. Processes with different rings or types write different files (keeps
+//! deltas. It is written after each refresh, when all sections are sealed. Processes with different rings, types or parts write different files (keeps
 //! semantics 22).
 
 mod codec;
@@ -40,7 +40,7 @@ pub struct ServedState {
 /// The sections of a type.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServedType {
-    /// Name of the type.
+    /// Name of the type. That of a partial type is followed by U+0001 and the part.
     pub name: String,
     /// Number of records.
     pub record_count: u64,

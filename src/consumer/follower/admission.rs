@@ -49,11 +49,16 @@ impl Follower {
         self.membership.as_ref().is_some_and(|membership| membership.is_fatal(dataset, version))
     }
 
-    /// Refuses a version that the handles of the consumer cannot read.
+    /// Refuses a version that the handles of the consumer cannot read, or in which a partial type has no key.
     pub(super) fn check_handles(&mut self, new: &Loaded) -> Result<()> {
         let is_same = |loaded: &Loaded| Arc::ptr_eq(loaded.state.schema(), new.state.schema());
         if self.loaded.as_ref().is_some_and(is_same) {
             return Ok(());
+        }
+        let mut partial = new.state.tables().iter().filter(|table| table.part().is_some());
+        if let Some(name) = partial.find(|table| table.keys().is_keyless()).map(|table| table.name()) {
+            let reason = format!("type {name} has no key, so it cannot be held in part");
+            return Err(self.refuse_as_incompatible(new, &reason));
         }
         self.handles.check(&new.state).map_err(|mismatch| self.refuse_as_incompatible(new, &mismatch))
     }

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use crate::identifiers::{ContentHash, TypeId};
+use crate::part::Part;
 
 /// The content of a section. The numbers are those of the format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -60,6 +61,13 @@ pub struct SectionId {
     pub part: u32,
     /// Number of parts of this kind and type, a power of two.
     pub parts: u32,
+}
+
+impl SectionId {
+    /// Returns the key hashes of a section from a verified header.
+    pub(crate) fn range(self) -> Part {
+        Part::any(self.part, self.parts)
+    }
 }
 
 impl fmt::Display for SectionId {

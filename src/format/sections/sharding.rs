@@ -1,8 +1,11 @@
 //! Splits the records of a type into shards by the first bits of their key hashes.
 
+use std::cell::Cell;
+
 use rayon::prelude::*;
 
 use crate::identifiers::KeyHash;
+use crate::part::Part;
 
 /// Intended size of a shard in bytes, including texts and lists.
 /// It gives enough shards to encode, fetch and verify in parallel.
@@ -19,6 +22,11 @@ const EXTRA_BITS: u32 = 4;
 const RECORDS_AT_ONCE: usize = 1 << 14;
 /// Maximum number of bits. 4096 shards of the intended size have 128 GiB; larger types have larger shards.
 const FINEST_BITS: u32 = 12;
+
+thread_local! {
+    /// See [`ShardSizes::intend_on_this_thread`].
+    static INTENDED_BYTES: Cell<u64> = const { Cell::new(SHARD_BYTES) };
+}
 
 /// The split of a type in one snapshot, by the first bits of the key hashes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -61,6 +69,12 @@ impl Sharding {
         let begin = sorted.partition_point(|item| self.shard(hash(item)) < shard);
         let length = sorted[begin..].partition_point(|item| self.shard(hash(item)) == shard);
         begin..begin + length
+    }
+
+    /// Returns the shards that share hashes with `part`.
+    #[must_use]
+    pub fn of_part(self, part: Part) -> std::ops::Range<u32> {
+        self.overlapping(Self { bits: part.count().trailing_zeros() }, part.index())
     }
 
     /// Returns the shards of this sharding that share hashes with `shard` of `other`.
@@ -125,11 +139,25 @@ impl ShardSizes {
     /// As [`ShardSizes::choose`], but also with no more than about 260,000 records in a shard.
     #[must_use]
     pub fn choose_for_base(&self) -> Sharding {
-        self.choose_at_least(self.total().0.div_ceil(SHARD_RECORDS))
+        self.choose_for_part(Part::WHOLE)
+    }
+
+    /// As [`ShardSizes::choose_for_base`], for records that all lie in `part`: the sharding of a type whose other parts are as large.
+    #[must_use]
+    pub fn choose_for_part(&self, part: Part) -> Sharding {
+        let ((records, bytes), count) = (self.total(), u64::from(part.count()));
+        let by_bytes = (bytes * count).div_ceil(INTENDED_BYTES.get());
+        self.choose_at_least((records * count).div_ceil(SHARD_RECORDS).max(by_bytes))
+    }
+
+    /// Sets the intended size of shards and changes sections, so that a test [on one thread](crate::on_one_thread) gets many from few records.
+    pub fn intend_on_this_thread(bytes: u64) {
+        INTENDED_BYTES.set(bytes.max(1));
     }
 
     fn choose_at_least(&self, shards: u64) -> Sharding {
-        let plain = self.total().1.div_ceil(SHARD_BYTES).max(shards).next_power_of_two().trailing_zeros();
+        let plain =
+            self.total().1.div_ceil(INTENDED_BYTES.get()).max(shards).next_power_of_two().trailing_zeros();
         let finest = (plain + EXTRA_BITS).min(FINEST_BITS);
         let bits = (plain.min(finest)..finest).find(|bits| self.fits(*bits)).unwrap_or(finest);
         Sharding { bits }

@@ -63,10 +63,11 @@ pub(crate) fn write_bases(
     stopped: &(dyn Fn() -> bool + Sync),
 ) -> Result<Vec<Vec<ShardedSections>>, EncodeError> {
     let splits = bases.par_iter().map(BaseEncoder::split).collect::<Result<Vec<_>, _>>()?;
+    let own = |base: &BaseEncoder<'_>, split: &Split| split.sharding.of_part(base.encoder.table.range());
     let shards = bases
         .iter()
         .zip(&splits)
-        .flat_map(|(base, split)| (0..split.sharding.shards()).map(move |shard| (base, *split, shard)));
+        .flat_map(|(base, split)| own(base, split).map(move |shard| (base, *split, shard)));
     let shards: Vec<_> = shards.collect();
     let largest = splits.iter().map(Split::memory_bytes).max().unwrap_or(0);
     let written = map_few_at_once(&shards, threads_for(largest), |(base, split, shard)| match stopped() {
@@ -74,7 +75,11 @@ pub(crate) fn write_bases(
         false => base.write_shard(*split, *shard),
     });
     let mut written = written?.into_iter();
-    Ok(splits.iter().map(|split| written.by_ref().take(split.sharding.shards() as usize).collect()).collect())
+    let complete = bases.iter().zip(&splits).map(|(base, split)| {
+        let shards = written.by_ref().take(own(base, split).len()).collect();
+        base.encoder.table.with_empty_shards(split.sharding, shards, base.encoder.segments)
+    });
+    complete.collect()
 }
 
 impl Split {
@@ -103,8 +108,8 @@ impl<'e> BaseEncoder<'e> {
         if let Some(added) = self.added {
             added.measure(&mut sizes);
         }
-        let (sharding, (records, bytes)) = (sizes.choose_for_base(), sizes.total());
-        let shards = u64::from(sharding.shards());
+        let (sharding, (records, bytes)) = (sizes.choose_for_part(table.range()), sizes.total());
+        let shards = sharding.of_part(table.range()).len() as u64;
         Ok(Split { sharding, records: records / shards, bytes: bytes / shards })
     }
 

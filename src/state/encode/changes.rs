@@ -44,12 +44,14 @@ impl TableEncoder<'_> {
         let table = self.table;
         let change = table.changes_since(earlier)?;
         let words = |position: u64| table.words_of(table.row(Position::of_word(position)).reader());
+        // The sections of a partial table divide its part.
+        let place = |hash: &u64| table.range().stretch(KeyHash(*hash));
         let written = change.written().par_iter();
-        let written = written.map(|[hash, position]| (KeyHash(*hash), bytes_of(words(*position))));
-        let removed = change.removed().par_iter().map(|hash| (KeyHash(*hash), 8));
+        let written = written.map(|[hash, position]| (place(hash), bytes_of(words(*position))));
+        let removed = change.removed().par_iter().map(|hash| (place(hash), 8));
         self.write_parts(Sharding::choose(written.chain(removed)), |parts, part| {
-            let written = &change.written()[parts.range(change.written(), part, |[hash, _]| KeyHash(*hash))];
-            let removed = &change.removed()[parts.range(change.removed(), part, |hash| KeyHash(*hash))];
+            let written = &change.written()[parts.range(change.written(), part, |[hash, _]| place(hash))];
+            let removed = &change.removed()[parts.range(change.removed(), part, place)];
             let hashes = written.iter().map(|[hash, _]| KeyHash(*hash));
             let is_added = |index: usize| change.is_added(KeyHash(written[index][0]));
             let removed = removed.iter().map(|hash| KeyHash(*hash));

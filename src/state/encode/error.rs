@@ -31,7 +31,7 @@ pub enum EncodeError {
 }
 
 impl EncodeError {
-    pub(super) fn shard(type_name: &str, error: ShardError) -> Self {
+    pub(crate) fn shard(type_name: &str, error: ShardError) -> Self {
         match error {
             ShardError::Rows(error) => Self::Section(error),
             error @ ShardError::Keys(_) => Self::Shard { type_name: type_name.to_owned(), error },

@@ -5,6 +5,7 @@ use super::plan::MAX_RECORD_KEYS;
 use crate::cache::CacheError;
 use crate::error::{Classify, ErrorKind};
 use crate::format::sections::message::SectionError;
+use crate::part::Part;
 use crate::schema::{LogicalError, SchemaError};
 use crate::state::TableMismatch;
 use crate::wire::WireError;
@@ -58,6 +59,10 @@ pub(super) enum Problem {
         keys[0], keys[1]
     )]
     Duplicate { keys: [String; 2], fields: String },
+    #[error(
+        "it cannot be unique, because only part {0} of its type is held here, and other parts may have the same values; declare a hash index"
+    )]
+    UniqueInPart(Part),
     #[error("its keys have no order; declare it as a sorted index")]
     NotSorted,
     #[error("expected values for {fields}, found {found} values")]

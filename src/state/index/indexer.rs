@@ -61,6 +61,9 @@ impl Indexer {
         earlier: &[&Index],
     ) -> Result<Index, Problem> {
         let table = Arc::clone(&state.tables[table_index(&definition.type_name, state)?]);
+        if let (Some(part), IndexKind::Unique) = (table.part(), definition.kind) {
+            return Err(Problem::UniqueInPart(part));
+        }
         let plan = Plan::new(state, definition)?;
         let runs = Span::all(&table).into_par_iter().map(|span| {
             let recipe = plan.recipe(&span.names());

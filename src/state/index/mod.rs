@@ -33,6 +33,7 @@ pub use typed_key::IndexKey;
 pub use value::IndexValue;
 
 use super::{Row, State, Table};
+use crate::part::Part;
 use error::Problem;
 use key::Pattern;
 use plan::Plan;
@@ -85,6 +86,12 @@ impl State {
 }
 
 impl Index {
+    /// Returns the part that this index covers, or `None` if its type is loaded whole.
+    #[must_use]
+    pub fn part(&self) -> Option<Part> {
+        self.table.part()
+    }
+
     /// Returns the declaration of this index.
     #[must_use]
     pub fn definition(&self) -> &IndexDefinition {

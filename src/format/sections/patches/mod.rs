@@ -130,6 +130,11 @@ impl<'s> Patches<'s> {
         self.names.iter().any(|name| name.hash == hash)
     }
 
+    /// Iterates over the key hashes of the updated records.
+    pub(crate) fn updated(&self) -> impl Iterator<Item = KeyHash> {
+        self.names.iter().filter(|name| name.action == Action::Update).map(|name| name.hash)
+    }
+
     /// Returns the changes section with its frame. `old` finds a row of the version before; it is asked only for updated records.
     pub fn expand<'t>(
         self,
