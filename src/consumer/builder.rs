@@ -97,7 +97,7 @@ impl ConsumerBuilder {
             dataset,
             memory: Memory::default(),
             state_directory: StateDirectoryOptions::default(),
-            identity: Identity { name: String::new(), host, ring, place },
+            identity: Identity { name: String::new(), host, ring, place, part: None },
             report_interval: REPORT_INTERVAL,
             tests: Vec::new(),
             remote: None,
@@ -331,6 +331,7 @@ impl ConsumerBuilder {
                 return Err(ConsumerError::NoPartialType { part }.into());
             }
             self.types = self.types.with_part(part, types);
+            self.identity.part = Some(part);
         }
         let segments = self.memory.open_for(&self.dataset, self.state_directory.clone())?;
         if self.identity.name.is_empty() {

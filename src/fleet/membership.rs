@@ -13,6 +13,7 @@ use crate::environment::{Environment, milliseconds};
 use crate::error::Error;
 use crate::identifiers::{DatasetId, Version};
 use crate::log::{LogEntry, Target};
+use crate::part::Part;
 use crate::store::{Dataset, ManifestReference, ObjectName};
 
 /// A version that was served for this time is not blamed for a death. Later deaths mostly have other causes.
@@ -26,6 +27,8 @@ pub(crate) struct Identity {
     pub(crate) host: String,
     pub(crate) ring: String,
     pub(crate) place: Place,
+    /// The part that it holds of some types.
+    pub(crate) part: Option<Part>,
 }
 
 impl Identity {
@@ -79,7 +82,8 @@ impl Membership {
         remote: Option<Arc<dyn RemoteProgram>>,
     ) -> Self {
         let environment = dataset.environment().clone();
-        let key = format!("{}\n{}\n{}", dataset.identity(), identity.name, identity.ring);
+        let mut key = format!("{}\n{}\n{}", dataset.identity(), identity.name, identity.ring);
+        key.extend(identity.part.map(|part| format!("\n{part}")));
         let (slot, bytes) = directory
             .and_then(|directory| directory.claim_slot(&key).inspect_err(warn_of_journal).ok())
             .unzip();
@@ -194,10 +198,10 @@ impl Membership {
 
     /// Returns the current report, and the wait of the current stage if a rollout has reached the consumer.
     pub(super) fn report(&self, interval: Duration) -> (Report, Option<Duration>) {
-        let (Identity { name, host, ring, place }, facts) = (self.identity.clone(), self.facts());
+        let (Identity { name, host, ring, place, part }, facts) = (self.identity.clone(), self.facts());
         let report = Report {
             name,
-            host,
+            host: super::parts::host_with(host, part),
             ring,
             place,
             dataset: facts.journal.dataset,

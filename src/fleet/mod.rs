@@ -16,6 +16,7 @@
 
 mod journal;
 mod membership;
+mod parts;
 mod report;
 mod reporter;
 mod survey;
@@ -27,6 +28,7 @@ use futures::{StreamExt, TryStreamExt, stream};
 
 pub use crate::log::Place;
 pub(crate) use membership::{Identity, Membership, RemoteProgram};
+pub use parts::missing_parts;
 pub use report::{Report, Trouble, TroubleKind};
 pub(crate) use reporter::Reporter;
 pub use survey::{Standing, Stuck, Survey};

@@ -19,7 +19,7 @@ const TEXT_LENGTH: usize = 512;
 pub struct Report {
     /// The name of the program, which all its instances share.
     pub name: String,
-    /// The host.
+    /// The host. For the consumer of a [part](Report::part), that follows: `web-3 (part 3/16)`.
     pub host: String,
     /// The named ring; "" if there is none.
     pub ring: String,

@@ -54,6 +54,10 @@ impl Fleet {
                 );
             }
         }
+        let present = survey.consumers.iter().filter(|each| each.stuck != Some(Stuck::Silent));
+        for warning in fleet::missing_parts(present.map(|each| &each.report), chain.entry()) {
+            message(warning);
+        }
         if survey.is_by_own_clock {
             message(
                 "ages go by the clock of this host, because reading the store's needs the right to write fleet/time",

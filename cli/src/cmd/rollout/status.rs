@@ -5,6 +5,7 @@ use std::time::Duration;
 use anyhow::Result;
 use clap::Args;
 use hollowcast::advice::escaped;
+use hollowcast::fleet::{Fleet, missing_parts};
 use hollowcast::log::LogEntry;
 use hollowcast::rollout::{Assessment, Status, Verdict, ring_label};
 use serde_json::{Value, json};
@@ -33,7 +34,8 @@ pub(super) struct ShowStatus {
 
 impl ShowStatus {
     pub(super) async fn run(&self, common: &Common) -> Result<u8> {
-        let Status { entry, assessment } = Status::read(&self.dataset.open(common)?).await?;
+        let dataset = self.dataset.open(common)?;
+        let Status { entry, assessment } = Status::read(&dataset).await?;
         if common.json {
             print_json(&status_json(&entry, assessment.as_ref()))?;
             return Ok(exit::DONE);
@@ -47,6 +49,13 @@ impl ShowStatus {
                 lines.push(format!("{} `hollowcast rollout run {}`", unjudged_text(age), self.dataset));
             }
             None => {}
+        }
+        // The status needs no right to read the reports.
+        if entry.active_rollout().is_some()
+            && let Ok(mut fleet) = Fleet::open(&dataset)
+            && let Ok(members) = fleet.members().await
+        {
+            lines.extend(missing_parts(members.iter().map(|member| &member.report), &entry));
         }
         lines.extend(outlook(&entry));
         print((lines.join("\n") + "\n").as_bytes())?;
