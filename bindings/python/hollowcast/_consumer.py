@@ -12,6 +12,7 @@ import warnings
 import weakref
 from collections.abc import Iterator, Mapping
 from datetime import datetime
+from numbers import Integral
 from typing import TYPE_CHECKING, Any
 
 from . import _native
@@ -28,6 +29,8 @@ def open(
     *,
     version: int | None = None,
     types: Names = (),
+    part: tuple[int, int] | None = None,
+    partial_types: Names = (),
     indexes: Names = (),
     name: str = "",
     ring: str | None = None,
@@ -46,6 +49,9 @@ def open(
         url: A folder, or `s3://bucket/path`, `gs://bucket/path` or `az://container/path`.
         version: Stays at this version instead of following.
         types: Loads only these types. Default: all.
+        part: Holds only one part of the `partial_types`: `(3, 16)` is range 3 of 16 of their keys, counted from 0.
+            The count is a power of two up to 64, and the dataset must be published with at least as many `parts`.
+        partial_types: The types that `part` applies to. Other types stay whole.
         indexes: Fields such as `"Airport.city"`, which `Table.find` then searches without a scan.
         name: Joins the fleet under the name of the program, and reports to rollouts and `hollowcast fleet`.
         ring: The part of the fleet, such as `"canary"`. Default: `$HOLLOWCAST_RING`.
@@ -67,9 +73,18 @@ def open(
     """
     if not poll > 0:
         raise InvalidError(f"poll: expected more than 0 seconds, found {poll}")
+    partial_types = names(partial_types)
+    if (part is None) != (not partial_types):
+        raise InvalidError(
+            'pass `part` and `partial_types` together, as in part=(3, 16), partial_types="Item"'
+        )
+    if part is not None and not _is_part(part):
+        raise InvalidError(f"part: expected an index and a count, such as (3, 16), found {part!r}")
     options = {
         "version": version,
         "types": names(types),
+        "part": part and tuple(part),
+        "partial_types": partial_types,
         "indexes": names(indexes),
         "name": name,
         "ring": ring,
@@ -77,6 +92,12 @@ def open(
         "poll": poll,
     }
     return Consumer(location(url, storage_options, state_dir, state_options, trust=trust), options)
+
+
+def _is_part(given: object) -> bool:
+    if not isinstance(given, tuple | list) or len(given) != 2:
+        return False
+    return all(isinstance(number, Integral) and 0 <= int(number) < 2**32 for number in given)
 
 
 class Consumer(Tables):

@@ -29,6 +29,13 @@ class UntrustedError(Error):
     """The dataset does not fit the trust file, or a writer lacks the key for a signed dataset."""
 
 
+class ForeignKeyError(Error):
+    """A key belongs to a part that the consumer does not hold. This is no `KeyError`: its record may exist."""
+
+    part: tuple[int, int]
+    """The part that has the key, such as `(5, 16)`."""
+
+
 _KINDS: dict[str, type[Error]] = {
     "NotFound": NotFoundError,
     "Invalid": InvalidError,
@@ -43,3 +50,10 @@ _KINDS: dict[str, type[Error]] = {
 def exception(kind: str, message: str) -> Error:
     """Converts an error of the Rust library."""
     return _KINDS.get(kind, Error)(message)
+
+
+def foreign_key(message: str, part: tuple[int, int]) -> ForeignKeyError:
+    """Sets the part outside the constructor, so that `pickle` restores it."""
+    error = ForeignKeyError(message)
+    error.part = part
+    return error

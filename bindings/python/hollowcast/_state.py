@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from . import _native
-from ._table import Key, Table
+from ._table import Key, Table, describe_size
 
 
 class Tables(ABC):
@@ -17,7 +17,7 @@ class Tables(ABC):
 
     def __repr__(self) -> str:
         state = self._read()
-        tables = ", ".join(f"{name} ({state.count(name, ()):,} records)" for name in state.types())
+        tables = ", ".join(f"{name} ({describe_size(state, name)})" for name in state.types())
         return f"<hollowcast.{type(self).__name__} at version {state.version()}: {tables}>"
 
     @property

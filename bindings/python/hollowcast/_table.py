@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any, TypeAlias, TypeVar, overload
 
 from . import _native
 from ._arguments import Names, names
+from ._errors import InvalidError
 
 if TYPE_CHECKING:
     import pandas
@@ -28,6 +29,9 @@ class Table:
 
     The table of a `Consumer` follows the dataset, and that of a `State` stays at its version. Each call and
     each iteration reads a single version.
+
+    If the consumer holds a `part` of the type, then `len`, iterations, searches and copies cover that part, and
+    each lookup raises `ForeignKeyError` for a key of another one.
     """
 
     def __init__(self, name: str, read: Callable[[], _native.State]) -> None:
@@ -35,12 +39,32 @@ class Table:
         self._read = read
 
     def __repr__(self) -> str:
-        return f"<hollowcast.Table {self.name}: {len(self):,} records, key {', '.join(self.key) or 'none'}>"
+        size = describe_size(self._read(), self.name)
+        return f"<hollowcast.Table {self.name}: {size}, key {', '.join(self.key) or 'none'}>"
 
     @property
     def key(self) -> list[str]:
         """The names of the key fields."""
         return self._read().key(self.name)
+
+    @property
+    def part(self) -> tuple[int, int] | None:
+        """The part that the table holds, such as `(3, 16)`; `None` if it is whole."""
+        return self._read().part(self.name)
+
+    def part_of(self, key: Key, count: int | None = None) -> tuple[int, int]:
+        """Returns the part to which a key belongs in this version, whether or not it has a record.
+
+        Args:
+            count: The number of parts. Default: that of `part`; a whole table needs it.
+        """
+        if count is None:
+            if self.part is None:
+                raise InvalidError(f"{self.name} is whole: pass the number of parts, as in part_of(key, 16)")
+            count = self.part[1]
+        if not 0 <= count < 2**32:
+            raise InvalidError(f"count: expected a power of two up to 64, found {count}")
+        return self._read().part_of(self.name, key, count), count
 
     def __len__(self) -> int:
         return self.count()
@@ -138,6 +162,11 @@ class Table:
     def __arrow_c_stream__(self, requested_schema: object = None) -> object:
         """Copies all records for any library that reads the Arrow C interface."""
         return self._read().batches(self.name, _search((), (), (), None)).__arrow_c_stream__(requested_schema)
+
+
+def describe_size(state: _native.State, name: str) -> str:
+    part = state.part(name)
+    return f"{state.count(name, ()):,} records" + (f" in part {part[0]}/{part[1]}" if part else "")
 
 
 def _search(filters: tuple[str, ...], select: Names, sort: Names, limit: int | None) -> dict[str, Any]:

@@ -22,6 +22,8 @@ use crate::threads::{Threads, wait};
 struct Options {
     version: Option<u64>,
     types: Vec<String>,
+    part: Option<(u32, u32)>,
+    partial_types: Vec<String>,
     indexes: Vec<String>,
     name: String,
     ring: Option<String>,
@@ -44,6 +46,9 @@ impl Options {
         }
         if !self.types.is_empty() {
             builder = builder.types(self.types);
+        }
+        if let Some((index, count)) = self.part {
+            builder = builder.part(index, count, self.partial_types);
         }
         self.indexes.iter().try_fold(builder, |builder, index| {
             let malformed =

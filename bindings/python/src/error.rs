@@ -1,6 +1,7 @@
 //! Turns errors of the library into exceptions.
 
 use hollowcast::error::Classify;
+use hollowcast::state::ForeignKey;
 use hollowcast::{Error, ErrorKind};
 use pyo3::prelude::*;
 
@@ -42,9 +43,12 @@ impl From<Failure> for PyErr {
         match failure {
             Failure::Python(error) => *error,
             Failure::Library(error) => Python::attach(|py| {
-                let arguments = (format!("{:?}", error.kind()), error.worded(keywords).to_string());
-                let errors = py.import("hollowcast._errors");
-                let exception = errors.and_then(|errors| errors.call_method1("exception", arguments));
+                let part = error.downcast_ref::<ForeignKey>().map(ForeignKey::part);
+                let (kind, message) = (format!("{:?}", error.kind()), error.worded(keywords).to_string());
+                let exception = py.import("hollowcast._errors").and_then(|errors| match part {
+                    Some(part) => errors.call_method1("foreign_key", (message, (part.index(), part.count()))),
+                    None => errors.call_method1("exception", (kind, message)),
+                });
                 exception.map_or_else(|failed| failed, Self::from_value)
             }),
         }

@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
+use hollowcast::Part;
 use hollowcast::consumer::StateChange;
 use hollowcast::dynamic::DynamicStruct;
 use hollowcast::format::Tags;
 use hollowcast::schema::{StructIndex, TypeIndex};
-use hollowcast::state::{Row, Table};
+use hollowcast::state::{ForeignKey, Row, Table};
 use hollowcast_records::export::Exporter;
 use hollowcast_records::filter::{Condition, Query};
 use pyo3::exceptions::PyTypeError;
@@ -60,6 +61,19 @@ impl State {
         Ok(self.state.schema().key_names(self.index(name)?))
     }
 
+    fn part(&self, name: &str) -> Result<Option<(u32, u32)>> {
+        Ok(self.table(name)?.part().map(|part| (part.index(), part.count())))
+    }
+
+    fn part_of(&self, name: &str, key: &Bound<'_, PyAny>, count: u32) -> Result<u32> {
+        Part::new(0, count)?;
+        let fields = key::fields(key);
+        match key::values_from_python(&fields).map(|values| self.state.part_of(name, &values, count)) {
+            Some(Ok(part)) => Ok(part.index()),
+            _ => self.refuse_key(name, key),
+        }
+    }
+
     fn get<'py>(&self, name: &str, key: &Bound<'py, PyAny>) -> Result<Option<Bound<'py, PyDict>>> {
         self.record(name, key)?.map(|record| self.dict(key.py(), self.structure(name)?, record)).transpose()
     }
@@ -70,7 +84,7 @@ impl State {
         name: &str,
         keys: Objects<'py>,
     ) -> Result<Vec<Option<Bound<'py, PyDict>>>> {
-        let (records, structure) = (self.state.records(name)?, self.structure(name)?);
+        let (records, structure) = (self.state.held_records(name)?, self.structure(name)?);
         let fields: Vec<_> = keys.iter().map(key::fields).collect();
         let values: Option<Vec<_>> = fields.iter().map(|fields| key::values_from_python(fields)).collect();
         let found = match values.map(|values| records.get_many(&values)) {
@@ -89,16 +103,16 @@ impl State {
         Ok(self.record(name, key)?.is_some())
     }
 
-    /// Returns the keys in a part of the table, or `None` after the last part.
+    /// Returns the keys in a piece of the table, or `None` after the last one.
     fn keys<'py>(&self, py: Python<'py>, name: &str, part: usize) -> Result<Option<Objects<'py>>> {
-        let records = self.state.records(name)?;
+        let records = self.state.held_records(name)?;
         let key = |row| Ok(key::to_python(py, &records.key(row)?)?);
         self.table(name)?.parts().nth(part).map(|rows| rows.map(key).collect()).transpose()
     }
 
-    /// Returns the records in a part of the table, or `None` after the last part.
+    /// Returns the records in a piece of the table, or `None` after the last one.
     fn values<'py>(&self, py: Python<'py>, name: &str, part: usize) -> Result<Option<Objects<'py>>> {
-        let (records, structure) = (self.state.records(name)?, self.structure(name)?);
+        let (records, structure) = (self.state.held_records(name)?, self.structure(name)?);
         let dict = |row| Ok(self.dict(py, structure, records.record(row))?.into_any());
         self.table(name)?.parts().nth(part).map(|rows| rows.map(dict).collect()).transpose()
     }
@@ -111,7 +125,7 @@ impl State {
     }
 
     fn find<'py>(&self, py: Python<'py>, name: &str, search: Search) -> Result<Vec<Bound<'py, PyDict>>> {
-        let (records, structure) = (self.state.records(name)?, self.structure(name)?);
+        let (records, structure) = (self.state.held_records(name)?, self.structure(name)?);
         let positions = self.positions(name, &search.select)?;
         let dict = |row| {
             py.check_signals()?;
@@ -152,7 +166,9 @@ impl State {
     }
 
     fn table(&self, name: &str) -> Result<&Table> {
-        self.state.table(name).ok_or_else(|| self.state.records(name).expect_err("there is no table").into())
+        self.state
+            .held(name)
+            .ok_or_else(|| self.state.held_records(name).expect_err("there is no table").into())
     }
 
     fn index(&self, name: &str) -> Result<TypeIndex> {
@@ -168,7 +184,7 @@ impl State {
     }
 
     fn record(&self, name: &str, key: &Bound<'_, PyAny>) -> Result<Option<DynamicStruct<'_>>> {
-        let records = self.state.records(name)?;
+        let records = self.state.held_records(name)?;
         let found = match key.cast::<PyTuple>() {
             Ok(tuple) => {
                 let fields: Vec<_> = tuple.iter().collect();
@@ -178,11 +194,13 @@ impl State {
         };
         match found {
             Some(Ok(record)) => Ok(record),
-            _ => {
-                Err(PyTypeError::new_err(format!("{key:?} is no key of {name}, {}", self.key_advice(name)?))
-                    .into())
-            }
+            Some(Err(error)) if error.downcast_ref::<ForeignKey>().is_some() => Err(error.into()),
+            _ => self.refuse_key(name, key),
         }
+    }
+
+    fn refuse_key<T>(&self, name: &str, key: &Bound<'_, PyAny>) -> Result<T> {
+        Err(PyTypeError::new_err(format!("{key:?} is no key of {name}, {}", self.key_advice(name)?)).into())
     }
 
     fn key_advice(&self, name: &str) -> Result<String> {
