@@ -8,7 +8,7 @@ use super::Input;
 use crate::consumer::{ConsumerBuilder, PollOptions, Wait};
 use crate::error::{Error, ErrorKind, Result};
 use crate::identifiers::Version;
-use crate::state::IndexDefinition;
+use crate::state::{IndexDefinition, PARTIAL_TYPES};
 
 /// The format of views and conversation.
 const FORMAT: &str = "1";
@@ -71,6 +71,12 @@ impl Hello {
                     builder
                 }
                 ("index", rest) => builder.index(index(rest)?),
+                ("range", rest) if self.needs(PARTIAL_TYPES) => part(builder, rest)?,
+                ("range", _) => {
+                    return Err(invalid(format!(
+                        "a reader that sends `range` must send `needs {PARTIAL_TYPES}`"
+                    )));
+                }
                 ("wait", _) => builder.wait(Wait::AtMost(time()?)),
                 ("report", _) => builder.report_interval(time()?),
                 ("poll", _) => {
@@ -78,6 +84,7 @@ impl Hello {
                     let unprompted = interval.max(PollOptions::default().unprompted);
                     builder.poll(PollOptions { interval, unprompted })
                 }
+                ("needs", [feature, ..]) if feature == PARTIAL_TYPES => builder,
                 ("needs", features) => {
                     return Err(invalid(format!(
                         "the reader needs the feature `{}`, which this agent lacks; use the program hollowcast of the reader's release",
@@ -90,6 +97,25 @@ impl Hello {
         let builder = if types.is_empty() { builder } else { builder.types(types) };
         Ok(self.pinned.into_iter().fold(builder, ConsumerBuilder::pinned))
     }
+
+    fn needs(&self, feature: &str) -> bool {
+        self.options
+            .iter()
+            .any(|line| matches!(&line[..], [verb, named, ..] if verb == "needs" && named == feature))
+    }
+}
+
+fn part(builder: ConsumerBuilder, words: &[String]) -> Result<ConsumerBuilder> {
+    if let [index, count, types @ ..] = words
+        && let (Ok(index), Ok(count)) = (index.parse(), count.parse())
+        && !types.is_empty()
+    {
+        return Ok(builder.part(index, count, types));
+    }
+    Err(invalid(format!(
+        "a part needs an index from 0, a count and at least one type, but the reader sent `range {}`",
+        words.join(" ")
+    )))
 }
 
 fn index(words: &[String]) -> Result<IndexDefinition> {

@@ -82,7 +82,7 @@ pub(crate) use typed::find_type;
 pub use typed::{TableMismatch, TypedTable};
 pub use typed_part::TypedPart;
 pub use typed_reference::TypedReference;
-pub(crate) use view::Written;
+pub(crate) use view::{PARTIAL_TYPES, Written};
 
 use crate::format::Tags;
 use crate::identifiers::{ContentHash, DatasetId, Fingerprint, KeySeed, Version};

@@ -25,6 +25,7 @@ struct View {
     content: String,
     history: String,
     files: Vec<String>,
+    lines: Vec<String>,
 }
 
 impl Reader {
@@ -71,11 +72,13 @@ impl Reader {
         let ["view", version, _, content, history] = first.split(' ').collect::<Vec<_>>()[..] else {
             panic!("expected a view, found {first:?}");
         };
-        let lines =
-            std::iter::repeat_with(|| self.line()).take_while(|line| line != "end" && !line.is_empty());
-        let files = lines.filter_map(|line| Some(line.strip_prefix("file ")?.split(' ').next()?.to_owned()));
+        let lines: Vec<_> = std::iter::repeat_with(|| self.line())
+            .take_while(|line| line != "end" && !line.is_empty())
+            .collect();
+        let files =
+            lines.iter().filter_map(|line| Some(line.strip_prefix("file ")?.split(' ').next()?.to_owned()));
         let (content, history) = (content.to_owned(), history.to_owned());
-        View { version: version.parse().unwrap(), content, history, files: files.collect() }
+        View { version: version.parse().unwrap(), content, history, files: files.collect(), lines }
     }
 
     /// Accepts a view, with which a request ends.
@@ -249,6 +252,39 @@ fn a_socket_offers_only_the_listed_datasets() {
     kill_process(Pid::from_child(&agent), Signal::TERM).unwrap();
     assert!(agent.status().success());
     assert_eq!(reader.line(), "");
+}
+
+#[test]
+fn only_a_reader_that_asks_for_a_part_gets_one() {
+    let sandbox = Sandbox::new();
+    let rows: String = (0..100).map(|id| format!("{id}\n")).collect();
+    let options = ["--type", "Item", "--key", "id", "--parts", "2"];
+    sandbox.publish("1.csv", &format!("id\n{rows}"), &options).succeeds();
+    // The readers share a name and a state directory, in which each start records its state.
+    let shown = |options: &str| {
+        let view = Reader::of_child(&sandbox, &format!("name shop\n{options}")).shows(1);
+        let after = |verb| view.lines.iter().find_map(|line| line.strip_prefix(verb)).map(str::to_owned);
+        let records: u32 = after("table Item Item ").unwrap().split(' ').next().unwrap().parse().unwrap();
+        (records, after("needs ").zip(after("range ")))
+    };
+    let mut records = 0;
+    for part in ["0 2", "1 2"] {
+        let (count, marks) = shown(&format!("needs partial-types\nrange {part} Item"));
+        assert_eq!(marks, Some(("partial-types".to_owned(), part.to_owned())));
+        assert_eq!(shown(""), (100, None));
+        records += count;
+    }
+    assert_eq!(records, 100);
+
+    for (options, reason) in [
+        ("range 0 2 Item", "needs%20partial-types"),
+        ("needs partial-types\nrange 0 2", "at%20least%20one%20type"),
+        ("needs partial-types\nrange -1 2 Item", "from%200"),
+        ("needs partial-types\nrange 0 3 Item", "power%20of%20two"),
+    ] {
+        let refusal = Reader::of_child(&sandbox, options).line();
+        assert!(refusal.starts_with("error invalid ") && refusal.contains(reason), "{refusal}");
+    }
 }
 
 #[test]

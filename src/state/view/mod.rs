@@ -19,6 +19,8 @@ use crate::cache::{CacheError, SegmentStore};
 use crate::identifiers::ContentHash;
 use crate::lines::{ABSENT, word};
 
+/// The feature of views and readers that know tables with a range of the key hashes.
+pub(crate) const PARTIAL_TYPES: &str = "partial-types";
 /// A cell of a level has 16 bits for the part, and 0 means an empty cell.
 const PARTS_OF_LEVEL: usize = u16::MAX as usize;
 
@@ -28,6 +30,9 @@ impl State {
         let mut files = Files::new(segments, written);
         let mut lines: String =
             self.tags.iter().map(|(name, value)| format!("tag {} {}\n", word(name), word(value))).collect();
+        if self.filter.part().is_some() {
+            lines += &format!("needs {PARTIAL_TYPES}\n");
+        }
         lines += &schema::lines(&self.schema);
         for table in &self.tables {
             lines += &self.table_lines(table, &mut files)?;
@@ -41,6 +46,9 @@ impl State {
         let structure = &self.schema.structure(record_type.structure).name;
         let key = schema::key(&self.schema, record_type);
         let mut lines = format!("table {} {structure} {} {}{key}\n", table.name, table.count, table.seed.0);
+        if let Some(part) = self.filter.part_of(table.name()) {
+            lines += &format!("range {} {}\n", part.index(), part.count());
+        }
         for shard in table.base.shards() {
             lines += &shard_line(table, shard, files)?;
         }
