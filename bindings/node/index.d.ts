@@ -91,6 +91,11 @@ export interface Options {
   ring?: string;
   /** Loads only these types. */
   types?: readonly string[];
+  /**
+   * Holds only one part of these types: the keys in range `index` of `count`, counted from 0. Other types stay whole.
+   * `count` is a power of two up to 64, and the dataset must be published with at least as many `--parts`.
+   */
+  part?: { readonly index: number; readonly count: number; readonly types: readonly string[] };
   indexes?: readonly IndexDefinition<unknown>[];
   /** Refuses versions that do not have these shapes, and names the field. */
   require?: readonly Shape<unknown, unknown>[];
@@ -212,6 +217,13 @@ export class Table<R = Fields, K = Key> implements Iterable<R> {
   readonly size: number;
   /** The names of the fields of the key. A type without a key has only scans and indexes. */
   readonly key: readonly string[];
+  /**
+   * The {@link Options.part} that the table holds; undefined if it is whole. Size, scans and indexes cover the part, and
+   * each lookup of another key throws a {@link HollowcastError} with the code `"FOREIGN_KEY"`.
+   */
+  readonly part: { readonly index: number; readonly count: number } | undefined;
+  /** Tells to which of `count` parts a key belongs in this version. The default is the count of {@link part}. */
+  partOf(key: K, count?: number): number;
   get(key: K): R | undefined;
   has(key: K): boolean;
   getMany(keys: Iterable<K>): (R | undefined)[];
@@ -266,5 +278,5 @@ export class Index<R = Fields> {
 export class HollowcastError extends Error {
   private constructor();
   /** After `"UNAVAILABLE"`, try again later. `"INVALID"` is a wrong option or name, or a version that the program refuses. */
-  readonly code: "NOT_FOUND" | "UNAVAILABLE" | "INVALID" | "CORRUPT" | "UNTRUSTED" | "CONFLICT" | "CLOSED" | (string & {});
+  readonly code: "NOT_FOUND" | "UNAVAILABLE" | "INVALID" | "CORRUPT" | "UNTRUSTED" | "CONFLICT" | "CLOSED" | "FOREIGN_KEY" | (string & {});
 }

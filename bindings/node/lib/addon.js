@@ -11,10 +11,11 @@ const { errorOf } = require("./error.js");
  * @property {number} version
  * @property {Record<string, string>} tags
  * @property {number} bytes
- * @property {{name: string, size: number, struct: number, key: string[]}[]} tables
+ * @property {{name: string, size: number, struct: number, key: string[], part: Part | null}[]} tables
  * @property {{name: string, type: string, fields: string[]}[]} indexes
  * @property {string} schema the JSON of the fields of each struct and group
  *
+ * @typedef {{index: number, count: number}} Part
  * @typedef {import("./error.js").Failure} Failure
  * @typedef {{consumer: number} & (
  *   | {kind: "done", request: number, failure: Failure | null}
@@ -41,6 +42,7 @@ const { errorOf } = require("./error.js");
  * @property {(state: number, table: number, steps: number[]) => number} prepare a field, or without steps the record
  * @property {(state: number, prepared: number, key: unknown, makers: Makers) => any} read
  * @property {(state: number, table: number, key: unknown) => boolean} has
+ * @property {(state: number, table: number, key: unknown, count: number) => number} partOf
  * @property {(state: number, index: number, key: unknown, makers: Makers) => any} first
  * @property {(state: number) => void} release
  * @property {(bytes: number) => void} adjustMemory

@@ -10,6 +10,7 @@ const DEFAULT_POSITION_WAIT_MS = 60_000;
 /** @typedef {[expected: string, test: (value: any) => boolean]} Rule */
 
 const isString = (/** @type {unknown} */ value) => typeof value === "string";
+const isCount = (/** @type {any} */ value) => Number.isInteger(value) && value >= 0 && value < 2 ** 32;
 /** @type {(test: Rule[1]) => Rule[1]} */
 const each = (test) => (value) => Array.isArray(value) && value.every(test);
 /** @type {Rule} */
@@ -22,6 +23,10 @@ const RULES = {
   name: STRING,
   ring: STRING,
   types: ["an array of names", each(isString)],
+  part: [
+    'an object such as { index: 3, count: 16, types: ["Item"] }',
+    (part) => isCount(part?.index) && isCount(part.count) && each(isString)(part.types),
+  ],
   indexes: [
     'an array of objects with a name, a type, an array of fields, and perhaps the kind "hash", "unique" or "sorted"',
     each(
@@ -99,6 +104,7 @@ function settingsOf(url, options) {
     url: url instanceof URL && url.protocol === "file:" ? fileURLToPath(url) : String(url),
     name,
     types,
+    part: options.part,
     version,
     storageOptions,
     ring: options.ring ?? HOLLOWCAST_RING,
@@ -111,4 +117,4 @@ function settingsOf(url, options) {
   };
 }
 
-module.exports = { pinRequest, positionRequest, settingsOf };
+module.exports = { isCount, pinRequest, positionRequest, settingsOf };

@@ -4,6 +4,7 @@ const { addon } = require("./addon.js");
 const { iterate } = require("./cursor.js");
 const { HollowcastError } = require("./error.js");
 const { storerOf } = require("./logical.js");
+const { isCount } = require("./options.js");
 
 const { read } = addon;
 
@@ -75,7 +76,7 @@ class Table {
    * @param {number} position
    */
   constructor(held, state, position) {
-    const { name, size, struct, key } = held.description.tables[position];
+    const { name, size, struct, key, part } = held.description.tables[position];
     this.#held = held;
     this.#state = state;
     this.#position = position;
@@ -83,6 +84,7 @@ class Table {
     this.name = name;
     this.size = size;
     this.key = Object.freeze(key);
+    this.part = part ? Object.freeze(part) : undefined;
     this.#records = new Reader(held, position, [], storerOf(key.map((field) => this.#path(field).at(-1)?.form)));
   }
 
@@ -95,6 +97,16 @@ class Table {
   has(key) {
     const { store } = this.#records;
     return addon.has(this.#held.handle, this.#position, store === undefined ? key : store(key));
+  }
+
+  /**
+   * @param {unknown} key
+   * @param {number} [count]
+   */
+  partOf(key, count = this.part?.count) {
+    if (count === undefined || !isCount(count)) throw new TypeError("partOf needs the number of parts, such as 16");
+    const { store } = this.#records;
+    return addon.partOf(this.#held.handle, this.#position, store === undefined ? key : store(key), count);
   }
 
   /** @param {Iterable<unknown>} keys */

@@ -11,7 +11,13 @@ pub(crate) fn of_state(state: &State, handle: usize) -> Value {
     let tables = state.tables().iter().map(|table| {
         let index = schema.find_type(table.name()).expect("a table is of a type of its schema");
         let struct_index = schema.record_type(index).structure.0;
-        json!({"name": table.name(), "size": table.len(), "struct": struct_index, "key": schema.key_names(index)})
+        json!({
+            "name": table.name(),
+            "size": table.len(),
+            "struct": struct_index,
+            "key": schema.key_names(index),
+            "part": table.part().map(|part| json!({"index": part.index(), "count": part.count()})),
+        })
     });
     let indexes = state.indexes().iter().map(|index| {
         let fields: Vec<_> = index.fields().iter().map(hollowcast::state::IndexField::name).collect();

@@ -1,5 +1,6 @@
 //! Converts the keys of JavaScript.
 
+use hollowcast::Part;
 use hollowcast::schema::{Schema, TypeIndex};
 use hollowcast::state::{IndexValue, KeyBytes, Row, Table};
 use hollowcast::wire::KeyKind;
@@ -22,7 +23,7 @@ pub(crate) fn find<'c, 's>(
     if let [KeyKind::Int64] = table.keys().kinds()
         && let Some(number) = env.as_safe_integer(key)
     {
-        return Ok(table.get_bytes(&number.to_le_bytes()));
+        return get(table, &number.to_le_bytes());
     }
     find_any(env, schema, table, key)
 }
@@ -33,20 +34,56 @@ fn find_any<'c, 's>(
     table: &'s Table,
     key: Value<'c>,
 ) -> Result<Option<Row<'s>>> {
-    let (kinds, mut bytes) = (table.keys().kinds(), KeyBytes::default());
-    let alone =
-        if let [only] = kinds { write(env, schema, *only, key, &mut bytes) } else { Err(Misfit::Type) };
-    let is_possible = match alone {
-        Ok(is_possible) => is_possible,
+    let mut bytes = KeyBytes::default();
+    let is_possible = write_key(env, schema, table, key, &mut bytes)?;
+    get(table, if is_possible { bytes.as_ref() } else { &[] })
+}
+
+/// A table has no rows of other parts, so only a miss needs the check.
+#[inline(always)]
+fn get<'s>(table: &'s Table, key: &[u8]) -> Result<Option<Row<'s>>> {
+    let row = table.get_bytes(key);
+    if row.is_none() {
+        table.check_key(key).map_err(|foreign| Failure::new("FOREIGN_KEY", foreign))?;
+    }
+    Ok(row)
+}
+
+/// Returns the one of `count` parts that has a key.
+pub(crate) fn part_of<'c>(
+    env: Env<'c>,
+    schema: &Schema,
+    table: &Table,
+    key: Value<'c>,
+    count: u32,
+) -> Result<Part> {
+    Part::new(0, count)?;
+    let mut bytes = KeyBytes::default();
+    let is_possible = write_key(env, schema, table, key, &mut bytes)?;
+    Ok(table.part_of(if is_possible { bytes.as_ref() } else { &[] }, count))
+}
+
+/// Runs [`write()`] on each field of a key.
+#[inline(always)]
+fn write_key<'c>(
+    env: Env<'c>,
+    schema: &Schema,
+    table: &Table,
+    key: Value<'c>,
+    bytes: &mut KeyBytes,
+) -> Result<bool> {
+    let kinds = table.keys().kinds();
+    let alone = if let [only] = kinds { write(env, schema, *only, key, bytes) } else { Err(Misfit::Type) };
+    match alone {
+        Ok(is_possible) => Ok(is_possible),
         Err(_) if !kinds.is_empty() && env.array_length(key) == Some(kinds.len() as u32) => {
             (0..).zip(kinds).try_fold(true, |is_possible, (at, kind)| {
-                let written = write(env, schema, *kind, env.element(key, at)?, &mut bytes);
+                let written = write(env, schema, *kind, env.element(key, at)?, bytes);
                 written.map(|fits| is_possible && fits).map_err(|misfit| misfit.failure(schema, table))
-            })?
+            })
         }
-        Err(misfit) => return Err(misfit.failure(schema, table)),
-    };
-    Ok(if is_possible { table.get_bytes(bytes.as_ref()) } else { None })
+        Err(misfit) => Err(misfit.failure(schema, table)),
+    }
 }
 
 #[derive(Clone, Copy)]

@@ -57,6 +57,7 @@ const FUNCTIONS: &[(&str, Function)] = &[
     ("prepare", states::prepare),
     ("read", states::read),
     ("has", states::has),
+    ("partOf", states::part_of),
     ("first", states::first),
     ("release", states::release),
     ("adjustMemory", states::adjust_memory),

@@ -24,6 +24,7 @@ pub(crate) struct Options {
     name: Option<String>,
     ring: Option<String>,
     types: Option<Vec<String>>,
+    part: Option<Part>,
     indexes: Vec<Index>,
     has_tests: bool,
     version: Option<u64>,
@@ -33,6 +34,13 @@ pub(crate) struct Options {
     storage_options: BTreeMap<String, String>,
     trust: Option<PathBuf>,
     wait: f64,
+}
+
+#[derive(Deserialize)]
+struct Part {
+    index: u32,
+    count: u32,
+    types: Vec<String>,
 }
 
 #[derive(Deserialize)]
@@ -58,6 +66,9 @@ impl Options {
         }
         if let Some(types) = self.types {
             builder = builder.types(types);
+        }
+        if let Some(Part { index, count, types }) = self.part {
+            builder = builder.part(index, count, types);
         }
         if let Some(version) = self.version {
             builder = builder.pinned(Version(version));

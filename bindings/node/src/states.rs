@@ -105,6 +105,18 @@ pub(crate) fn has<'c>(
     env.boolean(keys::find(env, state.schema(), &state.tables()[env.handle(table)?], key)?.is_some())
 }
 
+pub(crate) fn part_of<'c>(
+    addon: &Addon,
+    env: Env<'c>,
+    [state, table, key, count]: Arguments<'c>,
+) -> Result<Value<'c>> {
+    let states = addon.states.borrow();
+    let state = states.state(env.handle(state)?)?;
+    let table = &state.tables()[env.handle(table)?];
+    let part = keys::part_of(env, state.schema(), table, key, env.handle(count)? as u32)?;
+    env.unsigned(part.index().into())
+}
+
 pub(crate) fn first<'c>(
     addon: &Addon,
     env: Env<'c>,
