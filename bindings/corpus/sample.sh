@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Records a view with its files in a new folder: sample.sh FOLDER. The folder sample/ has format 1, and must never change.
+# Records a view with its files in a new folder: sample.sh FOLDER [PART], where PART is one of 2 parts of the sales.
+# The folders sample/ and sample-part/ have format 1, and must never change.
 set -euo pipefail
 mkdir "$1"
 sample=$(realpath "$1")
@@ -24,11 +25,11 @@ END
 echo '{"code":"K","address":{"city":"Köln"}}' >shops.jsonl
 printf 'id,shop,at,took\n1,K,2026-03-04T05:06:07Z,1500\n2,K,2026-03-04T05:06:07.250Z,1\n3,K,2026-03-04T05:06:07.100Z,2\n' >1.csv
 printf 'id,shop,at,took\n1,K,2026-03-04T05:06:07Z,1500\n4,K,2026-03-04T05:06:07.500Z,3\n3,K,2026-03-04T05:06:08Z,2\n' >2.csv
-"$hollowcast" publish data Shop=shops.jsonl Sale=1.csv --schema schema.capnp
+"$hollowcast" publish data Shop=shops.jsonl Sale=1.csv --schema schema.capnp ${2:+--parts 2}
 "$hollowcast" publish data Sale=2.csv --tag 'made by=sample.sh'
 
 coproc "$hollowcast" agent --stdio --state-dir state
-printf 'hello 1\ndataset data\nindex by_time sorted Sale at\nstart\n' >&"${COPROC[1]}"
+printf '%s\n' 'hello 1' 'dataset data' 'index by_time sorted Sale at' ${2:+'needs partial-types' "range $2 2 Sale"} start >&"${COPROC[1]}"
 while read -r verb rest; do
     case $verb in
         folder) rest=/var/cache/hollowcast ;;

@@ -135,8 +135,11 @@ func (f *follower) handle(connection *connection, line lines.Line) error {
 // answer shows a view, or tells the agent why not.
 func (f *follower) answer(connection *connection, view []lines.Line) {
 	for _, line := range view {
-		if line[0] == "needs" {
+		if line[0] == "needs" && (line.Word(1) != partialTypes || !f.options.hasPart) {
 			reason := "it needs the feature " + strings.Join(line.From(1), " ") + ", which this release of the Go reader lacks"
+			if line.Word(1) == partialTypes {
+				reason = "it has only a part of a type, but the program has not asked for one"
+			}
 			connection.send(lines.Format("refuse", reason))
 			return
 		}

@@ -20,6 +20,7 @@ type options struct {
 	// hello has the lines that each agent gets.
 	hello     string
 	pinned    uint64
+	hasPart   bool
 	socket    string
 	program   string
 	arguments []string

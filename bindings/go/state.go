@@ -34,6 +34,7 @@ func (s *State) Table(name string) *Table { return s.tables[name] }
 func (s *State) Index(name string) *Index { return s.indexes[name] }
 
 // Follow finds the record that a value refers to. The schema must declare the reference.
+// It panics as [Table.Get] does.
 func (s *State) Follow(reference Value) (Record, bool) {
 	if reference.IsNull() {
 		return Record{}, false

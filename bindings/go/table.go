@@ -12,6 +12,7 @@ import (
 const keyOnStack = 128
 
 // Table has the records of one type in one version. A nil Table is empty.
+// If the consumer holds a [Part] of the type, the table has only the records of that part.
 type Table struct {
 	name   string
 	count  int
@@ -24,6 +25,8 @@ type Table struct {
 	parts  []part
 	shards uint64
 	levels []level
+	// The table holds one of rangeCount ranges of the key hashes.
+	rangeIndex, rangeCount int
 	// files keeps all slices of the table mapped.
 	files map[string]*mapping
 }
@@ -76,7 +79,7 @@ func (t *Table) Name() string {
 	return t.name
 }
 
-// Len returns the number of records.
+// Len returns the number of records that the table holds.
 func (t *Table) Len() int {
 	if t == nil {
 		return 0
@@ -87,9 +90,14 @@ func (t *Table) Len() int {
 // Get finds a record by its key, which has a value for each field of the key: an integer, a bool, a string, a []byte,
 // the form of its logical type, or a [Value]. An enumerant is its name or number.
 // A key that does not fit these fields finds nothing. A text must be spelled as it is stored.
+//
+// Get panics with a [*ForeignKeyError] for a key of another [Part]. [Table.Lookup] returns that error.
 func (t *Table) Get(key ...any) (Record, bool) {
-	if t == nil || len(key) != len(t.key) || len(key) == 0 {
+	if t == nil {
 		return Record{}, false
+	}
+	if len(key) != len(t.key) || len(key) == 0 {
+		return t.absent(t.hashOfMisfit())
 	}
 	if t.integerKey != nil {
 		switch number := key[0].(type) {
@@ -108,13 +116,13 @@ func (t *Table) Get(key ...any) (Record, bool) {
 	var buffer [keyOnStack]byte
 	bytes, ok := t.appendKey(buffer[:0], key)
 	if !ok {
-		return Record{}, false
+		return t.absent(t.hashOfMisfit())
 	}
 	return t.find(xxh3.Hash(bytes, t.seed), bytes)
 }
 
 // GetMany finds the records of many keys of one field, and skips the keys that have none. That is faster than one
-// lookup after the other, because the processor waits for several records at once.
+// lookup after the other, because the processor waits for several records at once. It panics as [Table.Get] does.
 func GetMany[K any](table *Table, keys []K) iter.Seq2[K, Record] {
 	const batch = 16
 	return func(yield func(K, Record) bool) {
@@ -149,7 +157,7 @@ func prefetch[K any](t *Table, keys []K) {
 	}
 }
 
-// All iterates over all records, in no particular order.
+// All iterates over all records that the table holds, in no particular order.
 func (t *Table) All() iter.Seq[Record] {
 	return func(yield func(Record) bool) {
 		if t == nil {
@@ -182,7 +190,7 @@ func (t *Table) appendKey(bytes []byte, key []any) ([]byte, bool) {
 func (t *Table) getInteger(number integer) (Record, bool) {
 	field := t.integerKey
 	if !number.fits(field.typ) {
-		return Record{}, false
+		return t.absent(t.hashOfMisfit())
 	}
 	key, hash := number.bits, uint64(0)
 	if field.typ.width == 64 {
@@ -199,7 +207,7 @@ func (t *Table) getInteger(number integer) (Record, bool) {
 			return record, true
 		}
 		if marks&touched == 0 {
-			return Record{}, false
+			return t.absent(hash)
 		}
 	}
 	var bytes [8]byte
@@ -227,7 +235,7 @@ func (t *Table) find(hash uint64, key []byte) (Record, bool) {
 			return record, true
 		}
 		if marks&touched == 0 {
-			return Record{}, false
+			return t.absent(hash)
 		}
 	}
 	for _, level := range t.levels {
@@ -246,7 +254,7 @@ func (t *Table) find(hash uint64, key []byte) (Record, bool) {
 			}
 		}
 	}
-	return Record{}, false
+	return t.absent(hash)
 }
 
 func (t *Table) hasKey(record Record, key []byte) bool {

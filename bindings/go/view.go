@@ -77,6 +77,8 @@ func (v *viewReader) tableLine(line lines.Line) {
 	switch line[0] {
 	case "table":
 		v.beginTable(line)
+	case "range":
+		v.table.rangeIndex, v.table.rangeCount = int(line.Number(1)), int(line.Number(2))
 	case "shard":
 		shard := v.part(line, 2)
 		shard.populated, shard.constant = v.bytes(line.Word(6)), line.Number(8)
@@ -106,7 +108,7 @@ func (v *viewReader) tableLine(line lines.Line) {
 func (v *viewReader) beginTable(line lines.Line) {
 	table := &Table{
 		name: line.Text(1), layout: v.state.schema.layouts[line.Text(2)],
-		count: int(line.Number(3)), seed: line.Number(4), files: v.state.files,
+		count: int(line.Number(3)), seed: line.Number(4), rangeCount: 1, files: v.state.files,
 	}
 	for _, word := range line.From(5) {
 		table.key = append(table.key, table.layout.path(word))

@@ -15,11 +15,11 @@ import (
 	"hollowcast"
 )
 
-// replay lets a consumer open the sample of format 1 with an edit of its view, and returns its answer.
-func replay(t *testing.T, before, after string) (*hollowcast.Consumer, string) {
+// replay lets a consumer open a sample of format 1 with an edit of its view, and returns its answer.
+func replay(t *testing.T, sample, before, after string, options ...hollowcast.Option) (*hollowcast.Consumer, string) {
 	t.Helper()
 	folder := t.TempDir()
-	equal(t, os.CopyFS(folder, os.DirFS("../corpus/sample")), nil)
+	equal(t, os.CopyFS(folder, os.DirFS("../corpus/"+sample)), nil)
 	view, err := os.ReadFile(filepath.Join(folder, "view.txt"))
 	equal(t, err, nil)
 	socket := filepath.Join(folder, "agent.sock")
@@ -48,7 +48,7 @@ func replay(t *testing.T, before, after string) (*hollowcast.Consumer, string) {
 	t.Setenv("HOLLOWCAST_AGENT", socket)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	consumer, err := hollowcast.Open(ctx, "sample")
+	consumer, err := hollowcast.Open(ctx, "sample", options...)
 	if err == nil {
 		t.Cleanup(func() { _ = consumer.Close() })
 	}
@@ -57,7 +57,7 @@ func replay(t *testing.T, before, after string) (*hollowcast.Consumer, string) {
 
 // The expected values are the input in ../corpus/sample.sh.
 func TestTheSampleOfFormat1(t *testing.T) {
-	consumer, _ := replay(t, "\ntable ", "\nlater line\ntable ")
+	consumer, _ := replay(t, "sample", "\ntable ", "\nlater line\ntable ")
 	state := consumer.State()
 	equal(t, state.Tag("made by"), "sample.sh")
 	sales := state.Table("Sale")
@@ -88,7 +88,7 @@ func TestViewsThatCannotBeUsed(t *testing.T) {
 		{".seg ", ".seg 1", "does%20not%20have"},
 		{"\nshard ", "\nshard 9", "failed the%20view%20is%20malformed"},
 	} {
-		consumer, answer := replay(t, edit[0], edit[1])
+		consumer, answer := replay(t, "sample", edit[0], edit[1])
 		equal(t, consumer, nil)
 		contains(t, answer, edit[2])
 	}

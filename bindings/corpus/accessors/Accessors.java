@@ -3,6 +3,7 @@ import com.example.shop.Tables.Item;
 import com.example.shop.Tables.ItemTable;
 import com.example.shop.Tables.Kind;
 import hollowcast.Consumer;
+import hollowcast.ForeignKeyException;
 import hollowcast.HollowcastException;
 import hollowcast.State;
 import java.io.IOException;
@@ -39,6 +40,7 @@ public final class Accessors {
             keys(state);
             otherVersions(consumer);
         }
+        equal(Set.of(titleInPart(0), titleInPart(1)), Set.of("K\u00f6ln", "in the other part"));
         refused("Item.blob", () -> shop(7).close());
         try (Consumer consumer = Consumer.builder("wild").accept(tables.Tables.SCHEMA_CHECK).start(LIMIT)) {
             var w = tables.Tables.WildTable.of(consumer.state()).get("x");
@@ -50,6 +52,16 @@ public final class Accessors {
     private static Consumer shop(long version) {
         return Consumer.builder("shop").accept(Tables.SCHEMA_CHECK).pinned(version).onFailure(failure -> { })
                 .start(LIMIT);
+    }
+
+    private static String titleInPart(int index) {
+        try (Consumer consumer = Consumer.builder("shop").accept(Tables.SCHEMA_CHECK).pinned(2).part(index, 2, "Item")
+                .start(LIMIT)) {
+            return ItemTable.of(consumer.state()).get(1).title();
+        } catch (ForeignKeyException foreign) {
+            equal(foreign.part(), 1 - index);
+            return "in the other part";
+        }
     }
 
     private static void values(Item item) {

@@ -134,6 +134,27 @@ func TestKeys(t *testing.T) {
 	}
 }
 
+func TestKeysOfAnotherPart(t *testing.T) {
+	var answered []int64
+	for index := range 2 {
+		consumer := open(t, "shop", shop.Require(), hollowcast.Pinned(2), hollowcast.Part(index, 2, "Item"))
+		items := shop.NewItemTable(consumer.State())
+		for key := range int64(4) {
+			owner, _ := items.PartOf(2, key)
+			item, ok, err := items.Lookup(key)
+			equal(t, err == nil, owner == index)
+			if ok {
+				answered = append(answered, item.ID())
+			}
+			func() {
+				defer func() { equal(t, fmt.Sprint(recover()), fmt.Sprint(err)) }()
+				items.Get(key)
+			}()
+		}
+	}
+	equal(t, slices.Sorted(slices.Values(answered)), []int64{1, 2})
+}
+
 func TestNumbersAllocateNothing(t *testing.T) {
 	state, key, day, sum := openShop(t).State(), int64(1), uint16(63), 0.0
 	equal(t, testing.AllocsPerRun(100, func() {

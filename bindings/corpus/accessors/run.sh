@@ -27,7 +27,7 @@ printf 'code\nNRW\n' >states.csv
 printf 'shop,day,amount\nBonn,63,129\n' >sales.csv
 printf 'word\nhello\n' >words.csv
 others=(Sale=sales.csv Tables=words.csv "String=$here/String.jsonl")
-publish '/later @40/d' "Item=$here/Item.jsonl" "${others[@]}"
+publish '/later @40/d' --parts 2 "Item=$here/Item.jsonl" "${others[@]}"
 sed '1s/}$/,"later":"soon"}/' "$here/Item.jsonl" >2.jsonl
 publish '' Item=2.jsonl
 sed '1s/"shortFilm"/"series","added":5/' 2.jsonl >3.jsonl

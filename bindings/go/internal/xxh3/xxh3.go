@@ -53,6 +53,11 @@ func Hash(input []byte, seed uint64) uint64 {
 	}
 }
 
+// Empty returns the hash of no bytes.
+func Empty(seed uint64) uint64 {
+	return mixShort(seed ^ u64(secret[:], 56) ^ u64(secret[:], 64))
+}
+
 // Word returns the hash of the eight bytes of a little-endian number.
 func Word(input, seed uint64) uint64 {
 	return scramble(bits.RotateLeft64(input, 32), seed, 8)
@@ -66,7 +71,10 @@ func HalfWord(input uint32, seed uint64) uint64 {
 func upTo3(input []byte, seed uint64) uint64 {
 	length := len(input)
 	hash := uint64(input[length-1]) | uint64(length)<<8 | uint64(input[0])<<16 | uint64(input[length/2])<<24
-	hash ^= (u32(secret[:], 0) ^ u32(secret[:], 4)) + seed
+	return mixShort(hash ^ ((u32(secret[:], 0) ^ u32(secret[:], 4)) + seed))
+}
+
+func mixShort(hash uint64) uint64 {
 	hash = (hash ^ hash>>33) * prime64b
 	hash = (hash ^ hash>>29) * prime64c
 	return hash ^ hash>>32

@@ -85,17 +85,23 @@ impl GoFile<'_> {
             &format!("return {name}{{state.Table(\"{type_name}\")}}"),
         );
         if !table.key.is_empty() {
-            let mut names = Names::new(&format!("{KEYWORDS} t record ok"));
+            let mut names = Names::new(&format!("{KEYWORDS} t record ok err"));
             let values: Vec<_> = table.key.iter().map(|field| names.claim(&field.name)).collect();
             let typed = values
                 .iter()
                 .zip(&table.key)
                 .map(|(name, field)| format!("{name} {}", self.read(&field.shape, "").0));
-            let signature =
-                format!("(t {name}) Get({}) ({class}, bool)", typed.collect::<Vec<_>>().join(", "));
-            let body =
-                format!("record, ok := t.Table.Get({})\nreturn {class}(record), ok", values.join(", "));
-            self.function("Get finds a record by its key.", &signature, &body);
+            let (typed, values) = (typed.collect::<Vec<_>>().join(", "), values.join(", "));
+            self.function(
+                "Get finds a record by its key. It panics for a key of another [hollowcast.Part].",
+                &format!("(t {name}) Get({typed}) ({class}, bool)"),
+                &format!("record, ok := t.Table.Get({values})\nreturn {class}(record), ok"),
+            );
+            self.function(
+                "Lookup is like Get, but returns a [*hollowcast.ForeignKeyError] for a key of another part.",
+                &format!("(t {name}) Lookup({typed}) ({class}, bool, error)"),
+                &format!("record, ok, err := t.Table.Lookup({values})\nreturn {class}(record), ok, err"),
+            );
         }
         self.function(
             "All iterates over all records, in no particular order.",

@@ -18,6 +18,7 @@ public final class ConsumerBuilder {
     private final List<BiConsumer<State, State>> changeListeners = new ArrayList<>();
     private final List<java.util.function.Consumer<HollowcastException>> failureListeners = new ArrayList<>();
     private long pinned;
+    private boolean hasPart;
     private Path socket;
     private Path program;
     private List<String> arguments = List.of();
@@ -54,6 +55,19 @@ public final class ConsumerBuilder {
     public ConsumerBuilder types(String... types) {
         Stream.of(types).forEach(type -> say("type", type));
         return this;
+    }
+
+    /**
+     * Holds only one part of these types: the keys in range {@code index} of {@code count}, counted from 0. Other types
+     * stay whole. Sizes, scans and indexes cover the part, and a key of another one is a {@link ForeignKeyException}.
+     *
+     * @param count a power of two up to 64; the dataset must be published with at least as many {@code --parts}
+     */
+    public ConsumerBuilder part(int index, int count, String... types) {
+        hasPart = true;
+        Stream<String> numbers = Stream.of(index, count).map(String::valueOf);
+        return say("needs", ViewReader.PARTIAL_TYPES)
+                .say("range", Stream.concat(numbers, Stream.of(types)).toArray(String[]::new));
     }
 
     /** Sets the time between two looks at the store. The default is 10 s, or 60 s if the agent has a bus. */
@@ -170,7 +184,7 @@ public final class ConsumerBuilder {
     /** Like {@link #start()}, but throws {@link HollowcastException} with the last failure after a time. */
     public Consumer start(Duration timeout) {
         Objects.requireNonNull(timeout);
-        return new Consumer(new Follower.Options(hello.toString(), pinned, socket, program, arguments,
+        return new Consumer(new Follower.Options(hello.toString(), pinned, hasPart, socket, program, arguments,
                 List.copyOf(checks), List.copyOf(changeListeners), List.copyOf(failureListeners), forcesCollections),
                 timeout);
     }

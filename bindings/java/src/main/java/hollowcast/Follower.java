@@ -36,7 +36,7 @@ final class Follower {
     private long retryMillis;
 
     /** What a builder has collected. {@code hello} has the lines that each agent gets. */
-    record Options(String hello, long pinned, Path socket, Path program, List<String> arguments,
+    record Options(String hello, long pinned, boolean hasPart, Path socket, Path program, List<String> arguments,
             List<Consumer.Check> checks, List<BiConsumer<State, State>> changeListeners,
             List<java.util.function.Consumer<HollowcastException>> failureListeners, boolean forcesCollections) { }
 
@@ -166,7 +166,7 @@ final class Follower {
         State next = null;
         String refusal;
         try {
-            refusal = ViewReader.obstacle(view);
+            refusal = ViewReader.obstacle(view, options.hasPart);
             if (refusal == null) {
                 next = ViewReader.read(view, old, agent.folder, mappings);
             }

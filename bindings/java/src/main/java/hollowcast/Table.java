@@ -7,10 +7,16 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.function.IntFunction;
 
-/** The records of one type in one version. Iterating yields all of them, in no particular order. */
+/**
+ * The records of one type in one version. Iterating yields all of them, in no particular order.
+ *
+ * <p>If the consumer holds a {@linkplain ConsumerBuilder#part part} of the type, size and iteration cover that part,
+ * and each lookup throws {@link ForeignKeyException} for a key of another one.
+ */
 public final class Table implements Records {
     /** The number of rows that the processor is asked to fetch at once. */
     private static final int BATCH = 16;
+    private static final int MOST_PARTS = 64;
 
     final Layout layout;
     final long seed;
@@ -24,17 +30,22 @@ public final class Table implements Records {
     private final Part[] parts;
     private final int shards;
     private final Level[] levels;
+    /** The table holds this one of {@code rangeCount} ranges of the key hashes. */
+    private final int rangeIndex;
+    private final int rangeCount;
 
     /** A hash table over the rows of some changes. */
     record Level(ByteBuffer cells, Part[] parts) { }
 
-    Table(Line line, Layout layout, List<Part> parts, List<Level> levels) {
+    Table(Line line, Line range, Layout layout, List<Part> parts, List<Level> levels) {
         this.layout = layout;
         this.parts = parts.toArray(Part[]::new);
         this.levels = levels.toArray(Level[]::new);
         name = line.text(1);
         size = line.number(3);
         seed = line.number(4);
+        rangeIndex = range.count(1);
+        rangeCount = range.count(2);
         key = line.from(5).stream().map(layout::at).toArray(Slot[]::new);
         integerKey = key.length == 1 && key[0].type().isInteger() && key[0].outer() == null ? key[0] : null;
         hasTextKey = key.length == 1 && key[0].type().kind() == Kind.TEXT;
@@ -46,9 +57,33 @@ public final class Table implements Records {
         return name;
     }
 
-    /** Returns the number of records. */
+    /** Returns the number of records that the table holds. */
     public long size() {
         return size;
+    }
+
+    /** Returns which of {@link #partCount} parts the table holds, from 0. */
+    public int part() {
+        return rangeIndex;
+    }
+
+    /** Returns the number of parts, which is 1 for a whole table. */
+    public int partCount() {
+        return rangeCount;
+    }
+
+    /**
+     * Tells to which of {@code count} parts a key belongs in this version, whether or not it has a record.
+     *
+     * @param values as for {@link #get(Object...)}
+     * @throws IllegalArgumentException if the values do not fit the key, or the count is not a power of two up to 64
+     */
+    public int partOf(int count, Object... values) {
+        if (count < 1 || count > MOST_PARTS || Integer.bitCount(count) != 1) {
+            throw new IllegalArgumentException("expected a power of two up to 64 parts, found " + count);
+        }
+        byte[] bytes = bytesOf(values);
+        return Part.scale(bytes == null ? Xxh3.empty(seed) : Xxh3.hash(bytes, seed), count);
     }
 
     /** Returns the record whose key is this integer, or null. For a UInt64, the number is taken as unsigned. */
@@ -58,7 +93,7 @@ public final class Table implements Records {
         }
         ValueType type = integerKey.type();
         long bits = type.truncate(number);
-        return type.toLong(bits) == number ? find(Xxh3.hash(bits, type.width(), seed), bits, null) : null;
+        return type.toLong(bits) == number ? find(Xxh3.hash(bits, type.width(), seed), bits, null) : impossible();
     }
 
     /** Returns the record whose key is this text or enumerant, or null. A text must be spelled as it is stored. */
@@ -98,7 +133,7 @@ public final class Table implements Records {
                 .toArray(byte[][]::new);
         long[] hashes = new long[bytes.length];
         Arrays.setAll(hashes, at -> bytes[at] == null ? 0 : Xxh3.hash(bytes[at], seed));
-        return inBatches(hashes, at -> bytes[at] == null ? null : find(hashes[at], 0, bytes[at]));
+        return inBatches(hashes, at -> bytes[at] == null ? impossible() : find(hashes[at], 0, bytes[at]));
     }
 
     @Override
@@ -164,7 +199,7 @@ public final class Table implements Records {
     }
 
     private Struct find(byte[] bytes) {
-        return bytes == null ? null : find(Xxh3.hash(bytes, seed), 0, bytes);
+        return bytes == null ? impossible() : find(Xxh3.hash(bytes, seed), 0, bytes);
     }
 
     /** Finds a key by its bytes, or if these are null, by the bits of the integer key. */
@@ -176,7 +211,7 @@ public final class Table implements Records {
             if ((marks & Part.DEAD) == 0 && hasKey(shard, row, bits, bytes)) {
                 return shard.record(row);
             } else if ((marks & Part.TOUCHED) == 0) {
-                return null;
+                return absent(hash);
             }
         }
         return findChanged(hash, bits, bytes);
@@ -195,7 +230,21 @@ public final class Table implements Records {
                 }
             }
         }
+        return absent(hash);
+    }
+
+    /** Ends each search that has found nothing. A table has no rows of other parts, so a hit needs no test. */
+    private Struct absent(long hash) {
+        int range = Part.scale(hash, rangeCount);
+        if (range != rangeIndex) {
+            throw new ForeignKeyException(this, range);
+        }
         return null;
+    }
+
+    /** The keys that no record can have belong to one part, which is the same in all languages. */
+    private Struct impossible() {
+        return absent(Xxh3.empty(seed));
     }
 
     private boolean hasKey(Part part, int row, long bits, byte[] bytes) {

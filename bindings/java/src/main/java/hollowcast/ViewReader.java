@@ -11,6 +11,10 @@ import java.util.Map;
 
 /** Turns the lines of a view into a state. */
 final class ViewReader {
+    /** The feature of agents and views that {@link ConsumerBuilder#part} needs. */
+    static final String PARTIAL_TYPES = "partial-types";
+    private static final Line WHOLE = Line.parse("range 0 1");
+
     private final List<ByteBuffer> files = new ArrayList<>();
     private final Map<String, Table> tables = new HashMap<>();
     private final Map<String, Index> indexes = new HashMap<>();
@@ -19,9 +23,13 @@ final class ViewReader {
     private ViewReader() { }
 
     /** Returns why this reader cannot show a view, or null. */
-    static String obstacle(List<Line> view) {
+    static String obstacle(List<Line> view, boolean hasPart) {
         for (Line line : view) {
-            if (line.verb().equals("needs")) {
+            if (line.verb().equals("needs") && line.text(1).equals(PARTIAL_TYPES)) {
+                if (!hasPart) {
+                    return "it has only a part of a type, but the program has not asked for one";
+                }
+            } else if (line.verb().equals("needs")) {
                 return "it needs the feature " + line.text(1) + ", which this release of the Java reader lacks";
             } else if (line.verb().equals("file") && line.number(2) > Integer.MAX_VALUE) {
                 return "the file " + line.text(1) + " exceeds the 2 GiB that Java can map; declare a smaller index";
@@ -78,15 +86,17 @@ final class ViewReader {
         Layout layout = schema.layout(lines.get(0).text(2));
         var parts = new ArrayList<Part>();
         var levels = new ArrayList<Table.Level>();
+        Line range = WHOLE;
         for (Line line : lines) {
             switch (line.verb()) {
+                case "range" -> range = line;
                 case "shard", "changes" -> parts.add(part(line, layout));
                 case "level" -> levels.add(
                         new Table.Level(range(line.word(1), 8 * line.number(2)), chosen(parts, line.from(3))));
                 default -> { }
             }
         }
-        var table = new Table(lines.get(0), layout, parts, levels);
+        var table = new Table(lines.get(0), range, layout, parts, levels);
         tables.put(table.name(), table);
         sections(lines, "index").forEach(section -> index(section, table, parts));
     }

@@ -42,6 +42,11 @@ final class Xxh3 {
         return Integer.toUnsignedLong((int) INTS.get(bytes, at));
     }
 
+    /** Hashes no bytes. */
+    static long empty(long seed) {
+        return mixShort(seed ^ u64(SECRET, 56) ^ u64(SECRET, 64));
+    }
+
     /** Hashes at least one byte. */
     static long hash(byte[] input, long seed) {
         int length = input.length;
@@ -73,7 +78,10 @@ final class Xxh3 {
 
     private static long upTo3(byte first, byte middle, byte last, int length, long seed) {
         long hash = last & 0xFF | length << 8 | (first & 0xFF) << 16 | (middle & 0xFFL) << 24;
-        hash ^= FLIP_UP_TO_3 + seed;
+        return mixShort(hash ^ (FLIP_UP_TO_3 + seed));
+    }
+
+    private static long mixShort(long hash) {
         hash = (hash ^ hash >>> 33) * PRIME64_B;
         hash = (hash ^ hash >>> 29) * PRIME64_C;
         return hash ^ hash >>> 32;
