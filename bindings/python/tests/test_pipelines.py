@@ -150,6 +150,13 @@ def test_the_dataset_keeps_the_form_of_deltas(publish_items):
         publish_items(6, deltas="columns")
 
 
+def test_the_dataset_keeps_the_number_of_parts(publish_items):
+    choices = [None, 4, 4, None, 1]
+    assert [publish_items(1, parts=parts).version for parts in choices] == [1, 2, 2, 2, 3]
+    with pytest.raises(InvalidError, match="32 or 64, found 5"):
+        publish_items(1, parts=5)
+
+
 def test_a_publication_warns_that_consumers_are_held(publish_items):
     publish_items(1)
     hollowcast.pin("items", 1, message="under review")

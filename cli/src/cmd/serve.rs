@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use clap::Args;
+use hollowcast::Part;
 use hollowcast::error::without_secrets;
 use hollowcast_service::configuration::Configuration;
 use hollowcast_service::serve::{AccessConfiguration, ServeAdditions, ServeConfiguration, serve_with};
@@ -25,6 +26,7 @@ use crate::{bus, log};
   hollowcast serve 's3://my-bucket/data/*' --bus nats://nats.internal
   hollowcast serve ./data/flags --exec 'systemctl reload gateway'
   hollowcast serve ./data/flags --ring canary
+  hollowcast serve ./data/shop --part 3/16 --partial-type Product
   hollowcast serve ./data/flags --tokens-file tokens.toml --access-log -
   hollowcast serve ./data/flags --tls-certificate tls.crt --tls-key tls.key
   hollowcast serve --config serve.toml --check
@@ -53,6 +55,12 @@ pub struct Serve {
     /// End a run of that command after this time, and repeat it [default: 5m]
     #[arg(long, value_name = "TIME", value_parser = positive_time)]
     exec_timeout: Option<Duration>,
+    /// Hold only this part of the partial types, such as 3/16, counted from 0; keys of other parts get status 421. The dataset must be published with --parts
+    #[arg(long, value_name = "INDEX/COUNT")]
+    part: Option<Part>,
+    /// A type that is held in part, with DATASET/ before it unless only one dataset is followed; can be repeated
+    #[arg(long = "partial-type", value_name = "TYPE")]
+    partial_types: Vec<String>,
     /// Only check the configuration and print what it means
     #[arg(long)]
     check: bool,
@@ -103,8 +111,10 @@ impl Serve {
         let (configuration, additions) = self.configuration(common)?;
         log::init_service(common.log.as_deref(), &configuration.log)?;
         let bus = configuration.bus.as_deref().map(bus::open_url).transpose()?;
+        let part = additions.part.check(&configuration).map_err(|error| Usage(error.to_string()))?;
         if is_check {
-            print(summary(&configuration, &additions.http)?.as_bytes())?;
+            let part = part.map(|part| format!("holds part {part} of {}\n", additions.part.types.join(", ")));
+            print((summary(&configuration, &additions.http)? + &part.unwrap_or_default()).as_bytes())?;
         } else {
             serve_with(configuration, additions, bus).await?;
         }
@@ -125,6 +135,12 @@ impl Serve {
         configuration.name = self.name.unwrap_or(configuration.name);
         configuration.exec = self.exec.or(configuration.exec);
         additions.exec_timeout = self.exec_timeout;
+        if let Some(part) = self.part {
+            (additions.part.ordinal, additions.part.count) = (part.index(), part.count());
+        }
+        if !self.partial_types.is_empty() {
+            additions.part.types = self.partial_types;
+        }
         self.access.apply(&mut additions.http);
         configuration.bus = common.bus.clone().or(configuration.bus);
         configuration.state_dir = common.state_dir.clone().or(configuration.state_dir);

@@ -11,7 +11,7 @@ use hollowcast::consumer::{
 };
 use hollowcast::identifiers::Sequence;
 use hollowcast::tools::Difference;
-use hollowcast::{ErrorKind, Version};
+use hollowcast::{ErrorKind, Part, Version};
 use serde_json::json;
 use tokio::sync::oneshot;
 
@@ -40,7 +40,8 @@ const POLL: Duration = Duration::from_secs(2);
   hollowcast watch ./data/airports --until 6
   hollowcast watch ./data/airports --bus nats://localhost
   hollowcast watch ./data/airports --ring canary --name probe
-  hollowcast watch ./data/shop --type Product --type Price")]
+  hollowcast watch ./data/shop --type Product --type Price
+  hollowcast watch ./data/shop --type Product --part 3/16")]
 pub struct Watch {
     /// The dataset, which may not exist yet
     #[arg(value_name = "URL")]
@@ -51,6 +52,9 @@ pub struct Watch {
     /// Follow only this type; can be repeated
     #[arg(long = "type", value_name = "TYPE")]
     types: Vec<String>,
+    /// Hold and count only this part of those types, such as 3/16. The dataset must be published with --parts
+    #[arg(long, value_name = "INDEX/COUNT", requires = "types")]
+    part: Option<Part>,
     /// Follow the version of this ring, such as canary
     #[arg(long, env = "HOLLOWCAST_RING", value_parser = ring_name)]
     ring: Option<String>,
@@ -80,6 +84,10 @@ impl Watch {
         let builder = Consumer::builder(&self.dataset.open(common)?).memory(memory);
         let builder = builder.bus(&*bus::open(common)?).poll(self.poll(common));
         let builder = if self.types.is_empty() { builder } else { builder.types(&self.types) };
+        let builder = match self.part {
+            Some(part) => builder.part(part.index(), part.count(), &self.types),
+            None => builder,
+        };
         let builder =
             builder.ring(self.ring.clone().unwrap_or_default()).name(self.name.clone().unwrap_or_default());
         let consumer = builder.wait(Wait::Forever).listener(Arc::clone(&printer) as _).start().await?;

@@ -32,6 +32,7 @@ mod labels;
 mod mistakes;
 mod names;
 mod operations;
+mod part_sums;
 mod positions;
 mod produce;
 mod race;

@@ -96,6 +96,21 @@ fn stored_patches_open_whole_and_are_continued() {
     assert_eq!(sandbox.delta_formats(), [2; 4]);
 }
 
+/// `tests/golden/parts` has the first two inputs, published with `--parts 4`. Never change it.
+#[test]
+fn stored_sums_of_parts_open_whole_and_are_continued() {
+    let sandbox = copy(Path::new(RELEASED).join("../golden/parts"));
+    is_whole(&sandbox, 2);
+    publish(&sandbox, 3);
+    is_whole(&sandbox, 3);
+    let held = ["0/4", "1/4", "1/2"].map(|part| {
+        let options = ["--type", "Product", "--part", part, "--until", "3", "--json"];
+        sandbox.run("watch", &options).succeeds().json()["records"].as_u64().unwrap()
+    });
+    let products = fs::read_to_string(input("Product", 3)).unwrap().lines().count();
+    assert_eq!(held.iter().sum::<u64>(), products as u64);
+}
+
 #[test]
 fn datasets_in_a_rollout_open_whole_and_roll_out_a_further_version() {
     let datasets = copies("rollout");

@@ -8,8 +8,8 @@ use utoipa::{IntoParams, ToSchema};
 use super::error::{ApiError, Errors};
 use super::extract::{AtVersion, Path, Query, limit};
 use super::revision::numbered;
-use crate::read::Visible;
 use crate::read::answers::{DatasetStatus, Difference, Event, Fleet, SchemaAnswer, Timeline};
+use crate::read::{HeldPart, Visible};
 
 /// The number of events in the list of datasets.
 const RECENT_EVENTS: usize = 20;
@@ -21,6 +21,29 @@ pub(super) struct Overview {
     datasets: Vec<DatasetStatus>,
     /// Their recent events, newest first.
     events: Vec<DatasetEvent>,
+    /// The datasets of which this service holds a part; absent if there is none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    parts: Option<Vec<HeldPart>>,
+}
+
+/// The versions of a dataset, and what this service holds of it.
+#[derive(Serialize, ToSchema)]
+pub(super) struct HeldTimeline {
+    #[serde(flatten)]
+    timeline: Timeline,
+    /// Absent if all types are whole.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    part: Option<HeldPart>,
+}
+
+/// The schema of a version, and what this service holds of it.
+#[derive(Serialize, ToSchema)]
+struct HeldSchema {
+    #[serde(flatten)]
+    schema: SchemaAnswer,
+    /// Absent if all types are whole.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    part: Option<HeldPart>,
 }
 
 /// An event and its dataset.
@@ -41,6 +64,7 @@ pub(super) async fn datasets(datasets: Visible) -> Json<Overview> {
     Json(Overview {
         datasets: datasets.statuses(),
         events: events.map(|(dataset, event)| DatasetEvent { dataset, event }).collect(),
+        parts: Some(datasets.parts()).filter(|parts| !parts.is_empty()),
     })
 }
 
@@ -61,16 +85,16 @@ pub(super) struct Versions {
 #[utoipa::path(
     get, path = "/{dataset}", tag = "datasets",
     params(("dataset" = String, Path, description = "The name of the dataset", example = "airports")),
-    responses((status = 200, description = "The versions.", body = Timeline), Errors),
+    responses((status = 200, description = "The versions.", body = HeldTimeline), Errors),
 )]
 pub(super) async fn timeline(
     datasets: Visible,
     Path(dataset): Path<String>,
     Query(versions): Query<Versions>,
-) -> Result<Json<Timeline>, ApiError> {
-    let timeline =
-        datasets.find(&dataset)?.with_history()?.timeline(versions.before, limit(versions.limit)?).await?;
-    Ok(Json(timeline))
+) -> Result<Json<HeldTimeline>, ApiError> {
+    let dataset = datasets.find(&dataset)?;
+    let timeline = dataset.with_history()?.timeline(versions.before, limit(versions.limit)?).await?;
+    Ok(Json(HeldTimeline { timeline, part: dataset.part() }))
 }
 
 /// The schema of a dataset
@@ -80,15 +104,16 @@ pub(super) async fn timeline(
     // Generators of clients reserve the name `schema`.
     get, path = "/{dataset}/schema", tag = "datasets", operation_id = "dataset_schema",
     params(("dataset" = String, Path, description = "The name of the dataset", example = "airports")),
-    responses((status = 200, description = "The schema.", body = SchemaAnswer), Errors),
+    responses((status = 200, description = "The schema.", body = HeldSchema), Errors),
 )]
 pub(super) async fn schema(
     datasets: Visible,
     Path(dataset): Path<String>,
     Query(at): Query<AtVersion>,
 ) -> Result<Response, ApiError> {
-    let view = datasets.find(&dataset)?.at(at.version).await?;
-    Ok(numbered(&view, Json(view.schema())))
+    let dataset = datasets.find(&dataset)?;
+    let view = dataset.at(at.version).await?;
+    Ok(numbered(&view, Json(HeldSchema { schema: view.schema(), part: dataset.part() })))
 }
 
 /// Selects a part of the fleet.

@@ -1,13 +1,33 @@
 //! Errors of the API.
 
+use axum::Json;
 use axum::extract::rejection::{BytesRejection, JsonRejection, PathRejection, QueryRejection};
 use axum::http::header::RETRY_AFTER;
-use axum::http::{HeaderValue, StatusCode};
+use axum::http::{HeaderName, HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
-use utoipa::IntoResponses;
+use serde::Serialize;
+use utoipa::{IntoResponses, ToSchema};
 
+use super::VERSION;
 use crate::http::ErrorAnswer;
 use crate::read::ReadError;
+
+/// The header with the part that has a foreign key.
+const PART: HeaderName = HeaderName::from_static("hollowcast-part");
+
+/// Names the parts that have the keys of a request.
+#[derive(Serialize, ToSchema)]
+pub(super) struct ForeignKeyAnswer {
+    /// The reason, and what to do about it.
+    error: String,
+    /// The version. Another one can have a new seed, which moves keys between the parts.
+    version: u64,
+    /// The part of the first key that this service does not hold, as in the header `Hollowcast-Part`.
+    #[schema(example = "5/16")]
+    part: String,
+    /// The part of each key, in the order of the request.
+    parts: Vec<String>,
+}
 
 /// An error that is answered as JSON.
 pub(super) struct ApiError(Response);
@@ -28,6 +48,13 @@ impl From<ReadError> for ApiError {
     fn from(error: ReadError) -> Self {
         if error.status() == StatusCode::INTERNAL_SERVER_ERROR {
             tracing::error!("{error}");
+        }
+        if let ReadError::ForeignKey { version, part, parts, .. } = &error {
+            let (version, part) = (*version, part.to_string());
+            let headers = [(VERSION, version.to_string()), (PART, part.clone())];
+            let parts = parts.iter().map(ToString::to_string).collect();
+            let body = ForeignKeyAnswer { error: error.to_string(), version, part, parts };
+            return Self((error.status(), headers, Json(body)).into_response());
         }
         let mut answer = Self::new(error.status(), error.to_string());
         if let Some(time) = error.retry_after() {
@@ -77,6 +104,9 @@ pub(super) enum Errors {
     /// There is no such dataset, version, type or key, or the token has no right to the dataset.
     #[response(status = 404)]
     Unknown(ErrorAnswer),
+    /// The request needs all records of a type that this service holds only in part.
+    #[response(status = 501)]
+    OnlyPart(ErrorAnswer),
     /// The dataset is still being loaded, the store does not answer, or the service has too much to do. `Retry-After` tells when to try again.
     #[response(status = 503)]
     Unavailable(ErrorAnswer),

@@ -12,7 +12,7 @@ use tokio::task::spawn_blocking;
 use utoipa::IntoParams;
 
 use super::budget::{Budget, LargeAnswer};
-use super::error::{ApiError, Errors};
+use super::error::{ApiError, Errors, ForeignKeyAnswer};
 use super::extract::{AtVersion, Json, Path, Query, limit};
 use super::revision::{KnownVersions, numbered, tagged};
 use crate::read::answers::{RecordHistory, RecordPage};
@@ -62,6 +62,7 @@ pub(super) struct TypePlace {
     responses(
         (status = 200, description = "The record.", body = Object, example = json!({"icao": "EDDF", "name": "Frankfurt Airport", "elevation_ft": 364})),
         (status = 304, description = "The client has the record of this version already."),
+        (status = 421, description = "The key belongs to a part that this service does not hold.", body = ForeignKeyAnswer, headers(("Hollowcast-Part" = String, description = "The part to ask, such as 5/16."))),
         (status = 409, description = "A pin or a stopped rollout keeps the write of `at_least` from this service."),
         Errors,
     ),
@@ -74,6 +75,10 @@ pub(super) async fn record(
 ) -> Result<Response, ApiError> {
     let view = view(&datasets, &dataset, at.version, at.at_least.as_deref()).await?;
     if let Some(unchanged) = known.unchanged(&view) {
+        // The client may know the version from the service of another part.
+        if view.is_partial(&type_name) {
+            view.record(&type_name, &key)?;
+        }
         return Ok(unchanged);
     }
     let mut text = Vec::new();
@@ -134,7 +139,7 @@ pub(super) async fn search(
     known: KnownVersions,
 ) -> Result<Response, ApiError> {
     let view = view(&datasets, &dataset, search.version, search.at_least.as_deref()).await?;
-    if let Some(unchanged) = known.unchanged(&view) {
+    if let Some(unchanged) = known.unchanged(&view).filter(|_| !view.is_partial(&type_name)) {
         return Ok(unchanged);
     }
     let limit = limit(search.limit)?;
@@ -166,6 +171,7 @@ pub(super) enum Key {
     responses(
         (status = 200, description = "The records.", body = Vec<Option<Object>>, example = json!([{"icao": "EDDF"}, {"icao": "KJFK"}, null])),
         (status = 413, description = "The list or the answer is too large."),
+        (status = 421, description = "Some keys belong to parts that this service does not hold.", body = ForeignKeyAnswer, headers(("Hollowcast-Part" = String, description = "The part to ask, such as 5/16."))),
         (status = 409, description = "A pin or a stopped rollout keeps the write of `at_least` from this service."),
         Errors,
     ),

@@ -7,11 +7,13 @@ use super::events;
 use super::frame::Frame;
 use super::words::{Clock, Units, bytes, number};
 use super::{counts, live, rollout};
+use crate::read::HeldPart;
 use crate::read::answers::{DatasetStatus, Event, HoldReason};
 
 /// Shows all datasets and the newest events. `sources` are the URLs that the service follows, if the visitor may know them.
 pub(super) fn page(
     datasets: &[DatasetStatus],
+    parts: &[HeldPart],
     events: &[(String, Event)],
     sources: &[String],
     clock: Clock,
@@ -23,6 +25,9 @@ pub(super) fn page(
             @if !datasets.is_empty() { p.answer { (answer(datasets)) } }
         }
         @if datasets.is_empty() { (nothing(sources)) } @else { (table(datasets, clock)) }
+        @for held in parts {
+            p.soft { "Records and memory of " (held.dataset) " count only part " (held.part) " of " (held.types.join(", ")) "." }
+        }
         @if !events.is_empty() { (happened(events, clock)) }
     })
 }

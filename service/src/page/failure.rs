@@ -37,16 +37,26 @@ impl Failure {
     pub(super) fn unknown_key(subject: &Subject, type_name: &str, key: &str, near: &[String]) -> Self {
         let error = ReadError::UnknownKey { type_name: type_name.to_owned(), key: key.to_owned() };
         let help = html! {
-            @if near.is_empty() {
+            @if subject.is_partial(type_name) {
+                p { a href=(subject.address(&[type_name])) { "Look up another key" } }
+            } @else if near.is_empty() {
                 p { a href=(subject.address(&[type_name]).with("q", Some(key))) { "Find records that contain it" } }
             } @else {
                 p.near { span.soft { "Near it:" } @for key in near { " " (link(subject, type_name, key)) } }
             }
         };
         let heading = html! { span.key { bdi { (json::start(key, 200)) } } };
-        let answer =
-            if subject.has_history { "In none of the kept versions." } else { "Not in the current version." };
+        let answer = match (subject.has_history_of(type_name), subject.version) {
+            (true, _) => "In none of the kept versions.",
+            (false, Some(_)) => "Not in this version.",
+            (false, None) => "Not in the current version.",
+        };
         Self::told(subject, &error, Told { heading, answer: html! { (answer) }, help })
+    }
+
+    /// As [`Failure::of`], with other things that the visitor can do.
+    pub(super) fn with_help(subject: &Subject, error: &ReadError, help: Markup) -> Self {
+        Self::told(subject, error, Told { help, ..tell(subject, error) })
     }
 
     /// A page that lets the visitor correct a search.
@@ -67,7 +77,8 @@ impl Failure {
     fn told(subject: &Subject, error: &ReadError, told: Told) -> Self {
         // The tabs must not lead to a version that the visitor may not see.
         let version = subject.version.filter(|_| subject.has_history);
-        let page = Subject { version, dataset: subject.dataset.clone(), ..*subject }.render(Page {
+        let (dataset, part) = (subject.dataset.clone(), subject.part.clone());
+        let page = Subject { dataset, part, version, ..*subject }.render(Page {
             tab: Tab::None,
             trail: Vec::new(),
             heading: told.heading,
@@ -133,6 +144,12 @@ fn tell(subject: &Subject, error: &ReadError) -> Told {
                 html! { "Your token reads the records and the schema of the current version." },
                 help,
             )
+        }
+        ReadError::ForeignKey { part, .. } => {
+            told("A key of another part", html! { "Ask a service that holds part " (part) "." }, none)
+        }
+        ReadError::OnlyPart(reason) => {
+            told("Only a part is here", html! { (super::events::sentence(reason)) }, none)
         }
         ReadError::TooSlow { .. } => told("The search takes too long", html! { (error) }, none),
         error => told("Not understood", html! { bdi { (error) } }, none),

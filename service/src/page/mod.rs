@@ -18,6 +18,7 @@ mod fleet;
 mod frame;
 mod json;
 mod live;
+mod part;
 mod record;
 mod records;
 mod rollout;
@@ -39,7 +40,7 @@ use axum::extract::Query;
 use axum::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, REFERRER_POLICY, X_CONTENT_TYPE_OPTIONS};
 use axum::http::{HeaderValue, StatusCode};
 use axum::middleware::map_response;
-use axum::response::{Redirect, Response};
+use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
 use maud::{Markup, html};
 
@@ -98,7 +99,9 @@ async fn front(datasets: Visible, Query(parameters): Query<Parameters>) -> Marku
     let statuses = datasets.statuses();
     match parameters.live {
         Some(seen) => live::all_parts(&statuses, seen, clock),
-        None => datasets::page(&statuses, &datasets.events(12), &datasets.sources(), clock),
+        None => {
+            datasets::page(&statuses, &datasets.parts(), &datasets.events(12), &datasets.sources(), clock)
+        }
     }
 }
 
@@ -138,7 +141,12 @@ async fn difference(visit: Visit) -> Answer {
     let limit = parameters.limit.unwrap_or(difference::LIMIT).min(difference::MOST);
     let only = parameters.only.as_deref();
     let difference = followed.difference(names.from, names.to, limit, only).await;
-    let difference = difference.map_err(|error| visit.failure(&error))?;
+    let difference = difference.map_err(|error| match error {
+        ReadError::OnlyPart(_) => {
+            Failure::with_help(subject, &error, part::comparisons(subject, names.from, names.to))
+        }
+        error => visit.failure(&error),
+    })?;
     let timeline = followed.timeline(Some(names.to + LATER_VERSIONS), LATER_VERSIONS as usize).await;
     let timeline = timeline.map_err(|error| visit.failure(&error))?;
     Ok(difference::page(subject, &difference, &timeline, only))
@@ -147,6 +155,12 @@ async fn difference(visit: Visit) -> Answer {
 async fn records(visit: Visit) -> Result<Response, Failure> {
     let view = visit.view().await?;
     let Visit { subject, parameters, names, .. } = &visit;
+    if subject.is_partial(&names.type_name) {
+        return Ok(match parameters.q.trim() {
+            "" => numbered(&view, part::lookup(subject, &names.type_name)),
+            key => Redirect::to(subject.record(&names.type_name, key).as_ref()).into_response(),
+        });
+    }
     let query = RecordQuery {
         sort: parameters.sort.clone(),
         after: parameters.after.clone(),
@@ -177,7 +191,7 @@ async fn record(visit: Visit) -> Result<Response, Failure> {
     let Visit { subject, parameters, names, .. } = &visit;
     let content = view.record(&names.type_name, &names.key).map_err(|error| visit.failure(&error))?;
     let patience = if parameters.history.is_some() { LONG_PATIENCE } else { PATIENCE };
-    let history = match (subject.has_history, content.is_some()) {
+    let history = match (subject.has_history_of(&names.type_name), content.is_some()) {
         (true, _) => {
             visit.with_history()?.history(&names.type_name, &names.key, Instant::now() + patience).await
         }

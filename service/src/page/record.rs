@@ -42,11 +42,14 @@ impl Record<'_> {
             content: html! {
                 div.beside {
                     @if let Some((version, content)) = shown { (self.fields(subject, version, content)) }
-                    @if subject.has_history { (self.story(subject, &address)) }
+                    @if subject.has_history_of(self.type_name) { (self.story(subject, &address)) }
                 }
             },
             has_search: false,
-            json: Some(if super::address::fits_path(self.key) { address } else { search() }),
+            json: match super::address::fits_path(self.key) {
+                true => Some(address),
+                false => (!subject.is_partial(self.type_name)).then(search),
+            },
         })
     }
 

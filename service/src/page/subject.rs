@@ -5,12 +5,15 @@ use maud::{Markup, html};
 use super::address::{Address, fits_path};
 use super::frame::Frame;
 use super::words::{Clock, Units, number};
-use super::{fleet, live};
+use super::{fleet, live, part};
+use crate::read::HeldPart;
 use crate::read::answers::DatasetStatus;
 
 /// The dataset that a page is about.
 pub(super) struct Subject {
     pub(super) dataset: DatasetStatus,
+    /// `None` if all types are whole.
+    pub(super) part: Option<HeldPart>,
     /// Whether the visitor may see more than the current version.
     pub(super) has_history: bool,
     /// The older version that the address names.
@@ -47,6 +50,16 @@ pub(super) struct Page<'a> {
 }
 
 impl Subject {
+    /// Tells whether the service holds only a part of this type.
+    pub(super) fn is_partial(&self, type_name: &str) -> bool {
+        self.part.as_ref().is_some_and(|held| held.has(type_name))
+    }
+
+    /// Tells whether the visitor sees the past of the records of this type.
+    pub(super) fn has_history_of(&self, type_name: &str) -> bool {
+        self.has_history && !self.is_partial(type_name)
+    }
+
     /// Returns the address of a page of the dataset, for the same version.
     pub(super) fn address(&self, segments: &[&str]) -> Address {
         Address::new(&[&[self.dataset.name.as_str()], segments].concat()).with("version", self.version)
@@ -83,6 +96,7 @@ impl Subject {
             }
             (self.problem())
             @if page.tab != Tab::None { (self.older_version()) }
+            @if let Some(held) = &self.part { (part::notice(held)) }
             (page.notice)
             (self.tabs(page.tab, !page.has_search))
             (page.content)

@@ -82,7 +82,13 @@ fn status(current: VersionSummary) -> DatasetStatus {
 }
 
 fn subject(dataset: DatasetStatus) -> Subject {
-    Subject { dataset, has_history: true, version: None, clock: Clock(time("2026-12-17T07:30:00Z").0) }
+    Subject {
+        dataset,
+        part: None,
+        has_history: true,
+        version: None,
+        clock: Clock(time("2026-12-17T07:30:00Z").0),
+    }
 }
 
 /// Returns the text that people see, with single spaces.

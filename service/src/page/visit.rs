@@ -96,6 +96,7 @@ impl FromRequestParts<Guarded> for Visit {
         };
         let subject = Subject {
             dataset: dataset.status(),
+            part: dataset.part(),
             has_history: dataset.has_history(),
             version: parameters.version,
             clock: Clock::now(),

@@ -12,6 +12,7 @@ use hollowcast::announce::Bus;
 use hollowcast::cache::SegmentStore;
 use hollowcast::consumer::{Memory, RefreshListener, StateDirectoryOptions};
 use hollowcast::environment::Environment;
+use hollowcast::schema::TypeFilter;
 use hollowcast::state::IndexDefinition;
 use hollowcast::{Dataset, Error, ErrorKind, Store};
 use tokio::task::JoinSet;
@@ -99,6 +100,8 @@ pub struct Datasets(Arc<Shared>);
 
 struct Shared {
     options: Options,
+    /// The filters of the datasets that have partial types.
+    filters: BTreeMap<String, TypeFilter>,
     memory: SegmentStore,
     followed: ArcSwap<BTreeMap<String, Arc<Followed>>>,
     older: Arc<OlderVersions>,
@@ -119,11 +122,20 @@ impl Datasets {
     /// # Panics
     /// Panics outside of a Tokio runtime.
     pub fn start(options: Options) -> hollowcast::Result<Self> {
+        Self::start_filtered(options, BTreeMap::new())
+    }
+
+    /// As [`Datasets::start`], with a filter for each dataset that has partial types.
+    pub(crate) fn start_filtered(
+        options: Options,
+        filters: BTreeMap<String, TypeFilter>,
+    ) -> hollowcast::Result<Self> {
         let memory = options.memory().open(StateDirectoryOptions::default(), &Environment::system())?;
         let unlisted = options.sources.iter().filter(|source| matches!(source, Source::All(_))).count();
         let shared = Arc::new(Shared {
             unlisted: unlisted.into(),
             options,
+            filters,
             memory,
             followed: ArcSwap::default(),
             older: Arc::default(),
@@ -231,7 +243,8 @@ impl Shared {
             );
             return Err(Error::new(ErrorKind::Invalid, message));
         }
-        let new = Arc::new(Followed::new(dataset.clone(), &self.options, &self.older)?);
+        let filter = self.filters.get(name).cloned().unwrap_or_default();
+        let new = Arc::new(Followed::new(dataset.clone(), filter, &self.options, &self.older)?);
         followed.insert(name.to_owned(), Arc::clone(&new));
         self.followed.store(Arc::new(followed));
         tasks.spawn(new.follow(self.options.clone()));

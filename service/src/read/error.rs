@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use axum::http::StatusCode;
-use hollowcast::ErrorKind;
+use hollowcast::{ErrorKind, Part};
 use hollowcast_records::filter::FilterError;
 
 /// A read that has no answer.
@@ -56,6 +56,27 @@ pub enum ReadError {
         /// The key.
         key: String,
     },
+    /// A key belongs to a part that this service does not hold.
+    #[error(
+        "in version {version}, {} of {type_name} belongs to part {part}, and this service holds part {held}: ask a service with part {part}",
+        if parts.len() > 1 { "a key" } else { "this key" }
+    )]
+    #[non_exhaustive]
+    ForeignKey {
+        /// The record type.
+        type_name: String,
+        /// The version, whose seed decides the part of a key.
+        version: u64,
+        /// The part of this service.
+        held: Part,
+        /// The part of the first foreign key.
+        part: Part,
+        /// The part of each key of the request.
+        parts: Vec<Part>,
+    },
+    /// The answer needs records of a type that this service holds only in part.
+    #[error("{0}")]
+    OnlyPart(String),
     /// A parameter has a wrong form, such as text for the key of a type with numbers.
     #[error("{0}")]
     Invalid(String),
@@ -123,6 +144,8 @@ impl ReadError {
             Self::Invalid(_) | Self::Filter(_) => StatusCode::BAD_REQUEST,
             Self::TooSlow { .. } | Self::NotArrived(_) => StatusCode::GATEWAY_TIMEOUT,
             Self::OnlyCurrent { .. } => StatusCode::FORBIDDEN,
+            Self::ForeignKey { .. } => StatusCode::MISDIRECTED_REQUEST,
+            Self::OnlyPart(_) => StatusCode::NOT_IMPLEMENTED,
             Self::Held(_) => StatusCode::CONFLICT,
             Self::NotLoaded { .. } | Self::TooManyVersions | Self::TooManyWaits | Self::Unavailable(_) => {
                 StatusCode::SERVICE_UNAVAILABLE

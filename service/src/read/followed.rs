@@ -10,6 +10,7 @@ use std::time::Instant;
 use arc_swap::{ArcSwapOption, Guard};
 use hollowcast::consumer::Memory;
 use hollowcast::loader::VersionLoader;
+use hollowcast::schema::TypeFilter;
 use hollowcast::signing::Signed;
 use hollowcast::{Consumer, Dataset, State};
 use tokio::sync::broadcast;
@@ -19,6 +20,7 @@ use super::answers::{
 };
 use super::known::{Page, Signers};
 use super::older::OlderVersions;
+use super::part::{HeldPart, refuse_partial};
 use super::past::Past;
 use super::prepared::Prepared;
 use super::revisions::Revisions;
@@ -49,11 +51,12 @@ pub struct Followed {
 impl Followed {
     pub(super) fn new(
         dataset: Dataset,
+        filter: TypeFilter,
         options: &Options,
         older: &Arc<OlderVersions>,
     ) -> hollowcast::Result<Self> {
         let memory = options.memory();
-        let loader = VersionLoader::open(&dataset, &memory)?;
+        let loader = VersionLoader::open(&dataset, &memory)?.with_types(filter);
         Ok(Self {
             surveys: fleet::Surveys::open(&dataset)?.into(),
             memory,
@@ -85,7 +88,12 @@ impl Followed {
     pub fn status(&self) -> DatasetStatus {
         let (current, consumer) = (self.current.load(), self.consumer.get());
         let summary = |current: &Arc<Prepared>| {
-            self.past.version(current.version()).unwrap_or_else(|| summary_of(&current.state))
+            let mut summary =
+                self.past.version(current.version()).unwrap_or_else(|| summary_of(&current.state));
+            for each in &mut summary.types {
+                each.records = current.state.part(&each.name).map_or(each.records, |part| part.held().len());
+            }
+            summary
         };
         DatasetStatus {
             name: self.name().to_owned(),
@@ -101,6 +109,14 @@ impl Followed {
             retired_states: consumer.map_or(0, |consumer| consumer.retired().count),
             refusal: self.past.refusal(),
         }
+    }
+
+    /// Returns the part that is held; `None` if all types are whole.
+    pub(crate) fn part(&self) -> Option<HeldPart> {
+        let filter = self.loader.filter();
+        let part = filter.part()?.to_string();
+        let types = filter.partial_types().map(str::to_owned).collect();
+        Some(HeldPart { dataset: self.name().to_owned(), part, types })
     }
 
     /// Returns the last entry whose signature was accepted; `None` if signatures are not checked.
@@ -159,7 +175,7 @@ impl Followed {
     /// Compares two versions. Returns the number of all changes, and at most `limit` records of each kind and type.
     ///
     /// # Errors
-    /// As [`Followed::at`]; [`ReadError::UnknownType`] if neither version has the type `only`.
+    /// As [`Followed::at`]; [`ReadError::UnknownType`] if neither version has the type `only`; [`ReadError::OnlyPart`] unless the compared types are whole.
     pub async fn difference(
         &self,
         from: u64,
@@ -167,6 +183,12 @@ impl Followed {
         limit: usize,
         only: Option<&str>,
     ) -> Result<Difference, ReadError> {
+        let filter = self.loader.filter();
+        if let Some(name) = only.or_else(|| filter.partial_types().next()) {
+            let what =
+                if only.is_some() { "a comparison" } else { "a comparison without the parameter `type`" };
+            refuse_partial(name, filter.part_of(name), what)?;
+        }
         let [older, newer] = self.pair(from, to).await?;
         let only = only.map(str::to_owned);
         blocking(move || difference::between(&older.version, &newer.version, limit, only.as_deref())).await
@@ -175,13 +197,14 @@ impl Followed {
     /// Returns the changes of a record in the kept versions, as far as they are found until `deadline`.
     ///
     /// # Errors
-    /// [`ReadError::UnknownKey`] if no kept version has the record.
+    /// [`ReadError::UnknownKey`] if no kept version has the record; [`ReadError::OnlyPart`] unless the type is whole.
     pub async fn history(
         &self,
         type_name: &str,
         key: &str,
         deadline: Instant,
     ) -> Result<RecordHistory, ReadError> {
+        refuse_partial(type_name, self.loader.filter().part_of(type_name), "a history")?;
         history::of(self, type_name, key, deadline).await
     }
 

@@ -59,14 +59,20 @@ impl Prepared {
         self.state.version().0
     }
 
-    /// Finds a type and its records.
+    /// Finds a type and its records, which may be a part of them.
     pub(super) fn find(&self, name: &str) -> Result<(&TypePlan, &Table), ReadError> {
         let plan = self.plans.types.iter().find(|known| known.name == name);
-        plan.zip(self.state.table(name)).ok_or_else(|| self.unknown_type(name))
+        plan.zip(self.state.held(name)).ok_or_else(|| self.unknown_type(name))
     }
 
     #[cold]
     fn unknown_type(&self, name: &str) -> ReadError {
+        if self.state.schema().find_type(name).is_some() {
+            return ReadError::OnlyPart(format!(
+                "this service holds a part of {name}, but version {} allows fewer parts: ask a service without a part",
+                self.version()
+            ));
+        }
         let known = self.plans.types.iter().map(|known| known.name.as_str()).collect::<Vec<_>>().join(", ");
         ReadError::UnknownType { version: self.version(), name: name.to_owned(), known }
     }

@@ -54,7 +54,7 @@ pub(super) fn answer(version: &Prepared) -> SchemaAnswer {
         TypeSchema {
             name: record_type.name.clone(),
             key: schema.key_names(TypeIndex(index)),
-            records: state.table(&record_type.name).map_or(0, Table::len),
+            records: state.held(&record_type.name).map_or(0, Table::len),
             bytes_per_record: sizes.map(TypeStats::bytes_per_record),
             fields: fields(schema, record_type, sizes),
         }

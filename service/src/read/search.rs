@@ -8,6 +8,7 @@ use hollowcast_records::{RecordKey, record_json};
 
 use super::answers::RecordPage;
 use super::cursor::Cursor;
+use super::part::refuse_partial;
 use super::prepared::{Prepared, TypePlan};
 use super::words::Words;
 use super::{ReadError, RecordQuery};
@@ -26,6 +27,7 @@ pub(super) fn page(
     asked: &RecordQuery,
 ) -> Result<RecordPage, ReadError> {
     let (plan, table) = version.find(type_name)?;
+    refuse_partial(type_name, table.part(), "a list or a search")?;
     let cursor = asked.after.as_deref().map(str::parse).transpose()?.unwrap_or_default();
     let select = fields(&asked.select)?;
     let selection = Selection::new(version.state.schema(), plan.index, &select)?;

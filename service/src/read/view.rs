@@ -8,6 +8,7 @@ use serde_json::value::RawValue;
 
 use super::answers::{RecordPage, SchemaAnswer};
 use super::older::Lease;
+use super::part::refuse_foreign;
 use super::prepared::{Prepared, TypePlan};
 use super::{ReadError, schema, search};
 
@@ -63,7 +64,7 @@ impl View {
     /// Returns the record with this key as JSON, `None` if there is none.
     ///
     /// # Errors
-    /// [`ReadError::UnknownType`], and [`ReadError::Invalid`] for a key of another form.
+    /// [`ReadError::UnknownType`], [`ReadError::ForeignKey`], and [`ReadError::Invalid`] for a key of another form.
     pub fn record(&self, type_name: &str, key: &str) -> Result<Option<Box<RawValue>>, ReadError> {
         let mut json = Vec::new();
         let is_found = self.print_record(type_name, key, &mut json)?;
@@ -76,7 +77,18 @@ impl View {
     /// As [`View::record`].
     pub fn print_record(&self, type_name: &str, key: &str, out: &mut Vec<u8>) -> Result<bool, ReadError> {
         let (plan, table) = self.version.find(type_name)?;
-        self.print(plan, table.get_bytes(&plan.key(key)?), out)
+        let key = plan.key(key)?;
+        let row = table.get_bytes(&key);
+        if row.is_none() {
+            refuse_foreign(&self.version.state, table, &[key])?;
+        }
+        self.print(plan, row, out)
+    }
+
+    /// Tells whether this version has less than all records of a type.
+    pub(crate) fn is_partial(&self, type_name: &str) -> bool {
+        self.version.state.table(type_name).is_none()
+            && self.version.state.schema().find_type(type_name).is_some()
     }
 
     /// Returns, for each key, a function that does what [`View::print_record`] does. The records are looked up together, which is faster.
@@ -87,6 +99,7 @@ impl View {
     ) -> Result<impl Iterator<Item = impl FnOnce(&mut Vec<u8>) -> Result<bool, ReadError>>, ReadError> {
         let (plan, table) = self.version.find(type_name)?;
         let keys = keys.map(|key| plan.key(key.as_ref())).collect::<Result<Vec<_>, _>>()?;
+        refuse_foreign(&self.version.state, table, &keys)?;
         Ok(table.get_many_bytes(keys).map(move |row| move |out: &mut Vec<u8>| self.print(plan, row, out)))
     }
 
@@ -100,7 +113,7 @@ impl View {
     /// Searches the records of a type on other threads.
     ///
     /// # Errors
-    /// [`ReadError::UnknownType`], [`ReadError::Filter`], [`ReadError::TooSlow`], and [`ReadError::Invalid`] for a wrong [`RecordQuery::after`].
+    /// [`ReadError::UnknownType`], [`ReadError::Filter`], [`ReadError::TooSlow`], [`ReadError::OnlyPart`], and [`ReadError::Invalid`] for a wrong [`RecordQuery::after`].
     pub async fn records(&self, type_name: &str, query: RecordQuery) -> Result<RecordPage, ReadError> {
         let (view, type_name) = (self.clone(), type_name.to_owned());
         blocking(move || search::page(&view.version, &type_name, &query)).await

@@ -10,7 +10,7 @@ use axum::http::request::Parts;
 use tokio::sync::broadcast;
 
 use super::answers::{DatasetStatus, Event, Refreshed};
-use super::{Datasets, Followed, ReadError, View};
+use super::{Datasets, Followed, HeldPart, ReadError, View};
 use crate::http::{Grant, Right};
 
 /// The datasets as the state of a router. Handlers reach them through [`Visible`].
@@ -61,6 +61,11 @@ impl Visible {
 
     pub(crate) fn statuses(&self) -> Vec<DatasetStatus> {
         self.datasets.names().iter().filter_map(|name| Some(self.get(name)?.status())).collect()
+    }
+
+    /// Returns what is held of the datasets that have partial types.
+    pub(crate) fn parts(&self) -> Vec<HeldPart> {
+        self.datasets.names().iter().filter_map(|name| self.get(name)?.part()).collect()
     }
 
     pub(crate) fn get(&self, name: &str) -> Option<Permitted> {
@@ -114,6 +119,10 @@ impl Permitted {
     pub(crate) fn status(&self) -> DatasetStatus {
         let status = self.followed.status();
         if self.has_history() { status } else { DatasetStatus { refusal: None, rollout: None, ..status } }
+    }
+
+    pub(crate) fn part(&self) -> Option<HeldPart> {
+        self.followed.part()
     }
 
     pub(crate) fn current(&self) -> Result<View, ReadError> {

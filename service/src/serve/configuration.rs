@@ -9,7 +9,7 @@ use humantime_serde::Serde;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer};
 
-use super::{AccessConfiguration, IndexesConfiguration};
+use super::{AccessConfiguration, IndexesConfiguration, PartConfiguration};
 use crate::configuration::{
     Configuration, ConfigurationError, LogConfiguration, StateConfiguration, optional,
 };
@@ -66,6 +66,8 @@ pub struct ServeAdditions {
     pub exec_timeout: Option<Duration>,
     /// Named tokens, TLS, hosts, the access log and the port for monitoring.
     pub http: AccessConfiguration,
+    /// The part that is held of some types.
+    pub part: PartConfiguration,
     pub(super) state: StateConfiguration,
     pub(super) ready: ReadyAdditions,
 }
@@ -96,12 +98,16 @@ impl Configuration for ServeConfiguration {
     const DEFAULTS: &'static str = include_str!("../../serve.toml");
     const OPENS_DATASETS: bool = true;
 
-    /// Refuses the keys of [`AccessConfiguration`], because a service that ignored them would be open to all.
+    /// Refuses the keys of [`AccessConfiguration`], because a service that ignored them would be open to all, and those of [`PartConfiguration`].
     fn load(file: Option<&Path>) -> Result<Self, ConfigurationError> {
         let (configuration, additions) = Self::load_with::<ServeAdditions>(file)?;
         if additions.http != AccessConfiguration::default() {
             let reason = "tokens_file, tls, hosts, access_log and operations_listen need a program that calls `load_with` and `serve_with`";
             return Err(ConfigurationError::new("http", reason));
+        }
+        if additions.part.count > 0 {
+            let reason = "a part needs a program that calls `load_with` and `serve_with`";
+            return Err(ConfigurationError::new("part", reason));
         }
         Ok(configuration)
     }

@@ -9,6 +9,7 @@ mod gauges;
 mod indexes;
 mod journal;
 mod monitoring;
+mod part;
 mod ready;
 mod refreshes;
 
@@ -23,6 +24,7 @@ pub use access::{AccessConfiguration, TlsConfiguration};
 pub use configuration::{ReadyConfiguration, ServeAdditions, ServeConfiguration};
 use gauges::Gauges;
 pub use indexes::IndexesConfiguration;
+pub use part::PartConfiguration;
 
 use crate::configuration::ConfigurationError;
 use crate::http::Server;
@@ -53,12 +55,13 @@ pub async fn serve_with(
     additions.state.apply();
     let exec_timeout = additions.exec_timeout.unwrap_or(EXEC_TIMEOUT);
     let sources = configuration.sources()?;
+    let filters = additions.part.filters(&configuration, &sources)?;
     let shutdown = shutdown::on_signal().context("signals cannot be received")?;
     let server = Server::bind(configuration.http.listen).await?;
     let metrics = Metrics::new();
     let mut listeners = vec![journal::listeners(), refreshes::listeners(&metrics)];
     listeners.extend(configuration.exec.clone().map(|line| command::listeners(line, exec_timeout, &metrics)));
-    let datasets = Datasets::start(Options {
+    let options = Options {
         sources,
         state_directory: configuration.state_dir.clone(),
         ring: configuration.ring.clone(),
@@ -66,7 +69,8 @@ pub async fn serve_with(
         bus,
         indexes: configuration.indexes.definitions(),
         listeners,
-    })?;
+    };
+    let datasets = Datasets::start_filtered(options, filters)?;
     Ok(answer_with(server, datasets, &configuration, &additions, &metrics, shutdown).await?)
 }
 

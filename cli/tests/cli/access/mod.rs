@@ -1,6 +1,7 @@
 //! Access to the read service: tokens, TLS, hosts, the access log and the port for monitoring.
 
 mod options;
+mod parts;
 mod routes;
 #[cfg(feature = "https")]
 mod tls;

@@ -49,6 +49,11 @@ impl Followed {
             .memory(self.memory.clone())
             .ring(&options.ring)
             .name(&options.name);
+        let filter = self.loader.filter();
+        let builder = match filter.part() {
+            Some(part) => builder.part(part.index(), part.count(), filter.partial_types()),
+            None => builder,
+        };
         let builder = options.bus.iter().fold(builder, |builder, bus| builder.bus(bus));
         let indexes = options.indexes.iter().filter(|(dataset, _)| dataset == self.name());
         let builder = indexes.fold(builder, |builder, (_, index)| builder.index(index.clone()));

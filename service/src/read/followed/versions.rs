@@ -4,7 +4,8 @@ use std::sync::{Arc, PoisonError, Weak};
 use std::time::Duration;
 
 use hollowcast::identifiers::DatasetId;
-use hollowcast::loader::{Chain, Loaded};
+use hollowcast::loader::{Chain, LoadError, Loaded};
+use hollowcast::schema::TypeFilter;
 use hollowcast::{Consumer, ErrorKind, State, Version};
 use tokio::sync::Semaphore;
 
@@ -73,8 +74,21 @@ impl Followed {
             reference,
             manifest: None,
         });
-        let loaded = self.loader.load(&chain, Some(Version(version)), from.as_ref()).await?;
+        let loaded = match self.loader.load(&chain, Some(Version(version)), from.as_ref()).await {
+            Err(error) if matches!(error.downcast_ref(), Some(LoadError::NoPartSums { .. })) => {
+                Box::pin(self.load_whole_types(&chain, Version(version))).await?
+            }
+            loaded => loaded?,
+        };
         Ok(Prepared::new(loaded.state, Some(current), &self.revisions))
+    }
+
+    /// Loads a version without its partial types, for one that was published without the fingerprints of their parts.
+    async fn load_whole_types(&self, chain: &Chain, version: Version) -> hollowcast::Result<Loaded> {
+        let manifest = self.loader.manifest(chain.entry().dataset, &chain.find(Some(version)).await?).await?;
+        let names = manifest.types.iter().map(|summary| &summary.name);
+        let whole = TypeFilter::only(names.filter(|name| self.loader.filter().part_of(name).is_none()));
+        self.loader.clone().with_types(whole).load(chain, Some(version), None).await
     }
 
     /// Forgets all versions but the current one, because their numbers may stand for other content.

@@ -1,0 +1,97 @@
+//! The part that the read service holds.
+
+use std::collections::BTreeMap;
+
+use hollowcast::Part;
+use hollowcast::schema::TypeFilter;
+use serde::Deserialize;
+
+use super::ServeConfiguration;
+use crate::configuration::ConfigurationError;
+use crate::read::Source;
+
+/// The table `[part]` of the configuration.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[non_exhaustive]
+pub struct PartConfiguration {
+    /// The number of parts; 0 if all types are whole.
+    pub count: u32,
+    /// The number of this instance in its group, from 0. It holds the part `ordinal` modulo `count`.
+    pub ordinal: u32,
+    /// The types that are held in part, as `DATASET/TYPE`, or as `TYPE` if there is only one dataset.
+    pub types: Vec<String>,
+}
+
+impl PartConfiguration {
+    /// Returns the part that the service holds; `None` if all types are whole.
+    ///
+    /// # Errors
+    /// The number of parts is wrong, a part has no types or types have no part, a type names no followed dataset, or it has an index.
+    pub fn check(&self, configuration: &ServeConfiguration) -> anyhow::Result<Option<Part>> {
+        Ok(self.filters(configuration, &configuration.sources()?)?.values().find_map(TypeFilter::part))
+    }
+
+    /// Returns the filter of each dataset that has partial types.
+    pub(super) fn filters(
+        &self,
+        configuration: &ServeConfiguration,
+        sources: &[Source],
+    ) -> Result<BTreeMap<String, TypeFilter>, ConfigurationError> {
+        let Some(part) = self.part()? else { return Ok(BTreeMap::new()) };
+        let mut types = BTreeMap::<_, Vec<_>>::new();
+        for text in &self.types {
+            let (dataset, type_name) = place_of(text, sources)?;
+            types.entry(dataset.to_owned()).or_default().push(type_name);
+        }
+        for (dataset, index) in configuration.indexes.definitions() {
+            if types.get(&dataset).is_some_and(|types| types.contains(&index.type_name.as_str())) {
+                let reason = format!(
+                    "{dataset}/{} is held in part, so it cannot be searched: remove its index",
+                    index.type_name
+                );
+                return Err(ConfigurationError::new(format!("indexes.{}", index.kind), reason));
+            }
+        }
+        Ok(types
+            .into_iter()
+            .map(|(dataset, types)| (dataset, TypeFilter::all().with_part(part, types)))
+            .collect())
+    }
+
+    fn part(&self) -> Result<Option<Part>, ConfigurationError> {
+        match (self.count, self.types.is_empty()) {
+            (0, true) => Ok(None),
+            (0, false) => {
+                let reason =
+                    "types are to be held in part, but there is no part: set part.count, or pass --part";
+                Err(ConfigurationError::new("part.count", reason))
+            }
+            (_, true) => {
+                let reason = "no type is to be held in part: set part.types, or pass --partial-type";
+                Err(ConfigurationError::new("part.types", reason))
+            }
+            (count, false) => Part::new(self.ordinal % count, count)
+                .map(Some)
+                .map_err(|error| ConfigurationError::new("part.count", error)),
+        }
+    }
+}
+
+/// Returns the names of dataset and type.
+fn place_of<'t>(text: &'t str, sources: &'t [Source]) -> Result<(&'t str, &'t str), ConfigurationError> {
+    let is_followed = |name: &str| {
+        sources.iter().any(|source| !matches!(source, Source::Dataset(other) if other.name() != name))
+    };
+    let reason = match (&text.split('/').collect::<Vec<_>>()[..], sources) {
+        ([name], [Source::Dataset(only)]) if !name.is_empty() => return Ok((only.name(), name)),
+        ([dataset, name], _) if !dataset.is_empty() && !name.is_empty() => {
+            if is_followed(dataset) {
+                return Ok((dataset, name));
+            }
+            let urls = sources.iter().map(Source::url).collect::<Vec<_>>().join(", ");
+            format!("{text} names none of the followed datasets ({urls}): use the last part of its URL")
+        }
+        _ => format!("expected DATASET/TYPE, or TYPE if only one dataset is followed, found {text:?}"),
+    };
+    Err(ConfigurationError::new("part.types", reason))
+}
