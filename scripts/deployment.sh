@@ -97,6 +97,12 @@ check_chart() {
     refuses "by which the chart finds its pods" "${minimal[@]}" --set 'reader.podLabels.app\.kubernetes\.io/name=other'
     refuses "trustConfigMap is missing" "${minimal[@]}" --set controller.enabled=true,controller.signingKeySecret=key
     refuses "/reader/config/http/operations_listen" "${minimal[@]}" --set reader.config.http.operations_listen=0.0.0.0:8080
+    local parts=(--values "$chart/ci/parts-values.yaml")
+    refuses "reader.config.part is missing" "${minimal[@]}" --set reader.kind=StatefulSet
+    refuses "needs reader.kind=StatefulSet" "${parts[@]}" --set reader.kind=Deployment
+    refuses "reader.canary has no parts" "${parts[@]}" --set reader.canary.replicas=1
+    refuses "producer.config.parts is below" "${parts[@]}" --set producer.config.parts=2
+    refuses "/reader/config/part/count" "${parts[@]}" --set reader.config.part.count=3
     local agent=(--values "$chart/ci/agent-values.yaml")
     refuses "agent.datasets is missing" "${agent[@]}" --set-json 'agent.datasets=[]'
     refuses "have no pod" "${agent[@]}" --set 'agent.manifests=kind: Service'

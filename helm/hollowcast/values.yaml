@@ -21,6 +21,7 @@ reader:
   enabled: true
 
   # Deployment: as many readers as you choose. DaemonSet: one on each node, which answers the pods of its node.
+  # StatefulSet: each reader holds one part, as `config.part` says, and `replicas` is the number of readers for each part.
   kind: Deployment
   replicas: 3
   # Further readers in the ring `canary` of rollouts. They have the same values, Service and account, so they get their share of the requests.
@@ -47,6 +48,7 @@ reader:
   # More settings of the read service, with the keys of service/serve.toml.
   config: {}
   #  ready: { max_unconfirmed: 5m }
+  #  part: { count: 16, types: [Airport] }
   #  indexes: { sorted: [airports/Airport/country+elevation] }
   #  http:
   #    hosts: [data.example.com]         # the chart adds the names of the Service and of the ingress
@@ -114,6 +116,7 @@ producer:
   #    files: ["/data/airports.csv"]
   #    type: Airport
   #    key: [icao]
+  #  parts: 64
   #  rollout: { plan: "canary:10m,10%:20m,100%" }
 
   # Memory: the dataset, mapped, the changes of a version, and some for each thread.

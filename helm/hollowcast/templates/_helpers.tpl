@@ -32,6 +32,11 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- end -}}
 
+{{/* The number of readers in a StatefulSet. Pod n holds part n modulo the number of parts. */}}
+{{- define "hollowcast.partPods" -}}
+{{- mul ((.Values.reader.config.part).count | default 0) .Values.reader.replicas -}}
+{{- end -}}
+
 {{/* Refuses values that cannot work, and names all of them at once. */}}
 {{- define "hollowcast.check" -}}
 {{- $problems := list -}}
@@ -43,6 +48,21 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- end -}}
 {{- if and (.Values.reader.canary).replicas (eq (.Values.reader.config.ring | default "") "canary") -}}
 {{- $problems = append $problems "reader.config.ring makes all readers canaries: remove it, or remove reader.canary.replicas" -}}
+{{- end -}}
+{{- $part := .Values.reader.config.part | default dict -}}
+{{- if eq .Values.reader.kind "StatefulSet" -}}
+{{- if not (and $part.count $part.types) -}}
+{{- $problems = append $problems "reader.config.part is missing: readers in a StatefulSet hold one part each, so set its count and its types" -}}
+{{- end -}}
+{{- if (.Values.reader.canary).replicas -}}
+{{- $problems = append $problems "reader.canary has no parts: remove it, and install a second release with reader.config.ring=canary" -}}
+{{- end -}}
+{{- else if or $part.count $part.types -}}
+{{- $problems = append $problems "reader.config.part needs reader.kind=StatefulSet, in which each pod has the number of its part" -}}
+{{- end -}}
+{{- $allowed := and .Values.producer.enabled .Values.producer.config.parts -}}
+{{- if and $allowed (gt (int $part.count) (int $allowed)) -}}
+{{- $problems = append $problems "producer.config.parts is below reader.config.part.count, so no reader could start: raise it" -}}
 {{- end -}}
 {{- if .Values.producer.enabled -}}
 {{- if not (or .Values.producer.config.source .Values.producer.config.postgres .Values.producer.config.kafka) -}}

@@ -44,9 +44,16 @@ They are whole volumes, because Kubernetes does not update a subPath in a runnin
 {{- if and (or ($http.tls).certificate $http.tokens_file) (not $http.operations_listen) -}}{{- $_ := set $http "operations_listen" "0.0.0.0:9090" -}}{{- end -}}
 {{- if $http.hosts -}}
 {{- $service := printf "%s-reader" (include "hollowcast.name" .) -}}
-{{- $inCluster := printf "%s.%s" $service .Release.Namespace -}}
-{{- $own := list $service $inCluster (print $inCluster ".svc") (print $inCluster ".svc.cluster.local") .Values.ingress.host -}}
-{{- $_ := set $http "hosts" (concat $http.hosts $own | compact | uniq) -}}
+{{- $names := list $service -}}
+{{- range until (include "hollowcast.partPods" . | int) -}}
+{{- $names = append $names (printf "%s-%d.%s-parts" $service . (include "hollowcast.name" $)) -}}
+{{- end -}}
+{{- $own := list -}}
+{{- range $names -}}
+{{- $inCluster := printf "%s.%s" . $.Release.Namespace -}}
+{{- $own = concat $own (list . $inCluster (print $inCluster ".svc") (print $inCluster ".svc.cluster.local")) -}}
+{{- end -}}
+{{- $_ := set $http "hosts" (concat $http.hosts $own (list .Values.ingress.host) | compact | uniq) -}}
 {{- end -}}
 {{- toYaml $http -}}
 {{- end -}}

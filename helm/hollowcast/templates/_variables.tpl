@@ -27,6 +27,9 @@
 - { name: HOLLOWCAST_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
 {{- end }}
 {{- end }}
+{{- if and (eq .role "reader") (eq .settings.kind "StatefulSet") }}
+- { name: HOLLOWCAST_PART_ORDINAL, valueFrom: { fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" } } }
+{{- end }}
 {{- if and (eq .role "producer" "feed") (not ((.settings.resources).limits).cpu) }}
 {{- $request := ((.settings.resources).requests).cpu | default 0 | toString }}
 # Without a limit, there would be a thread for each processor of the node, and each thread needs memory.

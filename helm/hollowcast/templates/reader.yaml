@@ -5,6 +5,7 @@
 {{- $_ := set $settings.config "http" (include "hollowcast.readerHttp" . | fromYaml) }}
 {{- $reader := merge (dict "role" "reader" "settings" $settings "command" "serve" "file" "serve.toml" "port" 8080 "defaults" $defaults) . }}
 {{- $is_daemon := eq .Values.reader.kind "DaemonSet" }}
+{{- $has_parts := eq .Values.reader.kind "StatefulSet" }}
 {{- $canaries := (.Values.reader.canary).replicas }}
 {{- include "hollowcast.surroundings" $reader }}
 ---
@@ -30,6 +31,22 @@ spec:
   # Pods ask the reader of their own node.
   internalTrafficPolicy: Local
   {{- end }}
+{{- if $has_parts }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "hollowcast.name" . }}-parts
+  labels:
+    {{- include "hollowcast.labels" $reader | nindent 4 }}
+spec:
+  # Gives each pod a name of its own, as long as it is ready.
+  clusterIP: None
+  selector:
+    {{- include "hollowcast.selector" $reader | nindent 4 }}
+  ports:
+    - { name: {{ include "hollowcast.readerScheme" . }}, port: 8080, targetPort: http }
+{{- end }}
 ---
 apiVersion: apps/v1
 kind: {{ .Values.reader.kind }}
@@ -38,11 +55,17 @@ metadata:
   labels:
     {{- include "hollowcast.labels" $reader | nindent 4 }}
 spec:
+  {{- if $has_parts }}
+  serviceName: {{ include "hollowcast.name" . }}-parts
+  replicas: {{ include "hollowcast.partPods" . }}
+  # All parts load at once. Upgrades still replace the pods one by one.
+  podManagementPolicy: Parallel
+  {{- else if $is_daemon }}
   # A pod goes only when its successor has the data.
-  {{- if $is_daemon }}
   updateStrategy:
     rollingUpdate: { maxSurge: 1, maxUnavailable: 0 }
   {{- else }}
+  # A pod goes only when its successor has the data.
   strategy:
     rollingUpdate: { maxSurge: 25%, maxUnavailable: 0 }
   replicas: {{ .Values.reader.replicas }}

@@ -70,6 +70,23 @@ class Canaries(unittest.TestCase):
             self.assertEqual(selected("own-pods", workload["spec"]["selector"]), {name})
 
 
+class Parts(unittest.TestCase):
+    def test_each_part_has_its_replicas_and_each_pod_knows_its_ordinal(self):
+        self.assertEqual(objects("parts", "StatefulSet")["reader"]["spec"]["replicas"], 8)
+        ordinal = variables("parts", "reader")["HOLLOWCAST_PART_ORDINAL"]
+        self.assertEqual(ordinal, "metadata.labels['apps.kubernetes.io/pod-index']")
+        self.assertNotIn("HOLLOWCAST_PART_ORDINAL", variables("minimal", "reader"))
+
+    def test_each_pod_has_a_name_to_which_it_answers(self):
+        service, readers = objects("parts", "Service")["parts"], objects("parts", "StatefulSet")["reader"]
+        self.assertEqual(service["spec"]["clusterIP"], "None")
+        self.assertEqual(service["metadata"]["name"], readers["spec"]["serviceName"])
+        self.assertEqual(selected("parts", {"matchLabels": service["spec"]["selector"]}), {"reader"})
+        hosts = tomllib.loads(objects("parts", "ConfigMap")["reader"]["data"]["serve.toml"])["http"]["hosts"]
+        for ordinal in 0, 7:
+            self.assertIn(f"{readers['metadata']['name']}-{ordinal}.{service['metadata']['name']}.default", hosts)
+
+
 class Upgrades(unittest.TestCase):
     def test_selectors_are_those_of_installed_releases(self):
         workloads = objects("own-pods", *WORKLOADS)

@@ -1,0 +1,13 @@
+url: s3://acme-data/shop
+image: registry.example.com/hollowcast:0.1.0
+reader:
+  kind: StatefulSet
+  replicas: 2
+  config:
+    part: { count: 4, types: [Product] }
+    http: { hosts: [shop.internal] }
+producer:
+  enabled: true
+  config:
+    parts: 64
+    source: { files: [s3://acme-lake/products], type: Product, key: [id] }
