@@ -139,7 +139,7 @@ bench-python: wheel ## Measure lookups in Python beside json.loads, and to_arrow
 	target/venv/bin/pip install --quiet --no-index target/wheels/*.whl
 	PYTHONPATH=$(SERVERS)/pytest target/venv/bin/python bindings/python/benches/movies.py $(RECORDS)
 
-bench-sizes: ## Measure many types, records, versions and log entries, and large records, beside a tenth of each; CASES="types versions" chooses them, CASES=movies runs 60 M movies
+bench-sizes: ## Measure many types, records, versions and log entries, and large records, beside a tenth of each; CASES="types versions" chooses them, CASES=movies runs 60 M movies, CASES=parts counts what one part of 16 fetches of 1 GB
 	cargo bench --locked -p hollowcast-benches --bench sizes -- $(CASES)
 
 bench-uploads: ## Count the bytes that 2,000 small versions upload with a snapshot every 32 and every 128 versions; RECORDS=1000000

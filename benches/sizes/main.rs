@@ -4,6 +4,7 @@
 
 mod cost;
 mod movies;
+mod parts;
 mod shape;
 mod site;
 mod uploads;
@@ -31,6 +32,8 @@ fn main() -> Result<()> {
         ["--uploads", records] => {
             tokio::runtime::Runtime::new()?.block_on(uploads::print_table(records.parse()?))
         }
+        ["parts"] => tokio::runtime::Runtime::new()?.block_on(parts::print_table(parts::RECORDS)),
+        ["parts", records] => tokio::runtime::Runtime::new()?.block_on(parts::print_table(records.parse()?)),
         [] => print_table(&CASES),
         ref cases => print_table(cases),
     }

@@ -83,9 +83,13 @@ impl History {
     /// Loads the newest version of `dataset` with options.
     ///
     /// # Errors
-    /// As [`History::open`].
+    /// As [`History::open`]; `Invalid` if a type is to be loaded in part.
     pub async fn open_with(dataset: &Dataset, options: HistoryOptions) -> Result<Self> {
         let HistoryOptions { memory, types, progress } = options;
+        // A new seed moves keys to other parts.
+        if let Some((name, part)) = types.partial_types().next().zip(types.part()) {
+            return Err(TableMismatch::Partial { type_name: name.to_owned(), part }.into());
+        }
         let loader = VersionLoader::open(dataset, &memory)?.with_types(types).with_progress(progress);
         let opened = Chain::despite_retention(dataset, |chain| {
             let loader = &loader;

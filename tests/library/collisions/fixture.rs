@@ -47,6 +47,8 @@ pub(crate) struct Fixture {
     pub(crate) random: Arc<PredictableRandom>,
     pub(crate) dataset: Dataset,
     pub(crate) consumers: Vec<Consumer>,
+    /// A consumer for each part.
+    parts: Vec<Consumer>,
     pub(crate) expected: BTreeMap<Vec<u8>, u64>,
     /// Keys without a record at times, which collide with others. They are looked up as well.
     pub(crate) other_keys: Vec<Vec<u8>>,
@@ -70,6 +72,7 @@ impl Fixture {
             random,
             dataset,
             consumers: Vec::new(),
+            parts: Vec::new(),
             expected: BTreeMap::new(),
             other_keys: Vec::new(),
             folder: tempfile::tempdir().unwrap(),
@@ -87,12 +90,16 @@ impl Fixture {
         self.expected.extend(keys.iter().map(|key| (key.to_vec(), 1)));
         let outcome = self.producer.cycle(|writer| add_all(writer, &self.expected));
         let publication = published(outcome.await);
+        // A poll in the middle of a slow test would refresh the consumer before the test does.
+        let hour = Duration::from_secs(3600);
+        let polls = PollOptions { interval: hour, unprompted: hour };
+        let consumer =
+            |memory| Consumer::builder(&self.dataset).memory(memory).poll(polls.clone()).wait(Wait::Never);
         for memory in [Memory::Heap, Memory::Mapped(Some(self.folder.path().to_owned()))] {
-            // A poll in the middle of a slow test would refresh the consumer before the test does.
-            let hour = Duration::from_secs(3600);
-            let polls = PollOptions { interval: hour, unprompted: hour };
-            let consumer = Consumer::builder(&self.dataset).memory(memory).poll(polls);
-            self.consumers.push(consumer.wait(Wait::Never).start().await.unwrap());
+            self.consumers.push(consumer(memory).start().await.unwrap());
+        }
+        for index in 0..PARTS {
+            self.parts.push(consumer(Memory::Heap).part(index, PARTS, ["Item"]).start().await.unwrap());
         }
         self.check();
         publication
@@ -126,6 +133,22 @@ impl Fixture {
         }
         check_part_sums(&self.dataset, self.producer.state(), PARTS).await;
         self.check();
+        self.check_parts().await;
+    }
+
+    /// Refreshes the consumers of parts, and checks that exactly one of them answers each key.
+    async fn check_parts(&self) {
+        let mut states = Vec::new();
+        for consumer in &self.parts {
+            assert!(consumer.refresh().await.unwrap().refused.is_empty());
+            states.push(consumer.state());
+        }
+        let parts: Vec<_> = states.iter().map(|state| state.part("Item").unwrap()).collect();
+        for key in self.expected.keys().chain(&self.other_keys) {
+            let answers = parts.iter().filter_map(|part| part.get_bytes(&key_bytes(key)).ok());
+            let answers: Vec<_> = answers.map(|row| row.map(|row| row.reader().u64(0))).collect();
+            assert_eq!(answers, [self.expected.get(key).copied()], "{key:02x?}");
+        }
     }
 
     pub(crate) fn check(&self) {

@@ -18,6 +18,7 @@ mod operator;
 mod overtaken;
 mod parcels;
 mod part_sums;
+mod parts;
 mod patches;
 mod producer;
 mod references;

@@ -1,0 +1,137 @@
+//! What a part fetches, and how it is verified.
+
+use std::time::Duration;
+
+use hollowcast::format::ManifestReference;
+use hollowcast::identifiers::ContentHash;
+use hollowcast::loader::Chain;
+use hollowcast::producer::Deltas;
+use hollowcast::schema::TypeFilter;
+use hollowcast::{ErrorKind, Part, Version};
+
+use super::super::fixture::Fixture;
+use super::super::store::Answer;
+use super::{check, name, producer, rename, run};
+use crate::support::cities::{schema, upsert};
+use crate::support::{newest_entry, published};
+
+fn filter(index: u32, count: u32) -> TypeFilter {
+    TypeFilter::all().with_part(Part::new(index, count).unwrap(), ["City"])
+}
+
+#[test]
+fn a_part_fetches_little_more_than_its_share_semantics_37() {
+    for deltas in [Deltas::Rows, Deltas::Fields] {
+        run(48 << 10, async || {
+            let fixture = Fixture::new();
+            let mut producer = producer(&fixture, deltas, 8000).await;
+            let mut fetched = Vec::new();
+            let mut consumers = Vec::new();
+            for builder in [fixture.quiet_consumer(), fixture.quiet_consumer().part(3, 16, ["City"])] {
+                fixture.store.fetched_bytes();
+                consumers.push(builder.kept_states(0).start().await.unwrap());
+                fetched.push(fixture.store.fetched_bytes());
+            }
+            tokio::time::sleep(Duration::from_secs(1)).await;
+            rename(&mut producer, 3000).await;
+            for (version, renamed) in [(2, 3000), (1, 0)] {
+                for consumer in &consumers {
+                    fixture.store.fetched_bytes();
+                    consumer.pin(Version(version)).await.unwrap();
+                    fetched.push(fixture.store.fetched_bytes());
+                }
+                check(&consumers[1].read(), 8000, renamed);
+            }
+            for pair in fetched.chunks(2) {
+                // A sixteenth, some chance, and the first request, which is for the header.
+                assert!(pair[1] < pair[0] * 8 / 100 + (8 << 10), "{deltas}: {fetched:?}");
+            }
+        });
+    }
+}
+
+#[test]
+fn patches_of_other_parts_are_read_with_the_rows_of_the_reverse_delta() {
+    run(1 << 20, async || {
+        let fixture = Fixture::new();
+        let mut producer = producer(&fixture, Deltas::Fields, 400).await;
+        let consumer = fixture.quiet_consumer().part(1, 4, ["City"]).kept_states(0).start().await.unwrap();
+        let reverse_requests = async || {
+            fixture.store.requests();
+            let refresh = consumer.refresh().await.unwrap();
+            assert_eq!((refresh.route.unwrap().name(), refresh.refused.len()), ("delta", 0));
+            fixture.store.requests().iter().filter(|request| request.contains("reverse/")).count()
+        };
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        rename(&mut producer, 20).await;
+        assert_eq!(reverse_requests().await, 1);
+        check(&consumer.read(), 400, 20);
+        // New records need no old rows.
+        let new = |writer: &_| (400..420).try_for_each(|id| upsert(writer, &[(id, &name(id, 0))]));
+        published(producer.incremental(new).await);
+        assert_eq!(reverse_requests().await, 0);
+        check(&consumer.read(), 420, 20);
+
+        rename(&mut producer, 40).await;
+        fixture.store.answer("reverse/", Answer::NotFound);
+        let error = consumer.refresh().await.unwrap_err().to_string();
+        assert!(error.contains("reverse/") && error.contains("does not exist"), "{error}");
+        check(&consumer.read(), 420, 20);
+    });
+}
+
+#[tokio::test]
+async fn a_part_is_compared_with_its_own_sums_semantics_37() {
+    let fixture = Fixture::new();
+    producer(&fixture, Deltas::Rows, 400).await;
+    let (dataset, entry) = (fixture.dataset(), newest_entry(&fixture.dataset()).await);
+    let honest = entry.latest.unwrap();
+    let sums = fixture.loader().manifest(entry.dataset, &honest).await.unwrap().parts;
+    let mut bytes = dataset.get(&honest.name(), 1 << 20).await.unwrap().to_vec();
+    // The fingerprints of two parts change places, so they still add up.
+    let [first, second] = [0, 1].map(|index| {
+        let fingerprint = sums.of("City", Part::new(index, 16).unwrap()).unwrap().1.0.to_le_bytes();
+        bytes.windows(16).position(|window| window == fingerprint).unwrap()
+    });
+    (0..16).for_each(|at| bytes.swap(first + at, second + at));
+    let swapped = ManifestReference { hash: ContentHash::of(&bytes), ..honest };
+    dataset.put(&honest.name(), bytes).await.unwrap();
+    for (index, count, is_right) in [(0, 16, false), (1, 16, false), (2, 16, true), (0, 8, true)] {
+        let moved = fixture.loader().with_types(filter(index, count)).move_to(None, &entry, &swapped).await;
+        assert_eq!(
+            moved.map(drop).map_err(|error| error.kind()).err(),
+            (!is_right).then_some(ErrorKind::Corrupt)
+        );
+    }
+}
+
+#[tokio::test]
+async fn a_consumer_needs_the_sums_of_its_part_semantics_37() {
+    let fixture = Fixture::new();
+    let mut owner = fixture.producer_with(&[(1, "Rome")]).await;
+    let start = async |count| fixture.quiet_consumer().part(0, count, ["City"]).start().await;
+    fixture.store.fetched_bytes();
+    let error = start(4).await.err().unwrap();
+    assert_eq!((error.kind(), fixture.store.fetched_bytes()), (ErrorKind::Invalid, 0));
+    assert_eq!(
+        error.to_string(),
+        "part 0/4 of version 1 cannot be verified, because the version allows no parts; the owner of the dataset must publish a version \
+         with `parts` set to 4 or more (see docs/parts.md)"
+    );
+    assert_eq!(start(1).await.unwrap().read().len(), 1);
+    let unverified = fixture.loader().with_types(filter(0, 4)).without_part_sums();
+    unverified.load(&Chain::open(&fixture.dataset()).await.unwrap(), None, None).await.unwrap();
+
+    let mut publish = async |parts, name| {
+        owner = fixture.producer_builder(schema()).parts(parts).start().await.unwrap();
+        published(owner.incremental(|writer| upsert(writer, &[(1, name)])).await);
+    };
+    publish(4, "Oslo").await;
+    let consumer = start(4).await.unwrap();
+    publish(2, "Lima").await;
+    let error = consumer.refresh().await.unwrap_err().to_string();
+    assert!(error.contains("allows at most 2 parts"), "{error}");
+    assert_eq!(consumer.read().version(), Version(2));
+    publish(8, "Bonn").await;
+    assert_eq!(consumer.refresh().await.unwrap().to, Version(4));
+}
