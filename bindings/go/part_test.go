@@ -113,3 +113,22 @@ func TestMistakesWithParts(t *testing.T) {
 	_, err := hollowcast.Open(t.Context(), dataset.URL, agent, hollowcast.Part(-1, 4, "Movie"))
 	equal(t, errors.Is(err, hollowcast.ErrInvalid), true)
 }
+
+// The sample holds the sales 1 and 4 of ../corpus/sample.sh.
+func TestTheSampleOfAPart(t *testing.T) {
+	consumer, _ := replay(t, "sample-part", "", "", hollowcast.Part(1, 2, "Sale"))
+	sales := consumer.State().Table("Sale")
+	equal(t, sales.Len(), 2)
+	for id, took := range map[int]int64{1: 1500, 4: 3} {
+		sale, _, _ := sales.Lookup(id)
+		equal(t, sale.Field("took").Int(), took)
+	}
+	_, _, err := sales.Lookup(3)
+	contains(t, err, "belongs to part 0/2 of Sale")
+	misfit, _ := sales.PartOf(64, uint64(1<<63))
+	equal(t, misfit, 25) // What the C library of xxHash gives for no bytes and this seed.
+	equal(t, testing.AllocsPerRun(10, func() { _, _, _ = sales.Lookup(4) }), 0)
+
+	_, answer := replay(t, "sample-part", "", "")
+	contains(t, answer, "refuse it%20has%20only%20a%20part")
+}

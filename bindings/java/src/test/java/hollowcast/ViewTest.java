@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.math.BigInteger;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.Channels;
@@ -18,6 +19,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,8 +27,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Replays the recorded sample of format 1. The expected values are the input in ../corpus/sample.sh. */
 class ViewTest extends Fixture {
-    private static final Path SAMPLE = Path.of("../corpus/sample").toAbsolutePath();
-
+    private Path sample = Path.of("../corpus/sample").toAbsolutePath();
+    private UnaryOperator<ConsumerBuilder> options = builder -> builder;
     private final CompletableFuture<String> answer = new CompletableFuture<>();
 
     @Test
@@ -51,8 +53,23 @@ class ViewTest extends Fixture {
         }
     }
 
+    @Test
+    void theSampleOfAPart() throws Exception {
+        sample = sample.resolveSibling("sample-part");
+        options = builder -> builder.part(1, 2, "Sale");
+        try (Consumer consumer = replay("", "")) {
+            Table sales = consumer.state().table("Sale");
+            assertEquals(2, sales.size());
+            assertEquals(List.of(1500, 3), sales.getMany(1, 4).stream().map(sale -> sale.getInt("took")).toList());
+            assertEquals(0, assertThrows(ForeignKeyException.class, () -> sales.get(3)).part());
+            // What the C library of xxHash gives for no bytes and this seed.
+            assertEquals(25, sales.partOf(64, BigInteger.TWO.pow(63)));
+        }
+    }
+
     @ParameterizedTest
     @CsvSource({
+        "'\nschema ', '\nneeds partial-types\nschema ', refuse it has only a part of a type",
         "'\nschema ', '\nneeds teleport\nschema ', refuse it needs the feature teleport",
         "'\nschema ', '\nfile huge 2147483648\nschema ', refuse the file huge exceeds the 2 GiB",
         "file segments/, file missing/, failed cannot map a file",
@@ -66,13 +83,13 @@ class ViewTest extends Fixture {
 
     /** Starts a consumer on the sample, with an edit of its view. */
     private Consumer replay(String before, String after) throws Exception {
-        String view = Files.readString(SAMPLE.resolve("view.txt")).replaceFirst(Pattern.quote(before), after);
-        run(new ProcessBuilder("cp", "-R", SAMPLE + "/.", "."));
+        String view = Files.readString(sample.resolve("view.txt")).replaceFirst(Pattern.quote(before), after);
+        run(new ProcessBuilder("cp", "-R", sample + "/.", "."));
         Path socket = folder.resolve("agent.sock");
         try (var listener = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             listener.bind(UnixDomainSocketAddress.of(socket));
             Follower.daemon("agent", () -> serve(listener, view)).start();
-            return Consumer.builder("sample").socket(socket).start();
+            return options.apply(Consumer.builder("sample")).socket(socket).start();
         }
     }
 
