@@ -60,7 +60,7 @@ test("each key is answered by exactly one part", async (t) => {
   const whole = consumers[0].state.table("Whole");
   assert.equal(whole.partOf(7, 4), consumers[0].state.table("ById").partOf(7));
   assert.throws(() => whole.partOf(7), /number of parts/);
-  assert.throws(() => whole.partOf(7, 3), /power of two/);
+  assert.throws(() => whole.partOf(7, 3), /must be 1, 2, 4/);
   assert.throws(() => whole.partOf("seven", 4), TypeError);
   await assert.rejects(dataset.open({ part: [0, 4] }), /part must be/);
   await assert.rejects(dataset.open({ part: { index: 4, count: 4, types } }), { code: "INVALID" });

@@ -63,7 +63,7 @@ class Table:
                 raise InvalidError(f"{self.name} is whole: pass the number of parts, as in part_of(key, 16)")
             count = self.part[1]
         if not 0 <= count < 2**32:
-            raise InvalidError(f"count: expected a power of two up to 64, found {count}")
+            raise InvalidError(f"the number of parts must be a power of two up to 64, found {count}")
         return self._read().part_of(self.name, key, count), count
 
     def __len__(self) -> int:

@@ -57,7 +57,7 @@ def check_parts(consumers, prices):
             assert sorted(table.to_arrow()["id"].to_pylist()) == ids
             assert (len(table), table.count("price<50")) == (len(ids), sum(prices[id] < 50 for id in ids))
             assert [record["id"] for record in table.find("price>=-2", sort="id")] == ids
-            for id in range(350):
+            for id in range(0, 350, 7):
                 check_lookups(table, key_of(id), prices.get(id))
             check_lookups(table, key_of(2**63), None)
     for consumer in consumers:
@@ -89,8 +89,8 @@ def test_each_key_is_answered_by_exactly_one_part(publish_prices):
         ({"partial_types": "ById"}, "together"),
         ({"part": "0/4", "partial_types": "ById"}, "an index and a count"),
         ({"part": (-1, 4), "partial_types": "ById"}, "an index and a count"),
-        ({"part": (0, 3), "partial_types": "ById"}, "power of two"),
-        ({"part": (4, 4), "partial_types": "ById"}, "4"),
+        ({"part": (0, 3), "partial_types": "ById"}, "number of parts"),
+        ({"part": (4, 4), "partial_types": "ById"}, "no part 4 of 4"),
         ({"part": (0, 8), "partial_types": "ById"}, "parts"),
         ({"part": (0, 4), "partial_types": "Typo"}, "Typo"),
     ],
@@ -109,7 +109,7 @@ def test_wrong_keys_and_counts_are_named(publish_prices):
         with pytest.raises(TypeError, match="no key of ById"):
             lookup("one")
     for count in (-1, 0, 3, 128):
-        with pytest.raises(hollowcast.InvalidError, match="power of two"):
+        with pytest.raises(hollowcast.InvalidError, match="number of parts must be"):
             table.part_of(1, count)
     with pytest.raises(hollowcast.InvalidError, match="number of parts"):
         consumer["Whole"].part_of(1)

@@ -280,7 +280,7 @@ fn only_a_reader_that_asks_for_a_part_gets_one() {
         ("range 0 2 Item", "needs%20partial-types"),
         ("needs partial-types\nrange 0 2", "at%20least%20one%20type"),
         ("needs partial-types\nrange -1 2 Item", "from%200"),
-        ("needs partial-types\nrange 0 3 Item", "power%20of%20two"),
+        ("needs partial-types\nrange 0 3 Item", "number%20of%20parts"),
     ] {
         let refusal = Reader::of_child(&sandbox, options).line();
         assert!(refusal.starts_with("error invalid ") && refusal.contains(reason), "{refusal}");
