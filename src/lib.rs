@@ -80,6 +80,7 @@
 //! | to | see |
 //! |---|---|
 //! | publish | [`producer`]: [`Validator`](producer::Validator)s decide whether a version may go out, [`Standby`](producer::Standby) takes over from a producer that died |
+//! | build a version on many machines | [`producer::distributed`] |
 //! | follow and read | [`consumer`], [`state::TypedTable`] |
 //! | read and write your own structs, without generated code | [`dynamic`] |
 //! | find records by other fields than their key | [`state::IndexDefinition`], [`state::TypedIndex`], [`state::SortedIndex`], [`state::Index`] |

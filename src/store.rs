@@ -13,6 +13,7 @@
 //!        hints/controller                                plain overwrite
 //!        fleet/<consumer>  fleet/time                    plain overwrite
 //!        refusals/<time>-<attempt>                       unique name, plain put
+//!        staging/<version>-<epoch>-<attempt>             unique name, plain put, deleted after the commit
 //!        probe/<attempt>                                 created and deleted by the test of a store
 //! ```
 //!

@@ -60,6 +60,33 @@ thread_local! {
     static WORKS_IN_PLACE: Cell<bool> = const { Cell::new(false) };
 }
 
+tokio::task_local! {
+    /// Takes the place of the pools in [`OwnThreads::scope`].
+    static OWN: Arc<ThreadPool>;
+}
+
+/// Threads for work that may use only some cores of the machine.
+pub(crate) struct OwnThreads(Option<Arc<ThreadPool>>);
+
+impl OwnThreads {
+    /// Starts `count` threads. Without a count, work goes to the usual pool.
+    pub(crate) fn start(count: Option<usize>) -> Self {
+        Self(count.map(|count| {
+            let builder = ThreadPoolBuilder::new().num_threads(count.max(1));
+            let builder = builder.thread_name(|number| format!("hollowcast-task-{number}"));
+            Arc::new(builder.build().expect("a process can start some more threads"))
+        }))
+    }
+
+    /// Awaits `future`, whose calls of [`run`] use these threads.
+    pub(crate) async fn scope<T>(&self, future: impl Future<Output = T>) -> T {
+        match &self.0 {
+            Some(threads) => OWN.scope(Arc::clone(threads), future).await,
+            None => future.await,
+        }
+    }
+}
+
 /// Runs `simulation` on a new thread that does all work of the pools itself, including parallel iterators.
 ///
 /// A runtime of one thread with a paused clock, started by `simulation`, then runs its tasks in the same order each time.
@@ -100,8 +127,9 @@ async fn run_on<T: Send + 'static>(pool: &'static Pool, work: impl FnOnce() -> T
         tokio::task::yield_now().await;
         return done;
     }
+    let own = OWN.try_with(Arc::clone).ok();
     // A blocking thread of the runtime waits for the pool, so that a paused clock does not advance during the work.
-    match tokio::task::spawn_blocking(|| pool.threads().install(work)).await {
+    match tokio::task::spawn_blocking(|| own.unwrap_or_else(|| pool.threads()).install(work)).await {
         Ok(done) => done,
         Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),
         // The runtime is shutting down and drops this future as well.

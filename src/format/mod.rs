@@ -29,7 +29,8 @@ pub(crate) mod samples;
 mod section;
 pub mod sections;
 
-pub use blob::{BlobWriter, BlobWriterOptions, Compression, FinishedBlob};
+pub(crate) use blob::StagedSection;
+pub use blob::{BlobWriter, BlobWriterOptions, Compression, FinishedBlob, RangeCut};
 pub(crate) use digest::{check_digest, known_digest};
 pub use error::FormatError;
 pub use header::{

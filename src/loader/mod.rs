@@ -18,6 +18,7 @@ mod recorded;
 mod refused_blobs;
 pub(crate) mod transfer;
 
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -124,11 +125,13 @@ impl VersionLoader {
 
     /// Fetches and verifies every section, whatever the host has. The sections lie in the returned folder while they are in use.
     pub(crate) fn in_temporary_folder(dataset: &Dataset) -> Result<(Self, TempDir)> {
-        let folder = tempfile::tempdir().map_err(|source| CacheError::Io {
-            action: "make a folder in",
-            path: std::env::temp_dir(),
-            source,
-        })?;
+        Self::in_folder_below(dataset, std::env::temp_dir())
+    }
+
+    /// As [`VersionLoader::in_temporary_folder`], with a new folder in `path`.
+    pub(crate) fn in_folder_below(dataset: &Dataset, path: PathBuf) -> Result<(Self, TempDir)> {
+        let folder = tempfile::tempdir_in(&path);
+        let folder = folder.map_err(|source| CacheError::Io { action: "make a folder in", path, source })?;
         let memory = Memory::Mapped(Some(folder.path().to_owned()));
         let unused_sections = StateDirectoryOptions { budget_bytes: 0, ..StateDirectoryOptions::default() };
         Ok((Self::new(dataset, memory.open_for(dataset, unused_sections)?.without_reuse()), folder))

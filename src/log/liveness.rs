@@ -26,6 +26,7 @@ use std::time::Duration;
 
 pub use admit::TakeoverPolicy;
 pub(super) use admit::admit;
+pub(crate) use admit::tail_if_owned;
 pub use heartbeat::Heartbeat;
 pub use heartbeat_task::HeartbeatTask;
 pub use process::ProcessIdentity;

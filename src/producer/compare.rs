@@ -86,6 +86,12 @@ impl TypeChange {
         Self::between(parent, StatedType { seen, partitions: Partitions::default() })
     }
 
+    /// Returns a change of which only the sums are known.
+    pub(super) fn of_sums(counts: ChangeCounts, (count, fingerprint): (u64, Fingerprint)) -> Self {
+        let (written, forward) = (Partitions::default(), Change::default());
+        Self { written, forward, old_rows: Vec::new(), counts, count, fingerprint, collides: false }
+    }
+
     fn join(parts: Vec<PartitionChange>, written: Partitions, parent: &Table) -> Self {
         let gained = written.totals();
         let mut change = Self {

@@ -45,6 +45,7 @@ mod background_snapshot;
 mod builder;
 mod compare;
 mod cycle;
+pub mod distributed;
 mod dry_run;
 mod error;
 mod listener;
@@ -87,6 +88,8 @@ pub use validate::{
     Candidate, ChangedRecord, ChangedRecords, Check, CountChange, DanglingReferences, Finding, Limit,
     MAX_EXAMPLES, MinimumCount, RemovedKeys, Validator, Verdict,
 };
+#[doc(hidden)]
+pub use validate::{RangeValidator, Scope};
 pub use writer::{ChangeWriter, Writer};
 
 use crate::announce::{HintWriter, PATIENCE};

@@ -62,6 +62,7 @@ impl SnapshotBuilder {
             compression,
             temporary_folder,
             digests: loader.dataset().digests().is_some(),
+            cut: None,
         };
         Self { log: Log::new(loader.dataset().clone(), writer), loader, blobs }
     }

@@ -9,6 +9,7 @@ use futures::{StreamExt, TryFutureExt, TryStreamExt, stream};
 use crate::error::Result;
 use crate::identifiers::{Attempt, Version};
 use crate::loader::Chain;
+use crate::log::liveness::tail_if_owned;
 use crate::log::{LogEntry, Refusal, idle};
 use crate::store::{Dataset, ListedObject, ObjectKind, ObjectName, REQUESTS};
 
@@ -18,8 +19,9 @@ pub(super) async fn find(dataset: &Dataset, tail: &LogEntry) -> Result<Vec<Liste
     let kinds = [ObjectKind::Manifests, ObjectKind::Snapshots, ObjectKind::Deltas, ObjectKind::Reverse];
     let listed = try_join_all(kinds.map(|kind| dataset.list(kind, None))).err_into();
     let refusals = Refusal::obsolete(dataset).err_into();
-    let ((links, lost), listed, refusals, entries) =
-        futures::try_join!(chain.readable_links(), listed, refusals, obsolete_entries(dataset, tail))?;
+    let (staged, entries) = (abandoned(dataset), obsolete_entries(dataset, tail));
+    let ((links, lost), listed, refusals, staged, entries) =
+        futures::try_join!(chain.readable_links(), listed, refusals, staged, entries)?;
     if let Some(error) = lost {
         tracing::warn!(%error, "a manifest cannot be read; failed attempts at older versions are deleted later, with these versions");
     }
@@ -28,6 +30,7 @@ pub(super) async fn find(dataset: &Dataset, tail: &LogEntry) -> Result<Vec<Liste
         listed.into_iter().flatten().filter(|object| is_obsolete(&object.name, tail, &chain)).collect();
     objects.sort_unstable_by_key(|object| (attempt_of(&object.name), object.name));
     objects.extend(refusals);
+    objects.extend(staged);
     objects.extend(entries);
     Ok(objects)
 }
@@ -46,7 +49,8 @@ fn attempt_of(name: &ObjectName) -> Option<(Version, Attempt)> {
         | ObjectName::Refusal { .. }
         | ObjectName::Report(_)
         | ObjectName::FleetTime
-        | ObjectName::Probe(_) => None,
+        | ObjectName::Probe(_)
+        | ObjectName::Staged { .. } => None,
     }
 }
 
@@ -57,6 +61,22 @@ fn is_obsolete(name: &ObjectName, tail: &LogEntry, chain: &HashMap<Version, Atte
     let is_snapshot = matches!(name, ObjectName::Snapshot { .. });
     let is_failed = !is_snapshot && chain.get(&version).is_some_and(|known| *known != attempt);
     version < tail.floor || is_failed
+}
+
+/// Returns the staged objects that no live driver waits for. No version refers to them, so a wrong guess costs only a build.
+async fn abandoned(dataset: &Dataset) -> Result<Vec<ListedObject>> {
+    let mut staged = dataset.list(ObjectKind::Staging, None).await?;
+    // The log is read after the LIST, so it has the claims of all these drivers.
+    if !staged.is_empty()
+        && let Some(tail) = Box::pin(tail_if_owned(dataset)).await?
+    {
+        let awaited = (tail.latest_version().next(), tail.epoch);
+        staged.retain(|object| {
+            !matches!(object.name, ObjectName::Staged { version, epoch, .. } if (version, epoch) == awaited)
+        });
+    }
+    staged.sort_unstable_by_key(|object| object.name);
+    Ok(staged)
 }
 
 /// Returns the log entries before `tail` whose newest version is below the floor, and [idle claims](idle) if there are many.

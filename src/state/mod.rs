@@ -23,6 +23,7 @@ mod many;
 mod narrow;
 mod natural_key;
 mod open;
+mod outline;
 mod overlay;
 mod partial;
 mod per_schema;

@@ -343,7 +343,7 @@ impl Table {
     }
 
     /// Compares the number of records and the fingerprint with the expected ones.
-    pub(super) fn check_content(&self, records: u64, fingerprint: Fingerprint) -> Result<(), ContentError> {
+    pub(crate) fn check_content(&self, records: u64, fingerprint: Fingerprint) -> Result<(), ContentError> {
         let name = || self.name().to_owned();
         if self.count != records {
             return Err(ContentError::Count { name: name(), expected: records, found: self.count });

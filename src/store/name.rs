@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::identifiers::{Attempt, Sequence, Version};
+use crate::identifiers::{Attempt, Epoch, Sequence, Version};
 
 /// A kind of object. Each kind has a folder.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -25,11 +25,13 @@ pub enum ObjectKind {
     Fleet,
     /// Objects of the test in [`ensure_supported`](super::ensure_supported).
     Probe,
+    /// Sections that the tasks of a distributed build leave for their driver.
+    Staging,
 }
 
 impl ObjectKind {
     /// All kinds.
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 10] = [
         Self::Log,
         Self::Manifests,
         Self::Snapshots,
@@ -39,6 +41,7 @@ impl ObjectKind {
         Self::Refusals,
         Self::Fleet,
         Self::Probe,
+        Self::Staging,
     ];
 
     /// The name of the folder.
@@ -54,6 +57,7 @@ impl ObjectKind {
             Self::Refusals => "refusals",
             Self::Fleet => "fleet",
             Self::Probe => "probe",
+            Self::Staging => "staging",
         }
     }
 }
@@ -114,6 +118,15 @@ pub enum ObjectName {
     FleetTime,
     /// An object of the test in [`ensure_supported`](super::ensure_supported).
     Probe(Attempt),
+    /// The sections that one run of a task has written for one blob.
+    Staged {
+        /// The version that is being built.
+        version: Version,
+        /// The epoch of the driver.
+        epoch: Epoch,
+        /// A random number.
+        attempt: Attempt,
+    },
 }
 
 impl ObjectName {
@@ -130,6 +143,7 @@ impl ObjectName {
             Self::Refusal { .. } => ObjectKind::Refusals,
             Self::Report(_) | Self::FleetTime => ObjectKind::Fleet,
             Self::Probe(_) => ObjectKind::Probe,
+            Self::Staged { .. } => ObjectKind::Staging,
         }
     }
 
@@ -151,6 +165,9 @@ impl ObjectName {
             Self::Report(consumer) => format!("{consumer:016x}"),
             Self::FleetTime => "time".to_owned(),
             Self::Probe(attempt) => attempt.to_string(),
+            Self::Staged { version, epoch, attempt } => {
+                format!("{:020}-{:020}-{attempt}", version.0, epoch.0)
+            }
         }
     }
 
@@ -187,6 +204,10 @@ impl ObjectName {
             ObjectKind::Fleet if file == Self::FleetTime.file() => Self::FleetTime,
             ObjectKind::Fleet => Self::Report(parse_attempt(file)?.0),
             ObjectKind::Probe => Self::Probe(parse_attempt(file)?),
+            ObjectKind::Staging => {
+                let (version, Version(epoch), attempt) = parse_step(file)?;
+                Self::Staged { version, epoch: Epoch(epoch), attempt }
+            }
         };
         Some(name)
     }

@@ -8,7 +8,7 @@ use hollowcast::format::{
     MAX_MANIFEST_LENGTH, MAX_PARTS, MAX_SECTION_LENGTH, MAX_SECTIONS, MAX_TYPES, PREAMBLE_LENGTH, Preamble,
     SECTION_ALIGNMENT,
 };
-use hollowcast::identifiers::{Attempt, ContentHash, Fingerprint, KeySeed, Sequence, TypeId};
+use hollowcast::identifiers::{Attempt, ContentHash, Epoch, Fingerprint, KeySeed, Sequence, TypeId};
 use hollowcast::index::perfect_hash::PerfectHashRef;
 use hollowcast::operator::LogEntry;
 use hollowcast::store::ObjectName;
@@ -66,6 +66,7 @@ fn the_page_has_the_names_of_objects() {
         ObjectName::Refusal { at_ms: 1_767_225_600_123, attempt },
         ObjectName::Report(0xab),
         ObjectName::FleetTime,
+        ObjectName::Staged { version: newer, epoch: Epoch(3), attempt },
         ObjectName::Probe(attempt),
     ];
     let names: Vec<_> =

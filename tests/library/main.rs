@@ -4,6 +4,7 @@ mod advice;
 mod collections;
 mod collisions;
 mod defaults;
+mod distributed;
 mod dynamic;
 mod end_to_end;
 mod examples;

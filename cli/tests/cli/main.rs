@@ -12,6 +12,7 @@ mod collections;
 mod commands;
 mod deltas;
 mod demo;
+mod distributed;
 mod dry_run;
 mod edits;
 mod escapes;

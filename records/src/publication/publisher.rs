@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use hollowcast::advice::{Message, Term, Wording, command_line};
+use hollowcast::producer::distributed::Driver;
 use hollowcast::producer::{ProducerBuilder, Standby, TakeoverPolicy};
 use hollowcast::progress::Progress;
 use hollowcast::{Error, Result, State};
@@ -135,6 +136,24 @@ impl Publisher {
             self.rules.refuse_misfits(newest.schema())?;
         }
         Ok(Draft { standby, records, progress: Arc::clone(&self.progress) })
+    }
+
+    /// Claims the dataset for a [distributed build](hollowcast::producer::distributed), whose tasks get their rules from [`Rules::of_plan`].
+    ///
+    /// Before the claim, `schema` gets the newest version without its tables, if there is one, and returns the schema of the records.
+    ///
+    /// # Errors
+    /// As [`Driver::start`], and `Conflict` if the dataset is fed.
+    pub async fn drive(
+        &self,
+        producer: ProducerBuilder,
+        schema: impl FnOnce(Option<&State>) -> Result<hollowcast::Schema>,
+    ) -> Result<Driver> {
+        let unless_fed = |newest: Option<&State>| {
+            newest.into_iter().try_for_each(|newest| self.refuse_fed(newest))?;
+            schema(newest)
+        };
+        Driver::start_with(self.stand_by(producer)?, unless_fed).await
     }
 
     /// Creates a producer that has not claimed the dataset yet. It gets the checks, the rules, the takeover policy and the progress of this publisher.

@@ -1,7 +1,7 @@
 //! The check of removed keys, with the limits that the user has set.
 
 use hollowcast::advice::Advice;
-use hollowcast::producer::{Candidate, CountChange, Finding, Limit, RemovedKeys, Validator};
+use hollowcast::producer::{Candidate, CountChange, Finding, Limit, RemovedKeys, Scope, Validator};
 use hollowcast::state::{State, Table};
 
 use super::{CountLimit, OfType};
@@ -22,6 +22,10 @@ impl Validator for RemovedKeysUpTo {
     fn judge(&self, candidate: &Candidate<'_>) -> Vec<Finding> {
         let findings = RemovedKeys.judge(candidate).into_iter();
         findings.filter_map(|finding| self.uphold(finding, candidate)).collect()
+    }
+
+    fn scope(&self) -> Scope<'_> {
+        Scope::Counts
     }
 }
 
@@ -55,7 +59,7 @@ impl RemovedKeysUpTo {
         if limits.is_empty() {
             return Some(finding);
         }
-        let Some((removed, records)) = count_removed(candidate.before(), candidate.after(), &name) else {
+        let Some((removed, records)) = count_removed(candidate, &name) else {
             // Where keys cannot be compared, the decrease of the number of records counts.
             let refuses = |limit| !CountChange::shrinkage(limit).of_type(&name).judge(candidate).is_empty();
             return limits.into_iter().all(refuses).then_some(finding);
@@ -106,12 +110,8 @@ pub(super) fn comparable_tables<'s>(
     before.table(name).zip(after.table(name))
 }
 
-/// Counts the keys of a type that `after` lacks, and all that `before` has. Returns `None` unless the tables are comparable.
-fn count_removed(before: &State, after: &State, name: &str) -> Option<(u64, u64)> {
-    let ((before, after), mut key) = (comparable_tables(before, after, name)?, Vec::new());
-    let removed = before.rows().filter(|row| {
-        key.clear();
-        before.keys().write_bytes(row.reader(), &mut key).is_ok() && after.get_bytes(&key).is_none()
-    });
-    Some((removed.count() as u64, before.len()))
+/// Counts the keys of a type that the candidate removes, and all that it had. Returns `None` unless the tables are comparable.
+fn count_removed(candidate: &Candidate<'_>, name: &str) -> Option<(u64, u64)> {
+    let (before, _) = comparable_tables(candidate.before(), candidate.after(), name)?;
+    Some((candidate.removed_keys(name)?, before.len()))
 }

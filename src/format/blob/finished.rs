@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use super::super::header::BlobHeader;
 use super::super::manifest::BlobReference;
+use super::staged::StagedSection;
 use super::temporary_file::TemporaryFile;
 use crate::digest::{Digest, KnownDigests};
 use crate::identifiers::ContentHash;
@@ -21,6 +22,8 @@ struct Content {
     /// Preamble and header, then the sections. Bytes between two pieces are padding.
     pieces: Vec<Piece>,
     file: TemporaryFile,
+    /// See [`FinishedBlob::staged`].
+    staged: Vec<StagedSection>,
 }
 
 /// A range of the blob, and its position in the temporary file.
@@ -43,7 +46,22 @@ impl FinishedBlob {
         pieces: Vec<Piece>,
         file: TemporaryFile,
     ) -> Self {
-        Self(Arc::new(Content { header, digest, pieces, file }))
+        Self(Arc::new(Content { header, digest, pieces, file, staged: Vec::new() }))
+    }
+
+    /// Notes where the bytes of all sections are. The blob must be new, and all its sections [staged](super::BlobWriter::add_staged).
+    pub(crate) fn joined_from(mut self, mut staged: Vec<StagedSection>) -> Self {
+        let content = Arc::get_mut(&mut self.0).expect("a new blob has no clone");
+        staged.sort_unstable_by_key(|section| section.entry.id);
+        let place = |id| staged.binary_search_by_key(&id, |section| section.entry.id).expect("it was added");
+        content.staged = content.header.sections().iter().map(|entry| staged[place(entry.id)]).collect();
+        content.pieces.truncate(1);
+        self
+    }
+
+    /// Returns the source of each section of a joined blob, in the order of the header. Such a blob reads as zeros after its header.
+    pub(crate) fn staged(&self) -> &[StagedSection] {
+        &self.0.staged
     }
 
     /// Makes the digest of the blob known, for the manifest or the log entry that will name it.

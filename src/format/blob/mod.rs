@@ -4,10 +4,14 @@
 //! temporary file. The bytes of a blob do not depend on the order in which sections were added.
 
 mod finished;
+mod range_cut;
+mod staged;
 mod temporary_file;
 #[cfg(test)]
 mod tests;
 mod writer;
 
 pub use finished::FinishedBlob;
+pub use range_cut::RangeCut;
+pub(crate) use staged::StagedSection;
 pub use writer::{BlobWriter, BlobWriterOptions, Compression};

@@ -18,6 +18,8 @@ use super::super::preamble::{
     BLOB_FORMAT_VERSION, MAX_HEADER_LENGTH, PATCHES_FORMAT_VERSION, PREAMBLE_LENGTH, Preamble,
 };
 use super::finished::{FinishedBlob, Piece};
+use super::range_cut::RangeCut;
+use super::staged::StagedSection;
 use super::temporary_file::{RangeWriter, TemporaryFile};
 use crate::digest::{Digest, with_annex, write_pairs};
 use crate::identifiers::{ContentHash, TypeId};
@@ -56,11 +58,14 @@ pub struct BlobWriterOptions {
     pub temporary_folder: Option<PathBuf>,
     /// Whether the header has the digests of the sections, as in a signed dataset. Default: no.
     pub digests: bool,
+    /// Set for the blobs of a task, which have one range of one type.
+    pub cut: Option<RangeCut>,
 }
 
 /// Collects the sections of a blob, from many threads at once.
 #[derive(Debug)]
 pub struct BlobWriter {
+    pub(crate) cut: Option<RangeCut>,
     compression: Compression,
     has_digests: bool,
     file: TemporaryFile,
@@ -89,6 +94,7 @@ impl BlobWriter {
         }
         let file = TemporaryFile::new(options.temporary_folder.as_deref())?;
         Ok(Self {
+            cut: options.cut,
             compression: options.compression,
             has_digests: options.digests,
             file,
@@ -153,12 +159,21 @@ impl BlobWriter {
         }
     }
 
+    /// Adds a section without its bytes. The finished blob must be [joined](FinishedBlob::joined_from).
+    pub(crate) fn add_staged(&self, staged: &StagedSection) {
+        let section = EncodedSection { entry: staged.entry, position: 0, digest: staged.digest };
+        self.sections.lock().unwrap_or_else(PoisonError::into_inner).push(section);
+    }
+
     /// Creates the blob from `description` and the added sections.
     ///
     /// Sections are ordered by the types of the description, then by kind and part. Fails with [`FormatError::Refused`] if description and sections
     /// do not match or exceed a limit of the format.
     pub fn finish(self, description: &BlobDescription) -> Result<FinishedBlob, FormatError> {
         let mut sections = self.sections.into_inner().unwrap_or_else(PoisonError::into_inner);
+        if let Some(cut) = self.cut {
+            sections.iter_mut().for_each(|section| section.entry.id = cut.within_range(section.entry.id));
+        }
         sort(&mut sections, description);
         let mut entries: Vec<SectionEntry> = sections.iter().map(|section| section.entry).collect();
         header::check(description, &entries)?;

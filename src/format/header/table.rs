@@ -19,7 +19,7 @@ pub enum SectionKind {
 }
 
 impl SectionKind {
-    pub(super) fn from_stored(stored: u16) -> Option<Self> {
+    pub(crate) fn from_stored(stored: u16) -> Option<Self> {
         [Self::Rows, Self::Keys, Self::Changes, Self::Patches].into_iter().find(|kind| *kind as u16 == stored)
     }
 }
@@ -45,7 +45,7 @@ pub enum Codec {
 }
 
 impl Codec {
-    pub(super) fn from_stored(stored: u16) -> Option<Self> {
+    pub(crate) fn from_stored(stored: u16) -> Option<Self> {
         [Self::Plain, Self::Zstd].into_iter().find(|codec| *codec as u16 == stored)
     }
 }

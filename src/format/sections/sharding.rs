@@ -45,6 +45,12 @@ impl Sharding {
         sizes.reduce(ShardSizes::new, |left, right| left.plus(&right)).choose()
     }
 
+    /// Returns the usual sharding of a base whose records are spread evenly, however large it is.
+    pub(crate) fn usual(records: u64, bytes: u64) -> Self {
+        let shards = bytes.div_ceil(INTENDED_BYTES.get()).max(records.div_ceil(SHARD_RECORDS));
+        Self { bits: shards.min(1 << 31).next_power_of_two().trailing_zeros() }
+    }
+
     /// Returns a sharding into `shards` parts; `None` unless that is a power of two.
     #[must_use]
     pub fn of_parts(shards: u32) -> Option<Self> {

@@ -29,6 +29,14 @@ pub(crate) enum TransferError {
         /// The error of the system.
         source: std::io::Error,
     },
+    /// A staged object is not what its task has written.
+    #[error("{object} has other bytes than its task wrote for {section}; build the version again")]
+    Altered {
+        /// The staged object.
+        object: String,
+        /// The section.
+        section: String,
+    },
     /// The sink cannot store a section.
     #[error("cannot store {section} of {object}: {source}")]
     Sink {
@@ -52,7 +60,7 @@ impl Classify for TransferError {
         match self {
             Self::Store(error) => error.kind(),
             Self::Format(error) => error.kind(),
-            Self::Name { .. } => ErrorKind::Corrupt,
+            Self::Name { .. } | Self::Altered { .. } => ErrorKind::Corrupt,
             Self::Temporary { .. } => ErrorKind::Unavailable,
             Self::Sink { source, .. } => source.kind(),
             Self::Cancelled { .. } => ErrorKind::Cancelled,

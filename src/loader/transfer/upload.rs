@@ -16,6 +16,8 @@ use crate::progress::Progress;
 use crate::store::{Dataset, Failure, ObjectName, StoreError, aborts};
 use crate::workers;
 
+mod join;
+
 /// Stores `blob` as the object `name`. Returns the reference for the manifest. `progress` advances by the number of stored bytes.
 ///
 /// A blob of at most [`TransferOptions::range_length`] bytes costs one request. A larger one is stored in concurrent parts, and appears after the
@@ -31,6 +33,9 @@ pub(crate) async fn upload(
     options: &TransferOptions,
     progress: &Arc<dyn Progress>,
 ) -> Result<BlobReference, TransferError> {
+    if !blob.staged().is_empty() && blob.length() <= options.range_length {
+        return join::in_one_request(Upload { dataset, name, blob, options }, &**progress).await;
+    }
     blob.vouch(dataset.digests());
     let upload = Upload { dataset, name, blob, options };
     if blob.length() <= options.range_length {
@@ -104,7 +109,10 @@ impl Upload<'_> {
         let path = self.dataset.path(self.name);
         let upload = self.dataset.store().client().put_multipart(&path).await.map_err(PartsError::Store)?;
         let mut upload = AbortOnDrop(Some(upload));
-        let sent = self.send_parts(&mut upload, progress, reported).await;
+        let sent = match self.blob.staged() {
+            [] => self.send_parts(&mut upload, progress, reported).await,
+            _ => self.send_joined(&mut upload, progress, reported).await,
+        };
         if sent.is_err() {
             aborts::abort(upload.get()).await;
         }

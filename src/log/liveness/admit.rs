@@ -9,6 +9,7 @@ use crate::identifiers::Nonce;
 use crate::log::entry::{EntryKind, LogEntry};
 use crate::log::error::LogError;
 use crate::log::tail::Tail;
+use crate::store::Dataset;
 
 /// The time between two observations of log and heartbeat. A takeover follows within this time.
 const OBSERVATION_INTERVAL: Duration = Duration::from_secs(1);
@@ -71,6 +72,15 @@ pub(in crate::log) async fn admit(
             return Err(live(&entry, heartbeat.as_ref(), clock.now()));
         }
         clock.sleep(OBSERVATION_INTERVAL).await;
+    }
+}
+
+/// Returns the tail of the log if the dataset has a live owner.
+pub(crate) async fn tail_if_owned(dataset: &Dataset) -> Result<Option<LogEntry>, LogError> {
+    let mut tail = Tail::new(dataset.clone());
+    match admit(&mut tail, TakeoverPolicy::Refuse).await {
+        Err(LogError::Live { .. }) => Ok(tail.known().map(|known| known.entry.clone())),
+        admitted => admitted.map(|_| None),
     }
 }
 

@@ -20,7 +20,9 @@ impl Preparation {
     ) -> Result<([(Step, FinishedBlob); 2], Vec<Expansion>), ProducerError> {
         let (delta, reverse) = (BlobWriter::new(&self.blobs)?, BlobWriter::new(&self.blobs)?);
         let (mut forward, mut backward, mut expansions) = (Vec::new(), Vec::new(), Vec::new());
-        let changed = self.parent.tables().iter().zip(changes).filter(|(_, change)| !change.is_empty());
+        // A range needs its sections even if only other ranges have changes.
+        let changed = self.parent.tables().iter().zip(changes);
+        let changed = changed.filter(|(table, change)| !change.is_empty() || table.part().is_some());
         for (table, change) in changed {
             let encoder = |blob| TableEncoder { table, segments: &self.segments, blob: Some(blob) };
             let expanded = match self.deltas[1] {
@@ -42,20 +44,28 @@ impl Preparation {
                 sections,
             });
             // The older schema has no new types, so the reverse delta has nothing to remove from them.
-            if self.published.table(table.name()).is_some() {
+            if self.published.held(table.name()).is_some() {
                 backward.push(reverse_step(change, encoder(&reverse))?);
             }
         }
         // The schema of the delta is enough to drop a type, but the reverse delta needs all of its records.
-        for table in self.dropped().filter(|table| !table.is_empty()) {
+        for table in self.dropped().filter(|table| !table.is_empty() || table.part().is_some()) {
             backward.push(self.restore(table, &reverse)?);
         }
+        Ok((self.finish_deltas([(forward, delta), (backward, reverse)])?, expansions))
+    }
+
+    /// Gives the delta and the reverse delta their headers.
+    pub(super) fn finish_deltas(
+        &self,
+        [(forward, delta), (backward, reverse)]: [(Vec<TypeStep>, BlobWriter); 2],
+    ) -> Result<[(Step, FinishedBlob); 2], ProducerError> {
         let (old, new) = (&self.published, self.version());
         let forward = self.step(new, self.parent.schema(), &self.tags, forward);
         let backward = self.step(old.version(), old.schema(), old.tags(), backward);
         let delta = finish(delta, BlobKind::Delta, old, &forward)?;
         let reverse = finish(reverse, BlobKind::ReverseDelta, old, &backward)?;
-        Ok(([(forward, delta), (backward, reverse)], expansions))
+        Ok([(forward, delta), (backward, reverse)])
     }
 
     /// Encodes the step that adds all records of `table` to an empty table.

@@ -3,6 +3,7 @@
 mod delta;
 mod parts;
 mod patches;
+mod ranges;
 mod room;
 mod snapshot;
 #[cfg(test)]
@@ -130,16 +131,7 @@ impl Preparation {
     pub(super) fn run(&self, stated: StagedRecords) -> Result<Option<(Prepared, Changes)>, ProducerError> {
         ensure_room_for_parts(self.parts, self.parent.tables().len())?;
         let changes = self.compare(stated)?;
-        let has_same_records = changes.iter().all(TypeChange::is_empty) && self.dropped().next().is_none();
-        let (before, after) = (self.published.schema(), self.parent.schema());
-        if has_same_records
-            && !self.is_break
-            && !self.has_new_tags
-            && self.deltas[0] == self.deltas[1]
-            && self.kept_parts.as_ref().is_none_or(|kept| kept.count() == self.parts)
-            && !after.relabels(before)
-            && !before.relabels(after)
-        {
+        if self.is_unchanged(&changes) {
             return Ok(None);
         }
         if !self.allow_empty {
@@ -147,18 +139,42 @@ impl Preparation {
         }
         let (state, blobs) = self.encode_with_room(&changes)?;
         let parts = self.part_sums(&state, &changes)?;
-        let counts = self.parent.tables().iter().zip(&changes);
+        Ok(Some((self.prepared(Arc::new(state), blobs, parts, &changes), self.changes(changes))))
+    }
+
+    /// Tells whether nothing justifies a version.
+    pub(super) fn is_unchanged(&self, changes: &[TypeChange]) -> bool {
+        let has_same_records = changes.iter().all(TypeChange::is_empty) && self.dropped().next().is_none();
+        let (before, after) = (self.published.schema(), self.parent.schema());
+        has_same_records
+            && !self.is_break
+            && !self.has_new_tags
+            && self.deltas[0] == self.deltas[1]
+            && self.kept_parts.as_ref().is_none_or(|kept| kept.count() == self.parts)
+            && !after.relabels(before)
+            && !before.relabels(after)
+    }
+
+    fn prepared(
+        &self,
+        state: Arc<State>,
+        blobs: Blobs<FinishedBlob>,
+        parts: PartSums,
+        changes: &[TypeChange],
+    ) -> Prepared {
+        let counts = self.parent.tables().iter().zip(changes);
         let counts = counts.map(|(table, change)| (table.name().to_owned(), change.counts)).collect();
         let dropped_types = self.dropped().map(|table| table.name().to_owned()).collect();
-        let prepared =
-            Prepared { state: Arc::new(state), blobs, counts, dropped_types, deltas: self.deltas[1], parts };
-        let (parent, counts_before) = (Arc::clone(&self.parent), self.counts_before.clone());
-        Ok(Some((prepared, Changes { parent, counts_before, types: changes })))
+        Prepared { state, blobs, counts, dropped_types, deltas: self.deltas[1], parts }
+    }
+
+    pub(super) fn changes(&self, types: Vec<TypeChange>) -> Changes {
+        Changes { parent: Arc::clone(&self.parent), counts_before: self.counts_before.clone(), types }
     }
 
     /// Returns the tables of the types that the next version no longer has.
-    fn dropped(&self) -> impl Iterator<Item = &Arc<Table>> {
-        self.published.tables().iter().filter(|table| self.parent.table(table.name()).is_none())
+    pub(super) fn dropped(&self) -> impl Iterator<Item = &Arc<Table>> {
+        self.published.tables().iter().filter(|table| self.parent.held(table.name()).is_none())
     }
 
     fn compare(&self, stated: StagedRecords) -> Result<Vec<TypeChange>, ProducerError> {
@@ -170,7 +186,7 @@ impl Preparation {
     }
 
     /// Tells whether there is a version that a delta could start from.
-    fn allows_delta(&self) -> bool {
+    pub(super) fn allows_delta(&self) -> bool {
         !self.published.version().is_none() && !self.is_break
     }
 

@@ -34,7 +34,7 @@ impl Preparation {
     }
 
     /// Returns the sums of a table of the parent, if they are known without reading it.
-    fn sums_of(&self, parent: &Table) -> Option<RangeSums> {
+    pub(in crate::producer) fn sums_of(&self, parent: &Table) -> Option<RangeSums> {
         // Across a break, the newest version has sums of records that the parent lacks.
         if parent.is_empty() {
             return Some(RangeSums::new(self.parts));

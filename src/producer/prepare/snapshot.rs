@@ -45,7 +45,7 @@ fn write_types(
 
 /// Finishes the blob of a snapshot. `opened` was opened from its sections as consumers do, with all slots verified: each key leads to its record
 /// (keeps semantics 8).
-fn finish(blob: BlobWriter, opened: State) -> Result<(State, FinishedBlob), ProducerError> {
+pub(super) fn finish(blob: BlobWriter, opened: State) -> Result<(State, FinishedBlob), ProducerError> {
     let transitions = opened.tables().iter().map(|table| TypeTransition {
         name: table.name().to_owned(),
         from_fingerprint: Fingerprint::default(),

@@ -16,12 +16,14 @@ pub struct Candidate<'c> {
     before: &'c State,
     after: &'c State,
     changes: &'c Changes,
+    /// The number of removed keys of each table, if tasks have counted them.
+    pub(super) removed: Option<&'c [u64]>,
 }
 
 impl<'c> Candidate<'c> {
     pub(super) fn new(kind: CycleKind, before: &'c State, after: &'c State, changes: &'c Changes) -> Self {
         assert_eq!(after.tables().len(), changes.types.len(), "all types were compared");
-        Self { kind, before, after, changes }
+        Self { kind, before, after, changes, removed: None }
     }
 
     /// The kind of the cycle. In an incremental one, a validator should take time only for the [changes](Candidate::changes).
@@ -65,6 +67,9 @@ impl<'c> Candidate<'c> {
 
     /// Returns the number of records that the changes of a type remove; `None` if the type is stated anew or had no records.
     pub(super) fn removed_count(&self, type_name: &str) -> Option<u64> {
+        if let Some(removed) = self.removed {
+            return Some(removed[self.index_of(type_name)?]);
+        }
         let index =
             self.index_of(type_name).filter(|index| !self.changes.parent.tables()[*index].is_empty())?;
         Some(self.changes.types[index].counts.removed)

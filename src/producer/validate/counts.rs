@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::{Candidate, Finding, Validator};
+use super::{Candidate, Finding, Scope, Validator};
 use crate::state::Table;
 
 /// Refuses a version if a type has too few records.
@@ -32,6 +32,10 @@ impl MinimumCount {
 impl Validator for MinimumCount {
     fn name(&self) -> &'static str {
         "minimum count"
+    }
+
+    fn scope(&self) -> Scope<'_> {
+        Scope::Counts
     }
 
     fn judge(&self, candidate: &Candidate<'_>) -> Vec<Finding> {
@@ -141,6 +145,10 @@ impl CountChange {
 impl Validator for CountChange {
     fn name(&self) -> &'static str {
         "count change"
+    }
+
+    fn scope(&self) -> Scope<'_> {
+        Scope::Counts
     }
 
     fn judge(&self, candidate: &Candidate<'_>) -> Vec<Finding> {

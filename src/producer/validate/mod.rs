@@ -4,6 +4,7 @@ mod candidate;
 mod counts;
 mod custom;
 mod dangling;
+mod ranges;
 mod removed_keys;
 mod verdict;
 
@@ -22,6 +23,8 @@ pub use candidate::{Candidate, ChangedRecord};
 pub use counts::{CountChange, Limit, MinimumCount};
 pub use custom::{ChangedRecords, Check};
 pub use dangling::DanglingReferences;
+pub use ranges::{RangeValidator, Scope};
+pub(super) use ranges::{judge_sums, measure};
 pub use removed_keys::RemovedKeys;
 pub use verdict::{Finding, MAX_EXAMPLES, Verdict};
 
@@ -43,6 +46,12 @@ pub trait Validator: Send + Sync {
     /// Such a cycle has no candidate. A validator that may be newer than the records implements this, so that they do not seem to pass. Default: none.
     fn judge_unchanged(&self, _newest: &State) -> Vec<Finding> {
         Vec::new()
+    }
+
+    /// Tells how much of a version the validator needs at once. A [distributed](super::distributed) build refuses those that need all of it.
+    #[doc(hidden)]
+    fn scope(&self) -> Scope<'_> {
+        Scope::State
     }
 }
 

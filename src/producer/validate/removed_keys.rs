@@ -2,7 +2,7 @@
 
 use rayon::prelude::*;
 
-use super::{Candidate, Finding, Validator};
+use super::{Candidate, Finding, Scope, Validator};
 use crate::advice::Advice;
 use crate::state::{Row, State, Table};
 
@@ -21,6 +21,10 @@ impl Validator for RemovedKeys {
         "removed keys"
     }
 
+    fn scope(&self) -> Scope<'_> {
+        Scope::Counts
+    }
+
     fn judge(&self, candidate: &Candidate<'_>) -> Vec<Finding> {
         let checked = candidate.counts_before().iter().filter(|(_, records)| *records >= MIN_RECORDS);
         let findings = checked.filter_map(|(name, records)| {
@@ -30,6 +34,15 @@ impl Validator for RemovedKeys {
             (removed > records / 2).then(|| Finding::new(reason).of_type(name).or(Advice::AllowShrink))
         });
         findings.collect()
+    }
+}
+
+impl Candidate<'_> {
+    /// Counts the keys of a type that only the previous version has; `None` if that has no records of it, or if the keys cannot be compared.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn removed_keys(&self, type_name: &str) -> Option<u64> {
+        removed_keys(self, self.after().table(type_name)?)
     }
 }
 

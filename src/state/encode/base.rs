@@ -108,7 +108,7 @@ impl<'e> BaseEncoder<'e> {
         if let Some(added) = self.added {
             added.measure(&mut sizes);
         }
-        let (sharding, (records, bytes)) = (sizes.choose_for_part(table.range()), sizes.total());
+        let (sharding, (records, bytes)) = (self.encoder.base_sharding(&sizes), sizes.total());
         let shards = sharding.of_part(table.range()).len() as u64;
         Ok(Split { sharding, records: records / shards, bytes: bytes / shards })
     }

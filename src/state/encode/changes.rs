@@ -6,7 +6,7 @@ use rayon::prelude::*;
 
 use super::{EncodeError, PutRow, TableEncoder, put_row};
 use crate::format::SectionKind;
-use crate::format::sections::changes::{Change, Written, write_changes};
+use crate::format::sections::changes::{Change, write_changes};
 use crate::format::sections::message::SectionError;
 use crate::format::sections::sharding::Sharding;
 use crate::identifiers::KeyHash;
@@ -24,13 +24,10 @@ impl TableEncoder<'_> {
         words: impl Fn(&R) -> Result<u32, WireError> + Sync,
         put: impl Fn(&R, PutRow<'_>) -> Result<(), SectionError> + Sync,
     ) -> Result<Vec<Arc<Section>>, EncodeError> {
-        let written = change.written.par_iter();
-        let written = written.map(|written| (written.hash, bytes_of(words(&written.record))));
-        let removed = change.removed.par_iter().map(|hash| (*hash, 8));
-        self.write_parts(Sharding::choose(written.chain(removed)), |parts, part| {
-            let written = parts.range(&change.written, part, |written: &Written<R>| written.hash);
-            let removed = parts.range(&change.removed, part, |hash| *hash);
-            let (written, removed) = (&change.written[written], change.removed[removed].iter().copied());
+        let parts = self.change_sharding(change, |record| bytes_of(words(record)));
+        self.write_parts(parts, |parts, part| {
+            let (written, removed) = self.changes_in(change, parts, part);
+            let removed = removed.iter().copied();
             let hashes = written.iter().map(|written| written.hash);
             let is_added = |index: usize| written[index].added;
             write_changes(self.table.width, hashes, is_added, removed, |index, row| {

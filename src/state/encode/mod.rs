@@ -5,6 +5,7 @@
 
 mod base;
 mod changes;
+mod cut;
 mod error;
 mod patches;
 mod since;

@@ -28,12 +28,8 @@ impl TableEncoder<'_> {
     ) -> Result<Option<Vec<Expansion>>, EncodeError> {
         let root = |record: &R| StructReader::root(message(record));
         let bytes = |record: &R| bytes_of(root(record).and_then(|root| self.table.words_of(root)));
-        let written = change.written.par_iter().map(|written| (written.hash, bytes(&written.record)));
-        let parts = Sharding::choose(written.chain(change.removed.par_iter().map(|hash| (*hash, 8))));
-        let of_part = |part| {
-            let written = parts.range(&change.written, part, |written| written.hash);
-            (&change.written[written], &change.removed[parts.range(&change.removed, part, |hash| *hash)])
-        };
+        let parts = self.change_sharding(change, bytes);
+        let of_part = |part| self.changes_in(change, parts, part);
         let by_part: Vec<_> = (0..parts.shards()).map(|part| (part, of_part(part))).collect();
         let memory = by_part.par_iter().map(|(_, (written, removed))| {
             let expanded =

@@ -37,7 +37,7 @@ pub(crate) fn schema() -> Schema {
 }
 
 /// A record of `Item`.
-fn item(key: &[u8], value: u64) -> Vec<u64> {
+pub(crate) fn item(key: &[u8], value: u64) -> Vec<u64> {
     let mut record = RecordBuilder::new();
     let root = record.root(1, 1).unwrap();
     record.set_bits_at(root, 0, 64, value);

@@ -1,5 +1,6 @@
 //! Keys whose hashes collide: lookups stay correct, and at worst a version has no delta.
 
+mod distributed;
 mod fixture;
 mod history;
 mod keys;

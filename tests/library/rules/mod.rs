@@ -29,6 +29,6 @@ mod rollouts;
 mod self_pin;
 mod snapshots;
 mod standby;
-mod store;
+pub(crate) mod store;
 mod successors;
 mod validators;

@@ -1,6 +1,7 @@
 //! Signed datasets: what a writer without the key achieves, and how the owner recovers.
 
 mod digests;
+mod distributed;
 mod forgeries;
 mod operations;
 mod patches;

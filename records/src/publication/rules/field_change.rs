@@ -2,7 +2,7 @@
 
 use std::str::FromStr;
 
-use hollowcast::producer::{Candidate, Finding, Limit, Validator};
+use hollowcast::producer::{Candidate, Finding, Limit, RangeValidator, Scope, Validator};
 use hollowcast::schema::{Logical, RecordType, Type};
 use hollowcast::state::{Row, Table};
 use hollowcast::{Result, Schema, State};
@@ -10,10 +10,13 @@ use serde_json::Value;
 
 use super::offenders::{Excerpt, Offenders, shown};
 use super::rule::{Rule, field_names, rule_as_text, split_type};
+use super::tally::{Tally, judge_measures, measure};
 use crate::filter::FilterError;
 use crate::filter::values::FieldReader;
-use crate::publication::CountLimit;
 use crate::publication::removal::comparable_tables;
+use crate::publication::{CountLimit, OptionsError};
+
+pub(super) const NAME: &str = "field change";
 
 /// Refuses a version in which a field changes in too many records: `price=20%`, or `Item:price=1000` for one type.
 ///
@@ -66,35 +69,51 @@ impl Rule for MaxFieldChange {
 
 impl Validator for MaxFieldChange {
     fn name(&self) -> &'static str {
-        "field change"
+        NAME
     }
 
     fn judge(&self, candidate: &Candidate<'_>) -> Vec<Finding> {
-        self.findings(candidate.after(), |table, reader| self.judge_type(candidate, table, reader))
+        self.findings(candidate.after(), |table, reader| {
+            Ok(self.finding(self.tally(candidate, table, reader)?))
+        })
     }
 
     fn judge_unchanged(&self, newest: &State) -> Vec<Finding> {
         self.findings(newest, |_, _| Ok(None))
     }
+
+    fn scope(&self) -> Scope<'_> {
+        Scope::Ranges(self)
+    }
+}
+
+impl RangeValidator for MaxFieldChange {
+    fn scanned_types(&self, schema: &Schema) -> Result<Vec<String>> {
+        self.for_types(schema).map_err(OptionsError)?;
+        Ok(Vec::new())
+    }
+
+    fn measure(&self, range: &Candidate<'_>) -> Result<Vec<u8>> {
+        measure(self, range.after(), |table, reader| self.tally(range, table, reader))
+    }
+
+    fn judge_measures(&self, measures: &[&[u8]]) -> Vec<Finding> {
+        judge_measures(measures, |tally| self.finding(tally))
+    }
 }
 
 impl MaxFieldChange {
-    fn judge_type(
-        &self,
-        candidate: &Candidate<'_>,
-        table: &Table,
-        reader: &FieldReader,
-    ) -> Result<Option<Finding>> {
+    fn tally(&self, candidate: &Candidate<'_>, table: &Table, reader: &FieldReader) -> Result<Tally> {
         let (before, after, field) = (candidate.before(), candidate.after(), &self.field);
         let old_table = before.table(table.name()).filter(|old| !old.is_empty() && !table.is_empty());
         let Some(older) = old_table.and_then(|old| Excerpt::new(before.schema(), old, &[field]).ok()) else {
-            return Ok(None);
+            return Ok(Tally::default());
         };
         let Some((old_table, _)) = comparable_tables(before, after, table.name()) else {
             let reason = format!(
                 "the key changes, so the changes of {field} cannot be counted: omit the rule for this version"
             );
-            return Ok(Some(Finding::new(reason)));
+            return Ok(Tally { obstacle: Some(reason), ..Tally::default() });
         };
         let newer = Excerpt::new(after.schema(), table, &[field])?;
         let (mut changed, mut kept) = (Offenders::new(), table.len());
@@ -129,24 +148,23 @@ impl MaxFieldChange {
                 changed.add(table, new, (old, new))?;
             }
         }
+        let example = |(old, new)| Ok(format!("{} to {}", older.line(old)?, shown(newer.values(new)?.get())));
+        Ok(Tally { offenders: changed.printed(example)?, compared: kept, obstacle: None })
+    }
+
+    fn finding(&self, tally: Tally) -> Option<Finding> {
+        let Tally { offenders: changed, compared: kept, obstacle } = tally;
         let is_allowed = match self.limit {
             Limit::Records(most) => changed.count <= most,
             Limit::Percent(most) => changed.count == 0 || changed.count as f64 * 100.0 <= most * kept as f64,
         };
         if is_allowed {
-            return Ok(None);
+            return obstacle.map(Finding::new);
         }
-        let example = |(old, new): &(_, _)| {
-            Ok(format!("{} to {}", older.line(*old)?, shown(newer.values(*new)?.get())))
-        };
-        let examples = changed.examples().map(example).collect::<Result<Vec<_>>>()?;
         let found = format!("{:.1} %", changed.count as f64 * 100.0 / kept as f64);
-        let finding = Finding::new(format!("{field} changes in too many records"));
-        Ok(Some(
-            finding
-                .expected(format_args!("at most {} of {kept}", self.limit), found)
-                .records(changed.count, examples),
-        ))
+        let finding = Finding::new(format!("{} changes in too many records", self.field));
+        let finding = finding.expected(format_args!("at most {} of {kept}", self.limit), found);
+        Some(finding.records(changed.count, changed.examples().cloned()))
     }
 }
 

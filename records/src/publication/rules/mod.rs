@@ -4,9 +4,13 @@ mod field_change;
 mod offenders;
 mod require;
 mod rule;
+mod tally;
 mod unique;
 
-use hollowcast::producer::ProducerBuilder;
+use std::sync::Arc;
+
+use hollowcast::producer::distributed::Plan;
+use hollowcast::producer::{ProducerBuilder, Validator};
 use hollowcast::{Result, Schema};
 use serde::Deserialize;
 
@@ -48,6 +52,21 @@ impl Rules {
         let producer = self.require.iter().cloned().fold(producer, ProducerBuilder::validator);
         let producer = self.max_field_change.iter().cloned().fold(producer, ProducerBuilder::validator);
         self.unique.iter().cloned().fold(producer, ProducerBuilder::validator)
+    }
+
+    /// Returns the rules that the driver of `plan` has, for [`Task::finish`](hollowcast::producer::distributed::Task::finish).
+    ///
+    /// # Errors
+    /// `Invalid` if the plan has a rule that does not come from this crate.
+    pub fn of_plan(plan: &Plan) -> Result<Vec<Arc<dyn Validator>>> {
+        let rule = |(name, text): &(String, String)| -> Result<Arc<dyn Validator>> {
+            match name.as_str() {
+                require::NAME => Ok(Arc::new(text.parse::<Require>()?)),
+                field_change::NAME => Ok(Arc::new(text.parse::<MaxFieldChange>()?)),
+                _ => Err(OptionsError(format!("the plan has the unknown rule {name}")).into()),
+            }
+        };
+        plan.rules().iter().map(rule).collect()
     }
 
     /// Refuses rules that do not fit `schema`. A validator does so too, but only after all records were read, and not for changes without an effect.

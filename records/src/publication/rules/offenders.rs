@@ -4,6 +4,7 @@ use hollowcast::advice::escaped;
 use hollowcast::state::{Row, Table};
 use hollowcast::tools::json::JsonPrinter;
 use hollowcast::{Result, Schema};
+use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 use crate::filter::Selection;
@@ -15,6 +16,7 @@ pub(super) const SHOWN_RECORDS: usize = 3;
 const SHOWN_CHARACTERS: usize = 100;
 
 /// Counts records and keeps those with the first keys, so that the same version always has the same finding.
+#[derive(Default, Serialize, Deserialize)]
 pub(super) struct Offenders<T> {
     pub(super) count: u64,
     first: Vec<(Vec<u8>, T)>,
@@ -40,6 +42,12 @@ impl<T> Offenders<T> {
 
     pub(super) fn examples(&self) -> impl Iterator<Item = &T> {
         self.first.iter().map(|(_, example)| example)
+    }
+
+    /// Turns the examples into texts.
+    pub(super) fn printed(self, print: impl Fn(T) -> Result<String>) -> Result<Offenders<String>> {
+        let first = self.first.into_iter().map(|(key, example)| Ok((key, print(example)?)));
+        Ok(Offenders { count: self.count, first: first.collect::<Result<_>>()? })
     }
 
     fn keep(&mut self, key: Vec<u8>, example: T) {

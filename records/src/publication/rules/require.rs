@@ -2,7 +2,7 @@
 
 use std::str::FromStr;
 
-use hollowcast::producer::{Candidate, CycleKind, Finding, Validator};
+use hollowcast::producer::{Candidate, CycleKind, Finding, RangeValidator, Scope, Validator};
 use hollowcast::schema::{RecordType, Type};
 use hollowcast::state::{Row, Table};
 use hollowcast::{Result, Schema, State};
@@ -10,9 +10,13 @@ use rayon::prelude::*;
 
 use super::offenders::{Excerpt, Offenders};
 use super::rule::{Rule, rule_as_text, split_type};
+use super::tally::{Tally, judge_measures, measure};
 use crate::filter::values::{FieldReader, Requirement};
 use crate::filter::{Condition, FilterError, Operator};
 use crate::ingest::json_lines::Number;
+use crate::publication::OptionsError;
+
+pub(super) const NAME: &str = "require";
 
 /// Refuses records for which a [`Condition`] does not hold: `price>0`, or `Item:price>0` for one type.
 ///
@@ -68,7 +72,7 @@ impl Rule for Require {
 
 impl Validator for Require {
     fn name(&self) -> &'static str {
-        "require"
+        NAME
     }
 
     fn judge(&self, candidate: &Candidate<'_>) -> Vec<Finding> {
@@ -78,16 +82,32 @@ impl Validator for Require {
         }
         self.findings(after, |table, requirement| {
             let written = candidate.changes(table.name()).filter_map(|record| record.after());
-            self.finding(after, table, &search(table, written, requirement)?)
+            Ok(self.finding(self.tally(after, table, search(table, written, requirement)?)?))
         })
     }
 
     fn judge_unchanged(&self, newest: &State) -> Vec<Finding> {
         self.findings(newest, |table, requirement| {
-            let parts: Vec<_> = table.parts().collect();
-            let found = parts.into_par_iter().map(|rows| search(table, rows, requirement));
-            self.finding(newest, table, &found.try_reduce(Offenders::new, |left, right| Ok(left.and(right)))?)
+            Ok(self.finding(self.tally_all(newest, table, requirement)?))
         })
+    }
+
+    fn scope(&self) -> Scope<'_> {
+        Scope::Ranges(self)
+    }
+}
+
+impl RangeValidator for Require {
+    fn scanned_types(&self, schema: &Schema) -> Result<Vec<String>> {
+        Ok(self.for_types(schema).map_err(OptionsError)?.iter().map(|(name, _)| (*name).to_owned()).collect())
+    }
+
+    fn measure(&self, range: &Candidate<'_>) -> Result<Vec<u8>> {
+        measure(self, range.after(), |table, requirement| self.tally_all(range.after(), table, requirement))
+    }
+
+    fn judge_measures(&self, measures: &[&[u8]]) -> Vec<Finding> {
+        judge_measures(measures, |tally| self.finding(tally))
     }
 }
 
@@ -100,15 +120,25 @@ impl Require {
             && !self.text.trim_end().ends_with('"')
     }
 
-    fn finding(&self, state: &State, table: &Table, found: &Offenders<Row<'_>>) -> Result<Option<Finding>> {
+    /// Checks all records of a table.
+    fn tally_all(&self, state: &State, table: &Table, requirement: &Requirement) -> Result<Tally> {
+        let parts: Vec<_> = table.parts().collect();
+        let found = parts.into_par_iter().map(|rows| search(table, rows, requirement));
+        self.tally(state, table, found.try_reduce(Offenders::new, |left, right| Ok(left.and(right)))?)
+    }
+
+    fn tally(&self, state: &State, table: &Table, found: Offenders<Row<'_>>) -> Result<Tally> {
         if found.count == 0 {
-            return Ok(None);
+            return Ok(Tally::default());
         }
         let excerpt = Excerpt::new(state.schema(), table, &[&self.condition.field])?;
-        let examples = found.examples().map(|row| excerpt.line(*row)).collect::<Result<Vec<_>>>()?;
-        Ok(Some(
-            Finding::new(format!("records break the rule {}", self.condition)).records(found.count, examples),
-        ))
+        Ok(Tally { offenders: found.printed(|row| excerpt.line(row))?, ..Tally::default() })
+    }
+
+    fn finding(&self, tally: Tally) -> Option<Finding> {
+        let found = tally.offenders;
+        let finding = Finding::new(format!("records break the rule {}", self.condition));
+        (found.count > 0).then(|| finding.records(found.count, found.examples().cloned()))
     }
 }
 

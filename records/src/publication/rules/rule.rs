@@ -6,7 +6,7 @@ use hollowcast::advice::escaped;
 use hollowcast::producer::Finding;
 use hollowcast::schema::RecordType;
 use hollowcast::state::Table;
-use hollowcast::{Result, Schema, State};
+use hollowcast::{Error, Result, Schema, State};
 
 use crate::filter::FilterError;
 use crate::publication::typed::is_type_name;
@@ -58,13 +58,22 @@ pub(super) trait Rule: Display {
         };
         let findings = types.iter().filter_map(|(name, compiled)| {
             let found = judge(state.table(name).expect("a producer loads all types"), compiled);
-            let unread = |error| Some(Finding::new(format!("the rule {self} cannot be checked: {error}")));
-            let mut finding = found.unwrap_or_else(unread)?.of_type(*name);
-            finding.reason = escaped(&finding.reason).into_owned();
-            Some(finding)
+            let found = found.unwrap_or_else(|error| Some(Finding::new(self.unchecked(&error))));
+            Some(of_type(found?, name))
         });
         findings.collect()
     }
+
+    /// Describes an error that keeps the rule from being checked.
+    fn unchecked(&self, error: &Error) -> String {
+        format!("the rule {self} cannot be checked: {error}")
+    }
+}
+
+/// Names the type of a finding, and escapes the names in its reason.
+pub(super) fn of_type(mut finding: Finding, name: &str) -> Finding {
+    finding.reason = escaped(&finding.reason).into_owned();
+    finding.of_type(name)
 }
 
 /// Splits `TYPE:` off the text of a rule.
