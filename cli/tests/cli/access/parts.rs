@@ -53,6 +53,15 @@ impl Answer {
     }
 }
 
+/// Waits for a version. A request with a position that the version lacks makes the service read the log before its next poll.
+fn hurry(port: &Port, version: u64) {
+    until(|| {
+        port.get("/api/airports/Shop/1?at_least=0/1", "");
+        let found = port.get("/api/airports/Shop/1", "").version();
+        (found == version).then_some(()).ok_or_else(|| format!("the service has version {found}"))
+    });
+}
+
 /// Asks all instances for a key. Returns the answer of the only one that gives one, after checking that the others name it.
 fn only_answer(group: &[(Service, Port)], id: u64) -> (usize, Answer) {
     let answers = group.iter().map(|(_, port)| port.get(&format!("/api/airports/Item/{id}"), "")).enumerate();
@@ -82,23 +91,27 @@ fn exactly_one_of_four_instances_answers_each_key_while_versions_change() {
         instance(&sandbox, ordinal, &[], &part)
     });
     let (mut seen, mut owners) = (BTreeMap::<_, Vec<_>>::new(), BTreeSet::new());
+    let mut ask_all = || {
+        for id in 0..KEYS {
+            let (owner, answer) = only_answer(&group, id);
+            owners.insert(owner);
+            seen.entry((answer.version(), id)).or_default().push((answer.status, answer.body));
+        }
+    };
+    ask_all();
     let options = [&[][..], &["--deltas=fields"], &["--snapshot-every=1"]];
     for (version, options) in (2..).zip(options) {
-        let mut has_arrived = || {
-            let versions = (0..KEYS).map(|id| {
-                let (owner, answer) = only_answer(&group, id);
-                owners.insert(owner);
-                seen.entry((answer.version(), id)).or_default().push((answer.status, answer.body.clone()));
-                answer.version()
+        publish(&sandbox, version, options);
+        // Half of the group is ahead, and the other half follows while it is asked.
+        for pair in group.chunks(2) {
+            thread::scope(|scope| {
+                for (_, port) in pair {
+                    scope.spawn(move || hurry(port, version));
+                }
+                ask_all();
             });
-            let versions: BTreeSet<_> = versions.collect();
-            (versions == [version].into()).then_some(()).ok_or_else(|| format!("the group has {versions:?}"))
-        };
-        assert!(has_arrived().is_err());
-        thread::scope(|scope| {
-            scope.spawn(|| publish(&sandbox, version, options));
-            until(has_arrived);
-        });
+        }
+        ask_all();
     }
     assert_eq!((seen.len() as u64, owners.len()), (4 * KEYS, 4));
     for ((version, id), answers) in seen {
