@@ -204,7 +204,7 @@ fn the_past_is_shown_with_history_and_the_present_with_read() {
         ("/api", "historian", "Opening"),
         ("/api", "reader", "\"prices\""),
         ("/api/prices/Item/apple?version=1", "historian", "Outdated"),
-        ("/prices/Item/pear", "historian", "Vanished"),
+        ("/prices/Item/pear?history=all", "historian", "Vanished"),
         ("/prices/Item/apple", "reader", "Fresh"),
         ("/prices/Item/pear", "reader", "Not in the current version"),
         ("/prices", "reader", "href=\"/prices/Item\""),
