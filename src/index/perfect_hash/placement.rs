@@ -30,6 +30,7 @@ pub(super) fn find_pilots(buckets: &Buckets, slots: u32) -> Option<Vec<u8>> {
         if buckets.size(rank) > LARGEST_BUCKET {
             return None;
         }
+        placement.least_cost = u64::from(buckets.size(rank)).pow(2);
         displaced.push(Reverse(rank));
         while let Some(Reverse(rank)) = displaced.pop() {
             placement.place(rank, &mut displaced)?;
@@ -51,6 +52,8 @@ struct Placement<'a> {
     /// The pilots by rank.
     pilots: Vec<u8>,
     displacements: u32,
+    /// The cost of displacing the smallest bucket so far.
+    least_cost: u64,
     /// The ranks of the buckets that displaced others last.
     guarded: [u32; GUARDED],
 }
@@ -64,6 +67,7 @@ impl<'a> Placement<'a> {
             owners: vec![FREE; slots as usize],
             pilots: vec![0; buckets.count() as usize],
             displacements: 0,
+            least_cost: 0,
             guarded: [FREE; GUARDED],
         }
     }
@@ -85,10 +89,28 @@ impl<'a> Placement<'a> {
 
     /// Returns the first pilot under which the slots of all `keys` are free.
     fn free_pilot(&self, keys: &[u64]) -> Option<u8> {
-        (0..=u8::MAX).find(|&pilot| self.are_free(keys, pilot) && self.are_apart(keys, pilot))
+        // Small buckets come last and try the most pilots. With a known size, a try has no loop.
+        match *keys {
+            [a] => self.search(&[a]),
+            [a, b] => self.search(&[a, b]),
+            [a, b, c] => self.search(&[a, b, c]),
+            [a, b, c, d] => self.search(&[a, b, c, d]),
+            _ => self.search(keys),
+        }
     }
 
-    /// Returns the pilot with the lowest [cost](Self::cost).
+    #[inline(always)]
+    #[expect(clippy::manual_find, reason = "all sizes would share one closure, with a loop")]
+    fn search(&self, keys: &[u64]) -> Option<u8> {
+        for pilot in (0..256_u32).map(|pilot| pilot as u8) {
+            if self.are_free(keys, pilot) && self.are_apart(keys, pilot) {
+                return Some(pilot);
+            }
+        }
+        None
+    }
+
+    /// Returns the pilot with the lowest [cost](Self::cost), if there is no free one.
     fn cheapest_pilot(&self, keys: &[u64]) -> Option<u8> {
         // Starts at another pilot each time, so that a displaced bucket does not repeat its choice.
         let first = (self.displacements as u8).wrapping_mul(157);
@@ -98,6 +120,9 @@ impl<'a> Placement<'a> {
             let cost = self.cost(keys, pilot);
             if cost < cheapest.0 && self.are_apart(keys, pilot) {
                 cheapest = (cost, Some(pilot));
+                if cost == self.least_cost {
+                    break;
+                }
             }
         }
         cheapest.1
@@ -146,7 +171,7 @@ impl<'a> Placement<'a> {
     }
 
     /// Tells whether the slots of all `keys` are free.
-    #[inline]
+    #[inline(always)]
     fn are_free(&self, keys: &[u64], pilot: u8) -> bool {
         // One unpredictable branch for four keys instead of one for each.
         let taken = |key| {
