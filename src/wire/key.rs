@@ -201,6 +201,12 @@ impl KeyPlan {
         self.number.is_some()
     }
 
+    /// Returns the bits of a key that [is a number](KeyPlan::is_number). Different keys have different bits.
+    #[inline]
+    pub(crate) fn number_of(&self, key_bytes: &[u8]) -> Option<u64> {
+        self.number.as_ref()?.of_bytes(key_bytes)
+    }
+
     /// Appends the key bytes of `record` to `out`, which is unchanged after an error. Records of a type without a key must be rows or canonical.
     pub fn write_bytes(&self, record: StructReader<'_>, out: &mut Vec<u8>) -> Result<(), KeyError> {
         let before = out.len();

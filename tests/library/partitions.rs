@@ -82,10 +82,16 @@ fn check(state: &State, type_name: &str, expected: &Items) {
 
 #[tokio::test]
 async fn a_duplicate_of_a_spooled_record_is_refused_at_once() {
+    // Keys below 2^37 are remembered as bits. These agree with each other in their low bits, and lie on both sides of that limit.
+    let firsts = [0, 1 << 32, (1 << 37) - 1000, 1 << 38, u64::MAX - 4999];
+    let ids = || firsts.into_iter().flat_map(|first| first..=first + 4999);
     let mut producer = producer(&dataset()).start().await.unwrap();
     let outcome = producer.cycle(|writer| {
-        add_all(writer, "Item", &items(1))?;
-        for id in (0..RECORDS).step_by(50) {
+        for parity in [1, 0] {
+            let half = ids().filter(|id| id % 2 == parity).map(|id| (id, 1)).collect();
+            add_all(writer, "Item", &half).unwrap();
+        }
+        for id in ids().step_by(49) {
             let error = writer.add_words(writer.type_index("Item")?, &record(id, 2)).unwrap_err();
             assert!(error.to_string().contains(&id.to_string()), "{error}");
         }

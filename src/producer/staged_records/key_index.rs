@@ -1,6 +1,9 @@
 //! Finds the entry of a key in a partition, with 10 to 15 bytes of memory a key.
 
+use std::convert::Infallible;
+
 use super::PARTITION_BITS;
+use super::small_number::SmallNumber;
 use crate::identifiers::KeyHash;
 use crate::segment::{WordBuffer, prefetch};
 
@@ -13,6 +16,8 @@ const USUAL_PROBES: usize = 7;
 ///
 /// A slot has 32 bits of the hash, the *tag*, and the position of the entry plus one. A new key thus costs one cache miss, and the table grows by
 /// half in one sequential pass. A `HashTable` would take two misses and up to 21 bytes, and its memory would not return to the system.
+///
+/// An index of [small numbers](SmallNumber) has a bit for each key of a group in place of the position.
 pub(super) struct KeyIndex {
     slots: WordBuffer,
     keys: usize,
@@ -44,12 +49,31 @@ impl KeyIndex {
     pub(super) fn slot<E>(
         &mut self,
         hash: KeyHash,
+        has_key: impl FnMut(u32) -> Result<bool, E>,
+    ) -> Result<KeySlot<'_>, E> {
+        self.find(tag_of(hash), has_key)
+    }
+
+    /// Adds a key to an index of small numbers. Tells whether it is new.
+    #[inline]
+    pub(super) fn insert(&mut self, number: SmallNumber) -> bool {
+        let Ok(KeySlot { slot, keys, tag }) = self.find(number.tag.into(), |_| Ok::<_, Infallible>(true));
+        let is_new = *slot & u64::from(number.bit) == 0;
+        *keys += usize::from(*slot == 0);
+        *slot |= tag << 32 | u64::from(number.bit);
+        is_new
+    }
+
+    #[inline]
+    fn find<E>(
+        &mut self,
+        tag: u64,
         mut has_key: impl FnMut(u32) -> Result<bool, E>,
     ) -> Result<KeySlot<'_>, E> {
         if 5 * self.keys >= 4 * self.slots.len() {
             self.grow();
         }
-        let (slots, tag) = (&mut *self.slots, tag_of(hash));
+        let slots = &mut *self.slots;
         let mut at = home(tag, slots);
         while slots[at] != 0 && !(slots[at] >> 32 == tag && has_key(slots[at] as u32 - 1)?) {
             at = next(at, slots);
@@ -99,8 +123,6 @@ fn next(at: usize, slots: &[u64]) -> usize {
 
 #[cfg(test)]
 mod tests {
-    use std::convert::Infallible;
-
     use super::*;
 
     fn slot(index: &mut KeyIndex, hash: u64, key: u32) -> KeySlot<'_> {

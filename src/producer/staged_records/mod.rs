@@ -7,6 +7,7 @@ mod key_index;
 mod partition;
 mod partitions;
 mod seen_rows;
+mod small_number;
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
@@ -22,6 +23,7 @@ use partition::CHUNK_WORDS;
 pub(super) use partition::{Entry, Partition, Statement, Totals};
 pub(super) use partitions::{Partitions, StatedRecord};
 pub(super) use seen_rows::SeenRows;
+use small_number::SmallNumber;
 
 const PARTITION_BITS: u32 = 8;
 /// The smallest buffer of a partition, however many types there are: 1 KiB.
@@ -54,6 +56,8 @@ struct StagedType {
 struct OpenPartition {
     entries: Partition,
     keys: KeyIndex,
+    /// The keys of a full cycle that are small numbers. Their tags choose the partition, so their entries are in others.
+    numbers: KeyIndex,
 }
 
 /// All that a cycle has stated of one type.
@@ -123,13 +127,7 @@ impl StagedRecords {
             Some((position, row)) => {
                 let is_first = !staged.seen.mark(position);
                 if is_first && !row_equals(row.reader(), message) {
-                    let totals = Totals::of(parent, statement)?;
-                    staged.lock(hash).entries.push(
-                        (&self.spool, self.buffer_words),
-                        hash,
-                        statement,
-                        totals,
-                    )?;
+                    self.push(staged, parent, hash, statement)?;
                 }
                 is_first
             }
@@ -157,10 +155,18 @@ impl StagedRecords {
         (hash, key): (KeyHash, &[u8]),
         statement: Statement<'_>,
     ) -> Result<bool, StageError> {
-        let OpenPartition { entries, keys } = &mut *staged.lock(hash);
-        // Both cache misses overlap with each other, and with hashing the record.
+        if !self.is_incremental
+            && let Some(number) = SmallNumber::of(&parent.keys, parent.seed, key)
+        {
+            let is_new = staged.lock_at(number.tag % (1 << PARTITION_BITS)).numbers.insert(number);
+            if is_new {
+                self.push(staged, parent, hash, statement)?;
+            }
+            return Ok(is_new);
+        }
+        let OpenPartition { entries, keys, .. } = &mut *staged.lock(hash);
+        // The cache miss overlaps with hashing the record.
         keys.prefetch(hash);
-        entries.prefetch(statement);
         let totals = Totals::of(parent, statement)?;
         let mut replaced = Totals::default();
         let slot = keys.slot(hash, |position| {
@@ -183,6 +189,18 @@ impl StagedRecords {
         Ok(true)
     }
 
+    /// Adds an entry whose key is known to have none.
+    fn push(
+        &self,
+        staged: &StagedType,
+        parent: &Table,
+        hash: KeyHash,
+        statement: Statement<'_>,
+    ) -> Result<(), StageError> {
+        let totals = Totals::of(parent, statement)?;
+        staged.lock(hash).entries.push((&self.spool, self.buffer_words), hash, statement, totals).map(drop)
+    }
+
     /// Returns what was stated of each type, and frees the indexes of the keys.
     pub(super) fn finish(self) -> Result<Vec<StatedType>, CacheError> {
         let spool = Arc::new(self.spool.map()?);
@@ -202,8 +220,12 @@ impl StagedRecords {
 
 impl StagedType {
     fn lock(&self, hash: KeyHash) -> MutexGuard<'_, OpenPartition> {
+        self.lock_at(partitioning().shard(hash))
+    }
+
+    fn lock_at(&self, partition: u32) -> MutexGuard<'_, OpenPartition> {
         let all =
             self.partitions.get_or_init(|| (0..partitioning().shards()).map(|_| Mutex::default()).collect());
-        all[partitioning().shard(hash) as usize].lock().unwrap_or_else(PoisonError::into_inner)
+        all[partition as usize].lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -22,6 +22,9 @@ const HEAD_WORDS: usize = 2;
 pub(super) const CHUNK_WORDS: usize = 1 << 14;
 /// Until chunks are full, they grow with their partition: each is this many times smaller.
 const CHUNKS_TO_GROW: usize = 32;
+const CACHE_LINE_WORDS: usize = 8;
+/// A reader of entries loads the words that are this far ahead. It finds each entry by the length of the one before, and would wait for each.
+const WORDS_AHEAD: usize = 256;
 
 /// What a cycle states about a key.
 #[derive(Clone, Copy)]
@@ -99,6 +102,13 @@ fn length_words(words: &[u64]) -> usize {
     HEAD_WORDS + (words[1] as usize / 2).div_ceil(8)
 }
 
+/// Starts to load the beginning of `words`: as much as an entry of `length` words takes, if it is short.
+#[inline]
+fn prefetch_entry<W: Copy>(words: &[W], length: usize) {
+    let length = length.min(8 * CACHE_LINE_WORDS) + CACHE_LINE_WORDS - 1;
+    words[..length.min(words.len())].iter().step_by(CACHE_LINE_WORDS).for_each(prefetch);
+}
+
 impl Totals {
     /// Measures one statement about a record of `table`.
     #[inline]
@@ -122,16 +132,6 @@ impl Totals {
 }
 
 impl Partition {
-    /// Starts to load the memory that the next entry will take, as far as it is short.
-    #[inline]
-    pub(super) fn prefetch(&mut self, statement: Statement<'_>) {
-        const CACHE_LINE_WORDS: usize = 8;
-        let Statement::Put(message) = statement else { return };
-        let words = (HEAD_WORDS + message.len()).min(8 * CACHE_LINE_WORDS);
-        let room = self.filling.spare_capacity_mut().iter();
-        room.take(words + CACHE_LINE_WORDS).step_by(CACHE_LINE_WORDS).for_each(prefetch);
-    }
-
     /// Appends an entry whose record has these `totals`, and returns its position. Keeps at least `buffer_words` in memory before it writes a chunk.
     #[inline]
     pub(super) fn push(
@@ -158,6 +158,8 @@ impl Partition {
         if fits || self.make_room(spool, buffer_words, words)? {
             self.filling.extend_from_slice(&head);
             self.filling.extend_from_slice(&body);
+            // The next entry is probably as long, and comes after those of many other partitions.
+            prefetch_entry(self.filling.spare_capacity_mut(), words);
         } else {
             self.add_chunk(spool.append(&[&head, &body])?, words);
         }
@@ -232,6 +234,7 @@ impl Partition {
         let entries = chunks.chain([(self.spooled, &*self.filling)]).flat_map(|(mut position, mut words)| {
             std::iter::from_fn(move || {
                 let entry = (!words.is_empty()).then(|| Entry::parse(position, words))?;
+                prefetch_entry(words.get(WORDS_AHEAD..).unwrap_or_default(), length_words(words));
                 position += length_words(words) as u32;
                 words = &words[length_words(words)..];
                 Some(entry)
