@@ -17,7 +17,7 @@ use super::{BytesRead, Delimiter, Encoding, Expected, Fault, Format, TextOptions
 const READ_BYTES: usize = 256 << 10;
 
 /// Size of a chunk in bytes.
-const CHUNK_BYTES: usize = 1 << 20;
+const CHUNK_BYTES: usize = 128 << 10;
 
 /// Number of bytes that are read to detect a format.
 pub(super) const DETECTION_BYTES: u64 = 64 << 10;
