@@ -29,7 +29,7 @@ use capnp::private::arena::ReaderArena;
 use capnp::private::layout::PointerReader;
 use capnp::struct_list;
 use capnp::traits::{FromPointerReader, IntoInternalStructReader, OwnedStruct};
-use memmap2::Mmap;
+use memmap2::{Mmap, MmapOptions};
 
 #[forbid(unsafe_code)]
 mod error;
@@ -381,6 +381,16 @@ impl MappedWords {
     pub(crate) fn read_ahead(&self, first: usize, length: usize) {
         // This is only a hint.
         let _ = self.0.advise_range(memmap2::Advice::WillNeed, first * WORD_BYTES, length * WORD_BYTES);
+    }
+}
+
+/// Maps a range of a temporary file that must never be written or truncated again, and reads it if it is only on disk.
+pub(crate) fn map_range(file: &File, position: u64, length: usize) -> io::Result<Mmap> {
+    // SAFETY: as in `map_file`.
+    let map = unsafe { MmapOptions::new().offset(position).len(length).map(file) }?;
+    match populate(&map) {
+        Err(error) if error.kind() != io::ErrorKind::InvalidInput => Err(error),
+        _ => Ok(map),
     }
 }
 

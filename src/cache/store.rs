@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use super::{CacheError, SectionName, SectionWriter, StateDirectory, StateDirectoryOptions, UnsealedSection};
 use crate::environment::Environment;
+use crate::identifiers::ContentHash;
 use crate::segment::Segment;
 
 /// Patches of at most this length arrive with the header of their blob, so a file would cost time and save no request.
@@ -104,6 +105,22 @@ impl SegmentStore {
             .directory
             .as_ref()
             .map_or_else(|| SectionName::of(bytes), |directory| directory.name_of(bytes));
+        self.store_as(name, bytes)
+    }
+
+    /// As [`SegmentStore::store`], for bytes whose hash is known.
+    pub(crate) fn store_hashed(
+        &self,
+        bytes: &[u8],
+        hash: ContentHash,
+    ) -> Result<(SectionName, Segment), CacheError> {
+        match self.directory.as_ref().is_some_and(StateDirectory::is_signed) {
+            true => self.store(bytes),
+            false => self.store_as(SectionName { hash, length: bytes.len() as u64 }, bytes),
+        }
+    }
+
+    fn store_as(&self, name: SectionName, bytes: &[u8]) -> Result<(SectionName, Segment), CacheError> {
         if let Some(segment) = self.find(&name)? {
             return Ok((name, segment));
         }

@@ -49,11 +49,22 @@ impl Words {
         self.length = 0;
     }
 
+    /// Removes all words, and makes room for `words` words.
+    pub(crate) fn reset(&mut self, words: usize) {
+        if words <= self.buffer.len() { self.clear() } else { *self = Self::with_capacity(words) }
+    }
+
     #[cold]
     fn grow(&mut self, needed: usize) {
         let mut buffer = WordBuffer::allocated(needed.max(2 * self.buffer.len()));
         buffer[..self.length].copy_from_slice(self);
         self.buffer = buffer;
+    }
+}
+
+impl Default for Words {
+    fn default() -> Self {
+        Self::with_capacity(0)
     }
 }
 

@@ -80,4 +80,4 @@ pub(crate) use reference::{HeldKey, ReferencePlan};
 pub(crate) use slot::data_bits;
 pub use slot::element_size;
 pub use subtree::{Child, Subtree, subtree};
-pub(crate) use values::{has_values_of, prefetch_struct, prefetch_value, prefetch_values};
+pub(crate) use values::{are_equal, has_values_of, prefetch_struct, prefetch_value, prefetch_values};

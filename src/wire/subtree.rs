@@ -6,7 +6,7 @@
 use super::ElementSize;
 use super::WireError;
 use super::limits::{MAX_NESTING, MAX_RECORD_WORDS};
-use super::pointer::{Target, relocated_pointer, target, without_distance};
+use super::pointer::{Target, byte_list, relocated_pointer, target, without_distance};
 
 /// The target of a pointer in a canonical message or row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,11 +28,13 @@ pub struct Subtree<'a> {
 }
 
 impl<'a> Subtree<'a> {
+    #[inline]
     pub(super) fn new(pointer: u64, words: &'a [u64]) -> Self {
         Self { pointer: without_distance(pointer), words }
     }
 
     /// Returns the words. Subtrees of different kinds can have equal words.
+    #[inline]
     #[must_use]
     pub fn words(&self) -> &'a [u64] {
         self.words
@@ -43,6 +45,7 @@ impl<'a> Subtree<'a> {
     /// # Panics
     ///
     /// Panics if the distance exceeds 4 GiB. Segments are smaller.
+    #[inline]
     #[must_use]
     pub fn pointer_from(&self, at: u32, target: u32) -> u64 {
         relocated_pointer(self.pointer, at, target)
@@ -54,7 +57,18 @@ impl<'a> Subtree<'a> {
 /// # Panics
 ///
 /// Panics if there is no word `at`.
+#[inline(always)]
 pub fn subtree(words: &[u64], at: u32) -> Result<Child<'_>, WireError> {
+    // Most pointers lead to a text, which is not worth a call.
+    match byte_list(words, at) {
+        Some((text, _)) if text.len() as u64 <= MAX_RECORD_WORDS => {
+            Ok(Child::Subtree(Subtree::new(words[at as usize], text)))
+        }
+        _ => any_subtree(words, at),
+    }
+}
+
+fn any_subtree(words: &[u64], at: u32) -> Result<Child<'_>, WireError> {
     let root = target(words, at)?;
     let Some(first) = root.first_word() else { return Ok(Child::Null) };
     if root.shape.is_empty_struct() {

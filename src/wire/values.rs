@@ -66,6 +66,6 @@ pub(crate) fn has_values_of(row: StructReader<'_>, record: StructReader<'_>) -> 
 
 /// Most values have a few words, for which a call of `memcmp` takes longer.
 #[inline]
-fn are_equal(left: &[u64], right: &[u64]) -> bool {
+pub(crate) fn are_equal(left: &[u64], right: &[u64]) -> bool {
     left.len() == right.len() && left.iter().zip(right).all(|(left, right)| left == right)
 }

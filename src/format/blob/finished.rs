@@ -2,7 +2,10 @@
 
 use std::fmt;
 use std::io;
+use std::ops::Range;
 use std::sync::Arc;
+
+use bytes::Bytes;
 
 use super::super::header::BlobHeader;
 use super::super::manifest::BlobReference;
@@ -10,6 +13,9 @@ use super::staged::StagedSection;
 use super::temporary_file::TemporaryFile;
 use crate::digest::{Digest, KnownDigests};
 use crate::identifiers::ContentHash;
+
+/// Fewer bytes than these are copied, because a mapping would take longer.
+const MAPPED_BYTES: u64 = 256 << 10;
 
 /// A complete blob in a temporary file. Cheap to clone; any part can be read from any thread.
 #[derive(Clone)]
@@ -105,14 +111,43 @@ impl FinishedBlob {
         let end = offset + bytes.len() as u64;
         assert!(end <= self.length(), "a read within the blob");
         bytes.fill(0);
-        let Content { pieces, file, .. } = &*self.0;
-        let first = pieces.partition_point(|piece| piece.end() <= offset);
-        for piece in pieces[first..].iter().take_while(|piece| piece.offset < end) {
-            let (from, to) = (piece.offset.max(offset), piece.end().min(end));
-            let target = &mut bytes[(from - offset) as usize..(to - offset) as usize];
-            file.read_at(piece.position + (from - piece.offset), target)?;
+        self.pieces_within(offset..end).try_for_each(|piece| {
+            let target = &mut bytes[(piece.offset - offset) as usize..][..piece.length as usize];
+            self.0.file.read_at(piece.position, target)
+        })
+    }
+
+    /// Returns the bytes at `range` in several chunks, of which the large ones are mapped. Fails and panics as [`FinishedBlob::read_at`].
+    pub(crate) fn chunks(&self, range: Range<u64>) -> io::Result<Vec<Bytes>> {
+        let copy = |range: Range<u64>| {
+            let mut bytes = vec![0; (range.end - range.start) as usize];
+            self.read_at(range.start, &mut bytes).map(|()| Bytes::from(bytes))
+        };
+        let (mut chunks, mut done) = (Vec::new(), range.start);
+        for piece in self.pieces_within(range.clone()).filter(|piece| piece.length >= MAPPED_BYTES) {
+            // What cannot be mapped is copied.
+            if let Ok(mapped) = self.0.file.map(piece.position, piece.length as usize) {
+                chunks.extend([copy(done..piece.offset)?, mapped]);
+                done = piece.end();
+            }
         }
-        Ok(())
+        chunks.push(copy(done..range.end)?);
+        chunks.retain(|chunk| !chunk.is_empty());
+        Ok(chunks)
+    }
+
+    /// Returns the pieces, cut to `range`.
+    fn pieces_within(&self, range: Range<u64>) -> impl Iterator<Item = Piece> {
+        let Range { start, end } = range;
+        let first = self.0.pieces.partition_point(|piece| piece.end() <= start);
+        self.0.pieces[first..].iter().take_while(move |piece| piece.offset < end).map(move |piece| {
+            let offset = piece.offset.max(start);
+            Piece {
+                offset,
+                length: piece.end().min(end) - offset,
+                position: piece.position + (offset - piece.offset),
+            }
+        })
     }
 }
 

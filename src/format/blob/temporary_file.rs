@@ -6,7 +6,10 @@ use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use bytes::Bytes;
+
 use crate::format::FormatError;
+use crate::segment::map_range;
 
 /// A temporary file without a name, written by many threads at once.
 #[derive(Debug)]
@@ -34,6 +37,11 @@ impl TemporaryFile {
 
     pub(super) fn read_at(&self, position: u64, bytes: &mut [u8]) -> io::Result<()> {
         self.file.read_exact_at(bytes, position)
+    }
+
+    /// Returns written bytes without a copy. The file must not be written afterwards.
+    pub(super) fn map(&self, position: u64, length: usize) -> io::Result<Bytes> {
+        map_range(&self.file, position, length).map(Bytes::from_owner)
     }
 
     pub(super) fn error(&self, source: io::Error) -> FormatError {

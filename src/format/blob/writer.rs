@@ -24,6 +24,7 @@ use super::temporary_file::{RangeWriter, TemporaryFile};
 use crate::digest::{Digest, with_annex, write_pairs};
 use crate::identifiers::{ContentHash, TypeId};
 use crate::segment::WordBuffer;
+use crate::workers::Spares;
 
 /// The least number of bytes that pay for a zstd block with a table of codes of its own.
 const BLOCK_BYTES: usize = 256;
@@ -70,6 +71,8 @@ pub struct BlobWriter {
     has_digests: bool,
     file: TemporaryFile,
     sections: Mutex<Vec<EncodedSection>>,
+    /// For compressed sections.
+    buffers: Spares<WordBuffer>,
 }
 
 #[derive(Debug)]
@@ -99,6 +102,7 @@ impl BlobWriter {
             has_digests: options.digests,
             file,
             sections: Mutex::default(),
+            buffers: Spares::new(),
         })
     }
 
@@ -109,13 +113,23 @@ impl BlobWriter {
 
     /// Adds a section whose bytes change their nature at the ascending offsets `starts`.
     pub fn add_streams(&self, id: SectionId, plain: &[u8], starts: &[usize]) -> Result<(), FormatError> {
+        self.add_hashed(id, (plain, ContentHash::of(plain)), starts)
+    }
+
+    /// As [`BlobWriter::add_streams`], for bytes with their hash.
+    pub(crate) fn add_hashed(
+        &self,
+        id: SectionId,
+        (plain, hash): (&[u8], ContentHash),
+        starts: &[usize],
+    ) -> Result<(), FormatError> {
         let plain_length = plain.len() as u64;
         ensure(plain_length <= MAX_SECTION_LENGTH, || {
             Flaw::new(id, format!("at most {MAX_SECTION_LENGTH} bytes"), plain_length)
         })
         .map_err(Flaw::refused)?;
         let (codec, stored) = self.encode(plain, starts).map_err(|error| self.file.error(error))?;
-        let (stored_length, hash) = (stored.written(), ContentHash::of(plain));
+        let stored_length = stored.written();
         let entry = SectionEntry { id, codec, offset: 0, stored_length, plain_length, hash };
         let digest = self.has_digests.then(|| Digest::of(plain));
         let section = EncodedSection { entry, position: stored.start, digest };
@@ -132,11 +146,15 @@ impl BlobWriter {
             }
             // One call is a tenth faster than a stream.
             Compression::Zstd { level } if starts.is_empty() => {
-                let mut words = WordBuffer::zeroed(compress_bound(plain.len()).div_ceil(8))?;
+                let needed = compress_bound(plain.len()).div_ceil(8);
+                let spare = self.buffers.take().filter(|spare| spare.len() >= needed);
+                // The margin suffices for the other shards of the type.
+                let mut words = spare.map_or_else(|| WordBuffer::zeroed(needed + needed / 8), Ok)?;
                 let buffer = bytemuck::cast_slice_mut::<u64, u8>(&mut words);
                 let length = zstd::bulk::compress_to_buffer(plain, buffer, level)?;
                 let mut out = self.file.reserve(length as u64);
                 out.write_all(&buffer[..length])?;
+                self.buffers.put(words);
                 Ok((Codec::Zstd, out))
             }
             Compression::Zstd { level } => {

@@ -86,7 +86,12 @@ pub(super) struct SectionBuilder {
 impl SectionBuilder {
     /// Starts a message whose root has the words `data` and `pointers` null pointers.
     pub(super) fn new(data: &[u64], pointers: u16, expected_words: usize) -> Self {
-        let mut framed = Words::with_capacity(expected_words + data.len() + 2 + usize::from(pointers));
+        Self::reusing(Words::default(), data, pointers, expected_words)
+    }
+
+    /// As [`SectionBuilder::new`], in the memory of `framed` if that is large enough.
+    pub(super) fn reusing(mut framed: Words, data: &[u64], pointers: u16, expected_words: usize) -> Self {
+        framed.reset(expected_words + data.len() + 2 + usize::from(pointers));
         framed.extend([0, (data.len() as u64) << 32 | u64::from(pointers) << 48]);
         framed.extend_from_slice(data);
         framed.extend_zeros(usize::from(pointers));
@@ -94,11 +99,13 @@ impl SectionBuilder {
     }
 
     /// Returns the words of the message without the frame.
+    #[inline]
     pub(super) fn words_mut(&mut self) -> &mut [u64] {
         &mut self.framed[1..]
     }
 
     /// Appends `words` and returns the index of the first one.
+    #[inline]
     pub(super) fn append(&mut self, words: &[u64]) -> Result<usize, SectionError> {
         let at = self.reserve(words.len())?;
         self.framed.extend_from_slice(words);
@@ -182,6 +189,7 @@ impl SectionBuilder {
     }
 
     /// Checks that `more` words fit and returns the index of the first one.
+    #[inline]
     fn reserve(&mut self, more: usize) -> Result<usize, SectionError> {
         let words = self.framed.len() - 1;
         if words + more > SECTION_WORDS_MAX {

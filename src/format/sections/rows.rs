@@ -4,7 +4,7 @@ use hashbrown::HashTable;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::message::{SectionBuilder, SectionError};
-use crate::wire::{Child, EMPTY_STRUCT, StructReader, moved_pointer, subtree, without_zeros};
+use crate::wire::{Child, EMPTY_STRUCT, StructReader, are_equal, moved_pointer, subtree, without_zeros};
 
 /// The width of a row: the struct size that the stored schema declares.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -119,6 +119,7 @@ impl Pool {
     const WORTHWHILE: u32 = 128;
 
     /// Returns the index of `subtree` in the section. Appends it unless an equal one is known.
+    #[inline]
     fn place(&mut self, section: &mut SectionBuilder, subtree: &[u64]) -> Result<usize, SectionError> {
         if subtree.is_empty() || self.given_up {
             return section.append(subtree);
@@ -129,7 +130,7 @@ impl Pool {
         self.values += 1;
         let words = section.words_mut();
         let is_equal = |&(start, length, other): &(u32, u32, u32)| {
-            other == hash && words[start as usize..(start + length) as usize] == *subtree
+            other == hash && are_equal(&words[start as usize..(start + length) as usize], subtree)
         };
         if let Some(found) = self.known.find(widened(hash), is_equal) {
             self.hits += 1;

@@ -8,7 +8,7 @@ use super::message::{SectionBuilder, SectionError, SectionReader, inconsistent};
 use super::rows::{RowList, RowWidth, RowWriter};
 use crate::identifiers::KeyHash;
 use crate::index::perfect_hash::{BuildError, PerfectHash, PerfectHashRef};
-use crate::segment::Words;
+use crate::segment::{Words, prefetch};
 use crate::wire::{StructReader, prefetch_struct, prefetch_values};
 
 const ROWS_RECORDS: u16 = 0;
@@ -72,17 +72,29 @@ impl<'r> ShardRecords<'r> {
     ///
     /// Records are written in the order of their slots. The bytes thus depend only on the set of records, and a scan reads texts in sequence.
     pub fn write(&self, width: RowWidth, expected_bytes: usize) -> Result<ShardSections, ShardError> {
+        self.write_reusing(Words::default(), width, expected_bytes)
+    }
+
+    /// As [`ShardRecords::write`], with the rows in the memory of `spare` if that is large enough.
+    pub(crate) fn write_reusing(
+        &self,
+        spare: Words,
+        width: RowWidth,
+        expected_bytes: usize,
+    ) -> Result<ShardSections, ShardError> {
         let function = PerfectHash::build(&self.hashes)?;
         let (slots, slot_of) = (function.slots(), function.function());
         let mut indexes = vec![UNUSED; slots as usize];
         for (index, hash) in (0..).zip(&self.hashes) {
             indexes[slot_of.slot(*hash) as usize] = index;
         }
-        let mut section = SectionBuilder::new(&[], 2, expected_bytes / 8);
+        let mut section = SectionBuilder::reusing(spare, &[], 2, expected_bytes / 8);
         let mut rows = RowWriter::new(&mut section, ROWS_RECORDS, slots, width)?;
         let mut populated = vec![0u8; slots.div_ceil(8) as usize];
-        let groups = (0..).step_by(GROUP).zip(indexes.chunks(GROUP)).map(|(first, indexes)| {
-            let used = (first..).zip(indexes).filter(|(_, index)| **index != UNUSED);
+        let groups = (0_u32..).step_by(GROUP).zip(indexes.chunks(GROUP)).map(|(first, own)| {
+            let later = indexes.iter().skip(first as usize + GROUP).take(GROUP);
+            later.filter_map(|index| self.records.get(*index as usize)).for_each(prefetch);
+            let used = (first..).zip(own).filter(|(_, index)| **index != UNUSED);
             let group: ArrayVec<(u32, _), GROUP> =
                 used.map(|(slot, index)| (slot, self.records[*index as usize])).collect();
             group.iter().for_each(|(_, record)| prefetch_struct(*record));

@@ -1,6 +1,6 @@
 //! Uploads blobs.
 
-use std::ops::Range;
+use std::io;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -39,8 +39,11 @@ pub(crate) async fn upload(
     blob.vouch(dataset.digests());
     let upload = Upload { dataset, name, blob, options };
     if blob.length() <= options.range_length {
-        let bytes = upload.read(0..blob.length()).await?;
-        dataset.put(name, bytes).await?;
+        let read = upload.read(0, |blob| {
+            let mut bytes = vec![0; blob.length() as usize];
+            blob.read_at(0, &mut bytes).map(|()| Bytes::from(bytes))
+        });
+        dataset.put(name, read.await?).await?;
         progress.advance(blob.length());
     } else {
         upload.in_parts_with_retries(&**progress).await?;
@@ -65,12 +68,14 @@ impl Upload<'_> {
         self.dataset.path(self.name).to_string()
     }
 
-    async fn read(&self, range: Range<u64>) -> Result<Bytes, TransferError> {
-        let (blob, offset) = (self.blob.clone(), range.start);
-        let read = workers::run(move || {
-            let mut bytes = vec![0; (range.end - range.start) as usize];
-            blob.read_at(range.start, &mut bytes).map(|()| Bytes::from(bytes))
-        });
+    /// Runs `read`, which reads the blob from `offset` on, in the pool.
+    async fn read<T: Send + 'static>(
+        &self,
+        offset: u64,
+        read: impl FnOnce(&FinishedBlob) -> io::Result<T> + Send + 'static,
+    ) -> Result<T, TransferError> {
+        let blob = self.blob.clone();
+        let read = workers::run(move || read(&blob));
         read.await.map_err(|source| TransferError::Temporary { object: self.object(), offset, source })
     }
 
@@ -140,9 +145,9 @@ impl Upload<'_> {
             if requests.len() >= self.options.requests.max(1) {
                 advance(requests.next().await.expect("there is a request"))?;
             }
-            let bytes = self.read(range).await.map_err(PartsError::Read)?;
-            let part = bytes.len() as u64;
-            requests.push(upload.get().put_part(PutPayload::from_bytes(bytes)).map_ok(move |()| part));
+            let part = range.end - range.start;
+            let chunks = self.read(range.start, |blob| blob.chunks(range)).await.map_err(PartsError::Read)?;
+            requests.push(upload.get().put_part(PutPayload::from_iter(chunks)).map_ok(move |()| part));
         }
         while let Some(part) = requests.next().await {
             advance(part)?;

@@ -9,9 +9,10 @@ use crate::format::SectionKind;
 use crate::format::sections::shard::{ShardError, ShardRecords};
 use crate::format::sections::sharding::{ShardSizes, Sharding};
 use crate::index::perfect_hash::BuildError;
+use crate::segment::Words;
 use crate::state::{Position, Row, ShardedSections, Table};
 use crate::wire::{StructReader, WireError, key_text};
-use crate::workers::{map_few_at_once, threads_for};
+use crate::workers::{Spares, map_few_at_once, threads_for};
 
 /// The memory for a record besides its row: its place in the list of the shard, and in the construction of the perfect hash.
 const RECORD_BYTES: u64 = 64;
@@ -70,9 +71,10 @@ pub(crate) fn write_bases(
         .flat_map(|(base, split)| own(base, split).map(move |shard| (base, *split, shard)));
     let shards: Vec<_> = shards.collect();
     let largest = splits.iter().map(Split::memory_bytes).max().unwrap_or(0);
+    let spares = Spares::new();
     let written = map_few_at_once(&shards, threads_for(largest), |(base, split, shard)| match stopped() {
         true => Err(EncodeError::Cancelled { type_name: base.encoder.table.name().to_owned() }),
-        false => base.write_shard(*split, *shard),
+        false => base.write_shard(*split, *shard, &spares),
     });
     let mut written = written?.into_iter();
     let complete = bases.iter().zip(&splits).map(|(base, split)| {
@@ -113,15 +115,23 @@ impl<'e> BaseEncoder<'e> {
         Ok(Split { sharding, records: records / shards, bytes: bytes / shards })
     }
 
-    fn write_shard(&self, split: Split, shard: u32) -> Result<ShardedSections, EncodeError> {
+    fn write_shard(
+        &self,
+        split: Split,
+        shard: u32,
+        spares: &Spares<Words>,
+    ) -> Result<ShardedSections, EncodeError> {
         let (encoder, table) = (self.encoder, self.encoder.table);
         let records = self.records_of(split, shard)?;
-        let sections = records.write(table.width, with_margin(split.bytes)).map_err(|error| match error {
+        let sections =
+            records.write_reusing(spares.take().unwrap_or_default(), table.width, with_margin(split.bytes));
+        let sections = sections.map_err(|error| match error {
             ShardError::Keys(BuildError::Collision { hash }) => collision(table, records.with_hash(hash)),
             error => EncodeError::shard(table.name(), error),
         })?;
         drop(records);
         let rows = encoder.add_section(&sections.rows, SectionKind::Rows, shard, split.sharding)?;
+        spares.put(sections.rows);
         Ok((rows, encoder.add_section(&sections.keys, SectionKind::Keys, shard, split.sharding)?))
     }
 

@@ -21,7 +21,7 @@ use crate::format::sections::message::SectionError;
 use crate::format::sections::sharding::Sharding;
 use crate::format::sections::slots::write_slots;
 use crate::format::{BlobWriter, SectionId, SectionKind};
-use crate::identifiers::{KeyHash, TypeId};
+use crate::identifiers::{ContentHash, KeyHash, TypeId};
 use crate::wire::{StructReader, WireError, gather, words_behind};
 
 /// Writes the canonical message of a record into its row.
@@ -47,12 +47,12 @@ impl TableEncoder<'_> {
         parts: Sharding,
     ) -> Result<Arc<Section>, EncodeError> {
         let bytes = bytemuck::cast_slice::<u64, u8>(framed);
-        if let Some(blob) = self.blob {
-            let type_id = TypeId::of(self.table.name());
-            let id = SectionId { type_id, kind, part, parts: parts.shards() };
-            with_room(self.segments.state_directory(), || blob.add_section(id, bytes))?;
-        }
-        Ok(self.store(bytes)?)
+        let Some(blob) = self.blob else { return Ok(self.store(bytes)?) };
+        let id = SectionId { type_id: TypeId::of(self.table.name()), kind, part, parts: parts.shards() };
+        let hash = ContentHash::of(bytes);
+        with_room(self.segments.state_directory(), || blob.add_hashed(id, (bytes, hash), &[]))?;
+        let (name, segment) = self.segments.store_hashed(bytes, hash)?;
+        Ok(Arc::new(Section::new(name, segment)))
     }
 
     /// Writes the value of [`Table::slots`] for the next restart. Without a state directory, there is nothing to write.
