@@ -40,6 +40,7 @@ mod words;
 
 pub use error::SegmentError;
 pub use word_buffer::WordBuffer;
+pub(crate) use word_buffer::{map_zeros, short_lived_bytes};
 pub use words::Words;
 
 #[cfg(target_endian = "big")]

@@ -12,6 +12,27 @@ use super::WORD_BYTES;
 pub(super) const MAPPED_BYTES: usize = 128 * 1024;
 /// Minimum size of memory with huge pages. They save misses of the address cache, which cost as much as misses of the data cache.
 const HUGE_PAGE_BYTES: usize = 2 * 1024 * 1024;
+/// Filling this many bytes of small pages takes longer than getting a whole huge page.
+const WORTH_A_HUGE_PAGE_BYTES: usize = 512 * 1024;
+
+/// Returns the size to ask for, for `bytes` that are filled at once and dropped soon. Only whole huge pages spare the faults of small ones.
+pub(crate) fn short_lived_bytes(bytes: usize) -> usize {
+    bytes
+        .checked_next_multiple_of(HUGE_PAGE_BYTES)
+        .filter(|_| bytes > WORTH_A_HUGE_PAGE_BYTES)
+        .unwrap_or(bytes)
+}
+
+/// Maps zeros, in huge pages if there is room for one.
+pub(crate) fn map_zeros(bytes: usize) -> io::Result<MmapMut> {
+    let map = MmapMut::map_anon(bytes)?;
+    #[cfg(target_os = "linux")]
+    if bytes >= HUGE_PAGE_BYTES {
+        // Small pages work, too.
+        let _ = map.advise(memmap2::Advice::HugePage);
+    }
+    Ok(map)
+}
 
 /// A fixed number of words. Large buffers take no memory for words that are never written.
 pub struct WordBuffer(Storage);
@@ -31,13 +52,7 @@ impl WordBuffer {
         if bytes < MAPPED_BYTES {
             return Ok(vec![0; words].into());
         }
-        let map = MmapMut::map_anon(bytes)?;
-        #[cfg(target_os = "linux")]
-        if bytes >= HUGE_PAGE_BYTES {
-            // Lookups work without huge pages, too.
-            let _ = map.advise(memmap2::Advice::HugePage);
-        }
-        Ok(Self(Storage::Mapped(map)))
+        Ok(Self(Storage::Mapped(map_zeros(bytes)?)))
     }
 
     /// Creates a buffer of zeros. Without memory, the process aborts as for a `Vec`.

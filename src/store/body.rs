@@ -5,8 +5,9 @@ use std::io::{self, Read, Seek, SeekFrom};
 use bytes::Bytes;
 use futures::stream::BoxStream;
 use futures::{StreamExt, TryStreamExt, stream};
-use memmap2::MmapMut;
 use object_store::{GetResult, GetResultPayload};
+
+use crate::segment::{map_zeros, short_lived_bytes};
 
 /// Larger bodies are read into mapped memory, which returns to the system when it is dropped. Allocators would keep it.
 const OWN_MEMORY_BYTES: u64 = 128 << 10;
@@ -17,20 +18,21 @@ pub(super) async fn read(found: GetResult) -> object_store::Result<Bytes> {
     if length < OWN_MEMORY_BYTES {
         return found.bytes().await;
     }
-    let mut memory = MmapMut::map_anon(length as usize).map_err(failed)?;
+    let length = length as usize;
+    let mut memory = map_zeros(short_lived_bytes(length)).map_err(failed)?;
     match found.payload {
         GetResultPayload::File(mut file, _) => {
             let read = tokio::task::spawn_blocking(move || {
                 file.seek(SeekFrom::Start(start))?;
-                file.read_exact(&mut memory)?;
+                file.read_exact(&mut memory[..length])?;
                 Ok::<_, io::Error>(memory)
             });
-            Ok(Bytes::from_owner(read.await?.map_err(failed)?))
+            Ok(Bytes::from_owner(read.await?.map_err(failed)?).slice(..length))
         }
         GetResultPayload::Stream(mut stream) => {
             let mut filled = 0;
             while let Some(piece) = stream.try_next().await? {
-                let room = memory.get_mut(filled..filled + piece.len());
+                let room = memory[..length].get_mut(filled..filled + piece.len());
                 room.ok_or_else(|| failed(io::ErrorKind::InvalidData.into()))?.copy_from_slice(&piece);
                 filled += piece.len();
             }

@@ -5,7 +5,7 @@
 
 use super::rows::{RowList, RowWidth};
 use crate::error::{Classify, ErrorKind};
-use crate::segment::Words;
+use crate::segment::{Words, short_lived_bytes};
 use crate::wire::{ElementSize, ListReader, Pointer, StructReader, WireError, relocated_pointer};
 
 /// Maximum number of words in the message of a section: pointers reach 2^29 words.
@@ -91,7 +91,8 @@ impl SectionBuilder {
 
     /// As [`SectionBuilder::new`], in the memory of `framed` if that is large enough.
     pub(super) fn reusing(mut framed: Words, data: &[u64], pointers: u16, expected_words: usize) -> Self {
-        framed.reset(expected_words + data.len() + 2 + usize::from(pointers));
+        let words = expected_words + data.len() + 2 + usize::from(pointers);
+        framed.reset(short_lived_bytes(8 * words) / 8);
         framed.extend([0, (data.len() as u64) << 32 | u64::from(pointers) << 48]);
         framed.extend_from_slice(data);
         framed.extend_zeros(usize::from(pointers));
