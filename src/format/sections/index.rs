@@ -55,14 +55,27 @@ pub(crate) struct Group<'a> {
 
 impl Group<'_> {
     /// Returns the size of the group if both of its lengths take five bytes.
-    pub(crate) fn most_bytes(&self) -> usize {
+    fn most_bytes(&self) -> usize {
         10 + self.key.len() + 4 * self.rows.len()
+    }
+
+    /// Passes the bytes of the group to `append`.
+    #[inline(always)]
+    pub(crate) fn write(&self, mut append: impl FnMut(&[u8])) {
+        for length in [self.key.len(), self.rows.len()] {
+            append(&[length.min(u8::MAX.into()) as u8]);
+            if length >= u8::MAX.into() {
+                append(&(length as u32).to_le_bytes());
+            }
+        }
+        append(self.key);
+        self.rows.iter().for_each(|row| append(row));
     }
 }
 
 /// Reads groups that follow each other. Ends at bytes that are not a group.
 #[derive(Clone, Debug)]
-pub(crate) struct Groups<'a>(&'a [u8]);
+pub(crate) struct Groups<'a>(pub(crate) &'a [u8]);
 
 impl<'a> Iterator for Groups<'a> {
     type Item = Group<'a>;
@@ -102,8 +115,10 @@ pub(crate) struct GroupWriter {
 }
 
 impl GroupWriter {
+    /// Makes room for groups of `bytes` bytes in all.
     pub(crate) fn with_capacity(bytes: usize) -> Self {
-        Self { words: Words::with_capacity(bytes.div_ceil(8)), bytes: 0, groups: 0 }
+        // `push` makes room for the longest form of both lengths.
+        Self { words: Words::with_capacity(bytes.div_ceil(8) + 1), bytes: 0, groups: 0 }
     }
 
     /// Returns the number of groups.
@@ -119,19 +134,12 @@ impl GroupWriter {
     pub(crate) fn push(&mut self, group: Group<'_>) {
         let words = (self.bytes + group.most_bytes()).div_ceil(8);
         self.words.extend_zeros(words.saturating_sub(self.words.len()));
-        let room: &mut [u8] = bytemuck::cast_slice_mut(&mut self.words);
-        let mut append = |bytes: &[u8]| {
-            room[self.bytes..][..bytes.len()].copy_from_slice(bytes);
-            self.bytes += bytes.len();
-        };
-        for length in [group.key.len(), group.rows.len()] {
-            append(&[length.min(u8::MAX.into()) as u8]);
-            if length >= u8::MAX.into() {
-                append(&(length as u32).to_le_bytes());
-            }
-        }
-        append(group.key);
-        group.rows.iter().for_each(|row| append(row));
+        let (room, mut end) = (bytemuck::cast_slice_mut::<u64, u8>(&mut self.words), self.bytes);
+        group.write(|bytes| {
+            room[end..][..bytes.len()].copy_from_slice(bytes);
+            end += bytes.len();
+        });
+        self.bytes = end;
         self.groups += 1;
     }
 }

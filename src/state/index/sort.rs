@@ -1,19 +1,17 @@
 //! Writes a run. Batches of rows are sorted, each within the processor's cache, and then merged range by range of keys. Both steps use all cores.
 
-use std::slice;
-
 use rayon::prelude::*;
 
 use super::error::Problem;
 use super::plan::Plan;
 use super::span::Span;
-use crate::format::sections::index::{Group, GroupWriter, KeyOrder, write_groups};
-use crate::segment::Words;
+use crate::format::sections::index::{Group, GroupWriter, Groups, KeyOrder, write_groups};
+use crate::segment::{Words, prefetch};
 use crate::state::rows_fingerprint::ROWS_AHEAD;
 use crate::state::{Row, Table};
 
 /// The number of rows in a batch.
-const BATCH: u32 = 1 << 14;
+const BATCH: u32 = 1 << 13;
 /// The most ranges of keys. Each batch is cut into that many pieces.
 const RANGES: usize = 256;
 
@@ -31,19 +29,16 @@ pub(super) fn write_run(plan: &Plan, table: &Table, span: &Span) -> Result<Words
 
 /// Groups rows, whose numbers ascend, by their keys.
 fn sort(plan: &Plan, rows: &[(u32, Row<'_>)]) -> Result<GroupWriter, Problem> {
-    let (mut reader, mut keys, mut places) = (plan.key_reader(), Vec::new(), Vec::with_capacity(rows.len()));
+    let (mut reader, mut groups) = (plan.key_reader(), Vec::new());
     for (at, (number, row)) in rows.iter().enumerate() {
         if let Some((_, ahead)) = rows.get(at + ROWS_AHEAD as usize) {
             plan.prefetch(*ahead);
         }
         reader.visit(*row, |key, _| {
-            places.push((keys.len()..keys.len() + key.len(), number.to_le_bytes()));
-            keys.extend_from_slice(key);
+            Group { key, rows: &[number.to_le_bytes()] }.write(|bytes| groups.extend_from_slice(bytes));
         })?;
     }
-    let groups =
-        places.iter().map(|(place, row)| Group { key: &keys[place.clone()], rows: slice::from_ref(row) });
-    Ok(join(&groups.collect::<Vec<_>>(), plan.order))
+    Ok(join(&groups, plan.order))
 }
 
 /// Merges batches into ascending ranges of keys.
@@ -62,30 +57,38 @@ fn merge(batches: Vec<GroupWriter>, order: KeyOrder) -> Vec<GroupWriter> {
     });
     let pieces: Vec<_> = pieces.collect();
     let ranges = (0..=ends.len()).into_par_iter().map(|range| {
-        let groups: Vec<_> = pieces.iter().flat_map(|of_batch| of_batch[range].clone()).collect();
-        join(&groups, order)
+        let groups: Vec<_> = pieces.iter().map(|of_batch| of_batch[range].0).collect();
+        join(&groups.concat(), order)
     });
     ranges.collect()
 }
 
-/// Sorts groups, and joins those with equal keys. The rows of these must ascend from each to the next.
-fn join(groups: &[Group<'_>], order: KeyOrder) -> GroupWriter {
-    let mut ranked: Vec<_> = groups.iter().map(|group| (order.rank(group.key), group)).collect();
+/// Sorts the groups in `bytes`, and joins those with equal keys. The rows of these must ascend from each to the next.
+fn join(bytes: &[u8], order: KeyOrder) -> GroupWriter {
+    let (mut ranked, mut rest) = (Vec::new(), Groups(bytes));
+    while let (left, Some(group)) = (rest.0.len(), rest.next()) {
+        ranked.push((order.rank(group.key), bytes.len() - left));
+    }
     // A sort by numbers alone needs no branches.
     ranked.sort_by_key(|(rank, _)| *rank);
-    let mut joined = GroupWriter::with_capacity(groups.iter().map(Group::most_bytes).sum());
-    let mut rows = Vec::new();
-    for tied in ranked.chunk_by_mut(|left, right| left.0 == right.0) {
+    let group = |start: usize| Groups(&bytes[start..]).next().expect("a group begins here");
+    let (mut joined, mut groups, mut rows) =
+        (GroupWriter::with_capacity(bytes.len()), Vec::new(), Vec::new());
+    let mut ahead = ranked.iter().skip(ROWS_AHEAD as usize);
+    for tied in ranked.chunk_by(|left, right| left.0 == right.0) {
+        ahead.by_ref().take(tied.len()).for_each(|(_, start)| prefetch(&bytes[*start]));
         if let [(_, only)] = tied {
-            joined.push(**only);
+            joined.push(group(*only));
             continue;
         }
-        tied.sort_by_key(|(_, group)| group.key);
-        for equal in tied.chunk_by(|left, right| left.1.key == right.1.key) {
+        groups.clear();
+        groups.extend(tied.iter().map(|(_, start)| group(*start)));
+        groups.sort_by_key(|group| group.key);
+        for equal in groups.chunk_by(|left, right| left.key == right.key) {
             rows.clear();
-            rows.extend(equal.iter().flat_map(|(_, group)| group.rows).copied());
+            rows.extend(equal.iter().flat_map(|group| group.rows).copied());
             rows.dedup();
-            joined.push(Group { key: equal[0].1.key, rows: &rows });
+            joined.push(Group { key: equal[0].key, rows: &rows });
         }
     }
     joined
