@@ -2,8 +2,10 @@
 
 use std::sync::Arc;
 
+use arrayvec::ArrayVec;
 use rayon::prelude::*;
 
+use super::many;
 use super::overlay::OverlaySection;
 use super::row::{Row, RowError};
 use super::section::Section;
@@ -13,6 +15,7 @@ use crate::format::sections::message::SectionError;
 use crate::format::sections::sharding::Sharding;
 use crate::identifiers::{Fingerprint, KeyHash};
 use crate::part::Part;
+use crate::wire::prefetch_values;
 
 /// The least number of changes for one task.
 pub(super) const BATCH: usize = 512;
@@ -29,13 +32,8 @@ impl Table {
         let parts = opened.len();
         for (part, section) in opened.into_iter().enumerate() {
             check_part(&section, self.range(), part, parts)?;
-            self.apply_changes(section.hashes(), |effects, row, hash| {
-                if !section.added(row) {
-                    effects.remove(hash)?;
-                }
-                effects.add(hash, section.row(row))
-            })?;
-            self.apply_changes(section.removed(), |effects, _, hash| effects.remove(hash))?;
+            self.apply_changes(section.hashes(), Some(&section))?;
+            self.apply_changes(section.removed(), None)?;
             for hash in section.hashes() {
                 self.touch(KeyHash(*hash));
             }
@@ -44,19 +42,15 @@ impl Table {
         Ok(())
     }
 
-    /// Collects the effects of the changes under `hashes` in parallel, and applies them.
-    fn apply_changes(
-        &mut self,
-        hashes: &[u64],
-        change: impl Fn(&mut Effects<'_>, u32, KeyHash) -> Result<(), ApplyError> + Sync,
-    ) -> Result<(), ApplyError> {
+    /// Collects the effects of the changes under `hashes` in parallel, and applies them. Without `written` rows, they are removals.
+    fn apply_changes(&mut self, hashes: &[u64], written: Option<&OverlaySection>) -> Result<(), ApplyError> {
         for (group, hashes) in hashes.chunks(GROUP).enumerate() {
             let table = &*self;
-            let changes = hashes.par_iter().enumerate().with_min_len(BATCH);
+            let changes = hashes.par_chunks(many::GROUP).enumerate().with_min_len(BATCH / many::GROUP);
             let effects = changes.try_fold(
                 || Effects::new(table),
-                |mut effects, (at, hash)| {
-                    change(&mut effects, (group * GROUP + at) as u32, KeyHash(*hash))?;
+                |mut effects, (at, hashes)| {
+                    effects.change(hashes, (group * GROUP + at * many::GROUP) as u32, written)?;
                     Ok(effects)
                 },
             );
@@ -103,6 +97,26 @@ struct Effects<'t> {
 impl<'t> Effects<'t> {
     fn new(table: &'t Table) -> Self {
         Self { table, dead: Vec::new(), fingerprint: Fingerprint::default(), scratch: Vec::new() }
+    }
+
+    /// Notes a few changes, whose rows in `written` begin with `first`. Their cache misses overlap.
+    fn change(
+        &mut self,
+        hashes: &[u64],
+        first: u32,
+        written: Option<&OverlaySection>,
+    ) -> Result<(), ApplyError> {
+        let changes = hashes.iter().map(|hash| KeyHash(*hash)).zip(first..);
+        let old = changes.clone().filter(|(_, row)| written.is_none_or(|section| !section.added(*row)));
+        let old: ArrayVec<_, { many::GROUP }> = old.map(|(hash, _)| hash).collect();
+        self.table.prefetch_records(&old);
+        if let Some(section) = written {
+            // The values of an expansion lie in the order of its patches, not in that of its rows.
+            changes.clone().for_each(|(_, row)| prefetch_values(section.row(row).reader()));
+        }
+        old.into_iter().try_for_each(|hash| self.remove(hash))?;
+        let Some(section) = written else { return Ok(()) };
+        changes.into_iter().try_for_each(|(hash, row)| self.add(hash, section.row(row)))
     }
 
     fn remove(&mut self, hash: KeyHash) -> Result<(), ApplyError> {

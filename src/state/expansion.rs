@@ -50,7 +50,8 @@ impl Expansion {
         segments: &SegmentStore,
     ) -> Result<Self, ExpandError> {
         let old = |hash| table.locate_hash(hash).map(|(_, row)| row.reader());
-        let framed = Patches::open(patches.words(), table.seed)?.expand(table.width, old)?;
+        let prefetch = |hashes: &[_]| table.prefetch_records(hashes);
+        let framed = Patches::open(patches.words(), table.seed)?.expand(table.width, old, prefetch)?;
         let (name, segment) = segments.store(bytemuck::cast_slice(&framed))?;
         Ok(Self {
             section: Arc::new(Section::new(name, segment)),

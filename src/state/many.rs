@@ -11,7 +11,7 @@ use crate::index::bits::ones;
 use crate::wire::{KeyPlan, prefetch_struct, prefetch_values};
 
 /// The number of keys in a group. A processor has room for about as many outstanding loads.
-const GROUP: usize = 32;
+pub(super) const GROUP: usize = 32;
 
 impl Table {
     /// Returns the result of [`Table::get_bytes`] for each key, in the order of the keys.
@@ -40,6 +40,13 @@ impl Table {
             }
         }
         rows
+    }
+
+    /// Begins to load the records with these key hashes, and their values, for a caller that reads them next.
+    pub(crate) fn prefetch_records(&self, hashes: &[KeyHash]) {
+        for group in hashes.chunks(GROUP) {
+            self.candidates(group).iter().flatten().for_each(|row| prefetch_values(row.reader()));
+        }
     }
 
     /// Returns for each key hash the live row that most likely has it, and prefetches its key.

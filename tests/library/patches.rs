@@ -208,7 +208,7 @@ impl Case {
 
     fn expand(&self, patches: &[u64]) -> Result<Content, SectionError> {
         let old = |hash| self.records.get(&hash)?[0].as_deref().map(root);
-        let words = &Patches::open(patches, SEED)?.expand(self.width, old)?[1..];
+        let words = &Patches::open(patches, SEED)?.expand(self.width, old, |_| ())?[1..];
         let changes = Changes::open(words)?;
         let mut content: Content = changes.removed(words).iter().map(|hash| (KeyHash(*hash), None)).collect();
         for (row, hash) in (0..).zip(changes.hashes(words)) {

@@ -20,7 +20,7 @@ pub(super) fn start() -> Result<Target> {
             let mut rows = table.rows().map(|row| row.reader());
             rows.find(|row| table.keys().hash_of(state.seed(), *row) == Ok(hash))
         };
-        let changes = Patches::open(&words, state.seed())?.expand(width, old)?;
+        let changes = Patches::open(&words, state.seed())?.expand(width, old, |_| ())?;
         travel_with(SectionKind::Patches, &words, &after_changes(&changes[1..], first.clone())?)
     }))
 }

@@ -7,15 +7,16 @@ use super::{EncodeError, TableEncoder};
 use crate::cache::with_room;
 use crate::format::sections::changes::Change;
 use crate::format::sections::message::SectionError;
-use crate::format::sections::patches::{
-    LOOKUPS_AT_ONCE, MAX_EXPANDED_BYTES, MAX_PATCHES, Patch, memory_bytes, write_patches,
-};
+use crate::format::sections::patches::{MAX_EXPANDED_BYTES, MAX_PATCHES, Patch, memory_bytes, write_patches};
 use crate::format::sections::sharding::Sharding;
 use crate::format::{SectionId, SectionKind};
 use crate::identifiers::{KeyHash, TypeId};
 use crate::state::{ExpandError, Expansion, Section};
 use crate::wire::{StructReader, touch};
 use crate::workers::{map_few_at_once, threads_for};
+
+/// The least number of old rows that one task looks up.
+const LOOKUPS_AT_ONCE: usize = 512;
 
 impl TableEncoder<'_> {
     /// Writes a change as patches, in the parts that its changes sections would have, and expands them as a consumer will.

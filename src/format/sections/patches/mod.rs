@@ -9,14 +9,14 @@ mod names;
 mod streams;
 mod value;
 
-use rayon::prelude::*;
+use arrayvec::ArrayVec;
 
 use super::changes::write_changes_in_any_order;
 use super::message::{SectionBuilder, SectionError, SectionReader, inconsistent};
 use super::rows::RowWidth;
 use crate::identifiers::{KeyHash, KeySeed};
 use crate::segment::Words;
-use crate::wire::{KeyPlan, StructReader, touch, words_behind};
+use crate::wire::{KeyPlan, StructReader, words_behind};
 use decode::Decoder;
 use encode::Encoder;
 use names::{Action, Name, Naming};
@@ -26,8 +26,8 @@ use streams::{Inputs, Outputs};
 pub const MAX_EXPANDED_BYTES: u64 = 256 << 20;
 /// Maximum number of changes in one section.
 pub const MAX_PATCHES: usize = 1 << 23;
-/// The least number of old rows that one task looks up.
-pub(crate) const LOOKUPS_AT_ONCE: usize = 512;
+/// The number of patches whose old rows are prefetched together.
+const GROUP: usize = 32;
 
 const EXPANDED_WORDS: u32 = 0;
 const NAMING: u32 = 1;
@@ -83,7 +83,7 @@ pub fn write_patches(
 
 /// Estimates the memory for expanding this number of changes to this number of bytes.
 ///
-/// Besides the section, there are the largest record and the search for equal values. Each change is in four lists.
+/// Besides the section, there are the largest record and the search for equal values. Each change is in several lists.
 pub(crate) fn memory_bytes(changes: u64, expanded_bytes: u64) -> u64 {
     2 * expanded_bytes + 96 * changes
 }
@@ -136,19 +136,15 @@ impl<'s> Patches<'s> {
     }
 
     /// Returns the changes section with its frame. `old` finds a row of the version before; it is asked only for updated records.
+    ///
+    /// The old rows lie anywhere in memory, so `prefetch` gets the hashes of the next few before `old` does.
     pub fn expand<'t>(
         self,
         width: RowWidth,
-        old: impl Fn(KeyHash) -> Option<StructReader<'t>> + Sync,
+        old: impl Fn(KeyHash) -> Option<StructReader<'t>>,
+        prefetch: impl Fn(&[KeyHash]),
     ) -> Result<Words, SectionError> {
         let Self { expanded_words, names, mut inputs } = self;
-        // The streams can only be read in order, but the cache misses and page faults of the old rows need not wait for each other.
-        let old_rows = names.par_iter().with_min_len(LOOKUPS_AT_ONCE).map(|name| {
-            let row = (name.action == Action::Update).then(|| old(name.hash)).flatten();
-            std::hint::black_box(row.map(touch));
-            row
-        });
-        let old_rows: Vec<_> = old_rows.collect();
         let (written, removed) = (sorted(&names, false)?, sorted(&names, true)?);
         let least_words = written.len() as u64 * (1 + width.words()) + removed.len() as u64;
         if least_words > expanded_words as u64 {
@@ -166,14 +162,19 @@ impl<'s> Patches<'s> {
         let is_added = |row: usize| names[written[row].1].action == Action::Add;
         let [hashes, gone] = [&written, &removed].map(|list| list.iter().map(|(hash, _)| *hash));
         let section = write_changes_in_any_order(width, hashes, is_added, gone, section_words, |put| {
-            for ((name, old), row) in names.iter().zip(old_rows).zip(rows) {
-                match (name.action, old) {
-                    (Action::Remove, _) => {}
-                    (Action::Update, None) => {
-                        let found = format!("{:016x}", name.hash.0);
-                        return Err(inconsistent("key hash of a patch", "that of an existing record", found));
-                    }
-                    _ => put(row, decoder.record(width, old)?)?,
+            for (names, rows) in names.chunks(GROUP).zip(rows.chunks(GROUP)) {
+                let updated = names.iter().filter(|name| name.action == Action::Update);
+                prefetch(&updated.map(|name| name.hash).collect::<ArrayVec<_, GROUP>>());
+                for (name, row) in names.iter().zip(rows) {
+                    let old = match name.action {
+                        Action::Remove => continue,
+                        Action::Add => None,
+                        Action::Update => Some(old(name.hash).ok_or_else(|| {
+                            let found = format!("{:016x}", name.hash.0);
+                            inconsistent("key hash of a patch", "that of an existing record", found)
+                        })?),
+                    };
+                    put(*row, decoder.record(width, old)?)?;
                 }
             }
             Ok(())
