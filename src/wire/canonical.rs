@@ -120,10 +120,7 @@ impl<'p> Copier<'p, '_> {
             }
             if let Some(field) = live_field(fields, source) {
                 let (words, from) = (source.segment(), source.pointer_at(index));
-                if matches!(field.pointee, Pointee::Text)
-                    && depth < MAX_NESTING
-                    && self.tidy_text(start + index, words, from).is_some()
-                {
+                if self.tidy_text(start + index, &field.pointee, words, from, depth).is_some() {
                     continue;
                 }
                 self.pointee(start + index, &field.pointee, words, from, depth + 1)
@@ -169,8 +166,11 @@ impl<'p> Copier<'p, '_> {
     }
 
     /// Copies a valid text that is padded with zeros, as most values are. Leaves all others, and their errors, to [`Copier::pointee`].
-    #[inline]
-    fn tidy_text(&mut self, at: u32, words: &[u64], from: u32) -> Option<()> {
+    #[inline(always)]
+    fn tidy_text(&mut self, at: u32, pointee: &Pointee, words: &[u64], from: u32, depth: u32) -> Option<()> {
+        if !matches!(pointee, Pointee::Text) || depth >= MAX_NESTING {
+            return None;
+        }
         let (text, len) = byte_list(words, from)?;
         let (bytes, start) = (len.checked_sub(1)?, self.out.len() - self.base);
         let is_ascii = text.iter().all(|word| word & 0x8080_8080_8080_8080 == 0);
@@ -306,7 +306,11 @@ impl<'p> Copier<'p, '_> {
         let start = self.allocate(u64::from(chosen.len()))?;
         self.point_to_list(at, ElementSize::Pointer, chosen.len(), start);
         for (to, index) in chosen.iter() {
-            self.pointee(start + to, pointee, list.segment(), list.start() + index, depth + 1)
+            let (words, from) = (list.segment(), list.start() + index);
+            if self.tidy_text(start + to, pointee, words, from, depth).is_some() {
+                continue;
+            }
+            self.pointee(start + to, pointee, words, from, depth + 1)
                 .map_err(|failure| failure.in_element(index))?;
         }
         Ok(())
@@ -397,7 +401,12 @@ fn width_of(source: StructReader<'_>) -> u64 {
 fn measure_elements(plan: &StructPlan, list: ListReader<'_>) -> CopyResult<Widths> {
     let mut widths = Widths::default();
     for index in 0..list.len() {
-        plan.measure(list.struct_within(index), &mut widths).map_err(|failure| failure.in_element(index))?;
+        let element = list.struct_within(index);
+        plan.measure(element, &mut widths).map_err(|failure| failure.in_element(index))?;
+        // No later element can be wider, or refused.
+        if u64::from(widths.words()) == width_of(element) && plan.accepts_any_bits {
+            break;
+        }
     }
     Ok(widths)
 }

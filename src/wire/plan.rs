@@ -27,6 +27,8 @@ pub(super) struct StructPlan {
     pub(super) unknown: Box<[u64]>,
     /// Whether all fields are always live and each pointer word has a field. Sections can then be copied without masks.
     pub(super) is_plain: bool,
+    /// Whether it is plain, and each bit of its data belongs to a field of which all values are valid.
+    pub(super) accepts_any_bits: bool,
     pub(super) members: Members,
     /// The fields of each pointer word; several if they are arms of a union.
     pub(super) slots: Box<[Box<[PointerField]>]>,
@@ -155,10 +157,15 @@ impl StructPlan {
         let mut open = collector.open();
         collector.collect(definition, &Scope::default(), &mut open);
         let members = open.close();
+        let is_plain = members.unions.is_empty() && collector.slots.iter().all(|fields| fields.len() == 1);
+        let has_checks = !members.enums.is_empty() || !members.labelled.is_empty();
         Self {
             name: definition.name.as_str().into(),
             unknown: collector.known.iter().map(|known| !known).collect(),
-            is_plain: members.unions.is_empty() && collector.slots.iter().all(|fields| fields.len() == 1),
+            is_plain,
+            accepts_any_bits: is_plain
+                && !has_checks
+                && collector.known.iter().all(|known| *known == u64::MAX),
             members,
             slots: collector.slots.into_iter().map(Vec::into_boxed_slice).collect(),
         }
