@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use futures::FutureExt;
-use futures::future::BoxFuture;
+use futures::future::{BoxFuture, join};
 
 use super::newest::Baseline;
 use super::prepare::Preparation;
@@ -199,13 +199,17 @@ impl Producer {
             let same_content = restored.map(|restored| Arc::new(restored) as Arc<dyn Validator>);
             let validators = self.settings.validators.iter().cloned().chain(same_content).collect();
             let (before, after) = (Arc::clone(self.state()), Arc::clone(&prepared.state));
+            // Deleting the spool takes about as long as writing it, so that happens during the upload.
+            let spool = changes.types.first().map(|change| Arc::clone(&change.written.spool));
+            let spool_deleted = workers::run(move || drop(spool));
             let verdicts = judge(validators, kind, before, after, changes).await;
             self.tracker.reach(CycleStep::Validated { verdicts: &verdicts });
             if !verdicts.iter().all(Verdict::passed) {
+                spool_deleted.await;
                 return Err(ProducerError::refused(verdicts).into());
             }
             let expanded_length = prepared.blobs.expanded_length;
-            let publication = self.publish(prepared, options, restores).await?;
+            let publication = join(spool_deleted, self.publish(prepared, options, restores)).await.1?;
             let bytes = publication.bytes;
             let delta_bytes = expanded_length.or(bytes.delta).unwrap_or(0);
             if bytes.snapshot.is_none() && due_later.is_some_and(|due| due.is_due(delta_bytes)) {
