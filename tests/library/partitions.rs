@@ -6,11 +6,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use hollowcast::consumer::Memory;
-use hollowcast::dynamic::RecordBuilder;
+use hollowcast::dynamic::{ElementSize, RecordBuilder};
 use hollowcast::producer::{
-    Candidate, ChangeWriter, ChangedRecord, ChangedRecords, Check, CycleOptions, ProducerBuilder, Writer,
+    Candidate, ChangeWriter, ChangedRecord, ChangedRecords, Check, Compression, CycleOptions,
+    ProducerBuilder, TransferOptions, Writer,
 };
-use hollowcast::schema::DeclaredType;
+use hollowcast::schema::{DeclaredType, SchemaDeclaration};
 use hollowcast::{Consumer, Dataset, ErrorKind, Producer, Result, Schema, State, Store};
 
 use crate::support::declarations::{self, fields};
@@ -98,6 +99,44 @@ async fn a_duplicate_of_a_spooled_record_is_refused_at_once() {
         Ok(())
     });
     assert_eq!(outcome.await.unwrap_err().kind(), ErrorKind::Invalid);
+}
+
+/// The rows are uploaded from a mapping. The header, the padding and the keys are copied.
+#[tokio::test]
+async fn a_part_of_an_upload_may_begin_and_end_within_a_section() {
+    for range_length in [1 << 20, 1_400_001] {
+        let (dataset, transfer) = (dataset(), TransferOptions { range_length, ..TransferOptions::default() });
+        let builder = producer(&dataset).compression(Compression::Plain).transfer(transfer);
+        let mut producer = builder.start().await.unwrap();
+        let add =
+            |writer: &Writer| ["Item", "Loose"].iter().try_for_each(|name| add_all(writer, name, &items(1)));
+        assert!(published(producer.cycle(add).await).bytes.snapshot.unwrap() > range_length);
+        let state = consumed(&dataset).await;
+        check(&state, "Item", &items(1));
+        check(&state, "Loose", &items(1));
+    }
+}
+
+#[tokio::test]
+async fn unknown_bits_are_refused_in_the_last_struct_of_a_list() {
+    // The unknown bit lies beside the only field, or in a further word.
+    for (value_type, data_words) in [(DeclaredType::UInt32, 1), (DeclaredType::UInt64, 2)] {
+        let mut declaration = SchemaDeclaration::default();
+        let points = DeclaredType::List(Box::new(DeclaredType::Struct("Point".into())));
+        declaration.add_type("Line", &[], fields(&[("points", points)]));
+        declaration.add_struct("Point", fields(&[("x", value_type)]));
+        let mut line = RecordBuilder::new();
+        let (root, size) =
+            (line.root(0, 1).unwrap(), ElementSize::Composite { data_words, pointer_words: 0 });
+        let points = line.init_list(line.pointer(root, 0), size, 2).unwrap();
+        line.set_bits_at(line.element_struct(points, 0), 0, 32, 7);
+        line.set_bits_at(line.element_struct(points, 1), 64 * u32::from(data_words) - 1, 1, 1);
+        let builder = Producer::builder(&dataset(), Schema::from_declaration(&declaration).unwrap());
+        let mut producer = builder.memory(Memory::Heap).start().await.unwrap();
+        let outcome = producer.cycle(|writer| writer.add_words(writer.type_index("Line")?, line.words()));
+        let error = outcome.await.unwrap_err();
+        assert!(error.to_string().contains("Line.points[1]"), "{error}");
+    }
 }
 
 #[tokio::test]
