@@ -185,7 +185,8 @@ impl Blob {
         let is_wide = self.count_of(table, SectionKind::Patches) < count;
         let expanded =
             workers::map_few_at_once(&patches, workers::threads_for(largest.unwrap_or(0)), |own| {
-                let framed = Patches::open(own.words(), table.seed)?.expand(table.width, old)?;
+                let prefetch = |hashes: &[_]| table.prefetch_records(hashes);
+                let framed = Patches::open(own.words(), table.seed)?.expand(table.width, old, prefetch)?;
                 match is_wide {
                     true => table.narrow_changes(&framed[1..], segments),
                     false => Ok(Some(Section::store(&framed, segments)?)),
