@@ -3,6 +3,8 @@
 use std::io::{BufRead, BufReader};
 use std::process::{Command, Stdio};
 
+use hollowcast::consumer::Memory;
+use hollowcast::{Consumer, Dataset};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 
@@ -83,6 +85,20 @@ fn a_process_that_is_killed_twice_returns_to_the_version_before_semantics_33() {
     let listed = sandbox.run("fleet", &["--stuck"]).succeeds();
     assert!(listed.stdout.contains("trouble  died of version 2: "), "{listed:?}");
     assert_eq!(listed.stderr, "1 consumer, 1 stuck; 1 at version 1\n");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_ring_that_lacks_a_part_gets_a_warning() {
+    let sandbox = published();
+    sandbox.publish("2.csv", "icao\nEDDF\nKJFK\n", &["--parts", "2"]).succeeds();
+    let builder = Consumer::builder(&Dataset::open(sandbox.dataset()).unwrap()).memory(Memory::Heap);
+    let builder = builder.name("shop").host("edge").ring("canary").part(0, 2, ["Airport"]);
+    let _consumer = builder.start().await.unwrap();
+    assert_eq!(first_listed(&mut sandbox.command("fleet"), 2)["host"], "edge (part 0/2)");
+    let warning = "in ring canary, no consumer named shop holds part 1 of 2";
+    assert!(sandbox.run("fleet", &[]).succeeds().stderr.contains(warning));
+    sandbox.publish("3.csv", "icao\nEDDF\nEGLL\n", &["--plan", "canary:1h,100%"]).succeeds();
+    assert!(sandbox.run("rollout status", &[]).succeeds().stdout.contains(warning));
 }
 
 #[test]

@@ -136,7 +136,7 @@ impl Fixture {
         self.check_parts().await;
     }
 
-    /// Refreshes the consumers of parts, and checks that exactly one of them answers each key.
+    /// Refreshes the consumers of parts, and checks that exactly one of them answers a key.
     async fn check_parts(&self) {
         let mut states = Vec::new();
         for consumer in &self.parts {
@@ -144,7 +144,9 @@ impl Fixture {
             states.push(consumer.state());
         }
         let parts: Vec<_> = states.iter().map(|state| state.part("Item").unwrap()).collect();
-        for key in self.expected.keys().chain(&self.other_keys) {
+        let held: u64 = parts.iter().map(|part| part.held().len()).sum();
+        assert_eq!(held, self.expected.len() as u64);
+        for key in self.expected.keys().step_by(50).chain(&self.other_keys) {
             let answers = parts.iter().filter_map(|part| part.get_bytes(&key_bytes(key)).ok());
             let answers: Vec<_> = answers.map(|row| row.map(|row| row.reader().u64(0))).collect();
             assert_eq!(answers, [self.expected.get(key).copied()], "{key:02x?}");

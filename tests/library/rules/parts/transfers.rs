@@ -5,14 +5,14 @@ use std::time::Duration;
 use hollowcast::format::ManifestReference;
 use hollowcast::identifiers::ContentHash;
 use hollowcast::loader::Chain;
-use hollowcast::producer::Deltas;
+use hollowcast::producer::{Compression, CycleOptions, Deltas};
 use hollowcast::schema::TypeFilter;
 use hollowcast::{ErrorKind, Part, Version};
 
 use super::super::fixture::Fixture;
 use super::super::store::Answer;
 use super::{check, name, producer, rename, run};
-use crate::support::cities::{schema, upsert};
+use crate::support::cities::{add, schema, upsert};
 use crate::support::{newest_entry, published};
 
 fn filter(index: u32, count: u32) -> TypeFilter {
@@ -47,6 +47,30 @@ fn a_part_fetches_little_more_than_its_share_semantics_37() {
                 assert!(pair[1] < pair[0] * 8 / 100 + (8 << 10), "{deltas}: {fetched:?}");
             }
         });
+    }
+}
+
+/// The deltas have 12 MiB, and each is too small to be shared out. The snapshot has 20 MiB.
+#[tokio::test]
+async fn a_part_prefers_its_share_of_a_snapshot_to_whole_deltas_semantics_16() {
+    let fixture = Fixture::new();
+    let text = |id: u32, turn: u32| format!("{id} {turn}{}", "x".repeat(1 << 20));
+    let builder = fixture.producer_builder(schema()).parts(4).compression(Compression::Plain);
+    let mut producer = builder.start().await.unwrap();
+    published(producer.cycle(|writer| (0..20).try_for_each(|id| add(writer, &[(id, &text(id, 0))]))).await);
+    for turn in 1..=2 {
+        let options = CycleOptions { snapshot: turn == 2, ..CycleOptions::default() };
+        let cycle = producer.incremental_with(options, |writer| {
+            (0..6).try_for_each(|id| upsert(writer, &[(id, &text(id, turn))]))
+        });
+        published(cycle.await);
+    }
+    let chain = Chain::open(&fixture.dataset()).await.unwrap();
+    for (filter, route) in [(TypeFilter::all(), "delta"), (filter(0, 4), "snapshot")] {
+        let loader = fixture.loader().with_types(filter);
+        let first = loader.load(&chain, Some(Version(1)), None).await.unwrap();
+        let moved = loader.move_to(Some(&first), chain.entry(), &chain.entry().latest.unwrap()).await;
+        assert_eq!(moved.unwrap().route.name(), route);
     }
 }
 
