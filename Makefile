@@ -27,6 +27,13 @@ demo-cloud: ## Run a tour on real parts of this machine: an S3 server, NATS, and
 demo-languages: ## Follow one dataset from Rust, Python, Go, Java and Node.js; needs all five
 	scripts/demo-languages.sh
 
+.PHONY: demo-spark bench-spark
+demo-spark: ## Publish two versions with a local Spark, and read them from two parts; needs Python and Java
+	scripts/spark.sh demo
+
+bench-spark: ## Measure RECORDS=10000000 on a local Spark beside one machine; HOLLOWCAST_EXTENSION and HOLLOWCAST_PROGRAM may name built files
+	scripts/spark.sh bench $(RECORDS)
+
 .PHONY: postgres-programs demo-postgres test-postgres bench-postgres
 # HOLLOWCAST_PROGRAM names a program to test instead of building one.
 postgres-programs:

@@ -55,7 +55,7 @@ tiers_share_features() {
 }
 
 scripts_pass_their_linters() {
-    "$tools/shellcheck/shellcheck" .ci/run scripts/{check,demo-languages,readers,rustc-for-tests}.sh tests/released/*.sh bindings/corpus/{.,accessors}/*.sh || return
+    "$tools/shellcheck/shellcheck" .ci/run scripts/{check,demo-languages,readers,rustc-for-tests,spark}.sh tests/released/*.sh bindings/corpus/{.,accessors}/*.sh || return
     local python=(env "PYTHONPATH=$(realpath "$tools/pytest")" python3 -B -m)
     "${python[@]}" ruff check --quiet --no-cache tests/released helm bindings/corpus examples/languages benches/rivals integration/servers || return
     (cd tests/released && "${python[@]}" mypy --strict --cache-dir /dev/null names.py rust/*.py) || return

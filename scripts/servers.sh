@@ -162,6 +162,7 @@ from_npm eslint npm "install Node.js 20.19 or newer" & installs+=($!)
 # For the tests in bindings/python/, which import few of their modules.
 install pytest "$(python3 -V 2>&1 | cat - bindings/python/tests/requirements.txt | cksum)" pip3 "install Python 3.11 or newer, and pip" \
     pip_install "-r bindings/python/tests/requirements.txt" & installs+=($!)
+install spark pyspark==4.3.0 "pip3 java" "install Java 17 or newer, Python 3.11 or newer, and pip" pip_install pyspark==4.3.0 & installs+=($!)
 # Only `make wheel` needs it.
 if [[ "$wanted" = *" maturin "* ]]; then install maturin maturin==1.16.0 pip3 "install Python 3.10 or newer, and pip" pip_install maturin==1.16.0 & installs+=($!); fi
 # One after the other, because apt-get locks its lists.

@@ -10,8 +10,11 @@ __all__ = [
     "VERSION",
     "Batches",
     "Consumer",
+    "Driver",
+    "Encoder",
     "Notes",
     "State",
+    "Task",
     "diff",
     "pin",
     "publish",
@@ -62,6 +65,29 @@ class Consumer:
 @final
 class Notes:
     def take(self) -> list[str]: ...
+
+@final
+class Driver:
+    def __new__(cls, notes: Notes) -> Self: ...
+    def start(
+        self, location: dict[str, Any], frames: Sequence[tuple[str | None, object]], options: dict[str, Any]
+    ) -> tuple[list[str], bool]: ...
+    def plan(self, sizes: Sequence[tuple[str, int, int, int | None]]) -> tuple[bytes, int]: ...
+    def commit(self, receipts: Sequence[bytes]) -> dict[str, Any] | tuple[bytes, int]: ...
+    def stop(self) -> None: ...
+
+@final
+class Encoder:
+    def __new__(cls, plan: bytes, type_name: str, converts_to_text: bool) -> Self: ...
+    def encode(self, rows: object) -> tuple[list[int], list[bytes]]: ...
+
+@final
+class Task:
+    def __new__(
+        cls, location: dict[str, Any], plan: bytes, number: int, threads: int, folder: str
+    ) -> Self: ...
+    def add(self, bundle: bytes) -> None: ...
+    def finish(self) -> bytes: ...
 
 def publish(
     location: dict[str, Any],

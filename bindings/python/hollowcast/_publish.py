@@ -137,54 +137,40 @@ def publish(
         InvalidError: The frame does not fit the dataset, or a check has failed. `frame:7` is its seventh row.
         ConflictError: Another producer owns the dataset.
     """
-    if type and isinstance(frame, Mapping):
-        raise InvalidError(f"type={type!r} has no effect because every frame has a type: omit it")
+    options = native_options(locals())
     if frame is None:
         if delete is None and not drop_types:
             raise TypeError("expected a data frame, `delete` or `drop_types`, found None")
-        frame, mode = {}, "upsert"
-    if delete is not None and mode == "replace":
+        frame, options["mode"] = {}, "upsert"
+    if delete is not None and options["mode"] == "replace":
         raise InvalidError('a frame with all records needs no `delete`: pass mode="upsert" or mode="merge"')
-    if hold_back is not None and plan:
-        raise InvalidError("a version that is held back has no rollout yet: pass `plan` to `unpin`")
-    frames = [(name or type, partial(rows_of, rows)) for name, rows in _by_type(frame)]
-    deletes = [(name or type, cells_of(keys)) for name, keys in _by_type(delete) if keys is not None]
-    if isinstance(max_field_change, Mapping):
-        max_field_change = [f"{field}={limit}" for field, limit in max_field_change.items()]
-    options = {
-        "first_type": _type_of_dataset(url),
-        "keys": [(name, names(fields)) for name, fields in _by_type(key or {})],
-        "mode": mode,
-        "deletes": deletes,
-        "deltas": deltas,
-        "parts": parts,
-        "dry_run": dry_run,
-        "hold_back": hold_back,
-        "message": message,
-        "tags": {name: str(value) for name, value in (tags or {}).items()},
-        "plan": plan,
-        "columns": _assignments(columns),
-        "drop_types": names(drop_types),
-        "min_count": _assignments(min_count),
-        "max_shrink": _assignments(max_shrink),
-        "max_change": _assignments(max_change),
-        "no_dangling": no_dangling,
-        "require": names(require),
-        "max_field_change": names(max_field_change),
-        "unique": names(unique),
-        "accept_break": accept_break,
-        "allow_shrink": allow_shrink,
-        "allow_empty": allow_empty,
-        "allow_missing": allow_missing,
-        "new_type": new_type,
-        "new_column": new_column,
-        "no_key": no_key,
-        "widen": widen,
-        "take_over": take_over,
-    }
+    frames = [(name or type, partial(rows_of, rows)) for name, rows in by_type(frame)]
+    options["deletes"] = [
+        (name or type, cells_of(keys)) for name, keys in by_type(delete) if keys is not None
+    ]
     place = location(url, storage_options, state_dir, state_options, trust=trust, signing_key=signing_key)
     with warning_of_notes() as notes:
         return publication(_native.publish(place, frames, options, notes))
+
+
+def native_options(arguments: Mapping[str, Any]) -> dict[str, Any]:
+    """Converts arguments of `publish` for the extension. Those that are left out have their defaults."""
+    given = {**(publish.__kwdefaults__ or {}), **arguments}
+    if given["type"] and isinstance(given["frame"], Mapping):
+        raise InvalidError(f"type={given['type']!r} has no effect because every frame has a type: omit it")
+    if given["hold_back"] is not None and given["plan"]:
+        raise InvalidError("a version that is held back has no rollout yet: pass `plan` to `unpin`")
+    if isinstance(limits := given["max_field_change"], Mapping):
+        given["max_field_change"] = [f"{field}={limit}" for field, limit in limits.items()]
+    return {
+        **given,
+        **{name: names(given[name]) for name in ("drop_types", "require", "max_field_change", "unique")},
+        **{name: _assignments(given[name]) for name in ("columns", "min_count", "max_shrink", "max_change")},
+        "first_type": _type_of_dataset(given["url"]),
+        "keys": [(name, names(fields)) for name, fields in by_type(given["key"] or {})],
+        "deletes": [],
+        "tags": {name: str(value) for name, value in (given["tags"] or {}).items()},
+    }
 
 
 def publication(outcome: dict[str, Any]) -> Publication:
@@ -192,13 +178,13 @@ def publication(outcome: dict[str, Any]) -> Publication:
     return Publication(outcome["version"], outcome["published"], types)
 
 
-def _by_type(given: Any) -> list[tuple[str | None, Any]]:
+def by_type(given: Any) -> list[tuple[str | None, Any]]:
     return list(given.items()) if isinstance(given, Mapping) else [(None, given)]
 
 
 def _assignments(given: Limit) -> list[str]:
     """Returns the values as the command line takes them."""
-    return [f"{name}={value}" if name else str(value) for name, value in _by_type(given) if value is not None]
+    return [f"{name}={value}" if name else str(value) for name, value in by_type(given) if value is not None]
 
 
 def _type_of_dataset(url: Path) -> str:

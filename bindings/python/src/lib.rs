@@ -4,7 +4,9 @@
 
 mod consumer;
 mod dicts;
+mod driver;
 mod error;
+mod executor;
 mod frame;
 mod history;
 mod key;
@@ -23,6 +25,8 @@ mod _native {
     #[pymodule_export]
     use crate::{
         consumer::Consumer,
+        driver::Driver,
+        executor::{Encoder, Task},
         history::{diff, versions},
         notes::Notes,
         operator::{pin, rollback, unpin},

@@ -5,13 +5,13 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use hollowcast::format::Tags;
-use hollowcast::producer::{CycleOptions, TakeoverPolicy};
+use hollowcast::producer::{CycleOptions, ProducerBuilder, TakeoverPolicy};
 use hollowcast::rollout::Staging;
 use hollowcast::store::uploads_aborted;
 use hollowcast::{Producer, Result, Schema, State};
 use hollowcast_records::describe::notes::{of_holds, of_publication};
 use hollowcast_records::publication::{
-    Checks, Content, Input, InputOptions, OptionsError, Publisher, Rules, Typed,
+    Checks, Content, Input, InputOptions, OptionsError, Publisher, Receipt, Rules, Typed,
 };
 use pyo3::prelude::*;
 
@@ -27,7 +27,7 @@ use crate::wording::keywords;
 pub(crate) const RELEASE: Duration = Duration::from_secs(5);
 
 /// Values for record types. A value without a name is for the only type.
-type ByType<V> = Vec<(Option<String>, V)>;
+pub(crate) type ByType<V> = Vec<(Option<String>, V)>;
 
 /// The options of `hollowcast.publish`.
 #[derive(FromPyObject)]
@@ -89,17 +89,8 @@ impl Options {
         notes: &Notes,
         interrupt: &Interrupt,
     ) -> Result<Outcome> {
-        let sink = notes.clone();
-        let (publisher, options) =
-            (self.publisher()?.warnings(move |note| sink.add([note])), self.cycle_options()?);
-        let producer = Producer::builder(&location.dataset()?, Schema::default()).memory(location.memory());
-        let mut producer = producer.state_directory(location.state_options()?);
-        if let Some(deltas) = &self.deltas {
-            producer = producer.deltas(deltas.parse()?);
-        }
-        if let Some(parts) = self.parts {
-            producer = producer.parts(parts);
-        }
+        let (publisher, options) = (self.publisher(notes)?, self.cycle_options()?);
+        let producer = self.producer(location)?;
         let draft = publisher.draft_records(producer, |newest| {
             let mut records = publisher.prepare(self.input(frames, newest, interrupt)?, newest)?;
             for (type_name, value) in self.deletes.iter().cloned() {
@@ -117,13 +108,23 @@ impl Options {
         if receipt.is_err() {
             uploads_aborted().await;
         }
-        let receipt = receipt?;
-        notes.add(of_holds(&receipt.after));
-        notes.add(of_publication(&receipt, content, &staging).into_iter().map(|note| note.worded(keywords)));
-        Ok(Outcome::of_cycle(&receipt.outcome))
+        Ok(conclude(&receipt?, content, &staging, notes))
     }
 
-    fn publisher(&self) -> Result<Publisher> {
+    pub(crate) fn producer(&self, location: &Location) -> Result<ProducerBuilder> {
+        let producer = Producer::builder(&location.dataset()?, Schema::default()).memory(location.memory());
+        let mut producer = producer.state_directory(location.state_options()?);
+        if let Some(deltas) = &self.deltas {
+            producer = producer.deltas(deltas.parse()?);
+        }
+        if let Some(parts) = self.parts {
+            producer = producer.parts(parts);
+        }
+        Ok(producer)
+    }
+
+    pub(crate) fn publisher(&self, notes: &Notes) -> Result<Publisher> {
+        let notes = notes.clone();
         let checks = Checks {
             allow_shrink: self.allow_shrink,
             min_count: parse("min_count", &self.min_count)?,
@@ -136,6 +137,7 @@ impl Options {
         rules.max_field_change = parse("max_field_change", &self.max_field_change)?;
         rules.unique = parse("unique", &self.unique)?;
         Ok(Publisher::new(self.input_options()?)
+            .warnings(move |note| notes.add([note]))
             .checks(checks)
             .rules(rules)
             .takeover(takeover(self.take_over))
@@ -143,7 +145,7 @@ impl Options {
             .fed_advice("change the records there, or end the feeding with take_over=True"))
     }
 
-    fn cycle_options(&self) -> Result<CycleOptions> {
+    pub(crate) fn cycle_options(&self) -> Result<CycleOptions> {
         Ok(CycleOptions {
             staging: staging(self.plan.as_deref())?,
             hold_back: self.hold_back.clone(),
@@ -155,7 +157,12 @@ impl Options {
         })
     }
 
-    fn input(&self, frames: ByType<Frame>, newest: Option<&State>, interrupt: &Interrupt) -> Result<Input> {
+    pub(crate) fn input(
+        &self,
+        frames: ByType<Frame>,
+        newest: Option<&State>,
+        interrupt: &Interrupt,
+    ) -> Result<Input> {
         let sources = frames.into_iter().map(|(name, frame)| {
             let value = frame.into_source(name.as_deref().unwrap_or("frame"), interrupt)?;
             Ok(Typed { type_name: name.or_else(|| newest.is_none().then(|| self.first_type.clone())), value })
@@ -187,6 +194,13 @@ impl Options {
             ..InputOptions::default()
         })
     }
+}
+
+/// Adds the notes on who gets a version, and returns the result.
+pub(crate) fn conclude(receipt: &Receipt, content: Content, staging: &Staging, notes: &Notes) -> Outcome {
+    notes.add(of_holds(&receipt.after));
+    notes.add(of_publication(receipt, content, staging).into_iter().map(|note| note.worded(keywords)));
+    Outcome::of_cycle(&receipt.outcome)
 }
 
 pub(crate) fn staging(plan: Option<&str>) -> Result<Staging> {

@@ -1,5 +1,6 @@
 """Fixtures. `python.rs` provides the command line, and the bucket `python` for tests marked `s3`."""
 
+import base64
 import os
 import subprocess
 import uuid
@@ -47,3 +48,13 @@ def publish_items():
         return hollowcast.publish(url, [{"id": id, "price": price} for id in range(100)], key="id", **options)
 
     return publish
+
+
+@pytest.fixture
+def signed_items(own_folder, command):
+    """Adopts the dataset `items`, and returns the arguments of its owner."""
+    # The beginning of each Ed25519 key in PKCS #8.
+    key = base64.b64encode(bytes.fromhex("302e020100300506032b657004220420") + bytes(32)).decode()
+    Path("owner.pem").write_text(f"-----BEGIN PRIVATE KEY-----\n{key}\n-----END PRIVATE KEY-----\n")
+    Path("trust.toml").write_text(command("sign", "items", "--adopt", "--signing-key", "owner.pem"))
+    return {"trust": "trust.toml", "signing_key": "owner.pem"}

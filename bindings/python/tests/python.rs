@@ -11,16 +11,21 @@ const EXTENSION: &str = "hollowcast/_native.abi3.so";
 
 #[test]
 fn pytest_passes() {
-    pytest(false);
+    pytest("not s3 and not spark");
 }
 
 #[test]
 fn pytest_passes_with_s3() {
-    pytest(true);
+    pytest("s3");
 }
 
-/// Runs either the tests that are marked `s3`, or all others.
-fn pytest(with_s3: bool) {
+#[test]
+fn pytest_passes_with_spark() {
+    pytest("spark");
+}
+
+/// Runs the tests whose marks match.
+fn pytest(marks: &str) {
     static LINKED: Once = Once::new();
     with_servers(async {
         let library = built_program(&format!("libhollowcast_python{DLL_SUFFIX}"), "hollowcast-python")?;
@@ -28,10 +33,12 @@ fn pytest(with_s3: bool) {
             let _ = std::fs::remove_file(EXTENSION);
             std::os::unix::fs::symlink(library, EXTENSION).expect("the package is writable");
         });
-        let packages = std::env::join_paths([std::env::current_dir()?, folder_of("pytest")?])?;
+        let spark = (marks == "spark").then(|| folder_of("spark")).transpose()?;
+        let packages = [std::env::current_dir()?, folder_of("pytest")?].into_iter().chain(spark);
+        let packages = std::env::join_paths(packages)?;
         let mut pytest = Command::new("python3");
-        pytest.args(["-m", "pytest", "--quiet", "-m", if with_s3 { "s3" } else { "not s3" }]);
-        let server = if with_s3 { Some(S3Server::start().await?) } else { None };
+        pytest.args(["-m", "pytest", "--quiet", "-m", marks]);
+        let server = if marks == "s3" { Some(S3Server::start().await?) } else { None };
         if let Some(server) = &server {
             pytest.envs(server.create_bucket("python")?.environment());
         }

@@ -37,6 +37,8 @@ def test_the_benchmark_runs(repository, monkeypatch):
     runpy.run_path(str(repository / "bindings/python/benches/movies.py"), run_name="__main__")
 
 
-@pytest.mark.parametrize("tool", ["ruff format --check", "ruff check", "mypy"])
+@pytest.mark.parametrize(
+    "tool", ["ruff format --check", "ruff check", "mypy hollowcast examples benches/on_spark.py"]
+)
 def test_the_sources_pass(repository, tool):
     subprocess.check_call([sys.executable, "-m", *tool.split()], cwd=repository / "bindings/python")

@@ -1,6 +1,5 @@
 """Signed datasets."""
 
-import base64
 from pathlib import Path
 
 import pytest
@@ -9,13 +8,7 @@ import hollowcast
 
 OWNER = {"trust": "trust.toml", "signing_key": "owner.pem"}
 
-
-@pytest.fixture(autouse=True)
-def _signed_items(own_folder, command):
-    # The beginning of each Ed25519 key in PKCS #8.
-    key = base64.b64encode(bytes.fromhex("302e020100300506032b657004220420") + bytes(32)).decode()
-    Path("owner.pem").write_text(f"-----BEGIN PRIVATE KEY-----\n{key}\n-----END PRIVATE KEY-----\n")
-    Path("trust.toml").write_text(command("sign", "items", "--adopt", "--signing-key", "owner.pem"))
+pytestmark = pytest.mark.usefixtures("signed_items")
 
 
 def test_all_writers_sign(publish_items):

@@ -36,6 +36,9 @@ mod tests;
 
 #[cfg(feature = "parquet")]
 pub(crate) use self::parquet::with_leaves;
+#[cfg(feature = "columnar")]
+#[doc(hidden)]
+pub use encode::BatchEncoder;
 pub(crate) use encode::{Delivery, KeepRow, Restatement, Restater, bytes_of_base64, deliver};
 pub use encode::{EncodeOptions, KeyedEncoder, Order, encode, encode_with};
 pub use encoding::Encoding;

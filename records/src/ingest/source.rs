@@ -45,6 +45,8 @@ pub struct Source {
     /// Whether the file is a stream of Arrow. Its format counts as Parquet.
     #[cfg(feature = "columnar")]
     is_frame: bool,
+    /// Whether the file has the types of a frame whose rows are elsewhere.
+    has_only_types: bool,
     /// Whether a list of texts or lists in Parquet and Arrow may contain null.
     #[cfg_attr(not(feature = "columnar"), allow(dead_code))]
     allows_null_elements: bool,
@@ -100,6 +102,7 @@ impl Source {
             sheet: None,
             #[cfg(feature = "columnar")]
             is_frame: false,
+            has_only_types: false,
             allows_null_elements: true,
             chunk_bytes,
             written,
@@ -177,6 +180,10 @@ impl Source {
 
     pub(super) fn table(&self) -> &TableSettings {
         &self.table
+    }
+
+    pub(crate) fn has_only_types(&self) -> bool {
+        self.has_only_types
     }
 
     pub(super) fn is_workbook(&self) -> bool {
@@ -323,6 +330,12 @@ impl Source {
     #[doc(hidden)]
     pub fn of_frame(name: String, file: File) -> Result<Self, InputError> {
         Ok(Self { format: Format::Parquet, is_frame: true, ..Self::unrecognised(name, file)? })
+    }
+
+    /// Lets the types of a frame stand for rows that other machines [encode](super::BatchEncoder).
+    #[doc(hidden)]
+    pub fn stand_for_rows(&mut self) {
+        self.has_only_types = true;
     }
 
     pub(super) fn is_frame(&self) -> bool {

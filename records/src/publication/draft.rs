@@ -33,6 +33,15 @@ pub struct Receipt {
     pub after: LogEntry,
 }
 
+impl Receipt {
+    /// Describes a version that was published without a [`Draft`].
+    #[doc(hidden)]
+    #[must_use]
+    pub fn new(outcome: CycleOutcome, before: LogEntry, after: LogEntry) -> Self {
+        Self { outcome, before, after }
+    }
+}
+
 impl Draft {
     /// Returns the result that [`Draft::publish`] would have. Works beside a live producer.
     ///

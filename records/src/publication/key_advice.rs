@@ -17,6 +17,9 @@ const MAX_RECORDS: usize = 100_000;
 
 /// Describes the columns of `input` whose values are unique. `schema` has its type, without a key.
 pub(super) fn key_advice(input: &TypeInput, schema: &Schema) -> Result<String> {
+    if input.has_only_types() {
+        return Ok("a key can have several columns".to_owned());
+    }
     let index = input.index_in(schema)?;
     let structure = schema.record_type(index).structure;
     let columns = schema.structure(structure).fields.iter().map(|field| (field, HashSet::new())).collect();

@@ -43,11 +43,20 @@ impl TypeInput {
 
     /// Counts the records of `newest` for each member that all objects in a column of the files lack.
     pub(super) fn lost_members(&self, records: &ObjectShape, newest: &State) -> Vec<Loss> {
-        let schema = newest.schema();
+        let missing = self.missing_members(records, newest.schema());
+        missing.into_iter().filter_map(|(name, path)| self.loss(name, &path, newest)).collect()
+    }
+
+    /// Returns the members that all objects in a column of the files lack, with the fields that lead to them.
+    pub(super) fn missing_members<'s>(
+        &self,
+        records: &ObjectShape,
+        schema: &'s Schema,
+    ) -> Vec<(String, Vec<&'s Field>)> {
         let Some(index) = schema.find_type(&self.name) else { return Vec::new() };
         let mut search = MemberSearch { schema, path: Vec::new(), missing: Vec::new() };
         search.object(schema.record_type(index).structure, records, "");
-        search.missing.into_iter().filter_map(|(name, path)| self.loss(name, &path, newest)).collect()
+        search.missing
     }
 
     fn loss(&self, name: String, path: &[&Field], newest: &State) -> Option<Loss> {

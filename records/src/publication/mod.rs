@@ -8,6 +8,7 @@
 
 mod checks;
 mod column;
+mod declared;
 mod deletes;
 mod draft;
 mod edit;
@@ -45,6 +46,8 @@ use types::TypeInput;
 
 pub use checks::{Checks, CountLimit, OfType};
 pub use column::ColumnType;
+#[doc(hidden)]
+pub use declared::Declared;
 pub use draft::{Draft, Receipt};
 pub use edit::Edit;
 pub use error::OptionsError;

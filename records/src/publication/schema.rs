@@ -306,6 +306,11 @@ impl SchemaSearch<'_> {
         if let Some((records, newest)) = records.zip(self.newest) {
             losses.extend(input.lost_members(records, newest));
         }
+        // Without the stored records, no member is known to be rare.
+        if let Some((records, stored)) = records.zip(self.stored).filter(|_| input.has_only_types()) {
+            let members = input.missing_members(records, stored).into_iter();
+            losses.extend(members.map(|(name, _)| Loss { name, count: 1, all: 1 }));
+        }
         missing.extend(losses.iter().filter(|loss| !loss.is_rare()).map(|loss| loss.name.as_str()));
         if missing.is_empty() {
             for Loss { name, count, all } in losses.iter().filter(|loss| loss.count > 0) {

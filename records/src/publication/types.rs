@@ -133,6 +133,11 @@ impl TypeInput {
         known.filter(|_| self.key.is_empty()).unwrap_or_else(|| self.key.clone())
     }
 
+    /// Whether the input is a frame whose rows are elsewhere.
+    pub(super) fn has_only_types(&self) -> bool {
+        self.sources.iter().any(Source::has_only_types)
+    }
+
     /// Returns the names of the files with records.
     pub(super) fn file_names(&self) -> Vec<String> {
         self.sources.iter().map(Source::name).map(str::to_owned).collect()

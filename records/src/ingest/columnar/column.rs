@@ -56,7 +56,7 @@ enum Values<'a> {
 
 impl<'a> Column<'a> {
     /// `array` has the type from which `heading` was made.
-    pub(super) fn new(heading: &'a Heading, array: &'a dyn Array) -> Self {
+    pub(in crate::ingest) fn new(heading: &'a Heading, array: &'a dyn Array) -> Self {
         let (keys, array) = match array.as_any_dictionary_opt() {
             Some(dictionary) => {
                 (Some((Values::of(dictionary.keys()), dictionary.keys().nulls())), &**dictionary.values())

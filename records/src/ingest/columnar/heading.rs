@@ -179,8 +179,13 @@ impl Heading {
 }
 
 impl Kind {
+    /// Whether the values are decimals that may have more digits than a number holds.
+    pub(super) fn is_long_decimal(&self) -> bool {
+        matches!(*self, Self::Decimal { precision, scale } if precision > if scale == 0 { 18 } else { 15 })
+    }
+
     /// Returns the kind of a column of a data frame that is not nested.
-    pub(super) fn in_frame(field: &ArrowField, is_element: bool) -> Option<Self> {
+    pub(in crate::ingest) fn in_frame(field: &ArrowField, is_element: bool) -> Option<Self> {
         Some(match (Self::of(field.data_type())?, field.extension_type_name()) {
             (Self::Float64 { .. }, _) => Self::Float64 { has_integers: true },
             // Datasets have the UUIDs in lists as bytes.

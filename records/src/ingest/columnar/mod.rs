@@ -9,6 +9,7 @@ mod declaration;
 mod heading;
 mod meaning;
 mod shape;
+mod stand_ins;
 mod table;
 mod value;
 

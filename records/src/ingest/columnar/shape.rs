@@ -8,6 +8,7 @@ use hollowcast::schema::infer::{Member, ObjectShape, Place, Shape, Side};
 use hollowcast::schema::{Logical, Type};
 
 use super::declaration::Declaration;
+use super::stand_ins::StandIns;
 use super::value::{is_whole, nanoseconds};
 use super::{Column, Heading, Kind, Rows, Stored, TableReader, decimal};
 use crate::ingest::json_lines::Value;
@@ -69,6 +70,9 @@ pub(in crate::ingest) fn observe_tables(
         let (records, place) = (&mut shapes[file], Place { file: file as u32, line: 1 });
         *records = without_rows(kept.iter().map(|(_, heading)| *heading));
         match table.rows() {
+            _ if source.has_only_types() => {
+                StandIns { outlook, place }.members(&mut read.iter().map(|at| &table.headings[*at]), records);
+            }
             Some(count) if read.is_empty() => {
                 bytes_read(source.size()?);
                 (records.side.count, records.side.first) = (count, place);
@@ -115,8 +119,7 @@ impl Outlook<'_> {
     fn needs_values(&self, heading: &Heading) -> bool {
         let decide_type = match heading.kind {
             Kind::Null | Kind::Int96 | Kind::Integer { bits: 64, is_signed: false } => true,
-            Kind::Decimal { precision, scale } => precision > if scale == 0 { 18 } else { 15 },
-            _ => false,
+            _ => heading.kind.is_long_decimal(),
         };
         let decide = match &heading.field_type {
             Some(value_type) if !suits(heading, value_type) => true,
@@ -132,7 +135,7 @@ impl Outlook<'_> {
 }
 
 /// Whether a field takes all values of a column, unless they are out of its range.
-fn suits(heading: &Heading, value_type: &Type) -> bool {
+pub(super) fn suits(heading: &Heading, value_type: &Type) -> bool {
     let is_signed = matches!(value_type, Type::Int8 | Type::Int16 | Type::Int32 | Type::Int64);
     let is_unsigned = matches!(value_type, Type::UInt8 | Type::UInt16 | Type::UInt32 | Type::UInt64);
     match (&heading.kind, value_type) {
@@ -221,7 +224,7 @@ fn observe(
     Ok(())
 }
 
-fn observe_stored(kind: &Kind, value: Stored<&[u8]>, shape: &mut Shape, place: Place) {
+pub(super) fn observe_stored(kind: &Kind, value: Stored<&[u8]>, shape: &mut Shape, place: Place) {
     let has_64_bits = |value| (i128::from(i64::MIN)..=i128::from(u64::MAX)).contains(&value);
     match (kind, value) {
         (Kind::Int96, Stored::Bytes(time)) => {

@@ -27,12 +27,7 @@ pub(super) fn encode_table<'t>(
         .unzip();
     let plan = StructPlan::new(target, structure, &headings);
     let key: Vec<_> = target.key_in_file().map(|names| (&names[..], route(&headings, names))).collect();
-    let worker = || RowEncoder {
-        encoder: RecordEncoder::new(target),
-        allows_null_elements: source.allows_null_elements(),
-        objects: Objects::default(),
-        text: String::new(),
-    };
+    let worker = || RowEncoder::new(target, source.allows_null_elements());
     let work = |encoder: &mut RowEncoder<'t>, rows: &Rows<'_>| {
         outlet.chunk(|pending| {
             rows.for_each(|number, row| {
@@ -46,7 +41,7 @@ pub(super) fn encode_table<'t>(
 }
 
 /// Returns the positions of the columns along a path, as far as they exist.
-fn route(mut headings: &[Heading], names: &[&str]) -> Vec<usize> {
+pub(super) fn route(mut headings: &[Heading], names: &[&str]) -> Vec<usize> {
     let step = |name: &&str| {
         let at = headings.iter().position(|heading| heading.name == *name)?;
         headings = if let Kind::Struct(members) = &headings[at].kind { members } else { &[] };
@@ -55,7 +50,7 @@ fn route(mut headings: &[Heading], names: &[&str]) -> Vec<usize> {
     names.iter().map_while(step).collect()
 }
 
-fn refuse_null_key(
+pub(super) fn refuse_null_key(
     names: &[&str],
     route: &[usize],
     mut columns: &[Column<'_>],
@@ -95,7 +90,7 @@ impl Objects {
 }
 
 /// Encodes rows one after another, in reused buffers.
-struct RowEncoder<'t> {
+pub(super) struct RowEncoder<'t> {
     encoder: RecordEncoder<'t>,
     allows_null_elements: bool,
     objects: Objects,
@@ -103,7 +98,17 @@ struct RowEncoder<'t> {
 }
 
 impl<'t> RowEncoder<'t> {
-    fn record(&mut self, plan: &StructPlan<'t>, columns: &[Column<'_>], row: usize) -> Result<&[u64], Fault> {
+    pub(super) fn new(target: &'t Target<'t>, allows_null_elements: bool) -> Self {
+        let encoder = RecordEncoder::new(target);
+        Self { encoder, allows_null_elements, objects: Objects::default(), text: String::new() }
+    }
+
+    pub(super) fn record(
+        &mut self,
+        plan: &StructPlan<'t>,
+        columns: &[Column<'_>],
+        row: usize,
+    ) -> Result<&[u64], Fault> {
         let root = self.encoder.root()?;
         self.direct(root, plan, columns, row)?;
         let rest = self.objects.rest(plan, columns, row, &mut self.text)?;

@@ -5,6 +5,8 @@
 
 mod batch;
 #[cfg(feature = "columnar")]
+mod batch_encoder;
+#[cfg(feature = "columnar")]
 mod column_plan;
 #[cfg(feature = "columnar")]
 mod columns;
@@ -24,6 +26,8 @@ mod structure;
 use hollowcast::schema::{Schema, TypeIndex};
 use hollowcast::state::Table;
 
+#[cfg(feature = "columnar")]
+pub use batch_encoder::BatchEncoder;
 pub use keyed::KeyedEncoder;
 pub use object::ObjectEncoder;
 pub(crate) use outlet::{Delivery, KeepRow};

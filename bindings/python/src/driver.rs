@@ -1,0 +1,138 @@
+//! The driver of a version that other machines build. It has the claim, and no records.
+
+use std::mem::take;
+use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
+
+use hollowcast::producer::distributed::{self, Estimate, Plan, Progression, Receipt};
+use hollowcast::producer::{CycleOptions, CycleOutcome};
+use hollowcast::store::uploads_aborted;
+use hollowcast::{Error, ErrorKind};
+use hollowcast_records::publication::{self, Content, Declared};
+use pyo3::prelude::*;
+use pyo3::pybacked::PyBackedBytes;
+
+use crate::error::Result;
+use crate::frame::Frame;
+use crate::location::Location;
+use crate::notes::Notes;
+use crate::outcome::Outcome;
+use crate::publish::{ByType, Options, RELEASE, conclude};
+use crate::threads::run;
+
+/// Exists before the claim, so that `stop` can release one that Ctrl-C has overtaken.
+#[pyclass(module = "hollowcast._native")]
+pub(crate) struct Driver {
+    claim: Mutex<Option<Claim>>,
+    notes: Notes,
+}
+
+struct Claim {
+    driver: distributed::Driver,
+    options: CycleOptions,
+    /// A type that the dataset does not have yet.
+    new_type: Option<String>,
+}
+
+/// What follows on the receipts of all tasks.
+#[derive(IntoPyObject)]
+pub(crate) enum Next {
+    Done(Outcome),
+    Repeat(Job),
+}
+
+/// The bytes of a plan, and the number of its tasks.
+type Job = (Vec<u8>, u32);
+
+#[pymethods]
+impl Driver {
+    #[new]
+    fn new(notes: &Notes) -> Self {
+        Self { claim: Mutex::default(), notes: notes.clone() }
+    }
+
+    /// Finds the schema for frames without rows, and claims the dataset. Returns their types, and whether text fields take other values.
+    fn start(
+        &mut self,
+        py: Python<'_>,
+        location: Location,
+        frames: ByType<Bound<'_, PyAny>>,
+        options: Options,
+    ) -> Result<(Vec<String>, bool)> {
+        let frames = frames.into_iter().map(|(name, types)| Ok((name, Frame::read(&types)?)));
+        let frames = frames.collect::<Result<_>>()?;
+        run(py, RELEASE, async |interrupt| {
+            let (publisher, mut cycle) = (options.publisher(&self.notes)?, options.cycle_options()?);
+            let (mut found, mut new_type) = ((Vec::new(), false), None);
+            let driver = publisher.drive(options.producer(&location)?, |newest| {
+                let mut input = options.input(frames, newest, interrupt)?;
+                input.sources.iter_mut().for_each(|source| source.value.stand_for_rows());
+                let mut declared = Declared::from(publisher.prepare(input, newest)?);
+                let is_new =
+                    |name: &&String| newest.is_none_or(|newest| newest.schema().find_type(name).is_none());
+                new_type = declared.types.iter().find(is_new).cloned();
+                cycle.drop_types = take(&mut declared.drop_types);
+                found = (take(&mut declared.types), declared.converts_to_text);
+                Ok(declared.schema)
+            });
+            let driver = Box::pin(driver).await?;
+            *self.slot() = Some(Claim { driver, options: cycle, new_type });
+            Ok(found)
+        })
+    }
+
+    /// Plans the version. Each type has its estimated records and bytes, and maybe a number of tasks.
+    fn plan(&mut self, py: Python<'_>, sizes: Vec<(String, u64, u64, Option<u32>)>) -> Result<Job> {
+        let estimates = sizes.into_iter().map(|(name, records, bytes, tasks)| {
+            tasks.into_iter().fold(Estimate::new(name, records, bytes), Estimate::tasks)
+        });
+        let (estimates, Claim { driver, options, .. }): (Vec<_>, _) = (estimates.collect(), self.claim()?);
+        run(py, Duration::ZERO, async |_| Ok(job(&driver.plan(options.clone(), &estimates).await?)))
+    }
+
+    /// Joins what the tasks have uploaded, and commits. After an error, the receipts stay valid.
+    fn commit(&mut self, py: Python<'_>, receipts: Vec<PyBackedBytes>) -> Result<Next> {
+        let receipts = receipts.iter().map(|bytes| Receipt::from_bytes(bytes));
+        let (receipts, notes) = (receipts.collect::<hollowcast::Result<Vec<_>>>()?, self.notes.clone());
+        let Claim { driver, options, new_type } = self.claim()?;
+        run(py, Duration::ZERO, async |_| {
+            let before = driver.entry().clone();
+            Ok(match driver.commit(&receipts).await? {
+                Progression::Repeat(plan) => Next::Repeat(job(&plan)),
+                Progression::Done(outcome) => {
+                    if let (CycleOutcome::Unchanged(_), Some(name)) = (&outcome, new_type.as_ref()) {
+                        let advice = "check the source, or create the type with hollowcast.publish and allow_empty=True";
+                        let problem = format!("the new type {name} has no records: {advice}");
+                        return Err(Error::new(ErrorKind::Invalid, problem));
+                    }
+                    let receipt = publication::Receipt::new(outcome, before, driver.entry().clone());
+                    Next::Done(conclude(&receipt, Content::Complete, &options.staging, &notes))
+                }
+            })
+        })
+    }
+
+    /// Deletes what the tasks have left, and releases the dataset.
+    fn stop(&mut self, py: Python<'_>) -> Result<()> {
+        let Some(Claim { driver, .. }) = self.slot().take() else { return Ok(()) };
+        run(py, RELEASE, async |_| {
+            driver.stop().await;
+            uploads_aborted().await;
+            Ok(())
+        })
+    }
+}
+
+impl Driver {
+    fn slot(&mut self) -> &mut Option<Claim> {
+        self.claim.get_mut().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn claim(&mut self) -> hollowcast::Result<&mut Claim> {
+        self.slot().as_mut().ok_or_else(|| Error::new(ErrorKind::Internal, "the driver is not running"))
+    }
+}
+
+fn job(plan: &Plan) -> Job {
+    (plan.to_bytes(), plan.tasks())
+}

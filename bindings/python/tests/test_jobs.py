@@ -1,0 +1,247 @@
+"""The steps of `hollowcast.spark.publish`, on an engine that runs in this process."""
+
+import datetime as dt
+import json
+import os
+import pickle
+import tempfile
+import warnings
+from decimal import Decimal
+from pathlib import Path
+
+import pyarrow as pa
+import pyarrow.compute as pc
+import pytest
+
+import hollowcast
+import hollowcast.spark
+
+
+class Engine:
+    """Takes tables of pyarrow for frames."""
+
+    def types(self, frame):
+        return frame[:0]
+
+    def size(self, frame):
+        return len(frame), frame.nbytes
+
+    def run(self, job, frames):
+        job = pickle.loads(pickle.dumps(job))
+        nothing = pa.nulls(job.tasks, pa.binary())
+        markers = [pa.array(range(job.tasks), pa.int32()), nothing, nothing]
+        batches = [pa.record_batch(markers, ["task", "records", "refusal"])]
+        batches += [rows for name, frame in frames.items() for rows in job.encode(name, frame.to_batches(70))]
+        receipts = job.build(
+            pa.Table.from_batches(batches).sort_by("task").to_batches(3), 1, tempfile.gettempdir()
+        )
+        return [tuple(row.values()) for batch in receipts for row in batch.to_pylist()]
+
+
+@pytest.fixture(autouse=True)
+def _engine(monkeypatch):
+    monkeypatch.setattr(hollowcast.spark, "_Spark", Engine)
+
+
+@pytest.fixture
+def agree(command):
+    """Publishes a frame in both ways, and expects the same result, notes, schema and fingerprint."""
+
+    def outcome(publish, url, frame, **options):
+        with warnings.catch_warnings(record=True) as notes:
+            warnings.simplefilter("always")
+            result = publish(url, frame, **options)
+        fingerprint = json.loads(command("versions", url, "--json"))[0]["fingerprint"]
+        return result, [str(note.message) for note in notes], command("schema", url), fingerprint
+
+    def check(frame, publish=hollowcast.spark.publish, **options):
+        tasks = {"tasks": 4} if publish is hollowcast.spark.publish else {}
+        built = outcome(publish, "built/items", frame, **options, **tasks)
+        assert built == outcome(hollowcast.publish, "alone/items", frame, **options)
+        assert command("verify", "built/items").startswith("clean")
+        return built[0]
+
+    return check
+
+
+def items(count=200, **columns):
+    return pa.table({"id": range(count)} | {name: pa.repeat(value, count) for name, value in columns.items()})
+
+
+MOMENT = dt.datetime(2026, 3, 4, 5, 6, 7, 8, dt.timezone.utc)
+VALUES = {
+    "flag": pa.scalar(True),
+    "tiny": pa.scalar(-3, pa.int8()),
+    "Long name.1": pa.scalar(1 << 40),
+    "ratio": pa.scalar(0.1, pa.float32()),
+    "whole": pa.scalar(5.0),
+    "digits": pa.scalar("17"),
+    "bytes": pa.scalar(b"\0\xff"),
+    "price": pa.scalar(Decimal("19.90"), pa.decimal128(9, 2)),
+    "units": pa.scalar(Decimal(7), pa.decimal128(18, 0)),
+    "day": pa.scalar(MOMENT.date()),
+    "at": pa.scalar(MOMENT),
+    "local": pa.scalar(MOMENT.replace(tzinfo=None)),
+    "span": pa.scalar(dt.timedelta(seconds=90)),
+    "tags": pa.scalar(["a", "b"]),
+    "stock": pa.scalar([("b", 2), ("a", None)], pa.map_(pa.string(), pa.int32())),
+    "maker": pa.scalar({"name": "Ada", "sites": [{"zip": 53111, "open": None}]}),
+}
+VALUES_IN_KEY = {name: VALUES[name] for name in ["day", "price", "bytes"]}
+
+
+def test_all_types_get_the_fields_and_records_of_publish(agree):
+    nulls = {name: pa.scalar(None, value.type) for name, value in VALUES.items()}
+    agree(items(**nulls, nothing=pa.scalar(None)), key="id")
+    assert agree(items(**VALUES)).types == {"Item": (200, 0, 0, 200)}
+    assert not agree(items(**VALUES)).published
+
+
+def test_both_take_turns_while_the_schema_grows(agree):
+    agree(items(price=pa.scalar(5, pa.int32()), maker={"name": "Ada"}), hollowcast.publish, key="id")
+    agree(items(210, price=5.0, maker={"name": "Ada", "city": "Bonn"}, day=MOMENT.date()))
+    agree(items(190, price=6, maker={"name": "Ada", "city": "Bonn"}, day=MOMENT.date()), hollowcast.publish)
+    agree(items(190, price="7", maker={"name": "Ada"}), allow_missing=True)
+    agree(items(190, price=7.5, maker={"name": "Ada"}), allow_missing=True, widen=True)
+
+
+def test_given_types_and_keys_of_several_columns(agree):
+    columns = {"n": "Text", "zip": "Int32", "at": "timestamp(us,utc)", "rule": "json", "sum": "Float64"}
+    total = pa.scalar(Decimal("1.5"), pa.decimal128(38, 18))
+    frame = items(
+        n=5, zip="53111", at="2026-03-04 06:06:07+01:00", rule=[1, None], sum=total, **VALUES_IN_KEY
+    )
+    agree(frame, key=["id", *VALUES_IN_KEY], columns=columns)
+
+
+def test_several_types_and_types_without_a_frame(agree):
+    agree({"Item": items(price=1), "Sale": items(50, sum=2)}, key={"Item": "id", "Sale": "id"})
+    agree({"Sale": items(60, sum=2)}, message="more", tags={"run": 7})
+    assert hollowcast.versions("built/items")[0].tags == {"run": "7"}
+    agree({"Shop": items(3)}, key="id", new_type=True, drop_types="Sale")
+    agree({"Visit": items(30)}, no_key=True, new_type=True)
+
+
+def test_long_decimals_are_text_unless_their_field_has_numbers(agree):
+    short, long = (pa.scalar(Decimal(text), pa.decimal128(38, 18)) for text in ["1.5", "1." + "3" * 18])
+    with pytest.warns(hollowcast.NoteWarning, match="column sum .* text"):
+        hollowcast.spark.publish("items", items(sum=short), key="id")
+    hollowcast.spark.publish("items", items(sum=long))
+    assert hollowcast.open("items")["Item"][7]["sum"] == "1.333333333333333333"
+    agree(items(sum=short), hollowcast.publish, key="id")
+    agree(items(210, sum=short))
+    with pytest.raises(hollowcast.InvalidError, match="id=0: field sum: .* would round"):
+        hollowcast.spark.publish("built/items", items(sum=long))
+
+
+GOOD = items(price=pa.scalar(5, pa.int16()), name="Teapot", maker={"name": "Ada", "city": "Bonn"})
+
+
+def changed(name, values):
+    return GOOD.set_column(GOOD.column_names.index(name), name, values)
+
+
+@pytest.mark.parametrize(
+    ("frame", "options", "error"),
+    [
+        (
+            changed("price", pc.multiply(GOOD["id"], 200)),
+            {},
+            "Item: the row with id=164: field price: .* 32800",
+        ),
+        (changed("price", pc.divide(GOOD["id"], 2.0)), {}, "id=1: field price: expected an integer"),
+        (changed("id", pa.array([None, *range(1, 200)])), {}, "id=null: field id: .* part of the key"),
+        (changed("id", pa.array([7, *range(1, 200)])), {}, r"\b7\b"),
+        (
+            changed("name", GOOD["id"]),
+            {"columns": {"price": "Int16"}},
+            "field name: the dataset declares Text",
+        ),
+        (changed("maker", pa.repeat({"name": "Ada"}, 200)), {}, "maker.city.*allow_missing=True"),
+        (GOOD.drop_columns("name"), {}, "lack these columns: name"),
+        (GOOD.append_column("tags", pa.repeat([1, None], 200)), {}, "id=0: .* null in a list"),
+        (GOOD[:0], {}, "allow_empty=True"),
+        (GOOD[:50], {}, "allow_shrink=True"),
+        (GOOD[:150], {"max_shrink": "10%"}, "150"),
+        (GOOD[:150], {"min_count": 151}, "151"),
+        (GOOD[:150], {"require": "id<149"}, "id<149"),
+        (changed("name", pa.repeat("Pot", 200)), {"max_field_change": {"name": "20%"}}, "name"),
+        (GOOD, {"unique": "name"}, "unique"),
+        (GOOD, {"no_dangling": True}, "dangling"),
+        (GOOD, {"tasks": 0}, "cannot have 0 tasks"),
+        (GOOD, {"tasks": {"Iten": 2}}, "Iten"),
+        ({"Sale": GOOD}, {"new_type": True}, "Sale needs a key"),
+        ({}, {}, "no frame"),
+    ],
+)
+@pytest.mark.filterwarnings("ignore::hollowcast.NoteWarning")
+def test_a_refusal_publishes_nothing_and_releases_the_dataset(frame, options, error):
+    hollowcast.publish("items", GOOD, key="id")
+    with pytest.raises(hollowcast.InvalidError, match=error):
+        hollowcast.spark.publish("items", frame, **{"tasks": 4} | options)
+    assert hollowcast.publish("items", GOOD[1:]).version == 2
+
+
+@pytest.mark.parametrize("failure", [KeyboardInterrupt, RuntimeError])
+def test_a_job_owns_the_dataset_until_it_fails(failure, monkeypatch):
+    def run(*_):
+        with pytest.raises(hollowcast.ConflictError):
+            hollowcast.publish("items", GOOD, key="id")
+        raise failure
+
+    monkeypatch.setattr(Engine, "run", run)
+    with pytest.raises(failure):
+        hollowcast.spark.publish("items", GOOD, key="id")
+    assert hollowcast.publish("items", GOOD, key="id").version == 1
+
+
+def test_a_job_that_loses_the_dataset_publishes_nothing(monkeypatch):
+    run = Engine.run
+
+    def overtaken(*arguments):
+        hollowcast.publish("items", GOOD[1:], key="id", take_over=True)
+        return run(*arguments)
+
+    monkeypatch.setattr(Engine, "run", overtaken)
+    with pytest.raises(hollowcast.ConflictError):
+        hollowcast.spark.publish("items", GOOD, key="id")
+    assert [version.records for version in hollowcast.versions("items")] == [{"Item": 199}]
+
+
+def test_a_frame_without_rows_needs_allow_empty(agree):
+    with pytest.raises(hollowcast.InvalidError, match="allow_empty=True"):
+        hollowcast.spark.publish("items", GOOD[:0], key="id")
+    agree(GOOD, key="id")
+    assert agree(GOOD[:0], allow_empty=True, allow_shrink=True).types == {"Item": (0, 0, 200, 0)}
+
+
+def test_executors_get_the_trust_file_but_not_the_key(signed_items, monkeypatch):
+    run = Engine.run
+
+    def run_elsewhere(engine, job, frames):
+        assert b"owner.pem" not in pickle.dumps(job)
+        with monkeypatch.context() as executor:
+            executor.chdir("/")
+            return run(engine, job, frames)
+
+    monkeypatch.setattr(Engine, "run", run_elsewhere)
+    for price in (1, 2):
+        hollowcast.spark.publish("items", items(price=price), key="id", **signed_items)
+    assert hollowcast.open("items", trust=Path("trust.toml"))["Item"][7] == {"id": 7, "price": 2}
+
+
+def test_a_version_can_be_held_back(publish_items):
+    publish_items(1)
+    with pytest.warns(hollowcast.NoteWarning, match="review"):
+        assert hollowcast.spark.publish("items", items(100, price=2), hold_back="review").version == 2
+    assert hollowcast.open("items").version == 1
+
+
+@pytest.mark.s3
+def test_executors_use_the_options_of_the_store(s3_url, monkeypatch):
+    options = {"endpoint": os.environ["AWS_ENDPOINT"]}
+    # The server of the tests again, at a path where it has no bucket.
+    monkeypatch.setenv("AWS_ENDPOINT", options["endpoint"] + "/nowhere")
+    for price in (1, 2):
+        hollowcast.spark.publish(s3_url, items(price=price), key="id", tasks=2, storage_options=options)
+    assert hollowcast.open(s3_url, storage_options=options)["Item"][7]["price"] == 2
