@@ -11,7 +11,7 @@ use std::time::{Duration, SystemTime};
 
 use arc_swap::ArcSwapOption;
 use futures::FutureExt;
-use futures::future::BoxFuture;
+use futures::future::{self, BoxFuture};
 
 use super::error::ConsumerError;
 use super::handles::Handles;
@@ -249,8 +249,13 @@ impl Follower {
             loop {
                 let entry = Arc::new(self.read_log().await?);
                 self.entry.store(Some(Arc::clone(&entry)));
-                self.check_history(&entry).await?;
-                let result = self.follow(&entry, pin, started).await;
+                // The position of a signed dataset is written while the version is fetched.
+                let recorded = self.tail.recorded();
+                let followed = async {
+                    self.check_history(&entry).await?;
+                    Ok::<_, Error>(self.follow(&entry, pin, started).await)
+                };
+                let result = future::join(recorded, followed).await.1?;
                 let overtaken = match &result {
                     Err(error) if error.kind() == ErrorKind::NotFound && replans < REPLANS => {
                         let tail = self.tail.find().await?;
@@ -269,10 +274,11 @@ impl Follower {
 
     /// Returns the tail. If it is not trusted, a consumer without a state takes the last entry that is.
     async fn read_log(&mut self) -> Result<LogEntry> {
-        let error = match self.tail.find().await.map(|found| found.map(|found| found.entry.clone())) {
-            Ok(entry) => return entry.ok_or_else(|| self.no_version()),
-            Err(error) => Error::from(error),
-        };
+        let error =
+            match self.tail.find_unrecorded().await.map(|found| found.map(|found| found.entry.clone())) {
+                Ok(entry) => return entry.ok_or_else(|| self.no_version()),
+                Err(error) => Error::from(error),
+            };
         if error.kind() == ErrorKind::Untrusted
             && !self.has_state()
             && let Some(entry) = self.tail.last_trusted().await?.filter(|entry| entry.latest.is_some())

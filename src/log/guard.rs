@@ -3,6 +3,9 @@
 use std::sync::{Arc, PoisonError};
 use std::time::SystemTime;
 
+use futures::FutureExt;
+use futures::future::{BoxFuture, OptionFuture, Shared};
+
 use super::entry::{LogEntry, StoredEntry};
 use super::signature::{Annex, check_dataset};
 use crate::cache::StateDirectory;
@@ -45,6 +48,8 @@ pub(super) struct Guard {
     pub(super) directory: Option<StateDirectory>,
     /// The entry of a recorded state. It stands in if the recorded position was lost.
     pub(super) resumed: Sequence,
+    /// Writes the last accepted entry to `directory`, when it is first awaited.
+    recording: Option<Shared<BoxFuture<'static, ()>>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -99,7 +104,7 @@ impl Guard {
         }
     }
 
-    /// Moves the position to a verified entry, unless [`Guard::check`] refuses it.
+    /// Moves the position to a verified entry, unless [`Guard::check`] refuses it. Either way, [`Guard::recorded`] must follow.
     pub(super) async fn accept(
         &mut self,
         dataset: &Dataset,
@@ -132,17 +137,29 @@ impl Guard {
             let is_after_repair = self
                 .accepted
                 .is_some_and(|last| last.sequence < self.repaired || last.sequence > accepted.sequence);
-            let written = workers::run(move || {
+            let write = move || {
                 if is_after_repair {
                     directory.forget_derived();
                 }
                 directory.write_position(&dataset, &accepted.encode(), replaces)
+            };
+            let recording = workers::run(write).map(|written| {
+                if let Err(error) = written {
+                    tracing::warn!(%error, "the position in the log cannot be recorded; a restart may accept an older entry");
+                }
             });
-            if let Err(error) = written.await {
-                tracing::warn!(%error, "the position in the log cannot be recorded; a restart may accept an older entry");
+            self.recording = Some(recording.boxed().shared());
+            // No load may find what was derived before the repair.
+            if is_after_repair {
+                self.recorded().await;
             }
         }
         self.accepted = Some(accepted);
+    }
+
+    /// Ends when the state directory has the position.
+    pub(super) fn recorded(&self) -> impl Future<Output = ()> + use<> {
+        OptionFuture::from(self.recording.clone()).map(drop)
     }
 
     fn describe(&mut self, trusted: &Trusted) {

@@ -93,9 +93,10 @@ impl Tail {
                     Err(error) if error.kind() == ErrorKind::Corrupt => continue,
                     found => found?,
                 };
-                if let Ok(stored) = verify(bytes, sequence, &trusted, &dataset.keys)
-                    && self.guard.accept(&dataset, &stored, &trusted).await.is_ok()
-                {
+                let Ok(stored) = verify(bytes, sequence, &trusted, &dataset.keys) else { continue };
+                let accepted = self.guard.accept(&dataset, &stored, &trusted).await;
+                self.recorded().await;
+                if accepted.is_ok() {
                     return Ok(Some(stored.entry));
                 }
             }
@@ -140,6 +141,30 @@ impl Tail {
         own: Option<&'a StoredEntry>,
     ) -> BoxFuture<'a, Result<Option<&'a StoredEntry>, LogError>> {
         async move {
+            let found = self.advance(own).await;
+            self.recorded().await;
+            found.map(|()| self.known())
+        }
+        .boxed()
+    }
+
+    /// As [`Tail::find`], but nothing that the entry leads to may be served before [`Tail::recorded`] has ended.
+    pub(crate) async fn find_unrecorded(&mut self) -> Result<Option<&StoredEntry>, LogError> {
+        let found = self.advance(None).await;
+        if found.is_err() || self.known.is_none() {
+            self.recorded().await;
+        }
+        found.map(|()| self.known())
+    }
+
+    /// Records the last accepted entry of a signed dataset in the state directory, unless that is done.
+    pub(crate) fn recorded(&self) -> impl Future<Output = ()> + use<> {
+        self.guard.recorded()
+    }
+
+    /// Makes the tail the known entry.
+    fn advance<'a>(&'a mut self, own: Option<&'a StoredEntry>) -> BoxFuture<'a, Result<(), LogError>> {
+        async move {
             let trusted = self.dataset.keys.trusted(self.dataset.name())?;
             if let Some(trusted) = &trusted {
                 self.guard.prepare(&self.dataset, trusted).await;
@@ -149,7 +174,7 @@ impl Tail {
                 let (listed, expected) = self.search().await?;
                 let Some((highest, object)) = listed else {
                     self.known = None;
-                    return Ok(None);
+                    return Ok(());
                 };
                 // The number is not sufficient: if the dataset was deleted and created again, another entry can have it.
                 if self.known.as_ref().is_some_and(|(known, _)| *known == object) {
@@ -183,7 +208,7 @@ impl Tail {
                 self.dataset.environment().clock.sleep(delay).await;
             }
             self.expected = None;
-            Ok(self.known())
+            Ok(())
         }
         .boxed()
     }

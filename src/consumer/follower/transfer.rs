@@ -57,6 +57,7 @@ impl Follower {
         }
         self.check_past(entry, target)?;
         if let Some(kept) = self.kept.take(target) {
+            self.tail.recorded().await;
             if let Err(error) = self.check_handles(&kept) {
                 // Its place is free, so no other state is evicted.
                 let _ = self.kept.keep(kept);
@@ -68,6 +69,8 @@ impl Follower {
             return Ok(Transfer::kept());
         }
         let (mut new, transfer) = self.load(entry, target).await?;
+        // From here on, the program can see the version (keeps semantics 36).
+        self.tail.recorded().await;
         if self.own().is_none() {
             self.check_types(entry, &new.state).await?;
         }

@@ -1,6 +1,7 @@
 //! Somebody without the key writes to the log, the hints and the reports (rules R12 and R13).
 
-use std::sync::Arc;
+use std::fs;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use hollowcast::ErrorKind::{Invalid, Untrusted};
@@ -187,6 +188,24 @@ async fn a_deleted_take_back_is_missed_by_those_who_saw_it_even_after_a_restart(
     fails(saw_it.refresh().await, Untrusted, &["log entry 263 does not build on entry 6"]);
     drop(saw_it);
     fails(site.start("a").await.unwrap().refresh().await, Untrusted, &["log entry 263"]);
+}
+
+#[tokio::test]
+async fn the_position_is_recorded_before_the_program_sees_a_version() {
+    let site = Site::new().await;
+    let (folder, seen) = (site.folder.path().join("a/signed/positions"), Arc::new(Mutex::new(Vec::new())));
+    let position = move || fs::read(fs::read_dir(&folder).unwrap().next().unwrap().unwrap().path()).unwrap();
+    let (read, note) = (position.clone(), Arc::clone(&seen));
+    let builder = consumer(&site.checked()).memory(site.host("a")).accept(move |_, _| {
+        note.lock().unwrap().push(read());
+        Ok(())
+    });
+    let running = builder.start().await.unwrap();
+    let first = position();
+    site.publish("three").await.unwrap();
+    running.refresh().await.unwrap();
+    assert_ne!(first, position());
+    assert_eq!(*seen.lock().unwrap(), [first, position()]);
 }
 
 #[tokio::test]
