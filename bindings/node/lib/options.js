@@ -117,4 +117,4 @@ function settingsOf(url, options) {
   };
 }
 
-module.exports = { isCount, pinRequest, positionRequest, settingsOf };
+module.exports = { pinRequest, positionRequest, settingsOf };

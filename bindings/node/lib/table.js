@@ -4,7 +4,6 @@ const { addon } = require("./addon.js");
 const { iterate } = require("./cursor.js");
 const { HollowcastError } = require("./error.js");
 const { storerOf } = require("./logical.js");
-const { isCount } = require("./options.js");
 
 const { read } = addon;
 
@@ -104,7 +103,7 @@ class Table {
    * @param {number} [count]
    */
   partOf(key, count = this.part?.count) {
-    if (count === undefined || !isCount(count)) throw new TypeError("partOf needs the number of parts, such as 16");
+    if (count === undefined || count !== count >>> 0) throw new TypeError("partOf needs the number of parts, such as 16");
     const { store } = this.#records;
     return addon.partOf(this.#held.handle, this.#position, store === undefined ? key : store(key), count);
   }
