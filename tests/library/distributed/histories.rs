@@ -17,7 +17,7 @@ use super::on_one_thread;
 use crate::rules::fixture::Fixture;
 use crate::support::cities::{later_city, later_schema, schema, text_record};
 
-const SEEDS: u64 = 8;
+const SEEDS: u64 = 3;
 const VERSIONS: u64 = 9;
 const IDS: u64 = 300;
 

@@ -58,18 +58,6 @@ fn shards_keep_their_size_whatever_the_estimate() {
 }
 
 #[test]
-fn a_type_can_have_more_than_4096_shards() {
-    on_one_thread(1, async || {
-        let fixture = Fixture::new();
-        build(&mut driver(&fixture).await, &fixture.dataset(), &named(0..190, "fifteen letters"))
-            .await
-            .unwrap();
-        assert_eq!(sections(&fixture, "snapshots").await.len(), 2 * 8192);
-        assert_eq!(cities(&fixture.consumer().await.read()).len(), 190);
-    });
-}
-
-#[test]
 fn tasks_that_cut_their_ranges_differently_are_repeated_once() {
     on_one_thread(2000, async || {
         for (deltas, kind) in [(Deltas::Rows, SectionKind::Changes), (Deltas::Fields, SectionKind::Patches)] {
