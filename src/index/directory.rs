@@ -14,7 +14,8 @@ const INTERPOLATIONS: usize = 4;
 #[inline]
 pub(crate) fn position(length: usize, hash: u64, at: impl Fn(usize) -> u64) -> Option<usize> {
     let (mut low, mut high) = (0, length);
-    let (mut below, mut above) = (0, u64::MAX);
+    // The hashes of a part cover only a range.
+    let (mut below, mut above) = if length > SHORT { (at(0), at(length - 1)) } else { (0, u64::MAX) };
     for _ in 0..INTERPOLATIONS {
         if high - low <= SHORT || hash < below || hash > above {
             break;
@@ -45,7 +46,8 @@ pub(crate) fn position(length: usize, hash: u64, at: impl Fn(usize) -> u64) -> O
 #[inline]
 pub(crate) fn prefetch_position(hashes: &[u64], hash: u64) -> usize {
     let Some(last) = hashes.len().checked_sub(1) else { return 0 };
-    let scaled = |hash: u64| ((u128::from(hash) * hashes.len() as u128) >> 64) as usize;
+    let shared_bits = ((hashes[0] ^ hashes[last]) | 1).leading_zeros();
+    let scaled = |hash: u64| ((u128::from(hash << shared_bits) * hashes.len() as u128) >> 64) as usize;
     let closer = |at: usize| (at + scaled(hash)).saturating_sub(scaled(hashes[at])).min(last);
     let at = closer(closer(scaled(hash)));
     prefetch(&hashes[at]);
@@ -167,16 +169,19 @@ mod tests {
 
     #[test]
     fn a_search_among_a_million_hashes_reads_few_of_them() {
-        let hashes: Vec<u64> = (0..1_000_000u64).map(|i| i * (u64::MAX / 1_000_000)).collect();
-        let reads = std::cell::Cell::new(0);
-        for i in (0..1_000_000).step_by(997) {
-            reads.set(0);
-            let read = |at: usize| {
-                reads.set(reads.get() + 1);
-                hashes[at]
-            };
-            assert_eq!(position(hashes.len(), hashes[i], read), Some(i));
-            assert!(reads.get() <= INTERPOLATIONS + 5, "{} reads", reads.get());
+        // All hashes, and those of a part.
+        for (first, width) in [(0, u64::MAX), (5 << 58, 1 << 58)] {
+            let hashes: Vec<u64> = (0..1_000_000u64).map(|i| first + i * (width / 1_000_000)).collect();
+            let reads = std::cell::Cell::new(0);
+            for i in (0..1_000_000).step_by(997) {
+                reads.set(0);
+                let read = |at: usize| {
+                    reads.set(reads.get() + 1);
+                    hashes[at]
+                };
+                assert_eq!(position(hashes.len(), hashes[i], read), Some(i));
+                assert!(reads.get() <= INTERPOLATIONS + 5, "{} reads", reads.get());
+            }
         }
     }
 
