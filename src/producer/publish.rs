@@ -2,8 +2,7 @@
 
 use std::sync::Arc;
 
-use futures::future::try_join_all;
-use futures::{FutureExt, TryFutureExt};
+use futures::{FutureExt, StreamExt, TryFutureExt, TryStreamExt, stream};
 
 use super::prepare::{Blobs, Prepared};
 use super::{CycleOptions, CycleStep, Producer, Publication};
@@ -71,10 +70,13 @@ impl Producer {
         blobs.clone().for_each(|(_, blob)| blob.vouch(dataset.digests()));
         let total: u64 = blobs.clone().map(|(_, blob)| blob.length()).sum();
         progress.stage(Stage { name: "uploading", unit: Unit::Bytes, total: Some(total) });
+        // Staged sections pass through memory, so such blobs take turns.
+        let at_once = if blobs.clone().all(|(_, blob)| blob.staged().is_empty()) { 3 } else { 1 };
         let uploads = blobs.map(|(name, blob)| upload(&dataset, name, blob, loader.options(), progress));
+        let uploads = stream::iter(uploads.collect::<Vec<_>>()).buffer_unordered(at_once);
         let (reference, _, _, ()) = futures::try_join!(
             upload_manifest(&dataset, manifest).err_into(),
-            try_join_all(uploads).err_into(),
+            uploads.try_collect::<Vec<_>>().err_into(),
             log.tail().find().err_into(),
             ownership.first_heartbeat().map(Ok::<_, Error>),
         )?;
