@@ -2,7 +2,6 @@
 
 use std::convert::Infallible;
 
-use super::PARTITION_BITS;
 use super::small_number::SmallNumber;
 use crate::identifiers::KeyHash;
 use crate::segment::{WordBuffer, prefetch};
@@ -109,8 +108,9 @@ impl KeySlot<'_> {
     }
 }
 
+/// The last bits, because all keys of a partition, or of a task of a distributed build, share their first ones.
 fn tag_of(hash: KeyHash) -> u64 {
-    hash.0 << PARTITION_BITS >> 32
+    hash.0 & u64::from(u32::MAX)
 }
 
 fn home(tag: u64, slots: &[u64]) -> usize {
@@ -141,6 +141,16 @@ mod tests {
             assert!(size_of_val(&*index.slots) <= 16 * FIRST_SLOTS.max(key as usize + 1), "{key} keys");
         }
         assert!((0..100_000).all(|key| slot(&mut index, hash(key), key).get() == Some(key)));
+    }
+
+    #[test]
+    fn the_keys_of_a_narrow_range_spread_over_all_slots() {
+        let mut index = KeyIndex::default();
+        for key in 0..5000 {
+            slot(&mut index, u64::from(key).wrapping_mul(0x9E37_79B9_7F4A_7C15) >> 12, key).set(key);
+        }
+        let longest_run = index.slots.split(|slot| *slot == 0).map(<[u64]>::len).max();
+        assert!(longest_run < Some(500), "{longest_run:?}");
     }
 
     #[test]
