@@ -9,7 +9,7 @@ from operator import itemgetter
 from typing import Any, TypeAlias
 
 from . import _native
-from ._errors import ConflictError, CorruptError, InvalidError, NotFoundError, UntrustedError
+from ._errors import ConflictError, CorruptError, InvalidError, UntrustedError
 
 Batches: TypeAlias = Iterable[Any]
 
@@ -18,7 +18,7 @@ SHUFFLED_COLUMNS = "task int, records binary, refusal binary"
 RECEIPT_COLUMNS = "task int, receipt binary, refusal binary"
 
 # They travel to the driver as data. Raised, they would be retried in vain, and end inside a stack trace.
-_LASTING_ERRORS = (ConflictError, CorruptError, InvalidError, NotFoundError, UntrustedError)
+_LASTING_ERRORS = (ConflictError, CorruptError, InvalidError, UntrustedError)
 
 
 @dataclass(frozen=True)
