@@ -124,6 +124,8 @@ def recorded(step: Step, log: Path, kills: bool) -> Step:
     def run(*arguments: Any) -> Iterator[Any]:
         context = TaskContext.get()
         dies = kills and (context.partitionId(), context.attemptNumber()) == (0, 0)
+        # A new worker imports pandas here, which would make the smaller run look expensive.
+        pa.array([0])
         with measured() as figures:
             yield from (batch for batch in step(*arguments) if not dies)
         with log.open("a") as lines:

@@ -15,6 +15,7 @@ settings = {
     "spark.driver.bindAddress": "127.0.0.1",
     "spark.driver.host": "127.0.0.1",
     "spark.ui.enabled": False,
+    "spark.ui.showConsoleProgress": False,
 }
 spark = SparkSession.builder.master("local[2,3]").config(map=settings).getOrCreate()
 spark.sparkContext.setLogLevel("ERROR")
