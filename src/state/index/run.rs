@@ -8,6 +8,10 @@ use super::span::Span;
 use crate::format::sections::index::{Buckets, Group, bucket_of};
 use crate::identifiers::ContentHash;
 use crate::state::{Row, Table};
+use crate::wire::prefetch_struct;
+
+/// The number of buckets by which an ascending scan prefetches rows. With fewer, it would still wait for memory.
+const AHEAD: u32 = 8;
 
 /// The keys of all rows in a span. The buckets never change: the table tells which of their rows are dead.
 #[derive(Clone, Debug)]
@@ -26,6 +30,22 @@ impl Run {
         group: Group<'s>,
     ) -> impl DoubleEndedIterator<Item = Row<'s>> {
         group.rows.iter().filter_map(|row| self.span.live_row(table, u32::from_le_bytes(*row)))
+    }
+
+    /// Iterates over the live rows of a bucket of a sorted run, and prefetches the first row of a later one.
+    #[inline(always)]
+    pub(super) fn scanned_rows<'s>(
+        &'s self,
+        table: &'s Table,
+        bucket: u32,
+    ) -> impl DoubleEndedIterator<Item = Row<'s>> {
+        if AHEAD < self.buckets.len() - bucket
+            && let Some(number) = self.buckets.group(bucket + AHEAD).rows.first()
+            && let Some(row) = self.span.live_row(table, u32::from_le_bytes(*number))
+        {
+            prefetch_struct(row.reader());
+        }
+        self.rows(table, self.buckets.group(bucket))
     }
 
     /// Finds the group of a key in a hashed run. The group has no rows if the key is absent.

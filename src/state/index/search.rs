@@ -58,9 +58,8 @@ impl Index {
         to: Bound<Pattern>,
     ) -> impl DoubleEndedIterator<Item = Row<'_>> {
         let from = if let Unbounded = from { Excluded(self.pattern(&[IndexValue::Null])) } else { from };
-        Scan::new(&self.runs, from.as_ref(), to.as_ref()).flat_map(|(run, buckets)| {
-            buckets.flat_map(|bucket| run.rows(&self.table, run.buckets.group(bucket)))
-        })
+        Scan::new(&self.runs, from.as_ref(), to.as_ref())
+            .flat_map(|(run, buckets)| buckets.flat_map(|bucket| run.scanned_rows(&self.table, bucket)))
     }
 
     /// Finds the records whose leading fields have these values, of which the last one may continue.
