@@ -56,6 +56,7 @@ class Table:
         """Returns the part to which a key belongs in this version, whether or not it has a record.
 
         Args:
+            key: A key of several fields is a tuple.
             count: The number of parts. Default: that of `part`; a whole table needs it.
         """
         if count is None:
