@@ -68,11 +68,14 @@ impl Follower {
             self.replace(kept);
             return Ok(Transfer::kept());
         }
+        if self.own().is_none() && self.loader.filter().part().is_some() {
+            Box::pin(self.check_partial_types(entry, target)).await?;
+        }
         let (mut new, transfer) = self.load(entry, target).await?;
         // From here on, the program can see the version (keeps semantics 36).
         self.tail.recorded().await;
         if self.own().is_none() {
-            self.check_types(entry, &new.state).await?;
+            self.check_types(entry, self.loader.filter().unknown_to(new.state.schema())).await?;
         }
         let has_choice = self.loaded.is_some() || self.substitute(entry, target).is_some();
         new.state = match self.indexed(Arc::clone(&new.state)).await {
@@ -109,9 +112,17 @@ impl Follower {
         workers::run(move || indexer.index(&state, current.as_slice())).await
     }
 
-    /// Refuses a chosen type that neither this state nor the newest version has.
-    async fn check_types(&self, entry: &LogEntry, state: &State) -> Result<()> {
-        let missing = self.loader.filter().unknown_to(state.schema());
+    /// Refuses a misspelt partial type before the load, which would fetch all of the real one.
+    async fn check_partial_types(&self, entry: &LogEntry, target: &ManifestReference) -> Result<()> {
+        let types = self.loader.manifest(entry.dataset, target).await?.types;
+        let names = self.loader.filter().partial_types().map(str::to_owned);
+        let missing: Vec<_> =
+            names.filter(|name| !types.iter().any(|summary| summary.name == *name)).collect();
+        self.check_types(entry, missing.iter().collect()).await
+    }
+
+    /// Refuses a chosen type that is `missing` in the target, unless the newest version has it.
+    async fn check_types(&self, entry: &LogEntry, missing: Vec<&String>) -> Result<()> {
         let (Some(latest), false) = (&entry.latest, missing.is_empty()) else { return Ok(()) };
         let newest = self.loader.manifest(entry.dataset, latest).await?;
         let known: Vec<String> = newest.types.into_iter().map(|summary| summary.name).collect();

@@ -27,7 +27,9 @@ impl Preparation {
             let encoder = |blob| TableEncoder { table, segments: &self.segments, blob: Some(blob) };
             let expanded = match self.deltas[1] {
                 Deltas::Fields => {
-                    encoder(&delta).write_patches(&change.forward, |record| change.message(*record))?
+                    let reverse = (self.parts > 1).then(|| change.reverse());
+                    let message = |record: &StatedRecord| change.message(*record);
+                    encoder(&delta).write_patches(&change.forward, reverse.as_ref(), message)?
                 }
                 Deltas::Rows => None,
             };

@@ -11,7 +11,7 @@ use crate::format::sections::patches::{MAX_EXPANDED_BYTES, MAX_PATCHES, Patch, m
 use crate::format::sections::sharding::Sharding;
 use crate::format::{SectionId, SectionKind};
 use crate::identifiers::{KeyHash, TypeId};
-use crate::state::{ExpandError, Expansion, Section};
+use crate::state::{ExpandError, Expansion, Position, Section};
 use crate::wire::{StructReader, touch};
 use crate::workers::{map_few_at_once, threads_for};
 
@@ -22,14 +22,21 @@ impl TableEncoder<'_> {
     /// Writes a change as patches, in the parts that its changes sections would have, and expands them as a consumer will.
     ///
     /// `message` returns the canonical message of a record. Writes nothing and returns `None` if a part is too large for patches.
+    ///
+    /// With `reverse`, the patches are cut at least as finely as the reverse delta. The consumer of a part fetches all old rows of a patches
+    /// section, and they can be far larger than the new ones.
     pub(crate) fn write_patches<'m, R: Sync>(
         &self,
         change: &Change<R>,
+        reverse: Option<&Change<Position>>,
         message: impl Fn(&R) -> &'m [u64] + Sync,
     ) -> Result<Option<Vec<Expansion>>, EncodeError> {
         let root = |record: &R| StructReader::root(message(record));
         let bytes = |record: &R| bytes_of(root(record).and_then(|root| self.table.words_of(root)));
-        let parts = self.change_sharding(change, bytes);
+        let old_bytes = |old: &Position| bytes_of(self.table.words_of(self.table.row(*old).reader()));
+        let forward = self.change_sharding(change, bytes);
+        let backward = reverse.map(|reverse| self.change_sharding(reverse, old_bytes));
+        let parts = backward.filter(|backward| backward.shards() > forward.shards()).unwrap_or(forward);
         let of_part = |part| self.changes_in(change, parts, part);
         let by_part: Vec<_> = (0..parts.shards()).map(|part| (part, of_part(part))).collect();
         let memory = by_part.par_iter().map(|(_, (written, removed))| {

@@ -12,7 +12,7 @@ use hollowcast::{ErrorKind, Part, Version};
 use super::super::fixture::Fixture;
 use super::super::store::Answer;
 use super::{check, name, producer, rename, run};
-use crate::support::cities::{add, schema, upsert};
+use crate::support::cities::{add, delete, schema, upsert};
 use crate::support::{newest_entry, published};
 
 fn filter(index: u32, count: u32) -> TypeFilter {
@@ -48,6 +48,38 @@ fn a_part_fetches_little_more_than_its_share_semantics_37() {
             }
         });
     }
+}
+
+/// The patches are tiny, and the reverse delta has half of all records.
+#[test]
+fn a_part_fetches_only_its_share_of_the_rows_that_patches_remove_semantics_37() {
+    run(48 << 10, async || {
+        let fixture = Fixture::new();
+        let mut producer = producer(&fixture, Deltas::Fields, 8000).await;
+        let consumer = fixture.quiet_consumer().part(3, 16, ["City"]).start().await.unwrap();
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        let cycle = producer.incremental(|writer| {
+            (0..100).try_for_each(|id| upsert(writer, &[(id, &name(id, 1))]))?;
+            (4000..8000).try_for_each(|id| delete(writer, id))
+        });
+        let reverse = published(cycle.await).bytes.reverse.unwrap();
+        fixture.store.fetched_bytes();
+        assert_eq!(consumer.refresh().await.unwrap().route.unwrap().name(), "delta");
+        let fetched = fixture.store.fetched_bytes();
+        assert!(fetched < reverse / 8, "{fetched} of {reverse}");
+        check(&consumer.read(), 4000, 100);
+        fixture.verify().await.unwrap();
+    });
+}
+
+#[tokio::test]
+async fn a_misspelt_partial_type_is_refused_before_any_record_is_fetched() {
+    let fixture = Fixture::new();
+    producer(&fixture, Deltas::Rows, 400).await;
+    fixture.store.fetched_bytes();
+    let error = fixture.quiet_consumer().part(0, 4, ["city"]).start().await.err().unwrap();
+    assert!(error.to_string().contains("no type city; it has City"), "{error}");
+    assert_eq!(fixture.store.fetched_bytes(), 0);
 }
 
 /// The deltas have 12 MiB, and each is too small to be shared out. The snapshot has 20 MiB.
@@ -140,7 +172,7 @@ async fn a_consumer_needs_the_sums_of_its_part_semantics_37() {
     assert_eq!(
         error.to_string(),
         "part 0/4 of version 1 cannot be verified, because the version allows no parts; the owner of the dataset must publish a version \
-         with `parts` set to 4 or more (see docs/parts.md)"
+         with `parts` set to 4 or more, and end any pin of this one (see docs/parts.md)"
     );
     assert_eq!(start(1).await.unwrap().read().len(), 1);
     let unverified = fixture.loader().with_types(filter(0, 4)).without_part_sums();
