@@ -93,6 +93,17 @@ groups:
           summary: No reader serves {{ $labels.dataset }}
           description: All readers of the dataset are gone, or cannot load it.
 
+      # Does somebody serve each part?
+      - alert: HollowcastPartMissing
+        expr: |
+          max by (dataset, part) (last_over_time(hollowcast_dataset_part_info[1d]))
+            unless max by (dataset, part) (hollowcast_dataset_part_info)
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: No reader serves part {{ $labels.part }} of {{ $labels.dataset }}
+          description: All readers of the part are gone, or cannot load it. Lookups of its keys fail.
+
       # Who holds the readers?
       - alert: HollowcastReadersHeld
         expr: max by (dataset, reason, by) (hollowcast_dataset_hold_info{reason=~"pinned|held_back"}) == 1

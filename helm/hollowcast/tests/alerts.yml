@@ -169,6 +169,23 @@ tests:
               summary: No reader serves airports
               description: All readers of the dataset are gone, or cannot load it.
 
+  - name: one part loses its only reader, another loses one of two
+    interval: 1m
+    input_series:
+      - { series: 'hollowcast_dataset_part_info{dataset="items", instance="a", part="0/2"}', values: 1+0x20 stale }
+      - { series: 'hollowcast_dataset_part_info{dataset="items", instance="b", part="1/2"}', values: 1+0x20 stale }
+      - { series: 'hollowcast_dataset_part_info{dataset="items", instance="c", part="1/2"}', values: 1+0x60 }
+    alert_rule_test:
+      - alertname: HollowcastPartMissing
+        eval_time: 22m
+      - alertname: HollowcastPartMissing
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { severity: critical, dataset: items, part: 0/2 }
+            exp_annotations:
+              summary: No reader serves part 0/2 of items
+              description: All readers of the part are gone, or cannot load it. Lookups of its keys fail.
+
   - name: a pin is a reminder after an hour, and nothing else
     interval: 1m
     input_series:

@@ -113,7 +113,7 @@ pub(super) async fn schema(
 ) -> Result<Response, ApiError> {
     let dataset = datasets.find(&dataset)?;
     let view = dataset.at(at.version).await?;
-    Ok(numbered(&view, Json(HeldSchema { schema: view.schema(), part: dataset.part() })))
+    Ok(numbered(&view, Json(HeldSchema { schema: view.counted_schema()?, part: dataset.part() })))
 }
 
 /// Selects a part of the fleet.

@@ -118,7 +118,8 @@ async fn versions(visit: Visit) -> Answer {
 
 async fn schema(visit: Visit) -> Result<Response, Failure> {
     let view = visit.view().await?;
-    Ok(numbered(&view, schema::page(&visit.subject, &view.schema())))
+    let schema = view.counted_schema().map_err(|error| visit.failure(&error))?;
+    Ok(numbered(&view, schema::page(&visit.subject, &schema)))
 }
 
 async fn fleet(visit: Visit) -> Answer {

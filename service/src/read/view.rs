@@ -124,6 +124,13 @@ impl View {
     pub fn schema(&self) -> SchemaAnswer {
         schema::answer(&self.version)
     }
+
+    /// As [`View::schema`], but fails if the records of a partial type cannot be counted, because the version allows too few parts.
+    pub(crate) fn counted_schema(&self) -> Result<SchemaAnswer, ReadError> {
+        let types = self.version.state.schema().types();
+        types.iter().try_for_each(|record_type| self.version.find(&record_type.name).map(drop))?;
+        Ok(self.schema())
+    }
 }
 
 /// Converts printed JSON.

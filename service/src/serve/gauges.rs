@@ -17,6 +17,7 @@ pub(super) struct Gauges {
     created: GaugeVec,
     confirmed: GaugeVec,
     hold: GaugeVec,
+    part: GaugeVec,
     records: GaugeVec,
     memory: GaugeVec,
     retired: GaugeVec,
@@ -47,6 +48,11 @@ impl Gauges {
                 "hollowcast_dataset_hold_info",
                 &["dataset", "reason", "by"],
                 "1 while a hold decides the version of this service: `pinned`, `held_back`, `rolling_out`, `halted` or `taken_back`.",
+            ),
+            part: metrics.gauge(
+                "hollowcast_dataset_part_info",
+                &["dataset", "part"],
+                "1 while this service answers for a part, such as `3/16`. Absent if all types are whole.",
             ),
             records: metrics.gauge(
                 "hollowcast_dataset_records",
@@ -81,14 +87,18 @@ impl Gauges {
     /// Shows the current state of all datasets.
     pub(super) fn update(&self, datasets: &Datasets) {
         // Types, holds, keys and datasets can disappear.
-        for gauge in [&self.hold, &self.records, &self.trusted] {
+        for gauge in [&self.hold, &self.part, &self.records, &self.trusted] {
             gauge.reset();
         }
         if let Some(bytes) = datasets.state_directory_bytes() {
             self.directory.with_label_values::<&str>(&[]).set(bytes as f64);
         }
         for dataset in datasets.names().iter().filter_map(|name| datasets.get(name)) {
-            self.show(&dataset.status());
+            let status = dataset.status();
+            self.show(&status);
+            if let Some(held) = dataset.part().filter(|_| status.current.is_some()) {
+                self.part.with_label_values(&[&held.dataset, &held.part]).set(1.0);
+            }
             if let Some(Signed { entry, at, key, key_name, .. }) = dataset.signed() {
                 let key = key_name.unwrap_or(key);
                 self.trusted.with_label_values(&[dataset.name(), &key]).set(entry.0 as f64);

@@ -158,6 +158,7 @@ fn the_api_of_a_part_names_the_parts_of_keys_and_refuses_what_needs_the_whole_ty
         ("/airports/diff/2/3", "without the parameter `type`"),
         ("/airports/diff/2/3?type=Item", "only part 1/2 of Item"),
         (&format!("/airports/Item/{}?version=1", own[0]), "version 1 allows fewer parts"),
+        ("/airports/schema?version=1", "version 1 allows fewer parts"),
     ] {
         let answer = get(path);
         assert!(answer.status == 501 && answer.body.contains(reason), "{path}: {answer:?}");
@@ -178,6 +179,11 @@ fn the_api_of_a_part_names_the_parts_of_keys_and_refuses_what_needs_the_whole_ty
     assert_eq!(
         timeline["versions"][0]["types"][0]["records"],
         (0..KEYS).filter_map(|id| name(id, 3)).count()
+    );
+    let metrics = port.get("/metrics", "").body;
+    assert!(
+        metrics.contains("hollowcast_dataset_part_info{dataset=\"airports\",part=\"1/2\"} 1"),
+        "{metrics}"
     );
     let paths = &get("/openapi.json").json()["paths"];
     for operation in [&paths["/api/{dataset}/{type}/{key}"]["get"], &paths["/api/{dataset}/{type}"]["post"]] {
