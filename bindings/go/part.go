@@ -48,7 +48,8 @@ func (t *Table) Part() (index, count int) {
 }
 
 // PartOf tells to which of count parts a key belongs in this version, whether or not it has a record.
-// It returns [ErrInvalid] if count is not a power of two up to 64, and [ErrNotFound] for a nil table.
+// It returns [ErrInvalid] if count is not a power of two up to 64 or the key has other fields than the table's,
+// and [ErrNotFound] for a nil table.
 func (t *Table) PartOf(count int, key ...any) (int, error) {
 	if count < 1 || count > mostParts || count&(count-1) != 0 {
 		return 0, &failure{ErrInvalid, fmt.Sprintf("expected a power of two up to %d parts, found %d", mostParts, count)}
@@ -56,7 +57,30 @@ func (t *Table) PartOf(count int, key ...any) (int, error) {
 	if t == nil {
 		return 0, &failure{ErrNotFound, "the version has no such type, or it is not loaded"}
 	}
+	if err := t.checkKey(key); err != nil {
+		return 0, err
+	}
 	return rangeOf(t.hashOf(key), count), nil
+}
+
+// checkKey refuses a wrong number of values, and a value of the wrong type. An integer may be out of range.
+func (t *Table) checkKey(key []any) error {
+	if len(key) != len(t.key) {
+		return &failure{ErrInvalid, fmt.Sprintf("the key of %s has %d fields, found %d values", t.name, len(t.key), len(key))}
+	}
+	for at, path := range t.key {
+		var buffer [keyOnStack]byte
+		var ok bool
+		if typ := path[len(path)-1].typ; typ.isPointer() {
+			_, ok = appendBytes(buffer[:0], key[at], typ)
+		} else {
+			_, ok = toInteger(key[at], typ)
+		}
+		if !ok {
+			return &failure{ErrInvalid, fmt.Sprintf("value %d does not have the type of its field in the key of %s", at+1, t.name)}
+		}
+	}
+	return nil
 }
 
 // Lookup is like [Table.Get], but returns a [*ForeignKeyError] for a key of another [Part].

@@ -109,6 +109,11 @@ func TestMistakesWithParts(t *testing.T) {
 		_, err := table.PartOf(count, 1)
 		equal(t, errors.Is(err, hollowcast.ErrInvalid), true)
 	}
+	for _, key := range [][]any{{}, {"1"}, {1, 2}, {nil}} {
+		_, err := table.PartOf(4, key...)
+		equal(t, errors.Is(err, hollowcast.ErrInvalid), true)
+		contains(t, err, "key of Movie")
+	}
 	agent := hollowcast.Agent("", "--state-dir", t.TempDir())
 	_, err := hollowcast.Open(t.Context(), dataset.URL, agent, hollowcast.Part(-1, 4, "Movie"))
 	equal(t, errors.Is(err, hollowcast.ErrInvalid), true)
@@ -128,6 +133,7 @@ func TestTheSampleOfAPart(t *testing.T) {
 	misfit, _ := sales.PartOf(64, uint64(1<<63))
 	equal(t, misfit, 25) // What the C library of xxHash gives for no bytes and this seed.
 	equal(t, testing.AllocsPerRun(10, func() { _, _, _ = sales.Lookup(4) }), 0)
+	equal(t, testing.AllocsPerRun(10, func() { _, _ = sales.PartOf(2, 1000) }), 0)
 
 	_, answer := replay(t, "sample-part", "", "")
 	contains(t, answer, "refuse it%20has%20only%20a%20part")

@@ -38,6 +38,10 @@ class Tables(ABC):
             raise KeyError(f"no type {name} is loaded, only {', '.join(self)}")
         return Table(name, self._read)
 
+    def part_of(self, type_name: str, key: Key, count: int) -> tuple[int, int]:
+        """Returns the one of `count` parts that has a key in this version. The type need not be loaded."""
+        return Table(type_name, self._read).part_of(key, count)
+
 
 class State(Tables):
     """One version of a dataset: `state["Airport"]` is a `Table`. It stays in memory while it is in use."""

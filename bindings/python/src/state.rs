@@ -172,11 +172,8 @@ impl State {
     }
 
     fn index(&self, name: &str) -> Result<TypeIndex> {
-        Ok(self
-            .state
-            .schema()
-            .find_type(self.table(name)?.name())
-            .expect("a table is of a type of its schema"))
+        let index = self.state.schema().find_type(name);
+        index.ok_or_else(|| self.table(name).expect_err("a table is of a type of its schema"))
     }
 
     fn structure(&self, name: &str) -> Result<StructIndex> {
