@@ -5,6 +5,7 @@
 use std::ops::Range;
 
 use bytes::Bytes;
+use futures::future::try_join_all;
 use futures::stream::{self, BoxStream};
 use futures::{StreamExt, TryFutureExt, TryStreamExt};
 use object_store::PutPayload;
@@ -67,10 +68,14 @@ impl Upload<'_> {
 
     /// Returns the verified bytes of the blob, in parts of `length` bytes.
     fn joined_parts(&self, length: u64) -> BoxStream<'_, Result<Bytes, TransferError>> {
-        let parts =
-            stream::iter(ranges(0..self.blob.length(), length)).map(move |range| self.fetch_part(range));
+        // A group is complete before its first part is returned. Nothing polls this stream while the uploads are busy, so a fetch would time out.
+        let groups = stream::iter(ranges(0..self.blob.length(), length))
+            .chunks(self.options.requests.div_ceil(2).max(1));
+        let groups = groups
+            .then(move |group| try_join_all(group.into_iter().map(move |range| self.fetch_part(range))));
+        let parts = groups.map_ok(|group| stream::iter(group).map(Ok::<_, TransferError>)).try_flatten();
         let mut hasher = Box::new(Xxh3::new());
-        let verified = parts.buffered(self.options.requests.div_ceil(2).max(1)).map(move |part| {
+        let verified = parts.map(move |part| {
             let (bytes, slices) = part?;
             for Slice { section, in_object, in_part } in slices {
                 hasher.update(&bytes[in_part]);
