@@ -101,6 +101,7 @@ impl Retention {
     /// # Errors
     /// `NotFound` if the dataset does not exist; otherwise the error of the store. The next run deletes the remaining objects.
     pub async fn run(&mut self, progress: &dyn Progress) -> Result<RetentionReport> {
+        self.log.dataset().remove_stale_files();
         let report = self.raise_and_delete(progress).await;
         self.log.dataset().fill_reserve();
         let report = report?;

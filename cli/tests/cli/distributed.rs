@@ -1,4 +1,7 @@
-//! The checks of a `Publisher` in a distributed build. They must say what they say in an ordinary cycle.
+//! The checks of a `Publisher` in a distributed build, which must say what they say in an ordinary cycle, and what `retain` deletes of one.
+
+use std::fs::File;
+use std::time::{Duration, SystemTime};
 
 use hollowcast::dynamic::RecordBuilder;
 use hollowcast::producer::distributed::{Driver, Estimate, Progression, Task, TaskOptions};
@@ -6,6 +9,8 @@ use hollowcast::producer::{CycleOptions, Memory, ProducerBuilder, Writer};
 use hollowcast::schema::{DeclaredType, DefaultValue, MemberDeclaration, SchemaDeclaration};
 use hollowcast::{Dataset, Producer, Result, Schema, Store};
 use hollowcast_records::publication::{Checks, InputOptions, Publisher, Rules, mark_fed};
+
+use crate::support::Sandbox;
 
 /// The types `Item` and `Shop`, each with an id and a price.
 fn schema() -> Schema {
@@ -149,4 +154,22 @@ async fn what_cannot_be_checked_is_refused_before_any_task() {
     let refused =
         drive(&publisher(Checks::default(), "{}"), &first_version(fed).await).await.map(drop).unwrap_err();
     assert!(refused.to_string().contains("PostgreSQL feeds this dataset"), "{refused}");
+}
+
+#[test]
+fn retention_deletes_the_unfinished_file_of_a_killed_task_after_an_hour() {
+    let sandbox = Sandbox::new();
+    sandbox.publish("items.csv", "id\n1\n", &["--type", "Item", "--key", "id"]).succeeds();
+    let folder = sandbox.dataset().join("staging");
+    std::fs::create_dir(&folder).unwrap();
+    let files = [61, 1].map(|minutes: u64| {
+        let path = folder.join(format!("{:020}-{:020}-{minutes:016x}#1", 2, 1));
+        File::create(&path)
+            .unwrap()
+            .set_modified(SystemTime::now() - Duration::from_secs(60 * minutes))
+            .unwrap();
+        path
+    });
+    sandbox.run("retain", &[]).succeeds();
+    assert_eq!(files.map(|path| path.exists()), [false, true]);
 }
