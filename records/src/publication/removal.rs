@@ -94,24 +94,21 @@ fn allowed(limit: Limit, records: u64) -> u64 {
     }
 }
 
-/// Returns the tables of a type, if both states have records of it with the same key fields.
-pub(super) fn comparable_tables<'s>(
-    before: &'s State,
-    after: &'s State,
-    name: &str,
-) -> Option<(&'s Table, &'s Table)> {
+/// Tells whether both states have a type, with the same key fields.
+pub(super) fn have_same_key(before: &State, after: &State, name: &str) -> bool {
     let key_of = |state: &State| {
-        let keys = state.table(name).filter(|table| !table.is_empty() && !table.keys().is_keyless())?.keys();
+        let keys = state.table(name).filter(|table| !table.keys().is_keyless())?.keys();
         Some((state.schema().key_names(state.schema().find_type(name)?), keys.kinds().to_vec()))
     };
-    if key_of(before)? != key_of(after)? {
-        return None;
-    }
-    before.table(name).zip(after.table(name))
+    key_of(before).is_some_and(|key| Some(key) == key_of(after))
 }
 
-/// Counts the keys of a type that the candidate removes, and all that it had. Returns `None` unless the tables are comparable.
+/// Counts the keys of a type that the candidate removes, and all that it had. Returns `None` unless both versions have records with the same key fields.
 fn count_removed(candidate: &Candidate<'_>, name: &str) -> Option<(u64, u64)> {
-    let (before, _) = comparable_tables(candidate.before(), candidate.after(), name)?;
-    Some((candidate.removed_keys(name)?, before.len()))
+    let (before, after) = (candidate.before(), candidate.after());
+    let (old, new) = before.table(name).zip(after.table(name))?;
+    if old.is_empty() || new.is_empty() || !have_same_key(before, after, name) {
+        return None;
+    }
+    Some((candidate.removed_keys(name)?, old.len()))
 }

@@ -13,7 +13,7 @@ use super::rule::{Rule, field_names, rule_as_text, split_type};
 use super::tally::{Tally, judge_measures, measure};
 use crate::filter::FilterError;
 use crate::filter::values::FieldReader;
-use crate::publication::removal::comparable_tables;
+use crate::publication::removal::have_same_key;
 use crate::publication::{CountLimit, OptionsError};
 
 pub(super) const NAME: &str = "field change";
@@ -73,8 +73,9 @@ impl Validator for MaxFieldChange {
     }
 
     fn judge(&self, candidate: &Candidate<'_>) -> Vec<Finding> {
-        self.findings(candidate.after(), |table, reader| {
-            Ok(self.finding(self.tally(candidate, table, reader)?))
+        self.findings(candidate.after(), |table, reader| match table.is_empty() {
+            true => Ok(None),
+            false => Ok(self.finding(self.tally(candidate, table, reader)?)),
         })
     }
 
@@ -105,16 +106,16 @@ impl RangeValidator for MaxFieldChange {
 impl MaxFieldChange {
     fn tally(&self, candidate: &Candidate<'_>, table: &Table, reader: &FieldReader) -> Result<Tally> {
         let (before, after, field) = (candidate.before(), candidate.after(), &self.field);
-        let old_table = before.table(table.name()).filter(|old| !old.is_empty() && !table.is_empty());
-        let Some(older) = old_table.and_then(|old| Excerpt::new(before.schema(), old, &[field]).ok()) else {
-            return Ok(Tally::default());
-        };
-        let Some((old_table, _)) = comparable_tables(before, after, table.name()) else {
+        let old_table = before.table(table.name()).filter(|old| !old.is_empty());
+        let older = old_table.and_then(|old| Excerpt::new(before.schema(), old, &[field]).ok());
+        let Some((old_table, older)) = old_table.zip(older) else { return Ok(Tally::default()) };
+        // A range can be empty although its type is not.
+        if !have_same_key(before, after, table.name()) {
             let reason = format!(
                 "the key changes, so the changes of {field} cannot be counted: omit the rule for this version"
             );
             return Ok(Tally { obstacle: Some(reason), ..Tally::default() });
-        };
+        }
         let newer = Excerpt::new(after.schema(), table, &[field])?;
         let (mut changed, mut kept) = (Offenders::new(), table.len());
         let (mut key, mut old_values, mut new_values) = (Vec::new(), Vec::new(), Vec::new());
