@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any, Literal
 
 from ._arguments import Names, Path
 from ._driver import publish_with
+from ._errors import InvalidError
 from ._job import RECEIPT_COLUMNS, SHUFFLED_COLUMNS, Batches, Job
 from ._notes import warning_of_notes
 from ._publish import Limit, Publication
@@ -97,9 +98,15 @@ class _Spark:
             from pyspark.sql.pandas.types import to_arrow_schema
         except ImportError as error:
             raise ImportError(f"{error}: install hollowcast[spark]") from error
+        if not hasattr(pa.Table, "__arrow_c_stream__"):
+            raise ImportError(f"pyarrow {pa.__version__} is too old: install pyarrow>=15 on all machines")
         if not hasattr(type(frame), "mapInArrow"):
             found = type(frame).__name__
             raise TypeError(f"expected a data frame of Spark, found {found}: pass it to hollowcast.publish")
+        for column in frame.schema.jsonValue()["fields"]:
+            if _has_variant(column["type"]):
+                problem = f"column {column['name']} has a variant, whose bytes only Spark can read"
+                raise InvalidError(f"{problem}: convert the column with to_json, or drop it")
         if hasattr(type(frame), "toArrow"):
             return frame.limit(0).toArrow()
         return pa.Table.from_batches([], to_arrow_schema(frame.schema))
@@ -119,6 +126,15 @@ class _Spark:
         rows = markers.selectExpr("int(id) AS task", "binary(NULL) AS records", "binary(NULL) AS refusal")
         rows = reduce(lambda rows, share: rows.union(share), shares, rows)
         return list(_by_task(rows, job.tasks).mapInArrow(partial(_build, job), RECEIPT_COLUMNS).collect())
+
+
+def _has_variant(column_type: str | dict[str, Any]) -> bool:
+    """Takes the JSON form of a type of Spark."""
+    if isinstance(column_type, str):
+        return column_type == "variant"
+    members = [member["type"] for member in column_type.get("fields", [])]
+    elements = [column_type[name] for name in ("elementType", "valueType") if name in column_type]
+    return any(map(_has_variant, members + elements))
 
 
 def _by_task(rows: DataFrame, tasks: int) -> DataFrame:

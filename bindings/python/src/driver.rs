@@ -7,7 +7,8 @@ use std::time::Duration;
 use hollowcast::producer::distributed::{self, Estimate, Plan, Progression, Receipt};
 use hollowcast::producer::{CycleOptions, CycleOutcome};
 use hollowcast::store::uploads_aborted;
-use hollowcast::{Error, ErrorKind};
+use hollowcast::{Dataset, Error, ErrorKind};
+use hollowcast_records::describe::notes::{of_equal_rows, of_published_parts};
 use hollowcast_records::publication::{self, Content, Declared};
 use pyo3::prelude::*;
 use pyo3::pybacked::PyBackedBytes;
@@ -30,8 +31,10 @@ pub(crate) struct Driver {
 struct Claim {
     driver: distributed::Driver,
     options: CycleOptions,
-    /// A type that the dataset does not have yet.
-    new_type: Option<String>,
+    /// The types that the dataset does not have yet.
+    new_types: Vec<String>,
+    /// Set if the version may allow fewer parts than its parent.
+    dataset: Option<Dataset>,
 }
 
 /// What follows on the receipts of all tasks.
@@ -63,20 +66,21 @@ impl Driver {
         let frames = frames.collect::<Result<_>>()?;
         run(py, RELEASE, async |interrupt| {
             let (publisher, mut cycle) = (options.publisher(&self.notes)?, options.cycle_options()?);
-            let (mut found, mut new_type) = ((Vec::new(), false), None);
+            let (mut found, mut new_types) = ((Vec::new(), false), Vec::new());
             let driver = publisher.drive(options.producer(&location)?, |newest| {
                 let mut input = options.input(frames, newest, interrupt)?;
                 input.sources.iter_mut().for_each(|source| source.value.stand_for_rows());
                 let mut declared = Declared::from(publisher.prepare(input, newest)?);
                 let is_new =
                     |name: &&String| newest.is_none_or(|newest| newest.schema().find_type(name).is_none());
-                new_type = declared.types.iter().find(is_new).cloned();
+                new_types = declared.types.iter().filter(is_new).cloned().collect();
                 cycle.drop_types = take(&mut declared.drop_types);
                 found = (take(&mut declared.types), declared.converts_to_text);
                 Ok(declared.schema)
             });
+            let dataset = options.dataset_if_parts(&location)?;
             let driver = Box::pin(driver).await?;
-            *self.slot() = Some(Claim { driver, options: cycle, new_type });
+            *self.slot() = Some(Claim { driver, options: cycle, new_types, dataset });
             Ok(found)
         })
     }
@@ -94,18 +98,26 @@ impl Driver {
     fn commit(&mut self, py: Python<'_>, receipts: Vec<PyBackedBytes>) -> Result<Next> {
         let receipts = receipts.iter().map(|bytes| Receipt::from_bytes(bytes));
         let (receipts, notes) = (receipts.collect::<hollowcast::Result<Vec<_>>>()?, self.notes.clone());
-        let Claim { driver, options, new_type } = self.claim()?;
+        let Claim { driver, options, new_types, dataset } = self.claim()?;
         run(py, Duration::ZERO, async |_| {
-            let before = driver.entry().clone();
+            let (before, counts) = (driver.entry().clone(), driver.counts(&receipts)?);
+            let empty = counts.iter().find(|(name, given, _)| *given == 0 && new_types.contains(name));
+            if let Some((name, ..)) = empty.filter(|_| !options.allow_empty) {
+                return Err(without_records(name));
+            }
             Ok(match driver.commit(&receipts).await? {
                 Progression::Repeat(plan) => Next::Repeat(job(&plan)),
                 Progression::Done(outcome) => {
-                    if let (CycleOutcome::Unchanged(_), Some(name)) = (&outcome, new_type.as_ref()) {
-                        let advice = "check the source, or create the type with hollowcast.publish and allow_empty=True";
-                        let problem = format!("the new type {name} has no records: {advice}");
-                        return Err(Error::new(ErrorKind::Invalid, problem));
+                    if let (CycleOutcome::Unchanged(_), Some((name, ..))) = (&outcome, empty) {
+                        return Err(without_records(name));
                     }
+                    notes.add(
+                        counts.iter().filter_map(|(name, given, kept)| of_equal_rows(name, *given, *kept)),
+                    );
                     let receipt = publication::Receipt::new(outcome, before, driver.entry().clone());
+                    if let Some(dataset) = dataset {
+                        notes.add(of_published_parts(dataset, &receipt).await);
+                    }
                     Next::Done(conclude(&receipt, Content::Complete, &options.staging, &notes))
                 }
             })
@@ -131,6 +143,11 @@ impl Driver {
     fn claim(&mut self) -> hollowcast::Result<&mut Claim> {
         self.slot().as_mut().ok_or_else(|| Error::new(ErrorKind::Internal, "the driver is not running"))
     }
+}
+
+fn without_records(new_type: &str) -> Error {
+    let advice = "check the source, or create the type with hollowcast.publish and allow_empty=True";
+    Error::new(ErrorKind::Invalid, format!("the new type {new_type} has no records: {advice}"))
 }
 
 fn job(plan: &Plan) -> Job {

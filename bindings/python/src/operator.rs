@@ -8,7 +8,7 @@ use hollowcast::producer::CycleOptions;
 use hollowcast::rollout::parse_ring;
 use hollowcast::store::uploads_aborted;
 use hollowcast::{Operator, Producer, Schema, Version};
-use hollowcast_records::describe::notes::{of_holds, of_other_pins, of_rollout};
+use hollowcast_records::describe::notes::{of_holds, of_other_pins, of_pinned_parts, of_rollout};
 use hollowcast_records::publication::Rollback;
 use pyo3::prelude::*;
 
@@ -29,9 +29,11 @@ pub(crate) fn pin(
     notes: &Notes,
 ) -> Result<()> {
     run(py, Duration::ZERO, async |_| {
-        let mut operator = Operator::new(&location.dataset()?, user_and_host());
-        let ring = parse_ring(ring)?;
-        notes.add(of_other_pins(&operator.pin(&ring, Version(version), message).await?.entry, &ring));
+        let (dataset, ring) = (location.dataset()?, parse_ring(ring)?);
+        let entry =
+            Operator::new(&dataset, user_and_host()).pin(&ring, Version(version), message).await?.entry;
+        notes.add(of_other_pins(&entry, &ring));
+        notes.add(of_pinned_parts(&dataset, &entry, &ring).await);
         Ok(())
     })
 }

@@ -8,8 +8,8 @@ use hollowcast::format::Tags;
 use hollowcast::producer::{CycleOptions, ProducerBuilder, TakeoverPolicy};
 use hollowcast::rollout::Staging;
 use hollowcast::store::uploads_aborted;
-use hollowcast::{Producer, Result, Schema, State};
-use hollowcast_records::describe::notes::{of_holds, of_publication};
+use hollowcast::{Dataset, Producer, Result, Schema, State};
+use hollowcast_records::describe::notes::{of_holds, of_publication, of_published_parts};
 use hollowcast_records::publication::{
     Checks, Content, Input, InputOptions, OptionsError, Publisher, Receipt, Rules, Typed,
 };
@@ -108,7 +108,16 @@ impl Options {
         if receipt.is_err() {
             uploads_aborted().await;
         }
-        Ok(conclude(&receipt?, content, &staging, notes))
+        let receipt = receipt?;
+        if let Some(dataset) = self.dataset_if_parts(location)? {
+            notes.add(of_published_parts(&dataset, &receipt).await);
+        }
+        Ok(conclude(&receipt, content, &staging, notes))
+    }
+
+    /// Returns the dataset if these options can change its number of parts.
+    pub(crate) fn dataset_if_parts(&self, location: &Location) -> Result<Option<Dataset>> {
+        self.parts.map(|_| location.dataset()).transpose()
     }
 
     pub(crate) fn producer(&self, location: &Location) -> Result<ProducerBuilder> {

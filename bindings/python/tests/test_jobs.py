@@ -215,6 +215,30 @@ def test_a_frame_without_rows_needs_allow_empty(agree):
     assert agree(GOOD[:0], allow_empty=True, allow_shrink=True).types == {"Item": (0, 0, 200, 0)}
 
 
+@pytest.mark.filterwarnings("ignore::hollowcast.NoteWarning")
+def test_a_new_type_without_rows_is_refused_beside_other_changes():
+    frames, keys = {"Item": GOOD, "Sale": GOOD[:0]}, {"Item": "id", "Sale": "id"}
+    with pytest.raises(hollowcast.InvalidError, match="new type Sale has no records"):
+        hollowcast.spark.publish("items", frames, key=keys)
+    published = hollowcast.spark.publish("items", frames, key=keys, allow_empty=True)
+    assert (published.version, published.types["Sale"]) == (1, (0, 0, 0, 0))
+
+
+def test_equal_rows_without_a_key_are_counted_in_a_warning():
+    with pytest.warns(hollowcast.NoteWarning) as notes:
+        hollowcast.spark.publish("items", pa.table({"size": [1, 2, 3, 3] * 50}), no_key=True, tasks=4)
+    assert any("200 rows become 3 records (197 left out)" in str(note.message) for note in notes)
+
+
+@pytest.mark.filterwarnings("ignore::hollowcast.NoteWarning")
+def test_a_new_key_is_noticed_if_no_range_has_old_and_new_records():
+    frame = pa.table({"id": [1], "code": [7], "price": [1]})
+    hollowcast.publish("items", frame, key="id")
+    options = {"key": "code", "accept_break": True, "max_field_change": "price=0"}
+    with pytest.raises(hollowcast.InvalidError, match="the key changes"):
+        hollowcast.spark.publish("items", frame, tasks=32, **options)
+
+
 def test_executors_get_the_trust_file_but_not_the_key(signed_items, monkeypatch):
     run = Engine.run
 
@@ -228,6 +252,12 @@ def test_executors_get_the_trust_file_but_not_the_key(signed_items, monkeypatch)
     for price in (1, 2):
         hollowcast.spark.publish("items", items(price=price), key="id", **signed_items)
     assert hollowcast.open("items", trust=Path("trust.toml"))["Item"][7] == {"id": 7, "price": 2}
+
+
+def test_a_job_with_fewer_parts_warns():
+    hollowcast.publish("items", GOOD, key="id", parts=8)
+    with pytest.warns(hollowcast.NoteWarning, match="version 2 allows no parts instead of 8"):
+        hollowcast.spark.publish("items", GOOD, parts=1)
 
 
 def test_a_version_can_be_held_back(publish_items):

@@ -4,6 +4,7 @@ import json
 import pickle
 from pathlib import Path
 
+import pyarrow as pa
 import pytest
 
 import hollowcast
@@ -80,6 +81,28 @@ def test_each_key_is_answered_by_exactly_one_part(publish_prices):
     added, removed, changed = zip(*(next(each).keys("ById") for each in changes))
     for keys, first in ((added, 300), (removed, 0), (changed, 10)):
         assert sorted(key for part in keys for key in part) == list(range(first, first + 10))
+
+
+def test_a_router_needs_no_records_of_the_type(publish_prices):
+    publish_prices({id: id for id in range(40)})
+    router = hollowcast.open("prices", types="Whole")
+    for consumer in open_parts():
+        for name in KEYS:
+            assert {router.part_of(name, key, 4) for key in consumer[name]} <= {consumer[name].part}
+    with pytest.raises(TypeError, match=r"no key of ById, whose key is \(id"):
+        router.part_of("ById", "one", 4)
+    with pytest.raises(hollowcast.Error, match="Typo"):
+        router.part_of("Typo", 1, 4)
+
+
+def test_a_version_or_a_pin_with_fewer_parts_is_a_warning():
+    items = pa.table({"id": [1, 2]})
+    hollowcast.publish("items", items, key="id")
+    hollowcast.publish("items", items, parts=8)
+    with pytest.warns(match="version 3 allows only 2 parts instead of 8"):
+        hollowcast.publish("items", items, parts=2)
+    with pytest.warns(match="version 1 allows no parts instead of 2"):
+        hollowcast.pin("items", 1)
 
 
 @pytest.mark.parametrize(

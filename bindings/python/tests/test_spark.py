@@ -81,6 +81,14 @@ def test_a_refusal_is_a_plain_error_and_is_not_retried(
     assert publish_items(2).version == 2
 
 
+@pytest.mark.parametrize("value", ["v", "array(v)", "map('a', named_struct('b', v))"])
+def test_a_variant_is_refused(spark, value):
+    frame = spark.range(1).selectExpr("named_struct('variant', id) AS fine", "parse_json('[1]') AS v")
+    with pytest.raises(hollowcast.InvalidError, match=r"column extra has a variant.*to_json"):
+        hollowcast.spark.publish("items", frame.selectExpr("fine", f"{value} AS extra"), no_key=True)
+    assert not Path("items").exists()
+
+
 def test_a_signed_dataset_with_patches_is_read_in_parts(spark, signed_items, command, monkeypatch):
     def publish(price, **options):
         frame = spark.range(400, numPartitions=1).selectExpr("id", "sha2(string(id), 512) AS text", price)

@@ -73,6 +73,7 @@ impl Pin {
         let ring = self.ring.as_deref().unwrap_or(DEFAULT_RING);
         let decided = operator.pin(ring, Version(self.version), &self.message).await?;
         bus::warn_if_missing(common, &dataset);
+        notes::of_pinned_parts(&dataset, &decided.entry, ring).await.into_iter().for_each(message);
         report(&decided, ring, common, |target, is_new| {
             let already = match &target.hold {
                 Some(hold) if !is_new => format!(" already {}", author_of(hold)),

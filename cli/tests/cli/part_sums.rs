@@ -38,6 +38,24 @@ fn all_commands_keep_the_number_of_parts() {
 }
 
 #[test]
+fn a_version_or_a_pin_that_consumers_of_parts_cannot_follow_gets_a_warning() {
+    let sandbox = Sandbox::new();
+    let publish =
+        |options: &[&str]| sandbox.publish("airports.csv", &airports(50, 1), options).succeeds().stderr;
+    let pin = |version| sandbox.run("pin", &[version]).succeeds().stderr;
+    publish(&FIRST);
+    assert!(!publish(&["--parts", "8"]).contains("parts"));
+    for options in [&["--parts", "2", "--dry-run"][..], &["--parts", "2"]] {
+        let warning = publish(options);
+        assert_eq!(warning.matches("version 3 allows only 2 parts instead of 8").count(), 1, "{warning}");
+    }
+    let warning = pin("1");
+    assert!(warning.contains("version 1 allows no parts instead of 2"), "{warning}");
+    assert!(warning.contains("`hollowcast rollback URL 1`"), "{warning}");
+    assert!(!pin("2").contains("parts"));
+}
+
+#[test]
 fn the_service_opts_in_by_its_key_or_its_flag_without_a_change() {
     for (flags, count) in [(&[][..], 4), (&["--parts", "16"], 16)] {
         let sandbox = Sandbox::new();

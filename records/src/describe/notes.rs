@@ -1,6 +1,9 @@
 //! What people must know after they have changed the log. The command line prints these notes, and Python turns them into warnings.
 
+use hollowcast::Dataset;
 use hollowcast::advice::{Message, Term};
+use hollowcast::format::ManifestReference;
+use hollowcast::loader::Chain;
 use hollowcast::log::LogEntry;
 use hollowcast::rollout::Staging;
 
@@ -21,6 +24,42 @@ pub fn of_holds(entry: &LogEntry) -> Vec<String> {
 pub fn of_other_pins(entry: &LogEntry, ring: &str) -> Vec<String> {
     let pinned = entry.targets.iter().filter(|other| other.ring != ring && other.is_pinned());
     pinned.filter_map(|other| Some(held_text(other, other.hold.as_ref()?))).collect()
+}
+
+/// Warns if consumers of a part cannot follow the pin of a ring.
+pub async fn of_pinned_parts(dataset: &Dataset, entry: &LogEntry, ring: &str) -> Option<String> {
+    let pinned = entry.target(ring).manifest?;
+    let warning = fewer_parts(dataset, entry, [entry.latest?, pinned]).await?;
+    Some(format!("{warning}; `hollowcast rollback URL {}` publishes its records with parts", pinned.version))
+}
+
+/// Warns if consumers of a part cannot follow a publication. Programs with a log get this from the producer.
+pub async fn of_published_parts(dataset: &Dataset, receipt: &Receipt) -> Option<String> {
+    fewer_parts(dataset, &receipt.after, [receipt.before.latest?, receipt.after.latest?]).await
+}
+
+async fn fewer_parts(
+    dataset: &Dataset,
+    entry: &LogEntry,
+    [from, to]: [ManifestReference; 2],
+) -> Option<String> {
+    let chain = Chain::at(dataset, entry.clone());
+    let manifests = Box::pin(chain.readable([from, to])).await;
+    let warning =
+        manifests.get(&from)?.parts.warning_of_fewer(to.version, manifests.get(&to)?.parts.count())?;
+    Some(format!("warning: {warning}"))
+}
+
+/// Explains why a type has fewer records than its input has rows.
+#[must_use]
+pub fn of_equal_rows(type_name: &str, rows: u64, records: u64) -> Option<String> {
+    (rows > records).then(|| {
+        format!(
+            "{type_name} has no key, so equal rows are one record: {rows} rows become {records} records \
+             ({} left out); add a column that tells them apart to keep all",
+            rows - records
+        )
+    })
 }
 
 /// Says what follows for a rollout from a change of the log.

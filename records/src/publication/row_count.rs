@@ -8,6 +8,7 @@ use hollowcast::producer::ProducerError;
 use hollowcast::{Error, State};
 
 use super::Records;
+use crate::describe::notes::of_equal_rows;
 
 /// Passes a note to the user.
 #[derive(Clone)]
@@ -32,13 +33,10 @@ impl Records {
             let Some(table) = version.table(&input.name).filter(|table| table.keys().is_keyless()) else {
                 continue;
             };
-            let (name, rows, records) = (&input.name, input.rows.get().copied().unwrap_or(0), table.len());
-            if rows > records {
-                (input.notice.0)(&format!(
-                    "{name} has no key, so equal rows are one record: {rows} rows become {records} records \
-                     ({} left out); add a column that tells them apart to keep all",
-                    rows - records
-                ));
+            if let Some(note) =
+                of_equal_rows(&input.name, input.rows.get().copied().unwrap_or(0), table.len())
+            {
+                (input.notice.0)(&note);
             }
         }
     }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::super::error::{Flaw, ensure};
 use super::super::sections::sharding::Sharding;
 use super::{MAX_MANIFEST_LENGTH, TypeSummary};
-use crate::identifiers::{Fingerprint, KeyHash};
+use crate::identifiers::{Fingerprint, KeyHash, Version};
 use crate::part::Part;
 
 /// Length of a stored range, in bytes: its number of records and its fingerprint.
@@ -42,6 +42,22 @@ impl PartSums {
     #[must_use]
     pub fn count(&self) -> u32 {
         self.count
+    }
+
+    /// Warns if `version` allows only `count` parts, which are fewer than these.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn warning_of_fewer(&self, version: Version, count: u32) -> Option<String> {
+        let (allowed, who) = match count {
+            1 => ("no parts".to_owned(), "consumers of a part"),
+            _ => (format!("only {count} parts"), "consumers of a smaller part"),
+        };
+        (count < self.count).then(|| {
+            format!(
+                "version {version} allows {allowed} instead of {}, so {who} cannot load it: they stay at their version, and new ones cannot start",
+                self.count
+            )
+        })
     }
 
     /// Returns the number of records and the fingerprint of a part. `None` if the type has no sums, or if the part is narrower than their ranges.

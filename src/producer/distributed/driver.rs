@@ -14,6 +14,7 @@ use super::super::{
 use super::build::{Build, Decision};
 use super::error::BuildError;
 use super::plan::rules_of;
+use super::receipts::Receipts;
 use super::{Estimate, Plan, Receipt};
 use crate::error::{Error, Result};
 use crate::format::{FinishedBlob, PREAMBLE_LENGTH, ensure_storable};
@@ -141,6 +142,13 @@ impl Driver {
             *bytes.entry(section.id.type_id).or_default() += section.plain_length;
         }
         Some(bytes)
+    }
+
+    /// Returns each type that has input, with the number of records that its tasks were given, and the number that it would have.
+    #[doc(hidden)]
+    pub fn counts(&self, receipts: &[Receipt]) -> Result<Vec<(String, u64, u64)>> {
+        let build = self.build.as_ref().ok_or(BuildError::NoPlan)?;
+        Ok(Receipts::check(&build.plan, receipts)?.counts())
     }
 
     /// Checks one receipt of each task, in any order, and publishes the version. Its blobs pass through memory, a few parts at a time.

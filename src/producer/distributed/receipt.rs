@@ -35,6 +35,8 @@ pub struct Receipt {
     pub(super) snapshot: Vec<StagedSection>,
     /// About the number of bytes by which whole rows would be longer than the patches.
     pub(super) expansion: u64,
+    /// The number of records that the task was given. Equal ones of a type without a key are stored once.
+    pub(super) given: u64,
 }
 
 /// A fault that another run of the task would have too.
@@ -47,7 +49,7 @@ pub(super) struct BadInput {
 
 structs! {
     Receipt {
-        plan, task, bad_input, before, after, counts, removed_keys, measures, sums, collides, delta, reverse, snapshot, expansion,
+        plan, task, bad_input, before, after, counts, removed_keys, measures, sums, collides, delta, reverse, snapshot, expansion, given,
     }
     BadInput { is_duplicate, text }
 }

@@ -75,6 +75,15 @@ impl<'r> Receipts<'r> {
         Ok(())
     }
 
+    /// See [`Driver::counts`](super::Driver::counts).
+    pub(super) fn counts(&self) -> Vec<(String, u64, u64)> {
+        let counts = self.by_type().filter(|(planned, _)| planned.has_input).map(|(planned, receipts)| {
+            let given = receipts.iter().map(|receipt| receipt.given).sum();
+            (planned.name.clone(), given, total(receipts, |receipt| receipt.after).0)
+        });
+        counts.collect()
+    }
+
     /// Returns what the tasks have made of a table of the parent.
     pub(super) fn sums(&self, parent: &Table) -> TypeSums {
         let receipts = self.of_type(parent.name());

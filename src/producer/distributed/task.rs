@@ -37,6 +37,7 @@ pub struct Task {
     /// `None` if the type has no input. With the position of its table.
     router: Option<(Router, usize)>,
     records: StagedRecords,
+    given: u64,
     bad_input: Option<BadInput>,
     message: Vec<u64>,
     key: Vec<u8>,
@@ -66,6 +67,7 @@ impl Task {
                 range,
                 router,
                 records,
+                given: 0,
                 bad_input: None,
                 message: Vec::new(),
                 key: Vec::new(),
@@ -82,6 +84,7 @@ impl Task {
     /// # Errors
     /// If the temporary folder cannot be written.
     pub fn add(&mut self, words: &[u64]) -> Result<()> {
+        self.given += 1;
         if self.bad_input.is_none()
             && let Err(error) = self.put(words)
         {
@@ -110,7 +113,7 @@ impl Task {
     /// `Invalid` if the rules are others; otherwise an error of the store or of the temporary folder.
     #[must_use]
     pub fn finish(self, rules: Vec<Arc<dyn Validator>>) -> BoxFuture<'static, Result<Receipt>> {
-        let Self { range, records, bad_input, threads, .. } = self;
+        let Self { range, records, given, bad_input, threads, .. } = self;
         let finished = async move {
             if rules_of(&rules)? != range.plan.rules {
                 let expected: Vec<_> =
@@ -129,7 +132,7 @@ impl Task {
                 (receipt.delta, receipt.reverse, receipt.snapshot) =
                     futures::try_join!(range.stage(delta), range.stage(reverse), range.stage(snapshot))?;
             }
-            Ok(receipt)
+            Ok(Receipt { given, ..receipt })
         };
         async move { threads.scope(finished.boxed()).await }.boxed()
     }

@@ -108,6 +108,11 @@ impl Preparation {
         let chosen = settings.deltas.or(kept).unwrap_or_default();
         let deltas = [kept.unwrap_or(chosen), chosen];
         let kept_parts = newest.manifest.as_ref().map(|manifest| manifest.parts.clone());
+        let parts = settings.parts.or(kept_parts.as_ref().map(PartSums::count)).unwrap_or(1);
+        let version = newest.state.version().next();
+        if let Some(warning) = kept_parts.as_ref().and_then(|kept| kept.warning_of_fewer(version, parts)) {
+            tracing::warn!("{warning}");
+        }
         Self {
             published: Arc::clone(&newest.state),
             parent,
@@ -119,7 +124,7 @@ impl Preparation {
             has_new_tags: options.publish_tags && options.tags != *newest.state.tags(),
             allow_empty: options.allow_empty,
             deltas,
-            parts: settings.parts.or(kept_parts.as_ref().map(PartSums::count)).unwrap_or(1),
+            parts,
             kept_parts,
             // Consumers that refuse patches need a version to continue from.
             snapshot: if deltas == [Deltas::Fields, Deltas::Rows] { SnapshotDue::Always } else { snapshot },

@@ -116,6 +116,22 @@ async fn damaged_bytes_and_those_of_another_release_are_refused() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn ranges_that_do_not_add_up_to_the_parent_are_refused() {
+    let Staged { fixture, mut driver, receipts, .. } = Staged::usual().await;
+    // After the two texts of the heading, the plan, the task and one flag come the count and the fingerprint in the parent.
+    let count = (8 + "receipt".len()) + (8 + env!("CARGO_PKG_VERSION").len()) + 8 + 4 + 1;
+    for at in [count, count + 8] {
+        let (mut wrong, mut body) = (receipts.clone(), receipts[2].to_bytes());
+        body.truncate(body.len() - 16);
+        body[at] ^= 1;
+        wrong[2] = Receipt::from_bytes(&[&body[..], &ContentHash::of(&body).0].concat()).unwrap();
+        fails(driver.commit(&wrong).await, ErrorKind::Corrupt, "do not add up to version 1");
+    }
+    serves(&fixture, "one").await;
+    published(commit(&mut driver, &receipts).await);
+}
+
+#[tokio::test(start_paused = true)]
 async fn bad_records_fail_the_commit_and_not_their_task() {
     let Staged { fixture, mut driver, plan, inputs, mut receipts } = Staged::usual().await;
     let (dataset, shuffled) = (fixture.dataset(), shuffle(&plan, &inputs));
