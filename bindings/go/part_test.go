@@ -76,7 +76,7 @@ func partsHave(t *testing.T, consumers []*hollowcast.Consumer, prices map[int]in
 			for id := range 350 {
 				answers(t, table, keyOf(id), prices, id)
 			}
-			answers(t, table, uint64(1<<63), prices, -1)
+			answers(t, state.Table("ByID"), uint64(1<<63), prices, -1)
 		}
 		equal(t, count, len(prices))
 		equal(t, maps.Equal(scanned, prices), true)
