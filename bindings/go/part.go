@@ -48,7 +48,7 @@ func (t *Table) Part() (index, count int) {
 }
 
 // PartOf tells to which of count parts a key belongs in this version, whether or not it has a record.
-// It returns [ErrInvalid] if count is not a power of two up to 64 or the key has other fields than the table's,
+// It returns [ErrInvalid] if count is not a power of two up to 64 or the key does not fit the fields of the table's key,
 // and [ErrNotFound] for a nil table.
 func (t *Table) PartOf(count int, key ...any) (int, error) {
 	if count < 1 || count > mostParts || count&(count-1) != 0 {
@@ -63,7 +63,7 @@ func (t *Table) PartOf(count int, key ...any) (int, error) {
 	return rangeOf(t.hashOf(key), count), nil
 }
 
-// checkKey refuses a wrong number of values, and a value of the wrong type. An integer may be out of range.
+// checkKey refuses a wrong number of values, and a value that its field cannot have. An integer may be out of range.
 func (t *Table) checkKey(key []any) error {
 	if len(key) != len(t.key) {
 		return &failure{ErrInvalid, fmt.Sprintf("the key of %s has %d fields, found %d values", t.name, len(t.key), len(key))}
@@ -77,7 +77,7 @@ func (t *Table) checkKey(key []any) error {
 			_, ok = toInteger(key[at], typ)
 		}
 		if !ok {
-			return &failure{ErrInvalid, fmt.Sprintf("value %d does not have the type of its field in the key of %s", at+1, t.name)}
+			return &failure{ErrInvalid, fmt.Sprintf("value %d does not fit its field in the key of %s", at+1, t.name)}
 		}
 	}
 	return nil

@@ -68,9 +68,6 @@ impl Follower {
             self.replace(kept);
             return Ok(Transfer::kept());
         }
-        if self.own().is_none() && self.loader.filter().part().is_some() {
-            Box::pin(self.check_partial_types(entry, target)).await?;
-        }
         let (mut new, transfer) = self.load(entry, target).await?;
         // From here on, the program can see the version (keeps semantics 36).
         self.tail.recorded().await;
@@ -97,6 +94,9 @@ impl Follower {
             && let Some(recorded) = self.loader.recorded(entry.dataset, target).await
         {
             return Ok((recorded, Transfer::kept()));
+        }
+        if self.own().is_none() && self.loader.filter().part().is_some() {
+            Box::pin(self.check_partial_types(entry, target)).await?;
         }
         let moved = self.loader.move_to(self.own(), entry, target).await?;
         let transfer = Transfer::of(&moved);
