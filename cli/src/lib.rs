@@ -40,7 +40,11 @@ pub fn run() -> ExitCode {
         .try_get_matches()
         .unwrap_or_else(|error| without_changing_suggestions(error).exit());
     parsed::<StateFlags>(&matches).apply();
-    parsed::<SigningFlags>(&matches).apply();
+    match matches.subcommand_name() {
+        // These create datasets of their own, which no trust file lists.
+        Some("bench" | "demo") => hollowcast::signing::ignore_defaults(),
+        _ => parsed::<SigningFlags>(&matches).apply(),
+    }
     if let Some(own) = matches.subcommand_matches(Agent::NAME) {
         let (agent, common) = (parsed::<Agent>(own), parsed::<Common>(&matches));
         return complete(|runtime| runtime.block_on(agent.run(&common)));

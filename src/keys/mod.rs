@@ -38,13 +38,21 @@ pub fn set_defaults(trust: Option<PathBuf>, signing_key: Option<PathBuf>) {
     }
 }
 
+/// Leaves this process without a trust file and a signing key, whatever the variables say. Earlier calls of [`set_defaults`] prevail.
+#[doc(hidden)]
+pub fn ignore_defaults() {
+    for setting in &OF_PROCESS {
+        let _ = setting.set(PathBuf::new());
+    }
+}
+
 /// Returns the trust file and the signing key of this process.
 #[doc(hidden)]
 #[must_use]
 pub fn defaults() -> [Option<PathBuf>; 2] {
     let path = |setting: &OnceLock<PathBuf>, variable: &str| {
-        let value = || std::env::var_os(variable).filter(|value| !value.is_empty()).map(PathBuf::from);
-        setting.get().cloned().or_else(value)
+        let value = || std::env::var_os(variable).map(PathBuf::from);
+        setting.get().cloned().or_else(value).filter(|path| !path.as_os_str().is_empty())
     };
     [path(&OF_PROCESS[0], "HOLLOWCAST_TRUST"), path(&OF_PROCESS[1], "HOLLOWCAST_SIGNING_KEY")]
 }

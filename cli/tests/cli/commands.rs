@@ -447,6 +447,7 @@ fn bench_prints_each_figure_with_a_limit() {
     let mut command = crate::support::hollowcast();
     let folder = tempfile::tempdir().unwrap();
     command.args(["bench", "--records", "2000", "--rounds", "1", "--json"]).env("TMPDIR", folder.path());
+    command.envs(crate::support::OTHER_DATASETS_KEYS);
     let report = RunResult::from(command.run_to_end()).succeeds().json();
     assert_eq!(members(&report), ["bytes", "figures", "machine", "records"]);
     assert!(report["records"] == 2000 && report["bytes"].as_u64().unwrap() > 2000 * 119, "{report}");

@@ -2,14 +2,15 @@
 
 use assert_cmd::assert::OutputAssertExt;
 
-use crate::support::hollowcast;
 use crate::support::waiting::WithDeadline;
+use crate::support::{OTHER_DATASETS_KEYS, hollowcast};
 
 #[test]
 fn the_tour_reports_the_right_numbers() {
     let parent = tempfile::tempdir().unwrap();
     let folder = parent.path().join("tour");
     let output = hollowcast()
+        .envs(OTHER_DATASETS_KEYS)
         .arg("demo")
         .arg("--dir")
         .arg(&folder)

@@ -125,6 +125,10 @@ impl Sandbox {
 /// Offset of a byte that a hash covers in every log entry and blob. A flipped bit in a compressed section may change nothing.
 pub(crate) const IN_THE_HEADER: usize = 80;
 
+/// The variables of a shell that is set up for signed datasets. A command that reads their files fails.
+pub(crate) const OTHER_DATASETS_KEYS: [(&str, &str); 2] =
+    [("HOLLOWCAST_TRUST", "missing.toml"), ("HOLLOWCAST_SIGNING_KEY", "missing.pem")];
+
 /// The program.
 pub(crate) fn hollowcast() -> Command {
     Command::new(assert_cmd::cargo::cargo_bin("hollowcast"))
