@@ -1,5 +1,7 @@
 //! Repeated tasks, wrong receipts, damaged staged objects, and drivers that fail.
 
+use std::time::Duration;
+
 use hollowcast::identifiers::ContentHash;
 use hollowcast::producer::distributed::{Driver, Plan, Receipt, Task, TaskOptions};
 use hollowcast::producer::{CycleOptions, ProducerError, TransferOptions};
@@ -192,6 +194,32 @@ async fn a_failed_join_is_repeated_without_the_tasks() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn slow_uploads_do_not_make_the_join_fetch_anything_again() {
+    let mut fetches = Vec::new();
+    for upload in [Duration::ZERO, Duration::from_secs(60)] {
+        let transfer = TransferOptions { requests: 4, range_length: 100 };
+        let Staged { fixture, mut driver, receipts, .. } = Staged::new(transfer).await;
+        let mut fetch = Duration::ZERO;
+        fixture.store.script(move |request| {
+            if request.starts_with("GET places/staging") {
+                // Each fetch takes longer than the one before, so that it is still running when that one ends.
+                fetch += Duration::from_millis(10);
+                return Answer::DelayWithTimeout(fetch);
+            }
+            if request.starts_with("PART") { Answer::Delay(upload) } else { Answer::Normal }
+        });
+        fixture.store.requests();
+        published(commit(&mut driver, &receipts).await);
+        let requests = fixture.store.requests();
+        let count = |start: &str| requests.iter().filter(|request| request.starts_with(start)).count();
+        assert!(count("PART places/deltas") > 8, "{requests:?}");
+        fetches.push(count("GET places/staging"));
+        serves(&fixture, "two").await;
+    }
+    assert_eq!(fetches[0], fetches[1]);
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_commit_whose_answer_was_lost_is_recognised() {
     let Staged { fixture, mut driver, receipts, .. } = Staged::usual().await;
     let mut is_created = false;
@@ -229,7 +257,7 @@ async fn retention_deletes_the_staged_objects_of_a_dead_driver_without_a_later_c
     drop(driver);
     assert_eq!(fixture.objects("staging").await.len(), 4 * 2);
     serves(&fixture, "one").await;
-    tokio::time::sleep(std::time::Duration::from_secs(16)).await;
+    tokio::time::sleep(Duration::from_secs(16)).await;
     assert_eq!(staged_after_retention(&fixture).await, 0);
     serves(&fixture, "one").await;
 }

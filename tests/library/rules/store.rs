@@ -11,7 +11,7 @@ use object_store::memory::InMemory;
 use object_store::path::Path;
 use object_store::{
     CopyOptions, Error, GetOptions, GetResult, ListResult, MultipartUpload, ObjectMeta, ObjectStore,
-    ObjectStoreExt, PutMode, PutMultipartOptions, PutOptions, PutPayload, PutResult, Result,
+    ObjectStoreExt, PutMode, PutMultipartOptions, PutOptions, PutPayload, PutResult, Result, UploadPart,
 };
 use tokio::sync::watch;
 
@@ -26,6 +26,8 @@ pub(crate) enum Answer {
     NotFound,
     /// Serves the request after this time.
     Delay(Duration),
+    /// As [`Answer::Delay`], but fails if the caller leaves the answer unread for 30 s, as an HTTP client does.
+    DelayWithTimeout(Duration),
     /// Never answers.
     Hang,
     /// Panics.
@@ -38,7 +40,7 @@ type Script = Box<dyn FnMut(&str) -> Answer + Send>;
 
 /// A store whose answers follow a script. Clones share the script and the recorded requests.
 ///
-/// A request is `VERB path`, and the verb is GET, HEAD, PUT, CREATE, DELETE or LIST. Before a LIST shows an object, the script is asked for
+/// A request is `VERB path`, and the verb is GET, HEAD, PUT, PART, CREATE, DELETE or LIST. Before a LIST shows an object, the script is asked for
 /// `SHOW path`; any answer but [`Answer::Normal`] hides the object.
 #[derive(Clone)]
 pub(crate) struct ScriptedStore {
@@ -138,6 +140,14 @@ impl ScriptedStore {
                     tokio::time::sleep(delay).await;
                     Ok(())
                 }
+                Answer::DelayWithTimeout(delay) => {
+                    let due = tokio::time::Instant::now() + delay;
+                    tokio::time::sleep_until(due).await;
+                    match due.elapsed() < Duration::from_secs(30) {
+                        true => Ok(()),
+                        false => Err(Error::Generic { store: "ScriptedStore", source: "timed out".into() }),
+                    }
+                }
                 Answer::Panic => panic!("the store panicked"),
                 Answer::Hang => std::future::pending().await,
                 Answer::Block => {
@@ -197,7 +207,8 @@ impl ObjectStore for ScriptedStore {
         options: PutMultipartOptions,
     ) -> Result<Box<dyn MultipartUpload>> {
         self.ask("PUT", path).await?;
-        self.inner.put_multipart_opts(path, options).await
+        let inner = self.inner.put_multipart_opts(path, options).await?;
+        Ok(Box::new(ScriptedUpload { store: self.clone(), path: path.clone(), inner }))
     }
 
     async fn get_opts(&self, path: &Path, options: GetOptions) -> Result<GetResult> {
@@ -243,5 +254,32 @@ impl ObjectStore for ScriptedStore {
 
     async fn copy_opts(&self, from: &Path, to: &Path, options: CopyOptions) -> Result<()> {
         self.inner.copy_opts(from, to, options).await
+    }
+}
+
+/// An upload that asks the script for each part.
+#[derive(Debug)]
+struct ScriptedUpload {
+    store: ScriptedStore,
+    path: Path,
+    inner: Box<dyn MultipartUpload>,
+}
+
+#[async_trait]
+impl MultipartUpload for ScriptedUpload {
+    fn put_part(&mut self, data: PutPayload) -> UploadPart {
+        let (asked, stored) = (self.store.ask("PART", &self.path), self.inner.put_part(data));
+        Box::pin(async move {
+            asked.await?;
+            stored.await
+        })
+    }
+
+    async fn complete(&mut self) -> Result<PutResult> {
+        self.inner.complete().await
+    }
+
+    async fn abort(&mut self) -> Result<()> {
+        self.inner.abort().await
     }
 }
