@@ -1,10 +1,11 @@
 //! Repeated tasks, wrong receipts, damaged staged objects, and drivers that fail.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use hollowcast::identifiers::ContentHash;
 use hollowcast::producer::distributed::{Driver, Plan, Receipt, Task, TaskOptions};
-use hollowcast::producer::{CycleOptions, ProducerError, TransferOptions};
+use hollowcast::producer::{Compression, CycleOptions, ProducerError, TransferOptions};
 use hollowcast::{ErrorKind, Version};
 use object_store::ObjectStoreExt;
 
@@ -39,7 +40,7 @@ impl Staged {
     }
 }
 
-/// Blobs in one request, and in many parts.
+/// Blobs in one request, and in a multipart upload.
 fn transfers() -> [TransferOptions; 2] {
     [TransferOptions::default(), TransferOptions { requests: 4, range_length: 500 }]
 }
@@ -195,10 +196,16 @@ async fn a_failed_join_is_repeated_without_the_tasks() {
 
 #[tokio::test(start_paused = true)]
 async fn slow_uploads_do_not_make_the_join_fetch_anything_again() {
+    // The snapshot has 10 MB, and a part 1 MiB. The names differ, because equal texts are stored once.
+    let names: BTreeMap<_, _> = (0..400).map(|id| (id, format!("{id:05}").repeat(5_000))).collect();
+    let inputs = [Input::new("City", 4, names.iter().map(|(id, name)| city(*id, name)))];
     let mut fetches = Vec::new();
     for upload in [Duration::ZERO, Duration::from_secs(60)] {
-        let transfer = TransferOptions { requests: 4, range_length: 100 };
-        let Staged { fixture, mut driver, receipts, .. } = Staged::new(transfer).await;
+        let (fixture, transfer) = (Fixture::new(), TransferOptions { requests: 4, range_length: 1 << 20 });
+        let producer = fixture.producer_builder(schema()).compression(Compression::Plain).transfer(transfer);
+        let mut driver = Driver::start(producer).await.unwrap();
+        let plan = plan(&mut driver, CycleOptions::default(), &inputs).await.unwrap();
+        let receipts = run_tasks(&fixture.dataset(), &plan, &inputs).await;
         let mut fetch = Duration::ZERO;
         fixture.store.script(move |request| {
             if request.starts_with("GET places/staging") {
@@ -212,9 +219,9 @@ async fn slow_uploads_do_not_make_the_join_fetch_anything_again() {
         published(commit(&mut driver, &receipts).await);
         let requests = fixture.store.requests();
         let count = |start: &str| requests.iter().filter(|request| request.starts_with(start)).count();
-        assert!(count("PART places/deltas") > 8, "{requests:?}");
+        assert!(count("PART places/snapshots") > 8, "{requests:?}");
         fetches.push(count("GET places/staging"));
-        serves(&fixture, "two").await;
+        assert!(cities(&fixture.consumer().await.read()) == names);
     }
     assert_eq!(fetches[0], fetches[1]);
 }
