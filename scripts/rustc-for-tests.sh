@@ -5,5 +5,7 @@ case "${CARGO_PKG_NAME:-}: $* " in
     # These two tests run for minutes, so they gain from it too.
     *" --crate-type lib "* | *" --crate-name model "* | *" --crate-name simulation "*) exec "$@" ;;
     hollowcast:*) exec "$@" -C opt-level=0 ;;
+    # Tests start the program thousands of times. At a fixed address, Linux need not relocate it each time.
+    hollowcast-cli:*" --crate-type bin "*) if [[ $OSTYPE = linux* ]]; then exec "$@" -C relocation-model=static; else exec "$@"; fi ;;
     *) exec "$@" ;;
 esac

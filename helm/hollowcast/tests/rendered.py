@@ -14,7 +14,7 @@ WORKLOADS = ("Deployment", "DaemonSet", "StatefulSet")
 
 def objects(release, *kinds):
     """The objects of some kinds, by the end of their names."""
-    found = yaml.load_all((FOLDER / f"{release}.yaml").read_text(), yaml.SafeLoader)
+    found = yaml.load_all((FOLDER / f"{release}.yaml").read_text(), yaml.CSafeLoader)
     return {each["metadata"]["name"].split("-")[-1]: each for each in found if each and each["kind"] in kinds}
 
 

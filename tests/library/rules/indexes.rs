@@ -242,7 +242,8 @@ async fn readers_see_no_torn_view_while_10_000_deltas_land_semantics_15_semantic
         .index(IndexDefinition::hash("hashed", "ByLong", ["value"]))
         .index(IndexDefinition::sorted("sorted", "ByLong", ["value"]));
     let (consumer, stop) = (Arc::new(consumer.start().await.unwrap()), Arc::new(AtomicBool::new(false)));
-    let readers = (0..std::thread::available_parallelism().unwrap().get()).map(|_| {
+    // One core is left to the producer.
+    let readers = (1..std::thread::available_parallelism().unwrap().get().max(2)).map(|_| {
         let (consumer, stop) = (Arc::clone(&consumer), Arc::clone(&stop));
         std::thread::spawn(move || audit(&consumer, &stop))
     });
