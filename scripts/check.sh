@@ -64,12 +64,17 @@ scripts_pass_their_linters() {
     (cd bindings/corpus && "${python[@]}" mypy --strict --cache-dir /dev/null ./*.py)
 }
 
-static_checks() {
-    local cargo=(nice -n 19 cargo)
+lints() {
     # Clippy also compiles a use of each released Rust item, in tests/released.
-    step "lints" "${cargo[@]}" clippy --locked --quiet --workspace --all-targets -- -D warnings
-    RUSTDOCFLAGS="-D warnings" step "documentation" "${cargo[@]}" doc --locked --quiet --workspace --no-deps
-    step "features of make demo" "${cargo[@]}" clippy --locked --quiet --package hollowcast-cli --no-default-features -- -D warnings
+    step "lints" nice -n 19 cargo clippy --locked --quiet --workspace --all-targets -- -D warnings
+}
+
+# Each of these steps mostly uses one core.
+serial_checks() {
+    RUSTDOCFLAGS="-D warnings" step "documentation" cargo doc --locked --quiet --workspace --no-deps
+    # Clippy runs the build script of zstd, but never its code.
+    step "features of make demo" cargo clippy --locked --quiet --config profile.dev.package.zstd-sys.opt-level=0 \
+        --package hollowcast-cli --no-default-features -- -D warnings
 }
 
 # beside FUNCTION COMMAND...: runs both at once, and prints the output of the function last.
@@ -94,9 +99,12 @@ deployment() {
 
 quick_tier() {
     step "build of the quick tests" cargo test --locked --no-run "${quick[@]}"
+    # These tests leave a third of the CPU time idle.
+    local ahead=()
+    if [ "${HOLLOWCAST_BUILD_AHEAD:-}" = yes ]; then ahead=(beside build_other_tests); fi
     # The other tier repeats these three random tests with more seeds.
     HOLLOWCAST_MODEL_CHAINS=50 HOLLOWCAST_SIMULATION_REFRESHES=2000 HOLLOWCAST_DATASETS=50 \
-        step "quick tests" run_tests quick-tests.log "${quick[@]}"
+        step "quick tests" ${ahead[@]+"${ahead[@]}"} run_tests quick-tests.log "${quick[@]}"
 }
 
 other_tier() {
@@ -113,15 +121,17 @@ other_tier() {
     step "build of the program with all features" cargo build --locked --workspace --bin hollowcast --test new_project
     # This test runs Cargo, and would wait for the lock of the lints.
     step "a new project" run_tests new-project.log "${rest[@]}" --test new_project
-    # Tests on servers mostly wait, so the static checks take the CPU time that they leave.
-    step "other tests, lints and documentation" beside static_checks run_tests other-tests.log "${rest[@]}" -- --skip the_project_on_the_page
+    # Tests on servers mostly wait, so the lints take the CPU time that they leave.
+    step "other tests, and lints" beside lints run_tests other-tests.log "${rest[@]}" -- --skip the_project_on_the_page
     # These use the programs that the tests have built.
     step "released names" python3 -B tests/released/names.py "$target/debug"
-    step "readers in other languages, and deployment" beside deployment scripts/readers.sh
+    step "readers in other languages, deployment and documentation" beside serial_checks beside deployment scripts/readers.sh
 }
 
 # A panic names its line without debug information, which would slow each build and each start of a program.
 export RUSTC_WORKSPACE_WRAPPER=$PWD/scripts/rustc-for-tests.sh CARGO_PROFILE_DEV_DEBUG=false
+# As in .cargo/config.toml, and without optimisation, which takes minutes for librdkafka.
+export GNUMAKEFLAGS="--eval=%.o:CFLAGS+=-g0 --eval=%.o:CFLAGS+=-O0"
 
 # Tests create and delete so many small files that some take ten times as long on a disk. Some run programs from there, also as another user.
 room=$(findmnt --bytes --noheadings --first-only --output AVAIL --options +rw,nonoexec /dev/shm 2>/dev/null)
