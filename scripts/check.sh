@@ -64,17 +64,16 @@ scripts_pass_their_linters() {
     (cd bindings/corpus && "${python[@]}" mypy --strict --cache-dir /dev/null ./*.py)
 }
 
-lints() {
-    # Clippy also compiles a use of each released Rust item, in tests/released.
-    step "lints" nice -n 19 cargo clippy --locked --quiet --workspace --all-targets -- -D warnings
-}
-
-# Each of these steps mostly uses one core.
-serial_checks() {
-    RUSTDOCFLAGS="-D warnings" step "documentation" cargo doc --locked --quiet --workspace --no-deps
+# Cargo's lock allows one of these steps at a time. The last one can use all cores that the tests leave.
+lints_and_documentation() {
     # Clippy runs the build script of zstd, but never its code.
-    step "features of make demo" cargo clippy --locked --quiet --config profile.dev.package.zstd-sys.opt-level=0 \
-        --package hollowcast-cli --no-default-features -- -D warnings
+    step "features of make demo" nice -n 19 cargo clippy --locked --quiet --config profile.dev.package.zstd-sys.opt-level=0 \
+        --package hollowcast-cli --no-default-features -- -Dwarnings
+    # With the two variables that `cargo clippy` sets, both steps share their checks of the workspace's libraries.
+    RUSTC_WORKSPACE_WRAPPER=$(rustc --print sysroot)/bin/clippy-driver CLIPPY_ARGS=-Dwarnings__CLIPPY_HACKERY__ RUSTDOCFLAGS="-D warnings" \
+        step "documentation" nice -n 19 cargo doc --locked --quiet --workspace --no-deps
+    # Clippy also compiles a use of each released Rust item, in tests/released.
+    step "lints" nice -n 19 cargo clippy --locked --quiet --workspace --all-targets -- -Dwarnings
 }
 
 # beside FUNCTION COMMAND...: runs both at once, and prints the output of the function last.
@@ -93,8 +92,21 @@ build_other_tests() {
     step "build of the other tests" nice -n 19 cargo test --locked --no-run "${rest[@]}"
 }
 
-deployment() {
+# This test runs Cargo, so it cannot run beside the lints, which hold its lock.
+new_project() {
+    build_other_tests
+    step "a new project" run_tests new-project.log "${rest[@]}" --test new_project
+}
+
+names_and_deployment() {
+    step "released names" python3 -B tests/released/names.py "$target/debug"
     step "deployment" scripts/deployment.sh
+}
+
+other_tests_and_readers() {
+    run_tests other-tests.log "${rest[@]}" -- --skip the_project_on_the_page || return
+    # These use the programs that the tests have built.
+    beside names_and_deployment scripts/readers.sh
 }
 
 quick_tier() {
@@ -114,18 +126,13 @@ other_tier() {
     # Without advisories, because `cargo deny` downloads their database.
     step "licences and bans" "$tools/cargo-deny/cargo-deny" --log-level error check licenses bans sources
     # Without these variables, each of the two tests runs 1,000 cases.
-    HOLLOWCAST_MODEL_CHAINS=120 HOLLOWCAST_DATASETS=300 step "long tests, and those with capnp" beside build_other_tests \
+    HOLLOWCAST_MODEL_CHAINS=120 HOLLOWCAST_DATASETS=300 step "long tests, those with capnp, and a new project" beside new_project \
         run_tests long-tests.log "${quick[@]}" --lib --test '*' -- --include-ignored \
         with_capnp states_match_plain_maps all_checks_hold_under_faults random_datasets while_10_000_deltas_land
     # The program of the quick tier lacks Kafka. With a test among the targets, dependencies keep the features that they were built with.
     step "build of the program with all features" cargo build --locked --workspace --bin hollowcast --test new_project
-    # This test runs Cargo, and would wait for the lock of the lints.
-    step "a new project" run_tests new-project.log "${rest[@]}" --test new_project
     # Tests on servers mostly wait, so the lints take the CPU time that they leave.
-    step "other tests, and lints" beside lints run_tests other-tests.log "${rest[@]}" -- --skip the_project_on_the_page
-    # These use the programs that the tests have built.
-    step "released names" python3 -B tests/released/names.py "$target/debug"
-    step "readers in other languages, deployment and documentation" beside serial_checks beside deployment scripts/readers.sh
+    step "other tests, readers in other languages, and lints" beside lints_and_documentation other_tests_and_readers
 }
 
 # A panic names its line without debug information, which would slow each build and each start of a program.
