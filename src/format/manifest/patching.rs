@@ -14,7 +14,7 @@ pub enum Deltas {
     /// The whole record. All releases read such deltas.
     #[default]
     Rows,
-    /// Only the changed fields, from which each host restores the record. Consumers of release 0.1.0 refuse such deltas.
+    /// Only the changed fields, from which each host restores the record. Consumers of a build that lacks this choice refuse such deltas.
     Fields,
 }
 
