@@ -95,25 +95,8 @@
 //! The programs under `examples/` show the library at work, the smallest first: `movies`, `dynamic`, `airports`, `catalogue`, `flags`, `devices`, `commerce`,
 //! `metrics`.
 //!
-//! # Terms
-//!
-//! - A **dataset** is a named set of records of one or more types. A type has a primary key, or is a set of records.
-//! - A **version** is the complete content of a dataset at one time. A version exists as soon as its entry in the dataset's **log** has been created.
-//!   If several producers write at the same time, one of them wins and the chain stays linear.
-//! - A **state** ([`State`]) is a version in memory. A state never changes: a refresh creates a new one, which shares unchanged data with the old one.
-//! - A **cycle** creates a version. A full cycle states every record, an incremental cycle only the changes.
-//! - An **epoch** is the time during which one producer owns the dataset. It begins with a claim in the log and ends with the next claim.
-//! - A **ring** is a named part of the fleet, such as a canary group, or a share such as `10%`; "" is everyone else. Each ring has a **target**: the newest version, unless
-//!   a **hold** (a pin, a rollout, or a version that was held back) keeps the ring at another one.
-//! - The **floor** is the oldest version that is kept.
-//! - A **break** is a version without a delta from the version before. Consumers load its snapshot.
-//! - A delta has whole rows, or **patches** with only the changed fields. A host turns patches into rows, their **expansion**.
-//! - A table of a state is a **base** (the rows of a snapshot) under an **overlay** (the changes since). A **compaction** merges both in the
-//!   background.
-//! - An **index** finds the records of a table by other fields than their key. It consists of **runs**: one over the base, a few over the overlay.
-//! - A **part** ([`Part`]) is a range of key hashes. A consumer may hold only one part of a type, which is then **partial**.
-//! - A **seal** marks a section in the state directory as verified, so that other processes of the host need not verify it again.
-
+// Only rustdoc reads the page, so a build neither needs it nor is repeated when it changes.
+#![cfg_attr(doc, doc = include_str!("../docs/glossary.md"))]
 #![deny(unsafe_code)]
 
 pub mod advice;

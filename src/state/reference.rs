@@ -118,7 +118,7 @@ impl Reference {
 
     /// Checks that the schema of `state` has this reference.
     ///
-    /// This fails after a [break](crate#terms) to an incompatible schema. The other methods then find nothing.
+    /// This fails after a [break](crate#glossary) to an incompatible schema. The other methods then find nothing.
     pub fn check(&self, state: &State) -> Result<(), TableMismatch> {
         Plan::new(state, &self.type_name, &self.path).map(|_| ())
     }

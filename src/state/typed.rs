@@ -135,7 +135,7 @@ impl<T: OwnedStruct + Introspect, K: Key + ?Sized> TypedTable<T, K> {
 
     /// Checks that this handle can read `state`.
     ///
-    /// This fails after a [break](crate#terms) to an incompatible schema. The other methods then treat the table as empty.
+    /// This fails after a [break](crate#glossary) to an incompatible schema. The other methods then treat the table as empty.
     pub fn check(&self, state: &State) -> Result<(), TableMismatch> {
         find::<K>(&self.own, state, self.reads_part).map(|_| ())
     }
