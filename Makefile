@@ -64,6 +64,11 @@ test-all: test ## Also run lints and all other tests; installs tools and servers
 	scripts/setup.sh
 	scripts/check.sh rest
 
+.PHONY: site
+site: ## Build the pages as a web site with search into target/site, and check its links; needs Python
+	scripts/servers.sh mdbook
+	python3 scripts/build_site.py $(SERVERS)/mdbook/mdbook
+
 coverage: ## Print the share of the library's lines that its tests reach, and expect more than 95 %
 	scripts/coverage.sh
 

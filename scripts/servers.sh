@@ -112,6 +112,22 @@ deny_install() {
     CARGO_PROFILE_DEV_DEBUG=false cargo install --quiet --locked --debug --root "$2" "cargo-deny@$1" && mv "$2/bin/cargo-deny" "$2"
 }
 
+mdbook_install() {
+    conda_install "mdbook=$1" mdbook "$2" && return
+    CARGO_PROFILE_DEV_DEBUG=false cargo install --quiet --locked --debug --root "$2" "mdbook@$1" && mv "$2/bin/mdbook" "$2"
+}
+
+# Links the machine's Redis, or else that of conda-forge, which finds its libraries relative to itself.
+redis_install() {
+    local found
+    if found=$(type -P redis-server) && type -P redis-cli; then ln -s "$(dirname "$found")" "$1/bin" && return; fi
+    if ! command -v micromamba; then
+        echo "Redis is missing; install it (Debian: apt-get install redis-server), or micromamba"
+        return 1
+    fi
+    micromamba create --yes --prefix "$1/conda" --channel conda-forge redis-server && ln -s conda/bin "$1/bin"
+}
+
 # Links the programs of the machine's newest PostgreSQL, or else those of conda-forge, which cannot be moved once they are installed.
 postgres_install() {
     local programs prefix=$servers/postgres-conda
@@ -168,6 +184,10 @@ if [[ "$wanted" = *" maturin "* ]]; then install maturin maturin==1.16.0 pip3 "i
 # One after the other, because apt-get locks its lists.
 { from_system prometheus prometheus "prometheus promtool" && from_system shellcheck shellcheck shellcheck; } & installs+=($!)
 install postgres "15 or newer" "" "" postgres_install & installs+=($!)
+# Only `make site` needs it.
+if [[ "$wanted" = *" mdbook "* ]]; then install mdbook 0.5.2 cargo "install Rust" mdbook_install 0.5.2 & installs+=($!); fi
+# Only scripts/from_redis.py needs it.
+if [[ "$wanted" = *" redis "* ]]; then install redis any "" "" redis_install & installs+=($!); fi
 # Only `make kv-bench` needs it.
 if [[ "$wanted" = *" etcd "* ]]; then from_system etcd etcd-server etcd & installs+=($!); fi
 # Only `make rivals` needs them.
