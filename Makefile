@@ -10,6 +10,13 @@ help: ## List the targets
 build: ## Build the optimised command line, target/release/hollowcast
 	cargo build --release --locked
 
+.PHONY: dist test-dist
+dist: ## Build the packages that users install into target/dist; PACKAGES="archive go" chooses them, docs/install.md has all settings
+	scripts/dist/build.sh
+
+test-dist: ## Install each package of target/dist outside the checkout, and look a record up with it
+	scripts/dist/test.sh
+
 wheel: ## Build the Python package into target/wheels; PROFILE=examples builds faster
 	scripts/servers.sh maturin
 	rm -rf target/wheels

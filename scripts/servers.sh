@@ -106,6 +106,10 @@ golangci_install() {
     conda_install "golangci-lint=$1" golangci-lint "$2" || go_install "github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$1" "$2"
 }
 
+actionlint_install() {
+    conda_install "actionlint=$1" actionlint "$2" || go_install "github.com/rhysd/actionlint/cmd/actionlint@v$1" "$2"
+}
+
 # It runs for seconds, and its optimisation would take minutes.
 deny_install() {
     conda_install "cargo-deny=$1" cargo-deny "$2" && return
@@ -158,6 +162,7 @@ compile_all() {
     from_go compose-go github.com/compose-spec/compose-go/v2/cmd@v2.16.2 || result=1
     install helm 3.19.0 go "install Go 1.26 or newer" helm_install 3.19.0 || result=1
     install golangci-lint 2.12.2 go "install Go 1.26 or newer" golangci_install 2.12.2 || result=1
+    install actionlint 1.7.12 go "install Go 1.26 or newer" actionlint_install 1.7.12 || result=1
     install cargo-deny 0.19.0 cargo "install Rust" deny_install 0.19.0 || result=1
     install porcupine "$(cat integration/kv/checker/* | cksum)" go "install Go 1.26 or newer" checker_install || result=1
     return $result
@@ -181,6 +186,8 @@ install pytest "$(python3 -V 2>&1 | cat - bindings/python/tests/requirements.txt
 install spark pyspark==4.3.0 "pip3 java" "install Java 17 or newer, Python 3.11 or newer, and pip" pip_install pyspark==4.3.0 & installs+=($!)
 # Only `make wheel` needs it.
 if [[ "$wanted" = *" maturin "* ]]; then install maturin maturin==1.16.0 pip3 "install Python 3.10 or newer, and pip" pip_install maturin==1.16.0 & installs+=($!); fi
+# Only `make dist` needs it.
+if [[ "$wanted" = *" hatchling "* ]]; then install hatchling "hatchling==1.33.0 $(python3 -V 2>&1)" pip3 "install Python 3.10 or newer, and pip" pip_install hatchling==1.33.0 & installs+=($!); fi
 # One after the other, because apt-get locks its lists.
 { from_system prometheus prometheus "prometheus promtool" && from_system shellcheck shellcheck shellcheck; } & installs+=($!)
 install postgres "15 or newer" "" "" postgres_install & installs+=($!)

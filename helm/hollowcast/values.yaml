@@ -3,7 +3,7 @@
 # The dataset in the object store, such as s3://acme-data/airports. With /* at the end, readers serve all datasets below it, also those that appear later.
 url: ""
 
-# The image that you built with the Dockerfile of the repository, such as registry.example.com/hollowcast:0.1.0
+# The image that you built with the Dockerfile of the repository, such as registry.example.com/hollowcast:TAG
 image: ""
 
 # Announces new versions within milliseconds: nats://nats.example.com or kafka://kafka.example.com:9092. Without it, readers look for them every 10 seconds.

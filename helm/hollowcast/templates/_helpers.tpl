@@ -44,7 +44,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- $problems = append $problems "url is missing: set it to your dataset, such as s3://acme-data/airports" -}}
 {{- end -}}
 {{- if not .Values.image -}}
-{{- $problems = append $problems "image is missing: build it with the Dockerfile, and set its name, such as registry.example.com/hollowcast:0.1.0" -}}
+{{- $problems = append $problems (printf "image is missing: build it with the Dockerfile, and set its name, such as registry.example.com/hollowcast:%s" .Chart.AppVersion) -}}
 {{- end -}}
 {{- if and (.Values.reader.canary).replicas (eq (.Values.reader.config.ring | default "") "canary") -}}
 {{- $problems = append $problems "reader.config.ring makes all readers canaries: remove it, or remove reader.canary.replicas" -}}

@@ -39,12 +39,14 @@ pub(super) fn code(model: &Model<'_>, package: &str) -> String {
     file.imports.dedup();
     let imports: String = file.imports.iter().map(|path| format!("\t\"{path}\"\n")).collect();
     let (expected, code) = (expectation::lines(model).join("\n"), file.code);
+    // `make dist` sets it if the module has another path.
+    let module = option_env!("HOLLOWCAST_GO_MODULE").unwrap_or("hollowcast");
     format!(
         "package {package}
 
 import (
 {imports}
-\t\"hollowcast\"
+\t\"{module}\"
 )
 
 // Require refuses versions that this code cannot read, and names the field. Pass it to [hollowcast.Open].

@@ -10,7 +10,9 @@ use super::names::{Names, capitalised, is_identifier, quoted};
 pub(super) const OWN_NAMES: &str = "Buffer Object";
 
 pub(super) fn code(model: &Model<'_>) -> String {
-    let mut code = "import type * as hollowcast from \"hollowcast\";\n".to_owned();
+    // `make dist` sets it if the package has another name.
+    let package = option_env!("HOLLOWCAST_NPM_NAME").unwrap_or("hollowcast");
+    let mut code = format!("import type * as hollowcast from \"{package}\";\n");
     for (index, class) in &model.structs {
         let (declared, body) = (&model.schema.structure(*index).name, object(model, &class.members));
         code += &format!("\n/** The struct {declared}. */\nexport interface {} {body}\n", class.identifier);

@@ -3,4 +3,4 @@ name: shop
 description: A chart of your own whose pods get the agent.
 version: 1.0.0
 dependencies:
-  - { name: hollowcast, version: 0.1.0, repository: "file://../.." }
+  - { name: hollowcast, version: "*", repository: "file://../.." }

@@ -1,0 +1,55 @@
+# This workflow has never run: only actionlint has checked it. Nor have `make dist` and `make test-dist` run on macOS or Arm.
+# It keeps the packages as artifacts of the run, and uploads to no registry. docs/install.md explains the settings.
+name: Packages
+
+on:
+  push:
+    tags: ["v*"]
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  dist:
+    strategy:
+      fail-fast: false
+      matrix:
+        # Programs need the glibc that they were built with, or a newer one, so Linux is not the latest.
+        runner: [ubuntu-22.04, ubuntu-22.04-arm, macos-15]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 180
+    env:
+      REPOSITORY: ${{ github.server_url }}/${{ github.repository }}
+      # Variables of the repository. One that is not set leaves the default.
+      PYTHON_NAME: ${{ vars.PYTHON_NAME }}
+      NPM_NAME: ${{ vars.NPM_NAME }}
+      MAVEN_GROUP: ${{ vars.MAVEN_GROUP }}
+      GO_MODULE: ${{ vars.GO_MODULE }}
+      IMAGE: ${{ vars.IMAGE }}
+      # Otherwise, code in C would need the macOS of the runner.
+      MACOSX_DEPLOYMENT_TARGET: "12.0"
+    steps:
+      - uses: actions/checkout@v5
+        with: { persist-credentials: false }
+      - name: The tag names the version
+        if: github.ref_type == 'tag'
+        run: |
+          expected=v$(scripts/version.sh)
+          [ "$GITHUB_REF_NAME" = "$expected" ] || { echo "the tag must be $expected, as Cargo.toml says"; exit 1; }
+      - uses: actions/setup-go@v6
+        with: { go-version: "1.26", cache: false }
+      - uses: actions/setup-java@v5
+        with: { distribution: temurin, java-version: "17" }
+      - uses: actions/setup-node@v5
+        with: { node-version: "20" }
+      - uses: actions/setup-python@v6
+        with: { python-version: "3.11" }
+      - run: rustup toolchain install 1.95 --profile minimal && rustup default 1.95
+      - run: make dist
+      - run: make test-dist
+      - uses: actions/upload-artifact@v4
+        with:
+          name: hollowcast-${{ runner.os }}-${{ runner.arch }}
+          path: target/dist
+          if-no-files-found: error

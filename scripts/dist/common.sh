@@ -1,0 +1,52 @@
+# shellcheck shell=bash disable=SC2034 # The scripts that read this file use its variables.
+# What build.sh and test.sh share. Both also run on macOS, with bash 3.2 and the tools of BSD.
+
+absolute() {
+    case $1 in
+        /*) echo "$1" ;;
+        *) echo "$PWD/$1" ;;
+    esac
+}
+
+fail() {
+    echo "error: $*" >&2
+    exit 1
+}
+
+chosen() {
+    [[ " $PACKAGES " == *" $1 "* ]]
+}
+
+# need PACKAGES TOOL REMEDY: notes a missing tool if one of these packages is chosen.
+need() {
+    local package
+    command -v "$2" >/dev/null && return
+    for package in $1; do
+        if chosen "$package"; then
+            missing+=$'\n'"  $2, for the package $package: install $3"
+            return
+        fi
+    done
+}
+
+stop_if_tools_are_missing() {
+    [ -z "$missing" ] || fail "these tools are missing, and PACKAGES=\"…\" can leave packages out:$missing"
+}
+
+sha256() {
+    if command -v shasum >/dev/null; then shasum -a 256 "$@"; else sha256sum "$@"; fi
+}
+
+# Prints the folder of the Go module. A proxy spells each capital letter as ! and the small letter.
+go_folder() {
+    echo "$dist/go/$(echo "$GO_MODULE" | sed 's/[[:upper:]]/!&/g' | tr '[:upper:]' '[:lower:]')/@v"
+}
+
+root=$PWD
+target=$(absolute "${CARGO_TARGET_DIR:-target}")
+tools=$(absolute "${HOLLOWCAST_SERVERS:-target/servers}")
+dist=$target/dist
+platform=$(uname -s | tr '[:upper:]' '[:lower:]' | sed s/darwin/macos/)-$(uname -m)
+missing=
+# Maven ends before optimised code would pay.
+export MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}" npm_config_update_notifier=false
