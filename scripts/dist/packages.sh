@@ -4,14 +4,15 @@
 
 # copy_sources FOLDER PATTERN...: copies the files in Git that match, and the licence.
 copy_sources() {
-    local folder=$root/$1 file
+    local folder=$root/$1 link='\]\(\.\./\.\./' file
     git -C "$folder" ls-files -- "${@:2}" | while read -r file; do
         mkdir -p "$(dirname "$file")"
         install -m 644 "$folder/$file" "$file"
     done
     copy_licence .
-    [ -z "$REPOSITORY" ] || [ ! -f README.md ] ||
-        edit README.md '\]\(\.\./\.\./' "]($REPOSITORY/blob/$(git -C "$root" rev-parse HEAD)/"
+    if [ -n "$REPOSITORY" ] && grep -qsE "$link" README.md; then
+        edit README.md "$link" "]($REPOSITORY/blob/$(git -C "$root" rev-parse HEAD)/"
+    fi
 }
 
 copy_licence() {
