@@ -32,6 +32,7 @@ pub fn command_line(advice: &Advice) -> String {
             "pass --merge instead of --upsert to keep the stored values, or --allow-missing to store null"
                 .into()
         }
+        Advice::NamePlan => "name a plan, such as `--plan canary:10m,100%`".into(),
         Advice::NewColumn => "pass --new-column".into(),
         Advice::NewType => "pass --new-type".into(),
         Advice::NoKey => "pass --no-key".into(),
@@ -40,6 +41,8 @@ pub fn command_line(advice: &Advice) -> String {
         Advice::NullWord(word) if word.starts_with('-') => format!("pass --null={}", argument(word)),
         Advice::NullWord(word) => format!("pass --null {}", argument(word)),
         Advice::Parts(count) => format!("pass --parts {count}"),
+        Advice::PublishHeldBack => "publish with `--hold-back`".into(),
+        Advice::PublishWithPlan => "run `hollowcast publish --plan`".into(),
         Advice::Repair { above } => format!(
             "find the last good entry with `hollowcast log URL`, and repair the log with `hollowcast sign URL --from ENTRY{}`",
             above.map_or_else(String::new, |above| format!(" --above {above}"))
@@ -50,6 +53,8 @@ pub fn command_line(advice: &Advice) -> String {
         Advice::SigningKey => "pass --signing-key or set HOLLOWCAST_SIGNING_KEY".into(),
         Advice::SkipLines(lines) => format!("pass --skip-lines {lines}"),
         Advice::TrustFile => "pass --trust or set HOLLOWCAST_TRUST".into(),
+        Advice::UnpinNow => "run `hollowcast unpin --now`".into(),
+        Advice::UnpinWithPlan => "run `hollowcast unpin --plan`".into(),
         Advice::WaitOrTakeOver => "wait for it (`--wait`), or take over (`--take-over`)".into(),
         Advice::Widen { column, to } => format!(
             "pass --widen with all records to make the field {to} (in a first version: --column {column}={to})"

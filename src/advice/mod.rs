@@ -78,6 +78,8 @@ pub enum Advice {
     ExportAndWiden(String),
     /// Merge records instead of replacing them, or allow records without all fields. The words state both purposes.
     MergeOrAllowMissing,
+    /// Name the plan of the rollout that is to begin.
+    NamePlan,
     /// Allow new columns in changes.
     NewColumn,
     /// Allow a new type in an existing dataset.
@@ -92,6 +94,10 @@ pub enum Advice {
     NullWord(String),
     /// Publish with this number of parts.
     Parts(u32),
+    /// Publish a version that consumers do not get yet.
+    PublishHeldBack,
+    /// Publish a version with the plan of a rollout.
+    PublishWithPlan,
     /// Continue the log of a signed dataset from its last good entry.
     Repair {
         /// The highest entry that this host has accepted, if the log lacks it.
@@ -109,6 +115,10 @@ pub enum Advice {
     SkipLines(u64),
     /// Name the trust file.
     TrustFile,
+    /// Release all consumers at once, whatever a rollout says.
+    UnpinNow,
+    /// Release pinned consumers by the plan of a rollout.
+    UnpinWithPlan,
     /// Wait for the producer that the message names, or take the dataset from it.
     WaitOrTakeOver,
     /// Widen a field. The words state the purpose.

@@ -1,5 +1,6 @@
 //! Errors of the control log.
 
+use std::fmt;
 use std::time::Duration;
 
 use crate::advice::{Advice, Message};
@@ -192,41 +193,72 @@ pub enum LogError {
 }
 
 /// The reason why an operation on a rollout is refused. Texts describe the latest rollout.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug)]
 pub enum RolloutError {
     /// The log names no rollout.
-    #[error("the dataset has no rollout; `hollowcast publish --plan` begins one")]
     None,
     /// Neither the caller nor the log has a plan.
-    #[error("the dataset has no policy; name a plan, such as `--plan canary:10m,100%`")]
     NoPlan,
     /// No ring is held.
-    #[error("everyone has version {0}, the newest; publish with `--hold-back` to start a rollout by hand")]
     NothingWaits(Version),
     /// A person holds all rings.
-    #[error("consumers are pinned to version {0}; `hollowcast unpin --plan` releases them ring by ring")]
     Pinned(Version),
     /// A rollout is running or halted.
-    #[error(
-        "{0}; move it with `hollowcast rollout promote` or `rollout back`, or give everyone the newest version with \
-         `hollowcast unpin --now`"
-    )]
     Active(String),
     /// The rings are held because a rollout was taken back.
-    #[error(
-        "version {0} was taken back; publish a better one, try the newest version with `hollowcast rollout start`, or give \
-         it to everyone with `hollowcast unpin --now`"
-    )]
     TakenBack(Version),
     /// The rollout has ended.
-    #[error(
-        "{0} already; `hollowcast rollout start` begins another one, and `hollowcast pin` moves everyone to a version"
-    )]
     Over(String),
     /// Another decision was first (rule R11).
-    #[error("another decision was first: {0} now; look at `hollowcast rollout status`, and decide again")]
     MovedOn(String),
 }
+
+impl RolloutError {
+    fn message(&self) -> Message {
+        match self {
+            Self::None => {
+                Message::new("the dataset has no rollout; ") + Advice::PublishWithPlan + " to begin one"
+            }
+            Self::NoPlan => Message::new("the dataset has no policy; ") + Advice::NamePlan,
+            Self::NothingWaits(version) => {
+                Message::new(format!("everyone has version {version}, the newest; "))
+                    + Advice::PublishHeldBack
+                    + " to start a rollout by hand"
+            }
+            Self::Pinned(version) => {
+                Message::new(format!("consumers are pinned to version {version}; "))
+                    + Advice::UnpinWithPlan
+                    + " to release them ring by ring"
+            }
+            Self::Active(rollout) => {
+                let facts =
+                    format!("{rollout}; move it with `hollowcast rollout promote` or `rollout back`, or ");
+                Message::new(facts) + Advice::UnpinNow + " to give everyone the newest version"
+            }
+            Self::TakenBack(version) => {
+                let facts = format!(
+                    "version {version} was taken back; publish a better one, try the newest version with \
+                     `hollowcast rollout start`, or "
+                );
+                Message::new(facts) + Advice::UnpinNow + " to give it to everyone"
+            }
+            Self::Over(rollout) => Message::new(format!(
+                "{rollout} already; `hollowcast rollout start` begins another one, and `hollowcast pin` moves everyone to a version"
+            )),
+            Self::MovedOn(rollout) => Message::new(format!(
+                "another decision was first: {rollout} now; look at `hollowcast rollout status`, and decide again"
+            )),
+        }
+    }
+}
+
+impl fmt::Display for RolloutError {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(&self.message(), out)
+    }
+}
+
+impl std::error::Error for RolloutError {}
 
 impl LogError {
     /// The number of the entry, if the error is that it is too long to be read.
@@ -269,6 +301,7 @@ impl Classify for LogError {
     fn advised(&self) -> Option<Message> {
         let facts = match self {
             Self::Trust(error) => return error.advised(),
+            Self::Rollout(error) => return Some(error.message()),
             Self::Overtaken { sequence, writer } => {
                 format!("{writer} claimed the dataset first, with log entry {sequence}; ")
             }

@@ -3,7 +3,7 @@
 use hollowcast::advice::{Advice, Message, Term};
 use hollowcast::producer::{Candidate, Check, Finding, Memory, ProducerError};
 use hollowcast::tools::Refusal;
-use hollowcast::{Error, ErrorKind, Producer, Store, Version};
+use hollowcast::{Error, ErrorKind, Operator, Producer, Store, Version};
 
 use crate::support::cities::{add, schema};
 use crate::support::documents::texts;
@@ -53,11 +53,28 @@ async fn a_refusal_is_stored_in_the_wording_of_its_producer() {
     );
 }
 
+#[tokio::test]
+async fn a_refused_rollout_has_advice_that_each_front_end_words() {
+    let dataset = Store::memory().dataset("places").unwrap();
+    let mut producer = Producer::builder(&dataset, schema()).memory(Memory::Heap).start().await.unwrap();
+    producer.cycle(|writer| add(writer, &[(1, "Rome")])).await.unwrap();
+    let mut operator = Operator::new(&dataset, "ada");
+    let error = operator.start_rollout(None).await.unwrap_err();
+    let text = |advice| format!("everyone has version 1, the newest; {advice} to start a rollout by hand");
+    assert_eq!(error.to_string(), text("publish with `--hold-back`"));
+    assert_eq!(error.worded(variant_names).to_string(), text("<PublishHeldBack>"));
+
+    producer.cycle(|writer| add(writer, &[(2, "Oslo")])).await.unwrap();
+    operator.pin("", Version(1), "a test").await.unwrap();
+    let error = operator.start_rollout(None).await.unwrap_err();
+    assert_eq!(error.message().advice().collect::<Vec<_>>(), [&Advice::UnpinWithPlan]);
+}
+
 /// A flag in the text of an error would reach users who cannot pass it.
 #[test]
 fn only_the_wording_of_the_command_line_names_its_flags() {
-    // Flags of other programs, and of the commands that steer rollouts, which no other front end does.
-    let allowed = ["--features", "--format env", "--hold-back", "--now", "--plan"];
+    // Flags of other programs, and a note about a flag that only the command line has.
+    let allowed = ["--features", "--format env", "--now"];
     let mut found = Vec::new();
     for (path, text) in ["src", "records/src"].into_iter().flat_map(texts) {
         let name = path.display().to_string();

@@ -26,12 +26,17 @@ pub(crate) fn keywords(advice: &Advice) -> String {
         Advice::MergeOrAllowMissing => {
             r#"pass mode="merge" instead of mode="upsert" to keep the stored values, or allow_missing=True to store null"#.into()
         }
+        Advice::NamePlan => r#"name a plan, such as plan="canary:10m,100%""#.into(),
         Advice::NewColumn => "pass new_column=True".into(),
         Advice::NewType => "pass new_type=True".into(),
         Advice::NoKey => "pass no_key=True".into(),
+        Advice::PublishHeldBack => "publish with `hold_back`".into(),
+        Advice::PublishWithPlan => "publish with `plan`".into(),
         Advice::Schema => "pass `--schema` on the command line".into(),
         Advice::SigningKey => "pass `signing_key`".into(),
         Advice::TrustFile => "pass `trust`".into(),
+        Advice::UnpinNow => "run `hollowcast unpin --now` on the command line".into(),
+        Advice::UnpinWithPlan => "call `unpin` with `plan`".into(),
         Advice::WaitOrTakeOver => "try again later, or pass take_over=True".into(),
         Advice::Widen { column, to } => format!(
             "pass widen=True with all records to make the field {to} (in a first version: columns={{{column:?}: {to:?}}})"

@@ -37,11 +37,16 @@ pub(crate) fn namespaces(advice: &Advice) -> String {
         | Advice::ChooseType
         | Advice::ExportAndWiden(_)
         | Advice::MergeOrAllowMissing
+        | Advice::NamePlan
         | Advice::NewColumn
         | Advice::NewType
         | Advice::NoKey
         | Advice::Parts(_)
+        | Advice::PublishHeldBack
+        | Advice::PublishWithPlan
         | Advice::Repair { .. }
+        | Advice::UnpinNow
+        | Advice::UnpinWithPlan
         | Advice::WaitOrTakeOver => command_line(advice),
         _ => command_line(advice),
     }

@@ -8,7 +8,7 @@ use hollowcast::{Dataset, ErrorKind, Operator};
 use tokio::time::sleep;
 use tokio_util::task::AbortOnDropHandle;
 
-use super::{Outage, writer};
+use super::{Outage, wording, writer};
 use crate::configuration::ConfigurationError;
 use crate::rollout::{RolloutConfiguration, RolloutMetrics};
 
@@ -46,7 +46,9 @@ pub(super) fn begin(
             }
             match step {
                 // The first claim creates the dataset.
-                Err(error) if error.kind() != ErrorKind::NotFound => sleep(outage.fails(&error)).await,
+                Err(error) if error.kind() != ErrorKind::NotFound => {
+                    sleep(outage.fails(&error.worded(wording::settings))).await;
+                }
                 _ => {
                     outage.ends();
                     controller.pause().await;

@@ -27,12 +27,14 @@ pub(super) fn settings(advice: &Advice) -> String {
             "--drop-type {name} to replace this type, or with --accept-break to replace all types"
         )),
         Advice::Encoding(name) => format!("set source.encoding = {name:?}"),
+        Advice::NamePlan | Advice::PublishWithPlan => "set rollout.plan".into(),
         Advice::NewType => "set source.new_type".into(),
         Advice::NoKey => "set source.no_key".into(),
         Advice::NoQuotes => "set source.no_quotes".into(),
         Advice::Null => "add it to source.nulls".into(),
         Advice::NullWord(word) => format!("add {word:?} to source.nulls"),
         Advice::Parts(count) => format!("set parts = {count}"),
+        Advice::PublishHeldBack => by_hand("--hold-back"),
         Advice::Schema => by_hand("--schema"),
         Advice::Sheet => "set source.sheet".into(),
         Advice::SkipLines(lines) => format!("set source.skip_lines = {lines}"),
@@ -47,6 +49,8 @@ pub(super) fn settings(advice: &Advice) -> String {
         }
         Advice::Term(term) => name(term).unwrap_or_else(|| command_line(advice)),
         Advice::Adopt | Advice::Repair { .. } | Advice::ShowSchema => command_line(advice),
+        // Only people release consumers.
+        Advice::UnpinNow | Advice::UnpinWithPlan => command_line(advice),
         // The service publishes no changes.
         Advice::ExportAndWiden(_) | Advice::MergeOrAllowMissing | Advice::NewColumn => command_line(advice),
         _ => command_line(advice),
