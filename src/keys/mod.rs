@@ -1,8 +1,8 @@
 //! The keys with which a process checks and signs the log of a dataset.
 
 mod error;
+mod key_file;
 mod public_key;
-mod reread;
 mod trust_file;
 
 use std::fmt;
@@ -22,7 +22,7 @@ pub(crate) use trust_file::Trusted;
 
 use crate::digest::KnownDigests;
 use crate::identifiers::{DatasetId, Sequence};
-use reread::Reread;
+use key_file::KeyFile;
 use trust_file::TrustFile;
 
 /// The trust file and the signing key of this process.
@@ -60,8 +60,8 @@ pub fn defaults() -> [Option<PathBuf>; 2] {
 /// The keys of one dataset, and what was verified with them.
 #[derive(Default)]
 pub(crate) struct Keys {
-    trust: Option<Reread<TrustFile>>,
-    signing: Option<Reread<SigningKey>>,
+    trust: Option<KeyFile<TrustFile>>,
+    signing: Option<KeyFile<SigningKey>>,
     /// Stands for the trust file while a dataset is adopted.
     adopted: Option<Arc<Trusted>>,
     /// Whether the trust file had keys at first. It cannot change, because it decides on the state directory.
@@ -78,8 +78,8 @@ pub(crate) struct Keys {
 impl Keys {
     pub(crate) fn new(trust: Option<PathBuf>, signing_key: Option<PathBuf>) -> Self {
         Self {
-            trust: trust.map(|path| Reread::new("trust file", path, TrustFile::parse)),
-            signing: signing_key.map(|path| Reread::new("signing key", path, parse_signing_key)),
+            trust: trust.map(|path| KeyFile::new("trust file", path, TrustFile::parse)),
+            signing: signing_key.map(|path| KeyFile::new("signing key", path, parse_signing_key)),
             ..Self::default()
         }
     }
@@ -101,11 +101,11 @@ impl Keys {
     }
 
     pub(crate) fn trust_path(&self) -> Option<&Path> {
-        self.trust.as_ref().map(Reread::path)
+        self.trust.as_ref().map(KeyFile::path)
     }
 
     pub(crate) fn signing_path(&self) -> Option<&Path> {
-        self.signing.as_ref().map(Reread::path)
+        self.signing.as_ref().map(KeyFile::path)
     }
 
     /// Reads the trust file again. Returns `None` if the dataset called `name` is not checked.

@@ -32,6 +32,9 @@ mod error;
 #[cfg(feature = "consumer")]
 mod fed;
 mod operation;
+// A link too.
+#[allow(dead_code, unreachable_pub, reason = "the library exports all of it")]
+mod reload;
 mod routing;
 mod scan;
 mod tls;

@@ -14,14 +14,6 @@ use rustls::{ClientConfig, RootCertStore, ServerConfig};
 
 use crate::{Error, ErrorKind, Identity, Result, TlsFiles};
 
-/// The contents of [`TlsFiles`].
-#[derive(PartialEq, Eq)]
-pub(super) struct Pem {
-    ca: Vec<u8>,
-    certificate: Vec<u8>,
-    key: Vec<u8>,
-}
-
 /// The settings of both ends of a connection.
 pub(crate) struct Credentials {
     pub(super) identity: Identity,
@@ -29,22 +21,17 @@ pub(crate) struct Credentials {
     pub(super) server: Arc<ServerConfig>,
 }
 
-impl Pem {
+impl Credentials {
     pub(super) fn read(files: &TlsFiles) -> Result<Self> {
         let read = |file| std::fs::read(file).map_err(expected("a readable PEM file", file));
-        Ok(Self { ca: read(&files.ca)?, certificate: read(&files.certificate)?, key: read(&files.key)? })
-    }
-}
-
-impl Credentials {
-    pub(super) fn parse(pem: &Pem, files: &TlsFiles) -> Result<Self> {
+        let (ca, certificate, key) = (read(&files.ca)?, read(&files.certificate)?, read(&files.key)?);
         let mut authorities = RootCertStore::empty();
-        for authority in certificates(&pem.ca, &files.ca)? {
+        for authority in certificates(&ca, &files.ca)? {
             authorities.add(authority).map_err(expected("the certificate of an authority", &files.ca))?;
         }
-        let chain = certificates(&pem.certificate, &files.certificate)?;
+        let chain = certificates(&certificate, &files.certificate)?;
         let identity = unexpired(&chain[0], &files.certificate)?;
-        let key = PrivateKeyDer::from_pem_slice(&pem.key)
+        let key = PrivateKeyDer::from_pem_slice(&key)
             .map_err(expected("a private key as PEM, without a password,", &files.key))?;
         let certified = CertifiedKey::from_der(chain, key, &aws_lc_rs::default_provider())
             .map_err(expected(&format!("the key of {}", files.certificate.display()), &files.key))?;

@@ -11,8 +11,8 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 
 use crate::Result;
+use crate::reload::Reloadable;
 pub(crate) use credentials::Credentials;
-use credentials::Pem;
 pub use identity::Identity;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -47,19 +47,16 @@ pub struct Tls {
 }
 
 struct Loaded {
-    credentials: Arc<Credentials>,
-    pem: Pem,
+    credentials: Reloadable<Credentials>,
     checked_at: Instant,
-    /// The failure of the last check, which is logged once.
-    failure: Option<String>,
 }
 
 impl Tls {
     /// Reads the files. An expired certificate, or the key of another one, is an error.
     pub fn open(files: TlsFiles) -> Result<Self> {
-        let pem = Pem::read(&files)?;
-        let credentials = Arc::new(Credentials::parse(&pem, &files)?);
-        let loaded = Loaded { credentials, pem, checked_at: Instant::now(), failure: None };
+        let paths = vec![files.ca.clone(), files.certificate.clone(), files.key.clone()];
+        let credentials = Reloadable::open("the certificate", paths, || Credentials::read(&files))?;
+        let loaded = Loaded { credentials, checked_at: Instant::now() };
         Ok(Self { files: Arc::new(files), loaded: Arc::new(Mutex::new(loaded)) })
     }
 
@@ -73,24 +70,10 @@ impl Tls {
     pub(crate) fn credentials(&self) -> Arc<Credentials> {
         let mut loaded = self.loaded.lock();
         if loaded.checked_at.elapsed() >= CHECK_INTERVAL {
-            let failure = loaded.renew(&self.files).err().map(|error| error.to_string());
-            if let Some(error) = failure.as_ref().filter(|_| failure != loaded.failure) {
-                tracing::warn!(error, "the previous certificate stays in use");
-            }
-            (loaded.checked_at, loaded.failure) = (Instant::now(), failure);
+            loaded.credentials.reload(Duration::ZERO, || Credentials::read(&self.files));
+            loaded.checked_at = Instant::now();
         }
-        Arc::clone(&loaded.credentials)
-    }
-}
-
-impl Loaded {
-    fn renew(&mut self, files: &TlsFiles) -> Result<()> {
-        let pem = Pem::read(files)?;
-        if pem != self.pem {
-            (self.credentials, self.pem) = (Arc::new(Credentials::parse(&pem, files)?), pem);
-            tracing::info!(file = %files.certificate.display(), "renewed certificates are in use");
-        }
-        Ok(())
+        loaded.credentials.value()
     }
 }
 
