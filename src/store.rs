@@ -42,6 +42,7 @@ mod outage;
 mod read_ahead;
 mod reference;
 mod retry;
+mod settings;
 mod trust;
 mod url;
 
@@ -71,10 +72,13 @@ pub use name::{ObjectKind, ObjectName};
 pub use objects::{CreateOutcome, ListedObject};
 pub use reference::ManifestReference;
 pub use retry::RetryOptions;
+#[doc(hidden)]
+pub use settings::SETTING_PREFIX;
 
 use crate::error::Result;
 use crate::identity::variable;
 use outage::Outage;
+use settings::DatasetSettings;
 use url::Place;
 
 /// Maximum number of small requests that are sent at the same time because none needs the answer of another.
@@ -98,6 +102,8 @@ pub struct Store {
     /// The shortest time between two writes of one object.
     pub(crate) write_interval: Duration,
     outage: Arc<Outage>,
+    /// What a configuration has set for all datasets of the store.
+    pub(crate) settings: Arc<DatasetSettings>,
 }
 
 impl Store {
@@ -114,6 +120,11 @@ impl Store {
     }
 
     fn at(place: Place, options: &[(&str, &str)]) -> Result<Self> {
+        let (settings, options) = DatasetSettings::split(options);
+        Ok(Self { settings: Arc::new(settings), ..Self::with_client_options(place, &options)? })
+    }
+
+    fn with_client_options(place: Place, options: &[(&str, &str)]) -> Result<Self> {
         let (cloud, name, prefix) = match (place, options.first()) {
             (Place::Bucket { cloud, bucket, path }, _) => (cloud, bucket, path),
             (Place::Folder(folder), None) => return Ok(Self::local(folder)?),
@@ -158,6 +169,7 @@ impl Store {
             is_used_by_pod: false,
             write_interval: Duration::ZERO,
             outage: Arc::default(),
+            settings: Arc::default(),
         }
     }
 

@@ -2,6 +2,9 @@
 
 use std::sync::OnceLock;
 
+use crate::error::{Error, ErrorKind};
+use crate::store::Store;
+
 /// The default budget on a large disk. That holds a few large datasets.
 const DEFAULT_BUDGET_BYTES: u64 = 20 << 30;
 
@@ -35,11 +38,32 @@ impl Default for StateDirectoryOptions {
             file_mode: 0o440,
             group: None,
         };
-        OF_PROCESS.iter().filter_map(OnceLock::get).fold(options, |options, setting| setting.applied(options))
+        options.with_settings_of_process()
+    }
+}
+
+impl Store {
+    /// Returns the options of the state directory for the datasets of this store. Settings of the process prevail over configured ones.
+    ///
+    /// # Errors
+    /// `Invalid` if a configured setting is wrong.
+    #[doc(hidden)]
+    pub fn state_options(&self) -> Result<StateDirectoryOptions, Error> {
+        let mut options = StateDirectoryOptions::default();
+        for (name, text) in self.settings.state() {
+            let wrong =
+                |expected| Error::new(ErrorKind::Invalid, format!("state.{name} = {text:?}: {expected}"));
+            options = StateSetting::parse(name, text).map_err(wrong)?.applied(options);
+        }
+        Ok(options.with_settings_of_process())
     }
 }
 
 impl StateDirectoryOptions {
+    fn with_settings_of_process(self) -> Self {
+        OF_PROCESS.iter().filter_map(OnceLock::get).fold(self, |options, setting| setting.applied(options))
+    }
+
     /// Returns the budget on a file system of this size.
     pub(super) fn budget_on(&self, file_system_bytes: Option<u64>) -> u64 {
         match (self.budget_bytes, file_system_bytes) {

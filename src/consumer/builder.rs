@@ -54,7 +54,8 @@ pub type Objection = Box<dyn std::error::Error + Send + Sync>;
 pub struct ConsumerBuilder {
     dataset: Dataset,
     memory: Memory,
-    state_directory: StateDirectoryOptions,
+    /// `None` for the options that the dataset was opened with.
+    state_directory: Option<StateDirectoryOptions>,
     identity: Identity,
     report_interval: Duration,
     tests: Vec<Test>,
@@ -96,7 +97,7 @@ impl ConsumerBuilder {
         Self {
             dataset,
             memory: Memory::default(),
-            state_directory: StateDirectoryOptions::default(),
+            state_directory: None,
             identity: Identity { name: String::new(), host, ring, place, part: None },
             report_interval: REPORT_INTERVAL,
             tests: Vec::new(),
@@ -152,7 +153,7 @@ impl ConsumerBuilder {
     /// All processes of a host share the directory, so they should use the same options.
     #[must_use]
     pub fn state_directory(mut self, options: StateDirectoryOptions) -> Self {
-        self.state_directory = options;
+        self.state_directory = Some(options);
         self
     }
 
@@ -333,7 +334,9 @@ impl ConsumerBuilder {
             self.types = self.types.with_part(part, types);
             self.identity.part = Some(part);
         }
-        let segments = self.memory.open_for(&self.dataset, self.state_directory.clone())?;
+        let options =
+            self.state_directory.clone().map_or_else(|| self.dataset.store().state_options(), Ok)?;
+        let segments = self.memory.open_for(&self.dataset, options)?;
         if self.identity.name.is_empty() {
             return self.follow(segments, None).await;
         }

@@ -30,6 +30,8 @@ static OF_PROCESS: [OnceLock<PathBuf>; 2] = [const { OnceLock::new() }; 2];
 
 /// Sets the trust file and the signing key for all datasets that this process opens from now on, in place of `HOLLOWCAST_TRUST` and
 /// `HOLLOWCAST_SIGNING_KEY`. The first value of each prevails; `None` and an empty path set nothing.
+///
+/// Like a flag, a value also prevails over the one in the configuration of a service.
 pub fn set_defaults(trust: Option<PathBuf>, signing_key: Option<PathBuf>) {
     for (setting, path) in OF_PROCESS.iter().zip([trust, signing_key]) {
         if let Some(path) = path.filter(|path| !path.as_os_str().is_empty()) {
@@ -50,11 +52,16 @@ pub fn ignore_defaults() {
 #[doc(hidden)]
 #[must_use]
 pub fn defaults() -> [Option<PathBuf>; 2] {
-    let path = |setting: &OnceLock<PathBuf>, variable: &str| {
-        let value = || std::env::var_os(variable).map(PathBuf::from);
-        setting.get().cloned().or_else(value).filter(|path| !path.as_os_str().is_empty())
-    };
-    [path(&OF_PROCESS[0], "HOLLOWCAST_TRUST"), path(&OF_PROCESS[1], "HOLLOWCAST_SIGNING_KEY")]
+    files([None, None])
+}
+
+/// Returns the trust file and the signing key. Each is the default of the process, or else the `configured` one, or else that of the environment.
+fn files(configured: [Option<&str>; 2]) -> [Option<PathBuf>; 2] {
+    [(0, "HOLLOWCAST_TRUST"), (1, "HOLLOWCAST_SIGNING_KEY")].map(|(index, variable)| {
+        let path = OF_PROCESS[index].get().cloned().or_else(|| configured[index].map(PathBuf::from));
+        path.or_else(|| std::env::var_os(variable).map(PathBuf::from))
+            .filter(|path| !path.as_os_str().is_empty())
+    })
 }
 
 /// The keys of one dataset, and what was verified with them.
@@ -84,9 +91,9 @@ impl Keys {
         }
     }
 
-    /// The defaults of the process, or else those of the environment.
-    pub(crate) fn of_process() -> Self {
-        let [trust, signing_key] = defaults();
+    /// The keys of a dataset whose configuration names this trust file and this signing key.
+    pub(crate) fn configured(configured: [Option<&str>; 2]) -> Self {
+        let [trust, signing_key] = files(configured);
         Self::new(trust, signing_key)
     }
 

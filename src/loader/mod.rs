@@ -115,12 +115,12 @@ pub struct VersionLoader {
 }
 
 impl VersionLoader {
-    /// Loads versions of `dataset` into `memory`, with default options for the state directory.
+    /// Loads versions of `dataset` into `memory`, with the options for the state directory that the dataset was opened with.
     ///
     /// # Errors
     /// `Invalid` if the state directory cannot be used.
     pub fn open(dataset: &Dataset, memory: &Memory) -> Result<Self> {
-        Ok(Self::new(dataset, memory.open_for(dataset, StateDirectoryOptions::default())?))
+        Ok(Self::new(dataset, memory.open_for(dataset, dataset.store().state_options()?)?))
     }
 
     /// Fetches and verifies every section, whatever the host has. The sections lie in the returned folder while they are in use.
@@ -133,7 +133,7 @@ impl VersionLoader {
         let folder = tempfile::tempdir_in(&path);
         let folder = folder.map_err(|source| CacheError::Io { action: "make a folder in", path, source })?;
         let memory = Memory::Mapped(Some(folder.path().to_owned()));
-        let unused_sections = StateDirectoryOptions { budget_bytes: 0, ..StateDirectoryOptions::default() };
+        let unused_sections = StateDirectoryOptions { budget_bytes: 0, ..dataset.store().state_options()? };
         Ok((Self::new(dataset, memory.open_for(dataset, unused_sections)?.without_reuse()), folder))
     }
 

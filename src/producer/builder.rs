@@ -23,7 +23,8 @@ use crate::store::{Dataset, Writers};
 pub struct ProducerBuilder {
     dataset: Dataset,
     memory: Memory,
-    state_directory: StateDirectoryOptions,
+    /// `None` for the options that the dataset was opened with.
+    state_directory: Option<StateDirectoryOptions>,
     transfer: TransferOptions,
     writer: String,
     progress: Arc<dyn Progress>,
@@ -76,7 +77,7 @@ impl ProducerBuilder {
         Self {
             dataset,
             memory: Memory::default(),
-            state_directory: StateDirectoryOptions::default(),
+            state_directory: None,
             transfer: TransferOptions::default(),
             writer: user_and_host(),
             progress: Arc::new(()),
@@ -206,7 +207,7 @@ impl ProducerBuilder {
     /// All processes of a host share the directory, so they should use the same options.
     #[must_use]
     pub fn state_directory(mut self, options: StateDirectoryOptions) -> Self {
-        self.state_directory = options;
+        self.state_directory = Some(options);
         self
     }
 
@@ -244,7 +245,8 @@ impl ProducerBuilder {
         Part::new(0, self.settings.parts.unwrap_or(1))?;
         let Self { dataset, mut settings, .. } = self;
         dataset.remove_stale_files();
-        let segments = self.memory.open_for(&dataset, self.state_directory)?;
+        let options = self.state_directory.map_or_else(|| dataset.store().state_options(), Ok)?;
+        let segments = self.memory.open_for(&dataset, options)?;
         settings.blobs.digests = dataset.digests().is_some();
         if let (None, Some(directory)) = (&settings.blobs.temporary_folder, segments.state_directory()) {
             settings.blobs.temporary_folder = Some(directory.temporary_folder());

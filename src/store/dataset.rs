@@ -80,14 +80,8 @@ impl Dataset {
 
     pub(super) fn new(store: Store, root: Path) -> Self {
         let (environment, retries) = (Environment::system(), Arc::default());
-        Self {
-            store,
-            root,
-            environment,
-            retries,
-            read_ahead: ReadAhead::default(),
-            keys: Arc::new(Keys::of_process()),
-        }
+        let keys = Arc::new(Keys::configured(store.settings.signing_files()));
+        Self { store, root, environment, retries, read_ahead: ReadAhead::default(), keys }
     }
 
     /// The same dataset, used with another clock and another source of randomness than the machine's.

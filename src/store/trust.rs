@@ -39,6 +39,13 @@ impl Dataset {
         Ok(self.keys.for_writer(self.name())?.is_some())
     }
 
+    /// Returns the paths of the trust file and of the signing key.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn signing_files(&self) -> [Option<PathBuf>; 2] {
+        [self.keys.trust_path(), self.keys.signing_path()].map(|path| path.map(Path::to_owned))
+    }
+
     pub(crate) fn with_keys(mut self, keys: Keys) -> Self {
         self.keys = Arc::new(keys);
         self

@@ -14,7 +14,7 @@ use hollowcast::error::without_secrets;
 use hollowcast::producer::Deltas;
 use hollowcast::rollout::Controller;
 use hollowcast_records::publication::{Checks, Rules};
-use hollowcast_service::configuration::{Additions, Configuration};
+use hollowcast_service::configuration::GivenSettings;
 use hollowcast_service::produce::{ProducerConfiguration, produce};
 
 use crate::arguments::Common;
@@ -64,7 +64,9 @@ pub struct Produce {
 impl Produce {
     /// Publishes until the process is told to end.
     pub async fn run(self, common: &Common) -> Result<u8> {
-        let configuration = self.configuration(common)?;
+        let given = GivenSettings::read::<ProducerConfiguration>(self.config.as_deref());
+        let given = given.map_err(|error| Usage(error.to_string()))?;
+        let configuration = self.configuration(&given, common)?;
         log::init_service(common.log.as_deref(), &configuration.log)?;
         let bus = configuration.bus.as_deref().map(bus::open_url).transpose()?;
         let controller = Controller::new(&configuration.open_dataset()?, "");
@@ -74,7 +76,7 @@ impl Produce {
             (_, true) => Action::Forget,
             _ => Action::Run,
         };
-        let job = Job { action, file: self.config, configuration, bus };
+        let job = Job { action, given, configuration, bus };
         match job.configuration.source.streams.first().copied() {
             #[cfg(feature = "postgres")]
             Some("postgres") => Box::pin(postgres::run(job, self.forget.flatten())).await?,
@@ -86,11 +88,10 @@ impl Produce {
         Ok(exit::DONE)
     }
 
-    /// Reads the configuration, over which the command line prevails.
-    fn configuration(&self, common: &Common) -> Result<ProducerConfiguration, Usage> {
-        let loaded = ProducerConfiguration::load_with::<Additions>(self.config.as_deref());
-        let (mut configuration, additions) = loaded.map_err(|error| Usage(error.to_string()))?;
-        additions.state.apply();
+    /// Returns the configuration, over which the command line prevails.
+    fn configuration(&self, given: &GivenSettings, common: &Common) -> Result<ProducerConfiguration, Usage> {
+        let mut configuration: ProducerConfiguration =
+            given.parse().map_err(|error| Usage(error.to_string()))?;
         configuration.bus = common.bus.clone().or(configuration.bus);
         configuration.state_dir = common.state_dir.clone().or(configuration.state_dir);
         configuration.source.deltas = self.deltas.or(configuration.source.deltas);
@@ -126,7 +127,7 @@ fn without(table: &str) -> Usage {
 }
 
 /// Says in words what a configuration does.
-fn summary(configuration: &ProducerConfiguration, from: &str) -> String {
+fn summary(configuration: &ProducerConfiguration, from: &str) -> Result<String> {
     let ProducerConfiguration { dataset, source, checks, retention, http, .. } = configuration;
     let kept = match retention.every {
         Some(_) => {
@@ -141,12 +142,12 @@ fn summary(configuration: &ProducerConfiguration, from: &str) -> String {
     let parts = source.parts.filter(|parts| *parts > 1);
     let parts =
         parts.map(|parts| format!("lets consumers hold one of up to {parts} parts\n")).unwrap_or_default();
-    let [_, key] = hollowcast::signing::defaults();
+    let [_, key] = configuration.open_dataset()?.signing_files();
     let signs = key.map(|key| format!("signs with {}\n", key.display())).unwrap_or_default();
-    format!(
+    Ok(format!(
         "publishes {from}\nto {dataset}\n{deltas}{parts}{signs}{refused}{rollout}keeps {kept}\nlistens on http://{}\n",
         http.listen
-    )
+    ))
 }
 
 /// Returns a line for each check that is turned on.

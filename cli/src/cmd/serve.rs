@@ -9,7 +9,7 @@ use clap::Args;
 use hollowcast::Part;
 use hollowcast::error::without_secrets;
 use hollowcast_service::configuration::Configuration;
-use hollowcast_service::serve::{AccessConfiguration, ServeAdditions, ServeConfiguration, serve_with};
+use hollowcast_service::serve::{AccessConfiguration, ServeSettings};
 
 use crate::arguments::{Common, positive_time, ring_name};
 use crate::exit::{self, Usage};
@@ -108,51 +108,53 @@ impl Serve {
     /// Serves until the process is told to end.
     pub async fn run(self, common: &Common) -> Result<u8> {
         let is_check = self.check;
-        let (configuration, additions) = self.configuration(common)?;
+        let configuration = self.configuration(common)?;
         log::init_service(common.log.as_deref(), &configuration.log)?;
         let bus = configuration.bus.as_deref().map(bus::open_url).transpose()?;
-        let part = additions.part.check(&configuration).map_err(|error| Usage(error.to_string()))?;
+        let part = configuration.held_part().map_err(|error| Usage(error.to_string()))?;
         if is_check {
-            let part = part.map(|part| format!("holds part {part} of {}\n", additions.part.types.join(", ")));
-            print((summary(&configuration, &additions.http)? + &part.unwrap_or_default()).as_bytes())?;
+            let part =
+                part.map(|part| format!("holds part {part} of {}\n", configuration.part.types.join(", ")));
+            print((summary(&configuration)? + &part.unwrap_or_default()).as_bytes())?;
         } else {
-            serve_with(configuration, additions, bus).await?;
+            configuration.serve(bus).await?;
         }
         Ok(exit::DONE)
     }
 
     /// Reads the configuration, over which the command line prevails.
-    fn configuration(self, common: &Common) -> Result<(ServeConfiguration, ServeAdditions), Usage> {
-        let loaded = ServeConfiguration::load_with::<ServeAdditions>(self.config.as_deref());
-        let (mut configuration, mut additions) = loaded.map_err(|error| Usage(error.to_string()))?;
+    fn configuration(self, common: &Common) -> Result<ServeSettings, Usage> {
+        let loaded = ServeSettings::load(self.config.as_deref());
+        let mut configuration = loaded.map_err(|error| Usage(error.to_string()))?;
         if !self.datasets.is_empty() {
             configuration.datasets = self.datasets;
         }
         if let Some(address) = self.listen {
-            configuration.http.listen = address;
+            configuration.http.server.listen = address;
         }
         configuration.ring = self.ring.unwrap_or(configuration.ring);
         configuration.name = self.name.unwrap_or(configuration.name);
         configuration.exec = self.exec.or(configuration.exec);
-        additions.exec_timeout = self.exec_timeout;
+        configuration.exec_timeout = self.exec_timeout;
         if let Some(part) = self.part {
-            (additions.part.ordinal, additions.part.count) = (part.index(), part.count());
+            (configuration.part.ordinal, configuration.part.count) = (part.index(), part.count());
         }
         if !self.partial_types.is_empty() {
-            additions.part.types = self.partial_types;
+            configuration.part.types = self.partial_types;
         }
-        self.access.apply(&mut additions.http);
+        self.access.apply(&mut configuration.http.access);
         configuration.bus = common.bus.clone().or(configuration.bus);
         configuration.state_dir = common.state_dir.clone().or(configuration.state_dir);
         configuration.store.extend(common.store_options.iter().cloned());
         configuration.sources().map_err(|error| Usage(error.to_string()))?;
-        Ok((configuration, additions))
+        Ok(configuration)
     }
 }
 
 /// Says in words what a configuration does.
-fn summary(configuration: &ServeConfiguration, access: &AccessConfiguration) -> Result<String, Usage> {
-    let token = configuration.http.token().map_err(|error| Usage(error.to_string()))?;
+fn summary(configuration: &ServeSettings) -> Result<String, Usage> {
+    let access = &configuration.http.access;
+    let token = configuration.http.server.token().map_err(|error| Usage(error.to_string()))?;
     let datasets: Vec<String> = configuration.datasets.iter().map(|url| without_secrets(url)).collect();
     let bus = configuration
         .bus
@@ -170,7 +172,7 @@ fn summary(configuration: &ServeConfiguration, access: &AccessConfiguration) -> 
         (Some(_), Some(count)) => format!("with named tokens ({count}) and one that has all rights"),
     };
     let scheme = if access.tls.certificate.is_some() { "https" } else { "http" };
-    let [trust, _] = hollowcast::signing::defaults();
+    let trust = configuration.trust_file().map_err(|error| Usage(error.to_string()))?;
     let options = [
         trust.map(|file| format!("checks signatures against {}\n", file.display())),
         (!access.hosts.is_empty()).then(|| format!("answers to {}\n", access.hosts.join(", "))),
@@ -180,7 +182,7 @@ fn summary(configuration: &ServeConfiguration, access: &AccessConfiguration) -> 
     Ok(format!(
         "follows {}{ring}\nlearns of new versions {bus}\nlistens on {scheme}://{}, {tokens}\n{}",
         datasets.join(", "),
-        configuration.http.listen,
+        configuration.http.server.listen,
         options.into_iter().flatten().collect::<String>(),
     ))
 }

@@ -3,29 +3,29 @@
 //! The defaults of a service are a documented TOML file with all keys, so that the documentation cannot differ from the code. Each key is also an
 //! environment variable: `http.listen` is `HOLLOWCAST_HTTP_LISTEN`. Variables prevail over the file. The command line prevails over both.
 
+mod datasets;
 mod error;
+mod given;
 mod log;
+mod released;
 mod secret;
 mod settings;
-mod signing;
-mod state;
 
-use std::collections::BTreeMap;
-use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
 use serde::de::value::StringDeserializer;
 use serde::de::{DeserializeOwned, Error};
 use serde::{Deserialize, Deserializer};
-use toml::Table;
 
+#[doc(hidden)]
+pub use datasets::dataset_settings;
 pub use error::ConfigurationError;
+#[doc(hidden)]
+pub use given::GivenSettings;
 pub use log::{LogConfiguration, LogFormat};
+pub use released::{Additions, StateConfiguration};
 pub use secret::Secret;
-use settings::{Setting, insert};
-use signing::SigningFiles;
-pub use state::{Additions, StateConfiguration};
 
 /// The variable with the token of the HTTP server. It has no key, so that files contain no secret.
 pub const TOKEN_VARIABLE: &str = "HOLLOWCAST_HTTP_TOKEN";
@@ -36,35 +36,20 @@ pub trait Configuration: DeserializeOwned {
     const DEFAULTS: &'static str;
     /// Begins the names of all variables.
     const PREFIX: &'static str = "HOLLOWCAST";
-    /// Whether the service has the key `trust`, and `signing_key` if it writes.
+    /// Whether the service has the table `[store]`, and settings for its datasets: `trust`, `signing_key` or `[state]`.
     #[doc(hidden)]
     const OPENS_DATASETS: bool = false;
 
     /// Reads `file` and the variables of this process.
     ///
-    /// The keys `trust` and `signing_key` of Hollowcast's services take effect here, so that no program can overlook them. They become the
-    /// [defaults of the process](hollowcast::signing::set_defaults), of which the first value prevails.
+    /// In Hollowcast's services, the keys `trust` and `signing_key` and the table `[state]` apply to the datasets of this
+    /// configuration, and to no others. They are added to the options in its field `store`, so a program that opens such
+    /// a dataset by itself must pass these options. [Defaults of the process](hollowcast::signing::set_defaults) prevail.
     ///
     /// # Errors
     /// The place of the first error, the value found, and the expected one.
     fn load(file: Option<&Path>) -> Result<Self, ConfigurationError> {
-        let variables = std::env::vars_os().filter_map(|(name, value)| {
-            // Other variables may have any bytes.
-            Some((name.into_string().ok()?, value.into_string().ok()?))
-        });
-        let text = file.map(|path| {
-            fs::read_to_string(path).map_err(|error| {
-                ConfigurationError::new(path.display(), format_args!("cannot be read: {error}"))
-            })
-        });
-        let text = text.transpose()?;
-        let (file, variables) = (file.zip(text.as_deref()), variables.collect());
-        if !Self::OPENS_DATASETS {
-            return read(file, &variables);
-        }
-        let With(configuration, files) = read::<With<Self, SigningFiles>>(file, &variables)?;
-        files.apply();
-        Ok(configuration)
+        GivenSettings::read::<Self>(file)?.parse()
     }
 
     /// As [`Configuration::load`], and also reads the keys for which `Self` has no field: a released struct cannot get another one.
@@ -72,49 +57,9 @@ pub trait Configuration: DeserializeOwned {
     /// # Errors
     /// As [`Configuration::load`].
     fn load_with<A: DeserializeOwned>(file: Option<&Path>) -> Result<(Self, A), ConfigurationError> {
-        With::load(file).map(|With(configuration, additions)| (configuration, additions))
+        let given = GivenSettings::read::<Self>(file)?;
+        Ok((given.parse()?, given.parse()?))
     }
-}
-
-/// Two views of the same keys.
-struct With<C, A>(C, A);
-
-impl<'de, C: DeserializeOwned, A: DeserializeOwned> Deserialize<'de> for With<C, A> {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let table = Table::deserialize(deserializer)?;
-        let both = C::deserialize(table.clone()).and_then(|first| Ok(Self(first, A::deserialize(table)?)));
-        both.map_err(|error| D::Error::custom(error.message()))
-    }
-}
-
-impl<C: Configuration, A: DeserializeOwned> Configuration for With<C, A> {
-    const DEFAULTS: &'static str = C::DEFAULTS;
-    const PREFIX: &'static str = C::PREFIX;
-    const OPENS_DATASETS: bool = C::OPENS_DATASETS;
-}
-
-/// Applies the settings of a file, then those of environment variables, to the defaults.
-fn read<C: Configuration>(
-    file: Option<(&Path, &str)>,
-    variables: &BTreeMap<String, String>,
-) -> Result<C, ConfigurationError> {
-    let defaults: Table = C::DEFAULTS.parse().expect("the documented file is valid TOML");
-    let mut settings = match file {
-        Some((path, text)) => settings::of_file(path, text, &defaults)?,
-        None => Vec::new(),
-    };
-    settings::refuse_misspelt(C::PREFIX, variables, &defaults)?;
-    settings.extend(settings::of_variables(C::PREFIX, variables, &defaults));
-    let mut merged = defaults;
-    let mut configuration = C::deserialize(merged.clone()).expect("the documented file has all keys");
-    for Setting { place, key, value } in settings {
-        insert(&mut merged, &key, value.clone());
-        // The configuration was valid without this setting, so that an error is about it.
-        configuration = C::deserialize(merged.clone()).map_err(|error| {
-            ConfigurationError::new(place, format_args!("{} = {value}: {}", key.join("."), error.message()))
-        })?;
-    }
-    Ok(configuration)
 }
 
 /// Reads an empty string as `None`.
@@ -137,6 +82,8 @@ pub fn time_limit<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Duration
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
+
     use humantime_serde::Serde;
 
     use super::*;
@@ -163,7 +110,8 @@ mod tests {
 
     fn load(text: &str, variables: &[(&str, &str)]) -> Result<Example, String> {
         let variables = variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
-        read(Some((Path::new("a.toml"), text)), &variables.collect()).map_err(|error| error.to_string())
+        let given = GivenSettings::new::<Example>(Some((Path::new("a.toml"), text)), &variables.collect());
+        given.and_then(|given| given.parse()).map_err(|error| error.to_string())
     }
 
     #[test]

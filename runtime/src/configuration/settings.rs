@@ -16,6 +16,16 @@ pub(super) struct Setting {
     pub(super) value: Value,
 }
 
+impl Setting {
+    /// Returns the error that the value is wrong for this reason.
+    pub(super) fn refusal(&self, reason: &str) -> ConfigurationError {
+        ConfigurationError::new(
+            &self.place,
+            format_args!("{} = {}: {reason}", self.key.join("."), self.value),
+        )
+    }
+}
+
 /// Sets the value of `key`, whose tables exist.
 pub(super) fn insert(table: &mut Table, key: &[String], value: Value) {
     let Some((last, tables)) = key.split_last() else { return };

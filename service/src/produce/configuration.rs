@@ -122,6 +122,9 @@ pub struct SourceConfiguration {
     /// The rules for values, whose keys are in the table `[checks]`.
     #[serde(skip)]
     pub rules: Rules,
+    /// A copy of the settings for the dataset, which stays if a program replaces the options of the store.
+    #[serde(skip)]
+    pub(super) dataset_settings: BTreeMap<String, String>,
 }
 
 impl SourceConfiguration {
@@ -174,7 +177,8 @@ impl ProducerConfiguration {
     }
 
     pub(super) fn file_search(&self) -> Result<FileSearch> {
-        let options: Vec<_> = self.store.iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
+        let options = self.store.iter().chain(&self.source.dataset_settings);
+        let options: Vec<_> = options.map(|(key, value)| (key.as_str(), value.as_str())).collect();
         FileSearch::new(
             self.source.files.clone(),
             self.source.marker.clone(),

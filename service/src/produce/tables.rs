@@ -15,7 +15,7 @@ use serde::{Deserialize, Deserializer};
 
 use super::configuration::SourceConfiguration;
 use super::{MonitoringConfiguration, ProducerConfiguration, RetentionConfiguration};
-use crate::configuration::{LogConfiguration, optional};
+use crate::configuration::{LogConfiguration, dataset_settings, optional};
 use crate::rollout::RolloutConfiguration;
 
 #[derive(Deserialize)]
@@ -65,6 +65,7 @@ impl From<Tables> for ProducerConfiguration {
         let streams = [("postgres", tables.postgres), ("kafka", tables.kafka)].into_iter();
         let streams = streams.filter(|(_, table)| !table.url.is_empty()).map(|(name, _)| name).collect();
         let (rules, snapshot_every) = (tables.checks.rules, tables.snapshot_every);
+        let dataset_settings = dataset_settings(&tables.store);
         Self {
             dataset: tables.dataset,
             bus: tables.bus,
@@ -78,6 +79,7 @@ impl From<Tables> for ProducerConfiguration {
                 parts: tables.parts,
                 streams,
                 rules,
+                dataset_settings,
                 ..tables.source
             },
             checks: tables.checks.checks,

@@ -65,6 +65,15 @@ impl Source {
         }
     }
 
+    /// Returns the trust file of its datasets.
+    pub(crate) fn trust_file(&self) -> Option<PathBuf> {
+        let [trust, _] = match self {
+            Self::Dataset(dataset) => dataset.signing_files(),
+            Self::All(store) => store.dataset("any").ok()?.signing_files(),
+        };
+        trust
+    }
+
     /// Returns the URL.
     #[must_use]
     pub fn url(&self) -> String {
@@ -130,7 +139,7 @@ impl Datasets {
         options: Options,
         filters: BTreeMap<String, TypeFilter>,
     ) -> hollowcast::Result<Self> {
-        let memory = options.memory().open(StateDirectoryOptions::default(), &Environment::system())?;
+        let memory = options.memory().open(options.state_options()?, &Environment::system())?;
         let unlisted = options.sources.iter().filter(|source| matches!(source, Source::All(_))).count();
         let shared = Arc::new(Shared {
             unlisted: unlisted.into(),
@@ -162,6 +171,11 @@ impl Datasets {
     #[must_use]
     pub fn sources(&self) -> Vec<String> {
         self.0.options.sources.iter().map(Source::url).collect()
+    }
+
+    /// Returns a source that was opened without a trust file.
+    pub(crate) fn source_without_trust(&self) -> Option<&Source> {
+        self.0.options.sources.iter().find(|source| source.trust_file().is_none())
     }
 
     /// Returns the size of the state directory; `None` if it cannot be listed.
@@ -221,6 +235,15 @@ impl Datasets {
 impl Options {
     pub(super) fn memory(&self) -> Memory {
         Memory::Mapped(self.state_directory.clone())
+    }
+
+    /// Returns the options with which the state directory is created. All sources of a configuration have the same.
+    fn state_options(&self) -> hollowcast::Result<StateDirectoryOptions> {
+        match self.sources.first() {
+            Some(Source::Dataset(dataset)) => dataset.store().state_options(),
+            Some(Source::All(store)) => store.state_options(),
+            None => Ok(StateDirectoryOptions::default()),
+        }
     }
 }
 

@@ -1,6 +1,7 @@
 //! Runs a command after each refresh.
 
 use std::io;
+use std::path::PathBuf;
 use std::process::ExitStatus;
 use std::sync::Arc;
 use std::time::Duration;
@@ -57,6 +58,7 @@ struct Runner {
     command: String,
     limit: Duration,
     dataset: String,
+    trust_file: Option<PathBuf>,
     outage: Outage,
     succeeded: IntCounter,
     failed: IntCounter,
@@ -77,10 +79,12 @@ enum RunError {
 impl Runner {
     fn new(command: &str, limit: Duration, dataset: &Dataset, runs: &IntCounterVec) -> Self {
         let counter = |outcome: &str| runs.with_label_values(&[dataset.name(), outcome]);
+        let [trust_file, _] = dataset.signing_files();
         Self {
             command: command.to_owned(),
             limit,
             dataset: dataset.name().to_owned(),
+            trust_file,
             outage: Outage::new("the command of `exec`", dataset),
             succeeded: counter("succeeded"),
             failed: counter("failed"),
@@ -119,8 +123,7 @@ impl Runner {
             .env("HOLLOWCAST_DATASET", &self.dataset)
             .env("HOLLOWCAST_VERSION", version.to_string())
             .env("HOLLOWCAST_PREVIOUS_VERSION", previous.to_string());
-        let [trust, _] = hollowcast::signing::defaults();
-        command.envs(trust.map(|file| ("HOLLOWCAST_TRUST", file)));
+        command.envs(self.trust_file.iter().map(|file| ("HOLLOWCAST_TRUST", file)));
         match shell::run(command, self.limit).await? {
             Some(status) if status.success() => Ok(()),
             Some(status) => Err(RunError::Failed(status)),

@@ -9,7 +9,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::access_log::AccessLog;
 use super::ready::Readiness;
-use super::{ServeAdditions, ServeConfiguration, monitoring};
+use super::{ServeSettings, monitoring};
 use crate::configuration::ConfigurationError;
 use crate::http::{Guard, Hosts, Reloader, Server, Token, compression, operations};
 use crate::metrics::Metrics;
@@ -23,17 +23,16 @@ const LAST_LINES: Duration = Duration::from_secs(2);
 pub(super) async fn answer(
     mut server: Server,
     datasets: &Datasets,
-    configuration: &ServeConfiguration,
-    additions: &ServeAdditions,
+    settings: &ServeSettings,
     metrics: &Metrics,
     shutdown: &CancellationToken,
 ) -> Result<(), ConfigurationError> {
-    let access = &additions.http;
+    let access = &settings.http.access;
     let (reloader, dropped) = (Reloader::new(metrics), AccessLog::dropped(metrics));
-    let token = Token::open(&configuration.http, access.tokens_file.clone(), &reloader)?;
-    let guard = Guard::with_token(&configuration.http, metrics, token.clone());
+    let token = Token::open(&settings.http.server, access.tokens_file.clone(), &reloader)?;
+    let guard = Guard::with_token(&settings.http.server, metrics, token.clone());
     let mut shortcut = api::shortcut(datasets.clone(), &guard);
-    let (mut router, mut monitored) = routers(datasets, configuration, additions, metrics, &guard, shutdown);
+    let (mut router, mut monitored) = routers(datasets, settings, metrics, &guard, shutdown);
     if let Some(hosts) = Hosts::new(&access.hosts)? {
         shortcut = hosts.protect_shortcut(shortcut);
         (router, monitored) = (hosts.protect(router, &guard), hosts.protect(monitored, &guard));
@@ -55,7 +54,7 @@ pub(super) async fn answer(
         Some(address) => Some(Server::bind_for_monitoring(address).await?),
         None => None,
     };
-    let grace = configuration.shutdown_timeout;
+    let grace = settings.shutdown_timeout;
     let monitor = async {
         if let Some(monitor) = monitor {
             monitor.serve(monitored, shutdown.clone(), grace).await;
@@ -71,17 +70,16 @@ pub(super) async fn answer(
 /// Returns the routes of the main port, and those of `http.operations_listen`.
 fn routers(
     datasets: &Datasets,
-    configuration: &ServeConfiguration,
-    additions: &ServeAdditions,
+    settings: &ServeSettings,
     metrics: &Metrics,
     guard: &Guard,
     shutdown: &CancellationToken,
 ) -> (Router, Router) {
     let pages = page::router(datasets.clone()).layer(compression());
     let data = api::router(datasets.clone(), shutdown.clone()).merge(pages);
-    let max_unconfirmed = configuration.ready.max_unconfirmed.map(Serde::into_inner);
-    let readiness = Readiness::new(datasets.clone(), max_unconfirmed, additions.ready.all_datasets);
-    let (access, guard) = (&additions.http, guard.clone());
+    let max_unconfirmed = settings.ready.max_unconfirmed.map(Serde::into_inner);
+    let readiness = Readiness::new(datasets.clone(), max_unconfirmed, settings.ready.all_datasets);
+    let (access, guard) = (&settings.http.access, guard.clone());
     if access.tokens_file.is_some() && access.operations_listen.is_none() {
         let guarded = guard.protect(data.merge(monitoring::metrics(metrics.clone(), datasets.clone())));
         return (guarded.merge(monitoring::health(readiness)), Router::new());

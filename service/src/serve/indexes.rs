@@ -1,6 +1,6 @@
 //! The indexes in the configuration of the read service.
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashSet};
 
 use hollowcast::state::{IndexDefinition, IndexKind};
 use serde::Deserialize;
@@ -15,6 +15,10 @@ pub struct IndexesConfiguration {
     sorted: Vec<IndexedFields>,
     hash: Vec<IndexedFields>,
     unique: Vec<IndexedFields>,
+    /// A copy of the settings for datasets, which stays if a program replaces the options of the store in a
+    /// [`ServeConfiguration`](super::ServeConfiguration). No other field of that struct has room for it.
+    #[serde(skip)]
+    pub(super) dataset_settings: BTreeMap<String, String>,
 }
 
 /// The fields of an index: `airports/Airport/country+elevation`. Commas would split the value of an environment variable.

@@ -6,7 +6,7 @@ use hollowcast::Part;
 use hollowcast::schema::TypeFilter;
 use serde::Deserialize;
 
-use super::ServeConfiguration;
+use super::IndexesConfiguration;
 use crate::configuration::ConfigurationError;
 use crate::read::Source;
 
@@ -23,18 +23,10 @@ pub struct PartConfiguration {
 }
 
 impl PartConfiguration {
-    /// Returns the part that the service holds; `None` if all types are whole.
-    ///
-    /// # Errors
-    /// The number of parts is wrong, a part has no types or types have no part, a type names no followed dataset, or it has an index.
-    pub fn check(&self, configuration: &ServeConfiguration) -> anyhow::Result<Option<Part>> {
-        Ok(self.filters(configuration, &configuration.sources()?)?.values().find_map(TypeFilter::part))
-    }
-
     /// Returns the filter of each dataset that has partial types.
     pub(super) fn filters(
         &self,
-        configuration: &ServeConfiguration,
+        indexes: &IndexesConfiguration,
         sources: &[Source],
     ) -> Result<BTreeMap<String, TypeFilter>, ConfigurationError> {
         let Some(part) = self.part()? else { return Ok(BTreeMap::new()) };
@@ -43,7 +35,7 @@ impl PartConfiguration {
             let (dataset, type_name) = place_of(text, sources)?;
             types.entry(dataset.to_owned()).or_default().push(type_name);
         }
-        for (dataset, index) in configuration.indexes.definitions() {
+        for (dataset, index) in indexes.definitions() {
             if types.get(&dataset).is_some_and(|types| types.contains(&index.type_name.as_str())) {
                 let reason = format!(
                     "{dataset}/{} is held in part, so it cannot be searched: remove its index",

@@ -2,14 +2,13 @@
 
 #![allow(dead_code, reason = "a build may have no such source")]
 
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Result;
 use hollowcast::announce::Bus;
 use hollowcast_runtime::feed::{ChangeSource, SourceContext};
-use hollowcast_service::configuration::Configuration;
+use hollowcast_service::configuration::GivenSettings;
 use hollowcast_service::produce::{ProducerConfiguration, produce_changes};
 use serde::de::DeserializeOwned;
 
@@ -20,7 +19,7 @@ use crate::output::print;
 /// The command line and the configuration, except for the table of the source.
 pub(super) struct Job {
     pub(super) action: Action,
-    pub(super) file: Option<PathBuf>,
+    pub(super) given: GivenSettings,
     pub(super) configuration: ProducerConfiguration,
     pub(super) bus: Option<Arc<dyn Bus>>,
 }
@@ -33,10 +32,9 @@ pub(super) enum Action {
 }
 
 impl Job {
-    /// Reads further tables of the configuration, from the file and the variables. `T` has a field for each.
+    /// Returns the tables of the configuration that belong to a source. `T` has a field for each.
     pub(super) fn tables<T: DeserializeOwned>(&self) -> Result<T, Usage> {
-        let loaded = ProducerConfiguration::load_with(self.file.as_deref());
-        loaded.map(|(_, tables)| tables).map_err(|error| Usage(error.to_string()))
+        self.given.parse().map_err(|error| Usage(error.to_string()))
     }
 
     /// Returns the context of a source that is only checked or forgotten.
@@ -47,7 +45,7 @@ impl Job {
 
     /// Prints what the configuration means. `from` continues "publishes".
     pub(super) fn print_summary(&self, from: &str) -> Result<()> {
-        print(summary(&self.configuration, from).as_bytes())?;
+        print(summary(&self.configuration, from)?.as_bytes())?;
         Ok(())
     }
 

@@ -44,6 +44,18 @@ fn producer_and_controller_sign() {
     assert_eq!(signer, "owner");
 }
 
+/// The options of the store are then for the bucket alone, but the keys among them belong to the dataset.
+#[cfg(feature = "s3")]
+#[test]
+fn a_producer_signs_a_local_dataset_whose_files_are_in_a_bucket() {
+    let bucket = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let endpoint = format!("endpoint = 'http://{}'", bucket.local_addr().unwrap());
+    let store = format!("[store]\n{endpoint}\naccess_key_id = 'a'\nsecret_access_key = 'b'\n");
+    let (site, configuration) = (Site::new(), producer(KEYS).replace("2.csv", "s3://bucket/2.csv") + &store);
+    let checked = RunResult::from(site.configured("produce --check", &configuration).run_to_end()).succeeds();
+    assert!(checked.stdout.contains("signs with owner.pem"), "{checked:?}");
+}
+
 #[test]
 fn wrong_files_fail_the_start_of_each_service() {
     let site = Site::new();

@@ -10,7 +10,7 @@ use hollowcast_cli::arguments::positive_time;
 use hollowcast_cli::bus;
 use hollowcast_kv_client::{listed, proto};
 use hollowcast_kv_datasets::{FeedConfiguration, feed};
-use hollowcast_runtime::configuration::{Additions, Configuration};
+use hollowcast_runtime::configuration::Configuration;
 use hollowcast_runtime::metrics::Metrics;
 use hollowcast_runtime::shutdown;
 use serde_json::json;
@@ -85,9 +85,8 @@ impl Feed {
     /// Reads the configuration, over which the command line prevails.
     fn configuration(self) -> Result<FeedConfiguration> {
         self.store.signing.apply();
-        let (mut file, additions) = FeedConfiguration::load_with::<Additions>(self.config.as_deref())?;
+        let mut file = FeedConfiguration::load(self.config.as_deref())?;
         self.store.state.apply();
-        additions.state.apply();
         file.http.listen = self.listen.unwrap_or(file.http.listen);
         file.store.extend(self.store.options);
         Ok(FeedConfiguration {

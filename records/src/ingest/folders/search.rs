@@ -5,7 +5,7 @@ use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use hollowcast::store::ForeignFiles;
+use hollowcast::store::{ForeignFiles, SETTING_PREFIX};
 use hollowcast::{Dataset, Result};
 
 use super::error::FolderError;
@@ -61,7 +61,7 @@ impl FileSearch {
             }
         }
         let are_taken = own_cloud.is_none() && buckets.iter().any(|bucket| cloud_of(&bucket.url).is_some());
-        let left = options.iter().filter(|_| !are_taken);
+        let left = options.iter().filter(|(name, _)| !are_taken || name.starts_with(SETTING_PREFIX));
         let dataset_options = left.map(|&(name, value)| (name.to_owned(), value.to_owned())).collect();
         let dataset = dataset.to_owned();
         Ok(Self(Arc::new(Settings {
