@@ -14,6 +14,7 @@ pub mod filter;
 pub mod ingest;
 mod order;
 pub mod publication;
+mod released;
 
 pub use fields::{Field, RecordKey, record_json};
 pub use order::sort_key;

@@ -7,7 +7,6 @@ mod column;
 mod decimal;
 mod declaration;
 mod heading;
-mod meaning;
 mod shape;
 mod stand_ins;
 mod table;
@@ -17,8 +16,9 @@ pub(super) use column::Column;
 pub(super) use heading::{Heading, Kind};
 #[cfg(feature = "parquet")]
 pub(super) use heading::{leaves, unsupported};
-pub use meaning::{Meaning, Stored};
 pub(super) use shape::observe_tables;
 #[cfg(feature = "parquet")]
 pub(super) use table::{BATCH_ROWS, Batches};
 pub(super) use table::{Rows, TableReader};
+
+pub use crate::released::meaning::{Meaning, Stored};
