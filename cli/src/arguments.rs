@@ -6,47 +6,14 @@ use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use std::time::Duration;
 
-use clap::{Arg, Args, Command, Parser, Subcommand};
+use clap::Args;
 use hollowcast::error::without_secrets;
 use hollowcast::log::liveness::TakeoverPolicy;
 use hollowcast::{Dataset, Store};
+#[doc(inline)]
+pub use hollowcast_cli_common::time::positive_time;
 
-use crate::cmd;
-use crate::signing::SigningFlags;
-use crate::state_directory::StateFlags;
-
-/// Distributes read-only, in-memory datasets to fleets of services.
-#[derive(Debug, Parser)]
-#[command(name = "hollowcast", version, max_term_width = 110, after_help = EXIT_STATUS)]
-// Programs may match all variants of `Verb`, so it cannot get one for `agent`, `generate` or `sign`.
-#[command(subcommands = [cmd::agent::Agent::command(), cmd::generate::Generate::command(), cmd::sign::Sign::command()])]
-#[command(args = [global::<StateFlags>(), global::<SigningFlags>()].concat())]
-pub struct Arguments {
-    /// Options of all commands.
-    #[command(flatten)]
-    pub common: Common,
-    /// The command.
-    #[command(subcommand)]
-    pub verb: Verb,
-}
-
-/// Returns the flags of `A` for all commands of the program.
-fn global<A: Args>() -> Vec<Arg> {
-    A::augment_args(Command::new("")).get_arguments().map(|flag| flag.clone().global(true)).collect()
-}
-
-const EXIT_STATUS: &str = "Exit status:
-  0 success                  4 not found (dataset, version, type, key)
-  1 other error              5 conflict with another producer
-  2 wrong usage              6 store unavailable, after retries
-  3 invalid input            7 stored data is damaged, missing or not trusted
-  8 and 9: see `rollout run --help`
-
-Examples:
-  hollowcast demo
-  hollowcast publish ./data/airports airports.csv --type Airport --key icao
-  hollowcast get ./data/airports EDDF
-  hollowcast watch s3://bucket/path/airports";
+pub use crate::released::{Arguments, Verb};
 
 /// Options of all commands.
 #[derive(Args, Clone, Debug)]
@@ -78,12 +45,6 @@ impl Common {
 /// Accepts the ring of a consumer: a name, but no share.
 pub(crate) fn ring_name(text: &str) -> hollowcast::Result<String> {
     hollowcast::rollout::check_ring_name(text).map(|()| text.to_owned())
-}
-
-/// Parses a time that is longer than zero.
-pub fn positive_time(text: &str) -> Result<Duration, &'static str> {
-    let time = humantime::parse_duration(text).ok().filter(|time| !time.is_zero());
-    time.ok_or("expected a time above zero, such as 500ms, 10s or 5m")
 }
 
 /// Parses the number of parts of a dataset.
@@ -170,80 +131,5 @@ impl FromStr for WaitLimit {
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let time = (text != FOREVER).then(|| humantime::parse_duration(text));
         Ok(Self(time.transpose()?))
-    }
-}
-
-/// The commands.
-#[derive(Debug, Subcommand)]
-#[allow(missing_docs)]
-pub enum Verb {
-    Publish(Box<cmd::publish::Publish>),
-    Set(Box<cmd::edit::Set>),
-    Delete(Box<cmd::edit::Delete>),
-    Get(cmd::get::Get),
-    Find(cmd::find::Find),
-    Export(cmd::export::Export),
-    Watch(cmd::watch::Watch),
-    #[cfg(feature = "services")]
-    Serve(cmd::serve::Serve),
-    #[cfg(feature = "services")]
-    Produce(cmd::produce::Produce),
-    Fleet(cmd::fleet::Fleet),
-    Ls(cmd::ls::Ls),
-    Versions(cmd::versions::Versions),
-    Log(cmd::log::Log),
-    Diff(cmd::diff::Diff),
-    History(cmd::history::History),
-    Pin(cmd::pin::Pin),
-    Unpin(cmd::pin::Unpin),
-    Rollback(cmd::rollback::Rollback),
-    Rollout(cmd::rollout::RolloutVerb),
-    Retain(cmd::retain::Retain),
-    Snapshot(cmd::snapshot::Snapshot),
-    Schema(cmd::schema::SchemaVerb),
-    Stats(cmd::stats::Stats),
-    Verify(cmd::verify::Verify),
-    Check(cmd::check::Check),
-    Bench(cmd::bench::Bench),
-    Demo(cmd::demo::Demo),
-    Completions(cmd::completions::Completions),
-    Man(cmd::man::ManPage),
-}
-
-impl Verb {
-    /// Returns whether the command is a service, which has a configuration and handles signals itself.
-    #[must_use]
-    pub fn is_service(&self) -> bool {
-        match self {
-            #[cfg(feature = "services")]
-            Self::Serve(_) | Self::Produce(_) => true,
-            _ => false,
-        }
-    }
-
-    /// Returns whether the command runs until it is interrupted, so that this is its success.
-    #[must_use]
-    pub fn follows(&self) -> bool {
-        match self {
-            Self::Watch(_) => true,
-            Self::Rollout(verb) => verb.follows(),
-            _ => false,
-        }
-    }
-
-    /// Returns the name of a command that does not support `--json`.
-    #[must_use]
-    pub fn without_json(&self) -> Option<&'static str> {
-        match self {
-            Self::Schema(_) => Some("schema"),
-            #[cfg(feature = "services")]
-            Self::Serve(_) => Some("serve"),
-            #[cfg(feature = "services")]
-            Self::Produce(_) => Some("produce"),
-            Self::Demo(_) => Some("demo"),
-            Self::Completions(_) => Some("completions"),
-            Self::Man(_) => Some("man"),
-            _ => None,
-        }
     }
 }

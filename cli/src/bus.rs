@@ -5,27 +5,15 @@ use std::sync::Arc;
 use anyhow::Result;
 use hollowcast::Dataset;
 use hollowcast::announce::{Bus, InProcessBus};
+#[doc(inline)]
+pub use hollowcast_cli_common::bus::open_url;
 
 use crate::arguments::Common;
-use crate::exit::Usage;
 use crate::output::message;
 
 /// Opens the bus of `--bus`. Without this option, returns a bus within the process, where nobody listens.
 pub fn open(common: &Common) -> Result<Arc<dyn Bus>> {
     common.bus.as_ref().map_or_else(|| Ok(Arc::new(InProcessBus::new()) as _), |url| open_url(url))
-}
-
-/// Opens the bus at `url`.
-pub fn open_url(url: &str) -> Result<Arc<dyn Bus>> {
-    match url.split_once("://").map_or("", |(scheme, _)| scheme) {
-        "nats" | "tls" => nats(url),
-        "kafka" => kafka(url),
-        // The rest of the URL may contain a password.
-        scheme => {
-            Err(Usage(format!("the URL of --bus has the scheme {scheme:?}: expected nats, tls or kafka"))
-                .into())
-        }
-    }
 }
 
 /// Warns an operator who has changed what consumers use, but has not passed --bus. Fleets that share a local folder have no bus.
@@ -35,34 +23,4 @@ pub fn warn_if_missing(common: &Common, dataset: &Dataset) {
             "consumers that listen on a message bus notice this within about a minute; with --bus, at once",
         );
     }
-}
-
-#[cfg(feature = "nats")]
-fn nats(url: &str) -> Result<Arc<dyn Bus>> {
-    shared(hollowcast_nats::NatsBus::open(url))
-}
-
-#[cfg(not(feature = "nats"))]
-fn nats(_url: &str) -> Result<Arc<dyn Bus>> {
-    Err(without("nats"))
-}
-
-#[cfg(feature = "kafka")]
-fn kafka(url: &str) -> Result<Arc<dyn Bus>> {
-    shared(hollowcast_kafka::KafkaBus::open(url))
-}
-
-#[cfg(not(feature = "kafka"))]
-fn kafka(_url: &str) -> Result<Arc<dyn Bus>> {
-    Err(without("kafka"))
-}
-
-#[cfg(any(feature = "nats", feature = "kafka"))]
-fn shared(bus: Result<impl Bus + 'static, impl std::fmt::Display>) -> Result<Arc<dyn Bus>> {
-    Ok(Arc::new(bus.map_err(|error| Usage(format!("--bus: {error}")))?))
-}
-
-#[cfg(not(all(feature = "nats", feature = "kafka")))]
-fn without(feature: &str) -> anyhow::Error {
-    Usage(format!("this program was built without the feature `{feature}`, which --bus needs: build it with --features {feature}")).into()
 }

@@ -7,27 +7,27 @@
 pub mod arguments;
 pub mod bus;
 pub mod cmd;
+mod command_line;
 mod describe;
 #[cfg(target_os = "linux")]
 mod orphans;
+mod released;
 pub mod schema_file;
 pub mod session;
-#[doc(hidden)]
-pub mod signing;
-#[doc(hidden)]
-pub mod state_directory;
 
+use std::env;
 use std::process::ExitCode;
 
 use clap::error::{ContextKind, ContextValue};
 use clap::parser::ValueSource;
 use clap::{ArgMatches, CommandFactory, FromArgMatches};
+use hollowcast_cli_common::help;
+#[doc(hidden)]
+pub use hollowcast_cli_common::{signing, state_directory};
 use tokio::runtime::Runtime;
 
-use arguments::{Arguments, Common};
-use cmd::agent::Agent;
-use cmd::generate::Generate;
-use cmd::sign::Sign;
+use cmd::Lifetime;
+use command_line::{CommandLine, GROUPS};
 pub use hollowcast_runtime::{exit, interrupt, log, output, progress};
 use output::message;
 use signing::SigningFlags;
@@ -36,46 +36,42 @@ use state_directory::StateFlags;
 /// Parses the command line and runs the command.
 #[must_use]
 pub fn run() -> ExitCode {
-    let matches = Arguments::command()
-        .try_get_matches()
+    run_as_version(env!("CARGO_PKG_VERSION"))
+}
+
+/// Does what [`run`] does, with this text for `--version`. Only the binary knows the commit, so that this crate need not be compiled after each one.
+#[doc(hidden)]
+#[must_use]
+pub fn run_as_version(version: &'static str) -> ExitCode {
+    let line: Vec<_> = env::args_os().collect();
+    let matches = help::parse(|| CommandLine::command().version(version), GROUPS, &line)
         .unwrap_or_else(|error| without_changing_suggestions(error).exit());
+    let CommandLine { common, command } = parsed(&matches);
     parsed::<StateFlags>(&matches).apply();
-    match matches.subcommand_name() {
-        // These create datasets of their own, which no trust file lists.
-        Some("bench" | "demo") => hollowcast::signing::ignore_defaults(),
-        _ => parsed::<SigningFlags>(&matches).apply(),
+    if command.has_own_datasets() {
+        hollowcast::signing::ignore_defaults();
+    } else {
+        parsed::<SigningFlags>(&matches).apply();
     }
-    if let Some(own) = matches.subcommand_matches(Agent::NAME) {
-        let (agent, common) = (parsed::<Agent>(own), parsed::<Common>(&matches));
-        return complete(|runtime| runtime.block_on(agent.run(&common)));
-    }
-    if let Some(own) = matches.subcommand_matches(Generate::NAME) {
-        let (generate, common) = (parsed::<Generate>(own), parsed::<Common>(&matches));
-        return complete(|runtime| runtime.block_on(generate.run(&common)));
-    }
-    if let Some(own) = matches.subcommand_matches(Sign::NAME) {
-        let (sign, common) = (parsed::<Sign>(own), parsed::<Common>(&matches));
-        return complete(|runtime| runtime.block_on(interrupt::unless_interrupted(false, sign.run(common))));
-    }
-    let arguments = parsed::<Arguments>(&matches);
     let is_by_environment = matches.value_source("log") == Some(ValueSource::EnvVariable);
     let origin = if is_by_environment { "RUST_LOG=" } else { "--log " };
-    let is_service = arguments.verb.is_service();
-    // A service starts its log when it has read its configuration.
-    let filter = arguments.common.log.as_deref().unwrap_or("warn");
-    if !is_service && let Err(error) = log::init(origin, filter) {
+    let (lifetime, filter) = (command.lifetime(), common.log.as_deref().unwrap_or("warn"));
+    if lifetime != Lifetime::Service
+        && let Err(error) = log::init(origin, filter)
+    {
         return end_with(&error.into());
     }
-    let follows = arguments.verb.follows();
-    let command = cmd::run(arguments);
-    complete(|runtime| match is_service {
-        // A service ends by itself when it has answered all requests.
-        true => {
+    let command = command.run(common);
+    complete(|runtime| match lifetime {
+        Lifetime::UntilDone | Lifetime::UntilInterrupted => {
+            runtime.block_on(interrupt::unless_interrupted(lifetime == Lifetime::UntilInterrupted, command))
+        }
+        Lifetime::OwnSignals => runtime.block_on(command),
+        Lifetime::Service => {
             #[cfg(target_os = "linux")]
             let command = orphans::collected_during(Box::pin(command));
             runtime.block_on(command)
         }
-        false => runtime.block_on(interrupt::unless_interrupted(follows, command)),
     })
 }
 

@@ -5,5 +5,5 @@
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    hollowcast_cli::run()
+    hollowcast_cli::run_as_version(hollowcast_commit::version!())
 }

@@ -96,7 +96,8 @@ fn the_page_has_the_default_choices() {
 
 #[test]
 fn the_flags_of_the_page_exist() {
-    let cli: String = sources("cli/src").into_iter().map(|(_, text)| text).collect();
+    let cli: String =
+        ["cli/src", "cli/common/src"].into_iter().flat_map(sources).map(|(_, text)| text).collect();
     let mut checked = 0;
     for row in [OPTIONS, CHOICES].iter().flat_map(|header| rows(PAGE, header)) {
         for flag in row[3].split('`').skip(1).step_by(2).filter_map(|flag| flag.strip_prefix("--")) {

@@ -59,9 +59,8 @@ def commands(built: Path) -> Iterator[str]:
     for command in pending:
         yield command
         text = run(built, command, "--help").split("\nExamples:")[0]
-        for section in re.findall(r"^Commands:\n((?: .*\n)+)", text, re.MULTILINE):
-            verbs = re.findall(r"^  (\S+)", section, re.MULTILINE)
-            pending += [f"{command} {verb}" for verb in verbs if verb != "help"]
+        verbs = re.findall(r"^  ([a-z][a-z-]*)  ", text, re.MULTILINE)
+        pending += [f"{command} {verb}" for verb in verbs if verb != "help"]
         _, *options = re.split(r"^(?:  (-\w), |      )(--[\w-]+)", text, flags=re.MULTILINE)
         for short, flag, about in zip(options[::3], options[1::3], options[2::3], strict=True):
             choices = re.findall(r"^ +- ([\w-]+)(?::|$)", about, re.MULTILINE)

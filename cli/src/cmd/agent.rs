@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use clap::{Args, Command};
+use clap::Args;
 use hollowcast::agent::converse;
 use hollowcast::announce::Bus;
 use hollowcast::cache::StateDirectoryOptions;
@@ -20,10 +20,10 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::task::JoinSet;
 
 use crate::arguments::{Common, DatasetUrl};
+use crate::bus;
 use crate::exit::{self, Usage};
 use crate::output::message;
 use crate::session::memory;
-use crate::{bus, log};
 
 /// The name of the socket in the state directory.
 const SOCKET: &str = "agent.sock";
@@ -42,7 +42,7 @@ pub(crate) struct Agent {
     /// The datasets that readers may ask for
     #[arg(value_name = "URL", required_unless_present_any = ["stdio", "check"])]
     datasets: Vec<DatasetUrl>,
-    /// Serve the parent process over standard input and output, with any dataset, and end with it
+    /// Serve the parent process over standard input and output; it may ask for any dataset, and the agent ends with it
     #[arg(long, conflicts_with = "datasets")]
     stdio: bool,
     /// Only tell by the exit status whether an agent listens in the state directory
@@ -51,19 +51,9 @@ pub(crate) struct Agent {
 }
 
 impl Agent {
-    pub(crate) const NAME: &str = "agent";
-
-    pub(crate) fn command() -> Command {
-        Self::augment_args(Command::new(Self::NAME))
-    }
-
     /// Serves readers until the process is told to end, or with `--stdio` until its parent ends.
     pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
-        if common.json {
-            return Err(Usage("`agent` does not support --json: omit it".to_owned()).into());
-        }
-        log::init("--log ", common.log.as_deref().unwrap_or("warn"))?;
-        let bus = common.bus.as_deref().filter(|url| !url.is_empty()).map(bus::open_url).transpose()?;
+        let bus = common.bus.as_deref().map(bus::open_url).transpose()?;
         let consumers = Consumers { common: common.clone(), bus };
         // A signal for the parent reaches its children too, and the parent needs its agent to leave the fleet.
         let (mut interrupt, mut terminate) =

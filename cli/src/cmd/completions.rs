@@ -2,11 +2,9 @@
 
 use anyhow::Result;
 use clap::{Args, CommandFactory};
-use clap_complete::Shell;
+use hollowcast_cli_common::manual::{self, Shell};
 
-use crate::arguments::Arguments;
-use crate::exit;
-use crate::output::print;
+use crate::command_line::CommandLine;
 
 /// Print a completion script for a shell
 #[derive(Args, Debug)]
@@ -22,9 +20,6 @@ pub struct Completions {
 impl Completions {
     /// Prints the script.
     pub fn run(&self) -> Result<u8> {
-        let mut script = Vec::new();
-        clap_complete::generate(self.shell, &mut Arguments::command(), "hollowcast", &mut script);
-        print(&script)?;
-        Ok(exit::DONE)
+        manual::completions(CommandLine::command(), self.shell)
     }
 }

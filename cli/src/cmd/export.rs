@@ -52,7 +52,7 @@ pub struct Export {
     /// Write CSV that is safe to open in a spreadsheet: a text that begins with =, +, - or @ gets a ' in front
     #[arg(long)]
     spreadsheet: bool,
-    /// Write to a file NAME.FORMAT, or a file TYPE.FORMAT for each type to a folder, which is created if it does not exist
+    /// Write to a file NAME.FORMAT, or to a folder; the folder gets a file TYPE.FORMAT for each type, and is created if it does not exist
     #[arg(long, value_name = "FILE|DIR")]
     out: Option<PathBuf>,
     /// Replace existing files

@@ -12,7 +12,7 @@ use crate::arguments::{Common, DatasetUrl};
 use crate::exit;
 use crate::output::{counted, message, print_json, print_table};
 
-/// List the named consumers with version, ring, age of the report and last error, the stuck ones first
+/// List the named consumers, the stuck ones first; each has its version, its ring, the age of its report and its last error
 ///
 /// A consumer is stuck if it has "trouble" with its target (it refused it, died of it or complained), is "silent" for one and a half report intervals, is
 /// "failing" to refresh, or stays "behind" its target. Consumers report every five minutes, and at once for trouble or a version on trial. If they have

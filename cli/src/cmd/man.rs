@@ -1,15 +1,12 @@
 //! `man` prints manual pages.
 
-use std::fs;
 use std::path::PathBuf;
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use clap::{Args, CommandFactory};
-use clap_mangen::Man;
+use hollowcast_cli_common::manual;
 
-use crate::arguments::Arguments;
-use crate::exit;
-use crate::output::print;
+use crate::command_line::CommandLine;
 
 /// Print the manual page, or write one for each command
 #[derive(Args, Debug)]
@@ -25,16 +22,6 @@ pub struct ManPage {
 impl ManPage {
     /// Prints or writes the pages.
     pub fn run(&self) -> Result<u8> {
-        let program = Arguments::command().disable_help_subcommand(true);
-        if let Some(folder) = &self.out {
-            fs::create_dir_all(folder)
-                .and_then(|()| clap_mangen::generate_to(program, folder))
-                .with_context(|| format!("cannot write manual pages to {}", folder.display()))?;
-        } else {
-            let mut page = Vec::new();
-            Man::new(program).render(&mut page)?;
-            print(&page)?;
-        }
-        Ok(exit::DONE)
+        manual::pages(CommandLine::command(), self.out.as_deref())
     }
 }

@@ -34,49 +34,141 @@ pub mod versions;
 pub mod watch;
 
 use anyhow::Result;
+use clap::Subcommand;
 
-use crate::arguments::{Arguments, Verb};
+use crate::arguments::Common;
 use crate::exit::Usage;
+pub use crate::released::run;
 
-/// Runs a command and returns its exit status.
-pub async fn run(arguments: Arguments) -> Result<u8> {
-    let Arguments { mut common, verb } = arguments;
-    // An empty variable means no bus, like an empty key in a configuration.
-    common.bus = common.bus.filter(|url| !url.is_empty());
-    if let (true, Some(name)) = (common.json, verb.without_json()) {
-        return Err(Usage(format!("`{name}` does not support --json: omit it")).into());
+/// All commands. Each one also needs a place in `command_line::GROUPS`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    Publish(Box<publish::Publish>),
+    Set(Box<edit::Set>),
+    Delete(Box<edit::Delete>),
+    Get(get::Get),
+    Find(find::Find),
+    Export(export::Export),
+    Watch(watch::Watch),
+    #[cfg(feature = "services")]
+    Serve(serve::Serve),
+    #[cfg(feature = "services")]
+    Produce(produce::Produce),
+    Fleet(fleet::Fleet),
+    Ls(ls::Ls),
+    Versions(versions::Versions),
+    Log(log::Log),
+    Diff(diff::Diff),
+    History(history::History),
+    Pin(pin::Pin),
+    Unpin(pin::Unpin),
+    Rollback(rollback::Rollback),
+    Rollout(rollout::RolloutVerb),
+    Retain(retain::Retain),
+    Snapshot(snapshot::Snapshot),
+    Schema(schema::SchemaVerb),
+    Stats(stats::Stats),
+    Verify(verify::Verify),
+    Check(check::Check),
+    Bench(bench::Bench),
+    Demo(demo::Demo),
+    Agent(agent::Agent),
+    Generate(generate::Generate),
+    Sign(sign::Sign),
+    Completions(completions::Completions),
+    Man(man::ManPage),
+}
+
+/// The way in which a command ends.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Lifetime {
+    /// A signal is a failure.
+    UntilDone,
+    /// A signal is its success.
+    UntilInterrupted,
+    /// It handles signals itself.
+    OwnSignals,
+    /// It handles signals itself, and starts its log when it has read its configuration.
+    #[cfg_attr(not(feature = "services"), allow(dead_code))]
+    Service,
+}
+
+impl Command {
+    pub(crate) fn lifetime(&self) -> Lifetime {
+        match self {
+            #[cfg(feature = "services")]
+            Self::Serve(_) | Self::Produce(_) => Lifetime::Service,
+            Self::Agent(_) => Lifetime::OwnSignals,
+            Self::Rollout(command) if command.follows() => Lifetime::UntilInterrupted,
+            Self::Watch(_) => Lifetime::UntilInterrupted,
+            _ => Lifetime::UntilDone,
+        }
     }
-    match verb {
-        Verb::Publish(verb) => verb.run(&common).await,
-        Verb::Set(verb) => verb.run(&common).await,
-        Verb::Delete(verb) => verb.run(&common).await,
-        Verb::Get(verb) => verb.run(&common).await,
-        Verb::Find(verb) => verb.run(&common).await,
-        Verb::Export(verb) => verb.run(&common).await,
-        Verb::Watch(verb) => verb.run(&common).await,
-        #[cfg(feature = "services")]
-        Verb::Serve(verb) => verb.run(&common).await,
-        #[cfg(feature = "services")]
-        Verb::Produce(verb) => verb.run(&common).await,
-        Verb::Fleet(verb) => verb.run(&common).await,
-        Verb::Ls(verb) => verb.run(&common).await,
-        Verb::Versions(verb) => verb.run(&common).await,
-        Verb::Log(verb) => verb.run(&common).await,
-        Verb::Diff(verb) => verb.run(&common).await,
-        Verb::History(verb) => verb.run(&common).await,
-        Verb::Pin(verb) => verb.run(&common).await,
-        Verb::Unpin(verb) => verb.run(&common).await,
-        Verb::Rollback(verb) => verb.run(&common).await,
-        Verb::Rollout(verb) => verb.run(&common).await,
-        Verb::Retain(verb) => verb.run(&common).await,
-        Verb::Snapshot(verb) => verb.run(&common).await,
-        Verb::Schema(verb) => verb.run(&common).await,
-        Verb::Stats(verb) => verb.run(&common).await,
-        Verb::Verify(verb) => verb.run(&common).await,
-        Verb::Check(verb) => verb.run(&common).await,
-        Verb::Bench(verb) => verb.run(&common).await,
-        Verb::Demo(verb) => verb.run(&common).await,
-        Verb::Completions(verb) => verb.run(),
-        Verb::Man(verb) => verb.run(),
+
+    /// Returns whether the command creates datasets of its own, which no trust file lists.
+    pub(crate) fn has_own_datasets(&self) -> bool {
+        matches!(self, Self::Bench(_) | Self::Demo(_))
+    }
+
+    /// Returns the name of a command that does not support `--json`.
+    fn without_json(&self) -> Option<&'static str> {
+        match self {
+            Self::Schema(_) => Some("schema"),
+            #[cfg(feature = "services")]
+            Self::Serve(_) => Some("serve"),
+            #[cfg(feature = "services")]
+            Self::Produce(_) => Some("produce"),
+            Self::Agent(_) => Some("agent"),
+            Self::Generate(_) => Some("generate"),
+            Self::Demo(_) => Some("demo"),
+            Self::Completions(_) => Some("completions"),
+            Self::Man(_) => Some("man"),
+            _ => None,
+        }
+    }
+
+    /// Runs the command and returns its exit status.
+    pub(crate) async fn run(self, mut common: Common) -> Result<u8> {
+        // An empty variable means no bus, like an empty key in a configuration.
+        common.bus = common.bus.filter(|url| !url.is_empty());
+        if let (true, Some(name)) = (common.json, self.without_json()) {
+            return Err(Usage(format!("`{name}` does not support --json: omit it")).into());
+        }
+        match self {
+            Self::Publish(command) => command.run(&common).await,
+            Self::Set(command) => command.run(&common).await,
+            Self::Delete(command) => command.run(&common).await,
+            Self::Get(command) => command.run(&common).await,
+            Self::Find(command) => command.run(&common).await,
+            Self::Export(command) => command.run(&common).await,
+            Self::Watch(command) => command.run(&common).await,
+            #[cfg(feature = "services")]
+            Self::Serve(command) => command.run(&common).await,
+            #[cfg(feature = "services")]
+            Self::Produce(command) => command.run(&common).await,
+            Self::Fleet(command) => command.run(&common).await,
+            Self::Ls(command) => command.run(&common).await,
+            Self::Versions(command) => command.run(&common).await,
+            Self::Log(command) => command.run(&common).await,
+            Self::Diff(command) => command.run(&common).await,
+            Self::History(command) => command.run(&common).await,
+            Self::Pin(command) => command.run(&common).await,
+            Self::Unpin(command) => command.run(&common).await,
+            Self::Rollback(command) => command.run(&common).await,
+            Self::Rollout(command) => command.run(&common).await,
+            Self::Retain(command) => command.run(&common).await,
+            Self::Snapshot(command) => command.run(&common).await,
+            Self::Schema(command) => command.run(&common).await,
+            Self::Stats(command) => command.run(&common).await,
+            Self::Verify(command) => command.run(&common).await,
+            Self::Check(command) => command.run(&common).await,
+            Self::Bench(command) => command.run(&common).await,
+            Self::Demo(command) => command.run(&common).await,
+            Self::Agent(command) => command.run(&common).await,
+            Self::Generate(command) => command.run(&common).await,
+            Self::Sign(command) => command.run(&common).await,
+            Self::Completions(command) => command.run(),
+            Self::Man(command) => command.run(),
+        }
     }
 }

@@ -49,7 +49,7 @@ pub struct Produce {
     /// What deltas contain of a changed record: `rows`, all of it, or `fields`, only what changed; overrides the key `deltas`. Upgrade the consumers before `fields`
     #[arg(long, value_name = "rows|fields")]
     deltas: Option<Deltas>,
-    /// Into how many parts consumers may split a type, a power of two up to 64; overrides the key `parts`
+    /// Into how many parts consumers may split a type: a power of two up to 64; overrides the key `parts`
     #[arg(long, value_name = "COUNT", value_parser = crate::arguments::number_of_parts)]
     parts: Option<u32>,
     /// Only check the configuration and print what it means

@@ -23,7 +23,7 @@ pub struct Retain {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
-    /// Number of versions to keep, counted back from the target of consumers
+    /// Number of versions to keep; they are counted back from the target of consumers
     #[arg(long, value_name = "VERSIONS", default_value_t = RetentionPolicy::default().versions, value_parser = clap::value_parser!(u64).range(1..))]
     keep: u64,
     /// Time to keep a version after it was the newest

@@ -49,7 +49,7 @@ pub struct Serve {
     /// Report under this name to `fleet` and to rollouts; "" for no reports [default: serve]
     #[arg(long)]
     name: Option<String>,
-    /// Shell command that runs after each refresh, with `HOLLOWCAST_DATASET`, `HOLLOWCAST_VERSION` and `HOLLOWCAST_PREVIOUS_VERSION`; it is repeated until it succeeds
+    /// Shell command that runs after each refresh; it gets `HOLLOWCAST_DATASET`, `HOLLOWCAST_VERSION` and `HOLLOWCAST_PREVIOUS_VERSION`, and is repeated until it succeeds
     #[arg(long, value_name = "CMD")]
     exec: Option<String>,
     /// End a run of that command after this time, and repeat it [default: 5m]
@@ -58,7 +58,7 @@ pub struct Serve {
     /// Hold only this part of the partial types, such as 3/16, counted from 0; keys of other parts get status 421. The dataset must be published with --parts
     #[arg(long, value_name = "INDEX/COUNT")]
     part: Option<Part>,
-    /// A type that is held in part, with DATASET/ before it unless only one dataset is followed; can be repeated
+    /// A type that is held in part; write DATASET/ before it unless only one dataset is followed; can be repeated
     #[arg(long = "partial-type", value_name = "TYPE")]
     partial_types: Vec<String>,
     /// Only check the configuration and print what it means
@@ -80,7 +80,7 @@ struct AccessFlags {
     /// The private key of that certificate (PEM)
     #[arg(long, value_name = "FILE")]
     tls_key: Option<PathBuf>,
-    /// Answer only to these names, separated by commas, and to IP addresses and localhost
+    /// Answer only to these names, IP addresses and localhost; separate the names by commas
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     hosts: Vec<String>,
     /// Append a line of JSON for each answer to this file; - is standard output

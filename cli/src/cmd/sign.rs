@@ -3,7 +3,7 @@
 use std::io::{self, IsTerminal};
 
 use anyhow::{Context, Result, bail};
-use clap::{ArgGroup, Args, Command};
+use clap::{ArgGroup, Args};
 use hollowcast::Dataset;
 use hollowcast::identifiers::Sequence;
 use hollowcast::identity::user_and_host;
@@ -12,13 +12,13 @@ use hollowcast::signing::{Signer, signer_of};
 use serde_json::{Value, json};
 
 use crate::arguments::{Common, DatasetUrl};
+use crate::bus;
 use crate::describe::holds::DEFAULT_RING;
 use crate::describe::notes;
 use crate::describe::signatures::{key_json, key_text};
 use crate::exit::{self, Usage};
 use crate::output::{message, print, print_json, time};
 use crate::progress::bars;
-use crate::{bus, log};
 
 /// Sign a dataset, so that consumers serve only what its owner has published
 ///
@@ -42,7 +42,7 @@ pub(crate) struct Sign {
     /// Turn signing on, and print the table for the trust file. Creates the dataset, or signs its newest version as the store has it
     #[arg(long)]
     adopt: bool,
-    /// Repair the log: show this trusted entry, ask, and return the dataset to its state
+    /// Repair the log from this trusted entry: show it, ask, and return the dataset to its state
     #[arg(long, value_name = "ENTRY")]
     from: Option<u64>,
     /// The highest entry that consumers have seen, if the log has lost it; see the metric `hollowcast_trust_entry`
@@ -60,25 +60,17 @@ pub(crate) struct Sign {
 }
 
 impl Sign {
-    pub(crate) const NAME: &str = "sign";
-
-    pub(crate) fn command() -> Command {
-        Self::augment_args(Command::new(Self::NAME))
-    }
-
     /// Appends the entry that the options ask for.
-    pub(crate) async fn run(&self, mut common: Common) -> Result<u8> {
-        log::init("--log or RUST_LOG: ", common.log.as_deref().unwrap_or("warn"))?;
-        common.bus = common.bus.filter(|url| !url.is_empty());
-        let dataset = self.dataset.open(&common)?;
-        let mut signer = Signer::new(&dataset, user_and_host()).bus(&bus::open(&common)?).progress(bars());
+    pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
+        let dataset = self.dataset.open(common)?;
+        let mut signer = Signer::new(&dataset, user_and_host()).bus(&bus::open(common)?).progress(bars());
         if let Some(why) = &self.message {
             signer = signer.message(why)?;
         }
         let Report { text, json } = match self.from {
             Some(from) => {
                 let report = self.repair(&mut signer, &dataset, Sequence(from)).await?;
-                bus::warn_if_missing(&common, &dataset);
+                bus::warn_if_missing(common, &dataset);
                 report
             }
             None if self.adopt => adopt(&mut signer, &dataset).await?,

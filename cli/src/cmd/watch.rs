@@ -58,16 +58,16 @@ pub struct Watch {
     /// Follow the version of this ring, such as canary
     #[arg(long, env = "HOLLOWCAST_RING", value_parser = ring_name)]
     ring: Option<String>,
-    /// Report under this name, so that `fleet` lists this process and rollouts count it
+    /// Report under this name; `fleet` then lists this process, and rollouts count it
     #[arg(long)]
     name: Option<String>,
-    /// After each line but the first, print the records that changed since the line before, as `diff` does
+    /// Also print the changed records, as `diff` does; they follow each line but the first
     #[arg(long)]
     changes: bool,
     /// Exit when this version is reached
     #[arg(long, value_name = "VERSION")]
     until: Option<u64>,
-    /// Keep the data in the memory of this process instead of the state directory
+    /// Keep the data in private memory instead of the state directory
     #[arg(long)]
     heap: bool,
 }

@@ -1,7 +1,10 @@
-//! The examples in `--help`.
+//! The help with its examples, and `--version`.
 
-use clap::CommandFactory;
+use clap::{CommandFactory, Parser};
 use hollowcast_cli::arguments::Arguments;
+
+use crate::support::waiting::WithDeadline;
+use crate::support::{RunResult, hollowcast};
 
 /// The command lines in a help text, without other programs in a pipe and without redirections.
 fn examples(help: &str) -> Vec<Vec<String>> {
@@ -57,4 +60,57 @@ fn every_command_has_valid_examples() {
 #[test]
 fn the_arguments_are_consistent() {
     Arguments::command().debug_assert();
+}
+
+fn run(arguments: &[&str]) -> RunResult {
+    RunResult::from(hollowcast().args(arguments).run_to_end())
+}
+
+#[test]
+fn the_short_help_groups_the_commands_and_the_long_one_adds_the_rest() {
+    let (short, long) = (run(&["-h"]).succeeds().stdout, run(&["--help"]).succeeds().stdout);
+    assert!(short.lines().count() <= 50, "{short}");
+    for help in [&short, &long] {
+        assert!(help.contains("\nRead records:\n  get "), "{help}");
+    }
+    for part in ["\nGlobal options:\n", "--signing-key", "\nExit status:\n", "\nExamples:\n"] {
+        assert!(long.contains(part) && !short.contains(part), "{part}");
+    }
+    let without_command = run(&[]);
+    assert_eq!((without_command.code, without_command.stderr), (2, short));
+}
+
+#[test]
+fn the_long_help_of_a_command_has_what_the_short_one_leaves_out() {
+    let (short, long) =
+        (run(&["publish", "-h"]).succeeds().stdout, run(&["publish", "--help"]).succeeds().stdout);
+    for part in ["Keys and references are never widened", "[env: HOLLOWCAST_BUS", "--drop-type City"] {
+        assert!(long.contains(part) && !short.contains(part), "{part}");
+    }
+    assert_eq!(run(&["help", "publish"]).succeeds().stdout, long);
+}
+
+#[test]
+fn the_version_is_the_number_and_the_commit_if_that_is_known() {
+    let printed = run(&["--version"]).succeeds().stdout;
+    let rest = printed.strip_prefix(concat!("hollowcast ", env!("CARGO_PKG_VERSION"))).unwrap().trim_end();
+    let commit = rest.strip_prefix(" (").and_then(|rest| rest.strip_suffix(')'));
+    match option_env!("HOLLOWCAST_COMMIT").filter(|given| !given.is_empty()) {
+        Some(given) => assert_eq!(commit, Some(given)),
+        None => assert!(
+            rest.is_empty() || commit.is_some_and(|hash| u64::from_str_radix(hash, 16).is_ok()),
+            "{printed}"
+        ),
+    }
+}
+
+/// The released `Arguments` and `cmd::run`, as another program uses them.
+#[tokio::test]
+async fn the_released_arguments_still_run_a_command() {
+    let folder = tempfile::tempdir().unwrap();
+    let arguments =
+        Arguments::parse_from(["hollowcast", "man", "--out", folder.path().to_str().unwrap(), "--log=info"]);
+    assert_eq!((arguments.common.log.as_deref(), arguments.verb.without_json()), (Some("info"), Some("man")));
+    assert_eq!(Box::pin(hollowcast_cli::cmd::run(arguments)).await.unwrap(), 0);
+    assert!(folder.path().join("hollowcast-sign.1").is_file());
 }

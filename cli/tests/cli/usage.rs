@@ -60,7 +60,13 @@ fn commands_without_json_output_refuse_the_option() {
     sandbox.run("schema", &["--json"]).fails(2, &["schema", "--json"]);
     let folder = sandbox.folder().join("tour");
     let tour = folder.to_str().unwrap();
-    for line in [&["demo", "--dir", tour][..], &["completions", "bash"], &["man"]] {
+    for line in [
+        &["demo", "--dir", tour][..],
+        &["completions", "bash"],
+        &["man"],
+        &["agent", "--check"],
+        &["generate", "go", "./none", "--out", tour],
+    ] {
         let refused = RunResult::from(hollowcast().args(line).arg("--json").run_to_end());
         refused.fails(2, &[line[0], "--json"]);
         assert_eq!(refused.stdout, "");

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use anyhow::Result;
 use clap::{Args, Parser};
-use hollowcast_cli::arguments::positive_time;
+use hollowcast_cli_common::help::Group;
+use hollowcast_cli_common::time::positive_time;
 use hollowcast_kv_client::{Channels, Client, Options};
 use hollowcast_runtime::configuration::{LogConfiguration, LogFormat};
 use hollowcast_runtime::log;
@@ -25,6 +26,27 @@ pub(crate) struct Arguments {
     pub(crate) common: Common,
 }
 
+/// The commands by task, in the order of the help.
+pub(crate) const GROUPS: &[Group] = &[
+    ("Run services", &["serve", "proxy", "feed"]),
+    ("Read and write keys", &["set", "get", "delete", "batch", "scan", "watch"]),
+    ("Create and fill namespaces", &["namespace", "load", "analyze", "restore"]),
+    (
+        "Operate the cluster",
+        &[
+            "status",
+            "rebalance",
+            "drain",
+            "add-shard",
+            "move-slots",
+            "add-replica",
+            "remove-replica",
+            "transfer-leader",
+        ],
+    ),
+    ("Get help", &["completions", "man", "help"]),
+];
+
 const EXIT_STATUS: &str = "Exit status:
   0 success          4 not found (key, changes after a position)
   1 other error      5 conflict with another write or change
@@ -40,7 +62,6 @@ Examples:
 
 /// Options of all commands.
 #[derive(Args, Clone, Debug)]
-#[command(next_help_heading = "Common options")]
 pub(crate) struct Common {
     /// Some nodes of the cluster, or its proxies; a single one has to answer
     #[arg(
@@ -99,11 +120,18 @@ impl Common {
 #[cfg(test)]
 mod tests {
     use clap::CommandFactory;
+    use hollowcast_cli_common::help::faults_of_layout;
 
     use super::*;
 
     #[test]
     fn options_do_not_contradict_each_other() {
         Arguments::command().debug_assert();
+    }
+
+    #[test]
+    fn the_help_of_each_command_keeps_the_layout() {
+        let faults = faults_of_layout(Arguments::command, GROUPS);
+        assert!(faults.is_empty(), "{}", faults.join("\n"));
     }
 }

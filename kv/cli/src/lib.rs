@@ -16,20 +16,32 @@ mod survey;
 mod tls;
 mod wording;
 
+use std::env;
 use std::process::ExitCode;
 
 use anyhow::{Context, Result};
-use clap::Parser;
+use clap::{CommandFactory, FromArgMatches};
+use hollowcast_cli_common::help;
 use hollowcast_runtime::interrupt::unless_interrupted;
 use hollowcast_runtime::{log, progress};
 
-use arguments::Arguments;
+use arguments::{Arguments, GROUPS};
 use cmd::Lifetime;
 
 /// Parses the command line and runs the command.
 #[must_use]
 pub fn run() -> ExitCode {
-    let result = run_with(Arguments::parse());
+    run_as_version(env!("CARGO_PKG_VERSION"))
+}
+
+/// Does what [`run`] does, with this text for `--version`. Only the binary knows the commit, so that this crate need not be compiled after each one.
+#[doc(hidden)]
+#[must_use]
+pub fn run_as_version(version: &'static str) -> ExitCode {
+    let line: Vec<_> = env::args_os().collect();
+    let arguments = help::parse(|| Arguments::command().version(version), GROUPS, &line)
+        .and_then(|matches| Arguments::from_arg_matches(&matches));
+    let result = run_with(arguments.unwrap_or_else(|error| error.exit()));
     progress::clear();
     ExitCode::from(result.unwrap_or_else(|error| {
         hollowcast_runtime::exit::print_error(&error);

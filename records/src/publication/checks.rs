@@ -14,19 +14,19 @@ use super::removal::{EmptiedUpTo, RemovedKeysUpTo};
 #[cfg_attr(feature = "clap", derive(clap::Args))]
 #[cfg_attr(feature = "clap", command(next_help_heading = "Checks before anything is published"))]
 pub struct Checks {
-    /// Allow complete files to remove more than half of the keys of a type with 100 records or more
+    /// Allow files to remove more than half of the keys; this check applies to complete files of a type with 100 records or more
     #[cfg_attr(feature = "clap", arg(long))]
     pub allow_shrink: bool,
     /// Refuse a version with fewer records: `100` for each type, `Airport=100` for one type
     #[cfg_attr(feature = "clap", arg(long, value_name = "[TYPE=]COUNT"))]
     pub min_count: Vec<OfType<u64>>,
-    /// Refuse a version that loses more records than this since the previous version: `10%`, `1000`, `Airport=10%`
+    /// Refuse a version that loses more records than this: `10%`, `1000`, `Airport=10%`
     ///
     /// A limit above half also allows complete files to remove that many keys; a lower one leaves the check of removed keys at half. For that check, a
     /// limit that names the type prevails.
     #[cfg_attr(feature = "clap", arg(long, value_name = "[TYPE=]LIMIT"))]
     pub max_shrink: Vec<OfType<CountLimit>>,
-    /// Refuse a version whose number of records grows or shrinks by more than this: `10%`, `1000`, `Airport=10%`
+    /// Refuse a larger rise or fall of the record count: `10%`, `1000`, `Airport=10%`
     #[cfg_attr(feature = "clap", arg(long, value_name = "[TYPE=]LIMIT"))]
     pub max_change: Vec<OfType<CountLimit>>,
     /// Refuse references to records that do not exist

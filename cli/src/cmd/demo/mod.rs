@@ -18,7 +18,7 @@ use clap::Args;
 use crate::arguments::Common;
 use crate::exit::{self, Usage};
 
-/// Take a guided tour: publish, follow, look up, survive a damaged file, roll back, take over, stop a bad release
+/// Take a guided tour on real data: publish, follow, look up, survive a damaged file, roll back, take over, stop a bad release
 ///
 /// Publishes four releases of the world's airports to a new folder, while a consumer in another process follows them. The folder is kept, so that you can
 /// explore it. The tour takes about 15 seconds.

@@ -11,7 +11,8 @@ use hollowcast_records::publication::Draft;
 use serde::{Deserialize, Serialize};
 
 use super::folder::Tour;
-use crate::arguments::{Arguments, Verb};
+use crate::cmd::Command;
+use crate::command_line::CommandLine;
 use crate::output::print_json;
 
 /// The output of a producer, as JSON lines.
@@ -30,8 +31,8 @@ pub(super) async fn run(folder: &Path, release: &str) -> Result<()> {
     let arguments = ["hollowcast", "publish"].map(Into::into).into_iter();
     let arguments = arguments.chain([tour.dataset.into_os_string(), tour.releases.join(release).into()]);
     let state = ["--state-dir".into(), tour.producer_state.into_os_string()];
-    let Arguments { common, verb } = Arguments::parse_from(arguments.chain(state));
-    let Verb::Publish(publish) = verb else { bail!("the command is not `publish`") };
+    let CommandLine { common, command } = CommandLine::parse_from(arguments.chain(state));
+    let Command::Publish(publish) = command else { bail!("the command is not `publish`") };
     let (_, Draft { standby, records, .. }) = publish.prepare(&common).await?;
     print_json(&Event::StandsBy { at_version: standby.version().0 })?;
     let started = Instant::now();

@@ -12,11 +12,10 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
-use clap::{Args, Command, ValueEnum};
+use clap::{Args, ValueEnum};
 
 use crate::arguments::{Common, DatasetUrl};
 use crate::exit::{self, Usage};
-use crate::log;
 use crate::output::message;
 use crate::session::{Session, no_type};
 use model::Model;
@@ -39,7 +38,7 @@ pub(crate) struct Generate {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
-    /// The folder for tables.go or tables.ts, or the root of the packages for Tables.java
+    /// The folder for the code: that of tables.go or tables.ts, or the root of the packages for Tables.java
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
     /// The package of the code [default: the name of DIR for Go; tables for Java]
@@ -62,18 +61,8 @@ enum Language {
 }
 
 impl Generate {
-    pub(crate) const NAME: &str = "generate";
-
-    pub(crate) fn command() -> Command {
-        Self::augment_args(Command::new(Self::NAME))
-    }
-
     /// Writes the one file of the language.
     pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
-        if common.json {
-            return Err(Usage("`generate` does not support --json: omit it".to_owned()).into());
-        }
-        log::init("--log ", common.log.as_deref().unwrap_or("warn"))?;
         let package = self.package()?;
         let session = Session::open(&self.dataset.open(common)?, common)?.without_records();
         let state = session.load(self.version).await?.state;

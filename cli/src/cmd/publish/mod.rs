@@ -21,6 +21,12 @@ use crate::schema_file::read_schema;
 pub(super) use report::report;
 pub(super) use version::{VersionArgs, name_and_value, with_holder};
 
+const TYPES: &str = "Types and their schema";
+const CHANGES: &str = "Changes instead of complete files";
+const FILES: &str = "Reading the files";
+/// The heading that the flags of `Checks` and `Rules` have too.
+const CHECKS: &str = "Checks before anything is published";
+
 /// Publish files as the next version
 ///
 /// The files of a type contain all of its records; records that are missing from them are removed. Types without a file do not change. Supported formats
@@ -72,13 +78,13 @@ pub struct Publish {
     #[arg(value_name = "[TYPE=]FILE", conflicts_with_all = ["upsert", "merge", "delete"], value_parser = typed_path())]
     files: Vec<TypedPath>,
     /// Type of the files without TYPE=; required for the first version, unless the schema has only one type
-    #[arg(long = "type", value_name = "TYPE")]
+    #[arg(long = "type", value_name = "TYPE", help_heading = TYPES)]
     type_name: Option<String>,
     /// Key columns, in key order; required for a new type, unless there is a --schema or --no-key
-    #[arg(long, value_name = "[TYPE=]COLUMN,...")]
+    #[arg(long, value_name = "[TYPE=]COLUMN,...", help_heading = TYPES)]
     key: Vec<TypedKey>,
     /// Allow new types without a key; their records cannot be looked up, changed or deleted one by one
-    #[arg(long)]
+    #[arg(long, help_heading = TYPES)]
     no_key: bool,
     /// Type of a column instead of the inferred one, such as price=Float64 or zip=Text; can be repeated
     ///
@@ -88,72 +94,72 @@ pub struct Publish {
     /// The logical types timestamp, date, time, duration(ms), decimal(9,2), decimal and uuid are checked, and compared by value: at=timestamp. The kind map
     /// stores an object with any keys, and json a value of any shape. Later files need not repeat these.
     #[allow(clippy::doc_markdown)]
-    #[arg(long, value_name = "[TYPE=]COLUMN=KIND", conflicts_with = "schema")]
+    #[arg(long, value_name = "[TYPE=]COLUMN=KIND", conflicts_with = "schema", help_heading = TYPES)]
     column: Vec<ColumnType>,
     /// Widen fields that cannot hold the values of the files: integers to Float64 if all values are exact, numbers and bools to Text
     ///
     /// Keys and references are never widened. Other types keep their records. The new version has no delta, so consumers load its snapshot, and programs with
     /// generated code for the old field stay at their version.
-    #[arg(long, conflicts_with_all = ["schema", "upsert", "merge", "delete"])]
+    #[arg(long, conflicts_with_all = ["schema", "upsert", "merge", "delete"], help_heading = TYPES)]
     widen: bool,
     /// Allow types that an existing dataset does not have yet
-    #[arg(long)]
+    #[arg(long, help_heading = TYPES)]
     new_type: bool,
     /// Remove a type with its records; can be repeated
     ///
     /// Together with a file of this type, it replaces the type: its fields are inferred again, and --key may change its key. Columns of CSV that were text stay
     /// text, unless --column names another type.
-    #[arg(long, value_name = "TYPE")]
+    #[arg(long, value_name = "TYPE", help_heading = TYPES)]
     drop_type: Vec<String>,
-    /// Schema file: Cap'n Proto text, or the output of `capnp compile -o-`; `-` for standard input
+    /// Take the schema from this file instead of inferring it: Cap'n Proto text, or the output of `capnp compile -o-`; `-` for standard input
     ///
     /// The text may import `/hollowcast.capnp` and files beside it. The record types are the structs with a `$key`.
     /// An existing dataset accepts new fields and types, and refuses an incompatible schema.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help_heading = TYPES)]
     schema: Option<PathBuf>,
     /// Records to add or replace by key; all other records stay
     ///
     /// A record is replaced as a whole, so it needs all top-level fields, unless --allow-missing is passed.
-    #[arg(long, value_name = "[TYPE=]FILE", value_parser = typed_path())]
+    #[arg(long, value_name = "[TYPE=]FILE", value_parser = typed_path(), help_heading = CHANGES)]
     upsert: Vec<TypedPath>,
     /// Fields to change by key; all other fields and records stay
     ///
     /// Objects are merged member by member, lists are replaced, and null or an empty cell stores null. A record with a new key is added as by --upsert.
-    #[arg(long, value_name = "[TYPE=]FILE", value_parser = typed_path(), conflicts_with = "upsert")]
+    #[arg(long, value_name = "[TYPE=]FILE", value_parser = typed_path(), conflicts_with = "upsert", help_heading = CHANGES)]
     merge: Vec<TypedPath>,
     /// Allow --upsert and --merge to add columns to a type
-    #[arg(long)]
+    #[arg(long, help_heading = CHANGES)]
     new_column: bool,
     /// Keys to remove after all other changes, one per line; `-` for standard input
-    #[arg(long, value_name = "[TYPE=]FILE", value_parser = typed_path())]
+    #[arg(long, value_name = "[TYPE=]FILE", value_parser = typed_path(), help_heading = CHANGES)]
     delete: Vec<TypedPath>,
     /// Publish only if the folder of the files has a file of this name, such as `_SUCCESS`
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", help_heading = FILES)]
     marker: Option<String>,
     /// Format of the files [default: detected from their names and content]
-    #[arg(long, value_enum)]
+    #[arg(long, value_enum, help_heading = FILES)]
     format: Option<Format>,
     /// Character between the cells of CSV, or `tab` [default: a comma, semicolon, tab or | is detected]
-    #[arg(long, value_name = "CHARACTER")]
+    #[arg(long, value_name = "CHARACTER", help_heading = FILES)]
     delimiter: Option<Delimiter>,
     /// A cell of a table that stands for null, such as NA or '\N', or people=NA for one column; can be repeated
-    #[arg(long, value_name = "[COLUMN=]CELL")]
+    #[arg(long, value_name = "[COLUMN=]CELL", help_heading = FILES)]
     null: Vec<String>,
-    #[command(flatten)]
+    #[command(flatten, next_help_heading = FILES)]
     text: TextOptions,
-    /// Allow files without all columns of the dataset; missing values become null or the default
-    #[arg(long)]
-    allow_missing: bool,
-    /// Allow files without records although the dataset has some
-    #[arg(long)]
-    allow_empty: bool,
-    /// Accept files or a schema that are incompatible with the dataset, or a newest version that cannot be read
-    ///
-    /// The new version has no delta, so consumers load its snapshot. It keeps no records of the previous version, so all types must be published again.
-    #[arg(long)]
-    accept_break: bool,
     #[command(flatten)]
     version: VersionArgs,
+    /// Allow files without all columns of the dataset; missing values become null or the default
+    #[arg(long, help_heading = CHECKS)]
+    allow_missing: bool,
+    /// Allow files without records; they are otherwise refused if the dataset has some
+    #[arg(long, help_heading = CHECKS)]
+    allow_empty: bool,
+    /// Accept incompatible files or an incompatible schema; also accept a newest version that cannot be read
+    ///
+    /// The new version has no delta, so consumers load its snapshot. It keeps no records of the previous version, so all types must be published again.
+    #[arg(long, help_heading = CHECKS)]
+    accept_break: bool,
 }
 
 /// Returns a parser that accepts any path, also if it is not UTF-8.

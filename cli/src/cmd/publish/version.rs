@@ -26,8 +26,12 @@ const SEARCHED_ENTRIES: usize = 32;
 /// What to do instead of changing records that a feed publishes.
 const FED_ADVICE: &str = "change the records there (in a key-value store, with `hollowcast-kv set`, `delete` or `load`); --take-over ends the feeding";
 
+const VERSION: &str = "The new version";
+const ROLLOUT: &str = "Release to consumers";
+
 /// Options of the new version.
 #[derive(Args, Debug)]
+#[command(next_help_heading = VERSION)]
 pub(in crate::cmd) struct VersionArgs {
     /// Why the version is published; `versions`, `log` and `history` show it
     #[arg(long, default_value = "", hide_default_value = true, value_name = "WHY")]
@@ -35,11 +39,11 @@ pub(in crate::cmd) struct VersionArgs {
     /// A tag to store with the version; can be repeated
     #[arg(long = "tag", value_name = "NAME=VALUE", value_parser = name_and_value)]
     tags: Vec<(String, String)>,
-    /// Print how many records would change and which checks would fail, and publish nothing; works beside a live producer
+    /// Only print what would happen: how many records would change, and which checks would fail. This works beside a live producer
     #[arg(long)]
     dry_run: bool,
-    /// Publish, but keep consumers at their version until `unpin` or `rollout start`; `log` and `versions` show the reason WHY
-    #[arg(long, value_name = "WHY", num_args = 0..=1, require_equals = true, default_missing_value = "", conflicts_with_all = ["plan", "checks", "now"])]
+    /// Publish, but keep consumers at their version; they move after `unpin` or `rollout start`. `log` and `versions` show the reason WHY
+    #[arg(long, value_name = "WHY", num_args = 0..=1, require_equals = true, default_missing_value = "", conflicts_with_all = ["plan", "checks", "now"], help_heading = ROLLOUT)]
     hold_back: Option<String>,
     /// Upload a snapshot if the last one is this many versions old; more save uploads and storage, but a new consumer fetches more deltas
     #[arg(long, value_name = "VERSIONS", default_value_t = DEFAULT_SNAPSHOT_EVERY, value_parser = clap::value_parser!(u64).range(1..=MAX_LINKS as u64))]
@@ -47,12 +51,12 @@ pub(in crate::cmd) struct VersionArgs {
     /// What deltas contain of a changed record: `rows`, all of it, or `fields`, only what changed. The dataset keeps the choice and begins with `rows`; upgrade its consumers before `fields`
     #[arg(long, value_name = "rows|fields")]
     deltas: Option<Deltas>,
-    /// Into how many parts consumers may split a type, a power of two up to 64; see `serve --part`. The dataset keeps the choice and begins with 1
+    /// Into how many parts consumers may split a type: a power of two up to 64; see `serve --part`. The dataset keeps the choice and begins with 1
     #[arg(long, value_name = "COUNT", value_parser = number_of_parts)]
     parts: Option<u32>,
-    #[command(flatten)]
+    #[command(flatten, next_help_heading = ROLLOUT)]
     staging: StagingArgs,
-    #[command(flatten)]
+    #[command(flatten, next_help_heading = VERSION)]
     takeover: TakeoverArgs,
     #[command(flatten)]
     checks: Checks,

@@ -15,7 +15,7 @@ use crate::describe::rollouts::outlook;
 use crate::exit::Usage;
 use crate::output::message;
 
-/// Be a controller: advance rollouts when their waits are over and their checks agree, and take bad versions back
+/// Be a controller that advances rollouts and takes bad versions back; a rollout advances when its wait is over and its checks agree
 ///
 /// Prints a line for each change; with --json, the output of `rollout status`. Several controllers may run at the same time, and each may be ended at any
 /// time. A new controller counts the current wait from its beginning.
@@ -32,7 +32,7 @@ pub(super) struct Run {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: Option<DatasetUrl>,
-    /// End with the rollout of the version that is now the newest, for pipelines
+    /// End with the rollout of the version that is now the newest; this is meant for pipelines
     #[arg(long)]
     pub(super) until_done: bool,
     /// Longest time between two looks at the log and the checks [default: 5s]

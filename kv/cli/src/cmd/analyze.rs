@@ -15,7 +15,7 @@ use super::future_cluster::FutureCluster;
 use super::load::Files;
 use crate::arguments::Common;
 
-/// Check files, and show the keys, bytes and largest value that each shard would get
+/// Check files, and show what each shard would get: keys, bytes and the largest value
 ///
 /// Nothing is written to the cluster. A plan makes the bytes of the shards even; it is worth using if many keys share a {tag}, or some values are very large.
 #[derive(Args, Debug)]

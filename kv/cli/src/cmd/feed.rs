@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use anyhow::Result;
 use clap::Args;
-use hollowcast_cli::arguments::positive_time;
-use hollowcast_cli::bus;
+use hollowcast_cli_common::bus;
+use hollowcast_cli_common::time::positive_time;
 use hollowcast_kv_client::{listed, proto};
 use hollowcast_kv_datasets::{FeedConfiguration, feed};
 use hollowcast_runtime::configuration::Configuration;
@@ -50,7 +50,7 @@ pub(crate) struct Feed {
     /// The configuration file
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
-    /// Replace this newest version although it has records that did not come from these namespaces of this cluster
+    /// Replace this newest version although it has foreign records: those that did not come from these namespaces of this cluster
     #[arg(long, value_name = "VERSION")]
     replace_version: Option<u64>,
     /// Only remove a feed that no longer runs from `status`; the dataset stays

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use anyhow::{Result, bail};
 use clap::{Args, value_parser};
 use hollowcast::Schema;
-use hollowcast_cli::schema_file::read_schema;
+use hollowcast_cli_common::schema_file::read_schema;
 use hollowcast_kv_client::proto::Group;
 use hollowcast_kv_client::{Content, DEFAULT_NAMESPACE, Error, Namespace, SLOTS, Topology};
 use hollowcast_kv_datasets::{NamespaceRules, typed_namespace};
@@ -22,7 +22,7 @@ pub(super) struct FutureCluster {
     /// Plan for a new cluster with the shards 1 to N, and ask no node
     #[arg(long, value_name = "N", value_parser = value_parser!(u32).range(1..=i64::from(SLOTS)))]
     shards: Option<u32>,
-    /// The namespace will hold records with these key columns, and fields that are inferred from the files
+    /// The namespace will hold records with these key columns; their fields are inferred from the files
     #[arg(long, value_name = "COLUMN,...", group = "content", requires = "shards")]
     key: Option<TypedKey>,
     /// Type of a column instead of the inferred one, such as zip=Text; can be repeated

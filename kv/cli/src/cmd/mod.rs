@@ -2,6 +2,7 @@
 
 mod analyze;
 mod batch;
+mod completions;
 mod edit;
 mod feed;
 mod future_cluster;
@@ -9,6 +10,7 @@ mod get;
 mod input;
 mod layout;
 mod load;
+mod man;
 mod namespace;
 mod proxy;
 mod rebalance;
@@ -24,7 +26,7 @@ use clap::Subcommand;
 
 use crate::arguments::Common;
 
-/// The commands, in the order of the help.
+/// All commands. Each one also needs a place in `arguments::GROUPS`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Verb {
     Serve(serve::Serve),
@@ -44,6 +46,8 @@ pub(crate) enum Verb {
     Rebalance(rebalance::Rebalance),
     #[command(flatten)]
     Layout(layout::Layout),
+    Completions(completions::Completions),
+    Man(man::ManPage),
 }
 
 /// The way in which a command ends.
@@ -86,6 +90,8 @@ impl Verb {
             Self::Status(verb) => verb.run(common).await,
             Self::Rebalance(verb) => verb.run(common).await,
             Self::Layout(verb) => verb.run(common).await,
+            Self::Completions(verb) => verb.run(),
+            Self::Man(verb) => verb.run(),
         }
     }
 }

@@ -6,7 +6,7 @@ use anyhow::Result;
 use clap::{Args, Subcommand};
 use hollowcast::Schema;
 use hollowcast::advice::Message;
-use hollowcast_cli::schema_file::read_schema;
+use hollowcast_cli_common::schema_file::read_schema;
 use hollowcast_kv_client::{Client, Content, Error, ErrorKind, Namespace, Topology, listed};
 use hollowcast_kv_datasets::{Mapping, typed_namespace};
 use hollowcast_records::ingest::{Delimiter, Source, TextOptions};
@@ -81,7 +81,7 @@ struct SchemaSource {
     /// Hold JSON objects that fit this schema: Cap'n Proto text, or the output of `capnp compile -o-`
     #[arg(long, value_name = "FILE", group = "typed")]
     schema: Option<PathBuf>,
-    /// Infer the fields from the records in this file, as `hollowcast publish` does
+    /// Infer the fields from the records in this file; the rules are those of `hollowcast publish`
     #[arg(long, value_name = "FILE", group = "typed")]
     like: Option<PathBuf>,
     /// Type of a column of --like instead of the inferred one, such as zip=Text; can be repeated

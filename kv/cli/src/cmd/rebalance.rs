@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use clap::{Args, ValueEnum};
-use hollowcast_cli::arguments::positive_time;
+use hollowcast_cli_common::time::positive_time;
 use hollowcast_kv_client::{Client, Error, ErrorKind, SLOTS};
 use hollowcast_runtime::exit::print_error;
 use hollowcast_runtime::output::message;

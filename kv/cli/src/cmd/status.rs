@@ -25,7 +25,7 @@ use crate::survey::Survey;
   hollowcast-kv status --check >/dev/null || echo 'writes fail'
   hollowcast-kv status --json | jq -e '.problems == []'")]
 pub(crate) struct Status {
-    /// Exit with status 6 while a shard or the metadata group has no majority, or elects a leader
+    /// Exit with status 6 unless all is available: a shard or the metadata group may lack a majority, or be electing a leader
     #[arg(long)]
     check: bool,
 }

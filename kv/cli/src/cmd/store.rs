@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use hollowcast_cli::signing::SigningFlags;
-use hollowcast_cli::state_directory::StateFlags;
+use hollowcast_cli_common::signing::SigningFlags;
+use hollowcast_cli_common::state_directory::StateFlags;
 
 #[derive(Args, Debug)]
 pub(super) struct StoreOptions {

@@ -6,10 +6,41 @@ use std::process::Command;
 use std::sync::mpsc::channel;
 use std::time::Duration;
 
+fn printed(arguments: &[&str]) -> String {
+    let (mut program, (sender, ended)) = (Command::new(env!("CARGO_BIN_EXE_hollowcast-kv")), channel());
+    program.args(arguments);
+    std::thread::spawn(move || sender.send(program.output()));
+    let output = ended.recv_timeout(Duration::from_secs(60)).expect("the program ends").unwrap();
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
 #[test]
 fn the_printed_defaults_are_the_documented_file() {
-    let (mut program, (sender, ended)) = (Command::new(env!("CARGO_BIN_EXE_hollowcast-kv")), channel());
-    std::thread::spawn(move || sender.send(program.args(["serve", "--print-defaults"]).output()));
-    let output = ended.recv_timeout(Duration::from_secs(60)).expect("the program ends");
-    assert_eq!(String::from_utf8(output.unwrap().stdout).unwrap(), include_str!("../../node.toml"));
+    assert_eq!(printed(&["serve", "--print-defaults"]), include_str!("../../node.toml"));
+}
+
+#[test]
+fn the_version_begins_with_the_name_and_the_number() {
+    assert!(printed(&["--version"]).starts_with(concat!("hollowcast-kv ", env!("CARGO_PKG_VERSION"))));
+}
+
+#[test]
+fn every_shell_completes_commands_and_flags() {
+    for shell in ["bash", "zsh", "fish", "elvish", "powershell"] {
+        let script = printed(&["completions", shell]);
+        for word in ["hollowcast-kv", "move-slots", "if-revision"] {
+            assert!(script.contains(word), "{shell} does not know {word}");
+        }
+    }
+}
+
+#[test]
+fn the_program_and_its_commands_have_manual_pages() {
+    let folder = tempfile::tempdir().unwrap();
+    printed(&["man", "--out", folder.path().to_str().unwrap()]);
+    let page = |name: &str| std::fs::read_to_string(folder.path().join(name)).unwrap();
+    assert_eq!(page("hollowcast-kv.1"), printed(&["man"]));
+    assert!(page("hollowcast-kv-set.1").contains("if\\-revision"));
+    assert!(page("hollowcast-kv-namespace-create.1").contains(".TH hollowcast-kv-namespace-create 1"));
 }

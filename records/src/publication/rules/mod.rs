@@ -27,18 +27,18 @@ pub use unique::Unique;
 #[cfg_attr(feature = "clap", command(next_help_heading = "Checks before anything is published"))]
 #[non_exhaustive]
 pub struct Rules {
-    /// Refuse records for which this filter of `find` does not hold: `price>0`, `Item:name!=null`; can be repeated
+    /// Refuse records that fail this filter of `find`: `price>0`, `Item:name!=null`; can be repeated
     ///
     /// The filter must hold for every element of a list, so an empty list passes. Null breaks `price>0`, but not `price!=0`. With complete files, all
     /// records are checked; with changes, only the added and changed ones. A rule without a type applies to each type that has the field.
     #[cfg_attr(feature = "clap", arg(long, value_name = "[TYPE:]FILTER"))]
     pub require: Vec<Require>,
-    /// Refuse a version in which a field changes in more records than this: `price=20%`, `Item:price=1000`; can be repeated
+    /// Limit the number of records in which a field changes: `price=20%`, `Item:price=1000`; can be repeated
     ///
     /// Only records that both versions have count.
     #[cfg_attr(feature = "clap", arg(long, value_name = "[TYPE:]FIELD=LIMIT"))]
     pub max_field_change: Vec<MaxFieldChange>,
-    /// Refuse records with the same value in a field, or in all of several fields: `sku`, `Item:shop,sku`; can be repeated
+    /// Refuse duplicates in a field or a group of fields: `sku`, `Item:shop,sku`; can be repeated
     ///
     /// Null is no duplicate. All records are read, also for a change of a few.
     #[cfg_attr(feature = "clap", arg(long, value_name = "[TYPE:]FIELD,..."))]

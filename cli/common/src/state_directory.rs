@@ -9,19 +9,19 @@ const HEADING: &str = "State directory";
 #[derive(Args, Clone, Copy, Debug)]
 #[allow(missing_docs, clippy::struct_field_names)]
 pub struct StateFlags {
-    /// Size beyond which old data is deleted, such as 2GiB [default: the smaller of 20GiB and half the file system]
+    /// Size beyond which old data is deleted from the state directory, such as 2GiB [default: the smaller of 20GiB and half the file system]
     #[arg(long, env = "HOLLOWCAST_STATE_BUDGET", value_name = "SIZE", help_heading = HEADING, hide_short_help = true)]
     #[arg(value_parser = |text: &str| StateSetting::parse("budget", text))]
     state_budget: Option<StateSetting>,
-    /// Permissions of new folders; 2770 shares them with a group [default: 0750]
+    /// Permissions of new folders in the state directory; 2770 shares them with a group [default: 0750]
     #[arg(long, env = "HOLLOWCAST_STATE_DIRECTORY_MODE", value_name = "MODE", help_heading = HEADING, hide_short_help = true)]
     #[arg(value_parser = |text: &str| StateSetting::parse("directory_mode", text))]
     state_directory_mode: Option<StateSetting>,
-    /// Permissions of new files [default: 0440]
+    /// Permissions of new files in the state directory [default: 0440]
     #[arg(long, env = "HOLLOWCAST_STATE_FILE_MODE", value_name = "MODE", help_heading = HEADING, hide_short_help = true)]
     #[arg(value_parser = |text: &str| StateSetting::parse("file_mode", text))]
     state_file_mode: Option<StateSetting>,
-    /// Number of the group of new folders and files [default: chosen by the operating system]
+    /// Number of the group of new folders and files in the state directory [default: chosen by the operating system]
     #[arg(long, env = "HOLLOWCAST_STATE_GROUP", value_name = "ID", help_heading = HEADING, hide_short_help = true)]
     #[arg(value_parser = |text: &str| StateSetting::parse("group", text))]
     state_group: Option<StateSetting>,

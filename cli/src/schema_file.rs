@@ -1,0 +1,4 @@
+//! Reads schema files: Cap'n Proto text, or the output of `capnp compile -o-`.
+
+#[doc(inline)]
+pub use hollowcast_cli_common::schema_file::{SchemaFileError, read_schema};

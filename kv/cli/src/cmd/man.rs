@@ -1,0 +1,27 @@
+//! `man` prints manual pages.
+
+use std::path::PathBuf;
+
+use anyhow::Result;
+use clap::{Args, CommandFactory};
+use hollowcast_cli_common::manual;
+
+use crate::arguments::Arguments;
+
+/// Print the manual page, or write one for each command
+#[derive(Args, Debug)]
+#[command(after_help = "Examples:
+  hollowcast-kv man > hollowcast-kv.1
+  hollowcast-kv man --out ~/.local/share/man/man1")]
+pub(crate) struct ManPage {
+    /// Write a page for the program and for each command to this folder: hollowcast-kv.1, hollowcast-kv-get.1 and so on
+    #[arg(long, value_name = "DIR")]
+    out: Option<PathBuf>,
+}
+
+impl ManPage {
+    /// Prints or writes the pages.
+    pub(crate) fn run(&self) -> Result<u8> {
+        manual::pages(Arguments::command(), self.out.as_deref())
+    }
+}
