@@ -1,9 +1,7 @@
 #!/usr/bin/env bash
 # Generates code for awkward schemas, lints it, and runs a program that reads with it: run.sh go|java|ts.
 # scripts/readers.sh calls it when the reader is built, with the absolute path of the program in HOLLOWCAST_PROGRAM.
-#
-# The code is generated from version 2 of the dataset `shop`. Version 1 lacks a field, 3 has additions, and 4 a new label.
-# Each later one has an edit of breaks.txt. The file `refusals` has their numbers, each with the name that the refusal must have.
+# The code is generated from version 2 of the dataset `shop`, which publish.sh describes.
 set -euo pipefail
 here=$(realpath "$(dirname "$0")")
 bindings=$(realpath "$here/../..")
@@ -17,34 +15,7 @@ hollowcast() {
     "$HOLLOWCAST_PROGRAM" "$@" >log 2>&1 || { cat log && return 1; }
 }
 
-# publish EDIT ARGUMENT...
-publish() {
-    sed "$1" "$here/schema.capnp" >schema.capnp
-    hollowcast publish shop --schema schema.capnp --allow-missing "${@:2}" State=states.csv
-}
-
-printf 'code\nNRW\n' >states.csv
-printf 'shop,day,amount\nBonn,63,129\n' >sales.csv
-printf 'word\nhello\n' >words.csv
-others=(Sale=sales.csv Tables=words.csv "String=$here/String.jsonl")
-publish '/later @40/d' --parts 2 "Item=$here/Item.jsonl" "${others[@]}"
-sed '1s/}$/,"later":"soon"}/' "$here/Item.jsonl" >2.jsonl
-publish '' Item=2.jsonl
-sed '1s/"shortFilm"/"series","added":5/' 2.jsonl >3.jsonl
-additions='s/^  id @0/added @41 :Int8; &/; s/class @4;/& series @5;/'
-publish "$additions" Item=3.jsonl
-publish "$additions; s/:List(List(Text))/& \$H.logical(\"date\")/" Item=3.jsonl
-printf 'id\n1\n' >ids.csv
-version=4
-while read -r name edit; do
-    publish "$edit" --accept-break Item=ids.csv "${others[@]}"
-    echo "$((++version)) $name" >>refusals
-done <"$here/breaks.txt"
-
-# Many long names, which are equal for longer than an identifier may be.
-long=$(printf 'ü%.0s' {1..40})
-sed "s/}\$/$(for number in {1..250}; do printf ',"%s%s":%s' "$long" "$number" "$number"; done)}/" "$here/Wild.jsonl" >wild.jsonl
-hollowcast publish wild wild.jsonl --type Wild --key id
+"$here/publish.sh" "$here"
 
 case $1 in
     go)
