@@ -4,9 +4,9 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 work=$PWD/target/upgrade
 
-# beside COMMIT SKIPPED: runs the tests of upgrades, except those with SKIPPED in their name.
+# beside COMMIT SKIPPED...: runs the tests of upgrades, except those with one of SKIPPED in their name.
 beside() {
-    local commit older
+    local commit older skipped=("${@:2}")
     commit=$(git rev-parse --verify --quiet "$1^{commit}") || {
         echo "this clone has no commit $1; a shallow one needs \`git fetch --unshallow\`" >&2
         exit 1
@@ -24,9 +24,11 @@ beside() {
         mv "$work/target/debug/hollowcast" "$older"
     fi
 
-    HOLLOWCAST_OLDER=$older cargo test --locked -p hollowcast-cli --test cli upgrades:: -- --ignored --skip "$2"
+    HOLLOWCAST_OLDER=$older cargo test --locked -p hollowcast-cli --test cli upgrades:: -- --ignored "${skipped[@]/#/--skip=}"
 }
 
 # The first release, and the last commit that knows only log format 1.
 beside 3fb6ca2 before_rollouts
 beside eaf6615 since_rollouts
+# This release reads patches and checks signatures.
+beside 80de5a93 before_rollouts refuses_patches needs_a_repair

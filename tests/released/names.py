@@ -90,6 +90,11 @@ def configuration(built: Path) -> Iterator[str]:
                 error = run(built, command, "--check", "--config", str(file))
                 if f"{key} = " in error or f"{key} is a table" in error:
                     yield f"{command} {key}"
+                elif "unknown" not in error:
+                    # The values of [postgres] and [kafka] are read later, but a misspelled key is refused now.
+                    file.write_text(f"{key}_wrong = 1")
+                    if f"unknown key {key}_wrong" in run(built, command, "--check", "--config", str(file)):
+                        yield f"{command} {key}"
                 # The error of a list of tables names their keys.
                 for inner in re.findall(r"`(\w+)`", error.partition("unknown field `wrong`")[2]):
                     yield f"{command} {key}[].{inner}"
@@ -206,6 +211,9 @@ def python(built: Path) -> Iterator[str]:
     sys.modules[loader.name] = native
     sys.path.insert(0, str(ROOT / "bindings/python"))
     package = importlib.import_module("hollowcast")
+    spark = importlib.import_module("hollowcast.spark")
+    for name in spark.__all__:
+        yield from parameters(f"spark.{name}", getattr(spark, name))
     for name in package.__all__:
         yield name
         value = getattr(package, name)

@@ -4,10 +4,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use hollowcast::signing::key_pair;
 use serde_json::Value;
 
-use crate::support::Sandbox;
 use crate::support::service::Service;
+use crate::support::{RunResult, Sandbox};
 
 const RELEASED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/released");
 const TYPES: [&str; 2] = ["Product", "Sale"];
@@ -53,8 +54,23 @@ fn is_whole(sandbox: &Sandbox, newest: u64) {
 }
 
 fn publish(sandbox: &Sandbox, version: u64) {
+    publish_with(sandbox, version, &[]).succeeds();
+}
+
+fn publish_with(sandbox: &Sandbox, version: u64, options: &[&str]) -> RunResult {
     let [products, sales] = TYPES.map(|name| format!("{name}={}", input(name, version).display()));
-    sandbox.run("publish", &[&products, &sales]).succeeds();
+    sandbox.run("publish", &[&[products.as_str(), sales.as_str()], options].concat())
+}
+
+/// Checks that consumers of three parts together hold as many products as the input of the newest version.
+fn has_parts(sandbox: &Sandbox, newest: u64, options: &[&str]) {
+    let until = newest.to_string();
+    let held = ["0/4", "1/4", "1/2"].map(|part| {
+        let own = ["--type", "Product", "--part", part, "--until", &until, "--json"];
+        sandbox.run("watch", &[&own[..], options].concat()).succeeds().json()["records"].as_u64().unwrap()
+    });
+    let products = fs::read_to_string(input("Product", newest)).unwrap().lines().count();
+    assert_eq!(held.iter().sum::<u64>(), products as u64);
 }
 
 fn consumer(sandbox: &Sandbox, name: &str, options: &[&str]) -> Service {
@@ -103,12 +119,7 @@ fn stored_sums_of_parts_open_whole_and_are_continued() {
     is_whole(&sandbox, 2);
     publish(&sandbox, 3);
     is_whole(&sandbox, 3);
-    let held = ["0/4", "1/4", "1/2"].map(|part| {
-        let options = ["--type", "Product", "--part", part, "--until", "3", "--json"];
-        sandbox.run("watch", &options).succeeds().json()["records"].as_u64().unwrap()
-    });
-    let products = fs::read_to_string(input("Product", 3)).unwrap().lines().count();
-    assert_eq!(held.iter().sum::<u64>(), products as u64);
+    has_parts(&sandbox, 3, &[]);
 }
 
 #[test]
@@ -132,5 +143,102 @@ fn datasets_in_a_rollout_open_whole_and_roll_out_a_further_version() {
         publish(&sandbox, 5);
         reaches(&canary, 5);
         is_whole(&sandbox, 5);
+    }
+}
+
+/// A copy of a signed dataset, with the paths of its settings.
+struct Signed {
+    sandbox: Sandbox,
+    /// The trust file of the release.
+    trust: String,
+    /// A new private key, because the release has kept none.
+    new_key: String,
+    /// A trust file with both keys.
+    wider_trust: String,
+}
+
+impl Signed {
+    fn of_all_releases() -> Vec<Self> {
+        let releases = fs::read_dir(RELEASED).unwrap().map(|release| release.unwrap().path());
+        let all: Vec<_> = releases.filter(|release| release.join("signed").exists()).map(Self::of).collect();
+        assert!(!all.is_empty());
+        all
+    }
+
+    fn of(release: PathBuf) -> Self {
+        let (sandbox, (private, public)) = (copy(release.join("signed")), key_pair([1; 32]));
+        // A table has the name of the folder of its dataset.
+        let trust = fs::read_to_string(release.join("trust.toml")).unwrap().replace("[signed]", "[airports]");
+        let wider = trust.replace("publish = {", &format!("publish = {{ new = \"{public}\","));
+        let [trust, new_key, wider_trust] =
+            [("trust.toml", trust), ("new.pem", private), ("wider.toml", wider)]
+                .map(|(name, content)| sandbox.file(name, content).display().to_string());
+        Self { sandbox, trust, new_key, wider_trust }
+    }
+
+    fn as_reader(&self) -> [&str; 2] {
+        ["--trust", &self.trust]
+    }
+
+    fn as_new_writer(&self) -> [&str; 4] {
+        ["--trust", &self.wider_trust, "--signing-key", &self.new_key]
+    }
+}
+
+#[test]
+fn signed_datasets_open_whole_and_in_parts_with_their_trust_file() {
+    for signed in Signed::of_all_releases() {
+        let sandbox = &signed.sandbox;
+        is_whole(sandbox, 4);
+        let verified = sandbox.run("verify", &signed.as_reader()).succeeds().stdout;
+        assert!(verified.contains("signatures checked: release signed"), "{verified}");
+        has_parts(sandbox, 4, &signed.as_reader());
+
+        let trust = fs::read_to_string(&signed.trust).unwrap();
+        let (table, _) = trust.split_once("publish = ").unwrap();
+        fs::write(&signed.trust, format!("{table}publish = {{ other = \"{}\" }}", key_pair([2; 32]).1))
+            .unwrap();
+        sandbox.run("verify", &signed.as_reader()).fails(7, &["does not list"]);
+    }
+}
+
+#[test]
+fn consumers_follow_signed_datasets_through_their_patches() {
+    for signed in Signed::of_all_releases() {
+        let (sandbox, keys) = (&signed.sandbox, signed.as_new_writer());
+        assert_eq!(sandbox.delta_formats(), [2; 3]);
+        let pin = |version: u64| {
+            sandbox.run("pin", &[&[version.to_string().as_str()][..], &keys].concat()).succeeds();
+        };
+        pin(1);
+        let whole = consumer(sandbox, "whole", &keys[..2]);
+        let part = consumer(sandbox, "part", &[&keys[..2], &["--type", "Product", "--part", "1/2"]].concat());
+        reaches(&whole, 1);
+        reaches(&part, 1);
+        // From here on, only the patches lead to later versions.
+        fs::remove_dir_all(sandbox.dataset().join("snapshots")).unwrap();
+        for version in 2..=4 {
+            pin(version);
+            reaches(&whole, version);
+            reaches(&part, version);
+        }
+        for consumer in [whole, part] {
+            assert_eq!(consumer.log().matches("\"route\":\"delta\"").count(), 3, "{}", consumer.log());
+        }
+    }
+}
+
+#[test]
+fn signed_datasets_take_a_further_version_only_from_a_trusted_key() {
+    for signed in Signed::of_all_releases() {
+        let (sandbox, keys) = (&signed.sandbox, signed.as_new_writer());
+        publish_with(sandbox, 5, &[]).fails(3, &["the dataset is signed"]);
+        publish_with(sandbox, 5, &[&signed.as_reader()[..], &keys[2..]].concat())
+            .fails(3, &["does not list"]);
+        publish_with(sandbox, 5, &keys).succeeds();
+        is_whole(sandbox, 5);
+        sandbox.run("verify", &keys[..2]).succeeds();
+        assert_eq!(sandbox.delta_formats(), [2; 4]);
+        has_parts(sandbox, 5, &keys[..2]);
     }
 }

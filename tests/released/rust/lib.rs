@@ -5,3 +5,6 @@
 #[rustfmt::skip]
 #[path = "../3fb6ca2/api.rs"]
 mod release_3fb6ca2;
+#[rustfmt::skip]
+#[path = "../80de5a93/api.rs"]
+mod release_80de5a93;
