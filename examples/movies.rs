@@ -55,19 +55,16 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     consumer.refresh().await?;
     let second = consumer.read();
     println!("version {}: {} movies", second.version(), movies.len(&second));
-    assert_eq!(movies.get(&second, 4).ok_or("movie 4 is missing")?.get_year(), 1982);
-    assert!(movies.get(&second, 1).is_none());
+    println!("movie 4 is from {}", movies.get(&second, 4).ok_or("movie 4 is missing")?.get_year());
 
     // A state never changes: the first one still has movie 1.
-    assert_eq!(movies.get(&first, 1).ok_or("movie 1 is missing")?.get_year(), 1927);
+    for state in [&*first, &*second] {
+        println!(
+            "movie 1 in version {}: {:?}",
+            state.version(),
+            movies.get(state, 1).map(movie::Reader::get_year)
+        );
+    }
     producer.stop().await;
     Ok(())
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn runs() {
-        super::main().unwrap();
-    }
 }

@@ -1,14 +1,11 @@
 #!/usr/bin/env bash
-# Runs all examples of Cargo.toml, optimised and at their default size. Stops at the first failure.
+# Runs all Rust programs in examples/, optimised. Stops at the first failure.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-examples() {
-    awk '/^\[/ { is_example = $0 == "[[example]]" } is_example && $1 == "name" { gsub(/"/, "", $3); print $3 }' Cargo.toml
-}
-
 cargo build --profile examples --locked -p hollowcast --features serde --examples
-for name in $(examples); do
+for source in examples/*.rs examples/*/main.rs; do
+    name=$(basename "${source%/main.rs}" .rs)
     begun=$SECONDS
     echo
     echo "== $name"

@@ -12,7 +12,6 @@ pub(crate) const INCIDENT: Incident = Incident {
     good: || features(1),
     bad: || features(4),
     work: load_features,
-    reason: "died of",
 };
 
 const MOST_FEATURES: usize = 200;

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use crate::Incident;
 
 pub(crate) const INCIDENT: Incident =
-    Incident { name: "crowdstrike", type_name: "Rule", good, bad, work: inspect_event, reason: "died of" };
+    Incident { name: "crowdstrike", type_name: "Rule", good, bad, work: inspect_event };
 
 const WILDCARD: &str = "*";
 

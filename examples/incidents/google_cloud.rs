@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use crate::Incident;
 
 pub(crate) const INCIDENT: Incident =
-    Incident { name: "google-cloud", type_name: "Policy", good, bad, work: check_quota, reason: "died of" };
+    Incident { name: "google-cloud", type_name: "Policy", good, bad, work: check_quota };
 
 fn good() -> Vec<Value> {
     (0..100).map(|id| json!({ "id": id, "quota": { "requests": 1000 + id } })).collect()

@@ -1,6 +1,6 @@
 //! Replays four outages that a change of data caused: `cargo run --example incidents --features serde`.
 //!
-//! Each one runs twice on a fleet of processes: released to all at once, and with a plan. The pages beside this file tell the stories.
+//! Each one runs twice on a fleet of processes: released to all at once, and with a plan. `README.md` tells the stories.
 
 mod cloudflare;
 mod crowdstrike;
@@ -26,8 +26,6 @@ struct Incident {
     bad: fn() -> Vec<Value>,
     /// Does a piece of the program's work.
     work: fn(&State) -> Result<()>,
-    /// A part of the reason with which the bad data is expected to be stopped.
-    reason: &'static str,
 }
 
 /// Replays outages that a change of data caused, without and with a plan

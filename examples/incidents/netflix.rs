@@ -12,11 +12,9 @@ pub(crate) const MOST: Incident = Incident {
     good: || feed(TITLES),
     bad: || feed(TITLES * 40 / 100),
     work: play_titles,
-    reason: "removed keys",
 };
 
-pub(crate) const FEW: Incident =
-    Incident { name: "netflix-few", bad: || feed(TITLES * 95 / 100), reason: "complained about", ..MOST };
+pub(crate) const FEW: Incident = Incident { name: "netflix-few", bad: || feed(TITLES * 95 / 100), ..MOST };
 
 const TITLES: u32 = 200;
 

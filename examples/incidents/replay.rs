@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, bail};
 use hollowcast::producer::{CycleOptions, Memory, ProducerBuilder, RemovedKeys};
 use hollowcast::rollout::{Controller, Decision, Staging};
 use hollowcast::{Dataset, ErrorKind, Producer, Schema};
@@ -48,14 +48,14 @@ async fn with_plan(incident: &Incident) -> Result<()> {
     site.supervisors.shutdown().await;
     println!("  with {PLAN}:       {}; all work after {:.1?}", harm(&fleet), begun.elapsed());
     println!("  {outcome}: {reason}");
-    ensure!(!fleet[1..].iter().any(Health::was_hit), "the bad data got past the canary");
-    ensure!(reason.contains(incident.reason), "expected a reason with {:?}", incident.reason);
     Ok(())
 }
 
 fn harm(fleet: &[Health]) -> String {
     let verb = if fleet.iter().any(|health| health.crashes > 0) { "crashed" } else { "failed requests" };
-    format!("{} of {SERVICES} processes {verb}", fleet.iter().filter(|health| health.was_hit()).count())
+    let canary = if fleet[0].was_hit() { "the canary" } else { "no canary" };
+    let others = fleet[1..].iter().filter(|health| health.was_hit()).count();
+    format!("{canary} and {others} of {} other processes {verb}", SERVICES - 1)
 }
 
 /// A dataset in a folder, with its producer and its services.

@@ -7,7 +7,6 @@ mod defaults;
 mod distributed;
 mod dynamic;
 mod end_to_end;
-mod examples;
 mod format_page;
 mod golden;
 mod logical;

@@ -12,7 +12,8 @@
 //! `-- --takeovers 20` measures how fast a standby takes over instead. `--dataset s3://bucket/ledger` runs either on another store than a local folder; pass
 //! `--features s3` to cargo.
 //!
-//! Unlike the other examples, this one checks the internals of the library, so it uses modules that are not part of the public API.
+//! This is a trial that uses internals of the library. It is a program because it starts itself in each role, and Cargo
+//! knows it as an example only so that it gets the dependencies of tests. `tests/scenarios` runs it.
 
 mod auditor;
 mod consumers;
