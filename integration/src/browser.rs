@@ -1,11 +1,10 @@
 //! Chromium, for tests of pages.
 
 use std::process::Command;
-use std::time::Duration;
 
 use anyhow::{Context, ensure};
 use base64::prelude::{BASE64_STANDARD, Engine};
-use hollowcast_processes::{Process, Ready, folder_of, free_address};
+use hollowcast_processes::{Polling, Process, Ready, folder_of, free_address};
 use serde_json::{Value, json};
 
 /// Chromium without a window. It is driven through `WebDriver`, the standard protocol, and ends when this is dropped.
@@ -86,13 +85,11 @@ impl Browser {
 
     /// Waits until a script returns `true`.
     pub async fn wait_until(&self, script: &str) -> anyhow::Result<()> {
-        for _ in 0..200 {
-            if self.run(script).await? == true {
-                return Ok(());
-            }
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
-        anyhow::bail!("still not true after 10 s: {script}")
+        let is_true = async || {
+            ensure!(self.run(script).await? == true, "still not true: {script}");
+            Ok(())
+        };
+        Polling::every_ms(50).until(is_true).await
     }
 
     /// Types keys one after the other. Special keys are characters of the `WebDriver` standard, such as `\u{e004}` for Tab.

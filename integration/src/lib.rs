@@ -33,7 +33,7 @@ pub use bucket::Bucket;
 pub use fleet::{Fleet, Shown};
 pub use gcs_fake::GcsFake;
 pub use hollowcast_processes::{
-    KafkaServer, NatsCluster, NatsServer, NotInstalled, Process, folder_of, output_of, with_servers,
+    KafkaServer, NatsCluster, NatsServer, NotInstalled, Polling, Process, folder_of, output_of, with_servers,
 };
 pub use prometheus::Prometheus;
 pub use s3::S3Server;

@@ -1,9 +1,7 @@
 //! Buses on real servers.
 
-use std::time::Duration;
-
 use hollowcast::announce::conformance::{Timing, conforms};
-use hollowcast_integration::{KafkaServer, NatsCluster, NatsServer, with_servers};
+use hollowcast_integration::{KafkaServer, NatsCluster, NatsServer, Polling, with_servers};
 use hollowcast_kafka::KafkaBus;
 use hollowcast_nats::NatsBus;
 
@@ -27,13 +25,13 @@ fn a_nats_cluster_conforms_also_after_its_leader_was_killed() {
         let leader = cluster.leader_of("KV_hollowcast").await?;
         leader.process.kill();
         let killed = leader.address();
-        let elected = async {
-            // Until then, the others have no leader or name the killed one.
-            while cluster.leader_of("KV_hollowcast").await.map_or(true, |leader| leader.address() == killed) {
-                tokio::time::sleep(Duration::from_millis(100)).await;
-            }
-        };
-        tokio::time::timeout(Duration::from_secs(60), elected).await?;
+        // Until the election, the others have no leader or name the killed one.
+        let elected = Polling::every_ms(100).until(async || {
+            let leader = cluster.leader_of("KV_hollowcast").await?.address();
+            anyhow::ensure!(leader != killed, "the killed server is still the leader");
+            Ok(())
+        });
+        elected.await?;
         conforms(&bus, &Timing::default()).await;
         Ok(())
     });

@@ -17,9 +17,9 @@ use hollowcast_service::serve::{ServeConfiguration, answer};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 use tokio::task::{JoinHandle, spawn_blocking};
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
-use waiting::{PATIENCE, until};
+use waiting::{PATIENCE, Polling, until};
 
 #[path = "../src/waiting.rs"]
 mod waiting;
@@ -123,11 +123,12 @@ async fn records_are_read_by_key_in_any_version() {
 
     service.setup.live.change(1.0);
     service.setup.full().await.unwrap();
-    let begun = Instant::now();
-    while service.get("/api/movies/Movie/7", known).await.0 == 304 {
-        assert!(begun.elapsed() < PATIENCE, "the service does not follow");
-        sleep(Duration::from_millis(50)).await;
-    }
+    let followed =
+        Polling::every_ms(50).until(async || match service.get("/api/movies/Movie/7", known).await.0 {
+            304 => Err("the service does not follow"),
+            _ => Ok(()),
+        });
+    followed.await.unwrap();
     let (_, _, body) = service.get("/api/movies/Movie/7?version=1", "").await;
     assert_eq!(parse(&body)["title"].as_str(), Some(title(0).as_str()));
 }

@@ -5,10 +5,10 @@
 mod service;
 mod topic;
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Context, Result};
-use hollowcast_processes::KafkaServer;
+use hollowcast_processes::{KafkaServer, Polling};
 pub use service::Service;
 pub use topic::Topic;
 
@@ -30,12 +30,7 @@ fn block_on<T>(future: impl Future<Output = T>) -> Result<T> {
 }
 
 /// Repeats `attempt` until it succeeds. After [`PATIENCE`], it returns the last error.
-pub fn eventually<T>(pause: Duration, mut attempt: impl FnMut() -> Result<T>) -> Result<T> {
-    let begun = Instant::now();
-    loop {
-        match attempt() {
-            Err(_) if begun.elapsed() < PATIENCE => std::thread::sleep(pause),
-            ended => return ended.with_context(|| format!("after {PATIENCE:?}")),
-        }
-    }
+pub fn eventually<T>(pause: Duration, attempt: impl FnMut() -> Result<T>) -> Result<T> {
+    let polling = Polling::every_ms(pause.as_millis() as u64).for_at_most(PATIENCE);
+    polling.until_blocking(attempt).with_context(|| format!("after {PATIENCE:?}"))
 }

@@ -9,9 +9,10 @@ mod server;
 mod session;
 mod site;
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::{Result, anyhow};
+use hollowcast_processes::Polling;
 
 pub use producer::Producer;
 pub use server::Server;
@@ -23,10 +24,10 @@ pub const PATIENCE: Duration = Duration::from_secs(120);
 
 /// Waits until a condition holds. `what` continues "waited in vain until".
 pub async fn until(what: &str, mut holds: impl AsyncFnMut() -> Result<bool>) -> Result<()> {
-    let begun = Instant::now();
-    while !holds().await? {
-        ensure!(begun.elapsed() < PATIENCE, "waited in vain until {what}");
-        tokio::time::sleep(Duration::from_millis(25)).await;
-    }
-    Ok(())
+    let waited = Polling::every_ms(25).for_at_most(PATIENCE).until(async || match holds().await {
+        Ok(false) => Err(anyhow!("waited in vain until {what}")),
+        // An error of the condition ends the wait too.
+        ended => Ok(ended),
+    });
+    waited.await?.map(drop)
 }

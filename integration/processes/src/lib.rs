@@ -7,6 +7,8 @@ mod kafka;
 mod nats;
 mod ports;
 mod process;
+#[path = "../../../src/waiting.rs"]
+mod waiting;
 
 pub use installation::{NotInstalled, built_program, folder_of, with_servers};
 pub use kafka::KafkaServer;
@@ -14,3 +16,4 @@ pub use nats::{NatsCluster, NatsServer};
 pub use ports::free_address;
 pub use process::{LONGEST_RUN, Process, Ready, http_get, output_of};
 pub use rustix::process::Signal;
+pub use waiting::Polling;

@@ -3,7 +3,7 @@
 mod site;
 
 use anyhow::{Result, ensure};
-use hollowcast_integration::{Browser, with_servers};
+use hollowcast_integration::{Browser, Polling, with_servers};
 use site::{RIGHT_TO_LEFT, SCRIPT, Site};
 
 /// Tab and Enter in the standard of `WebDriver`.
@@ -191,14 +191,11 @@ impl Site {
 
 /// Opens the front page when all datasets are loaded.
 async fn wait_for_datasets(browser: &Browser, site: &Site) -> Result<()> {
-    for _ in 0..600 {
-        if reqwest::get(site.url("/readyz")).await?.status().is_success() {
-            browser.open(&site.url("/")).await?;
-            return browser.complaints().await.map(drop);
-        }
-        tokio::time::sleep(std::time::Duration::from_millis(100)).await;
-    }
-    anyhow::bail!("the datasets are not loaded after a minute")
+    Polling::every_ms(100)
+        .until(async || reqwest::get(site.url("/readyz")).await?.error_for_status())
+        .await?;
+    browser.open(&site.url("/")).await?;
+    browser.complaints().await.map(drop)
 }
 
 /// Opens a page, which must fit the screen, cause no complaint of the browser, and have no obstacle for people.

@@ -7,13 +7,14 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use hollowcast_integration::{
-    NatsServer, Prometheus, S3Server, Service, Services, folder_of, output_of, with_servers,
+    NatsServer, Polling, Prometheus, S3Server, Service, Services, folder_of, output_of, with_servers,
 };
 use serde_json::Value;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::timeout;
 
 /// Much longer than anything takes that the test waits for, also on a busy machine.
 const PATIENCE: Duration = Duration::from_secs(90);
+const POLLING: Polling = Polling::every_ms(100).for_at_most(PATIENCE);
 
 fn repository() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
@@ -69,17 +70,18 @@ fn alerts_fire_and_resolve_and_the_dashboard_has_data() {
         services.run(&["pin", "s3://reference/airports", "1", "--why", "wrong runways"]).await?;
         fires(&prometheus, "HollowcastReadersHeld", true).await?;
         // Some panels show only what is wrong.
-        let mut without_data = dashboard()?;
-        ensure!(without_data.len() > 10, "the dashboard has {} queries", without_data.len());
+        let queries = dashboard()?;
+        ensure!(queries.len() > 10, "the dashboard has {} queries", queries.len());
         reqwest::get(format!("{}/api/airports/Airport/0001", reader.url())).await?.error_for_status()?;
-        let begun = Instant::now();
-        while let Some(query) = without_data.last() {
-            if !prometheus.query(query).await?.is_empty() {
-                without_data.pop();
-                continue;
-            }
-            ensure!(begun.elapsed() < PATIENCE, "a query of the dashboard finds nothing: {query}");
-            sleep(Duration::from_millis(250)).await;
+        for query in &queries {
+            let has_data = POLLING.until(async || {
+                ensure!(
+                    !prometheus.query(query).await?.is_empty(),
+                    "a query of the dashboard finds nothing: {query}"
+                );
+                Ok(())
+            });
+            has_data.await?;
         }
         for service in [&producer, &standby, &reader] {
             check_metrics(service).await?;
@@ -126,11 +128,10 @@ async fn check_metrics(service: &Service) -> Result<()> {
 
 /// Waits until an alert fires, or until it does not.
 async fn fires(prometheus: &Prometheus, alert: &str, expected: bool) -> Result<()> {
-    let begun = Instant::now();
-    while prometheus.firing().await?.contains(alert) != expected {
-        let state = if expected { "does not fire" } else { "still fires" };
-        ensure!(begun.elapsed() < PATIENCE, "{alert} {state} after {PATIENCE:?}");
-        sleep(Duration::from_millis(100)).await;
-    }
-    Ok(())
+    let state = if expected { "does not fire" } else { "still fires" };
+    let is_as_expected = async || {
+        ensure!(prometheus.firing().await?.contains(alert) == expected, "{alert} {state} after {PATIENCE:?}");
+        Ok(())
+    };
+    POLLING.until(is_as_expected).await
 }

@@ -3,6 +3,8 @@
 mod journal;
 mod safeguards;
 mod signing;
+#[path = "../../../src/waiting.rs"]
+mod waiting;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -22,12 +24,11 @@ use hollowcast_runtime::feed::{DEFAULT_SNAPSHOT_EVERY, Feed, Health, Safeguards,
 use hollowcast_runtime::metrics::Metrics;
 use hollowcast_runtime::producing::RetentionConfiguration;
 use tokio::task::JoinHandle;
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
 use journal::{Journal, Write, position};
-
-const DEADLINE: Duration = Duration::from_secs(60);
+use waiting::{PATIENCE, Polling, until};
 
 /// A journal, and the store as its feeds see it.
 struct World {
@@ -99,7 +100,7 @@ impl World {
     /// Waits until all writes are acknowledged, and returns the newest version. No acknowledgement may have come before its commit.
     async fn published(&self) -> Arc<State> {
         let all = self.journal.content().writes.len();
-        until("all writes are acknowledged", || self.acknowledged() == Some(all)).await;
+        until(|| self.acknowledged() == Some(all)).await;
         for (acknowledged, committed) in &self.journal.content().acknowledged {
             assert_eq!(Some(*acknowledged), *committed, "acknowledged and committed position");
         }
@@ -118,7 +119,7 @@ impl World {
 impl Running {
     async fn stop(self) {
         self.shutdown.cancel();
-        timeout(DEADLINE, self.task).await.expect("the feed ends").unwrap();
+        timeout(PATIENCE, self.task).await.expect("the feed ends").unwrap();
     }
 
     fn measures(&self, sample: &str) {
@@ -130,22 +131,13 @@ impl Running {
     async fn obstacle(&self) -> String {
         let lasting =
             || self.health.obstacles().into_iter().find(|reason| !reason.ends_with("are being tried"));
-        until("the feed fails", || lasting().is_some()).await;
+        until(|| lasting().is_some()).await;
         lasting().unwrap()
     }
 }
 
 fn dataset(store: FaultyStore) -> Dataset {
     faulty::dataset(&Arc::new(store), "prices", Environment::system())
-}
-
-async fn until(what: &str, is_reached: impl Fn() -> bool) {
-    let reached = async {
-        while !is_reached() {
-            sleep(Duration::from_millis(5)).await;
-        }
-    };
-    timeout(DEADLINE, reached).await.expect(what);
 }
 
 /// Returns the number of a version, its position, and its prices by id.
@@ -182,7 +174,7 @@ async fn small_versions_get_a_snapshot_only_every_128_versions() {
     let world = World::new(&prices.collect::<Vec<_>>());
     let (feed, store) = (world.start(), dataset(world.store.clone()));
     for written in 40_000..40_140 {
-        until("the write is acknowledged", || world.acknowledged() == Some(written)).await;
+        until(|| world.acknowledged() == Some(written)).await;
         world.write(&[(0, Some(written as u64))]);
     }
     let snapshots = async || {
@@ -193,12 +185,8 @@ async fn small_versions_get_a_snapshot_only_every_128_versions() {
         });
         versions.collect::<BTreeSet<_>>()
     };
-    let second = async {
-        while snapshots().await.len() < 2 {
-            sleep(Duration::from_millis(5)).await;
-        }
-    };
-    timeout(DEADLINE, second).await.expect("a second snapshot");
+    let second = async || if snapshots().await.len() < 2 { Err("no second snapshot") } else { Ok(()) };
+    Polling::every_ms(5).until(second).await.unwrap();
     feed.stop().await;
     assert_eq!(snapshots().await, [1, 129].into());
 }

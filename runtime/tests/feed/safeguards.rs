@@ -22,7 +22,7 @@ async fn refused_changes_wait_for_later_ones() {
     assert!(feed.obstacle().await.contains("price>0"));
     // Two further rounds of the idle loop.
     let rounds = world.journal.content().acknowledged.len() + 2;
-    until("the feed goes on", || world.journal.content().acknowledged.len() > rounds).await;
+    until(|| world.journal.content().acknowledged.len() > rounds).await;
     assert_eq!((world.acknowledged(), feed.health.lag().0), (Some(1), 2));
     feed.measures("cycles_total{dataset=\"prices\",outcome=\"refused\"} 1");
     feed.measures("feed_lag_writes{dataset=\"prices\"} 2");
@@ -41,7 +41,7 @@ async fn refused_changes_that_fill_the_memory_give_way_to_copies() {
     world.published().await;
     world.journal.content().extra_bytes = 64 << 20;
     world.write(&[(1, Some(0))]);
-    until("a copy is tried", || world.copies() > 1).await;
+    until(|| world.copies() > 1).await;
     assert_eq!(world.acknowledged(), Some(1));
     world.write(&[(1, Some(11))]);
     assert_eq!(content(&*world.published().await), (2, Some(3), vec![[1, 11]]));
@@ -162,7 +162,7 @@ async fn the_routine_copy_repairs_and_counts_what_was_missed() {
 
     world.journal.content().copy_every = Some(Duration::from_millis(1));
     let feed = world.start_guarded(|_| ());
-    until("a copy has ended", || world.copies() > 2).await;
+    until(|| world.copies() > 2).await;
     feed.measures("feed_copy_differences_total{dataset=\"prices\"} 1");
     feed.stop().await;
     assert_eq!(content(&world.journal.newest().await.unwrap()).2, [[1, 11], [2, 20], [3, 32]]);

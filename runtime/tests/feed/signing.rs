@@ -39,7 +39,7 @@ impl HastyClock {
     async fn show(&self, minutes_ahead: u64) {
         self.minutes_ahead.store(minutes_ahead, Ordering::SeqCst);
         let pauses = self.long_pauses.load(Ordering::SeqCst) + 3;
-        until("the feed looks at the age", || self.long_pauses.load(Ordering::SeqCst) > pauses).await;
+        until(|| self.long_pauses.load(Ordering::SeqCst) > pauses).await;
     }
 }
 

@@ -200,9 +200,7 @@ async fn the_outcome_is_unknown_if_only_a_repeated_create_is_refused_r2() {
     let (store, dataset) = dataset(1, Faults { create_is_late: 100, ..Faults::none() });
     let mut log = Log::new(dataset, "me");
     let forbid = async {
-        while creates(&store).is_empty() {
-            tokio::time::sleep(std::time::Duration::from_millis(1)).await;
-        }
+        crate::waiting::until(|| !creates(&store).is_empty()).await;
         store.set(Faults { create_is_forbidden: true, ..Faults::none() });
     };
     let (outcome, ()) = tokio::join!(log.append(&TakeOver), forbid);

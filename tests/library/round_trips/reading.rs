@@ -14,6 +14,7 @@ use hollowcast::{Consumer, Producer};
 use super::{Distant, ROUND_TRIP, takes};
 use crate::support::cities::{add_many, schema, upsert};
 use crate::support::published;
+use crate::support::waiting::until;
 
 /// So many cities that a snapshot, and a delta that changes a third of them, need more than the first request of a blob.
 const CITIES: u32 = 9000;
@@ -68,9 +69,7 @@ async fn a_consumer_starts_and_refreshes_in_few_round_trips() {
     let announcement = Announcement::decode(&hint).unwrap();
     let refreshed = async {
         bus.announce(&announcement).await.unwrap();
-        while consumer.read().version().0 < 2 {
-            tokio::time::sleep(Duration::from_millis(1)).await;
-        }
+        until(|| consumer.read().version().0 >= 2).await;
     };
     takes(2, "refresh", refreshed).await;
 }

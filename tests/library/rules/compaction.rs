@@ -15,7 +15,8 @@ use hollowcast::{Consumer, Producer, State, Version};
 use super::fixture::{Events, Fixture, hourly_polls};
 use super::store::Answer;
 use crate::support::cities::{add, add_many, cities, city_map, delete, schema, upsert};
-use crate::support::{published, until};
+use crate::support::published;
+use crate::support::waiting::until;
 
 /// Compacts after three sections of changes. Very few changes are reason enough for a new base.
 const SMALL: CompactionThresholds =

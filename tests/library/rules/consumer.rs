@@ -13,7 +13,8 @@ use object_store::path::Path;
 use super::fixture::{Events, Fixture, hourly_polls};
 use super::store::Answer;
 use crate::support::cities::{add, cities, city_map, delete, schema, upsert};
-use crate::support::{published, until};
+use crate::support::published;
+use crate::support::waiting::until;
 
 const FIRST: [(u32, &str); 3] = [(1, "Rome"), (2, "Oslo"), (3, "Lima")];
 

@@ -1,8 +1,14 @@
 //! A store in memory that records requests and answers them as a test says.
+//!
+//! The tests of transfers in `src/loader` and those in `tests/scenarios` compile this file too, so it uses nothing of the
+//! library. Random faults come from the library's `FaultyStore`, which the simulation uses.
+
+#![allow(dead_code, reason = "each program that compiles this file uses a part of it")]
 
 use std::fmt;
+use std::ops::Range;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -10,8 +16,9 @@ use futures::stream::{BoxStream, StreamExt, TryStreamExt};
 use object_store::memory::InMemory;
 use object_store::path::Path;
 use object_store::{
-    CopyOptions, Error, GetOptions, GetResult, ListResult, MultipartUpload, ObjectMeta, ObjectStore,
-    ObjectStoreExt, PutMode, PutMultipartOptions, PutOptions, PutPayload, PutResult, Result, UploadPart,
+    CopyOptions, Error, GetOptions, GetRange, GetResult, GetResultPayload, ListResult, MultipartUpload,
+    ObjectMeta, ObjectStore, ObjectStoreExt, PutMode, PutMultipartOptions, PutOptions, PutPayload, PutResult,
+    Result, UploadPart,
 };
 use tokio::sync::watch;
 
@@ -28,6 +35,8 @@ pub(crate) enum Answer {
     Delay(Duration),
     /// As [`Answer::Delay`], but fails if the caller leaves the answer unread for 30 s, as an HTTP client does.
     DelayWithTimeout(Duration),
+    /// Serves a GET, but the answer breaks off in the middle.
+    BreakOff,
     /// Never answers.
     Hang,
     /// Panics.
@@ -53,15 +62,61 @@ struct Client {
     requests: Mutex<Vec<String>>,
     fetched_bytes: AtomicU64,
     unblocked: watch::Sender<()>,
+    /// How often each request lets other tasks go first.
+    turns: u32,
+    transfers: Mutex<Transfers>,
+}
+
+/// What a client has transferred since it was created.
+#[derive(Clone, Default)]
+pub(crate) struct Transfers {
+    /// The ranges that GETs have asked for, in order.
+    pub(crate) ranges: Vec<Range<u64>>,
+    /// The number of uploads in parts that have begun.
+    pub(crate) uploads: usize,
+    pub(crate) aborted_uploads: usize,
+    /// The highest number of requests at the same time, in a store from [`ScriptedStore::taking_turns`].
+    pub(crate) most_at_once: usize,
+    under_way: usize,
+}
+
+impl Client {
+    fn transfers(&self) -> MutexGuard<'_, Transfers> {
+        self.transfers.lock().unwrap()
+    }
+
+    /// Lets other tasks go first, and counts the requests that do so at the same time.
+    async fn take_turns(&self) {
+        {
+            let mut transfers = self.transfers();
+            transfers.under_way += 1;
+            transfers.most_at_once = transfers.most_at_once.max(transfers.under_way);
+        }
+        for _ in 0..self.turns {
+            tokio::task::yield_now().await;
+        }
+        self.transfers().under_way -= 1;
+    }
+}
+
+fn failure() -> Error {
+    Error::Generic { store: "ScriptedStore", source: "the script".into() }
 }
 
 impl ScriptedStore {
     pub(crate) fn new() -> Self {
+        Self::taking_turns(0)
+    }
+
+    /// A store whose requests overlap, because each of them lets other tasks go first `turns` times.
+    pub(crate) fn taking_turns(turns: u32) -> Self {
         let client = Client {
             script: Mutex::new(Box::new(|_| Answer::Normal)),
             requests: Mutex::default(),
             fetched_bytes: AtomicU64::default(),
             unblocked: watch::Sender::default(),
+            turns,
+            transfers: Mutex::default(),
         };
         Self { inner: Arc::default(), client: Arc::new(client) }
     }
@@ -84,6 +139,16 @@ impl ScriptedStore {
     /// Answers requests that contain `part` with `answer` from now on, and serves all others.
     pub(crate) fn answer(&self, part: &'static str, answer: Answer) {
         self.script(move |request| if request.contains(part) { answer } else { Answer::Normal });
+    }
+
+    /// As [`ScriptedStore::answer`], but only for the requests with these numbers among those that contain `part`.
+    pub(crate) fn answer_some(&self, part: &'static str, numbers: Range<usize>, answer: Answer) {
+        let mut counted = 0..;
+        self.script(move |request| {
+            let is_chosen =
+                request.contains(part) && counted.next().is_some_and(|number| numbers.contains(&number));
+            if is_chosen { answer } else { Answer::Normal }
+        });
     }
 
     /// Never answers a LIST of the log after a log entry was created.
@@ -123,38 +188,38 @@ impl ScriptedStore {
         self.client.fetched_bytes.swap(0, Ordering::SeqCst)
     }
 
+    pub(crate) fn transfers(&self) -> Transfers {
+        self.client.transfers().clone()
+    }
+
     /// Records a request. The future ends when the request may be served.
-    fn ask(&self, verb: &str, path: &Path) -> impl Future<Output = Result<()>> + Send + use<> {
+    fn ask(&self, verb: &str, path: &Path) -> impl Future<Output = Result<Answer>> + Send + use<> {
         let request = format!("{verb} {path}");
         self.client.requests.lock().unwrap().push(request.clone());
         let answer = (self.client.script.lock().unwrap())(&request);
         let (path, mut unblocked) = (path.clone(), self.client.unblocked.subscribe());
+        let client = Arc::clone(&self.client);
         async move {
+            client.take_turns().await;
             match answer {
-                Answer::Normal => Ok(()),
-                Answer::Fail => Err(Error::Generic { store: "ScriptedStore", source: "the script".into() }),
+                Answer::Normal | Answer::BreakOff => (),
+                Answer::Fail => return Err(failure()),
                 Answer::NotFound => {
-                    Err(Error::NotFound { path: path.to_string(), source: "the script".into() })
+                    return Err(Error::NotFound { path: path.to_string(), source: "the script".into() });
                 }
-                Answer::Delay(delay) => {
-                    tokio::time::sleep(delay).await;
-                    Ok(())
-                }
+                Answer::Delay(delay) => tokio::time::sleep(delay).await,
                 Answer::DelayWithTimeout(delay) => {
                     let due = tokio::time::Instant::now() + delay;
                     tokio::time::sleep_until(due).await;
-                    match due.elapsed() < Duration::from_secs(30) {
-                        true => Ok(()),
-                        false => Err(Error::Generic { store: "ScriptedStore", source: "timed out".into() }),
+                    if due.elapsed() >= Duration::from_secs(30) {
+                        return Err(Error::Generic { store: "ScriptedStore", source: "timed out".into() });
                     }
                 }
                 Answer::Panic => panic!("the store panicked"),
                 Answer::Hang => std::future::pending().await,
-                Answer::Block => {
-                    let _ = unblocked.changed().await;
-                    Ok(())
-                }
+                Answer::Block => _ = unblocked.changed().await,
             }
+            Ok(answer)
         }
     }
 
@@ -176,7 +241,7 @@ impl ScriptedStore {
     ) -> BoxStream<'static, Result<ObjectMeta>> {
         let (store, prefix) = (self.clone(), prefix.cloned());
         let asked = self.ask("LIST", &prefix.clone().unwrap_or_default());
-        let listed = async move { asked.await.map(|()| store.shown(list(&store.inner, prefix.as_ref()))) };
+        let listed = async move { asked.await.map(|_| store.shown(list(&store.inner, prefix.as_ref()))) };
         futures::stream::once(listed).try_flatten().boxed()
     }
 }
@@ -207,18 +272,27 @@ impl ObjectStore for ScriptedStore {
         options: PutMultipartOptions,
     ) -> Result<Box<dyn MultipartUpload>> {
         self.ask("PUT", path).await?;
+        self.client.transfers().uploads += 1;
         let inner = self.inner.put_multipart_opts(path, options).await?;
         Ok(Box::new(ScriptedUpload { store: self.clone(), path: path.clone(), inner }))
     }
 
     async fn get_opts(&self, path: &Path, options: GetOptions) -> Result<GetResult> {
-        self.ask(if options.head { "HEAD" } else { "GET" }, path).await?;
-        let answer = self.inner.get_opts(path, options).await?;
+        if let Some(GetRange::Bounded(range)) = &options.range {
+            self.client.transfers().ranges.push(range.clone());
+        }
+        let answer = self.ask(if options.head { "HEAD" } else { "GET" }, path).await?;
+        let mut found = self.inner.get_opts(path, options.clone()).await?;
         if ["snapshots", "deltas", "reverse"].iter().any(|folder| path.as_ref().contains(folder)) {
-            let bytes = answer.range.end - answer.range.start;
+            let bytes = found.range.end - found.range.start;
             self.client.fetched_bytes.fetch_add(bytes, Ordering::SeqCst);
         }
-        Ok(answer)
+        if answer == Answer::BreakOff {
+            let whole = self.inner.get_opts(path, options).await?.bytes().await?;
+            let pieces = [Ok(whole.slice(..whole.len() / 2)), Err(failure())];
+            found.payload = GetResultPayload::Stream(futures::stream::iter(pieces).boxed());
+        }
+        Ok(found)
     }
 
     fn delete_stream(&self, paths: BoxStream<'static, Result<Path>>) -> BoxStream<'static, Result<Path>> {
@@ -280,6 +354,7 @@ impl MultipartUpload for ScriptedUpload {
     }
 
     async fn abort(&mut self) -> Result<()> {
+        self.store.client.transfers().aborted_uploads += 1;
         self.inner.abort().await
     }
 }

@@ -17,6 +17,7 @@ use hollowcast::{Consumer, Operator, Retention, RetentionPolicy, Version, signin
 use super::site::{OWNER, STRANGER, Site, consumer, entry, fails, producer, publish, served, sign_again};
 use crate::rules::fixture::Events;
 use crate::support::cities::upsert;
+use crate::support::waiting::Polling;
 
 /// Expects that `running` stays at "two", that all writers stop without a trace, and that all errors have these `texts`.
 async fn everyone_refuses(site: &Site, running: &Consumer, texts: &[&str]) {
@@ -275,12 +276,11 @@ async fn a_forged_report_can_only_make_the_controller_take_a_version_back() {
     forger.report_problem("made up");
 
     let mut controller = Controller::new(&site.signing(OWNER), "steer");
-    let taken_back = async {
-        while controller.step().await.unwrap().entry.rollout.unwrap().state != RolloutState::TakenBack {
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
-    };
-    tokio::time::timeout(Duration::from_secs(60), taken_back).await.unwrap();
+    let taken_back = Polling::every_ms(20).until(async || {
+        let state = controller.step().await.unwrap().entry.rollout.unwrap().state;
+        if state == RolloutState::TakenBack { Ok(()) } else { Err(state) }
+    });
+    taken_back.await.expect("the version is taken back");
     canary.refresh().await.unwrap();
     assert_eq!(served(&canary), "two");
     site.verify().await.unwrap();

@@ -5,8 +5,8 @@ pub(crate) mod declarations;
 pub(crate) mod documents;
 pub(crate) mod moves;
 pub(crate) mod part_sums;
-
-use std::time::Duration;
+#[path = "../../../src/waiting.rs"]
+pub(crate) mod waiting;
 
 use hollowcast::log::Tail;
 use hollowcast::operator::LogEntry;
@@ -26,15 +26,4 @@ pub(crate) fn published(outcome: Result<CycleOutcome>) -> Publication {
 pub(crate) async fn newest_entry(dataset: &Dataset) -> LogEntry {
     let mut tail = Tail::new(dataset.clone());
     tail.find().await.unwrap().expect("the dataset has a log").entry.clone()
-}
-
-/// Waits for work on other threads. Gives up in the end, also while tokio's clock is paused.
-pub(crate) async fn until(mut holds: impl FnMut() -> bool) {
-    for _ in 0..100_000 {
-        if holds() {
-            return;
-        }
-        tokio::time::sleep(Duration::from_millis(1)).await;
-    }
-    panic!("the condition never held");
 }

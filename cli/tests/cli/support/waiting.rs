@@ -4,26 +4,24 @@ use std::ops::{Deref, DerefMut};
 use std::process::{Child, Command, ExitStatus, Output, Stdio};
 use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
 use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process};
 
-/// Longer than any step takes on a busy machine.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
+pub(crate) use polling::PATIENCE;
+
+#[path = "../../../../src/waiting.rs"]
+mod polling;
 
 /// Longer than any program runs on a busy machine.
 pub(crate) const LONGEST_RUN: Duration = Duration::from_secs(300);
 
 /// Repeats `attempt` until it succeeds. Fails with its last error after [`PATIENCE`].
 #[track_caller]
-pub(crate) fn until<T>(mut attempt: impl FnMut() -> Result<T, String>) -> T {
-    let begun = Instant::now();
-    loop {
-        match attempt() {
-            Ok(found) => return found,
-            Err(missing) => assert!(begun.elapsed() < PATIENCE, "after {PATIENCE:?}, {missing}"),
-        }
-        thread::sleep(Duration::from_millis(10));
+pub(crate) fn until<T>(attempt: impl FnMut() -> Result<T, String>) -> T {
+    match polling::Polling::every_ms(10).until_blocking(attempt) {
+        Ok(found) => found,
+        Err(missing) => panic!("after {PATIENCE:?}, {missing}"),
     }
 }
 

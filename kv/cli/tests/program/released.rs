@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 use std::process::{Child, Command, Output};
-use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
+#[path = "../../../../src/waiting.rs"]
+mod waiting;
+
 const RELEASED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/released");
-const PATIENCE: Duration = Duration::from_secs(60);
 
 /// A process that is killed when it is dropped.
 struct Node(Child);
@@ -26,12 +27,13 @@ impl Node {
         let mut serve = program();
         // With an id, a node that finds no data refuses to start.
         serve.args(["serve", "--config", "node.toml", "--node", "1", "--log", "error", "--data"]).arg(data);
-        let (mut node, begun) = (Self(serve.spawn().unwrap()), Instant::now());
-        while !program().args(["get", "key-1", "--timeout", "1s"]).output().unwrap().status.success() {
+        let mut node = Self(serve.spawn().unwrap());
+        let answered = waiting::Polling::every_ms(50).until_blocking(|| {
             assert_eq!(node.0.try_wait().unwrap(), None, "the node has ended");
-            assert!(begun.elapsed() < PATIENCE, "the node does not answer with its first key");
-            std::thread::sleep(Duration::from_millis(50));
-        }
+            let output = program().args(["get", "key-1", "--timeout", "1s"]).output().unwrap();
+            if output.status.success() { Ok(()) } else { Err(output) }
+        });
+        answered.expect("the node answers with its first key");
         node
     }
 }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use super::super::error::TransferError;
 use super::super::{RemoteBlob, Requests, TransferOptions, fetch_manifest, upload_manifest};
+use super::scripted::Answer;
 use super::sinks::{Failing, MemorySink};
 use super::{NAME, Sum, ZSTD, dataset, place, snapshot};
 use crate::error::{Classify, ErrorKind};
@@ -50,7 +51,10 @@ async fn a_small_blob_costs_one_request() {
     let reference = place(&dataset, &snapshot(1000, ZSTD)).await;
     let fetched = fetch_all(&dataset, &reference, &Arc::default()).await.expect("fetches");
     assert_eq!(fetched, snapshot_sections(1000));
-    assert_eq!((store.gets().len(), store.gets().first()), (1, Some(&(0..reference.length))));
+    assert_eq!(
+        (store.transfers().ranges.len(), store.transfers().ranges.first()),
+        (1, Some(&(0..reference.length)))
+    );
 }
 
 #[tokio::test]
@@ -61,9 +65,13 @@ async fn a_large_blob_is_fetched_in_concurrent_ranges() {
         let reference = place(&dataset, &blob).await;
         let fetched = fetch_all(&dataset, &reference, &Arc::default()).await.expect("fetches");
         assert_eq!(fetched, snapshot_sections(200_000));
-        assert!(store.gets()[1..].iter().all(|range| range.end - range.start <= options().range_length));
-        assert!(store.gets().len() > 12);
-        assert_eq!(store.script.most_at_once.load(Ordering::SeqCst), options().requests);
+        assert!(
+            store.transfers().ranges[1..]
+                .iter()
+                .all(|range| range.end - range.start <= options().range_length)
+        );
+        assert!(store.transfers().ranges.len() > 12);
+        assert_eq!(store.transfers().most_at_once, options().requests);
     }
 }
 
@@ -91,7 +99,11 @@ async fn sections_of_other_types_are_not_fetched_semantics_22() {
     let wanted: Vec<_> = blob.header().sections_of(TypeId::of("Actor")).copied().collect();
     let first = wanted.iter().map(|section| section.offset).min().expect("sections");
     blob.fetch(&wanted, &Arc::<MemorySink>::default()).await.expect("fetches");
-    assert!(store.gets()[1..].iter().all(|range| range.start >= first), "{:?}", store.gets());
+    assert!(
+        store.transfers().ranges[1..].iter().all(|range| range.start >= first),
+        "{:?}",
+        store.transfers().ranges
+    );
 }
 
 #[tokio::test]
@@ -104,7 +116,7 @@ async fn a_long_header_costs_a_second_request() {
     let reference = place(&dataset, &finished).await;
     let opened = RemoteBlob::open(&dataset, &reference, FIRST, &requests()).await.expect("opens");
     assert_eq!(**opened.header(), *finished.header());
-    assert_eq!(store.gets(), [0..FIRST, FIRST..finished.header().header_end()]);
+    assert_eq!(store.transfers().ranges, [0..FIRST, FIRST..finished.header().header_end()]);
 }
 
 #[tokio::test]
@@ -144,7 +156,7 @@ async fn a_truncated_blob_is_refused_without_retries() {
         dataset.put(&NAME, bytes).await.expect("puts");
         refuse(&dataset, &reference, ErrorKind::Corrupt, &["movies/snapshots/", &length.to_string()]).await;
     }
-    assert!(store.gets().len() < 60, "{} requests", store.gets().len());
+    assert!(store.transfers().ranges.len() < 60, "{} requests", store.transfers().ranges.len());
 }
 
 #[tokio::test]
@@ -163,11 +175,11 @@ async fn an_invalid_reference_is_refused() {
 async fn failed_requests_are_retried_semantics_20() {
     let (store, dataset) = dataset();
     let reference = place(&dataset, &snapshot(100_000, ZSTD)).await;
-    store.script.failing_gets.store(4, Ordering::SeqCst);
+    store.answer_some("GET", 0..4, Answer::Fail);
     let fetched = fetch_all(&dataset, &reference, &Arc::default()).await.expect("fetches in the end");
     assert_eq!(fetched, snapshot_sections(100_000));
 
-    store.script.failing_gets.store(usize::MAX, Ordering::SeqCst);
+    store.answer("GET", Answer::Fail);
     refuse(&dataset, &reference, ErrorKind::Unavailable, &["movies/snapshots/", " tries"]).await;
 }
 
@@ -176,10 +188,10 @@ async fn after_an_answer_that_breaks_off_only_the_rest_is_requested_semantics_20
     let (store, dataset) = dataset();
     let reference = place(&dataset, &snapshot(100_000, ZSTD)).await;
     let blob = RemoteBlob::open(&dataset, &reference, FIRST, &requests()).await.expect("opens");
-    store.script.breaking_gets.store(1, Ordering::SeqCst);
+    store.answer_some("GET", 0..1, Answer::BreakOff);
     let fetched = blob.fetch(blob.header().sections(), &Arc::<MemorySink>::default()).await.expect("fetches");
     assert_eq!(fetched, snapshot_sections(100_000));
-    let (broken, gets) = (&store.gets()[1], store.gets());
+    let (broken, gets) = (&store.transfers().ranges[1], store.transfers().ranges);
     let half = broken.start + (broken.end - broken.start) / 2;
     assert!(gets.contains(&(half..broken.end)), "{gets:?}");
 }
@@ -190,7 +202,7 @@ async fn an_error_of_the_store_after_the_header_is_reported_as_such() {
     let dataset = dataset.with_retries(RetryOptions { limit: Duration::ZERO, ..RetryOptions::default() });
     let reference = place(&dataset, &snapshot(100_000, ZSTD)).await;
     let blob = RemoteBlob::open(&dataset, &reference, FIRST, &requests()).await.expect("opens");
-    store.script.failing_gets.store(usize::MAX, Ordering::SeqCst);
+    store.answer("GET", Answer::Fail);
     let sink = Arc::<MemorySink>::default();
     let error = blob.fetch(blob.header().sections(), &sink).await.expect_err("fails");
     assert_eq!(error.kind(), ErrorKind::Unavailable, "{error}");
@@ -202,7 +214,8 @@ async fn an_error_of_the_sink_names_the_section() {
     let (_, dataset) = dataset();
     let reference = place(&dataset, &snapshot(100_000, ZSTD)).await;
     for (failing, kind, words) in [
-        (Failing::Open, ErrorKind::Conflict, "cannot store rows of type"),
+        // Sections are decoded side by side, so one of rows or one of keys may fail first.
+        (Failing::Open, ErrorKind::Conflict, " of type "),
         (Failing::Write, ErrorKind::Unavailable, "cannot write the decoded section"),
         (Failing::Close, ErrorKind::Conflict, "cannot store"),
     ] {
@@ -225,9 +238,9 @@ async fn a_slow_sink_slows_the_requests_down() {
     });
     // The header takes a request, and the sections the maximum number of concurrent ones.
     let expected = 1 + options().requests;
-    until(|| store.gets().len() >= expected).await;
+    until(|| store.transfers().ranges.len() >= expected).await;
     tokio::time::sleep(Duration::from_millis(50)).await;
-    assert_eq!(store.gets().len(), expected);
+    assert_eq!(store.transfers().ranges.len(), expected);
     sink.open_the_gate();
     assert_eq!(fetching.await.expect("not lost").expect("fetches"), snapshot_sections(300_000));
 }
@@ -244,7 +257,7 @@ async fn a_dropped_fetch_drops_its_writers_semantics_20() {
             tokio::task::yield_now().await;
         }
     }
-    assert!(store.gets().len() > 39, "some were dropped after the first request");
+    assert!(store.transfers().ranges.len() > 39, "some were dropped after the first request");
     // All decoders end.
     until(|| Arc::strong_count(&sink) == 1 && sink.open.load(Ordering::SeqCst) == 0).await;
 }

@@ -1,4 +1,5 @@
 mod download;
+#[path = "../../../../tests/library/rules/store.rs"]
 mod scripted;
 mod sinks;
 mod upload;
@@ -19,7 +20,7 @@ const ZSTD: Compression = Compression::Zstd { level: 1 };
 
 /// A dataset in a [`ScriptedStore`]. Must be called within a runtime.
 fn dataset() -> (Arc<ScriptedStore>, Dataset) {
-    let store = Arc::new(ScriptedStore::default());
+    let store = Arc::new(ScriptedStore::taking_turns(20));
     let dataset = faulty::dataset(&store, "movies", faulty::environment(1));
     (store, dataset)
 }

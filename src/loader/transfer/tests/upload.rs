@@ -1,9 +1,9 @@
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use super::super::error::TransferError;
 use super::super::{TransferOptions, upload};
+use super::scripted::Answer;
 use super::{NAME, Sum, ZSTD, dataset, snapshot};
 use crate::error::{Classify, ErrorKind};
 use crate::format::samples::bytes_of;
@@ -51,7 +51,7 @@ async fn a_small_blob_costs_one_put() {
     let reference = send(&dataset, &blob, &progress).await.expect("uploads");
     assert_eq!(reference, blob.reference(NAME.to_string()));
     assert_eq!(stored(&dataset).await, Some(bytes_of(&blob)));
-    assert_eq!(store.script.uploads.load(Ordering::SeqCst), 0);
+    assert_eq!(store.transfers().uploads, 0);
     assert_eq!(sum.total(), blob.length());
 }
 
@@ -62,9 +62,9 @@ async fn a_large_blob_is_stored_in_concurrent_parts() {
     let (sum, progress) = Sum::shared();
     send(&dataset, &blob, &progress).await.expect("uploads");
     assert_eq!(stored(&dataset).await, Some(bytes_of(&blob)));
-    assert_eq!(store.script.uploads.load(Ordering::SeqCst), 1);
-    assert_eq!(store.script.aborts.load(Ordering::SeqCst), 0);
-    assert_eq!(store.script.most_at_once.load(Ordering::SeqCst), options().requests);
+    assert_eq!(store.transfers().uploads, 1);
+    assert_eq!(store.transfers().aborted_uploads, 0);
+    assert_eq!(store.transfers().most_at_once, options().requests);
     assert_eq!(sum.total(), blob.length());
 }
 
@@ -74,13 +74,11 @@ async fn failed_parts_are_retried_semantics_20() {
     let (store, dataset) = dataset();
     let blob = large();
     let (sum, progress) = Sum::shared();
-    store.script.parts_before.store(2, Ordering::SeqCst);
-    store.script.failing_parts.store(2, Ordering::SeqCst);
+    store.answer_some("PART", 2..4, Answer::Fail);
     send(&dataset, &blob, &progress).await.expect("uploads in the end");
     assert_eq!(stored(&dataset).await, Some(bytes_of(&blob)));
-    let (begun, aborted) = (&store.script.uploads, &store.script.aborts);
-    assert_eq!(begun.load(Ordering::SeqCst), aborted.load(Ordering::SeqCst) + 1);
-    assert!(aborted.load(Ordering::SeqCst) > 0);
+    assert_eq!(store.transfers().uploads, store.transfers().aborted_uploads + 1);
+    assert!(store.transfers().aborted_uploads > 0);
     assert_eq!(sum.total(), blob.length());
 }
 
@@ -88,10 +86,10 @@ async fn failed_parts_are_retried_semantics_20() {
 async fn an_upload_without_success_leaves_nothing_in_the_store() {
     let (store, dataset) = dataset();
     let silent: Arc<dyn Progress> = Arc::new(());
-    store.script.failing_parts.store(usize::MAX, Ordering::SeqCst);
+    store.answer("PART", Answer::Fail);
     let error = send(&dataset, &large(), &silent).await.expect_err("fails");
     assert_eq!(error.kind(), ErrorKind::Unavailable, "{error}");
-    let tries = store.script.aborts.load(Ordering::SeqCst);
+    let tries = store.transfers().aborted_uploads;
     assert!(tries > 5, "{tries} tries");
     assert!(error.to_string().contains("movies/snapshots/"), "{error}");
     assert!(error.to_string().contains(&format!("{tries} tries")), "{error}");
@@ -102,11 +100,10 @@ async fn an_upload_without_success_leaves_nothing_in_the_store() {
 async fn a_dropped_upload_is_aborted_semantics_20() {
     let (store, dataset) = dataset();
     let (blob, silent): (_, Arc<dyn Progress>) = (large(), Arc::new(()));
-    let (begun, aborted) = (&store.script.uploads, &store.script.aborts);
     for count in 1..=5 {
         let mut sending = Box::pin(send(&dataset, &blob, &silent));
         let deadline = Instant::now() + PATIENCE;
-        while begun.load(Ordering::SeqCst) < count {
+        while store.transfers().uploads < count {
             assert!(Instant::now() < deadline, "upload {count} does not begin");
             assert!(futures::poll!(&mut sending).is_pending());
         }
@@ -118,7 +115,7 @@ async fn a_dropped_upload_is_aborted_semantics_20() {
         for _ in 0..10 {
             tokio::task::yield_now().await;
         }
-        assert_eq!(aborted.load(Ordering::SeqCst), count);
+        assert_eq!(store.transfers().aborted_uploads, count);
     }
     assert_eq!(stored(&dataset).await, None);
 }

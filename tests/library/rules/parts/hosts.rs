@@ -13,7 +13,8 @@ use hollowcast::{ErrorKind, Version};
 use super::super::fixture::{Events, Fixture};
 use super::super::store::Answer;
 use super::{check, held, producer, rename, run};
-use crate::support::{newest_entry, until};
+use crate::support::newest_entry;
+use crate::support::waiting::until;
 
 #[test]
 fn only_the_same_part_restarts_from_a_recorded_one_semantics_24_37() {
