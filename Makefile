@@ -23,8 +23,9 @@ wheel: ## Build the Python package into target/wheels; PROFILE=examples builds f
 	$(SERVERS)/maturin/bin/maturin build --profile $(or $(PROFILE),release) --locked --manifest-path bindings/python/Cargo.toml --out target/wheels
 
 demo: ## Run the guided tour: publish, follow, look up, survive a damaged file, stop a bad release
-	cargo build --profile examples --locked -p hollowcast-cli --bin hollowcast --no-default-features
-	target/examples/hollowcast demo
+	cargo build --profile demo --locked -p hollowcast-cli --bin hollowcast --no-default-features
+	target/demo/hollowcast demo
+	@echo "This build is barely optimised, so that it compiles quickly. docs/performance.md has the times of a full build."
 
 demo-cloud: ## Run a tour on real parts of this machine: an S3 server, NATS, and consumers in processes of their own
 	scripts/servers.sh versitygw nats-server toxiproxy
@@ -70,11 +71,11 @@ test-scenarios: ## Check what each example prints, and run the longer stories of
 	cargo test --locked --features serde --test scenarios -p hollowcast
 
 test: ## Test the library, the services and the command line; needs only Rust and a C compiler
-	scripts/check.sh quick
+	scripts/check.sh $(if $(filter all,$(FEATURES)),features,quick)
 
-test-all: test ## Also run lints and all other tests; installs tools and servers below target/, and with APT=yes also by apt-get
+test-all: ## Run all lints and tests, or SUITES="lints kv"; installs tools and servers below target/, and with APT=yes also by apt-get
 	scripts/setup.sh
-	scripts/check.sh rest
+	scripts/check.sh $(SUITES)
 
 .PHONY: site
 site: ## Build the pages as a web site with search into target/site, and check its links; needs Python

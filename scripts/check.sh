@@ -1,139 +1,209 @@
 #!/usr/bin/env bash
-# Runs one of the two tiers of checks, and stops at the first step that fails.
-#   quick   the tests that need only Rust and a C compiler (`make test`)
-#   rest    all other checks (`make test-all`); scripts/setup.sh installs their tools
+# check.sh [--short] [SUITE...]: runs the suites, or all of them. CONTRIBUTING.md describes them, and scripts/setup.sh installs their tools.
+# With --short, a suite runs only what CI runs of it. A step that fails does not stop the others.
+# shellcheck disable=SC2317 # Suites and steps are called by their names.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
 target=${CARGO_TARGET_DIR:-target}
 tools=${HOLLOWCAST_SERVERS:-target/servers}
+all_suites=(quick features lints released long stores services pages postgres kafka kv python spark readers deployment docs)
 
-# Both tiers select hollowcast-features, so that they share what they compile. The client of Kafka needs a C++ compiler.
-quick=(--package hollowcast-features --no-default-features --features hollowcast-cli/without-kafka)
-rest=(--workspace)
-for package in hollowcast hollowcast-records hollowcast-runtime hollowcast-service hollowcast-cli; do
-    quick+=(--package "$package")
-    rest+=(--exclude "$package")
-done
+# Tests of the quick suite that take more than a few seconds of CPU time. The suite `long` runs them instead.
+slow_tests=(
+    a_consumer_may_stop_during_a_compaction
+    a_damaged_object_never_leads_to_a_wrong_record
+    functions_and_slots_equal_the_golden_ones
+    pointers_that_share_targets_are_refused
+    random_datasets
+    random_versions_have_a_delta_unless_keys_collide
+    steps_sections_and_files_stay_bounded
+    the_tour_reports_the_right_numbers
+)
+quick_targets=(--lib --test allocations --test library --test cli --test feed --test http)
 
-step() {
-    local name=$1 begun=$SECONDS
-    shift
-    echo "== $name"
-    if ! "$@"; then
-        echo "== failed: $name"
-        exit 1
+suite_quick() {
+    local packages=(-p hollowcast -p hollowcast-records -p hollowcast-runtime -p hollowcast-service -p hollowcast-cli)
+    quick_tests "${packages[@]}" --no-default-features --features hollowcast-cli/services
+}
+
+suite_features() {
+    quick_tests --workspace
+}
+
+suite_lints() {
+    step "format" cargo fmt --all --check
+    step "linters of scripts" scripts_pass_their_linters
+    step "each test has a suite" each_test_has_a_suite
+    # Without advisories, because `cargo deny` downloads their database.
+    step "licences and bans" "$tools/cargo-deny/cargo-deny" --log-level error check licenses bans sources
+    step "Clippy" cargo clippy --locked --quiet --workspace --all-targets -- -Dwarnings
+    # Clippy runs the build script of zstd, but never its code.
+    step "Clippy without features" cargo clippy --locked --quiet --config profile.dev.package.zstd-sys.opt-level=0 \
+        --package hollowcast-cli --no-default-features -- -Dwarnings
+}
+
+suite_released() {
+    tests "released data and Rust items" --lib --test cli --test program -- released:: the_printed_defaults
+    programs
+    step "released names" python3 -B tests/released/names.py "$target/debug"
+}
+
+suite_long() {
+    tests "tests that need capnp" --lib --test cli --test generated -- --include-ignored with_capnp generated_code_is
+    if is_short; then
+        HOLLOWCAST_MODEL_CHAINS=20 HOLLOWCAST_SIMULATION_REFRESHES=2000 HOLLOWCAST_DATASETS=20 \
+            tests "random tests and the demo" --test model --test simulation --test cli -- \
+            states_match all_checks_hold_under_faults random_datasets the_tour_reports
+        return
     fi
-    echo "== passed: $name, $((SECONDS - begun)) s"
+    # Without these variables, each of the two tests runs 1,000 cases.
+    HOLLOWCAST_MODEL_CHAINS=120 tests "models and simulation" --test model --test simulation
+    HOLLOWCAST_DATASETS=300 tests "slow tests" "${quick_targets[@]}" -- --include-ignored "${slow_tests[@]}" while_10_000_deltas_land
+    tests "tools and benchmarks" --bins
+    tests "a new project" --test new_project
 }
 
-# run_tests LOG ARGUMENT...: repeats the failures at the end, because thousands of passed tests may follow the first one.
-run_tests() {
-    local log=$target/$1
-    shift
+suite_stores() {
+    trial "stores and buses" "_conforms the_bus_is_killed answers_are_lost" \
+        --test stores --test buses --test bus --test away --test faults --test fleet
+}
+
+suite_services() {
+    programs
+    trial "services on real servers" the_reader_of_the_chart --test services
+}
+
+suite_pages() {
+    programs
+    trial "pages in Chromium" the_keyboard_leads --test page
+}
+
+suite_postgres() {
+    programs
+    trial "PostgreSQL" "the_page_leads each_type_keeps inserts_updates_deletes" --test postgres
+}
+
+suite_kafka() {
+    programs
+    if is_short; then local -x TRIALS=changes_follow_the_replay; fi
+    tests "Kafka as a source" --test source
+}
+
+suite_kv() {
+    programs
+    trial "key-value store" "first_try:: a_feed_that_was_killed" --test cluster --test program
+}
+
+suite_python() {
+    programs
+    tests "Python" --test python -- --skip with_spark
+}
+
+suite_spark() {
+    programs
+    if is_short; then local -x PYTEST_ADDOPTS="-k the_types_of_spark"; fi
+    tests "Spark" --test python -- with_spark
+}
+
+suite_readers() {
+    programs
+    if is_short; then local -x SEEDS=1; fi
+    tests "addon for Node.js" --test addon
+    step "readers for Go, Java and Node.js" scripts/readers.sh
+}
+
+suite_deployment() {
+    programs
+    step "image, alerts and chart" scripts/deployment.sh
+}
+
+suite_docs() {
+    programs
+    step "site" make --silent site
+    step "move from Redis" python3 -B scripts/from_redis.py "$target/debug/hollowcast"
+    if is_short; then return; fi
+    RUSTDOCFLAGS="-D warnings" step "rustdoc" cargo doc --locked --quiet --workspace --no-deps
+}
+
+# quick_tests PACKAGES_AND_FEATURES...
+quick_tests() {
+    step "build of the quick tests" cargo test --locked --no-run "$@" "${quick_targets[@]}" || return
+    step "quick tests" cargo_test "$@" "${quick_targets[@]}" -- "${slow_tests[@]/#/--skip=}"
+    step "examples in doc comments" cargo_test "$@" --doc
+}
+
+# tests NAME ARGUMENT...: always selects the whole workspace, because Cargo would build dependencies again with the features of another selection.
+tests() {
+    step "$1" cargo_test --workspace "${@:2}"
+}
+
+# trial NAME FILTERS TARGET...: runs the tests of the targets. With --short, it runs only those whose names contain one of the words in FILTERS.
+trial() {
+    local filters=""
+    if is_short; then filters=$2; fi
+    # shellcheck disable=SC2086 # Each word is a filter.
+    tests "$1" "${@:3}" -- $filters
+}
+
+# Builds both programs and the extensions for Python and Node.js. Naming their tests gives them the features that all other steps use.
+programs() {
+    if [ -n "${has_programs:-}" ]; then return; fi
+    has_programs=yes
+    step "build of the programs" cargo test --locked --no-run --workspace --test cli --test program --test python --test addon
+}
+
+# Repeats the failures at the end, because thousands of passed tests may follow the first one. Fails if the filters match no test.
+cargo_test() {
+    local log=$target/tests.log limited=(env)
     # The last deadline, for a test that hangs outside of its own waits. macOS has no `timeout`.
-    local limited=(env)
     if command -v timeout >/dev/null; then limited=(timeout --foreground 30m); fi
-    "${limited[@]}" cargo test --locked --no-fail-fast "$@" 2>&1 | tee "$log" && return
-    sed -n '/^failures:$/,/^test result:/p' "$log"
-    return 1
+    if ! "${limited[@]}" cargo test --locked --no-fail-fast "$@" 2>&1 | tee "$log"; then
+        sed -n '/^failures:$/,/^test result:/p' "$log"
+        return 1
+    fi
+    grep -q '^test result: ok. [1-9]' "$log" || { echo "no test has run; correct the filters in scripts/check.sh" && return 1; }
 }
 
-# features ARGUMENT...: lists the dependencies of the selected packages with their features.
-features() {
-    cargo tree --locked --edges normal,dev,no-proc-macro --prefix none --format '{p} [{f}]' "$@" |
-        sed 's/ (\*)$//' | grep -v -e '^hollowcast-cli ' -e '^$' | sort -u
-}
-
-tiers_share_features() {
-    local all differences
-    all=$(features --workspace) || return
-    differences=$(comm -23 <(sort -u <(features "${quick[@]}") <(features "${rest[@]}")) - <<<"$all")
-    [ -z "$differences" ] && return
-    echo "these packages are compiled twice, because one tier lacks features of them; add those to tests/features/Cargo.toml:"
-    grep -F -f <(cut -d '[' -f 1 <<<"$differences") <<<"$all"
-    return 1
+each_test_has_a_suite() {
+    local names name result=0
+    names=$(cargo metadata --locked --no-deps --format-version 1 | python3 -c '
+import json, sys
+print(*(t["name"] for p in json.load(sys.stdin)["packages"] for t in p["targets"] if t["kind"] == ["test"]))') || return
+    for name in $names; do
+        grep -qw -e "--test $name" scripts/check.sh || { echo "no suite runs the tests '$name'; add them to scripts/check.sh" && result=1; }
+    done
+    return "$result"
 }
 
 scripts_pass_their_linters() {
     "$tools/shellcheck/shellcheck" .ci/run scripts/{check,demo-languages,readers,rustc-for-tests,spark}.sh tests/released/*.sh bindings/corpus/{.,accessors}/*.sh || return
     local python=(env "PYTHONPATH=$(realpath "$tools/pytest")" python3 -B -m)
-    "${python[@]}" ruff check --quiet --no-cache tests/released helm bindings/corpus examples/languages benches/rivals integration/servers || return
-    (cd tests/released && "${python[@]}" mypy --strict --cache-dir /dev/null names.py rust/*.py) || return
+    "${python[@]}" ruff check --quiet --no-cache scripts tests/released helm bindings/corpus examples/languages benches/rivals integration/servers || return
+    (cd tests/released && "${python[@]}" mypy --strict --cache-dir /dev/null ./*.py rust/*.py) || return
     MYPYPATH=bindings/python "${python[@]}" mypy --strict --follow-imports silent --cache-dir /dev/null examples/languages/follow.py || return
-    "${python[@]}" mypy --strict --follow-imports silent --cache-dir /dev/null benches/rivals/*.py integration/servers/releases/*.py || return
+    "${python[@]}" mypy --strict --follow-imports silent --cache-dir /dev/null scripts/*.py benches/rivals/*.py integration/servers/releases/*.py || return
     (cd bindings/corpus && "${python[@]}" mypy --strict --cache-dir /dev/null ./*.py)
 }
 
-# Cargo's lock allows one of these steps at a time. The last one can use all cores that the tests leave.
-lints_and_documentation() {
-    # Clippy runs the build script of zstd, but never its code.
-    step "features of make demo" nice -n 19 cargo clippy --locked --quiet --config profile.dev.package.zstd-sys.opt-level=0 \
-        --package hollowcast-cli --no-default-features -- -Dwarnings
-    # With the two variables that `cargo clippy` sets, both steps share their checks of the workspace's libraries.
-    RUSTC_WORKSPACE_WRAPPER=$(rustc --print sysroot)/bin/clippy-driver CLIPPY_ARGS=-Dwarnings__CLIPPY_HACKERY__ RUSTDOCFLAGS="-D warnings" \
-        step "documentation" nice -n 19 cargo doc --locked --quiet --workspace --no-deps
-    # Clippy also compiles a use of each released Rust item, in tests/released.
-    step "lints" nice -n 19 cargo clippy --locked --quiet --workspace --all-targets -- -Dwarnings
+# step NAME COMMAND...
+step() {
+    local TIMEFORMAT="== $1: $times"
+    echo "== $1"
+    time "${@:2}" || { failed+=$'\n'"== failed: $1" && return 1; }
 }
 
-# beside FUNCTION COMMAND...: runs both at once, and prints the output of the function last.
-beside() {
-    local log=$target/$1.log result=0 background
-    # The pause lets the command take Cargo's lock first.
-    (sleep 10 && "$1") >"$log" 2>&1 &
-    background=$!
-    "${@:2}" || result=1
-    wait "$background" || result=1
-    cat "$log"
-    return "$result"
+is_short() {
+    [ "$length" = short ]
 }
 
-build_other_tests() {
-    step "build of the other tests" nice -n 19 cargo test --locked --no-run "${rest[@]}"
-}
-
-# This test runs Cargo, so it cannot run beside the lints, which hold its lock.
-new_project() {
-    build_other_tests
-    step "a new project" run_tests new-project.log "${rest[@]}" --test new_project
-}
-
-names_and_deployment() {
-    step "released names" python3 -B tests/released/names.py "$target/debug"
-    step "deployment" scripts/deployment.sh
-}
-
-other_tests_and_readers() {
-    run_tests other-tests.log "${rest[@]}" -- --skip the_project_on_the_page || return
-    # These use the programs that the tests have built.
-    beside names_and_deployment scripts/readers.sh
-}
-
-quick_tier() {
-    step "build of the quick tests" cargo test --locked --no-run "${quick[@]}"
-    # These tests leave a third of the CPU time idle.
-    local ahead=()
-    if [ "${HOLLOWCAST_BUILD_AHEAD:-}" = yes ]; then ahead=(beside build_other_tests); fi
-    # The other tier repeats these three random tests with more seeds.
-    HOLLOWCAST_MODEL_CHAINS=50 HOLLOWCAST_SIMULATION_REFRESHES=2000 HOLLOWCAST_DATASETS=50 \
-        step "quick tests" ${ahead[@]+"${ahead[@]}"} run_tests quick-tests.log "${quick[@]}"
-}
-
-other_tier() {
-    step "format" cargo fmt --all --check
-    step "scripts" scripts_pass_their_linters
-    step "features of the tiers" tiers_share_features
-    # Without advisories, because `cargo deny` downloads their database.
-    step "licences and bans" "$tools/cargo-deny/cargo-deny" --log-level error check licenses bans sources
-    # Without these variables, each of the two tests runs 1,000 cases.
-    HOLLOWCAST_MODEL_CHAINS=120 HOLLOWCAST_DATASETS=300 step "long tests, those with capnp, and a new project" beside new_project \
-        run_tests long-tests.log "${quick[@]}" --lib --test '*' -- --include-ignored \
-        with_capnp states_match_plain_maps all_checks_hold_under_faults random_datasets while_10_000_deltas_land
-    # The program of the quick tier lacks Kafka. With a test among the targets, dependencies keep the features that they were built with.
-    step "build of the program with all features" cargo build --locked --workspace --bin hollowcast --test new_project
-    # Tests on servers mostly wait, so the lints take the CPU time that they leave.
-    step "other tests, readers in other languages, and lints" beside lints_and_documentation other_tests_and_readers
-}
+length=full failed="" times="CPU time %0U s user and %0S s system, %0R s elapsed"
+if [ "${1:-}" = --short ]; then length=short && shift; fi
+# CI runs the quick tests itself, with all features.
+if [ $# -eq 0 ] && is_short; then set -- "${all_suites[@]:2}"; fi
+if [ $# -eq 0 ]; then set -- "${all_suites[@]}"; fi
+for suite; do
+    declare -F "suite_$suite" >/dev/null || { echo "there is no suite '$suite'; choose from: ${all_suites[*]}" >&2 && exit 2; }
+done
 
 # A panic names its line without debug information, which would slow each build and each start of a program.
 export RUSTC_WORKSPACE_WRAPPER=$PWD/scripts/rustc-for-tests.sh CARGO_PROFILE_DEV_DEBUG=false
@@ -146,9 +216,8 @@ if [ -z "${TMPDIR:-}" ] && [ "${room:-0}" -gt $((4 << 30)) ]; then
     TMPDIR=$(mktemp -d -p /dev/shm) && chmod 1777 "$TMPDIR" && export TMPDIR && trap 'rm -rf "$TMPDIR"' EXIT
 fi
 
-case ${1:-} in
-    quick) quick_tier ;;
-    rest) other_tier ;;
-    *) echo "usage: scripts/check.sh quick|rest" >&2 && exit 2 ;;
-esac
-echo "== all checks of this tier passed, $SECONDS s"
+mkdir -p "$target"
+TIMEFORMAT="== all steps: $times"
+time for suite; do "suite_$suite"; done
+echo "${failed:-== all steps passed}"
+[ -z "$failed" ]
