@@ -28,6 +28,7 @@ mod label;
 mod maps;
 mod names;
 mod rejection;
+mod released;
 mod shape;
 #[cfg(test)]
 mod tests;
@@ -35,6 +36,7 @@ mod widen;
 
 pub use label::{ColumnLabel, LabelChange};
 pub use names::field_name;
+pub use released::{infer_with, infer_with_advice};
 pub use shape::{ListShape, MAX_MEMBERS, Member, ObjectShape, Place, Shape, Side};
 
 use super::{DeclaredType, Logical, Schema, SchemaError};
@@ -92,28 +94,14 @@ pub struct Inference {
 
 /// Infers the schema of a type's records and adds it to the existing schema.
 pub fn infer(observed: &Observed<'_>, existing: Option<&Schema>) -> Result<Inference, InferenceError> {
-    infer_with(observed, existing, &InferenceOptions::default())
+    inference(Column::of_records(observed, &InferenceOptions::default(), &[]), existing)
+        .map_err(|rejection| rejection.error)
 }
 
-/// Runs [`infer`] with options.
-pub fn infer_with(
-    observed: &Observed<'_>,
-    existing: Option<&Schema>,
-    options: &InferenceOptions,
-) -> Result<Inference, InferenceError> {
-    inference(Column::of_records(observed, options, &[]), existing).map_err(|rejection| rejection.error)
-}
-
-/// Runs [`infer_with`]. The error holds an [`InferenceError`], and can [word its advice](crate::Error::worded).
-pub fn infer_with_advice(
-    observed: &Observed<'_>,
-    existing: Option<&Schema>,
-    options: &InferenceOptions,
-) -> crate::Result<Inference> {
-    infer_with_labels(observed, existing, options, &[])
-}
-
-/// Runs [`infer_with_advice`], and gives logical types to columns, which are named as in [`InferenceOptions::columns`] and prevail over those.
+/// Runs [`infer`] with options, and gives logical types to columns.
+///
+/// The labels name their columns as [`InferenceOptions::columns`] does, and prevail over those. The error holds an
+/// [`InferenceError`], and can [word its advice](crate::Error::worded).
 pub fn infer_with_labels(
     observed: &Observed<'_>,
     existing: Option<&Schema>,
