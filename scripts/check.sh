@@ -22,7 +22,7 @@ slow_tests=(
 quick_targets=(--lib --test allocations --test library --test cli --test feed --test http)
 
 suite_quick() {
-    local packages=(-p hollowcast -p hollowcast-records -p hollowcast-runtime -p hollowcast-service -p hollowcast-cli)
+    local packages=(-p hollowcast -p hollowcast-records -p hollowcast-runtime -p hollowcast-service -p hollowcast-cli-common -p hollowcast-cli)
     quick_tests "${packages[@]}" --no-default-features --features hollowcast-cli/services
 }
 

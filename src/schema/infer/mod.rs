@@ -61,7 +61,7 @@ pub struct Observed<'a> {
     pub files: &'a [String],
 }
 
-/// Options of [`infer_with`].
+/// Options of [`infer_with_labels`].
 #[derive(Clone, Debug, Default)]
 pub struct InferenceOptions {
     /// Types of columns, instead of inferred ones: numbers, `Bool`, `Text` or `Data`. `Text` accepts values of any kind.
