@@ -65,11 +65,6 @@ serve: ## Serve the world's airports on this machine: a web page and an HTTP API
 examples: ## Run all examples
 	scripts/examples.sh
 
-.PHONY: test-scenarios
-test-scenarios: ## Check what each example prints, and run the longer stories of tests/scenarios
-	cargo build --locked --features serde --examples -p hollowcast
-	cargo test --locked --features serde --test scenarios -p hollowcast
-
 test: ## Test the library, the services and the command line; needs only Rust and a C compiler
 	scripts/check.sh $(if $(filter all,$(FEATURES)),features,quick)
 

@@ -33,6 +33,7 @@ suite_features() {
 suite_lints() {
     step "format" cargo fmt --all --check
     step "linters of scripts" scripts_pass_their_linters
+    step "version number" scripts/version.sh --check
     step "each test has a suite" each_test_has_a_suite
     # Without advisories, because `cargo deny` downloads their database.
     step "licences and bans" "$tools/cargo-deny/cargo-deny" --log-level error check licenses bans sources
@@ -46,6 +47,7 @@ suite_released() {
     tests "released data and Rust items" --lib --test cli --test program -- released:: the_printed_defaults
     programs
     step "released names" python3 -B tests/released/names.py "$target/debug"
+    step "released readers and generated code" tests/released/readers.sh
 }
 
 suite_long() {
@@ -59,6 +61,8 @@ suite_long() {
     # Without these variables, each of the two tests runs 1,000 cases.
     HOLLOWCAST_MODEL_CHAINS=120 tests "models and simulation" --test model --test simulation
     HOLLOWCAST_DATASETS=300 tests "slow tests" "${quick_targets[@]}" -- --include-ignored "${slow_tests[@]}" while_10_000_deltas_land
+    step "build of the examples" cargo build --locked --workspace --examples
+    tests "examples and scenarios" --test scenarios
     tests "tools and benchmarks" --bins
     tests "a new project" --test new_project
 }
@@ -176,12 +180,14 @@ print(*(t["name"] for p in json.load(sys.stdin)["packages"] for t in p["targets"
 }
 
 scripts_pass_their_linters() {
-    "$tools/shellcheck/shellcheck" .ci/run scripts/{check,demo-languages,readers,rustc-for-tests,spark}.sh tests/released/*.sh bindings/corpus/{.,accessors}/*.sh || return
+    "$tools/shellcheck/shellcheck" .ci/run scripts/{check,demo-languages,readers,rustc-for-tests,spark,version}.sh scripts/dist/*.sh \
+        tests/released/*.sh bindings/corpus/{.,accessors}/*.sh || return
+    "$tools/actionlint/actionlint" -shellcheck "$tools/shellcheck/shellcheck" || return
     local python=(env "PYTHONPATH=$(realpath "$tools/pytest")" python3 -B -m)
     "${python[@]}" ruff check --quiet --no-cache scripts tests/released helm bindings/corpus examples/languages benches/rivals integration/servers || return
     (cd tests/released && "${python[@]}" mypy --strict --cache-dir /dev/null ./*.py rust/*.py) || return
     MYPYPATH=bindings/python "${python[@]}" mypy --strict --follow-imports silent --cache-dir /dev/null examples/languages/follow.py || return
-    "${python[@]}" mypy --strict --follow-imports silent --cache-dir /dev/null scripts/*.py benches/rivals/*.py integration/servers/releases/*.py || return
+    "${python[@]}" mypy --strict --follow-imports silent --cache-dir /dev/null scripts/*.py scripts/dist/*.py benches/rivals/*.py integration/servers/releases/*.py || return
     (cd bindings/corpus && "${python[@]}" mypy --strict --cache-dir /dev/null ./*.py)
 }
 

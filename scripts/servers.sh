@@ -191,10 +191,9 @@ if [[ "$wanted" = *" hatchling "* ]]; then install hatchling "hatchling==1.33.0 
 # One after the other, because apt-get locks its lists.
 { from_system prometheus prometheus "prometheus promtool" && from_system shellcheck shellcheck shellcheck; } & installs+=($!)
 install postgres "15 or newer" "" "" postgres_install & installs+=($!)
-# Only `make site` needs it.
-if [[ "$wanted" = *" mdbook "* ]]; then install mdbook 0.5.2 cargo "install Rust" mdbook_install 0.5.2 & installs+=($!); fi
-# Only scripts/from_redis.py needs it.
-if [[ "$wanted" = *" redis "* ]]; then install redis any "" "" redis_install & installs+=($!); fi
+install mdbook 0.5.2 cargo "install Rust" mdbook_install 0.5.2 & installs+=($!)
+# For scripts/from_redis.py.
+install redis any "" "" redis_install & installs+=($!)
 # Only `make kv-bench` needs it.
 if [[ "$wanted" = *" etcd "* ]]; then from_system etcd etcd-server etcd & installs+=($!); fi
 # Only `make rivals` needs them.

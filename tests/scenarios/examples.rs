@@ -12,7 +12,7 @@ async fn run(example: &str, arguments: &[&str]) -> String {
     let test = std::env::current_exe().unwrap();
     let folder = test.parent().unwrap().with_file_name("examples");
     let program = folder.join(format!("{example}{}", std::env::consts::EXE_SUFFIX));
-    assert!(program.exists(), "{} is not built: use `make test-scenarios`", program.display());
+    assert!(program.exists(), "{} is not built: run `cargo build --examples`", program.display());
     let running = Command::new(program).args(arguments).kill_on_drop(true).output();
     let ran = timeout(LONGEST_RUN, running).await.expect("the example ends").unwrap();
     let output = String::from_utf8(ran.stdout).unwrap();

@@ -1,4 +1,4 @@
-//! Runs the examples, and longer stories in which many features of the library work together: `make test-scenarios`.
+//! Runs the examples, and longer stories in which many features of the library work together. The suite `long` has them.
 
 mod canary;
 mod carts;
