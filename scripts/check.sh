@@ -19,7 +19,7 @@ slow_tests=(
     steps_sections_and_files_stay_bounded
     the_tour_reports_the_right_numbers
 )
-quick_targets=(--lib --test allocations --test library --test cli --test feed --test http)
+quick_targets=(--lib --test allocations --test library --test cli --test feed --test http --test configurations)
 
 suite_quick() {
     local packages=(-p hollowcast -p hollowcast-records -p hollowcast-runtime -p hollowcast-service -p hollowcast-cli-common -p hollowcast-cli)
@@ -95,7 +95,7 @@ suite_kafka() {
 
 suite_kv() {
     programs
-    trial "key-value store" "first_try:: a_feed_that_was_killed" --test cluster --test program
+    trial "key-value store" "first_try:: a_feed_that_was_killed" --test cluster --test program --test two_feeds
 }
 
 suite_python() {
