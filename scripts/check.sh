@@ -95,7 +95,7 @@ suite_kafka() {
 
 suite_kv() {
     programs
-    trial "key-value store" "first_try:: a_feed_that_was_killed" --test cluster --test program --test two_feeds
+    trial "key-value store" "first_try:: a_feed_that_was_killed two_feeds" --test cluster --test program --test two_feeds
 }
 
 suite_python() {
