@@ -1,4 +1,7 @@
 //! Checks JSON, and removes the spaces between its tokens. Numbers, escapes and the order of members stay as they are.
+//!
+//! `serde_json` would change what is stored or accepted: its `Value` respells numbers and escapes, and its `RawValue` keeps
+//! the spaces and checks neither the depth nor surrogates.
 
 use std::borrow::Cow;
 

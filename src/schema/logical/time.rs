@@ -1,6 +1,11 @@
 //! Reads and writes dates and times in the forms of ISO 8601 and SQL, in the proleptic Gregorian calendar.
+//!
+//! `chrono` has the calendar. Texts are read here, because its parser accepts leap seconds and refuses `24:00:00`.
+
+use std::fmt::Write;
 
 use arrayvec::ArrayString;
+use chrono::{Datelike, NaiveDate};
 
 use super::TimeUnit;
 
@@ -9,8 +14,8 @@ const SECOND: i64 = 1_000_000_000;
 pub(super) const DAY: i64 = 86_400 * SECOND;
 /// The days from 1 January -262143 to 31 December 262142, counted from 1970.
 const CALENDAR: std::ops::RangeInclusive<i64> = -96_465_292..=95_026_236;
-/// The days from 1 March of the year 0 to 1970.
-const DAYS_TO_1970: i64 = 719_468;
+/// The number of 1 January 1970 among the days of `chrono`, which start with the year 1.
+const FIRST_OF_1970: i64 = 719_163;
 /// The days of 400 years, after which the calendar repeats.
 const ERA: i64 = 146_097;
 
@@ -50,16 +55,9 @@ impl Moment {
     }
 
     pub(super) fn date(self) -> Spelling {
-        let (year, month, day) = civil(self.days);
+        let date = NaiveDate::from_num_days_from_ce_opt((self.days + FIRST_OF_1970) as i32);
         let mut out = Spelling::new();
-        if !(0..=9999).contains(&year) {
-            out.push(if year < 0 { '-' } else { '+' });
-        }
-        push_digits(year.abs(), 4 + u32::from(year.abs() > 9999) + u32::from(year.abs() > 99_999), &mut out);
-        for part in [month, day] {
-            out.push('-');
-            push_digits(part, 2, &mut out);
-        }
+        write!(out, "{}", date.expect("a moment is within the calendar")).expect("a date fits");
         out
     }
 
@@ -117,22 +115,6 @@ fn push_digits(mut number: i64, width: u32, out: &mut Spelling) {
     digits[..width as usize].iter().for_each(|digit| out.push(char::from(*digit)));
 }
 
-/// Returns the days from 1970 to a date. Counted from March, each five months have 153 days, and the leap day is the last of its year.
-fn days_of(year: i64, month: i64, day: i64) -> i64 {
-    let (year, month) = (year - i64::from(month <= 2), (month + 9) % 12);
-    let leap_days = year.div_euclid(4) - year.div_euclid(100) + year.div_euclid(400);
-    365 * year + leap_days + (153 * month + 2) / 5 + day - 1 - DAYS_TO_1970
-}
-
-/// Reverses [`days_of`].
-fn civil(days: i64) -> (i64, i64, i64) {
-    let estimate = ((days + DAYS_TO_1970 + 2) * 400).div_euclid(ERA);
-    let year = estimate - i64::from(days < days_of(estimate, 3, 1));
-    let day = days - days_of(year, 3, 1);
-    let month = (5 * day + 2) / 153;
-    (year + i64::from(month >= 10), (month + 2) % 12 + 1, day - (153 * month + 2) / 5 + 1)
-}
-
 /// The part of a text that is not read yet.
 #[derive(Clone, Copy)]
 struct Rest<'t>(&'t [u8]);
@@ -166,10 +148,11 @@ impl<'t> Rest<'t> {
 
     fn date(&mut self) -> Option<i64> {
         let year = self.year()?;
-        let month = self.take(b"-").and(self.number(2, 2)).filter(|month| (1..=12).contains(month))?;
-        let day = self.take(b"-").and(self.number(2, 2)).filter(|day| *day >= 1)?;
-        let days = days_of(year, month, day);
-        (day <= 28 || days < days_of(year + month / 12, month % 12 + 1, 1)).then_some(days)
+        let month = self.take(b"-").and(self.number(2, 2))?;
+        let day = self.take(b"-").and(self.number(2, 2))?;
+        // The year may be one that `chrono` lacks, if an offset brings the moment back into the calendar.
+        let date = NaiveDate::from_ymd_opt(year.rem_euclid(400) as i32, month as u32, day as u32)?;
+        Some(year.div_euclid(400) * ERA + i64::from(date.num_days_from_ce()) - FIRST_OF_1970)
     }
 
     fn time(&mut self) -> Option<i64> {
