@@ -1,6 +1,9 @@
 //! The bytes of plans and receipts.
 //!
 //! They are never stored, and only the release that wrote them reads them. So they are simply the fields in order, after a heading and before a hash.
+//!
+//! A format of serde would save little code, because the public types in here would need copies of their definitions, and
+//! each build of the library would have to compile serde and its macros.
 
 use std::sync::Arc;
 
@@ -32,8 +35,12 @@ pub(super) fn encode(what: &str, value: &impl Field) -> Vec<u8> {
     bytes
 }
 
-/// Reverses [`encode`].
-pub(super) fn decode<T: Field>(what: &'static str, bytes: &[u8]) -> Result<T, BuildError> {
+/// Reverses [`encode`]. Anybody can compute the hash, so `is_possible` must confirm what other code asserts.
+pub(super) fn decode<T: Field>(
+    what: &'static str,
+    bytes: &[u8],
+    is_possible: fn(&T) -> bool,
+) -> Result<T, BuildError> {
     let malformed = || BuildError::Malformed { what };
     let intact = bytes.split_last_chunk().filter(|(body, hash)| ContentHash::of(body) == ContentHash(**hash));
     let (mut body, _) = intact.ok_or_else(malformed)?;
@@ -42,7 +49,7 @@ pub(super) fn decode<T: Field>(what: &'static str, bytes: &[u8]) -> Result<T, Bu
     if found != RELEASE {
         return Err(BuildError::Release { what, found, own: RELEASE });
     }
-    T::take(&mut body).filter(|_| body.is_empty()).ok_or_else(malformed)
+    T::take(&mut body).filter(|value| body.is_empty() && is_possible(value)).ok_or_else(malformed)
 }
 
 /// Implements [`Field`] for structs, given all their fields.

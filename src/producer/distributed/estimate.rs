@@ -8,7 +8,7 @@ const SHARDS_BY_RECORDS: u64 = 16;
 /// A task gets at most about the bytes of so many shards: 1 GiB.
 const SHARDS_BY_BYTES: u64 = 32;
 /// The most tasks of a type. Each delta has a section from each of them.
-const MAX_TASKS: u32 = 4096;
+pub(super) const MAX_TASKS: u32 = 4096;
 /// The most records of a type. With so many, two keys have the same hash under every tenth seed.
 const MAX_RECORDS: u64 = 2_000_000_000;
 

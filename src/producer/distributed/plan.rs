@@ -7,8 +7,9 @@ use super::super::{Scope, Validator};
 use super::Router;
 use super::codec::{Field, decode, encode, structs};
 use super::error::BuildError;
+use super::estimate::MAX_TASKS;
 use crate::error::Result;
-use crate::format::{Compression, ManifestReference};
+use crate::format::{Compression, MAX_TYPES, ManifestReference};
 use crate::identifiers::{DatasetId, Epoch, KeySeed, Version};
 use crate::log::LogEntry;
 use crate::part::Part;
@@ -76,7 +77,21 @@ impl Plan {
     /// # Errors
     /// `Invalid` if the bytes are damaged, or come from another release.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self> {
-        Ok(decode("plan", bytes)?)
+        Ok(decode("plan", bytes, Self::is_possible)?)
+    }
+
+    /// Tells whether a driver can have made this plan.
+    fn is_possible(&self) -> bool {
+        let is_possible = |planned: &TypePlan| {
+            [planned.tasks, planned.shards, planned.changes].iter().all(|count| count.is_power_of_two())
+                && planned.tasks <= MAX_TASKS
+                && (self.parent.is_some() || !(planned.has_records || planned.is_continued))
+        };
+        // A plan has the types of the new version, and those that it drops.
+        self.types.len() <= 2 * MAX_TYPES
+            && self.types.iter().all(is_possible)
+            && self.parent_version().0 < u64::MAX
+            && Part::new(0, self.parts).is_ok()
     }
 
     /// Returns the schema of the new version: that of the dataset, extended by the producer's.

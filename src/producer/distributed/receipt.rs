@@ -8,6 +8,9 @@ use crate::format::{RangeSums, StagedSection};
 use crate::identifiers::Fingerprint;
 use crate::state::EncodeError;
 
+/// No task has so many records or bytes. Below this bound, the sums of the driver do not overflow.
+const MAX_NUMBER: u64 = 1 << 40;
+
 /// The result of one run of a [`Task`](super::Task). It takes a few hundred bytes for each shard.
 ///
 /// The driver believes it, so it must come through the engine, and never through a place that strangers can write to.
@@ -66,7 +69,19 @@ impl Receipt {
     /// # Errors
     /// `Invalid` if the bytes are damaged, or come from another release.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self> {
-        Ok(decode("receipt", bytes)?)
+        Ok(decode("receipt", bytes, Self::is_possible)?)
+    }
+
+    /// Tells whether a task can have made this receipt.
+    fn is_possible(&self) -> bool {
+        let Self { before, after, counts, removed_keys, expansion, given, .. } = *self;
+        let ChangeCounts { added, removed, changed } = counts;
+        let numbers = [before.0, after.0, added, removed, changed, removed_keys, expansion, given];
+        let mut sections = self.delta.iter().chain(&self.reverse).chain(&self.snapshot);
+        numbers.iter().all(|number| *number < MAX_NUMBER)
+            && sections.all(|StagedSection { entry, .. }| {
+                entry.id.parts.is_power_of_two() && entry.offset.max(entry.stored_length) < MAX_NUMBER
+            })
     }
 }
 

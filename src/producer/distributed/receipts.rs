@@ -33,6 +33,9 @@ impl<'r> Receipts<'r> {
             if receipt.plan != plan.id {
                 return Err(BuildError::OtherPlan { number: receipt.task }.into());
             }
+            if receipt.sums.as_ref().is_some_and(|sums| sums.each().len() != plan.parts as usize) {
+                return Err(BuildError::Malformed { what: "receipt" }.into());
+            }
             let (planned, _) = plan.task(receipt.task)?;
             if let Some(bad_input) = &receipt.bad_input {
                 return Err(bad_input.error(&planned.name).into());

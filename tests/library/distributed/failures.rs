@@ -112,10 +112,16 @@ async fn damaged_bytes_and_those_of_another_release_are_refused() {
         assert!(Receipt::from_bytes(&flipped).is_err() && Receipt::from_bytes(&receipt[..at]).is_err());
         assert!(Receipt::from_bytes(&sealed(&receipt[..at.min(receipt.len() - 17)])).is_err());
     }
-    let release = env!("CARGO_PKG_VERSION").as_bytes();
-    let mut other = plan[..plan.len() - 16].to_vec();
-    other[plan.windows(release.len()).position(|bytes| bytes == release).unwrap()] = b'9';
-    fails(Plan::from_bytes(&sealed(&other)), ErrorKind::Invalid, "the plan comes from release 9");
+    let own = env!("CARGO_PKG_VERSION");
+    // Two releases can differ in their last digit alone.
+    let other = format!("{}{}", &own[..own.len() - 1], u8::from(own.ends_with('0')));
+    let of_other = |bytes: &[u8]| {
+        let at = bytes.windows(own.len()).position(|bytes| bytes == own.as_bytes()).unwrap();
+        sealed(&[&bytes[..at], other.as_bytes(), &bytes[at + own.len()..bytes.len() - 16]].concat())
+    };
+    let text = |what| format!("the {what} comes from release {other}, and this is {own}");
+    fails(Plan::from_bytes(&of_other(&plan)), ErrorKind::Invalid, &text("plan"));
+    fails(Receipt::from_bytes(&of_other(&receipt)), ErrorKind::Invalid, &text("receipt"));
 }
 
 #[tokio::test(start_paused = true)]
