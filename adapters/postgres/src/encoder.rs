@@ -189,8 +189,11 @@ impl Target {
         pointer: PointerPosition,
         text: &str,
     ) -> Result<(), Fault> {
-        let tokens = text::array_tokens(text).skip(1).take_while(|token| *token != Token::Close);
-        let values = tokens.map(|token| match token {
+        let tokens: Vec<_> = text::array_tokens(text).collect();
+        let [Token::Open, tokens @ .., Token::Close] = &tokens[..] else {
+            return Err("it is not a complete array".into());
+        };
+        let values = tokens.iter().map(|token| match token {
             Token::Value(value) => Ok(value),
             Token::Null => Err("the array contains a null"),
             _ => Err("the array has several dimensions"),

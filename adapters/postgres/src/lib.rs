@@ -33,6 +33,8 @@ mod transactions;
 pub use check::{Findings, check, forget};
 pub use configuration::PostgresConfiguration;
 pub use database::Database;
+#[doc(hidden)]
+pub use mapping::encode_row;
 pub use source::PostgresSource;
 
 use hollowcast::{Error, ErrorKind};

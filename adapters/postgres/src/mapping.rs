@@ -4,11 +4,12 @@ use std::collections::HashSet;
 
 use hollowcast::schema::infer::field_name;
 use hollowcast::schema::{Field, FieldKind, MemberDeclaration, SchemaDeclaration, StructDefinition, Type};
+use hollowcast::wire::RecordBuilder;
 use hollowcast::{Result, Schema};
 use hollowcast_runtime::feed::SourceContext;
 
 use crate::catalogue::{Catalogue, Table};
-use crate::encoder::Encoder;
+use crate::encoder::{Cell, Encoder};
 use crate::field_type::FieldType;
 use crate::invalid;
 
@@ -137,6 +138,15 @@ impl<'t> MappedTable<'t> {
         }
         Ok(())
     }
+}
+
+/// Returns the schema and the record for a row of the first table, for the fuzz target. `catalogue` is JSON.
+pub fn encode_row(catalogue: &[u8], context: &SourceContext, row: &[&[u8]]) -> Result<(Schema, Vec<u64>)> {
+    let catalogue = serde_json::from_slice(catalogue).map_err(invalid)?;
+    let Mapping { schema, encoders, .. } = Mapping::new(&catalogue, &Schema::default(), "", context)?;
+    let mut builder = RecordBuilder::new();
+    encoders[0].encode(&mut builder, |at| Cell::Text(row[at]))?;
+    Ok((schema, builder.words().to_vec()))
 }
 
 /// Returns the field that was declared for a column.

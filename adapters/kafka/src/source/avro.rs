@@ -15,6 +15,12 @@ use super::message::{push_comma, push_name, push_text};
 
 /// A named type counts each time it is used, so a short schema could otherwise fill the memory.
 const MAX_TYPES: usize = 100_000;
+/// A field counts as one more type for each so many bytes of its name, which each use of its type repeats.
+const NAME_BYTES: usize = 64;
+/// The most types within each other. A chain of named types could otherwise overflow the stack.
+const MAX_LEVELS: usize = 128;
+/// The stack for parsing so many levels. Without optimisation, the library needs more than the default of 2 MiB.
+pub(super) const STACK_BYTES: usize = 8 << 20;
 
 /// A schema from the registry.
 pub(super) struct AvroSchema {
@@ -29,7 +35,13 @@ impl AvroSchema {
         let (mut names, mut kind, mut plain) = (Names::default(), Kind::Unknown, Vec::new());
         for text in texts {
             let mut json: Value = serde_json::from_str(text).map_err(|error| error.to_string())?;
-            kind = names.kind(&json, "")?;
+            // The library panics if the name of a referenced schema is not that of its type.
+            if plain.len() + 1 < texts.len() && json["type"]["name"].is_string() {
+                return Err(
+                    "a referenced schema has a named type in place of record, enum or fixed".to_owned()
+                );
+            }
+            kind = names.kind(&json, "", 1)?;
             strip(&mut json);
             plain.push(json.to_string());
         }
@@ -116,62 +128,74 @@ fn push_float(text: &str, out: &mut Vec<u8>) {
 /// Finds the kinds in schemas. The library drops the attributes of primitive types, in which Debezium states their meaning.
 #[derive(Default)]
 struct Names {
-    /// By full name, with the number of types in each.
-    known: HashMap<String, (Kind, usize)>,
+    /// By full name, with the number of types and of levels in each.
+    known: HashMap<String, (Kind, usize, usize)>,
     types: usize,
+    /// The deepest level so far in the type that is being defined.
+    deepest: usize,
 }
 
 impl Names {
-    fn kind(&mut self, schema: &Value, namespace: &str) -> Result<Kind, String> {
-        self.types += 1;
+    /// Counts types, the deepest of which is on this level.
+    fn count(&mut self, types: usize, level: usize) -> Result<(), String> {
+        (self.types, self.deepest) = (self.types + types, self.deepest.max(level));
         if self.types > MAX_TYPES {
             return Err(format!("it has more than {MAX_TYPES} types"));
         }
+        if level > MAX_LEVELS {
+            return Err(format!("it has more than {MAX_LEVELS} levels"));
+        }
+        Ok(())
+    }
+
+    fn kind(&mut self, schema: &Value, namespace: &str, level: usize) -> Result<Kind, String> {
+        self.count(1, level)?;
         match schema {
-            Value::String(name) => Kind::primitive(name).map_or_else(|| self.look_up(name, namespace), Ok),
+            Value::String(name) => {
+                Kind::primitive(name).map_or_else(|| self.look_up(name, namespace, level), Ok)
+            }
             Value::Array(branches) => {
                 let kinds = branches
                     .iter()
                     .filter(|branch| *branch != "null")
-                    .map(|branch| self.kind(branch, namespace));
+                    .map(|branch| self.kind(branch, namespace, level + 1));
                 Ok(<[Kind; 1]>::try_from(kinds.collect::<Result<Vec<_>, _>>()?)
                     .map_or(Kind::Any, |[only]| only))
             }
-            Value::Object(_) => self.define(schema, namespace),
+            Value::Object(_) => self.define(schema, namespace, level),
             other => Err(format!("{other} is no type")),
         }
     }
 
-    fn look_up(&mut self, name: &str, namespace: &str) -> Result<Kind, String> {
+    fn look_up(&mut self, name: &str, namespace: &str, level: usize) -> Result<Kind, String> {
         let found = self.known.get(&full_name(name, namespace)).or_else(|| self.known.get(name));
-        let (kind, types) = found.ok_or_else(|| format!("the type {name} is unknown"))?;
-        self.types += types;
-        Ok(kind.clone())
+        let (kind, types, levels) = found.cloned().ok_or_else(|| format!("the type {name} is unknown"))?;
+        self.count(types, level + levels)?;
+        Ok(kind)
     }
 
-    fn define(&mut self, schema: &Value, namespace: &str) -> Result<Kind, String> {
+    fn define(&mut self, schema: &Value, namespace: &str, level: usize) -> Result<Kind, String> {
         let name = schema["name"]
             .as_str()
             .map(|name| full_name(name, schema["namespace"].as_str().unwrap_or(namespace)));
         let namespace = name
             .as_ref()
             .map_or(namespace, |name| name.rsplit_once('.').map_or("", |(namespace, _)| namespace));
-        let before = self.types;
+        let (before, deepest_before) = (self.types, std::mem::replace(&mut self.deepest, level));
         // Where a type contains itself, it is stored as JSON.
-        self.known.extend(name.clone().map(|name| (name, (Kind::Any, 0))));
+        self.known.extend(name.clone().map(|name| (name, (Kind::Any, 0, 0))));
         let stored = match schema["type"].as_str() {
-            Some("array") => Kind::List(Box::new(self.kind(&schema["items"], namespace)?)),
-            Some("map") => Kind::Map(Box::new(self.kind(&schema["values"], namespace)?)),
+            Some("array") => Kind::List(Box::new(self.kind(&schema["items"], namespace, level + 1)?)),
+            Some("map") => Kind::Map(Box::new(self.kind(&schema["values"], namespace, level + 1)?)),
             Some("record") => {
                 let fields = schema["fields"].as_array().into_iter().flatten().map(|field| {
-                    Ok((
-                        field["name"].as_str().unwrap_or_default().to_owned(),
-                        self.kind(&field["type"], namespace)?,
-                    ))
+                    let name = field["name"].as_str().unwrap_or_default();
+                    self.count(name.len() / NAME_BYTES, level)?;
+                    Ok((name.to_owned(), self.kind(&field["type"], namespace, level + 1)?))
                 });
                 Kind::Struct(fields.collect::<Result<_, String>>()?)
             }
-            _ => self.kind(&schema["type"], namespace)?,
+            _ => self.kind(&schema["type"], namespace, level + 1)?,
         };
         let parameters = &schema["connect.parameters"];
         let connect = || {
@@ -187,7 +211,8 @@ impl Names {
         let logical = || Kind::named(logical_type?, &schema["precision"], &schema["scale"]);
         let narrow = || Kind::primitive(schema["connect.type"].as_str()?);
         let kind = connect().or_else(logical).or_else(narrow).unwrap_or(stored);
-        self.known.extend(name.map(|name| (name, (kind.clone(), self.types - before))));
+        self.known.extend(name.map(|name| (name, (kind.clone(), self.types - before, self.deepest - level))));
+        self.deepest = self.deepest.max(deepest_before);
         Ok(kind)
     }
 }
@@ -205,5 +230,29 @@ mod tests {
         let text = r#"{"type": "string", "logicalType": "decimal", "precision": 9, "scale": 0}"#;
         let schema = AvroSchema::parse(&[text.to_owned()]).unwrap();
         assert_eq!(Some(&*schema.kind), Kind::primitive("string").as_ref());
+    }
+
+    /// Chains of references overflowed the stack, because only the levels within each text were limited.
+    #[test]
+    fn the_levels_of_named_types_add_up() {
+        let chain = |records: usize, levels_each: usize| {
+            let text = |record: usize| {
+                let mut inner =
+                    if record == 0 { r#""int""#.to_owned() } else { format!(r#""R{}""#, record - 1) };
+                for _ in 1..levels_each {
+                    inner = format!(r#"{{"type": "array", "items": {inner}}}"#);
+                }
+                format!(
+                    r#"{{"type": "record", "name": "R{record}", "fields": [{{"name": "f", "type": {inner}}}]}}"#
+                )
+            };
+            let texts: Vec<_> = (0..records).map(text).collect();
+            let thread = std::thread::Builder::new().stack_size(STACK_BYTES);
+            thread.spawn(move || AvroSchema::parse(&texts).err()).unwrap().join().unwrap()
+        };
+        assert_eq!(chain(MAX_LEVELS - 1, 1), None);
+        for (records, levels_each) in [(MAX_LEVELS, 1), (38, 120)] {
+            assert_eq!(chain(records, levels_each).as_deref(), Some("it has more than 128 levels"));
+        }
     }
 }

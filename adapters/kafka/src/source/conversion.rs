@@ -6,7 +6,7 @@ use bigdecimal::BigDecimal;
 use bigdecimal::num_bigint::BigInt;
 use hollowcast::schema::Logical;
 use hollowcast_records::ingest::Fault;
-use hollowcast_records::ingest::json_lines::{Members, Value};
+use hollowcast_records::ingest::json_lines::{MAX_LINE, Members, Value};
 
 use super::kind::Kind;
 use super::message::{member, push_comma, push_name, push_text};
@@ -148,6 +148,10 @@ fn spelled(label: &Logical, count: i128) -> Option<String> {
 
 /// Appends a decimal whose digits are a big-endian integer in Base64. Without a schema, it may also be the decimal itself.
 fn convert_decimal(text: &str, scale: i64, out: &mut Vec<u8>) -> Result<(), Fault> {
+    // A few bytes with a large scale become thousands of digits.
+    if out.len() > MAX_LINE {
+        return Err(Fault::value(format!("at most {MAX_LINE} bytes of JSON"), "more"));
+    }
     let bytes = match STANDARD.decode(text) {
         Ok(bytes) if bytes.len().max(scale.unsigned_abs() as usize) <= MAX_DECIMAL_LENGTH => bytes,
         Ok(_) => return Err(Fault::value("a decimal of a usual length", "a longer one")),
@@ -165,5 +169,26 @@ fn push_value(value: Value<'_>, out: &mut Vec<u8>) {
         Value::Text(text) => push_text(text, out),
         Value::Number(number) => out.extend(number.text().bytes()),
         _ => out.extend(value.json().bytes()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hollowcast_records::ingest::json_lines::JsonParser;
+
+    use super::super::message::parse;
+    use super::*;
+
+    /// A small message could fill the memory with zeros, because the length of its JSON was only checked afterwards.
+    #[test]
+    fn decimals_end_at_the_longest_line() {
+        let decimal = format!(r#"{{"scale":{MAX_DECIMAL_LENGTH},"value":"AQ=="}}"#);
+        let row = format!(r#"{{"prices":[{}]}}"#, vec![decimal; 2 * MAX_LINE / MAX_DECIMAL_LENGTH].join(","));
+        let prices = Kind::List(Box::new(Kind::Decimal { label: Logical::AnyDecimal, scale: None }));
+        let (kind, mut parser) =
+            (Kind::Struct([("prices".to_owned(), prices)].into()), JsonParser::default());
+        let document = parse(&mut parser, row.as_bytes()).unwrap();
+        let error = convert_row(&kind, document.members()).err().unwrap_or_default();
+        assert!(error.contains("prices") && error.contains("at most 67108864 bytes of JSON"), "{error}");
     }
 }

@@ -11,6 +11,7 @@ use rdkafka::message::{BorrowedMessage, Headers};
 use tokio::runtime::Handle;
 use xxhash_rust::xxh3::xxh3_128;
 
+use super::avro::AvroSchema;
 use super::configuration::Envelope;
 use super::conversion::{convert, convert_row, mentions_unavailable};
 use super::formats::{Formats, Payload};
@@ -154,6 +155,18 @@ impl<'s> Decoder<'s> {
             convert_row(message.kinds[1].as_deref().unwrap_or(&self.given[message.topic]), row)?;
         Ok(Body::Record { json, unavailable })
     }
+}
+
+/// Decodes a value by the last of `schemas`, for the fuzz target. Returns its JSON before and after the conversion.
+pub fn decode_avro(schemas: &[String], bytes: &[u8]) -> Result<(Vec<u8>, Result<Vec<u8>, String>), String> {
+    let (schema, mut json) = (AvroSchema::parse(schemas)?, Vec::new());
+    schema.decode(bytes, &mut json)?;
+    let converted = parse(&mut JsonParser::default(), &Payload::new(&json, None).json).and_then(|document| {
+        let mut converted = Vec::new();
+        convert(&schema.kind, only(&document), &mut converted).map_err(|fault| fault.to_string())?;
+        Ok(converted)
+    });
+    Ok((json, converted))
 }
 
 fn last_header<'m>(received: &'m BorrowedMessage<'_>, name: &str) -> Option<&'m [u8]> {

@@ -1,5 +1,7 @@
 //! What the schema of a message says about its values, in Avro and in Kafka Connect alike.
 
+use std::sync::Arc;
+
 use hollowcast::schema::infer::{ColumnLabel, ObjectShape, Place, Shape};
 use hollowcast::schema::{DeclaredType, Logical, TimeUnit};
 use serde_json::Value;
@@ -21,7 +23,8 @@ pub(super) enum Kind {
     List(Box<Kind>),
     /// The keys are texts.
     Map(Box<Kind>),
-    Struct(Vec<(String, Kind)>),
+    /// Shared, because each use of a named type of Avro clones its kind.
+    Struct(Arc<[(String, Kind)]>),
 }
 
 impl Kind {

@@ -34,6 +34,8 @@ use rdkafka::Offset;
 use tokio::task::block_in_place;
 
 pub use configuration::KafkaConfiguration;
+#[doc(hidden)]
+pub use decoder::decode_avro;
 use setup::Setup;
 use topics::TopicSource;
 

@@ -13,6 +13,7 @@ use rdkafka::{Message as _, Offset};
 use tokio::runtime::Handle;
 use tokio::sync::mpsc;
 
+use super::avro::STACK_BYTES;
 use super::decoder::Decoder;
 use super::message::Message;
 use super::position::Position;
@@ -56,7 +57,7 @@ pub(super) fn read(
         Ok(())
     };
     let run = move || drop(send_all().map_err(|error: anyhow::Error| failures.blocking_send(Err(error))));
-    match std::thread::Builder::new().name("kafka-reads".to_owned()).spawn(run) {
+    match std::thread::Builder::new().name("kafka-reads".to_owned()).stack_size(STACK_BYTES).spawn(run) {
         Ok(_) => futures::stream::poll_fn(move |context| receiver.poll_recv(context)).boxed(),
         Err(error) => futures::stream::iter([Err(error.into())]).boxed(),
     }
