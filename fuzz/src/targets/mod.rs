@@ -1,23 +1,30 @@
 //! The targets. Each has a folder of the same name in `corpus/`.
 
+mod agent;
+mod avro;
+mod distributed;
 mod files;
 mod http;
 mod kv;
 mod logical;
 mod objects;
 mod patches;
+mod postgres;
 mod publication;
 mod schema;
 mod sections;
 mod state_directory;
+mod trust;
 
 use anyhow::{Context, Result};
 
 /// Parses an input and uses the result. An error means that the input was refused, which is no failure.
 pub(crate) type Target = Box<dyn FnMut(&[u8]) -> Result<()>>;
 
-pub(crate) const TARGETS: [(&str, fn() -> Result<Target>); 21] = [
+pub(crate) const TARGETS: [(&str, fn() -> Result<Target>); 27] = [
+    ("agent", || Ok(Box::new(agent::conversation))),
     ("announcement", || Ok(Box::new(objects::announcement))),
+    ("avro", || Ok(avro::start())),
     ("blob", || Ok(Box::new(objects::blob))),
     ("csv", || files::start("input.csv")),
     ("dialect", files::dialects),
@@ -33,10 +40,14 @@ pub(crate) const TARGETS: [(&str, fn() -> Result<Target>); 21] = [
     ("parquet", || files::start("input.parquet")),
     ("partitions", || Ok(Box::new(publication::partitions))),
     ("patches", patches::start),
+    ("plan", distributed::plans),
+    ("postgres", postgres::start),
+    ("receipt", distributed::receipts),
     ("report", || Ok(Box::new(objects::report))),
     ("schema", schema::start),
     ("sections", sections::start),
     ("state-directory", || Ok(Box::new(state_directory::restart))),
+    ("trust-file", trust::start),
     ("workbook", || files::start("input.xlsx")),
 ];
 
