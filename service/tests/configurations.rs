@@ -26,6 +26,9 @@ use waiting::{PATIENCE, until};
 #[path = "../src/waiting.rs"]
 mod waiting;
 
+/// The options of a configuration without keys. Without them, a dataset gets the keys of the test that comes first.
+const NO_KEYS: &[(&str, &str)] = &[("hollowcast.trust", "")];
+
 /// Has a signed dataset `prices`, a key, a trust file with only that key, and modes for state directories.
 struct Owner {
     name: &'static str,
@@ -42,7 +45,7 @@ impl Owner {
     async fn new(name: &'static str, seed: u8, modes: [u32; 2]) -> Self {
         let owner = Self { name, modes, folder: tempfile::tempdir().unwrap() };
         fs::write(owner.key(), key_pair([seed; 32]).0).unwrap();
-        let dataset = Dataset::open(owner.dataset()).unwrap().with_signing_key(owner.key());
+        let dataset = Dataset::open_with(owner.dataset(), NO_KEYS).unwrap().with_signing_key(owner.key());
         let adoption = Signer::new(&dataset, name).adopt().await.unwrap();
         fs::write(owner.path("trust.toml"), adoption.table).unwrap();
         fs::write(owner.path("prices.csv"), format!("id,seller\n1,{name}\n")).unwrap();
@@ -62,7 +65,7 @@ impl Owner {
     }
 
     fn checked(&self) -> Dataset {
-        Dataset::open(self.dataset()).unwrap().with_trust(self.path("trust.toml"))
+        Dataset::open_with(self.dataset(), NO_KEYS).unwrap().with_trust(self.path("trust.toml"))
     }
 
     /// Writes a configuration with the trust file and `keys`.
@@ -142,7 +145,6 @@ async fn two_producers_have_their_own_keys_and_state_settings() {
         assert_eq!(signed.key_name.as_deref(), Some(owner.name));
         owner.assert_modes("producer");
     }
-    assert!(!Dataset::open(owners[0].dataset()).unwrap().checks_signatures().unwrap());
     assert_eq!(StateDirectoryOptions::default().file_mode, 0o440);
 }
 
@@ -208,7 +210,20 @@ async fn a_configuration_with_a_trust_file_does_not_answer_for_an_unchecked_data
         )
         .await
     };
-    let error = answers(vec![Source::open(&owner.dataset(), &[]).unwrap()]).await.unwrap_err();
+    let error = answers(vec![Source::open(&owner.dataset(), NO_KEYS).unwrap()]).await.unwrap_err();
     assert!(error.to_string().contains("prices was opened without a trust file"), "{error}");
     answers(configuration.sources().unwrap()).await.unwrap();
+}
+
+#[tokio::test]
+async fn keys_reach_datasets_without_a_configuration_but_not_those_of_another() {
+    let owner = Owner::new("ada", 1, [0o750, 0o440]).await;
+    let file = PathBuf::from(owner.path("plain.toml"));
+    fs::write(&file, format!("dataset = '{}'", owner.dataset())).unwrap();
+    let plain = ControllerConfiguration::load(Some(&file)).unwrap();
+    ControllerConfiguration::load(Some(&owner.file("rollout", &owner.writer_keys()))).unwrap();
+
+    assert!(Dataset::open(owner.dataset()).unwrap().signing_files().iter().all(Option::is_some));
+    let options: Vec<_> = plain.store.iter().map(|(name, value)| (&**name, &**value)).collect();
+    assert_eq!(Dataset::open_with(&plain.dataset, &options).unwrap().signing_files(), [None, None]);
 }

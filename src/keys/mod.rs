@@ -26,16 +26,32 @@ use key_file::KeyFile;
 use trust_file::TrustFile;
 
 /// The trust file and the signing key of this process.
-static OF_PROCESS: [OnceLock<PathBuf>; 2] = [const { OnceLock::new() }; 2];
+static OF_PROCESS: [OnceLock<DefaultFile>; 2] = [const { OnceLock::new() }; 2];
+
+struct DefaultFile {
+    path: PathBuf,
+    /// Whether loading a configuration has set it. It then does not apply to the datasets of any configuration.
+    is_configured: bool,
+}
 
 /// Sets the trust file and the signing key for all datasets that this process opens from now on, in place of `HOLLOWCAST_TRUST` and
 /// `HOLLOWCAST_SIGNING_KEY`. The first value of each prevails; `None` and an empty path set nothing.
 ///
-/// Like a flag, a value also prevails over the one in the configuration of a service.
+/// Like a flag, a value also prevails over the one in the configuration of a service that is loaded later.
 pub fn set_defaults(trust: Option<PathBuf>, signing_key: Option<PathBuf>) {
-    for (setting, path) in OF_PROCESS.iter().zip([trust, signing_key]) {
+    set_first([trust, signing_key], false);
+}
+
+/// As [`set_defaults`], but only for datasets that a program opens without the options of a configuration.
+#[doc(hidden)]
+pub fn set_configured_defaults(files: [Option<PathBuf>; 2]) {
+    set_first(files, true);
+}
+
+fn set_first(files: [Option<PathBuf>; 2], is_configured: bool) {
+    for (setting, path) in OF_PROCESS.iter().zip(files) {
         if let Some(path) = path.filter(|path| !path.as_os_str().is_empty()) {
-            let _ = setting.set(path);
+            let _ = setting.set(DefaultFile { path, is_configured });
         }
     }
 }
@@ -44,7 +60,7 @@ pub fn set_defaults(trust: Option<PathBuf>, signing_key: Option<PathBuf>) {
 #[doc(hidden)]
 pub fn ignore_defaults() {
     for setting in &OF_PROCESS {
-        let _ = setting.set(PathBuf::new());
+        let _ = setting.set(DefaultFile { path: PathBuf::new(), is_configured: false });
     }
 }
 
@@ -52,13 +68,14 @@ pub fn ignore_defaults() {
 #[doc(hidden)]
 #[must_use]
 pub fn defaults() -> [Option<PathBuf>; 2] {
-    files([None, None])
+    files(None)
 }
 
 /// Returns the trust file and the signing key. Each is the default of the process, or else the `configured` one, or else that of the environment.
-fn files(configured: [Option<&str>; 2]) -> [Option<PathBuf>; 2] {
+fn files(configured: Option<[Option<&str>; 2]>) -> [Option<PathBuf>; 2] {
     [(0, "HOLLOWCAST_TRUST"), (1, "HOLLOWCAST_SIGNING_KEY")].map(|(index, variable)| {
-        let path = OF_PROCESS[index].get().cloned().or_else(|| configured[index].map(PathBuf::from));
+        let default = OF_PROCESS[index].get().filter(|file| configured.is_none() || !file.is_configured);
+        let path = default.map(|file| file.path.clone()).or_else(|| configured?[index].map(PathBuf::from));
         path.or_else(|| std::env::var_os(variable).map(PathBuf::from))
             .filter(|path| !path.as_os_str().is_empty())
     })
@@ -91,8 +108,8 @@ impl Keys {
         }
     }
 
-    /// The keys of a dataset whose configuration names this trust file and this signing key.
-    pub(crate) fn configured(configured: [Option<&str>; 2]) -> Self {
+    /// The keys of a dataset whose configuration, if it has one, names this trust file and this signing key.
+    pub(crate) fn configured(configured: Option<[Option<&str>; 2]>) -> Self {
         let [trust, signing_key] = files(configured);
         Self::new(trust, signing_key)
     }

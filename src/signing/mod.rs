@@ -28,7 +28,9 @@ mod signer;
 
 use futures::{StreamExt, TryStreamExt};
 
-pub use crate::keys::{TrustError, defaults, ignore_defaults, key_pair, set_defaults};
+pub use crate::keys::{
+    TrustError, defaults, ignore_defaults, key_pair, set_configured_defaults, set_defaults,
+};
 pub use crate::log::Signed;
 pub use adopt::Adoption;
 pub use signer::Signer;

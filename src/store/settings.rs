@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 /// `signing_key`, or one of the table `state`, such as `state.budget`.
 pub const SETTING_PREFIX: &str = "hollowcast.";
 
-/// The values of the settings by their keys. None of them is empty.
+/// The values of the settings by their keys. Each configuration has `trust`, which is empty if it names no trust file.
 #[derive(Debug, Default)]
 pub(crate) struct DatasetSettings(BTreeMap<String, String>);
 
@@ -21,7 +21,7 @@ impl DatasetSettings {
         for &(name, value) in options {
             match name.strip_prefix(SETTING_PREFIX).filter(is_known) {
                 None => others.push((name, value)),
-                Some(_) if value.is_empty() => {}
+                Some(key) if value.is_empty() && key != "trust" => {}
                 Some(key) => {
                     settings.insert(key.to_owned(), value.to_owned());
                 }
@@ -30,9 +30,10 @@ impl DatasetSettings {
         (Self(settings), others)
     }
 
-    /// Returns the trust file and the signing key.
-    pub(super) fn signing_files(&self) -> [Option<&str>; 2] {
-        ["trust", "signing_key"].map(|key| self.0.get(key).map(String::as_str))
+    /// Returns the trust file and the signing key, or `None` if the store was opened without a configuration.
+    pub(super) fn signing_files(&self) -> Option<[Option<&str>; 2]> {
+        let files = ["trust", "signing_key"].map(|key| self.0.get(key).map(String::as_str));
+        files.iter().any(Option::is_some).then(|| files.map(|file| file.filter(|file| !file.is_empty())))
     }
 
     /// Returns the names and values in the table `state`.

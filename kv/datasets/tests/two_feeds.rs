@@ -9,7 +9,7 @@ use hollowcast_runtime::configuration::Configuration;
 
 #[tokio::test]
 async fn two_feeds_have_their_own_keys_and_state_settings() -> anyhow::Result<()> {
-    let (folder, mut feeds) = (tempfile::tempdir()?, Vec::new());
+    let (folder, mut files) = (tempfile::tempdir()?, Vec::new());
     for (seed, name) in [(1, "ada"), (2, "bob")] {
         let [url, key, trust, file] = ["/shop", ".pem", ".trust", ".toml"]
             .map(|end| format!("{}/{name}{end}", folder.path().display()));
@@ -20,8 +20,10 @@ async fn two_feeds_have_their_own_keys_and_state_settings() -> anyhow::Result<()
             &file,
             format!("dataset = '{url}'\ntrust = '{trust}'\nsigning_key = '{key}'\nstate.budget = {seed}"),
         )?;
-        feeds.push(FeedConfiguration::load(Some(file.as_ref()))?);
+        files.push(file);
     }
+    let feeds = files.iter().map(|file| FeedConfiguration::load(Some(file.as_ref())));
+    let feeds = feeds.collect::<Result<Vec<_>, _>>()?;
     for (own, other, budget) in [(&feeds[0], &feeds[1], 1), (&feeds[1], &feeds[0], 2)] {
         let dataset = own.open_dataset()?;
         assert!(dataset.signs()? && signing::newest(&dataset).await?.is_some());

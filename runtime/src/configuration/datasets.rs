@@ -4,6 +4,7 @@
 //! gives them to every consumer, producer and loader of the dataset. So no service can overlook them.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 
 use hollowcast::cache::StateSetting;
 use hollowcast::store::SETTING_PREFIX;
@@ -15,7 +16,8 @@ use super::settings::Setting;
 
 /// Checks the settings for datasets among `settings`, and returns the options of the store that stand for them.
 pub(super) fn store_options(settings: &[Setting]) -> Result<Vec<Setting>, ConfigurationError> {
-    let mut last = BTreeMap::new();
+    // Even an empty `trust` tells the library that the files of another configuration do not apply.
+    let mut last = BTreeMap::from([("trust".to_owned(), ("the defaults", String::new()))]);
     for setting in settings {
         let text = match setting.key.as_slice() {
             [name] if name == "trust" || name == "signing_key" => String::deserialize(setting.value.clone())
@@ -25,13 +27,22 @@ pub(super) fn store_options(settings: &[Setting]) -> Result<Vec<Setting>, Config
             }
             _ => continue,
         };
-        last.insert(setting.key.join("."), (&setting.place, text));
+        last.insert(setting.key.join("."), (setting.place.as_str(), text));
     }
-    let options = last.into_iter().filter(|(_, (_, text))| !text.is_empty()).map(|(key, (place, text))| {
+    last.retain(|key, (_, text)| key == "trust" || !text.is_empty());
+    let options = last.into_iter().map(|(key, (place, text))| {
         let key = vec!["store".to_owned(), format!("{SETTING_PREFIX}{key}")];
-        Setting { place: place.clone(), key, value: Value::String(text) }
+        Setting { place: place.to_owned(), key, value: Value::String(text) }
     });
     Ok(options.collect())
+}
+
+/// Returns the trust file and the signing key among the options that [`store_options`] has returned.
+pub(super) fn signing_files(options: &[Setting]) -> [Option<PathBuf>; 2] {
+    ["trust", "signing_key"].map(|key| {
+        let option = options.iter().find(|option| option.key[1].strip_prefix(SETTING_PREFIX) == Some(key));
+        option?.value.as_str().map(PathBuf::from)
+    })
 }
 
 /// Checks the value of a key in `[state]`, and returns it as text.

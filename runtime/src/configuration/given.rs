@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use serde::de::DeserializeOwned;
 use toml::Table;
@@ -19,6 +19,7 @@ pub struct GivenSettings {
     defaults: Table,
     /// Later ones prevail.
     settings: Vec<Setting>,
+    signing_files: [Option<PathBuf>; 2],
 }
 
 impl GivenSettings {
@@ -48,10 +49,10 @@ impl GivenSettings {
         };
         settings::refuse_misspelt(C::PREFIX, variables, &defaults)?;
         settings.extend(settings::of_variables(C::PREFIX, variables, &defaults));
-        if C::OPENS_DATASETS {
-            settings.extend(datasets::store_options(&settings)?);
-        }
-        Ok(Self { defaults, settings })
+        let options = if C::OPENS_DATASETS { datasets::store_options(&settings)? } else { Vec::new() };
+        let signing_files = datasets::signing_files(&options);
+        settings.extend(options);
+        Ok(Self { defaults, settings, signing_files })
     }
 
     /// Applies the settings to the defaults, and returns the keys for which `T` has fields.
@@ -63,6 +64,8 @@ impl GivenSettings {
             // The configuration was valid without this setting, so that an error is about it.
             parsed = T::deserialize(merged.clone()).map_err(|error| setting.refusal(error.message()))?;
         }
+        // A program may load a configuration and then open a dataset by itself, which must not go unchecked.
+        hollowcast::signing::set_configured_defaults(self.signing_files.clone());
         Ok(parsed)
     }
 }

@@ -43,8 +43,9 @@ pub trait Configuration: DeserializeOwned {
     /// Reads `file` and the variables of this process.
     ///
     /// In Hollowcast's services, the keys `trust` and `signing_key` and the table `[state]` apply to the datasets of this
-    /// configuration, and to no others. They are added to the options in its field `store`, so a program that opens such
-    /// a dataset by itself must pass these options. [Defaults of the process](hollowcast::signing::set_defaults) prevail.
+    /// configuration, and not to those of another. They are added to the options in its field `store`. A dataset that a
+    /// program opens without such options gets the first trust file and signing key that any configuration has named.
+    /// [Defaults of the process](hollowcast::signing::set_defaults) that were set before prevail.
     ///
     /// # Errors
     /// The place of the first error, the value found, and the expected one.

@@ -208,7 +208,7 @@ pub async fn answer(
     shutdown: CancellationToken,
 ) -> Result<(), ConfigurationError> {
     let settings = configuration.settings();
-    let has_trust = settings.store.contains_key(&format!("{SETTING_PREFIX}trust"));
+    let has_trust = settings.store.get(&format!("{SETTING_PREFIX}trust")).is_some_and(|it| !it.is_empty());
     if has_trust && let Some(url) = datasets.source_without_trust().map(Source::url) {
         let reason =
             format!("{url} was opened without a trust file: open it with `ServeConfiguration::sources`");
