@@ -161,7 +161,7 @@ async fn the_incidents_end_at_publish_or_in_the_first_ring() {
     assert_lines(&run("incidents", &[]).await, &expected.join("\n"));
 }
 
-/// The program in `tests/stress` makes its own checks.
+/// The program in `tests/scenarios/stress` makes its own checks.
 #[tokio::test]
 async fn the_stress_trial_succeeds_semantics_10() {
     run("stress", &["--seconds", "8"]).await;

@@ -36,7 +36,7 @@ use hollowcast::consumer::Memory;
 use auditor::Auditor;
 use report::Report;
 
-#[path = "../generated"]
+#[path = "../../generated"]
 mod generated {
     #[rustfmt::skip]
     #[allow(warnings, clippy::all, clippy::pedantic)]
