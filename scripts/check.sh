@@ -111,7 +111,7 @@ suite_spark() {
 
 suite_readers() {
     programs
-    if is_short; then local -x SEEDS=1; fi
+    if is_short; then local -x SEEDS=1 HISTORIES=seed; fi
     tests "addon for Node.js" --test addon
     step "readers for Go, Java and Node.js" scripts/readers.sh
 }

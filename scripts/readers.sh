@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Lints and tests the readers in other languages, with the program hollowcast and the addon that are built already. SEEDS sets the number of random schemas.
+# Lints and tests the readers in other languages, with the program hollowcast and the addon that are built already.
+# SEEDS sets the number of random schemas. HISTORIES chooses the histories of the corpus by a part of their name.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 target=$(realpath "${CARGO_TARGET_DIR:-target}")
@@ -7,7 +8,7 @@ tools=$(realpath "${HOLLOWCAST_SERVERS:-target/servers}")
 export HOLLOWCAST_PROGRAM=${HOLLOWCAST_PROGRAM:-$target/debug/hollowcast}
 
 corpus() {
-    python3 -B bindings/corpus/corpus.py --seeds "${SEEDS:-5}" "$@"
+    python3 -B bindings/corpus/corpus.py --seeds "${SEEDS:-5}" --only "${HISTORIES:-}" "$@"
 }
 
 go_reader() {
