@@ -126,6 +126,7 @@ suite_docs() {
     step "site" make --silent site
     step "move from Redis" python3 -B scripts/from_redis.py "$target/debug/hollowcast"
     if is_short; then return; fi
+    tests "examples in doc comments" --doc
     RUSTDOCFLAGS="-D warnings" step "rustdoc" cargo doc --locked --quiet --workspace --no-deps
 }
 
@@ -133,7 +134,6 @@ suite_docs() {
 quick_tests() {
     step "build of the quick tests" cargo test --locked --no-run "$@" "${quick_targets[@]}" || return
     step "quick tests" cargo_test "$@" "${quick_targets[@]}" -- "${slow_tests[@]/#/--skip=}"
-    step "examples in doc comments" cargo_test "$@" --doc
 }
 
 # tests NAME ARGUMENT...: always selects the whole workspace, because Cargo would build dependencies again with the features of another selection.

@@ -158,6 +158,7 @@ fn the_output_in_the_tutorial_is_right() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "parquet"), ignore = "needs the feature parquet")]
 fn the_output_on_the_pages_on_files_checks_and_filters_is_right() {
     for path in ["docs/files.md", "docs/tables.md", "docs/checks.md", "docs/filters.md"] {
         follow(&page(path));
@@ -165,6 +166,7 @@ fn the_output_on_the_pages_on_files_checks_and_filters_is_right() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "parquet"), ignore = "needs the feature parquet")]
 fn commands_print_what_the_transcript_says() {
     follow(&page("cli/tests/transcripts/commands.txt"));
 }

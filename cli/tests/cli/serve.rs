@@ -118,6 +118,7 @@ fn inherited_processes_leave_no_zombies_and_commands_keep_their_status() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "nats"), ignore = "needs the feature nats")]
 fn a_configuration_is_checked() {
     let sandbox = Sandbox::new();
     let url = sandbox.dataset().display().to_string();
