@@ -44,7 +44,7 @@ suite_lints() {
 }
 
 suite_released() {
-    tests "released data and Rust items" --lib --test cli --test program -- released:: the_printed_defaults
+    tests "released data and Rust items" --lib --test cli --test program -- released::
     programs
     step "released names" python3 -B tests/released/names.py "$target/debug"
     step "released readers and generated code" tests/released/readers.sh
@@ -53,7 +53,8 @@ suite_released() {
 suite_long() {
     tests "tests that need capnp" --lib --test cli --test generated -- --include-ignored with_capnp generated_code_is
     if is_short; then
-        HOLLOWCAST_MODEL_CHAINS=20 HOLLOWCAST_SIMULATION_REFRESHES=2000 HOLLOWCAST_DATASETS=20 \
+        # With fewer chains, the model test finds that it has missed some cases.
+        HOLLOWCAST_MODEL_CHAINS=50 HOLLOWCAST_SIMULATION_REFRESHES=2000 HOLLOWCAST_DATASETS=20 \
             tests "random tests and the demo" --test model --test simulation --test cli -- \
             states_match all_checks_hold_under_faults random_datasets the_tour_reports
         return
@@ -95,7 +96,8 @@ suite_kafka() {
 
 suite_kv() {
     programs
-    trial "key-value store" "first_try:: a_feed_that_was_killed two_feeds" --test cluster --test program --test two_feeds
+    tests "program of the key-value store" --test program --test two_feeds
+    trial "clusters of the key-value store" "first_try:: a_feed_that_was_killed" --test cluster
 }
 
 suite_python() {

@@ -60,6 +60,7 @@ fn every_command_has_a_manual_page() {
         assert!(page.contains(&verb), "the main page does not name {verb}");
     }
     assert!(page.contains(".TH hollowcast 1") && page.contains("store unavailable, after retries"), "{page}");
+    assert!(page.contains("File with the public keys"), "an option that -h hides has no description");
     let folder = tempfile::tempdir().unwrap();
     let out = folder.path().join("man/man1");
     run(&["man", "--out", out.to_str().unwrap()]).succeeds();

@@ -86,7 +86,7 @@ pub(crate) fn with_global_options_last(mut program: Command) -> Command {
 }
 
 /// Changes `command` and all commands below it.
-fn with_each_command(command: Command, change: fn(Command) -> Command) -> Command {
+pub(crate) fn with_each_command(command: Command, change: fn(Command) -> Command) -> Command {
     let mut command = change(command);
     for inner in command.get_subcommands_mut() {
         *inner = with_each_command(take(inner), change);

@@ -36,11 +36,23 @@ fn every_shell_completes_commands_and_flags() {
 }
 
 #[test]
+fn bash_completes_the_flags_of_a_subcommand() {
+    let folder = tempfile::tempdir().unwrap();
+    let script = folder.path().join("completion");
+    std::fs::write(&script, printed(&["completions", "bash"])).unwrap();
+    let complete = "source \"$0\"; COMP_WORDS=(hollowcast-kv set --if-r); COMP_CWORD=2
+        _hollowcast__kv hollowcast-kv --if-r set; echo \"${COMPREPLY[*]}\"";
+    let output = std::process::Command::new("bash").args(["-c", complete]).arg(script).output().unwrap();
+    assert_eq!(output.stdout, b"--if-revision\n", "{output:?}");
+}
+
+#[test]
 fn the_program_and_its_commands_have_manual_pages() {
     let folder = tempfile::tempdir().unwrap();
     printed(&["man", "--out", folder.path().to_str().unwrap()]);
     let page = |name: &str| std::fs::read_to_string(folder.path().join(name)).unwrap();
     assert_eq!(page("hollowcast-kv.1"), printed(&["man"]));
     assert!(page("hollowcast-kv-set.1").contains("if\\-revision"));
+    assert!(page("hollowcast-kv.1").contains("HOLLOWCAST_KV_CLUSTER"));
     assert!(page("hollowcast-kv-namespace-create.1").contains(".TH hollowcast-kv-namespace-create 1"));
 }
