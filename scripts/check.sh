@@ -19,10 +19,13 @@ slow_tests=(
     steps_sections_and_files_stay_bounded
     the_tour_reports_the_right_numbers
 )
+# Tests that start many processes or publish real data. Only the suite `features` runs them.
+busy_tests=(access::parts:: killed:: race:: read::tests:: unusual_datasets files_are_published_when_they_change)
 quick_targets=(--lib --test allocations --test library --test cli --test feed --test http --test configurations)
 
 suite_quick() {
     local packages=(-p hollowcast -p hollowcast-records -p hollowcast-runtime -p hollowcast-service -p hollowcast-cli-common -p hollowcast-cli)
+    local slow_tests=("${slow_tests[@]}" "${busy_tests[@]}")
     quick_tests "${packages[@]}" --no-default-features --features hollowcast-cli/services
 }
 
@@ -51,7 +54,7 @@ suite_released() {
 }
 
 suite_long() {
-    tests "tests that need capnp" --lib --test cli --test generated -- --include-ignored with_capnp generated_code_is
+    tests "generated code" --test generated
     if is_short; then
         # With fewer chains, the model test finds that it has missed some cases.
         HOLLOWCAST_MODEL_CHAINS=50 HOLLOWCAST_SIMULATION_REFRESHES=2000 HOLLOWCAST_DATASETS=20 \
@@ -61,7 +64,8 @@ suite_long() {
     fi
     # Without these variables, each of the two tests runs 1,000 cases.
     HOLLOWCAST_MODEL_CHAINS=120 tests "models and simulation" --test model --test simulation
-    HOLLOWCAST_DATASETS=300 tests "slow tests" "${quick_targets[@]}" -- --include-ignored "${slow_tests[@]}" while_10_000_deltas_land
+    HOLLOWCAST_DATASETS=300 tests "slow tests, and those that need capnp" "${quick_targets[@]}" -- \
+        --include-ignored "${slow_tests[@]}" while_10_000_deltas_land with_capnp
     step "build of the examples" cargo build --locked --workspace --examples
     tests "examples and scenarios" --test scenarios
     tests "tools and benchmarks" --bins
@@ -160,7 +164,7 @@ programs() {
 
 # Repeats the failures at the end, because thousands of passed tests may follow the first one. Fails if the filters match no test.
 cargo_test() {
-    local log=$target/tests.log limited=(env)
+    local limited=(env)
     # The last deadline, for a test that hangs outside of its own waits. macOS has no `timeout`.
     if command -v timeout >/dev/null; then limited=(timeout --foreground 30m); fi
     if ! "${limited[@]}" cargo test --locked --no-fail-fast "$@" 2>&1 | tee "$log"; then
@@ -215,6 +219,10 @@ done
 
 # A panic names its line without debug information, which would slow each build and each start of a program.
 export RUSTC_WORKSPACE_WRAPPER=$PWD/scripts/rustc-for-tests.sh CARGO_PROFILE_DEV_DEBUG=false
+# A first build takes less time and space without incremental compilation. CARGO_INCREMENTAL=1 speeds up later ones.
+export CARGO_INCREMENTAL=${CARGO_INCREMENTAL:-0}
+# With huge pages for its allocator, rustc takes 7 % less time.
+if [[ $OSTYPE = linux* ]]; then export MALLOC_CONF=thp:always,metadata_thp:always; fi
 # As in .cargo/config.toml, and without optimisation, which takes minutes for librdkafka.
 export GNUMAKEFLAGS="--eval=%.o:CFLAGS+=-g0 --eval=%.o:CFLAGS+=-O0"
 
@@ -225,7 +233,9 @@ if [ -z "${TMPDIR:-}" ] && [ "${room:-0}" -gt $((4 << 30)) ]; then
 fi
 
 mkdir -p "$target"
+log=$target/tests-$$.log
 TIMEFORMAT="== all steps: $times"
 time for suite; do "suite_$suite"; done
+rm -f "$log"
 echo "${failed:-== all steps passed}"
 [ -z "$failed" ]
