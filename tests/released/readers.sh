@@ -44,8 +44,7 @@ keeps_api() {
 unpack() {
     local commit
     commit=$(<"$1/commit")
-    git -C "$root" cat-file -e "$commit^{commit}" 2>/dev/null ||
-        fail "this clone has no commit $commit, whose readers are tested; a shallow one needs \`git fetch --unshallow\`"
+    git -C "$root" cat-file -e "$commit^{commit}" 2>/dev/null || fail "this clone has no commit $commit, whose readers are tested"
     mkdir "$work/$commit"
     cd "$work/$commit"
     git -C "$root" archive "$commit" bindings/{corpus,go,java} | tar -x
@@ -112,6 +111,10 @@ for language in "${languages[@]}"; do
     [[ $language =~ ^(go|java|node)$ ]] || fail "expected go, java, node, or --add alone, but found $language"
     keeps_api "$language"
 done
+if [ "$(git rev-parse --is-shallow-repository)" = true ]; then
+    echo "warning: the released readers are NOT tested, because this clone lacks their commits; run \`git fetch --unshallow\`" >&2
+    exit
+fi
 for file in "$here"/*/commit; do
     release=$(dirname "$file")
     unpack "$release"
