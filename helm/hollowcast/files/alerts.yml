@@ -180,7 +180,9 @@ groups:
 
       # Do the writes of a streaming source reach the dataset? Refusals and failed cycles have their own alerts.
       - alert: HollowcastFeedBehind
-        expr: max by (dataset) (hollowcast_feed_lag_seconds) > 300 unless on (dataset) hollowcast_cycle_failing == 1
+        expr: |
+          max by (dataset) (hollowcast_feed_lag_seconds > 300 or hollowcast_feed_lag_seconds and hollowcast_feed_held_up == 1)
+            unless on (dataset) hollowcast_cycle_failing == 1
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -411,6 +411,22 @@ tests:
               summary: shop is 30m 0s behind its source
               description: Readers lack the newest writes.
 
+  - name: two streaming sources are equally far behind, and only one may be
+    interval: 1m
+    input_series:
+      - { series: 'hollowcast_feed_lag_seconds{dataset="shop", instance="a"}', values: 90+0x60 }
+      - { series: 'hollowcast_feed_held_up{dataset="shop", instance="a"}', values: 1+0x60 }
+      - { series: 'hollowcast_feed_lag_seconds{dataset="stock", instance="b"}', values: 90+0x60 }
+      - { series: 'hollowcast_feed_held_up{dataset="stock", instance="b"}', values: 0+0x60 }
+    alert_rule_test:
+      - alertname: HollowcastFeedBehind
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { severity: warning, dataset: shop }
+            exp_annotations:
+              summary: shop is 1m 30s behind its source
+              description: Readers lack the newest writes.
+
   - name: a slot keeps growing, another was dropped, a third recovers from a burst
     interval: 1m
     input_series:

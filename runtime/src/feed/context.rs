@@ -1,6 +1,7 @@
 //! What the producer service gives to a source.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use hollowcast::producer::Deltas;
 use hollowcast::{Dataset, State};
@@ -40,6 +41,8 @@ pub struct SourceContext {
     pub deltas: Option<Deltas>,
     /// Into how many parts consumers may split a type; none keeps the choice of the dataset.
     pub parts: Option<u32>,
+    /// The time beyond the interval for which changes may be held up before the feed is not ready; none for no limit.
+    pub max_lag: Option<Duration>,
 }
 
 impl SourceContext {
@@ -60,6 +63,7 @@ impl SourceContext {
             replace_version: 0,
             deltas: None,
             parts: None,
+            max_lag: None,
         }
     }
 

@@ -23,6 +23,8 @@ pub(super) enum Occasion {
     Needed,
     /// The last copy is old.
     Routine,
+    /// The same, and the newest version has the very position of the copy.
+    Comparison,
     /// A change is invalid. The source may have overwritten it since.
     Repair,
 }

@@ -3,13 +3,16 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use hollowcast::Dataset;
 use hollowcast::producer::CycleOutcome;
+use hollowcast::{Dataset, Producer};
 use parking_lot::Mutex;
 
 use super::metrics::FeedMetrics;
 use crate::metrics::Metrics;
 use crate::producing::{ProducerMetrics, StoreRights};
+
+/// A feed and its source look for changes about once a second, so a shorter time without news is no lag.
+const NEWS_EVERY: Duration = Duration::from_secs(3);
 
 /// The state of a feed, for `/metrics` and `/readyz`.
 pub struct Health {
@@ -27,6 +30,36 @@ struct Lag {
     failure: Option<String>,
     /// The reason why the source does not answer.
     silence: Option<String>,
+    /// When the feed last had published all that it had received; none while it stands by. A feed that hangs learns of no writes.
+    worked_at: Option<Instant>,
+    /// The source may have changes from this time on that have not been received.
+    unread_since: Option<Instant>,
+    is_copying: bool,
+    /// The longest lag of a feed that is ready.
+    limit: Option<Duration>,
+}
+
+impl Lag {
+    fn time(&self) -> Duration {
+        let news = self.worked_at.map(|at| self.unread_since.map_or(at, |unread| unread.min(at)).elapsed());
+        let known = self.since.map(|since| since.elapsed());
+        known.max(news.filter(|age| *age > NEWS_EVERY)).unwrap_or_default()
+    }
+
+    /// Returns a sentence if the lag is beyond its limit.
+    fn excess(&self) -> Option<String> {
+        let time = self.time();
+        let cause = match self {
+            _ if self.limit.is_none_or(|limit| time <= limit) => return None,
+            Self { is_copying: true, .. } => "a copy runs, or waits as the log says",
+            Self { failure: Some(_), .. } | Self { silence: Some(_), .. } => "the error above lasts",
+            _ => "the source, the store or the producer is slow or hangs",
+        };
+        Some(format!(
+            "changes are held up for {} s, longer than source.max_lag allows: {cause}",
+            time.as_secs()
+        ))
+    }
 }
 
 impl Health {
@@ -46,20 +79,46 @@ impl Health {
         let health = Self::new(metrics, dataset);
         let health = Arc::new(Self { feed: Some(FeedMetrics::new(metrics, dataset)), ..health });
         let shown = Arc::clone(&health);
-        metrics.before_reading(move || shown.feed.iter().for_each(|feed| feed.show_lag(shown.lag())));
+        metrics.before_reading(move || {
+            let is_held_up = shown.lag.lock().excess().is_some();
+            shown.feed.iter().for_each(|feed| feed.show_lag(shown.lag(), is_held_up));
+        });
         health
     }
 
     /// Returns the number of known writes that are not published yet, and the time since there were none and nothing failed.
     pub fn lag(&self) -> (u64, Duration) {
         let lag = self.lag.lock();
-        (lag.writes, lag.since.map_or(Duration::ZERO, |since| since.elapsed()))
+        (lag.writes, lag.time())
     }
 
     /// Returns the reasons why the feed is not ready. A standby is ready once it has tried its rights.
     pub fn obstacles(&self) -> Vec<String> {
         let lag = self.lag.lock();
-        lag.failure.iter().chain(&lag.silence).cloned().chain(self.rights.obstacle()).collect()
+        let errors = lag.failure.iter().chain(&lag.silence).cloned();
+        errors.chain(self.rights.obstacle()).chain(lag.excess()).collect()
+    }
+
+    pub(super) fn allows(&self, lag: Option<Duration>) {
+        self.lag.lock().limit = lag;
+    }
+
+    pub(super) fn stands_by(&self) {
+        self.producer.stands_by();
+        let mut lag = self.lag.lock();
+        (lag.worked_at, lag.is_copying) = (None, false);
+    }
+
+    pub(super) fn begins_turn(&self, producer: &Producer) {
+        self.producer.begins_turn(producer);
+        let mut lag = self.lag.lock();
+        (lag.worked_at, lag.unread_since) = (Some(Instant::now()), None);
+    }
+
+    /// Records the time from which on the source may have changes that the feed has not received; none if there are no such changes.
+    #[doc(hidden)]
+    pub fn has_unread(&self, since: Option<Instant>) {
+        self.lag.lock().unread_since = since;
     }
 
     /// Writes are waiting to be published.
@@ -72,22 +131,25 @@ impl Health {
     /// A copy begins.
     pub(super) fn copies(&self) {
         self.lags(0);
+        self.lag.lock().is_copying = true;
         self.feed.iter().for_each(|feed| feed.copies.inc());
     }
 
-    /// A routine copy has been compared with the version that the changes led to.
-    pub(super) fn compared(&self, outcome: &CycleOutcome) {
-        if let (Some(feed), CycleOutcome::Published(publication)) = (&self.feed, outcome) {
-            let counts =
-                publication.types.iter().map(|(_, _, count)| count.added + count.removed + count.changed);
-            feed.differences.inc_by(counts.sum());
-        }
+    /// A routine copy has been compared with the version that the changes led to. Returns the differences, such as `2 of Item`.
+    pub(super) fn compared(&self, outcome: &CycleOutcome) -> Vec<String> {
+        let CycleOutcome::Published(publication) = outcome else { return Vec::new() };
+        let types = publication.types.iter();
+        let counts = types.map(|(name, _, count)| (name, count.added + count.removed + count.changed));
+        let total = counts.clone().map(|(_, count)| count).sum();
+        self.feed.iter().for_each(|feed| feed.differences.inc_by(total));
+        counts.filter(|(_, count)| *count > 0).map(|(name, count)| format!("{count} of {name}")).collect()
     }
 
     /// The feed has published all that it has received. The source has `behind` further writes.
     pub(super) fn works(&self, behind: u64) {
         let mut lag = self.lag.lock();
-        (lag.writes, lag.failure) = (behind, None);
+        (lag.writes, lag.failure, lag.is_copying) = (behind, None, false);
+        lag.worked_at = lag.worked_at.map(|_| Instant::now());
         if behind == 0 && lag.silence.is_none() {
             lag.since = None;
         }
@@ -105,7 +167,7 @@ impl Health {
 
     fn stalls(&self, reason: String) {
         let mut lag = self.lag.lock();
-        lag.failure = Some(reason);
+        (lag.failure, lag.is_copying) = (Some(reason), false);
         lag.since.get_or_insert_with(Instant::now);
     }
 

@@ -10,6 +10,7 @@ use crate::metrics::Metrics;
 pub(super) struct FeedMetrics {
     lag_writes: Gauge,
     lag_seconds: Gauge,
+    held_up: Gauge,
     pub(super) copies: IntCounter,
     pub(super) differences: IntCounter,
 }
@@ -25,15 +26,20 @@ impl FeedMetrics {
                 "hollowcast_feed_lag_seconds",
                 "The time since all known writes were published. It also grows during failures and refusals.",
             ),
+            held_up: gauge(
+                "hollowcast_feed_held_up",
+                "1 while changes are held up for longer than `source.max_lag` allows. `/readyz` fails then.",
+            ),
             copies: counter("hollowcast_feed_copies_total", "Attempts to copy the whole source."),
             differences: counter(
                 "hollowcast_feed_copy_differences_total",
-                "Records that the copies of `copy_every` changed. More than the writes of a moment mean that changes were missed.",
+                "Records that the copies of `copy_every` changed. With PostgreSQL, the stream has missed each of them. With Kafka, the writes of a moment count too.",
             ),
         }
     }
 
-    pub(super) fn show_lag(&self, (writes, time): (u64, Duration)) {
+    pub(super) fn show_lag(&self, (writes, time): (u64, Duration), is_held_up: bool) {
+        self.held_up.set(f64::from(u8::from(is_held_up)));
         self.lag_writes.set(writes as f64);
         self.lag_seconds.set(time.as_secs_f64());
     }

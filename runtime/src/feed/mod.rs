@@ -39,7 +39,7 @@ pub use health::Health;
 pub use pace::DEFAULT_SNAPSHOT_EVERY;
 pub use safeguards::Safeguards;
 use session::Session;
-pub use source::{Batch, ChangeSource, CopyAgain, Description, FullCopy};
+pub use source::{Batch, ChangeSource, CopyAgain, Description, FullCopy, Preparation};
 
 /// The longest pause after an error.
 const LONGEST_PAUSE: Duration = Duration::from_secs(5);
@@ -77,6 +77,8 @@ impl Feed {
     /// The state directory cannot be used. Other errors are logged and retried.
     pub async fn run(&self, mut source: impl ChangeSource) -> Result<()> {
         let _trial = self.health.rights.try_on(&self.dataset);
+        let max_lag = self.safeguards.as_ref().and_then(|safeguards| safeguards.context.max_lag);
+        self.health.allows(max_lag.map(|max_lag| max_lag.saturating_add(self.interval)));
         let mut outage = Outage::new("taking over the dataset", &self.dataset);
         while !self.shutdown.is_cancelled() {
             let taken = Box::pin(self.take_over(&mut source, self.standby()?));
@@ -104,7 +106,7 @@ impl Feed {
     }
 
     async fn take_over<S: ChangeSource>(&self, source: &mut S, mut standby: Standby) -> Result<Producer> {
-        self.health.producer.stands_by();
+        self.health.stands_by();
         let newest = standby.newest().await.map(|newest| newest.map(AsRef::as_ref));
         match self.continued::<S>(newest) {
             Err(error) if self.safeguards.is_some() => return Err(error.into()),
@@ -154,7 +156,7 @@ impl Feed {
     async fn turn(&self, source: &mut impl ChangeSource, producer: &mut Producer) {
         tracing::info!("active in epoch {}", producer.epoch());
         self.health.rights.are_proven();
-        self.health.producer.begins_turn(producer);
+        self.health.begins_turn(producer);
         let _renewal = renewal::begin(&self.dataset);
         let mut outage = Outage::new("feeding", &self.dataset);
         let mut session = Session::new(self, source, producer);

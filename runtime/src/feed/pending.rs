@@ -23,6 +23,13 @@ impl<S: ChangeSource> Batch<S> {
         self.bytes >= MAX_PENDING_BYTES
     }
 
+    pub(super) fn append(&mut self, next: Self) {
+        self.changes.extend(next.changes);
+        self.bytes += next.bytes;
+        self.writes += next.writes;
+        (self.position, self.behind) = (next.position, next.behind);
+    }
+
     /// Receives changes until `due`, and then those that have already arrived. Without any, it waits a while longer for the first one.
     ///
     /// Returns whether there were writes.
@@ -36,11 +43,7 @@ impl<S: ChangeSource> Batch<S> {
         while !self.is_full()
             && let Ok(next) = timeout_at(deadline, batches.try_next()).await
         {
-            let next = next?.context("the stream of changes has ended")?;
-            self.changes.extend(next.changes);
-            self.bytes += next.bytes;
-            self.writes += next.writes;
-            (self.position, self.behind) = (next.position, next.behind);
+            self.append(next?.context("the stream of changes has ended")?);
             if self.writes > known {
                 deadline = due;
                 health.lags(self.writes + self.behind);

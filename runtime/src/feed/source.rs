@@ -46,6 +46,15 @@ pub trait ChangeSource: Send + Sync {
         None
     }
 
+    /// Prepares the copy of [`copy_every`](Self::copy_every), while the changes are still followed. `committed` is the position of the newest
+    /// version. After an error other than [`CopyAgain`], the changes go on and the copy is postponed. Default: the copy begins at once.
+    fn prepare_copy(
+        &mut self,
+        _committed: &Self::Position,
+    ) -> impl Future<Output = Result<Preparation>> + Send {
+        std::future::ready(Ok(Preparation::Ahead))
+    }
+
     /// Begins to read all records.
     fn copy(&mut self) -> impl Future<Output = Result<FullCopy<Self>>> + Send;
 
@@ -68,6 +77,19 @@ pub trait ChangeSource: Send + Sync {
 
     /// Learns that a committed version has reached `position`, so that earlier changes are not needed again. An idle feed repeats this each second.
     fn acknowledge(&mut self, position: &Self::Position) -> impl Future<Output = Result<()>> + Send;
+}
+
+/// How far a source has prepared a routine copy.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Preparation {
+    /// The copy has to wait. The feed publishes further changes, and asks again before each version.
+    Waiting,
+    /// The copy can begin. It may contain later changes than the newest version.
+    Ahead,
+    /// The copy has a position, at which the next stream of [`follow`](ChangeSource::follow) ends. The feed publishes these changes first, so
+    /// whatever the copy changes then was missed.
+    Positioned,
 }
 
 /// All records of a source at one position.

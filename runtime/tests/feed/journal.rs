@@ -33,6 +33,8 @@ pub(crate) struct Content {
     /// This many writes can be copied, but not followed.
     pub(crate) forgotten: usize,
     pub(crate) breaks_off_copies: bool,
+    /// No version can be described meanwhile.
+    pub(crate) hangs: bool,
     pub(crate) copies: usize,
     pub(crate) copy_every: Option<Duration>,
     /// Is added to the size of each batch.
@@ -119,6 +121,9 @@ impl ChangeSource for Journal {
     }
 
     async fn describe(&mut self, _: &State, position: &usize, _: &[Write]) -> Result<Description> {
+        while self.content().hangs {
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
         Ok(Description {
             schema: schema_with(self.content().note.clone()),
             tags: [("journal.position".to_owned(), position.to_string())].into(),

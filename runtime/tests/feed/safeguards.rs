@@ -176,3 +176,17 @@ async fn nothing_is_published_before_the_policy_is_set() {
     assert_eq!((feed.obstacle().await.as_str(), world.copies()), ("no policy", 0));
     feed.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_feed_that_hangs_is_not_ready_although_it_knows_of_no_writes() {
+    let world = World::new(&[(1, Some(10))]);
+    let feed = world.start_guarded(|guards| guards.context.max_lag = Some(Duration::from_secs(1)));
+    world.published().await;
+    world.journal.content().hangs = true;
+    assert!(feed.obstacle().await.contains("longer than source.max_lag allows"));
+    feed.measures("feed_held_up{dataset=\"prices\"} 1");
+    world.journal.content().hangs = false;
+    until(|| feed.health.obstacles().is_empty()).await;
+    feed.measures("feed_held_up{dataset=\"prices\"} 0");
+    feed.stop().await;
+}

@@ -77,6 +77,7 @@ impl ProducerConfiguration {
         context.deltas = self.source.deltas;
         context.parts = self.source.parts;
         context.replace_version = self.source.replace_version;
+        context.max_lag = self.source.max_lag;
         Ok(context)
     }
 }

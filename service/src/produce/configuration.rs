@@ -107,6 +107,9 @@ pub struct SourceConfiguration {
     pub timeout: Duration,
     /// The version that a streaming source may replace; 0 for none.
     pub replace_version: u64,
+    /// The time for which the changes of a streaming source may be held up before the service is not ready.
+    #[serde(default, with = "humantime_serde")]
+    pub max_lag: Option<Duration>,
     /// The number of versions after which a snapshot is due; none for the default of the source. Its key is outside this table.
     #[serde(skip)]
     pub snapshot_every: Option<u64>,

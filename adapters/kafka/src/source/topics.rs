@@ -1,7 +1,7 @@
 //! The topics as the source of a feed.
 
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use futures::stream::{self, BoxStream};
@@ -165,7 +165,14 @@ impl ChangeSource for TopicSource {
             bytes,
             behind,
         };
-        self.read(Some(after.clone())).map_ok(batch).boxed()
+        // A reader that hangs, or whose brokers do, learns of no further messages.
+        let (health, began) = (Arc::clone(&self.context.health), Instant::now());
+        health.has_unread(Some(began));
+        let note = move |reading: &Reading| {
+            let age = reading.position.caught_up.elapsed().unwrap_or_default();
+            health.has_unread(Some(began + began.elapsed().saturating_sub(age)));
+        };
+        self.read(Some(after.clone())).inspect_ok(note).map_ok(batch).boxed()
     }
 
     async fn describe(

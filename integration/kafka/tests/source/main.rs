@@ -75,6 +75,7 @@ fn trials_on_one_broker() -> Result<()> {
         invalid::a_field_is_widened_only_on_request,
         reading::the_first_version_waits_for_open_transactions,
         reading::changes_follow_the_replay_and_outlast_a_kill,
+        reading::messages_behind_an_open_transaction_show_as_held_up,
         reading::added_partitions_are_read_and_times_order_their_keys,
         reading::the_check_describes_topics_and_names_mistakes,
         losses::an_offset_out_of_range_leads_to_a_replay,

@@ -1,5 +1,7 @@
 //! Follows a source from the position of the newest version, until something fails.
 
+mod routine;
+
 use std::convert::Infallible;
 use std::time::Duration;
 
@@ -46,7 +48,12 @@ impl<'f, S: ChangeSource> Session<'f, S> {
             retention::begin(&self.feed.dataset, &self.feed.retention, &self.feed.health.producer);
         loop {
             let occasion = match resumed.take() {
-                Some(position) => self.follow(position, outage).await.or_else(copy_again)?,
+                Some(position) => {
+                    let occasion = self.follow(position, outage).await.or_else(copy_again)?;
+                    // A feed that was frozen may have a successor, whose stream a copy would end.
+                    self.confirm().await?;
+                    occasion
+                }
                 None => Occasion::Needed,
             };
             if self.feed.safeguards.is_some() {
@@ -60,10 +67,12 @@ impl<'f, S: ChangeSource> Session<'f, S> {
                 Err(error) => {
                     self.refuse(error).await.inspect_err(|_| self.copies.failed())?;
                     let next_attempt = self.copies.refused(began.elapsed());
-                    if occasion == Occasion::Needed {
+                    // The changes have led to a version that passed, so a refused comparison differs from it.
+                    let is_needed = matches!(occasion, Occasion::Needed | Occasion::Comparison);
+                    if is_needed {
                         sleep_until(next_attempt).await;
                     }
-                    resumed = self.resume().await?.filter(|_| occasion != Occasion::Needed);
+                    resumed = self.resume().await?.filter(|_| !is_needed);
                 }
             }
         }
@@ -113,9 +122,7 @@ impl<'f, S: ChangeSource> Session<'f, S> {
         let outcome = outcome.map_err(|error| refusal::of_cycle(error, is_writing))?;
         tracing::info!("copied the source: {}", described(&outcome));
         self.feed.health.producer.succeeded(&outcome, self.producer.state());
-        if occasion == Occasion::Routine {
-            self.feed.health.compared(&outcome);
-        }
+        self.report_differences(occasion, &outcome);
         Ok(position)
     }
 
@@ -126,10 +133,15 @@ impl<'f, S: ChangeSource> Session<'f, S> {
         let mut pending = Batch::<S>::empty(committed.clone());
         let (mut due, mut confirmed_at) = (Instant::now(), Instant::now());
         let (mut refusals, mut has_invalid_change) = (refusal::pauses(), false);
+        let mut is_preparing = false;
         self.source.acknowledge(&committed).await?;
-        loop {
+        let occasion = loop {
             let collected = pending.collect(&mut batches, due, &self.feed.health).await;
             let has_writes = collected.map_err(|error| self.unreadable_change(error))?;
+            // The next version could pass the position of a copy that has become ready.
+            if is_preparing && let Some(occasion) = self.prepare(&committed, &mut is_preparing).await? {
+                break occasion;
+            }
             let began = Instant::now();
             if has_writes || refusals.failures() == 0 {
                 match self.publish(&pending).await {
@@ -163,10 +175,16 @@ impl<'f, S: ChangeSource> Session<'f, S> {
                 confirmed_at = began;
             }
             self.source.acknowledge(&committed).await?;
-            if let Some(occasion) = self.copies.due(self.producer.state().tags(), has_invalid_change) {
-                return Ok(occasion);
+            let occasion = match self.copies.due(self.producer.state().tags(), has_invalid_change) {
+                Some(Occasion::Routine) => self.prepare(&committed, &mut is_preparing).await?,
+                other => other,
+            };
+            if let Some(occasion) = occasion {
+                break occasion;
             }
-        }
+        };
+        drop((batches, pending));
+        if occasion == Occasion::Comparison { self.catch_up(committed).await } else { Ok(occasion) }
     }
 
     /// Converts an error of the stream. An invalid change would come again after each restart, so only a copy gets past it.
