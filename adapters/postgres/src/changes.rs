@@ -52,7 +52,8 @@ pub(crate) fn write(writer: &ChangeWriter, encoders: &[Encoder], changes: &[Chan
     for ((table, _), row) in &rows {
         let Some(row) = row else { continue };
         encoders[*table].encode(&mut builder, |at| row[at])?;
-        writer.upsert_words(types[*table], builder.words())?;
+        let written = writer.upsert_words(types[*table], builder.words());
+        written.map_err(|error| encoders[*table].refused(error, &|at| row[at]))?;
     }
     Ok(())
 }

@@ -54,9 +54,6 @@ pub async fn check(database: &Database, context: &SourceContext) -> Result<Findi
     if !server.limits_slots {
         notes += "while no producer runs, nothing limits the WAL of a slot; set max_slot_wal_keep_size in PostgreSQL\n";
     }
-    if server.waits_for_any_standby {
-        notes += "synchronous_standby_names has a *, so commits may wait for the producer; name the standbys there\n";
-    }
     let statement =
         |Problem { fact, sql }: &Problem| format!("-- {}\n{sql}\n", fact.replace(['\n', '\r'], " "));
     Ok(Findings { notes, missing: problems.iter().map(statement).collect() })
@@ -77,6 +74,7 @@ pub async fn forget(database: &Database, context: &SourceContext, slot: Option<&
         })?,
     };
     let connection = Connection::open(database, Purpose::Queries).await?;
+    crate::marked::end_abandoned(&connection, &name).await?;
     let found = match (Slot::find(&connection, &name).await?, slot) {
         (Some(found), _) => found,
         (None, None) => return Ok(format!("{} has no slot in {database}\n", context.dataset)),

@@ -3,18 +3,19 @@
 use std::pin::pin;
 use std::time::Duration;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, anyhow, ensure};
 use futures::future::BoxFuture;
 use futures::stream::{BoxStream, try_unfold};
 use futures::{FutureExt, StreamExt};
-use pg_walstream::{PgResult, parse_lsn};
+use pg_walstream::PgResult;
 use serde::Deserialize;
 use tokio::time::timeout;
 
 use crate::catalogue::Catalogue;
 use crate::connection::Connection;
+use crate::marked::Marked;
+use crate::new_slot::NewSlot;
 use crate::position::Position;
-use crate::slot::Slot;
 
 /// The number of rows in the first page of a table, which shows how large they are.
 const FIRST_PAGE_ROWS: usize = 16;
@@ -33,8 +34,9 @@ pub struct Page {
 
 /// A transaction with a cursor for each table.
 pub(crate) struct Snapshot {
-    connection: Connection,
-    tables: usize,
+    pub(crate) connection: Marked,
+    /// The names of the tables.
+    tables: Vec<String>,
 }
 
 /// A page that was asked for.
@@ -45,25 +47,19 @@ struct Request {
 }
 
 impl Snapshot {
-    /// Creates the slot anew, which also frees the WAL that it has retained. Returns the position at which it begins.
+    /// Creates the slot, and returns the position at which it begins.
     ///
     /// `replication` is a connection to the server whose WAL ends at `end`, and `catalogue` was read before through `control`.
     pub(crate) async fn take(
-        replication: Connection,
+        replication: Marked,
         control: &Connection,
-        slot: &str,
+        slot: NewSlot<'_>,
         catalogue: &Catalogue,
         end: Position,
     ) -> Result<(Self, Position)> {
-        Slot::free(control, slot).await?;
-        Slot::remove(control, slot).await?;
         let process = replication.query("SELECT pg_backend_pid()".to_owned()).await?;
         let process = process.get_value(0, 0).unwrap_or_default().parse()?;
-        replication.query("BEGIN READ ONLY ISOLATION LEVEL REPEATABLE READ".to_owned()).await?;
-        let create = format!("CREATE_REPLICATION_SLOT {slot} LOGICAL pgoutput (SNAPSHOT 'use')");
-        let created = with_blockers_logged(replication.query(create), process, control).await?;
-        let lsn =
-            parse_lsn(&created.get_value(0, 1).context("PostgreSQL sent no position of the new slot")?)?;
+        let lsn = slot.create(&replication, process, control).await?;
         // The cursors lock the tables.
         let tables = catalogue.tables.iter().enumerate();
         let cursors =
@@ -71,32 +67,36 @@ impl Snapshot {
         with_blockers_logged(replication.query(cursors.collect()), process, control).await?;
         // A table that was rewritten after the snapshot would read as empty.
         ensure!(catalogue.is_current(&replication).await?, "the tables were altered while the copy began");
-        Ok((Self { connection: replication, tables: catalogue.tables.len() }, Position { lsn, ..end }))
+        let tables = catalogue.tables.iter().map(ToString::to_string).collect();
+        Ok((Self { connection: replication, tables }, end.copied_at(lsn)))
     }
 
     /// Returns the pages of all tables. The server reads each while the one before is encoded.
     pub(crate) fn pages(self) -> BoxStream<'static, Result<Vec<Page>>> {
-        let first = self.request(0, FIRST_PAGE_ROWS);
-        let pages = try_unfold((self, first), |(snapshot, request)| async move {
+        let (first, pings) = (self.request(0, FIRST_PAGE_ROWS), self.connection.keep_alive());
+        let pages = try_unfold((self, first, pings), |(snapshot, request, pings)| async move {
             let Some(Request { table, rows: wanted, answer }) = request else { return Ok(None) };
-            let rows = answer.await?;
+            let rows = answer.await.map_err(|error| {
+                let name = &snapshot.tables[table];
+                anyhow!("cannot copy {name}: {error}; if a row causes this, correct or delete it, or change the publication")
+            })?;
             let next = match rows.ntuples() as usize == wanted {
                 true => snapshot.request(table, next_page_rows(&rows)),
                 false => snapshot.request(table + 1, FIRST_PAGE_ROWS),
             };
-            Ok(Some((vec![Page { table, rows }], (snapshot, next))))
+            Ok(Some((vec![Page { table, rows }], (snapshot, next, pings))))
         });
         pages.boxed()
     }
 
     fn request(&self, table: usize, rows: usize) -> Option<Request> {
         let answer = || self.connection.query(format!("FETCH {rows} FROM table{table}")).boxed();
-        (table < self.tables).then(|| Request { table, rows, answer: answer() })
+        (table < self.tables.len()).then(|| Request { table, rows, answer: answer() })
     }
 }
 
 /// Waits for a query of the server's `process`, and logs the transactions that hold it up.
-async fn with_blockers_logged(
+pub(crate) async fn with_blockers_logged(
     query: impl Future<Output = Result<PgResult>>,
     process: u32,
     control: &Connection,

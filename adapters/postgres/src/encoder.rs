@@ -41,6 +41,8 @@ pub(crate) struct Encoder {
 /// Where the values of a column go.
 pub(crate) struct Target {
     pub(crate) column: String,
+    /// The name of the field, or of the optional group around it.
+    pub(crate) name: String,
     pub(crate) kind: FieldType,
     /// The optional group around the field.
     group: Option<StructDefinition>,
@@ -68,6 +70,7 @@ impl Encoder {
             let element = element_size(schema, value_type.innermost());
             Target {
                 column: column.name.clone(),
+                name: outer.name.clone(),
                 kind,
                 group,
                 field: field.clone(),
@@ -116,27 +119,11 @@ impl Encoder {
         let root = builder.root(self.widths.0, self.widths.1).map_err(invalid)?;
         for at in columns {
             let target = &self.columns[at];
-            target.set(builder, root, cell(at)).map_err(|fault| self.misfit(target, &fault, cell))?;
+            target
+                .set(builder, root, cell(at))
+                .map_err(|fault| self.misfit(Some(at), &fault.to_string(), cell))?;
         }
         Ok(())
-    }
-
-    #[cold]
-    fn misfit<'c>(
-        &self,
-        target: &Target,
-        fault: &Fault,
-        cell: &impl Fn(usize) -> Cell<'c>,
-    ) -> hollowcast::Error {
-        let shown = |at: &usize| {
-            if let Cell::Text(text) = cell(*at) { String::from_utf8_lossy(text) } else { "".into() }
-        };
-        let key = self.key.iter().map(shown).collect::<Vec<_>>().join(", ");
-        let (Self { table, type_name, .. }, column) = (self, &target.column);
-        let other = if target.kind.is_array { "json" } else { "Text" };
-        invalid(format!(
-            "column {column} of {table}, in the row with the key {key}: {fault}; correct the row, or set source.columns = [\"{type_name}={column}={other}\"], with source.widen if the dataset has the field"
-        ))
     }
 }
 

@@ -12,8 +12,9 @@ use hollowcast_runtime::metrics::Metrics;
 use prometheus::{Gauge, IntCounter};
 use tokio::time::{sleep, timeout};
 
-use crate::connection::Connection;
+use crate::backlog::Backlog;
 use crate::database::{Database, Purpose};
+use crate::marked::Marked;
 use crate::slot::{Slot, mebibytes};
 
 /// The time between two measurements.
@@ -52,10 +53,12 @@ pub(crate) struct Guard {
     pub(crate) limit_bytes: Option<u64>,
     pub(crate) metrics: SlotMetrics,
     pub(crate) health: Arc<Health>,
+    /// None while the producer stands by.
+    pub(crate) backlog: Option<Backlog>,
 }
 
 impl Guard {
-    pub(crate) async fn run(self) -> Infallible {
+    pub(crate) async fn run(mut self) -> Infallible {
         let mut connection = None;
         loop {
             let measured = timeout(PATIENCE, self.measure(connection.take())).await;
@@ -67,22 +70,30 @@ impl Guard {
     }
 
     /// Returns the connection for the next time.
-    async fn measure(&self, connection: Option<Connection>) -> Result<Connection> {
+    async fn measure(&mut self, connection: Option<Marked>) -> Result<Marked> {
+        // A takeover ends only the sessions with the mark of the slot.
+        let mark = if self.backlog.is_some() { self.slot.as_str() } else { "" };
         let connection = match connection {
             Some(connection) => connection,
-            None => Connection::open(&self.database, Purpose::Queries).await?,
+            None => Marked::open(&self.database, Purpose::Queries, mark).await?,
         };
-        let retained = Slot::find(&connection, &self.slot).await?.map_or(0, |slot| slot.retained_bytes);
-        self.metrics.retained_bytes.set(retained as f64);
-        if self.limit_bytes.is_some_and(|limit| retained > limit) {
-            Slot::free(&connection, &self.slot).await?;
-            Slot::remove(&connection, &self.slot).await?;
+        let mut slots = Slot::all(&connection).await?;
+        slots.retain(|slot| slot.name == self.slot || slot.name == Slot::temporary(&self.slot));
+        self.metrics
+            .retained_bytes
+            .set(slots.iter().map(|slot| slot.retained_bytes).max().unwrap_or(0) as f64);
+        slots.retain(|slot| self.limit_bytes.is_some_and(|limit| slot.retained_bytes > limit));
+        for Slot { name, retained_bytes, .. } in slots {
+            Slot::free(&connection, &name).await?;
+            Slot::remove(&connection, &name).await?;
             self.metrics.dropped.inc();
             tracing::warn!(
-                "dropped the slot {}, which retained {} of WAL, more than postgres.max_retained_wal; the next version needs a copy",
-                self.slot,
-                mebibytes(retained)
+                "dropped the slot {name}, which retained {} of WAL, more than postgres.max_retained_wal; the next version needs a copy",
+                mebibytes(retained_bytes)
             );
+        }
+        if let Some(backlog) = &mut self.backlog {
+            self.health.has_unread(backlog.measure(&connection).await?);
         }
         Ok(connection)
     }

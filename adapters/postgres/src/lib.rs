@@ -7,9 +7,12 @@
 //! 3. The stream does not show all changes: a new default or a detached partition changes rows silently. So the *catalogue* is read before each
 //!    version, and any difference leads to another copy.
 //! 4. The *guard* measures the WAL that the slot retains, and drops the slot beyond a limit.
+//! 5. A *routine* copy takes its snapshot with a temporary slot, while the stream goes on. The stream then runs exactly to the snapshot, so whatever
+//!    the copy changes was missed.
 
 #![forbid(unsafe_code)]
 
+mod backlog;
 mod catalogue;
 mod changes;
 mod check;
@@ -22,11 +25,18 @@ mod field_type;
 mod guard;
 mod mailbox;
 mod mapping;
+mod marked;
+mod misfit;
+mod new_slot;
 mod position;
 mod problems;
+mod progress;
+mod routine;
+mod setbacks;
 mod slot;
 mod source;
 mod stream;
+mod synchronous;
 mod text;
 mod transactions;
 

@@ -8,13 +8,13 @@ use serde::Deserialize;
 use crate::catalogue::{Catalogue, Table};
 use crate::connection::Connection;
 use crate::database::identifier;
+use crate::synchronous::Standbys;
 
 const SERVER: &str = "
     SELECT rolname AS role, current_setting('wal_level') = 'logical' AS is_logical, pg_is_in_recovery() AS is_replica,
         rolsuper OR rolreplication OR EXISTS (
             SELECT FROM pg_roles rds WHERE rds.rolname = 'rds_replication' AND pg_has_role(rds.oid, 'MEMBER')) AS may_replicate,
         current_setting('max_slot_wal_keep_size') <> '-1' AS limits_slots,
-        current_setting('synchronous_standby_names') LIKE '%*%' AS waits_for_any_standby,
         current_setting('max_replication_slots')::int AS max_slots, ARRAY(SELECT slot_name FROM pg_replication_slots) AS slots
     FROM pg_roles WHERE rolname = current_user";
 
@@ -34,14 +34,17 @@ pub(crate) struct Server {
     is_replica: bool,
     may_replicate: bool,
     pub(crate) limits_slots: bool,
-    pub(crate) waits_for_any_standby: bool,
+    #[serde(skip)]
+    standbys: Standbys,
     max_slots: usize,
     slots: Vec<String>,
 }
 
 impl Server {
     pub(crate) async fn read(connection: &Connection) -> Result<Self> {
-        connection.rows(SERVER).await?.pop().context("PostgreSQL does not list the current role")
+        let server =
+            connection.rows(SERVER).await?.pop().context("PostgreSQL does not list the current role")?;
+        Ok(Self { standbys: Standbys::read(connection).await?, ..server })
     }
 
     /// Returns the problems of server and role. `slot` is that of the dataset, if it exists.
@@ -63,6 +66,7 @@ impl Server {
             "all replication slots are taken: drop one, or raise the limit and restart the server",
             format!("ALTER SYSTEM SET max_replication_slots = {};", self.max_slots + 10),
         );
+        found.0.extend(self.standbys.problem());
         found.0
     }
 
@@ -166,7 +170,7 @@ impl fmt::Display for Problem {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.sql.as_str() {
             "" => out.write_str(&self.fact),
-            sql => write!(out, "{}; run `{sql}`", self.fact),
+            sql => write!(out, "{}; run `{}`", self.fact, sql.replace('\n', "` and `")),
         }
     }
 }

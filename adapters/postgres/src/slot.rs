@@ -1,8 +1,10 @@
 //! The replication slots of datasets.
 
 use anyhow::Result;
+use futures::TryFutureExt;
 use hollowcast::Dataset;
 use hollowcast::log::Tail;
+use hollowcast_runtime::feed::CopyAgain;
 use pg_walstream::parse_lsn;
 use serde::Deserialize;
 
@@ -44,16 +46,33 @@ impl Slot {
         Ok(Self::all(connection).await?.into_iter().find(|slot| slot.name == name))
     }
 
-    /// Returns why the slot cannot stream all changes after `lsn`. The server would silently begin later.
-    pub(crate) async fn gap(connection: &Connection, name: &str, lsn: u64) -> Result<Option<String>> {
+    /// Returns the name of the temporary slot that a copy may have beside the slot `name`.
+    pub(crate) fn temporary(name: &str) -> String {
+        format!("{name}_copy")
+    }
+
+    /// Turns the temporary slot of this connection into the slot `name`.
+    pub(crate) fn reveal(connection: &Connection, name: &str) -> impl Future<Output = Result<()>> + use<> {
+        let temporary = Self::temporary(name);
+        let sql = format!(
+            "SELECT pg_copy_logical_replication_slot('{temporary}', '{name}', false); SELECT pg_drop_replication_slot('{temporary}')"
+        );
+        connection.query(sql).map_ok(drop)
+    }
+
+    /// Returns where the stream of the slot begins, or why it lacks changes after `lsn`. The server would silently begin later.
+    pub(crate) async fn start(
+        connection: &Connection,
+        name: &str,
+        lsn: u64,
+    ) -> Result<Result<u64, CopyAgain>> {
         let Some(slot) = Self::find(connection, name).await? else {
-            return Ok(Some(format!("the slot {name} is missing")));
+            return Ok(Err(CopyAgain(format!("the slot {name} is missing"))));
         };
         Ok(match slot.confirmed.as_deref().map(parse_lsn).transpose()? {
-            None => Some(format!("the slot {name} has lost its WAL")),
-            Some(confirmed) => {
-                (confirmed > lsn).then(|| format!("the slot {name} is ahead of the newest version"))
-            }
+            None => Err(CopyAgain(format!("the slot {name} has lost its WAL"))),
+            Some(confirmed) if confirmed <= lsn => Ok(confirmed),
+            Some(_) => Err(CopyAgain(format!("the slot {name} is ahead of the newest version"))),
         })
     }
 

@@ -2,34 +2,43 @@
 
 use std::convert::Infallible;
 use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use futures::stream::BoxStream;
+use futures::{StreamExt, TryFutureExt};
 use hollowcast::producer::{ChangeWriter, Writer};
 use hollowcast::wire::RecordBuilder;
 use hollowcast::{Error, ErrorKind, Schema, State};
-use hollowcast_runtime::feed::{Batch, ChangeSource, CopyAgain, Description, FullCopy, SourceContext};
+use hollowcast_runtime::feed::{
+    Batch, ChangeSource, CopyAgain, Description, FullCopy, Preparation, SourceContext,
+};
 use rayon::prelude::*;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::PostgresConfiguration;
+use crate::backlog::Backlog;
 use crate::catalogue::Catalogue;
 use crate::changes::{self, Change};
-use crate::connection::Connection;
 use crate::copy::{Page, Snapshot};
 use crate::database::{Database, Purpose};
 use crate::encoder::{Cell, Encoder};
 use crate::guard::{Guard, SlotMetrics};
 use crate::mapping::Mapping;
-use crate::position::Position;
+use crate::marked::{self, Marked, Pings};
+use crate::new_slot::NewSlot;
+use crate::position::{LastChange, Position};
 use crate::problems::{Server, refuse};
+use crate::routine::Routine;
+use crate::setbacks::Setbacks;
 use crate::slot::Slot;
 use crate::stream::Stream;
 
 const POSITION_TAG: &str = "postgres.position";
+const LAST_CHANGE_TAG: &str = "postgres.last_change";
 const CATALOGUE_TAG: &str = "postgres.catalogue";
 const DATABASE_TAG: &str = "postgres.database";
 /// Lists the columns whose loss was accepted, so that `allow_missing` is needed only once for each.
@@ -50,10 +59,17 @@ pub struct PostgresSource {
     /// The name of the slot; empty until the dataset exists.
     slot: String,
     guard: JoinSet<Infallible>,
+    /// Whether this is the active producer, and has ended the sessions of the one before.
+    is_active: bool,
     /// The cluster and the database that were last allowed to continue the dataset.
     admitted: (u64, String),
     tables: Option<Tables>,
+    /// The position of the newest version.
+    committed: Option<Position>,
     acknowledged: watch::Sender<u64>,
+    /// The LSN that the stream has reached.
+    read: Arc<AtomicU64>,
+    setbacks: Setbacks,
 }
 
 /// The tables that are copied or followed.
@@ -61,14 +77,18 @@ struct Tables {
     catalogue: Arc<Catalogue>,
     /// None until a version is described, which shows the stored schema.
     mapping: Option<Mapping>,
-    control: Connection,
+    control: Marked,
+    _pings: Pings,
+    /// Whether the slot is [hidden](NewSlot::Hidden).
+    is_slot_hidden: bool,
+    routine: Routine,
     /// The position up to which the catalogue is known to hold, and when that was found.
     checked: (Position, Instant),
 }
 
 /// A connection for replication, and what its server says of itself.
 struct Identified {
-    replication: Connection,
+    replication: Marked,
     end: Position,
     database: String,
 }
@@ -85,12 +105,13 @@ impl ChangeSource for PostgresSource {
     }
 
     async fn admit(&mut self, newest: hollowcast::Result<Option<&State>>) -> Result<()> {
-        self.attach(newest?).await.map(drop)
+        self.tables = None;
+        self.attach(newest?, false).await.map(drop)
     }
 
     async fn resume(&mut self, newest: Option<&State>) -> Result<Option<Position>> {
         self.tables = None;
-        let (control, end) = self.attach(newest).await?;
+        let (control, end) = self.attach(newest, true).await?;
         let Some((newest, position)) = newest.and_then(|newest| Some((newest, position_of(newest)?))) else {
             return Ok(None);
         };
@@ -99,9 +120,9 @@ impl ChangeSource for PostgresSource {
         let doubt = match Catalogue::read(&control).await?.filter(is_known) {
             _ if !position.leads_to(end) => "the database has failed over, or was restored".to_owned(),
             None => "the tables or source.columns have changed".to_owned(),
-            Some(catalogue) => match Slot::gap(&control, &self.slot, position.lsn).await? {
-                Some(gap) => gap,
-                None => {
+            Some(catalogue) => match Slot::start(&control, &self.slot, position.lsn).await? {
+                Err(CopyAgain(gap)) => gap,
+                Ok(_) => {
                     self.tables = Some(Tables::new(catalogue, control, position));
                     return Ok(Some(position));
                 }
@@ -111,40 +132,72 @@ impl ChangeSource for PostgresSource {
         Ok(None)
     }
 
+    async fn prepare_copy(&mut self, committed: &Position) -> Result<Preparation> {
+        let tables = self.tables.as_mut().context("the tables are not known yet")?;
+        tables.routine.prepare((&self.database, &self.slot), &tables.catalogue, *committed).await
+    }
+
     async fn copy(&mut self) -> Result<FullCopy<Self>> {
-        self.tables = None;
         let (database, publication) = (&self.database, &self.database.publication);
-        let control = Connection::open(database, Purpose::Queries).await?;
+        let message = format!("copy of the publication {publication}");
+        let begins = || tracing::info!("copying the tables of the publication {publication} from {database}");
+        if let Some(tables) = &mut self.tables
+            && let Some((snapshot, lsn)) = tables.routine.ready.take()
+            && let Some(position) = self.committed.filter(|committed| committed.lsn == lsn)
+        {
+            begins();
+            tables.checked = (position, Instant::now());
+            return Ok(FullCopy { position, message, pages: snapshot.pages() });
+        }
+        self.tables = None;
+        let control = Marked::open(database, Purpose::Queries, &self.slot).await?;
+        let _pings = control.keep_alive();
         let (server, catalogue) = (Server::read(&control).await?, Catalogue::read(&control).await?);
         refuse(&server.problems(Some(&self.slot)))?;
         refuse(&server.problems_of(publication, catalogue.as_ref()))?;
         let catalogue = catalogue.expect("a missing publication is a problem");
         let Identified { replication, end, database: name } = self.identify().await?;
         ensure!((end.system, name) == self.admitted, "{database} is another server than a moment ago");
-        tracing::info!("copying the tables of the publication {publication} from {database}");
-        let (snapshot, position) = Snapshot::take(replication, &control, &self.slot, &catalogue, end).await?;
-        let message = format!("copy of the publication {publication}");
-        self.tables = Some(Tables::new(catalogue, control, position));
+        begins();
+        let is_slot_hidden =
+            self.committed.is_some_and(|committed| end.lsn < committed.lsn && end.leads_to(committed));
+        let slot = if is_slot_hidden { NewSlot::Hidden(&self.slot) } else { NewSlot::Replacing(&self.slot) };
+        let (snapshot, position) = Snapshot::take(replication, &control, slot, &catalogue, end).await?;
+        self.tables = Some(Tables { is_slot_hidden, ..Tables::new(catalogue, control, position) });
         Ok(FullCopy { position, message, pages: snapshot.pages() })
     }
 
     fn follow(&mut self, after: &Position) -> BoxStream<'static, Result<Batch<Self>>> {
         self.acknowledged = watch::Sender::new(0);
+        let tables = self.tables.as_mut().expect("a position comes with tables");
+        let prepared = tables.routine.ready.as_ref();
+        let pings = prepared.map(|(snapshot, _)| snapshot.connection.keep_alive());
         let stream = Stream {
             database: self.database.clone(),
             slot: self.slot.clone(),
-            catalogue: Arc::clone(&self.tables.as_ref().expect("a position comes with tables").catalogue),
+            catalogue: Arc::clone(&tables.catalogue),
             after: *after,
+            until: prepared.map(|(_, lsn)| *lsn),
+            read: Arc::clone(&self.read),
+            setbacks: self.setbacks.clone(),
             acknowledged: self.acknowledged.subscribe(),
             retained_bytes: self.metrics.retained_bytes.clone(),
         };
-        stream.start()
+        if std::mem::take(&mut tables.is_slot_hidden) {
+            return Slot::reveal(&tables.control, &self.slot)
+                .map_ok(|()| stream.start())
+                .try_flatten_stream()
+                .boxed();
+        }
+        // The prepared snapshot lives as long as the feed reads on.
+        stream.start().inspect(move |_| _ = pings.as_ref()).boxed()
     }
 
     async fn describe(&mut self, parent: &State, position: &Position, _: &[Change]) -> Result<Description> {
         let tables = self.tables.as_mut().context("the tables are not known yet")?;
         // A copy has just read the catalogue. Another reading could queue behind an `ALTER TABLE` that waits for the copy.
-        if tables.checked.0 != *position || tables.checked.1.elapsed() >= CATALOGUE_EVERY {
+        let is_due = tables.checked.0 != *position || tables.checked.1.elapsed() >= CATALOGUE_EVERY;
+        if is_due && tables.routine.ready.is_none() {
             let is_current = tables.catalogue.is_current(&tables.control).await?;
             ensure!(is_current, CopyAgain("the tables or their publication were altered".to_owned()));
             tables.checked = (*position, Instant::now());
@@ -166,6 +219,8 @@ impl ChangeSource for PostgresSource {
             (DATABASE_TAG, self.admitted.1.clone()),
         ];
         let tags = tags.into_iter().chain(missing.map(|list| (MISSING_TAG, list)));
+        let is_last_known = *position != position.copied_at(position.lsn);
+        let tags = tags.chain(is_last_known.then(|| (LAST_CHANGE_TAG, position.last.to_string())));
         Ok(Description { schema, tags: tags.map(|(name, value)| (name.to_owned(), value)).collect() })
     }
 
@@ -175,10 +230,9 @@ impl ChangeSource for PostgresSource {
             let index = writer.type_index(&encoder.type_name)?;
             let all = (0..rows.ntuples()).into_par_iter().with_min_len(ROWS_PER_TASK);
             all.try_for_each_init(RecordBuilder::new, |builder, row| {
-                encoder.encode(builder, |column| {
-                    rows.get_bytes(row, column as i32).map_or(Cell::Null, Cell::Text)
-                })?;
-                writer.add_words(index, builder.words())
+                let cell = |column: usize| rows.get_bytes(row, column as i32).map_or(Cell::Null, Cell::Text);
+                encoder.encode(builder, cell)?;
+                writer.add_words(index, builder.words()).map_err(|error| encoder.refused(error, &cell))
             })
         })
     }
@@ -188,6 +242,7 @@ impl ChangeSource for PostgresSource {
     }
 
     async fn acknowledge(&mut self, position: &Position) -> Result<()> {
+        self.committed = Some(*position);
         self.acknowledged.send_if_modified(|lsn| std::mem::replace(lsn, position.lsn) != position.lsn);
         Ok(())
     }
@@ -204,16 +259,28 @@ impl PostgresSource {
             metrics: SlotMetrics::new(&context.metrics, context.dataset.name()),
             slot: String::new(),
             guard: JoinSet::new(),
+            is_active: false,
             admitted: (0, String::new()),
             tables: None,
+            committed: None,
             acknowledged: watch::Sender::new(0),
+            read: Arc::default(),
+            setbacks: Setbacks::default(),
         }
     }
 
     /// Checks that this database may continue the newest version. Returns a connection, and the end of the WAL.
-    async fn attach(&mut self, newest: Option<&State>) -> Result<(Connection, Position)> {
-        self.guard_slot().await?;
-        let control = Connection::open(&self.database, Purpose::Queries).await?;
+    async fn attach(&mut self, newest: Option<&State>, is_active: bool) -> Result<(Marked, Position)> {
+        self.committed = newest.and_then(position_of);
+        self.guard_slot(is_active && self.is_active).await?;
+        let mark = if is_active { self.slot.as_str() } else { "" };
+        let control = Marked::open(&self.database, Purpose::Queries, mark).await?;
+        if is_active && !self.is_active {
+            if let Err(error) = marked::end_others(&control, &self.slot).await {
+                tracing::warn!("cannot end the sessions of the previous producer: {error}");
+            }
+            self.guard_slot(true).await?;
+        }
         refuse(&Server::read(&control).await?.problems(Some(&self.slot)))?;
         let Identified { end, database, .. } = self.identify().await?;
         if let Some(newest) = newest {
@@ -234,23 +301,26 @@ impl PostgresSource {
     }
 
     /// Finds the name of the slot, and starts its guard.
-    async fn guard_slot(&mut self) -> Result<()> {
-        if let Some(slot) = Slot::name_of(&self.context.dataset).await?.filter(|slot| *slot != self.slot) {
+    async fn guard_slot(&mut self, is_active: bool) -> Result<()> {
+        let slot = Slot::name_of(&self.context.dataset).await?;
+        if let Some(slot) = slot.filter(|slot| *slot != self.slot || is_active != self.is_active) {
             let guard = Guard {
                 database: self.database.clone(),
                 slot: slot.clone(),
                 limit_bytes: self.configuration.max_retained_wal,
                 metrics: self.metrics.clone(),
                 health: Arc::clone(&self.context.health),
+                backlog: is_active.then(|| Backlog::new(Arc::clone(&self.read))),
             };
-            (self.slot, self.guard) = (slot, JoinSet::new());
+            (self.slot, self.guard, self.is_active) = (slot, JoinSet::new(), is_active);
             self.guard.spawn(guard.run());
         }
         Ok(())
     }
 
     async fn identify(&self) -> Result<Identified> {
-        let replication = Connection::open(&self.database, Purpose::Replication).await?;
+        let mark = if self.is_active { self.slot.as_str() } else { "" };
+        let replication = Marked::open(&self.database, Purpose::Replication, mark).await?;
         let answer = replication.query("IDENTIFY_SYSTEM".to_owned()).await?;
         let (end, database) = (Position::of_server(&answer)?, answer.get_value(0, 3).unwrap_or_default());
         Ok(Identified { replication, end, database })
@@ -269,11 +339,21 @@ impl PostgresSource {
 }
 
 impl Tables {
-    fn new(catalogue: Catalogue, control: Connection, position: Position) -> Self {
-        Self { catalogue: Arc::new(catalogue), mapping: None, control, checked: (position, Instant::now()) }
+    fn new(catalogue: Catalogue, control: Marked, position: Position) -> Self {
+        Self {
+            catalogue: Arc::new(catalogue),
+            mapping: None,
+            _pings: control.keep_alive(),
+            control,
+            is_slot_hidden: false,
+            routine: Routine::default(),
+            checked: (position, Instant::now()),
+        }
     }
 }
 
 fn position_of(version: &State) -> Option<Position> {
-    Position::parse(version.tags().get(POSITION_TAG)?)
+    let position = Position::parse(version.tags().get(POSITION_TAG)?)?;
+    let last = version.tags().get(LAST_CHANGE_TAG).and_then(|text| LastChange::parse(text));
+    Some(Position { last: last.unwrap_or(position.last), ..position })
 }

@@ -4,12 +4,13 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, anyhow, bail, ensure};
 use futures::stream::{BoxStream, try_unfold};
 use futures::{FutureExt, StreamExt};
-use hollowcast_runtime::feed::{Batch, CopyAgain};
+use hollowcast_runtime::feed::Batch;
 use pg_walstream::{
     CancellationToken, LogicalReplicationParser, PgReplicationConnection, parse_keepalive_message,
 };
@@ -18,11 +19,14 @@ use tokio::sync::watch;
 
 use crate::PostgresSource;
 use crate::catalogue::Catalogue;
-use crate::connection::Connection;
 use crate::database::{Database, Purpose, identifier};
 use crate::mailbox::Mailbox;
+use crate::marked::Marked;
 use crate::position::Position;
+use crate::progress::Progress;
+use crate::setbacks::Setbacks;
 use crate::slot::Slot;
+use crate::synchronous::Standbys;
 use crate::transactions::{Transaction, Transactions};
 
 /// The longest time between two status messages.
@@ -38,6 +42,11 @@ pub(crate) struct Stream {
     pub(crate) slot: String,
     pub(crate) catalogue: Arc<Catalogue>,
     pub(crate) after: Position,
+    /// The LSN of a prepared copy, at which the stream ends.
+    pub(crate) until: Option<u64>,
+    /// Learns how far the WAL is read.
+    pub(crate) read: Arc<AtomicU64>,
+    pub(crate) setbacks: Setbacks,
     /// The LSN of the newest committed version; 0 until that is known.
     pub(crate) acknowledged: watch::Receiver<u64>,
     pub(crate) retained_bytes: Gauge,
@@ -47,7 +56,7 @@ impl Stream {
     /// Starts the thread, which ends when the result is dropped.
     pub(crate) fn start(self) -> BoxStream<'static, Result<Batch<PostgresSource>>> {
         let (mailbox, stop) = (Arc::new(Mailbox::default()), CancellationToken::new());
-        let (filled, stopped) = (Arc::clone(&mailbox), stop.clone());
+        let (filled, stopped, until) = (Arc::clone(&mailbox), stop.clone(), self.until);
         let thread = std::thread::Builder::new().name("postgres stream".to_owned()).spawn(move || {
             let ended = catch_unwind(AssertUnwindSafe(|| self.run(&filled, &stopped)));
             if let Err(error) = ended.unwrap_or_else(|_| Err(anyhow!("the stream has panicked"))) {
@@ -57,52 +66,68 @@ impl Stream {
         if let Err(error) = thread {
             mailbox.fail(error.into());
         }
-        let next = |(mailbox, guard): (Arc<Mailbox>, _)| async move {
-            let batch = mailbox.take().await?;
-            Ok(Some((batch, (mailbox, guard))))
+        let next = move |running: Option<(Arc<Mailbox>, _)>| async move {
+            let Some(running) = running else { return Ok(None) };
+            let batch = running.0.take().await?;
+            let running = (Some(batch.position.lsn) != until).then_some(running);
+            Ok(Some((batch, running)))
         };
-        try_unfold((mailbox, stop.drop_guard()), next).boxed()
+        try_unfold(Some((mailbox, stop.drop_guard())), next).boxed()
     }
 
     fn run(self, mailbox: &Mailbox, stop: &CancellationToken) -> Result<()> {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build()?;
         let mut session = self.database.connect(Purpose::Replication)?;
         let reading = async {
-            self.begin(&mut session).await?;
-            let progress = Progress::new(self.after.lsn);
-            Reader { stream: self, session: &mut session, mailbox, progress }.read().await
+            let control = Marked::open(&self.database, Purpose::Queries, &self.slot).await?;
+            let (progress, end) = self.begin(&mut session, &control).await?;
+            let mut reader = Reader { stream: self, session: &mut session, control, mailbox, progress };
+            let Err(error) = reader.read().await else { return Ok(()) };
+            let is_suspect =
+                reader.progress.read.lsn < end && Standbys::exclude_us(&reader.control).await.is_ok();
+            Err(reader.stream.setbacks.judge(error, reader.stream.after.lsn, is_suspect))
         };
         runtime.block_on(stop.run_until_cancelled(reading.boxed_local())).unwrap_or(Ok(()))
     }
 
-    async fn begin(&self, session: &mut PgReplicationConnection) -> Result<()> {
+    /// Returns where the stream begins, and the LSN at which the WAL ends now.
+    async fn begin(
+        &self,
+        session: &mut PgReplicationConnection,
+        control: &Marked,
+    ) -> Result<(Progress, u64)> {
         let Self { database, slot, after, .. } = self;
         let end = Position::of_server(&session.identify_system().map_err(|error| database.error(&error))?)?;
         ensure!(after.leads_to(end), "{database} is another server than a moment ago");
-        let control = Connection::open(database, Purpose::Queries).await?;
-        Slot::free(&control, slot).await?;
+        Slot::free(control, slot).await?;
         let publication = identifier(&database.publication);
         let options = [("proto_version", "1"), ("publication_names", &publication), ("messages", "true")];
-        session.start_replication(slot, after.lsn, &options).map_err(|error| database.error(&error))?;
+        session.start_replication(slot, 0, &options).map_err(|error| database.error(&error))?;
         // From here on, nobody else can move the slot.
-        Slot::gap(&control, slot, after.lsn).await?.map_or(Ok(()), |gap| Err(CopyAgain(gap).into()))
+        let start = Slot::start(control, slot, after.lsn).await??;
+        Ok((Progress::new(start, *after, self.until)?, end.lsn))
     }
 }
 
 struct Reader<'r> {
     stream: Stream,
     session: &'r mut PgReplicationConnection,
+    control: Marked,
     mailbox: &'r Mailbox,
     progress: Progress,
 }
 
 impl Reader<'_> {
-    async fn read(mut self) -> Result<()> {
+    async fn read(&mut self) -> Result<()> {
         let mut parser = LogicalReplicationParser::with_protocol_version(1);
         let mut transactions = Transactions::new(Arc::clone(&self.stream.catalogue));
         let (mut ticks, mut reported_at) = (tokio::time::interval(TICK), Instant::now());
         let (never, mut has_room) = (CancellationToken::new(), true);
         loop {
+            if self.progress.is_complete() {
+                self.deliver(Transaction::default());
+                return Ok(());
+            }
             tokio::select! {
                 biased;
                 changed = self.stream.acknowledged.changed() => {
@@ -110,6 +135,10 @@ impl Reader<'_> {
                     self.acknowledge().await?;
                 }
                 _ = ticks.tick() => {
+                    self.stream.read.store(self.progress.read.lsn, Ordering::Relaxed);
+                    Standbys::exclude_us(&self.control).await?;
+                    // The query may take longer than a tick, and ticks come before changes.
+                    ticks.reset();
                     if self.progress.is_version_due(self.stream.retained_bytes.get() as u64) {
                         has_room = self.deliver(Transaction { writes: 1, ..Transaction::default() });
                     }
@@ -125,11 +154,10 @@ impl Reader<'_> {
                         Some(b'k') => self.keep_alive(&data, transactions.is_open()).await?,
                         Some(b'w') if data.len() > HEADER_BYTES => {
                             let message = parser.parse_wal_message_bytes(data.slice(HEADER_BYTES..))?.message;
-                            if let Some((transaction, end)) = transactions.take(message)? {
-                                self.progress.passes(end);
-                                if transaction.writes > 0 {
-                                    has_room = self.deliver(transaction);
-                                }
+                            if let Some((transaction, end)) = transactions.take(message)?
+                                && self.progress.takes(&transaction, end)?
+                            {
+                                has_room = self.deliver(transaction);
                             }
                         }
                         _ => bail!("PostgreSQL sent an unknown message in the stream"),
@@ -141,66 +169,33 @@ impl Reader<'_> {
 
     /// Returns whether there is room for more.
     fn deliver(&mut self, transaction: Transaction) -> bool {
-        let lsn = self.progress.deliver();
-        self.mailbox.add(transaction, Position { lsn, ..self.stream.after })
+        self.mailbox.add(transaction, self.progress.deliver())
     }
 
     async fn keep_alive(&mut self, data: &[u8], is_in_transaction: bool) -> Result<()> {
         let message = parse_keepalive_message(data)?;
         if !is_in_transaction {
-            self.progress.passes(message.wal_end);
+            self.progress.passes(message.wal_end)?;
         }
         // A server that shuts down waits until all is confirmed as flushed, or, if the reply states no such position, as received.
         if message.reply_requested { self.report(0).await } else { Ok(()) }
     }
 
+    /// The server counts a client as a synchronous standby only while its last message states a flushed position. So that is taken back at once,
+    /// and a later change of the setting finds none.
     async fn acknowledge(&mut self) -> Result<()> {
         let committed = *self.stream.acknowledged.borrow();
-        self.report(committed).await
+        if self.progress.is_proven() {
+            Standbys::exclude_us(&self.control).await?;
+            self.report(committed).await?;
+        }
+        self.report(0).await
     }
 
     /// Sends a status message. The server forgets the changes before `flushed`.
     async fn report(&mut self, flushed: u64) -> Result<()> {
-        let sent = self.session.send_standby_status_update(self.progress.read, flushed, flushed, false).await;
+        let sent =
+            self.session.send_standby_status_update(self.progress.read.lsn, flushed, flushed, false).await;
         sent.map_err(|error| self.stream.database.error(&error))
-    }
-}
-
-/// How far the WAL is read, and how far the feed knows of that.
-struct Progress {
-    read: u64,
-    delivered: u64,
-    delivered_at: Instant,
-}
-
-impl Progress {
-    const STEP_BYTES: u64 = 16 << 20;
-    const RETAINED_BYTES: u64 = 32 << 20;
-    /// The time between two versions without changes while the slot retains more than `RETAINED_BYTES`.
-    const SOON: Duration = Duration::from_secs(5);
-    /// The same time otherwise. A slot also keeps vacuum from cleaning the catalogue.
-    const AT_THE_LATEST: Duration = Duration::from_secs(600);
-
-    fn new(lsn: u64) -> Self {
-        Self { read: lsn, delivered: lsn, delivered_at: Instant::now() }
-    }
-
-    fn passes(&mut self, lsn: u64) {
-        self.read = self.read.max(lsn);
-    }
-
-    fn deliver(&mut self) -> u64 {
-        (self.delivered, self.delivered_at) = (self.read, Instant::now());
-        self.read
-    }
-
-    /// Returns whether the WAL of other tables calls for a version without changes, without which the slot could not advance.
-    ///
-    /// The server frees WAL only up to a list of running transactions that is acknowledged, and writes one each 15 s. So the end of a burst needs
-    /// further versions, although little follows it.
-    fn is_version_due(&self, retained_bytes: u64) -> bool {
-        let wait = if retained_bytes > Self::RETAINED_BYTES { Self::SOON } else { Self::AT_THE_LATEST };
-        let unknown = self.read - self.delivered;
-        unknown >= Self::STEP_BYTES || (unknown > 0 && self.delivered_at.elapsed() >= wait)
     }
 }

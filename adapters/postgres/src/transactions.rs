@@ -22,6 +22,8 @@ pub(crate) struct Transaction {
     pub(crate) bytes: usize,
     /// The number of changes and of messages that force a version.
     pub(crate) writes: u64,
+    /// The LSN at which its commit begins, and the time of the commit.
+    pub(crate) commit: (u64, i64),
 }
 
 pub(crate) struct Transactions {
@@ -45,7 +47,10 @@ impl Transactions {
     pub(crate) fn take(&mut self, message: Message) -> Result<Option<(Transaction, u64)>> {
         match message {
             Message::Begin { .. } => self.open = Some(Transaction::default()),
-            Message::Commit { end_lsn, .. } => return Ok(self.open.take().map(|done| (done, end_lsn))),
+            Message::Commit { commit_lsn, end_lsn, timestamp, .. } => {
+                let commit = (commit_lsn, timestamp);
+                return Ok(self.open.take().map(|done| (Transaction { commit, ..done }, end_lsn)));
+            }
             Message::Insert { relation_id, tuple } => self.change(relation_id, None, Some(tuple))?,
             Message::Update { relation_id, old_tuple, new_tuple, .. } => {
                 self.change(relation_id, old_tuple, Some(new_tuple))?;

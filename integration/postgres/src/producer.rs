@@ -20,6 +20,24 @@ impl Producer {
         until(&format!("the producer logs `{text}`"), async || Ok(self.process.log()?.contains(text))).await
     }
 
+    /// Waits until `/readyz` fails with a text, and returns all that it says.
+    pub async fn is_unready(&self, text: &str) -> Result<String> {
+        let (url, mut reasons) = (format!("http://{}/readyz", self.address), String::new());
+        until(&format!("/readyz says `{text}`"), async || {
+            let Ok((status, body)) = http_get(&url).await else { return Ok(false) };
+            reasons = body;
+            Ok(status == 503 && reasons.contains(text))
+        })
+        .await?;
+        Ok(reasons)
+    }
+
+    /// Waits until `/readyz` succeeds.
+    pub async fn is_ready(&self) -> Result<()> {
+        let url = format!("http://{}/readyz", self.address);
+        until("the producer is ready", async || Ok(matches!(http_get(&url).await, Ok((200, _))))).await
+    }
+
     /// Returns the number of copies that have begun.
     pub fn copies(&self) -> Result<usize> {
         Ok(self.process.log()?.matches("copying the tables").count())

@@ -95,6 +95,19 @@ impl Server {
         hand_over(&path).map(|()| path)
     }
 
+    /// Returns the folder of the cluster.
+    #[must_use]
+    pub fn data(&self) -> PathBuf {
+        self.process.folder().join("data")
+    }
+
+    /// Prepares a run of a client such as `pg_dump`, as the superuser.
+    pub fn client(&self, name: &str) -> Result<Command> {
+        let mut command = Command::new(folder_of("postgres")?.join("bin").join(name));
+        command.args(["--host=127.0.0.1", "--username=postgres", &format!("--port={}", self.port)]);
+        Ok(command)
+    }
+
     /// Shuts the server down in order.
     pub async fn stop(&mut self) -> Result<()> {
         self.process.signal(Signal::INT)?;

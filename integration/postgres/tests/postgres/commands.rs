@@ -23,7 +23,7 @@ fn the_sql_that_check_prints_is_all_that_is_missing() {
         server.restart().await?;
         let printed = failure(site.produce(&[])?.arg("--check"))?;
         let statements: Vec<_> = printed.lines().filter(|line| line.ends_with(';')).collect();
-        assert_eq!(statements.len(), 7, "{printed}");
+        assert_eq!(statements.len(), 9, "{printed}");
         assert_has(&printed, "commits may wait for the producer");
         statements.iter().try_for_each(|statement| site.sql(statement).map(drop))?;
         server.stop().await?;

@@ -2,9 +2,14 @@
 
 mod catalogue;
 mod commands;
+mod delays;
+mod obstacles;
+mod restores;
 mod rows;
+mod sessions;
 mod slots;
 mod snapshots;
+mod synchronous;
 mod types;
 
 use std::process::Command;

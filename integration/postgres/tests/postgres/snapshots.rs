@@ -9,7 +9,7 @@ use hollowcast_processes::with_servers;
 use crate::ITEMS;
 
 /// Begins a transaction that writes, and returns it with the id of its process.
-fn writing(site: &Site, sql: &str) -> Result<(Session, String)> {
+pub(crate) fn writing(site: &Site, sql: &str) -> Result<(Session, String)> {
     let mut session = site.session()?;
     let process =
         session.run(&format!("BEGIN; {sql}; SELECT pg_current_xact_id(); SELECT pg_backend_pid()"))?;
