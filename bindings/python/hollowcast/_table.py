@@ -1,12 +1,14 @@
 """The records of one type."""
 
 import itertools
+import warnings
 from collections.abc import Callable, Iterable, Iterator
 from typing import TYPE_CHECKING, Any, TypeAlias, TypeVar, overload
 
 from . import _native
 from ._arguments import Names, names
 from ._errors import InvalidError
+from ._notes import NoteWarning
 
 if TYPE_CHECKING:
     import pandas
@@ -127,11 +129,11 @@ class Table:
             sort: The fields to sort by. `"-elevation"` sorts downwards; null is always last.
             limit: The most records to return.
         """
-        return self._read().find(self.name, _search(filters, select, sort, limit))
+        return self._read_for(filters).find(self.name, _search(filters, select, sort, limit))
 
     def count(self, *filters: str) -> int:
         """Returns the number of records for which all filters hold; see `find`."""
-        return self._read().count(self.name, filters)
+        return self._read_for(filters).count(self.name, filters)
 
     def to_arrow(
         self, *filters: str, select: Names = (), sort: Names = (), limit: int | None = None
@@ -141,12 +143,7 @@ class Table:
         Records are stored row by row, so this is a copy, which all processors build. Without filters, `sort`
         and `limit`, the rows have no particular order.
         """
-        try:
-            import pyarrow
-        except ImportError as error:
-            advice = "run `pip install pyarrow`, or pass the table itself, as in `polars.DataFrame(table)`"
-            raise ImportError(f"to_arrow() needs pyarrow: {advice}") from error
-        return pyarrow.table(self._read().batches(self.name, _search(filters, select, sort, limit)))
+        return _arrow(self._read_for(filters), self.name, _search(filters, select, sort, limit))
 
     def to_pandas(
         self, *filters: str, select: Names = (), sort: Names = (), limit: int | None = None
@@ -155,7 +152,7 @@ class Table:
 
         A column of integers or bools that has a null gets a nullable type such as `Int64`, so no digit is lost.
         """
-        table = self.to_arrow(*filters, select=select, sort=sort, limit=limit)
+        table = _arrow(self._read_for(filters), self.name, _search(filters, select, sort, limit))
         with_null = {field.name: str(field.type) for field in table.schema if table[field.name].null_count}
         nullable = {name: _NULLABLE[kind] for name, kind in with_null.items() if kind in _NULLABLE}
         return table.to_pandas(integer_object_nulls=True).astype(nullable)
@@ -163,6 +160,22 @@ class Table:
     def __arrow_c_stream__(self, requested_schema: object = None) -> object:
         """Copies all records for any library that reads the Arrow C interface."""
         return self._read().batches(self.name, _search((), (), (), None)).__arrow_c_stream__(requested_schema)
+
+    def _read_for(self, filters: tuple[str, ...]) -> _native.State:
+        """Returns the state, and warns the caller of a search of filters that may not mean what they seem to."""
+        state = self._read()
+        for warning in state.warnings(self.name, filters):
+            warnings.warn(warning, NoteWarning, stacklevel=3)
+        return state
+
+
+def _arrow(state: _native.State, name: str, search: dict[str, Any]) -> "pyarrow.Table":
+    try:
+        import pyarrow
+    except ImportError as error:
+        advice = "run `pip install pyarrow`, or pass the table itself, as in `polars.DataFrame(table)`"
+        raise ImportError(f"to_arrow() needs pyarrow: {advice}") from error
+    return pyarrow.table(state.batches(name, search))
 
 
 def describe_size(state: _native.State, name: str) -> str:

@@ -9,7 +9,7 @@ use hollowcast::format::Tags;
 use hollowcast::schema::{StructIndex, TypeIndex};
 use hollowcast::state::{ForeignKey, Row, Table};
 use hollowcast_records::export::Exporter;
-use hollowcast_records::filter::{Condition, Query};
+use hollowcast_records::filter::{Condition, Query, warning};
 use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
 use pyo3::types::{PyDict, PyTuple};
@@ -115,6 +115,12 @@ impl State {
         let (records, structure) = (self.state.held_records(name)?, self.structure(name)?);
         let dict = |row| Ok(self.dict(py, structure, records.record(row))?.into_any());
         self.table(name)?.parts().nth(part).map(|rows| rows.map(dict).collect()).transpose()
+    }
+
+    /// Returns a warning for each filter that may not mean what it seems to.
+    fn warnings(&self, name: &str, filters: Vec<String>) -> Result<Vec<String>> {
+        let index = self.index(name)?;
+        Ok(filters.into_iter().filter_map(|filter| warning(self.state.schema(), index, &filter)).collect())
     }
 
     fn count(&self, py: Python<'_>, name: &str, filters: Vec<String>) -> Result<u64> {

@@ -5,13 +5,13 @@ use clap::Args;
 use hollowcast::schema::Schema;
 use hollowcast::state::Row;
 use hollowcast::tools::json::JsonPrinter;
-use hollowcast_records::filter::{Condition, FilterError, Query, Selection};
+use hollowcast_records::filter::{Condition, FilterError, Query, Selection, warning};
 use hollowcast_records::record_json;
 use rayon::prelude::*;
 
 use crate::arguments::{Common, DatasetUrl};
 use crate::exit::{self, Usage};
-use crate::output::{json_line, print_json, print_to_reader};
+use crate::output::{json_line, message, print_json, print_to_reader};
 use crate::session::{Session, table_of};
 
 /// Number of records that are formatted at a time.
@@ -72,6 +72,9 @@ impl Find {
         let query = Query::new(state, index, &conditions)?.sort_by(&self.sort)?;
         let selection =
             (!self.select.is_empty()).then(|| Selection::new(schema, index, &self.select)).transpose()?;
+        for warning in self.filters.iter().filter_map(|filter| warning(schema, index, filter)) {
+            message(format!("warning: {warning}"));
+        }
         if self.count {
             print_json(&query.limit(0).find()?.matches)?;
         } else {

@@ -20,6 +20,38 @@ fn words(line: &str) -> Vec<&str> {
 }
 
 #[test]
+fn ordering_texts_by_a_number_gets_a_warning() {
+    let sandbox = Sandbox::new();
+    let table = "id,size,cost\n1,8,1.5\n2,XL,2.5\n3,12,10\n";
+    sandbox.publish("1.csv", table, &["--type=Cap", "--key=id", "--column=cost=decimal"]).succeeds();
+    for (filter, count) in [("size>10", 3), ("size <= 8.5", 2), ("size>=-1", 3), ("size<010", 0)] {
+        let found = sandbox.run("find", &[filter, "--count"]);
+        found.fails(0, &["warning: size", "has the type Text", "double quotes"]);
+        assert_eq!(found.json(), count, "{filter}");
+    }
+    for filter in ["size>\"10\"", "size=8", "size!=8", "size^=1", "size>M", "size>inf", "id>1", "cost>2"] {
+        assert_eq!(sandbox.run("find", &[filter]).succeeds().stderr, "", "{filter}");
+    }
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn the_read_service_gives_the_same_warning() {
+    let sandbox = Sandbox::new();
+    sandbox.publish("1.csv", "id,size\n1,8\n2,XL\n", &["--type=Cap", "--key=id"]).succeeds();
+    let mut command = sandbox.command("serve");
+    command.arg("--config").arg(sandbox.file("serve.toml", "[http]\nlisten = '127.0.0.1:0'\n"));
+    let service = crate::support::service::Service::spawn(&sandbox, "serve", &mut command);
+    let answer =
+        r#""records":[{"id":1,"size":"8"}],"next":null,"warnings":["size>10: size has the type Text"#;
+    service.answers("/api/airports/Cap?q=id%3C2+size%3E10", answer);
+    service.answers("/airports/Cap?q=size%3E10", "size has the type Text");
+    service.answers("/api/openapi.json", r#""warnings":{"type":"array","items":{"type":"string"}"#);
+    let quoted = service.get("/api/airports/Cap?q=size%3E%2210%22");
+    assert!(quoted.contains(r#""matches":2"#) && !quoted.contains("warnings"), "{quoted}");
+}
+
+#[test]
 fn all_kinds_of_fields_are_compared_and_sorted() {
     let sandbox = parts();
     let cases: &[(&str, &[i64])] = &[

@@ -17,6 +17,25 @@ fn found(sandbox: &Sandbox, question: &[&str]) -> String {
 }
 
 #[test]
+fn a_field_of_numbers_reads_them_from_strings() {
+    let sandbox = Sandbox::new();
+    let quoted = r#"{"id":1,"price":"77.27","rates":["1e-3"],"stock":"-4"}
+                    {"id":2,"price":5,"rates":["2",0.5],"stock":3}"#;
+    let types = ["--column=price=Float64", "--column=rates[]=Float32", "--column=stock=Int16"];
+    first(&sandbox, quoted, &types).succeeds();
+    assert_eq!(found(&sandbox, &["price>9"]), r#"{"id":1,"price":77.27,"rates":[0.001],"stock":-4}"#);
+    let next =
+        |price: &str, options: &[&str]| sandbox.publish("2.jsonl", &quoted.replace("77.27", price), options);
+    assert!(next("77.270", &[]).succeeds().stdout.starts_with("unchanged"));
+    for wrong in ["n/a", "", "077.2", "7,5", "1.", "1e999", "9007199254740993"] {
+        next(wrong, &[]).fails(3, &["2.jsonl:1: field price"]);
+    }
+    next("0.1234567890123456789", &[]).fails(0, &["column price has floats", "is rounded"]);
+    next("1.10", &["--widen", types[1]]).fails(0, &["column price of Item is widened to Text"]);
+    assert_eq!(found(&sandbox, &["id=1", "--select=price"]), r#"{"price":"1.10"}"#);
+}
+
+#[test]
 fn a_member_of_at_most_half_of_the_records_may_vanish() {
     let sandbox = Sandbox::new();
     let all = r#"{"id":1,"sale":false,"tags":[],"name":"a"}

@@ -109,9 +109,7 @@ impl fmt::Display for Condition {
 /// before it.
 pub fn conditions_and_words(line: &str) -> Result<(Vec<Condition>, Vec<String>), FilterError> {
     let (mut conditions, mut words) = (Vec::new(), Vec::new());
-    let mut quotes = Quotes::default();
-    let terms = line.split(|letter| quotes.is_outside(letter) && letter.is_whitespace());
-    let mut terms = terms.filter(|term| !term.is_empty()).peekable();
+    let mut terms = terms(line).peekable();
     while let Some(term) = terms.next() {
         match Operator::split(term) {
             Some((.., value)) => {
@@ -124,6 +122,13 @@ pub fn conditions_and_words(line: &str) -> Result<(Vec<Condition>, Vec<String>),
         }
     }
     Ok((conditions, words))
+}
+
+/// Splits a line at the spaces outside of quotes.
+pub(super) fn terms(line: &str) -> impl Iterator<Item = &str> {
+    let mut quotes = Quotes::default();
+    line.split(move |letter| quotes.is_outside(letter) && letter.is_whitespace())
+        .filter(|term| !term.is_empty())
 }
 
 /// Whether a text begins like `form`, in which `0` stands for any digit.

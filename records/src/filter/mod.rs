@@ -31,8 +31,11 @@ mod route;
 mod selection;
 mod sort;
 pub(crate) mod values;
+mod warning;
 
 pub use condition::{Condition, Operator, conditions_and_words};
 pub use error::FilterError;
 pub use query::{Found, Query};
 pub use selection::Selection;
+#[doc(hidden)]
+pub use warning::{warning, warnings};

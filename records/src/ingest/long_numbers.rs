@@ -1,6 +1,6 @@
 //! Finds the numbers in JSON that have more digits than a float.
 
-use super::json_lines::{Members, Value};
+use super::json_lines::{Members, Number, Value};
 use super::table::is_too_precise;
 
 /// Number of paths that are kept. Each key of a map makes another one.
@@ -11,6 +11,14 @@ const MAX_PATHS: usize = 64;
 pub(crate) struct LongNumbers {
     /// Each dotted path, with its number and the place of that.
     pub(crate) found: Vec<(String, String)>,
+}
+
+/// Whether a string has a number that a field of floats would round.
+#[inline]
+pub(super) fn is_long_number(text: &str) -> bool {
+    text.len() > f64::DIGITS as usize
+        && Number::parse(text).is_some_and(|number| !number.is_integer())
+        && is_too_precise(text)
 }
 
 impl LongNumbers {
@@ -27,6 +35,9 @@ impl LongNumbers {
     fn search_value<'v>(&mut self, value: Value<'v>, path: &mut Vec<&'v str>, (file, line): (&str, u64)) {
         match value {
             Value::Number(number) if !number.is_integer() && is_too_precise(number.text()) => {
+                self.add(path.join("."), || format!("{} in {file}:{line}", value.describe()));
+            }
+            Value::Text(text) if is_long_number(text) => {
                 self.add(path.join("."), || format!("{} in {file}:{line}", value.describe()));
             }
             Value::List(elements) => {

@@ -9,6 +9,7 @@ use super::encode::{ChunkRestater, FileRestater};
 use super::error::{Fault, InputError};
 use super::format::Format;
 use super::json_lines::{Document, JsonParser, MAX_LINE, Number, Value};
+use super::long_numbers::is_long_number;
 use super::source::Source;
 use super::table::{Remarks, is_too_precise, survey};
 use super::{BytesRead, LongNumbers, Restater};
@@ -206,7 +207,10 @@ fn observe_value(shape: &mut Shape, value: Value<'_>, place: Place, room: &mut u
     match value {
         Value::Null => shape.observe_null(place),
         Value::Bool(_) => shape.observe_bool(place),
-        Value::Text(text) => shape.observe_text(text, place),
+        Value::Text(text) => {
+            shape.observe_text(text, place);
+            has_long = is_long_number(text);
+        }
         Value::Number(number) => {
             observe_number(shape, number, place);
             has_long = !number.is_integer() && is_too_precise(number.text());

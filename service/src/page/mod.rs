@@ -179,6 +179,7 @@ async fn records(visit: Visit) -> Result<Response, Failure> {
         type_name: &names.type_name,
         query: &query,
         examples: examples.unwrap_or_default(),
+        warnings: if found.is_ok() { view.warnings(&names.type_name, &query.q) } else { Vec::new() },
     };
     match found {
         Ok(found) => Ok(numbered(&view, search.page(&found))),

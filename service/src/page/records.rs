@@ -21,6 +21,7 @@ pub(super) struct Search<'a> {
     pub(super) query: &'a RecordQuery,
     /// Filters on the fields of this type.
     pub(super) examples: Vec<Condition>,
+    pub(super) warnings: Vec<String>,
 }
 
 impl Search<'_> {
@@ -83,7 +84,7 @@ impl Search<'_> {
             trail: vec![(self.type_name.to_owned(), self.address("", ""))],
             heading: html! { (self.type_name) },
             answer: html! { (answer) },
-            notice: html! {},
+            notice: html! { @for warning in &self.warnings { div.notice { p { bdi { (warning) } } } } },
             content,
             has_search: true,
             json,

@@ -119,6 +119,13 @@ impl View {
         blocking(move || search::page(&view.version, &type_name, &query)).await
     }
 
+    /// Returns a warning for each filter of a search that may not mean what it seems to.
+    pub(crate) fn warnings(&self, type_name: &str, q: &str) -> Vec<String> {
+        let schema = self.version.state.schema();
+        let warnings = |index| hollowcast_records::filter::warnings(schema, index, q);
+        schema.find_type(type_name).map(warnings).unwrap_or_default()
+    }
+
     /// Returns the schema. Sizes are measured in the background after the first call; until then, they are absent or those of an earlier version.
     #[must_use]
     pub fn schema(&self) -> SchemaAnswer {

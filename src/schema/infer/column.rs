@@ -233,9 +233,10 @@ pub(super) fn misfit<S, E>(shape: &Shape, declared: &Type<S, E>) -> Option<Seen>
     if shape.huge.seen() && is_number_or_bool(declared) {
         return Some((shape.huge, HUGE));
     }
-    // A JSON string may contain an integer, but a CSV cell that contains one is not a text.
+    // A JSON string may contain a number, but a CSV cell that contains one is not a text.
     let no_integer = if shape.cells { text } else { (shape.no_integer, text.1) };
-    let no_float = (shape.no_float, text.1);
+    let no_number = shape.no_number.map_or_else(Side::default, |first| Side { count: 1, first });
+    let no_float = (if shape.cells { shape.no_float } else { no_number }, text.1);
     let fraction = (shape.fraction, float.1);
     let refused: &[Seen] = match declared {
         Type::Void => &[boolean, integer, float, text, list, object],

@@ -125,7 +125,16 @@ impl<'a> Comparison<'a> {
         shape: &Shape,
     ) -> Result<(), Rejection> {
         let (given, given_label) = (self.column.given_type(shape)?, self.column.given_label(shape, None));
-        let (place, found, wider) = match (given, labelled_misfit(shape, declared, label)) {
+        // Widening keeps the spelling of numbers in quotes, unless the column is given its type.
+        let is_quoted = self.column.options.widen
+            && matches!(declared, Type::Float32 | Type::Float64)
+            && !label.is_some_and(Logical::is_decimal)
+            && shape.no_float.seen()
+            && !self.is_closed
+            && self.fields.iter().all(|place| place.may_change(self.schema));
+        let unfit =
+            labelled_misfit(shape, declared, label).or(is_quoted.then_some((shape.no_float, "a string")));
+        let (place, found, wider) = match (given, unfit) {
             (Some(_), _) if given_label.as_ref().is_some_and(|given| given.applies_to_scalar(declared)) => {
                 return Ok(());
             }

@@ -80,12 +80,15 @@ impl Shape {
     fn width_beyond(&self, label: &Logical) -> Option<Logical> {
         // Nothing is known about the size of integers in strings.
         let has_strings = self.text.seen() && !self.no_integer.seen();
+        let has_quoted_floats = self.no_float.seen() && self.no_number.is_none();
         let exceeds = |bits: u32| has_strings || self.integer_bits >> bits != 0;
         let signed = [8, 16, 32].into_iter().find(|bits: &u8| !exceeds(u32::from(*bits) - 1)).unwrap_or(64);
         match *label {
             Logical::UInt(bits @ ..64) if !exceeds(bits.into()) && !self.negative.seen() => None,
             Logical::Int(_) | Logical::UInt(_) => label.joined(&Logical::Int(signed)),
-            Logical::Float(..64) if exceeds(f32::MANTISSA_DIGITS) || self.needs_float64 => {
+            Logical::Float(..64)
+                if exceeds(f32::MANTISSA_DIGITS) || self.needs_float64 || has_quoted_floats =>
+            {
                 Some(Logical::Float(64))
             }
             _ => None,

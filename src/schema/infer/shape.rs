@@ -77,10 +77,12 @@ pub struct Shape {
     pub text: Side,
     /// Strings that an integer field cannot hold: all but those like `"-42"`.
     pub no_integer: Side,
-    /// Strings that a float field cannot hold: all but `"NaN"`, `"Infinity"` and `"-Infinity"`.
+    /// Strings other than `"NaN"`, `"Infinity"` and `"-Infinity"`.
     pub no_float: Side,
     /// Whether values are cells of a CSV file, which have no types of their own. Cells of different kinds are texts.
     pub cells: bool,
+    /// The first string that a float field cannot hold: it is none of these three, and no number like `"-4.2e1"`.
+    pub(super) no_number: Option<Place>,
     /// Integers beyond 64 bits that no `Float64` represents exactly. They also count as floats.
     pub(super) huge: Side,
     /// Floats that no integer field can hold: all but those like `5.0`.
@@ -205,6 +207,9 @@ impl Shape {
         }
         if !matches!(text, "NaN" | "Infinity" | "-Infinity") {
             self.no_float.observe(place);
+            if self.no_number.is_none_or(|first| place < first) && !is_number(text) {
+                self.no_number = Some(place);
+            }
         }
     }
 
@@ -282,6 +287,7 @@ impl Shape {
         self.text.merge(later.text);
         self.no_integer.merge(later.no_integer);
         self.no_float.merge(later.no_float);
+        self.no_number = self.no_number.into_iter().chain(later.no_number).min();
         self.cells |= later.cells;
         match (&mut self.list, later.list) {
             (Some(list), Some(other)) => {
@@ -389,6 +395,16 @@ impl Shape {
 /// Returns whether a `Float64` represents this integer exactly: it has at most 53 significant bits.
 fn is_exact_float(magnitude: u64) -> bool {
     64 - magnitude.leading_zeros() - magnitude.trailing_zeros() <= 53
+}
+
+/// Returns whether a text is a number as JSON writes it.
+fn is_number(text: &str) -> bool {
+    let is_digits = |digits: &str| !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
+    let (mantissa, exponent) = text.split_once(['e', 'E']).unwrap_or((text, "0"));
+    let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, "0"));
+    is_integer(whole)
+        && is_digits(fraction)
+        && is_digits(exponent.strip_prefix(['+', '-']).unwrap_or(exponent))
 }
 
 /// Returns whether a text is an integer as JSON writes it.

@@ -37,7 +37,8 @@ pub(super) struct Widening<'a> {
 
 /// Returns `Float64` if it holds all values of a column exactly, and otherwise `Text`.
 pub(super) fn wider_type(shape: &Shape, declared: &DeclaredType) -> DeclaredType {
-    let is_float = *declared != Type::Bool && misfit(shape, &DeclaredType::Float64).is_none();
+    let is_float =
+        *declared != Type::Bool && !shape.no_float.seen() && misfit(shape, &DeclaredType::Float64).is_none();
     if is_float { Type::Float64 } else { Type::Text }
 }
 

@@ -157,7 +157,7 @@ fn float32(value: Value<'_>) -> Option<u64> {
     let value = match value {
         Value::Number(number) => number.float32()?,
         // The conversion keeps NaN and infinities.
-        Value::Text(text) => special(text)? as f32,
+        Value::Text(text) => special(text).map(|it| it as f32).or_else(|| Number::parse(text)?.float32())?,
         _ => return None,
     };
     Some(u64::from(value.to_bits()))
@@ -166,7 +166,7 @@ fn float32(value: Value<'_>) -> Option<u64> {
 fn float64(value: Value<'_>) -> Option<u64> {
     let value = match value {
         Value::Number(number) => number.float64()?,
-        Value::Text(text) => special(text)?,
+        Value::Text(text) => special(text).or_else(|| Number::parse(text)?.float64())?,
         _ => return None,
     };
     Some(value.to_bits())
