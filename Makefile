@@ -108,6 +108,12 @@ test-small-disk: ## Follow VERSIONS=500 versions that each replace all RECORDS=1
 	HOLLOWCAST_VERSIONS=$(or $(VERSIONS),500) HOLLOWCAST_RECORDS=$(or $(RECORDS),1000) HOLLOWCAST_DELTAS=$(or $(DELTAS),rows) \
 		cargo test --locked --test library small_disk:: -- --ignored --nocapture
 
+.PHONY: test-workbooks
+test-workbooks: ## Publish workbooks of openpyxl, XlsxWriter, pandas and LibreOffice with random values from SEED=1; HOLLOWCAST_PROGRAM may name a built program
+	scripts/servers.sh workbooks
+	$(if $(HOLLOWCAST_PROGRAM),,cargo build --locked -p hollowcast-cli)
+	PYTHONPATH=$(SERVERS)/workbooks python3 -B scripts/workbooks.py $(or $(HOLLOWCAST_PROGRAM),$(or $(CARGO_TARGET_DIR),target)/debug/hollowcast) $(or $(SEED),1)
+
 test-upgrade: ## Run producers, consumers and commands of an older commit beside today's
 	scripts/upgrade.sh
 

@@ -186,6 +186,11 @@ install pytest "$(python3 -V 2>&1 | cat - bindings/python/tests/requirements.txt
 install spark pyspark==4.3.0 "pip3 java" "install Java 17 or newer, Python 3.11 or newer, and pip" pip_install pyspark==4.3.0 & installs+=($!)
 # Only `make wheel` needs it.
 if [[ "$wanted" = *" maturin "* ]]; then install maturin maturin==1.16.0 pip3 "install Python 3.10 or newer, and pip" pip_install maturin==1.16.0 & installs+=($!); fi
+# Only `make test-workbooks` needs them.
+if [[ "$wanted" = *" workbooks "* ]]; then
+    writers="openpyxl==3.1.5 xlsxwriter==3.3.7 pandas==3.1.2"
+    install workbooks "$writers $(python3 -V 2>&1)" pip3 "install Python 3.11 or newer, and pip" pip_install "$writers" & installs+=($!)
+fi
 # Only `make dist` needs it.
 if [[ "$wanted" = *" hatchling "* ]]; then install hatchling "hatchling==1.33.0 $(python3 -V 2>&1)" pip3 "install Python 3.10 or newer, and pip" pip_install hatchling==1.33.0 & installs+=($!); fi
 # One after the other, because apt-get locks its lists.

@@ -19,7 +19,7 @@ static PANIC: Mutex<Option<Failure>> = Mutex::new(None);
 /// A started target. A process runs one at a time, because its threads share the heap and the panic hook.
 pub struct Trial {
     target: Target,
-    /// The crates `parquet` and `calamine` panic on some damaged files, and the readers turn that into an error.
+    /// The crate `parquet` panics on some damaged files, and the reader turns that into an error.
     catches_panics: bool,
 }
 
@@ -36,7 +36,7 @@ impl Trial {
     /// Starts the target with this name.
     pub fn start(name: &str) -> anyhow::Result<Self> {
         let (_, start) = TARGETS.iter().find(|(known, _)| *known == name).context("no such target")?;
-        Ok(Self { target: start()?, catches_panics: matches!(name, "parquet" | "workbook") })
+        Ok(Self { target: start()?, catches_panics: name == "parquet" })
     }
 
     /// Runs an input. The inner result tells whether the target accepted or refused it.

@@ -15,6 +15,7 @@ pub fn command_line(advice: &Advice) -> String {
             format!("pass --allow-missing to store null, or --drop-type {name} to remove their fields")
         }
         Advice::AllowShrink => "pass --allow-shrink".into(),
+        Advice::AllowZeroFormulas => "pass --allow-zero-formulas".into(),
         Advice::ChooseType => "pass --type or TYPE=FILE".into(),
         Advice::ColumnType { column, to } => format!("pass --column {}", argument(&format!("{column}={to}"))),
         Advice::ColumnAsText(column) => format!("pass --column {column}=Text"),

@@ -53,6 +53,8 @@ pub enum Advice {
     AllowMissingOrDropType(String),
     /// Allow a version that removes many keys.
     AllowShrink,
+    /// Accept 0 as the result of a formula that may never have been calculated.
+    AllowZeroFormulas,
     /// Name one of several types.
     ChooseType,
     /// Give a type to a column.

@@ -45,6 +45,8 @@ pub(crate) fn keywords(advice: &Advice) -> String {
         Advice::Term(term) => name(term).unwrap_or_else(|| command_line(advice)),
         // Only the command line adopts and repairs.
         Advice::Adopt | Advice::Repair { .. } => command_line(advice),
+        // Python reads no workbooks.
+        Advice::AllowZeroFormulas => command_line(advice),
         // Python reads no CSV, edits no single fields, and does not show an inferred schema.
         Advice::Delimiter | Advice::ExportAndWiden(_) | Advice::Null | Advice::ShowSchema => command_line(advice),
         Advice::DecimalComma | Advice::Encoding(_) | Advice::NoQuotes

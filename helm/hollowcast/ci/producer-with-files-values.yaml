@@ -17,6 +17,8 @@ producer:
       skip_lines: 2
       no_quotes: false
       sheet: ""
+      sheets: []
+      allow_zero_formulas: false
       columns: ["Airport=elevation=Float64"]
       new_type: true
       no_key: false

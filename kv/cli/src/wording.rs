@@ -14,7 +14,8 @@ pub(crate) fn namespaces(advice: &Advice) -> String {
         Advice::TrustFile => "set HOLLOWCAST_TRUST".into(),
         Advice::Widen { column, to } => format!("create another namespace with --column {column}={to}"),
         // `namespace` has the same flags.
-        Advice::ColumnAsText(_)
+        Advice::AllowZeroFormulas
+        | Advice::ColumnAsText(_)
         | Advice::ColumnType { .. }
         | Advice::DecimalComma
         | Advice::Delimiter

@@ -55,7 +55,7 @@ pub(crate) use partition::observe_partitions;
 pub(crate) use source::BYTE_ORDER_MARK;
 pub use source::Source;
 pub use table::{Delimiter, TextOptions};
-pub(crate) use table::{Expected, Remarks};
+pub(crate) use table::{Expected, Remarks, first_rows};
 #[doc(hidden)]
 pub use {encode::ObjectEncoder, observe::ObjectObserver};
 

@@ -172,6 +172,12 @@ impl Source {
         self.table.expected = expected;
     }
 
+    /// Tells a workbook its type and all types of the version, by which the options may name its sheet.
+    pub(crate) fn belong_to(&mut self, own: &str, all: &Arc<[String]>) {
+        (self.table.types.own, self.table.types.all) = (own.to_owned(), Arc::clone(all));
+        self.sheet = self.sheet.take().map(|_| OnceLock::new());
+    }
+
     /// Makes the rows of CSV keys.
     pub(super) fn of_keys(mut self) -> Self {
         self.table.is_keys = true;

@@ -22,6 +22,7 @@ mod partitions;
 mod publisher;
 mod records;
 mod removal;
+mod respelled_keys;
 mod rollback;
 mod row_count;
 mod rules;

@@ -14,6 +14,7 @@ use super::error::Mismatch;
 use super::key_advice::key_advice;
 use super::labels::{label_notes, rounding_notes, zone_note};
 use super::members::Loss;
+use super::respelled_keys::respelling_notes;
 use super::summary::{INFERRED, summary};
 use super::types::TypeInput;
 use super::{ColumnType, Content, InputOptions, OptionsError, reading};
@@ -91,6 +92,8 @@ impl SchemaSearch<'_> {
             remarks.take_notes().into_iter().for_each(|note| self.tell(note));
             input.long_numbers.get_or_init(|| std::mem::take(&mut remarks.long_numbers));
             let mut files = files?;
+            let respelled = self.newest.and_then(|newest| respelling_notes(input, self.options, newest));
+            respelled.into_iter().flatten().for_each(|note| self.tell(note));
             if let Some(restatement) = restater.and_then(|restater| restater.finish(files.len())) {
                 input.restatement.get_or_init(|| restatement);
             }

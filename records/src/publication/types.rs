@@ -63,6 +63,10 @@ impl TypeInput {
             let problem = option + " has no effect because every " + Term::File + " has a type: omit it";
             return Err(OptionsError::advising(problem));
         }
+        let all = types.iter().map(|input| input.name.clone()).collect();
+        for Self { name, sources, .. } in &mut types {
+            sources.iter_mut().for_each(|source| source.belong_to(name, &all));
+        }
         distribute_keys(options, &mut types)?;
         Ok(types)
     }

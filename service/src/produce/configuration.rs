@@ -95,6 +95,10 @@ pub struct SourceConfiguration {
     /// The sheet of a workbook; none for the first.
     #[serde(deserialize_with = "optional")]
     pub sheet: Option<String>,
+    /// The sheets of several types, as `TYPE=NAME`.
+    pub sheets: Vec<String>,
+    /// Whether 0 is accepted as the result of a formula that may never have been calculated.
+    pub allow_zero_formulas: bool,
     /// Whether columns may be missing.
     pub allow_missing: bool,
     /// Whether files are published when they change.
@@ -138,6 +142,8 @@ impl SourceConfiguration {
         options.skip_lines = self.skip_lines;
         options.no_quotes = self.no_quotes;
         options.sheet = self.sheet.clone();
+        self.sheets.iter().for_each(|sheet| options.add_sheet(sheet.clone()));
+        options.allow_zero_formulas = self.allow_zero_formulas;
         options
     }
 }

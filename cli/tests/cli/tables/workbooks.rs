@@ -1,20 +1,31 @@
 //! Excel workbooks, written here as ECMA-376 describes them.
 
+mod formats;
+mod limits;
+mod structure;
+
 use std::io::{Cursor, Write};
 
 use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 
 use super::{dataset, first, is_unchanged, publish, records};
+use crate::support::RunResult;
 
 /// The styles 1, 2 and 3 are a date, a date with a time, and a duration.
 const STYLES: &str = r#"<styleSheet><cellXfs><xf numFmtId="0"/><xf numFmtId="14"/><xf numFmtId="22"/><xf numFmtId="46"/></cellXfs></styleSheet>"#;
 
 /// Returns a workbook with these sheets, each a name and rows, and with shared texts.
 fn workbook(sheets: &[(&str, &str)], texts: &str) -> Vec<u8> {
+    edited(sheets, texts, &[])
+}
+
+/// Returns a [`workbook`] in whose XML the first text of each pair is replaced by the second.
+fn edited(sheets: &[(&str, &str)], texts: &str, edits: &[(&str, &str)]) -> Vec<u8> {
     let mut archive = ZipWriter::new(Cursor::new(Vec::new()));
     let mut add = |name: &str, content: &str| {
         archive.start_file(name, SimpleFileOptions::default().compression_level(Some(1))).unwrap();
+        let content = edits.iter().fold(content.to_owned(), |content, (old, new)| content.replace(old, new));
         archive.write_all(content.as_bytes()).unwrap();
     };
     let kind = "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
@@ -50,6 +61,29 @@ fn rows(rows: &[&str]) -> String {
 
 fn sheet(cells: &[&str]) -> Vec<u8> {
     workbook(&[("Teas", &rows(cells))], "")
+}
+
+fn edited_sheet(cells: &[&str], edits: &[(&str, &str)]) -> Vec<u8> {
+    edited(&[("Teas", &rows(cells))], "", edits)
+}
+
+/// Returns a sheet with merged ranges, which are separated by spaces.
+fn merged(cells: &[&str], ranges: &str) -> Vec<u8> {
+    let ranges = ranges.split(' ').map(|range| format!(r#"<mergeCell ref="{range}"/>"#)).collect::<Vec<_>>();
+    edited_sheet(
+        cells,
+        &[("</worksheet>", &format!("<mergeCells>{}</mergeCells></worksheet>", ranges.concat()))],
+    )
+}
+
+/// Returns the notes of a publication.
+#[track_caller]
+fn notes(result: RunResult) -> String {
+    let stderr = result.succeeds().stderr;
+    stderr
+        .lines()
+        .filter(|line| !line.starts_with("inferred") && !line.ends_with("prints it in full"))
+        .collect()
 }
 
 #[test]
@@ -115,7 +149,8 @@ fn damaged_and_huge_workbooks_are_refused() {
     let refused = |content: &[u8], part| first("1.xlsx", content, &[]).1.fails(3, &["1.xlsx", part]);
     let whole = sheet(&["id", "1"]);
     refused(&whole[..whole.len() / 2], "damaged");
-    refused(&workbook(&[("A", "")], r#"<sst uniqueCount="99999999999999"></sst>"#), "wrong size");
+    refused(&sheet(&["id", r#"<c t="s"><v>0</v></c>"#]), "a text is missing");
+    refused(&edited_sheet(&["id", "1"], &[("</sheetData></worksheet>", "")]), "not complete");
     refused(&sheet(&["id", r#"<c r="B2"><v>1</v></c>|<c r="A2"><v>1</v></c>"#]), "out of place");
     refused(&sheet(&["id", r#"<c r="XFD1048576"><v>1</v></c>"#]), "column 16384");
     refused(&sheet(&["id", &"a".repeat(17 << 20)]), "16 MiB");
@@ -124,4 +159,6 @@ fn damaged_and_huge_workbooks_are_refused() {
     let entry = large.windows(4).rposition(|bytes| bytes == b"PK\x01\x02").unwrap();
     large[entry + 24..entry + 28].copy_from_slice(&(129u32 << 20).to_le_bytes());
     refused(&large, "128 MiB");
+    large[entry + 24..entry + 28].copy_from_slice(&3u32.to_le_bytes());
+    refused(&large, "damaged");
 }

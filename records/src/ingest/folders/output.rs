@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use hollowcast::Result;
 
 use super::error::FolderError;
-use super::tree::Tree;
+use super::tree::{Entry, Tree};
 use crate::ingest::partition::PartitionColumn;
 
 /// The file that Hadoop and Spark write last.
@@ -24,6 +24,23 @@ pub(super) fn name_of(path: &Path) -> Cow<'_, str> {
 pub(super) fn is_hidden(path: &Path) -> bool {
     let name = name_of(path);
     name.starts_with('.') || name.starts_with('_') && !name.contains('=')
+}
+
+/// Whether Excel or LibreOffice keeps a file to tell others who has opened a table.
+pub(super) fn is_owner_file(path: &Path, entry: &Entry) -> bool {
+    /// Excel writes 165 bytes, and no workbook is so small.
+    const MAX_BYTES: u64 = 512;
+    let name = name_of(path).to_ascii_lowercase();
+    let is_small = match entry {
+        Entry::File { bytes, .. } => *bytes <= MAX_BYTES,
+        Entry::Object(object) => object.bytes() <= MAX_BYTES,
+        // It has gone since the folder was listed.
+        Entry::Other => true,
+        Entry::Folder => false,
+    };
+    let is_of_excel =
+        name.starts_with("~$") && name.rsplit_once('.').is_some_and(|(_, end)| end.starts_with("xl"));
+    is_small && (is_of_excel || name.starts_with(".~lock.") && name.ends_with('#'))
 }
 
 pub(super) fn is_partition(folder: &Path) -> bool {

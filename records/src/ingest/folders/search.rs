@@ -161,7 +161,9 @@ impl Walk<'_> {
             let is_match = *path != pattern.value;
             // `**` matches a folder and what is in it.
             let is_known = is_match && path.ancestors().any(|folder| walked.contains(folder));
-            if is_known || notes.contains(path) || self.is_marker(path) {
+            // A shell passes an owner file beside its workbook.
+            let is_owner = (is_match || found.len() > 1) && output::is_owner_file(path, entry);
+            if is_known || is_owner || notes.contains(path) || self.is_marker(path) {
                 continue;
             }
             if *entry != Entry::Folder {
@@ -203,7 +205,9 @@ impl Walk<'_> {
                 self.add_folder(pattern, &path)?;
             } else {
                 let entry = self.tree.entry(&path)?;
-                self.add_file(pattern, &path, entry, true)?;
+                if !output::is_owner_file(&path, &entry) {
+                    self.add_file(pattern, &path, entry, true)?;
+                }
             }
         }
         Ok(())

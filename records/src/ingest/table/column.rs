@@ -6,6 +6,7 @@ use super::expected::{Expected, Kind, folded};
 use super::rows::{Cell, Form};
 use super::short_number::ShortNumber;
 use super::spelling::{from_decimal_comma, has_three_decimals, plain_bool, plain_number, whole_length};
+use super::workbook::without_zeros;
 use super::{Dialect, TableSettings};
 use crate::ingest::Fault;
 use crate::ingest::error::shown;
@@ -47,6 +48,13 @@ impl Column {
     /// Gives a number or bool its plain spelling, and marks nulls and texts. A cell that does not fit stays as it is.
     #[inline]
     pub(super) fn respell(&self, cell: &mut Cell<'_>) -> Result<(), Fault> {
+        if self.is_in_sheet
+            && cell.form == Form::Plain
+            && let Some(number) = without_zeros(&cell.text)
+            && (self.kind != Some(Kind::Text) || self.nulls.contains(&number))
+        {
+            cell.text = number.into();
+        }
         if self.nulls.iter().any(|null| *null == cell.text) {
             cell.form = Form::NullWord;
             return Ok(());

@@ -190,7 +190,7 @@ impl Header {
         Ok(odd)
     }
 
-    fn name_at(&self, position: usize) -> Option<&str> {
+    pub(super) fn name_at(&self, position: usize) -> Option<&str> {
         let before = self.is_used.iter().take(position).filter(|is_used| **is_used).count();
         self.is_used.get(position)?.then(|| self.columns[before].name.as_str())
     }

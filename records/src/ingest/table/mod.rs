@@ -14,6 +14,7 @@ mod marks;
 mod options;
 mod remarks;
 mod rows;
+mod sample;
 mod short_number;
 mod spelling;
 mod survey;
@@ -27,6 +28,7 @@ pub(super) use header::{Header, if_plain_quotes};
 pub use options::TextOptions;
 pub(crate) use remarks::Remarks;
 pub(super) use rows::{Cell, Rows, for_each_row, utf8};
+pub(crate) use sample::first_rows;
 pub(super) use spelling::is_too_precise;
 pub(super) use survey::survey;
 pub(super) use workbook::Sheet;
@@ -43,6 +45,7 @@ pub(super) struct TableSettings {
     pub(super) nulls: Vec<String>,
     pub(super) options: TextOptions,
     pub(super) expected: std::sync::Arc<Expected>,
+    pub(super) types: workbook::TypeNames,
     /// Whether the rows are keys, which have no header and no dialect.
     pub(super) is_keys: bool,
 }

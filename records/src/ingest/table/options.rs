@@ -1,5 +1,6 @@
 //! The options that settle how a file is read.
 
+use super::workbook::LaterSheets;
 use crate::ingest::Encoding;
 
 /// Options for text files and workbooks; see [`Source::with_options`](crate::ingest::Source::with_options).
@@ -22,7 +23,24 @@ pub struct TextOptions {
     /// Read double quotes in CSV and TSV as ordinary characters
     #[cfg_attr(feature = "clap", arg(long))]
     pub no_quotes: bool,
-    /// Sheet of a workbook, instead of the first visible one that has cells
-    #[cfg_attr(feature = "clap", arg(long, value_name = "NAME"))]
+    // It must precede `sheet`, which takes the values of the flag away.
+    #[cfg_attr(feature = "clap", command(flatten))]
+    later_sheets: LaterSheets,
+    /// Sheet of a workbook, instead of the first visible one that has cells; can be repeated for several types
+    #[cfg_attr(feature = "clap", arg(long, value_name = "[TYPE=]NAME", action = clap::ArgAction::Append, help_heading = "Workbooks"))]
     pub sheet: Option<String>,
+    /// Accept 0 as the result of a formula, also in a workbook that no spreadsheet has calculated
+    #[cfg_attr(feature = "clap", arg(long, help_heading = "Workbooks"))]
+    pub allow_zero_formulas: bool,
+}
+
+impl TextOptions {
+    /// Names one more sheet, usually as `TYPE=NAME`.
+    pub fn add_sheet(&mut self, sheet: String) {
+        self.later_sheets.0.push(sheet);
+    }
+
+    pub(super) fn sheets(&self) -> impl Iterator<Item = &str> {
+        self.sheet.iter().chain(&self.later_sheets.0).map(String::as_str)
+    }
 }

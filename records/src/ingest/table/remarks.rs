@@ -87,6 +87,17 @@ impl Remarks {
         Ok(())
     }
 
+    pub(super) fn about_cells(
+        &mut self,
+        source: &Source,
+        header: &Header,
+        survey: &Survey,
+    ) -> Result<(), InputError> {
+        let notes = source.sheet()?.into_iter().flat_map(|sheet| sheet.notes(source, header, survey));
+        notes.for_each(|(topic, column, note)| self.note(topic, column, note));
+        Ok(())
+    }
+
     pub(super) fn about_table(&mut self, source: &Source, header: &Header, survey: &Survey) {
         let (file, settings) = (source.name(), source.table());
         if let Some(Sample { line, text }) = &survey.total {

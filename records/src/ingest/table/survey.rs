@@ -119,6 +119,7 @@ pub(in crate::ingest) fn survey(
     process(source, bytes_read, || (), work, merge)?;
     find_twins(source, &header, &mut all.columns)?;
     remarks.about_table(source, &header, &all);
+    remarks.about_cells(source, &header, &all)?;
     let mut members = Vec::new();
     for (column, seen) in header.columns.iter().zip(all.columns) {
         let is_ambiguous = header.has_semicolons()

@@ -1,0 +1,102 @@
+//! Merged cells, several sheets, and the files beside a workbook.
+
+use std::fs;
+
+use super::super::{NEW, first, is_unchanged, records};
+use super::{edited, merged, notes, rows, sheet, workbook};
+use crate::support::Sandbox;
+
+#[test]
+fn a_merged_range_gives_its_value_to_each_row() {
+    let cells = ["id|land|day", "1|India|1:45000", "2||", "", "3|hidden|1:45001.5", "4||", "5|Japan|"];
+    let (sandbox, result) = first("1.xlsx", merged(&cells, "C2:C3 B2:B5 B7:B1048576"), &[]);
+    assert_eq!(notes(result), "");
+    let expected = "{'id':1,'land':'India','day':'2023-03-15T00:00:00'}{'id':2,'land':'India','day':'2023-03-15T00:00:00'}\
+                    {'id':3,'land':'India','day':'2023-03-16T12:00:00'}{'id':4,'land':null,'day':null}{'id':5,'land':'Japan','day':null}";
+    assert_eq!(records(&sandbox), expected);
+}
+
+#[test]
+fn cells_that_are_merged_for_the_layout_add_nothing() {
+    // A title, a header of two rows, a wide column and a high record.
+    let cells = ["Teas", "", "id|Price", "|net||gross", "1|2||3", "", "2|4||5"];
+    let ranges = "A1:D2 A3:A4 B3:D3 B4:C4 A5:A6 B5:C6 D5:D6 B7:C7";
+    let (sandbox, result) = first("1.xlsx", merged(&cells, ranges), &["--skip-lines=3"]);
+    assert_eq!(notes(result), "");
+    assert_eq!(records(&sandbox), "{'id':1,'net':2,'gross':3}{'id':2,'net':4,'gross':5}");
+}
+
+#[test]
+fn a_range_over_several_columns_gets_a_note() {
+    let (sandbox, result) = first("1.xlsx", merged(&["id|small|large", "1|2|3", "2|4|", "3"], "B3:C4"), &[]);
+    result.fails(0, &["1.xlsx:3: the merged cells B3:C4", "column small"]);
+    let expected =
+        "{'id':1,'small':2,'large':3}{'id':2,'small':4,'large':null}{'id':3,'small':4,'large':null}";
+    assert_eq!(records(&sandbox), expected);
+}
+
+#[test]
+fn each_type_may_have_its_sheet() {
+    let sandbox = Sandbox::new();
+    let sheets = ["1", "2", "3", "4"].map(|id| rows(&["id", id]));
+    let sheets =
+        [("Teas", &*sheets[0]), ("a=b", &*sheets[1]), ("Old", &*sheets[2]), ("Tea=Old", &*sheets[3])];
+    let file = sandbox.file("1.xlsx", workbook(&sheets, "")).display().to_string();
+    let publish = |sheets: &[&str]| {
+        let files = [format!("Tea={file}"), format!("Pot={file}")];
+        sandbox.run("publish", &[&[&*files[0], &*files[1], "--key=Tea=id", "--key=Pot=id"], sheets].concat())
+    };
+    for (sheets, expected) in [
+        (["--sheet=Tea=teas", "--sheet=Pot=a=b"], [1, 2]),
+        (["--sheet=Pot=Teas", "--sheet=Old"], [3, 1]),
+        (["--sheet=Tea=Old", "--sheet=Pot=Old"], [4, 3]),
+    ] {
+        publish(&sheets).succeeds();
+        let ids = ["--type=Tea", "--type=Pot"].map(|name| sandbox.run("find", &[name]).json()["id"].clone());
+        assert_eq!(ids, expected, "{sheets:?}");
+    }
+    publish(&["--sheet=Tea=Teas", "--sheet=Pto=Old"]).fails(3, &["no sheet \"Pto=Old\""]);
+    publish(&["--sheet=Pot=New"]).fails(3, &["no sheet \"New\""]);
+    publish(&["--sheet=Teas", "--sheet=Old"]).fails(3, &["both \"Teas\" and \"Old\"", "TYPE=NAME"]);
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn the_options_are_keys_of_the_producer_service() {
+    let sandbox = Sandbox::new();
+    let (teas, pots) = (rows(&["id", "1"]), rows(&["id|stock", "2|<c><f>1-1</f><v>0</v></c>"]));
+    let request = ("</workbook>", r#"<calcPr fullCalcOnLoad="1"/></workbook>"#);
+    let file = sandbox.file("1.xlsx", edited(&[("Teas", &teas), ("Pots", &pots)], "", &[request]));
+    let configuration = format!(
+        "dataset = {:?}\n[http]\nlisten = '127.0.0.1:0'\n[source]\nfiles = ['Tea={file}', 'Pot={file}']\nkey = ['Tea=id', 'Pot=id']\n\
+         sheets = ['Tea=Teas', 'Pot=Pots']\nallow_zero_formulas = true",
+        sandbox.dataset(),
+        file = file.display()
+    );
+    let mut command = sandbox.program();
+    command.args(["produce", "--config"]).arg(sandbox.file("produce.toml", configuration));
+    let service = crate::support::service::Service::spawn(&sandbox, "producer", &mut command);
+    service.logs("published version 1");
+    assert_eq!(sandbox.run("find", &["--type=Pot"]).stdout, "{\"id\":2,\"stock\":0}\n");
+}
+
+#[test]
+fn owner_files_are_skipped() {
+    let sandbox = Sandbox::new();
+    let folder = sandbox.folder().join("teas");
+    fs::create_dir(&folder).unwrap();
+    let files = [
+        ("green.xlsx", sheet(&["id", "1"])),
+        ("~$black.xlsx", sheet(&["id", "2"])),
+        ("~$green.xlsx", [b"\x03Tea".as_slice(), &[0; 161]].concat()),
+        (".~lock.green.xlsx#", b",tea,host,04.03.2026 05:06;".to_vec()),
+    ];
+    let paths =
+        files.map(|(name, content)| sandbox.file(&format!("teas/{name}"), content).display().to_string());
+    let folder = folder.display().to_string();
+    sandbox.run("publish", &[&[&*folder], &NEW[..]].concat()).succeeds();
+    assert_eq!(records(&sandbox), "{'id':1}{'id':2}");
+    is_unchanged(sandbox.run("publish", &[&format!("{folder}/*")]));
+    is_unchanged(sandbox.run("publish", &paths.each_ref().map(String::as_str)));
+    sandbox.run("publish", &[&paths[2]]).fails(3, &["~$green.xlsx"]);
+}
