@@ -9,6 +9,7 @@ producer:
       url: kafka://broker.example.com:9092
       topics: [Product=shop.public.product]
       format: avro
+      key_format: auto
       envelope: debezium
       registry: http://schemas.example.com:8081
       invalid: hold

@@ -1,25 +1,20 @@
 //! Decodes Avro to the JSON that Kafka Connect would write, so that both formats are converted alike.
 
-use std::collections::HashMap;
-use std::sync::Arc;
+use std::sync::{Arc, Once};
 
-use apache_avro::Schema;
+use apache_avro::error::Details;
 use apache_avro::reader::datum::GenericDatumReader;
 use apache_avro::types::Value as Avro;
+use apache_avro::{AvroResult, Schema, validator};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::Value;
 
+use super::avro_types::AvroTypes;
 use super::kind::Kind;
 use super::message::{push_comma, push_name, push_text};
 
-/// A named type counts each time it is used, so a short schema could otherwise fill the memory.
-const MAX_TYPES: usize = 100_000;
-/// A field counts as one more type for each so many bytes of its name, which each use of its type repeats.
-const NAME_BYTES: usize = 64;
-/// The most types within each other. A chain of named types could otherwise overflow the stack.
-const MAX_LEVELS: usize = 128;
-/// The stack for parsing so many levels. Without optimisation, the library needs more than the default of 2 MiB.
+/// The stack for parsing the deepest schema. Without optimisation, the library needs more than the default of 2 MiB.
 pub(super) const STACK_BYTES: usize = 8 << 20;
 
 /// A schema from the registry.
@@ -27,12 +22,15 @@ pub(super) struct AvroSchema {
     /// The schemas that it refers to, and last itself. They lack their logical types, which `kind` has.
     schemas: Vec<Schema>,
     pub(super) kind: Arc<Kind>,
+    /// Keeps the records to which recursive types link.
+    _named: Vec<Kind>,
 }
 
 impl AvroSchema {
-    /// Parses the last of `texts`. Each may refer to those before it.
-    pub(super) fn parse(texts: &[String]) -> Result<Self, String> {
-        let (mut names, mut kind, mut plain) = (Names::default(), Kind::Unknown, Vec::new());
+    /// Parses the last of `texts`. Each may refer to those before it. `id` is its number in the registry.
+    pub(super) fn parse(texts: &[String], id: Option<u32>) -> Result<Self, String> {
+        AnyName::install();
+        let (mut types, mut kind, mut plain) = (AvroTypes::new(id), Kind::Unknown, Vec::new());
         for text in texts {
             let mut json: Value = serde_json::from_str(text).map_err(|error| error.to_string())?;
             // The library panics if the name of a referenced schema is not that of its type.
@@ -41,7 +39,7 @@ impl AvroSchema {
                     "a referenced schema has a named type in place of record, enum or fixed".to_owned()
                 );
             }
-            kind = names.kind(&json, "", 1)?;
+            kind = types.read(&json)?;
             strip(&mut json);
             plain.push(json.to_string());
         }
@@ -49,7 +47,7 @@ impl AvroSchema {
         let (own, mut schemas) =
             Schema::parse_str_with_list(&own, &plain).map_err(|error| error.to_string())?;
         schemas.push(own);
-        Ok(Self { schemas, kind: Arc::new(kind) })
+        Ok(Self { schemas, kind: Arc::new(kind), _named: types.finish() })
     }
 
     /// Appends a value as JSON.
@@ -62,24 +60,28 @@ impl AvroSchema {
         if !bytes.is_empty() {
             return Err(format!("invalid Avro: {} bytes follow the value", bytes.len()));
         }
-        push_json(&value, out);
+        push_json(&value, &self.kind, out);
         Ok(())
     }
 }
 
-/// Removes what only hinders decoding: the library refuses some defaults that other writers accept.
+/// Removes what only hinders decoding: the library refuses some defaults and aliases that other writers accept.
 fn strip(schema: &mut Value) {
     match schema {
         Value::Array(elements) => elements.iter_mut().for_each(strip),
         Value::Object(members) => {
-            members.retain(|name, _| name != "logicalType" && name != "default");
+            members.retain(|name, _| !["logicalType", "default", "aliases"].contains(&name.as_str()));
             members.values_mut().for_each(strip);
         }
         _ => {}
     }
 }
 
-fn push_json(value: &Avro, out: &mut Vec<u8>) {
+fn push_json(value: &Avro, kind: &Kind, out: &mut Vec<u8>) {
+    if let Kind::Again(link) = kind {
+        return push_json(value, &link.kind(), out);
+    }
+    let inner = if let Kind::List(inner) | Kind::Map(inner) = kind { &**inner } else { &Kind::Unknown };
     match value {
         Avro::Null => out.extend(b"null"),
         Avro::Boolean(value) => out.extend(value.to_string().bytes()),
@@ -89,30 +91,41 @@ fn push_json(value: &Avro, out: &mut Vec<u8>) {
         Avro::Double(value) => push_float(&format!("{value:?}"), out),
         Avro::Bytes(bytes) | Avro::Fixed(_, bytes) => push_text(&STANDARD.encode(bytes), out),
         Avro::String(text) | Avro::Enum(_, text) => push_text(text, out),
-        Avro::Union(_, value) => push_json(value, out),
+        Avro::Union(index, value) => match kind {
+            Kind::Union(union) if **value != Avro::Null => {
+                out.extend(format!("[{index},").bytes());
+                let branch = union.branches.get(*index as usize);
+                push_json(value, branch.map_or(&Kind::Unknown, |branch| &*branch.kind), out);
+                out.push(b']');
+            }
+            _ => push_json(value, kind, out),
+        },
         Avro::Array(elements) => {
             out.push(b'[');
             for element in elements {
                 push_comma(out);
-                push_json(element, out);
+                push_json(element, inner, out);
             }
             out.push(b']');
         }
         Avro::Map(entries) => {
             let mut entries: Vec<_> = entries.iter().collect();
             entries.sort_unstable_by_key(|(key, _)| *key);
-            push_object(entries.into_iter(), out);
+            push_object(entries.into_iter().map(|(key, value)| (key, value, inner)), out);
         }
-        Avro::Record(fields) => push_object(fields.iter().map(|(name, value)| (name, value)), out),
+        Avro::Record(fields) => {
+            let kind = |at: usize| kind.members().get(at).map_or(&Kind::Unknown, |field| &field.kind);
+            push_object(fields.iter().enumerate().map(|(at, (name, value))| (name, value, kind(at))), out);
+        }
         _ => unreachable!("the schema has no logical types"),
     }
 }
 
-fn push_object<'v>(members: impl Iterator<Item = (&'v String, &'v Avro)>, out: &mut Vec<u8>) {
+fn push_object<'v>(members: impl Iterator<Item = (&'v String, &'v Avro, &'v Kind)>, out: &mut Vec<u8>) {
     out.push(b'{');
-    for (name, value) in members {
+    for (name, value, kind) in members {
         push_name(name, out);
-        push_json(value, out);
+        push_json(value, kind, out);
     }
     out.push(b'}');
 }
@@ -125,110 +138,60 @@ fn push_float(text: &str, out: &mut Vec<u8>) {
     }
 }
 
-/// Finds the kinds in schemas. The library drops the attributes of primitive types, in which Debezium states their meaning.
-#[derive(Default)]
-struct Names {
-    /// By full name, with the number of types and of levels in each.
-    known: HashMap<String, (Kind, usize, usize)>,
-    types: usize,
-    /// The deepest level so far in the type that is being defined.
-    deepest: usize,
+/// Accepts names that the specification forbids, as Confluent's clients do. Debezium makes them from topics and columns.
+struct AnyName;
+
+impl AnyName {
+    /// The library has one set of rules for the process. A program that has used it before keeps its own.
+    fn install() {
+        static ONCE: Once = Once::new();
+        ONCE.call_once(|| {
+            drop(validator::set_schema_name_validator(Box::new(Self)));
+            drop(validator::set_schema_namespace_validator(Box::new(Self)));
+            drop(validator::set_enum_symbol_name_validator(Box::new(Self)));
+            drop(validator::set_record_field_name_validator(Box::new(Self)));
+        });
+    }
 }
 
-impl Names {
-    /// Counts types, the deepest of which is on this level.
-    fn count(&mut self, types: usize, level: usize) -> Result<(), String> {
-        (self.types, self.deepest) = (self.types + types, self.deepest.max(level));
-        if self.types > MAX_TYPES {
-            return Err(format!("it has more than {MAX_TYPES} types"));
+impl validator::SchemaNameValidator for AnyName {
+    /// Returns where the name begins after its namespace.
+    fn validate(&self, name: &str) -> AvroResult<usize> {
+        let start = name.rfind('.').map_or(0, |dot| dot + 1);
+        if start == name.len() {
+            return Err(Details::InvalidSchemaName(name.to_owned(), "[^.]$").into());
         }
-        if level > MAX_LEVELS {
-            return Err(format!("it has more than {MAX_LEVELS} levels"));
-        }
+        Ok(start)
+    }
+}
+
+impl validator::SchemaNamespaceValidator for AnyName {
+    fn validate(&self, _: &str) -> AvroResult<()> {
         Ok(())
     }
+}
 
-    fn kind(&mut self, schema: &Value, namespace: &str, level: usize) -> Result<Kind, String> {
-        self.count(1, level)?;
-        match schema {
-            Value::String(name) => {
-                Kind::primitive(name).map_or_else(|| self.look_up(name, namespace, level), Ok)
-            }
-            Value::Array(branches) => {
-                let kinds = branches
-                    .iter()
-                    .filter(|branch| *branch != "null")
-                    .map(|branch| self.kind(branch, namespace, level + 1));
-                Ok(<[Kind; 1]>::try_from(kinds.collect::<Result<Vec<_>, _>>()?)
-                    .map_or(Kind::Any, |[only]| only))
-            }
-            Value::Object(_) => self.define(schema, namespace, level),
-            other => Err(format!("{other} is no type")),
-        }
-    }
-
-    fn look_up(&mut self, name: &str, namespace: &str, level: usize) -> Result<Kind, String> {
-        let found = self.known.get(&full_name(name, namespace)).or_else(|| self.known.get(name));
-        let (kind, types, levels) = found.cloned().ok_or_else(|| format!("the type {name} is unknown"))?;
-        self.count(types, level + levels)?;
-        Ok(kind)
-    }
-
-    fn define(&mut self, schema: &Value, namespace: &str, level: usize) -> Result<Kind, String> {
-        let name = schema["name"]
-            .as_str()
-            .map(|name| full_name(name, schema["namespace"].as_str().unwrap_or(namespace)));
-        let namespace = name
-            .as_ref()
-            .map_or(namespace, |name| name.rsplit_once('.').map_or("", |(namespace, _)| namespace));
-        let (before, deepest_before) = (self.types, std::mem::replace(&mut self.deepest, level));
-        // Where a type contains itself, it is stored as JSON.
-        self.known.extend(name.clone().map(|name| (name, (Kind::Any, 0, 0))));
-        let stored = match schema["type"].as_str() {
-            Some("array") => Kind::List(Box::new(self.kind(&schema["items"], namespace, level + 1)?)),
-            Some("map") => Kind::Map(Box::new(self.kind(&schema["values"], namespace, level + 1)?)),
-            Some("record") => {
-                let fields = schema["fields"].as_array().into_iter().flatten().map(|field| {
-                    let name = field["name"].as_str().unwrap_or_default();
-                    self.count(name.len() / NAME_BYTES, level)?;
-                    Ok((name.to_owned(), self.kind(&field["type"], namespace, level + 1)?))
-                });
-                Kind::Struct(fields.collect::<Result<_, String>>()?)
-            }
-            _ => self.kind(&schema["type"], namespace, level + 1)?,
-        };
-        let parameters = &schema["connect.parameters"];
-        let connect = || {
-            Kind::named(
-                schema["connect.name"].as_str()?,
-                &parameters["connect.decimal.precision"],
-                &parameters["scale"],
-            )
-        };
-        // Avro ignores `decimal` on a string, whose digits could pass for Base64.
-        let logical_type =
-            schema["logicalType"].as_str().filter(|name| *name != "decimal" || schema["type"] != "string");
-        let logical = || Kind::named(logical_type?, &schema["precision"], &schema["scale"]);
-        let narrow = || Kind::primitive(schema["connect.type"].as_str()?);
-        let kind = connect().or_else(logical).or_else(narrow).unwrap_or(stored);
-        self.known.extend(name.map(|name| (name, (kind.clone(), self.types - before, self.deepest - level))));
-        self.deepest = self.deepest.max(deepest_before);
-        Ok(kind)
+impl validator::EnumSymbolNameValidator for AnyName {
+    fn validate(&self, _: &str) -> AvroResult<()> {
+        Ok(())
     }
 }
 
-fn full_name(name: &str, namespace: &str) -> String {
-    if name.contains('.') || namespace.is_empty() { name.to_owned() } else { format!("{namespace}.{name}") }
+impl validator::RecordFieldNameValidator for AnyName {
+    fn validate(&self, _: &str) -> AvroResult<()> {
+        Ok(())
+    }
 }
 
 #[cfg(test)]
 mod tests {
+    use super::super::avro_types::MAX_LEVELS;
     use super::*;
 
     #[test]
     fn a_string_is_no_decimal() {
         let text = r#"{"type": "string", "logicalType": "decimal", "precision": 9, "scale": 0}"#;
-        let schema = AvroSchema::parse(&[text.to_owned()]).unwrap();
+        let schema = AvroSchema::parse(&[text.to_owned()], None).unwrap();
         assert_eq!(Some(&*schema.kind), Kind::primitive("string").as_ref());
     }
 
@@ -248,7 +211,7 @@ mod tests {
             };
             let texts: Vec<_> = (0..records).map(text).collect();
             let thread = std::thread::Builder::new().stack_size(STACK_BYTES);
-            thread.spawn(move || AvroSchema::parse(&texts).err()).unwrap().join().unwrap()
+            thread.spawn(move || AvroSchema::parse(&texts, None).err()).unwrap().join().unwrap()
         };
         assert_eq!(chain(MAX_LEVELS - 1, 1), None);
         for (records, levels_each) in [(MAX_LEVELS, 1), (38, 120)] {

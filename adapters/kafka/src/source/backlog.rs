@@ -63,6 +63,10 @@ impl Backlog {
         spans.collect()
     }
 
+    pub(super) fn has_schemas(&self) -> bool {
+        self.kinds.iter().any(|[_, row]| row.is_some())
+    }
+
     pub(super) fn read(&self, span: Span, window: &mut Window) -> Result<Entry> {
         self.parse(&mut Fields(self.journal.read(span, window)?))
             .context("the temporary file with Kafka's messages is damaged")

@@ -14,6 +14,8 @@ pub struct KafkaConfiguration {
     pub(super) url: String,
     pub(super) topics: Vec<TypedTopic>,
     pub(super) format: MessageFormat,
+    #[serde(default)]
+    pub(super) key_format: KeyFormat,
     pub(super) envelope: Envelope,
     #[serde(deserialize_with = "optional")]
     pub(super) registry: Option<String>,
@@ -63,6 +65,18 @@ impl TryFrom<String> for TypedTopic {
 pub(super) enum MessageFormat {
     Json,
     Avro,
+}
+
+#[derive(Clone, Copy, Default, Deserialize, PartialEq, Eq)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum KeyFormat {
+    /// The format of the values, JSON or text.
+    #[default]
+    Auto,
+    /// Four bytes, the most significant first.
+    Int,
+    /// Eight bytes.
+    Long,
 }
 
 #[derive(Clone, Copy, Deserialize, PartialEq, Eq)]

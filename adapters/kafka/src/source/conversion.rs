@@ -1,19 +1,30 @@
 //! Gives values the spelling of their labels: counts become times, and bytes become decimals.
 
+use std::collections::BTreeMap;
+
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bigdecimal::BigDecimal;
 use bigdecimal::num_bigint::BigInt;
 use hollowcast::schema::Logical;
 use hollowcast_records::ingest::Fault;
-use hollowcast_records::ingest::json_lines::{MAX_LINE, Members, Value};
+use hollowcast_records::ingest::json_lines::{JsonParser, MAX_LINE, Members, Value};
+use serde_json::value::RawValue;
 
+use super::formats::Payload;
 use super::kind::Kind;
-use super::message::{member, push_comma, push_name, push_text};
+use super::message::{member, parse, push_comma, push_name, push_text};
 
-/// Debezium's counts for the timestamps `infinity` and `-infinity`, in any unit.
-const INFINITIES: [(i128, &str); 2] =
-    [(9_223_372_036_825_200_000, "infinity"), (-9_223_372_036_832_400_000, "-infinity")];
+/// Debezium's counts for infinite timestamps, in any unit. Older releases send the last two.
+const INFINITE_TIMESTAMPS: [(i128, &str); 4] = [
+    (i64::MAX as i128, "infinity"),
+    (i64::MIN as i128, "-infinity"),
+    (9_223_372_036_825_200_000, "infinity"),
+    (-9_223_372_036_832_400_000, "-infinity"),
+];
+/// Debezium's days for infinite dates. In older releases, the year of `infinity` is negative.
+const INFINITE_DATES: [(i128, &str); 3] =
+    [(2_146_033_979, "infinity"), (-2_147_472_691, "-infinity"), (-2_147_472_692, "infinity")];
 /// Bounds the scale and the bytes of a decimal, and thereby the time to spell it.
 const MAX_DECIMAL_LENGTH: usize = 16_384;
 
@@ -25,6 +36,15 @@ const UNAVAILABLE: [&str; 4] = [
     r#"{"__debezium_unavailable_value":"__debezium_unavailable_value"}"#,
 ];
 
+/// Where a value goes.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Storage {
+    /// Into fields of its own, where a map is a list of entries.
+    Fields,
+    /// Into a field that holds JSON.
+    Json,
+}
+
 /// Converts a row to JSON. Leaves out the members that Debezium marks as unavailable, and returns their names.
 pub(super) fn convert_row(kind: &Kind, row: Members<'_>) -> Result<(Vec<u8>, Vec<String>), String> {
     let (mut json, mut unavailable) = (vec![b'{'], Vec::new());
@@ -32,8 +52,11 @@ pub(super) fn convert_row(kind: &Kind, row: Members<'_>) -> Result<(Vec<u8>, Vec
         if is_unavailable(value) {
             unavailable.push(name.to_owned());
         } else {
-            convert_member(kind.member(at, name), name, value, &mut json)
-                .map_err(|fault| fault.to_string())?;
+            let (kind, storage) = match kind {
+                Kind::Map(values) => (Some(&**values), Storage::Json),
+                _ => (kind.member(at, name), Storage::Fields),
+            };
+            convert_member(kind, name, value, storage, &mut json).map_err(|fault| fault.to_string())?;
         }
     }
     json.push(b'}');
@@ -60,14 +83,47 @@ fn is_unavailable(value: Value<'_>) -> bool {
     }
 }
 
-fn convert_member(kind: Option<&Kind>, name: &str, value: Value<'_>, out: &mut Vec<u8>) -> Result<(), Fault> {
+fn convert_member(
+    kind: Option<&Kind>,
+    name: &str,
+    value: Value<'_>,
+    storage: Storage,
+    out: &mut Vec<u8>,
+) -> Result<(), Fault> {
     push_name(name, out);
-    convert(kind.unwrap_or(&Kind::Unknown), value, out).map_err(|fault| fault.within(name))
+    convert_as(kind.unwrap_or(&Kind::Unknown), value, storage, out).map_err(|fault| fault.within(name))
 }
 
 /// Appends a value as JSON. One that does not suit its kind stays as it is, for its field to judge.
 pub(super) fn convert(kind: &Kind, value: Value<'_>, out: &mut Vec<u8>) -> Result<(), Fault> {
+    convert_as(kind, value, Storage::Fields, out)
+}
+
+pub(super) fn convert_as(
+    kind: &Kind,
+    value: Value<'_>,
+    storage: Storage,
+    out: &mut Vec<u8>,
+) -> Result<(), Fault> {
     match (kind, value) {
+        (Kind::Again(link), _) => convert_as(&link.kind(), value, Storage::Json, out)?,
+        (Kind::Union(union), _) => match union.split(value) {
+            Some((at, value)) if union.names(at, value) => {
+                let branch = &union.branches[at];
+                out.push(b'{');
+                convert_member(Some(&branch.kind), &branch.name, value, Storage::Json, out)?;
+                out.push(b'}');
+            }
+            Some((at, value)) => convert_as(&union.branches[at].kind, value, Storage::Json, out)?,
+            None => push_value(value, out),
+        },
+        (Kind::Map(kind), Value::Object(members)) if storage == Storage::Json => {
+            out.push(b'{');
+            for (key, value) in members {
+                convert_member(Some(kind), key, value, storage, out)?;
+            }
+            out.push(b'}');
+        }
         (Kind::Labelled(label), _) => convert_labelled(label, value, out)?,
         (Kind::Decimal { scale: Some(scale), .. }, Value::Text(text)) => convert_decimal(text, *scale, out)?,
         (Kind::Decimal { .. }, Value::Object(parts)) => {
@@ -82,7 +138,7 @@ pub(super) fn convert(kind: &Kind, value: Value<'_>, out: &mut Vec<u8>) -> Resul
             out.push(b'[');
             for (index, element) in elements.into_iter().enumerate() {
                 push_comma(out);
-                convert(kind, element, out).map_err(|fault| fault.within(&index))?;
+                convert_as(kind, element, storage, out).map_err(|fault| fault.within(&index))?;
             }
             out.push(b']');
         }
@@ -93,8 +149,9 @@ pub(super) fn convert(kind: &Kind, value: Value<'_>, out: &mut Vec<u8>) -> Resul
             for (key, value) in entries {
                 push_comma(out);
                 out.push(b'{');
-                convert_member(None, "key", Value::Text(key), out)?;
-                convert_member(Some(kind), "value", value, out).map_err(|fault| fault.within(key))?;
+                convert_member(None, "key", Value::Text(key), storage, out)?;
+                convert_member(Some(kind), "value", value, storage, out)
+                    .map_err(|fault| fault.within(key))?;
                 out.push(b'}');
             }
             out.push(b']');
@@ -102,7 +159,7 @@ pub(super) fn convert(kind: &Kind, value: Value<'_>, out: &mut Vec<u8>) -> Resul
         (Kind::Struct(_), Value::Object(members)) => {
             out.push(b'{');
             for (at, (name, value)) in members.into_iter().enumerate() {
-                convert_member(kind.member(at, name), name, value, out)?;
+                convert_member(kind.member(at, name), name, value, storage, out)?;
             }
             out.push(b'}');
         }
@@ -126,9 +183,10 @@ fn convert_labelled(label: &Logical, value: Value<'_>, out: &mut Vec<u8>) -> Res
             );
         }
         (Logical::Json, Value::Text(text)) => {
-            out.extend(
-                label.normalized(text).map_err(|error| Fault::value(error.expected, error.found))?.bytes(),
-            );
+            let json = label.normalized(text).map_err(|error| Fault::value(error.expected, error.found))?;
+            let may_repeat = json.contains(",\"")
+                && parse(&mut JsonParser::default(), &Payload::new(json.as_bytes(), None).json).is_err();
+            if may_repeat { push_without_repeats(&json, out) } else { out.extend(json.bytes()) }
         }
         // Java prints some floats with needless digits.
         (Logical::Float(32), Value::Number(number)) => match number.float32() {
@@ -140,8 +198,36 @@ fn convert_labelled(label: &Logical, value: Value<'_>, out: &mut Vec<u8>) -> Res
     Ok(())
 }
 
+/// Appends valid JSON. Of the members of an object that have the same name, it keeps the last, as PostgreSQL does when it reads them.
+fn push_without_repeats(json: &str, out: &mut Vec<u8>) {
+    if let Ok(members) = serde_json::from_str::<BTreeMap<String, &RawValue>>(json) {
+        let mut members: Vec<_> = members.into_iter().collect();
+        members.sort_unstable_by_key(|(_, value)| value.get().as_ptr());
+        out.push(b'{');
+        for (name, value) in members {
+            push_name(&name, out);
+            push_without_repeats(value.get(), out);
+        }
+        out.push(b'}');
+    } else if let Ok(elements) = serde_json::from_str::<Vec<&RawValue>>(json) {
+        out.push(b'[');
+        for element in elements {
+            push_comma(out);
+            push_without_repeats(element.get(), out);
+        }
+        out.push(b']');
+    } else {
+        out.extend(json.bytes());
+    }
+}
+
 fn spelled(label: &Logical, count: i128) -> Option<String> {
-    let infinity = INFINITIES.iter().find(|(known, _)| *known == count).map(|(_, word)| (*word).to_owned());
+    let infinities: &[_] = match label {
+        Logical::Timestamp { .. } => &INFINITE_TIMESTAMPS,
+        Logical::Date => &INFINITE_DATES,
+        _ => &[],
+    };
+    let infinity = infinities.iter().find(|(known, _)| *known == count).map(|(_, word)| (*word).to_owned());
     let mut text = String::new();
     infinity.or_else(|| label.spell(count, &mut text).ok().map(|()| text))
 }
@@ -164,7 +250,7 @@ fn convert_decimal(text: &str, scale: i64, out: &mut Vec<u8>) -> Result<(), Faul
     Ok(())
 }
 
-fn push_value(value: Value<'_>, out: &mut Vec<u8>) {
+pub(super) fn push_value(value: Value<'_>, out: &mut Vec<u8>) {
     match value {
         Value::Text(text) => push_text(text, out),
         Value::Number(number) => out.extend(number.text().bytes()),
@@ -174,9 +260,7 @@ fn push_value(value: Value<'_>, out: &mut Vec<u8>) {
 
 #[cfg(test)]
 mod tests {
-    use hollowcast_records::ingest::json_lines::JsonParser;
-
-    use super::super::message::parse;
+    use super::super::kind::Field;
     use super::*;
 
     /// A small message could fill the memory with zeros, because the length of its JSON was only checked afterwards.
@@ -185,8 +269,7 @@ mod tests {
         let decimal = format!(r#"{{"scale":{MAX_DECIMAL_LENGTH},"value":"AQ=="}}"#);
         let row = format!(r#"{{"prices":[{}]}}"#, vec![decimal; 2 * MAX_LINE / MAX_DECIMAL_LENGTH].join(","));
         let prices = Kind::List(Box::new(Kind::Decimal { label: Logical::AnyDecimal, scale: None }));
-        let (kind, mut parser) =
-            (Kind::Struct([("prices".to_owned(), prices)].into()), JsonParser::default());
+        let (kind, mut parser) = (Kind::of_fields(vec![Field::new("prices", prices)]), JsonParser::default());
         let document = parse(&mut parser, row.as_bytes()).unwrap();
         let error = convert_row(&kind, document.members()).err().unwrap_or_default();
         assert!(error.contains("prices") && error.contains("at most 67108864 bytes of JSON"), "{error}");

@@ -12,18 +12,19 @@ use tokio::runtime::Handle;
 use xxhash_rust::xxh3::xxh3_128;
 
 use super::avro::AvroSchema;
-use super::configuration::Envelope;
+use super::configuration::{Envelope, KeyFormat};
 use super::conversion::{convert, convert_row, mentions_unavailable};
-use super::formats::{Formats, Payload};
+use super::formats::{Formats, Payload, Subject, after_prefix, integer, is_json};
 use super::key::{self, KeyPart};
-use super::kind::Kind;
+use super::kind::{Field, Kind};
 use super::message::{Body, Failure, Message, member, parse, refusal};
 use super::registry::SchemaId;
+use super::resolution::Resolution;
 use super::setup::{Setup, Topic};
 
 pub(super) struct Decoder<'s> {
     setup: &'s Setup,
-    formats: Formats,
+    pub(super) formats: Formats<'s>,
     parser: JsonParser,
     /// For each topic, the kind that `source.columns` gives to Debezium's JSON without a schema.
     given: Vec<Kind>,
@@ -37,7 +38,7 @@ impl<'s> Decoder<'s> {
             |topic| if setup.envelope == Envelope::Debezium { given_kind(topic) } else { Kind::Unknown };
         Self {
             setup,
-            formats: Formats::new(runtime),
+            formats: Formats::new(setup, runtime),
             parser: JsonParser::default(),
             given: setup.topics.iter().map(given).collect(),
             envelopes: vec![None; setup.topics.len()],
@@ -68,7 +69,9 @@ impl<'s> Decoder<'s> {
         };
         // No record can have a key that cannot be read, unless the registry has lost its schema.
         let has_schema = || {
-            self.setup.registry.is_some() && key_header.or(received.key()).and_then(SchemaId::split).is_some()
+            self.setup.registry.is_some()
+                && self.setup.key_format == KeyFormat::Auto
+                && key_header.or(received.key()).and_then(SchemaId::split).is_some()
         };
         message.body = match (body, key) {
             (Err(Failure::Stop(error)), _) | (_, Err(Failure::Stop(error))) => return Err(error),
@@ -85,25 +88,42 @@ impl<'s> Decoder<'s> {
         Ok(message)
     }
 
-    /// Reads a key in the format of the values, or as plain JSON or text.
+    /// Returns a key as JSON, or `None` for one that can only be plain text.
+    fn key_payload(
+        &mut self,
+        topic: usize,
+        header: Option<&[u8]>,
+        bytes: &[u8],
+    ) -> Result<Option<Payload>, Failure> {
+        if let Some(payload) = integer(self.setup.key_format, bytes)? {
+            return Ok(Some(payload));
+        }
+        if let Some(payload) = self.formats.registered(Subject { topic, is_key: true }, header, bytes)? {
+            return Ok(Some(payload));
+        }
+        if let Some(json) = after_prefix(bytes).filter(|json| is_json(json)) {
+            return Ok(Some(Payload::new(json, None)));
+        }
+        let is_plain = || (bytes.starts_with(b"{") || bytes.starts_with(b"\"")) && is_json(bytes);
+        Ok(self.formats.connect(bytes)?.or_else(|| is_plain().then(|| Payload::new(bytes, None))))
+    }
+
+    /// Reads a key in the format of the values, as an integer, or as plain JSON or text.
     fn key(&mut self, message: &mut Message, header: Option<&[u8]>, bytes: &[u8]) -> Result<(), Failure> {
-        let avro = self.setup.registry.as_ref().map(|registry| self.formats.avro(registry, header, bytes));
-        let payload = match avro.transpose()?.flatten() {
-            None => self.formats.connect(bytes)?,
-            avro => avro,
-        };
-        let is_json = || bytes.starts_with(b"{") || bytes.starts_with(b"\"");
-        let is_valid = || serde_json::from_slice::<serde::de::IgnoredAny>(bytes).is_ok();
-        let Some(Payload { json, kind }) =
-            payload.or_else(|| (is_json() && is_valid()).then(|| Payload::new(bytes, None)))
-        else {
+        let Some(Payload { json, kind }) = self.key_payload(message.topic, header, bytes)? else {
             let text = str::from_utf8(bytes).ok().filter(|text| !text.contains('\0'));
-            message.key = vec![KeyPart::new("", Value::Text(text.ok_or("it is binary, not text or JSON")?))?];
+            message.key = vec![KeyPart::new(
+                "",
+                Value::Text(
+                    text.ok_or("it is binary, not text or JSON: for an integer, set kafka.key_format")?,
+                ),
+            )?];
             return Ok(());
         };
         let (document, mut converted) = (parse(&mut self.parser, &json)?, Vec::new());
+        let (value, kind) = branch(only(&document), kind);
         let declared = kind.as_deref().unwrap_or(&self.given[message.topic]);
-        convert(declared, only(&document), &mut converted).map_err(|fault| fault.to_string())?;
+        convert(declared, value, &mut converted).map_err(|fault| fault.to_string())?;
         let converted = Payload::new(&converted, None).json;
         message.key = match only(&parse(&mut self.parser, &converted)?) {
             Value::Object(members) => KeyPart::all_of(members)?,
@@ -114,12 +134,19 @@ impl<'s> Decoder<'s> {
     }
 
     fn value(&mut self, message: &mut Message, header: Option<&[u8]>, bytes: &[u8]) -> Result<Body, Failure> {
+        let prefixed = after_prefix(bytes).filter(|rest| rest.trim_ascii_start().starts_with(b"{"));
+        let bytes = prefixed.filter(|_| self.setup.registry.is_none()).unwrap_or(bytes);
         let payload = match (&self.setup.registry, bytes.trim_ascii_start().first()) {
             (_, None) if header.is_none() => {
                 return Err("the value is empty, but only a null value deletes".into());
             }
-            (Some(registry), _) => {
-                Some(self.formats.avro(registry, header, bytes)?.ok_or("the value has no id of a schema")?)
+            (Some(_), _) => {
+                let subject = Subject { topic: message.topic, is_key: false };
+                Some(
+                    self.formats
+                        .registered(subject, header, bytes)?
+                        .ok_or("the value has no id of a schema")?,
+                )
             }
             (None, Some(b'{')) => self.formats.connect(bytes)?,
             (None, Some(0)) => return Err("the value is no JSON, and may be Avro: check kafka.format".into()),
@@ -134,7 +161,8 @@ impl<'s> Decoder<'s> {
             (None, _) => Payload::new(bytes, None),
         };
         let document = parse(&mut self.parser, &json)?;
-        let mut row = match only(&document) {
+        let (value, kind) = branch(only(&document), kind);
+        let mut row = match value {
             Value::Object(members) => members,
             Value::Null => return Ok(Body::Deletion),
             other => return Err(format!("expected a record, found {}", other.describe()).into()),
@@ -158,12 +186,23 @@ impl<'s> Decoder<'s> {
 }
 
 /// Decodes a value by the last of `schemas`, for the fuzz target. Returns its JSON before and after the conversion.
+///
+/// # Panics
+/// The defaults, aliases or unions of the schema change a value that was written with it.
 pub fn decode_avro(schemas: &[String], bytes: &[u8]) -> Result<(Vec<u8>, Result<Vec<u8>, String>), String> {
-    let (schema, mut json) = (AvroSchema::parse(schemas)?, Vec::new());
+    let (schema, mut json) = (AvroSchema::parse(schemas, None)?, Vec::new());
     schema.decode(bytes, &mut json)?;
     let converted = parse(&mut JsonParser::default(), &Payload::new(&json, None).json).and_then(|document| {
         let mut converted = Vec::new();
         convert(&schema.kind, only(&document), &mut converted).map_err(|fault| fault.to_string())?;
+        let mut parser = JsonParser::default();
+        if let (Kind::Struct(_), Ok(row)) = (&*schema.kind, parse(&mut parser, &converted)) {
+            let resolved = Resolution::of(&schema.kind, &[]).apply(&schema.kind, row.members())?;
+            assert!(
+                resolved == Value::Object(row.members()).json().as_bytes(),
+                "a schema keeps its own values"
+            );
+        }
         Ok(converted)
     });
     Ok((json, converted))
@@ -176,6 +215,16 @@ fn last_header<'m>(received: &'m BorrowedMessage<'_>, name: &str) -> Option<&'m 
 /// Returns the value in the JSON of a [`Payload`].
 fn only<'j>(document: &'j Document<'_>) -> Value<'j> {
     member(document.members(), "").unwrap_or(Value::Null)
+}
+
+/// Unwraps a whole key or value that is a union. It is a key or a row like any other, so its branch has no name.
+fn branch(value: Value<'_>, kind: Option<Arc<Kind>>) -> (Value<'_>, Option<Arc<Kind>>) {
+    if let Some(Kind::Union(union)) = kind.as_deref()
+        && let Some((at, value)) = union.split(value)
+    {
+        return (value, Some(Arc::clone(&union.branches[at].kind)));
+    }
+    (value, kind)
 }
 
 /// Returns the row after one of Debezium's changes, or `None` if that has deleted it.
@@ -201,12 +250,12 @@ fn kind_after(envelope: Arc<Kind>, known: &mut Option<(Arc<Kind>, Arc<Kind>)>) -
 fn given_kind(topic: &Topic) -> Kind {
     let kinds = topic.labels.iter().map(|(column, label)| match label.logical().clone() {
         label @ Logical::Decimal { scale, .. } => {
-            (column.clone(), Kind::Decimal { label, scale: Some(scale.into()) })
+            Field::new(column, Kind::Decimal { label, scale: Some(scale.into()) })
         }
-        label @ Logical::AnyDecimal => (column.clone(), Kind::Decimal { label, scale: None }),
-        label => (column.clone(), Kind::Labelled(label)),
+        label @ Logical::AnyDecimal => Field::new(column, Kind::Decimal { label, scale: None }),
+        label => Field::new(column, Kind::Labelled(label)),
     });
-    Kind::Struct(kinds.collect())
+    Kind::of_fields(kinds.collect())
 }
 
 /// Refuses a row without a schema whose values `source.columns` does not explain.

@@ -5,14 +5,17 @@ use std::sync::Arc;
 
 use anyhow::{Result, anyhow};
 use hollowcast::producer::{ChangeWriter, Writer};
-use hollowcast::schema::infer::LabelChange;
+use hollowcast::schema::Type;
+use hollowcast::schema::infer::{Inference, LabelChange};
 use hollowcast::{ErrorKind, Schema, State};
 use hollowcast_records::ingest::json_lines::JsonParser;
 use hollowcast_records::ingest::{EncodeOptions, KeyParser, ObjectEncoder};
 use hollowcast_runtime::feed::CopyAgain;
 
 use super::backlog::Backlog;
+use super::columns;
 use super::configuration::Envelope;
+use super::evolution::{Arrivals, Evolution};
 use super::fitting::Fitting;
 use super::journal::{Span, Window};
 use super::message::{Body, Failure, Message, parse, refusal};
@@ -48,6 +51,7 @@ pub(super) struct Draft {
     pub(super) is_replay: bool,
     pub(super) position: Position,
     pub(super) schema: Schema,
+    pub(super) evolution: Evolution,
     pub(super) rejections: Rejections,
 }
 
@@ -62,6 +66,7 @@ impl Draft {
             is_replay,
             position,
             schema: Schema::default(),
+            evolution: Evolution::default(),
             rejections: Rejections::new(setup),
         }
     }
@@ -88,11 +93,23 @@ impl Draft {
             };
         }
         self.parent = parent.cloned();
+        self.evolution = parent.map(|parent| Evolution::of(parent.tags())).unwrap_or_default();
+        let published = parent.and_then(|parent| Position::of(parent.tags(), &setup.topics));
         for (at, topic) in setup.topics.iter().enumerate() {
             if self.last[at].is_empty() {
                 continue;
             }
             self.keys[at] = self.key_columns(at)?;
+            let arrivals = Arrivals {
+                setup: &setup,
+                topic: at,
+                key: &self.keys[at],
+                backlog: &self.backlog,
+                last: &self.last[at],
+                is_replay: self.is_replay,
+                published: published.as_ref().map_or(&[][..], |position| &position.offsets[at]),
+            };
+            self.evolution.advance(&arrivals, &self.schema)?;
             let fitting = Fitting::new(
                 topic,
                 self.position.offsets[at].len(),
@@ -106,6 +123,17 @@ impl Draft {
             if !self.is_replay && (is_relabelled || !inference.widened_columns.is_empty()) {
                 return Err(CopyAgain(format!("a field of {} gets another type", topic.type_name)).into());
             }
+            if !self.is_replay
+                && !self.evolution.declares(&topic.type_name)
+                && adds_container(&inference, &topic.type_name)
+            {
+                let reason = format!(
+                    "{} gets a list or struct, which may be empty in earlier messages",
+                    topic.type_name
+                );
+                return Err(CopyAgain(reason).into());
+            }
+            self.evolution.accept(&topic.type_name, &inference.schema, &inference.new_columns);
             for column in &inference.new_columns {
                 tracing::info!("new member {column:?} of {} becomes a field", topic.type_name);
             }
@@ -159,6 +187,7 @@ impl Draft {
                 .parent
                 .as_ref()
                 .and_then(|parent| Stored::of(parent, &self.setup.topics[at].type_name)),
+            resolver: self.evolution.resolver(&self.setup.topics[at].type_name, &self.keys[at]),
             skips: self.setup.skips,
             parser: JsonParser::default(),
             window: Window::default(),
@@ -228,6 +257,14 @@ impl Draft {
         })?;
         Ok((message, Change::Record))
     }
+}
+
+/// Returns whether a new column has lists or structs. Without a schema, `[]` and `{}` are dropped until their column has a field.
+fn adds_container(Inference { schema, new_columns, .. }: &Inference, type_name: &str) -> bool {
+    !new_columns.is_empty()
+        && columns::all(schema, type_name).iter().any(|(column, value_type)| {
+            new_columns.contains(column) && matches!(value_type, Some(Type::List(_) | Type::Struct(_)))
+        })
 }
 
 fn is_envelope(schema: &Schema, type_name: &str) -> bool {

@@ -1,14 +1,17 @@
 //! Extends a schema by the messages of a topic, and finds those that contradict it or each other.
 
+use std::borrow::Cow;
+
 use anyhow::Result;
 use hollowcast::advice::{Advice, Term, command_line};
 use hollowcast::schema::Schema;
-use hollowcast::schema::infer::{Inference, InferenceError, Observed, Place, infer_with_labels};
+use hollowcast::schema::infer::{Inference, InferenceError, ObjectShape, Observed, Place, infer_with_labels};
 use hollowcast_records::ingest::ObjectObserver;
 
 use super::journal::Span;
 use super::kind::Kind;
 use super::message::{Body, Failure, Message, refusal};
+use super::null_elements;
 use super::rejections::Rejections;
 use super::rows::Rows;
 use super::setup::Topic;
@@ -77,7 +80,7 @@ impl<'d> Fitting<'d> {
             let kinds = message.kinds.each_ref().map(|kind| kind.as_ref().map(std::sync::Arc::as_ptr));
             if matches!(message.body, Body::Record { .. }) && std::mem::replace(&mut declared, kinds) != kinds
             {
-                declare(message, self.rows.key, &mut observer, place);
+                declare(message, &mut self.rows, &mut observer, place);
             }
             let observed = self.rows.read(&entry, |document| {
                 observer.observe(document, place);
@@ -96,37 +99,56 @@ impl<'d> Fitting<'d> {
             return Ok(None);
         }
         observer.shape.shrink();
-        let Topic { name, type_name, options, labels, .. } = self.topic;
-        let observed =
-            Observed { type_name, key: self.rows.key, records: &observer.shape, files: &self.files };
-        let error = match infer_with_labels(&observed, Some(self.known), options, labels) {
+        let error = match self.infer(&observer.shape) {
             Ok(inference) => {
                 self.accepted = (observer, Some(inference));
                 return Ok(None);
             }
             Err(error) => error,
         };
-        let text = error.message().worded(wording).on_one_line().to_string();
+        let mut text = error.message().worded(wording).on_one_line().to_string();
+        if null_elements::column(&error).is_some() {
+            text += ", and set source.replace_version to the newest version";
+        }
         match (error.downcast_ref(), text.split_once(": ")) {
             (Some(InferenceError::Value { .. }), Some((_, problem))) => {
                 Ok(Some(problem.replace("at offset:", "at offset ")))
             }
-            _ => Err(refusal(format!("topic {name}: {text}"))),
+            _ => Err(refusal(format!("topic {}: {text}", self.topic.name))),
+        }
+    }
+
+    fn infer(&self, records: &ObjectShape) -> hollowcast::Result<Inference> {
+        let Topic { type_name, options, labels, .. } = self.topic;
+        let (mut records, mut labels) = (Cow::Borrowed(records), Cow::Borrowed(labels));
+        loop {
+            let observed = Observed { type_name, key: self.rows.key, records: &records, files: &self.files };
+            match infer_with_labels(&observed, Some(self.known), options, &labels) {
+                Err(error)
+                    if null_elements::admit(
+                        &error,
+                        (self.known, type_name),
+                        records.to_mut(),
+                        labels.to_mut(),
+                    ) => {}
+                result => return result,
+            }
         }
     }
 }
 
 /// Declares the columns that the schemas of a message have.
-fn declare(message: &Message, key: &[String], observer: &mut ObjectObserver, place: Place) {
+fn declare(message: &Message, rows: &mut Rows<'_>, observer: &mut ObjectObserver, place: Place) {
     let [key_kind, Some(row)] = &message.kinds else { return };
-    for column in key.iter().filter(|column| row.member(0, column).is_none()) {
+    let row = rows.resolver.kind(row);
+    for column in rows.key.iter().filter(|column| row.member(0, column).is_none()) {
         let kind = key_kind.as_deref().and_then(|kind| match kind {
             Kind::Struct(_) => kind.member(0, column),
             single => Some(single),
         });
         kind.unwrap_or(&Kind::Unknown).declare_member(column, &mut observer.shape, place);
     }
-    row.members().iter().for_each(|(name, kind)| kind.declare_member(name, &mut observer.shape, place));
+    row.declare_members(&mut observer.shape, place);
 }
 
 /// Words the advice of inference for messages, which no command can publish by hand.

@@ -2,18 +2,28 @@
 
 use std::collections::HashMap;
 use std::hash::Hash;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
+use std::time::{Duration, Instant};
 
+use hollowcast_runtime::feed::CopyAgain;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use tokio::runtime::Handle;
 
-use super::avro::AvroSchema;
+use super::configuration::KeyFormat;
 use super::kind::Kind;
 use super::message::Failure;
-use super::registry::{Registry, SchemaId};
+use super::registry::{Encoding, Registry, SchemaId, Wanted};
+use super::setup::Setup;
 
 const MAX_CACHED_SCHEMAS: usize = 1024;
+/// The time for which a message waits for a replica of the registry to learn its schema.
+const LEARNING: Duration = Duration::from_secs(5);
+const LEARNING_PAUSE: Duration = Duration::from_millis(500);
+/// The shortest time between two such waits, which many lost schemas would otherwise add up.
+const WAIT_EVERY: Duration = Duration::from_secs(60);
+/// The time after which the registry is asked again for a schema that it did not know.
+const ASK_EVERY: Duration = Duration::from_secs(5);
 
 /// A value with what its schema declares.
 pub(super) struct Payload {
@@ -38,39 +48,98 @@ struct WithSchema<'j> {
     payload: &'j RawValue,
 }
 
-/// Reads both formats, and keeps their schemas.
-pub(super) struct Formats {
-    runtime: Handle,
-    avro: HashMap<SchemaId, Result<AvroSchema, String>>,
-    connect: HashMap<String, Arc<Kind>>,
+/// The keys or the values of a topic.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) struct Subject {
+    pub(super) topic: usize,
+    pub(super) is_key: bool,
 }
 
-impl Formats {
-    pub(super) fn new(runtime: Handle) -> Self {
-        Self { runtime, avro: HashMap::new(), connect: HashMap::new() }
+/// The answer of the registry for an id.
+enum Answer {
+    Known(Encoding),
+    Unusable(String),
+    Unknown { asked_at: Instant },
+}
+
+/// Reads all formats, and keeps their schemas.
+pub(super) struct Formats<'s> {
+    setup: &'s Setup,
+    runtime: Handle,
+    registered: HashMap<(Subject, SchemaId), Answer>,
+    connect: HashMap<String, Arc<Kind>>,
+    waited_at: Option<Instant>,
+    looked_back_at: Instant,
+}
+
+impl<'s> Formats<'s> {
+    pub(super) fn new(setup: &'s Setup, runtime: Handle) -> Self {
+        let (registered, connect) = (HashMap::new(), HashMap::new());
+        Self { setup, runtime, registered, connect, waited_at: None, looked_back_at: Instant::now() }
     }
 
-    /// Decodes Avro. The id of its schema is in `header`, or else before the value. Returns `None` if there is no id.
-    pub(super) fn avro(
+    /// Decodes a value by a schema of the registry, whose id is in `header`, or else before the value. Returns `None` without a registry or an id.
+    pub(super) fn registered(
         &mut self,
-        registry: &Registry,
+        subject: Subject,
         header: Option<&[u8]>,
         bytes: &[u8],
     ) -> Result<Option<Payload>, Failure> {
+        let Some(registry) = &self.setup.registry else { return Ok(None) };
         let in_header = header.and_then(SchemaId::split).map(|(id, _)| (id, bytes));
         let Some((id, bytes)) = in_header.or_else(|| SchemaId::split(bytes)) else { return Ok(None) };
-        if !self.avro.contains_key(&id) {
-            let schema = match self.runtime.block_on(registry.fetch(id)) {
-                Ok(schema) => Ok(schema),
-                Err(Failure::Invalid(reason)) => Err(reason),
-                Err(outage) => return Err(outage),
-            };
-            remember(&mut self.avro, id, schema);
+        let is_stale = |answer: &Answer| matches!(answer, Answer::Unknown { asked_at } if asked_at.elapsed() > ASK_EVERY);
+        if self.registered.get(&(subject, id)).is_none_or(is_stale) {
+            let answer = self.ask(registry, subject, id)?;
+            remember(&mut self.registered, (subject, id), answer);
         }
-        let schema = self.avro[&id].as_ref().map_err(String::clone)?;
-        let mut json = Vec::new();
-        schema.decode(bytes, &mut json)?;
-        Ok(Some(Payload::new(&json, Some(Arc::clone(&schema.kind)))))
+        match &self.registered[&(subject, id)] {
+            Answer::Known(Encoding::Avro(schema)) => {
+                let mut json = Vec::new();
+                schema.decode(bytes, &mut json)?;
+                Ok(Some(Payload::new(&json, Some(Arc::clone(&schema.kind)))))
+            }
+            Answer::Known(Encoding::Json) if is_json(bytes) => Ok(Some(Payload::new(bytes, None))),
+            Answer::Known(Encoding::Json) => {
+                Err(format!("schema {id} is for JSON, but no JSON follows").into())
+            }
+            Answer::Unusable(reason) => Err(reason.clone().into()),
+            Answer::Unknown { .. } => Err(format!("{registry} has no schema {id}").into()),
+        }
+    }
+
+    fn ask(&mut self, registry: &Registry, subject: Subject, id: SchemaId) -> anyhow::Result<Answer> {
+        let (topic, part) =
+            (&self.setup.topics[subject.topic].name, if subject.is_key { "key" } else { "value" });
+        let (wanted, begun) = (Wanted { subject: format!("{topic}-{part}"), id }, Instant::now());
+        let may_wait = !self.registered.contains_key(&(subject, id))
+            && self.waited_at.is_none_or(|at| at.elapsed() > WAIT_EVERY);
+        loop {
+            match self.runtime.block_on(registry.fetch(&wanted)) {
+                Ok(Some(encoding)) => return Ok(Answer::Known(encoding)),
+                Ok(None) if may_wait && begun.elapsed() < LEARNING => {
+                    self.waited_at = Some(begun);
+                    std::thread::sleep(LEARNING_PAUSE);
+                }
+                Ok(None) => break,
+                Err(Failure::Invalid(reason)) => return Ok(Answer::Unusable(reason)),
+                Err(Failure::Stop(outage)) => return Err(outage),
+            }
+        }
+        // The feed itself replays the topics while a message holds versions back.
+        if self.setup.skips {
+            registry.await_schema(wanted);
+        }
+        Ok(Answer::Unknown { asked_at: Instant::now() })
+    }
+
+    /// Fails with [`CopyAgain`] once the registry has learned the schema of a message that was skipped for the lack of it.
+    pub(super) fn look_back(&mut self) -> anyhow::Result<()> {
+        let is_due = self.looked_back_at.elapsed() > ASK_EVERY;
+        let Some(registry) = self.setup.registry.as_ref().filter(|_| is_due) else { return Ok(()) };
+        let arrival = self.runtime.block_on(registry.arrival());
+        self.looked_back_at = Instant::now();
+        arrival.map_or(Ok(()), |id| Err(CopyAgain(format!("{registry} has learned schema {id}")).into()))
     }
 
     /// Unwraps JSON that has a schema of Kafka Connect. Returns `None` for anything else.
@@ -91,6 +160,29 @@ impl Formats {
         }
         Ok(Some(Payload::new(payload, self.connect.get(schema).cloned())))
     }
+}
+
+/// Reads a key of Kafka's `IntegerSerializer` or `LongSerializer`. Returns `None` if keys have another format.
+pub(super) fn integer(format: KeyFormat, bytes: &[u8]) -> Result<Option<Payload>, String> {
+    static KINDS: LazyLock<[Option<Arc<Kind>>; 2]> =
+        LazyLock::new(|| ["int", "long"].map(|name| Kind::primitive(name).map(Arc::new)));
+    let (number, length, kind) = match format {
+        KeyFormat::Auto => return Ok(None),
+        KeyFormat::Int => (bytes.try_into().map(|bytes| i64::from(i32::from_be_bytes(bytes))), 4, &KINDS[0]),
+        KeyFormat::Long => (bytes.try_into().map(i64::from_be_bytes), 8, &KINDS[1]),
+    };
+    let number = number
+        .map_err(|_| format!("expected {length} bytes, as kafka.key_format says, found {}", bytes.len()))?;
+    Ok(Some(Payload::new(number.to_string().as_bytes(), kind.clone())))
+}
+
+/// Returns what follows the prefix that serializers for JSON Schema write. No schema has the id 0, with which small binary integers begin.
+pub(super) fn after_prefix(bytes: &[u8]) -> Option<&[u8]> {
+    SchemaId::split(bytes).filter(|(id, _)| *id != SchemaId::Number(0)).map(|(_, rest)| rest)
+}
+
+pub(super) fn is_json(bytes: &[u8]) -> bool {
+    serde_json::from_slice::<serde::de::IgnoredAny>(bytes).is_ok()
 }
 
 fn remember<K: Hash + Eq, V>(cache: &mut HashMap<K, V>, key: K, value: V) {

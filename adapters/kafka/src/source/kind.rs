@@ -1,10 +1,12 @@
 //! What the schema of a message says about its values, in Avro and in Kafka Connect alike.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock, Weak};
 
-use hollowcast::schema::infer::{ColumnLabel, ObjectShape, Place, Shape};
+use hollowcast::schema::infer::{ColumnLabel, ObjectShape, Place, Shape, field_name};
 use hollowcast::schema::{DeclaredType, Logical, TimeUnit};
 use serde_json::Value;
+
+use super::union::Union;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Kind {
@@ -18,13 +20,84 @@ pub(super) enum Kind {
         label: Logical,
         scale: Option<i64>,
     },
-    /// Values of several types, which are stored as JSON.
+    /// A text that is one of these symbols.
+    Enum(Arc<[String]>),
+    /// Values of which nothing is known. They are stored as JSON, like those of the next two kinds.
     Any,
+    /// Values of several types, which arrive as `[index, value]`, or as null.
+    Union(Arc<Union>),
+    /// A record within itself.
+    Again(Link),
     List(Box<Kind>),
     /// The keys are texts.
     Map(Box<Kind>),
     /// Shared, because each use of a named type of Avro clones its kind.
-    Struct(Arc<[(String, Kind)]>),
+    Struct(Arc<Record>),
+}
+
+#[derive(Debug, Default, PartialEq)]
+pub(super) struct Record {
+    /// In Avro, its name and its aliases, without their namespaces.
+    pub(super) names: Vec<String>,
+    /// The id of its schema in the registry, if a newer version has a greater one.
+    pub(super) id: Option<u32>,
+    pub(super) fields: Vec<Field>,
+}
+
+#[derive(Debug, PartialEq)]
+pub(super) struct Field {
+    pub(super) name: String,
+    pub(super) kind: Kind,
+    pub(super) is_nullable: bool,
+    pub(super) aliases: Vec<String>,
+    /// As the JSON in which values arrive; none for null.
+    pub(super) default: Option<Vec<u8>>,
+}
+
+/// Leads to a record that was incomplete when it was named. It does not own the record, which contains it.
+#[derive(Clone, Debug)]
+pub(super) struct Link {
+    pub(super) name: Arc<str>,
+    target: Arc<OnceLock<Weak<Record>>>,
+}
+
+impl Record {
+    pub(super) fn field(&self, name: &str) -> Option<&Field> {
+        self.fields.iter().find(|field| field.name == name)
+    }
+}
+
+impl Field {
+    pub(super) fn new(name: &str, kind: Kind) -> Self {
+        Self { name: name.to_owned(), kind, is_nullable: true, aliases: Vec::new(), default: None }
+    }
+}
+
+impl Link {
+    pub(super) fn new(name: &str) -> Self {
+        Self { name: name.into(), target: Arc::default() }
+    }
+
+    pub(super) fn lead_to(&self, kind: &Kind) {
+        if let Kind::Struct(record) = kind {
+            self.target.get_or_init(|| Arc::downgrade(record));
+        }
+    }
+
+    pub(super) fn kind(&self) -> Kind {
+        self.target.get().and_then(Weak::upgrade).map_or(Kind::Any, Kind::Struct)
+    }
+}
+
+impl PartialEq for Link {
+    fn eq(&self, other: &Self) -> bool {
+        self.name == other.name
+    }
+}
+
+/// Returns the strings in an array of a schema.
+pub(super) fn texts(array: &Value) -> Vec<String> {
+    array.as_array().into_iter().flatten().filter_map(|text| text.as_str().map(str::to_owned)).collect()
 }
 
 impl Kind {
@@ -102,9 +175,15 @@ impl Kind {
             "struct" => {
                 let fields = schema["fields"].as_array().into_iter().flatten().map(|field| {
                     let name = field["field"].as_str().ok_or("a field of the schema has no name")?;
-                    Ok((name.to_owned(), Self::of_connect(field)?))
+                    let default = Some(&field["default"]).filter(|default| !default.is_null());
+                    Ok(Field {
+                        is_nullable: field["optional"] == true,
+                        aliases: texts(&field["aliases"]),
+                        default: default.map(|default| default.to_string().into_bytes()),
+                        ..Field::new(name, Self::of_connect(field)?)
+                    })
                 });
-                Self::Struct(fields.collect::<Result<_, String>>()?)
+                Self::of_fields(fields.collect::<Result<_, String>>()?)
             }
             other => {
                 Self::primitive(other).ok_or_else(|| format!("the schema has the unknown type {other:?}"))?
@@ -112,14 +191,45 @@ impl Kind {
         })
     }
 
-    pub(super) fn members(&self) -> &[(String, Self)] {
-        if let Self::Struct(members) = self { members } else { &[] }
+    pub(super) fn of_fields(fields: Vec<Field>) -> Self {
+        Self::Struct(Arc::new(Record { fields, ..Record::default() }))
+    }
+
+    pub(super) fn record(&self) -> Option<Arc<Record>> {
+        match self {
+            Self::Struct(record) => Some(Arc::clone(record)),
+            Self::Again(link) => link.kind().record(),
+            _ => None,
+        }
+    }
+
+    pub(super) fn members(&self) -> &[Field] {
+        if let Self::Struct(record) = self { &record.fields } else { &[] }
     }
 
     /// Returns the kind of a member, which is probably the one at the index `guess`.
     pub(super) fn member(&self, guess: usize, name: &str) -> Option<&Self> {
         let members = self.members();
-        members.get(guess).into_iter().chain(members).find(|(known, _)| known == name).map(|(_, kind)| kind)
+        members
+            .get(guess)
+            .into_iter()
+            .chain(members)
+            .find(|field| field.name == name)
+            .map(|field| &field.kind)
+    }
+
+    /// Declares all members of a struct.
+    pub(super) fn declare_members(&self, object: &mut ObjectShape, place: Place) {
+        self.members().iter().for_each(|field| field.kind.declare_member(&field.name, object, place));
+        // Inference takes `userName` for a misspelling of the stored `user_name`, unless it sees both.
+        for field in self.members() {
+            let is_similar = |alias: &&String| field_name(alias) == field_name(&field.name);
+            field
+                .aliases
+                .iter()
+                .filter(is_similar)
+                .for_each(|it| Self::Unknown.declare_member(it, object, place));
+        }
     }
 
     /// Declares a member of objects, so that it gets its field even if all its values are null.
@@ -138,17 +248,17 @@ impl Kind {
                     shape.declare(value_type, Some(label.clone()), place);
                 }
             }
-            Self::Any => shape.declare(DeclaredType::Text, Some(Logical::Json), place),
+            Self::Enum(_) => shape.declare(DeclaredType::Text, None, place),
+            Self::Any | Self::Union(_) | Self::Again(_) => {
+                shape.declare(DeclaredType::Text, Some(Logical::Json), place)
+            }
             Self::List(element) => element.declare(shape.declare_list(None, place), place),
             Self::Map(values) => {
                 let entry = shape.declare_list(Some(Logical::Map), place).declare_object(place);
                 Self::Plain(DeclaredType::Text).declare_member("key", entry, place);
                 values.declare_member("value", entry, place);
             }
-            Self::Struct(members) => {
-                let object = shape.declare_object(place);
-                members.iter().for_each(|(name, kind)| kind.declare_member(name, object, place));
-            }
+            Self::Struct(_) => self.declare_members(shape.declare_object(place), place),
         }
     }
 }

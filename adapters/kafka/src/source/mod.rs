@@ -4,12 +4,15 @@
 //! disk, where the last one of each key counts. These are then read twice, like the lines of a file: for the schema, and for the records.
 
 mod avro;
+mod avro_types;
 mod backlog;
 mod cluster;
+mod columns;
 mod configuration;
 mod conversion;
 mod decoder;
 mod draft;
+mod evolution;
 mod fitting;
 mod formats;
 mod journal;
@@ -17,13 +20,16 @@ mod key;
 mod kind;
 mod message;
 mod metrics;
+mod null_elements;
 mod position;
 mod reader;
 mod registry;
 mod rejections;
+mod resolution;
 mod rows;
 mod setup;
 mod topics;
+mod union;
 
 use std::path::PathBuf;
 use std::time::Duration;

@@ -102,6 +102,7 @@ impl<'s> Reader<'s> {
         if self.surveyed_at.elapsed() >= SURVEY_EVERY {
             self.survey()?;
         }
+        self.decoder.formats.look_back()?;
         let (mut messages, mut bytes, mut pause) = (Vec::new(), 0, PAUSE);
         while bytes < MAX_READING_BYTES
             && let Some(event) = self.consumer.poll(std::mem::take(&mut pause))

@@ -9,6 +9,7 @@ use hollowcast_records::ingest::KeyParser;
 use hollowcast_records::ingest::json_lines::{Document, JsonParser};
 
 use super::backlog::{Backlog, Entry};
+use super::evolution::Resolver;
 use super::journal::{Span, Window};
 use super::key::{self, KeyPart};
 use super::message::{Body, Failure, member, parse, push_name};
@@ -19,6 +20,7 @@ pub(super) struct Rows<'d> {
     /// The columns of the key.
     pub(super) key: &'d [String],
     pub(super) stored: Option<Stored<'d>>,
+    pub(super) resolver: Resolver<'d>,
     pub(super) skips: bool,
     pub(super) parser: JsonParser,
     pub(super) window: Window,
@@ -60,6 +62,8 @@ impl Rows<'_> {
             Body::Deletion => return Ok(false),
             Body::Invalid(reason) => return Err(reason.clone().into()),
         };
+        let resolved = self.resolver.row(&entry.message, json, &mut self.parser)?;
+        let json = resolved.as_ref().unwrap_or(json);
         let mut whole = vec![b'{'];
         for name in unavailable {
             push_name(name, &mut whole);

@@ -7,7 +7,9 @@ use hollowcast::schema::infer::{ColumnLabel, InferenceOptions};
 use hollowcast_runtime::feed::SourceContext;
 
 use super::cluster::Cluster;
-use super::configuration::{Envelope, InvalidMessages, KafkaConfiguration, MessageFormat, TypedTopic};
+use super::configuration::{
+    Envelope, InvalidMessages, KafkaConfiguration, KeyFormat, MessageFormat, TypedTopic,
+};
 use super::registry::Registry;
 use crate::KafkaError;
 use crate::settings::{DEFAULT_TOPIC, Settings};
@@ -17,7 +19,9 @@ pub(super) struct Setup {
     pub(super) topics: Vec<Topic>,
     /// Only for Avro.
     pub(super) registry: Option<Registry>,
+    pub(super) key_format: KeyFormat,
     pub(super) envelope: Envelope,
+    pub(super) allow_missing: bool,
     pub(super) skips: bool,
     /// The folder for messages that do not fit the memory.
     pub(super) folder: PathBuf,
@@ -68,7 +72,7 @@ impl Setup {
             (MessageFormat::Json, None) => None,
             (MessageFormat::Avro, None) => bail!("Avro needs a schema registry: set kafka.registry"),
             (MessageFormat::Json, Some(_)) => {
-                bail!("kafka.registry is only for Avro: set kafka.format = \"avro\"")
+                bail!("kafka.registry is only for Avro: set kafka.format = \"avro\", or omit it for JSON")
             }
         };
         let names: Vec<_> = kafka.topics.iter().map(|topic| topic.name.clone()).collect();
@@ -78,7 +82,9 @@ impl Setup {
             cluster: Cluster::new(settings, names, kafka.allow_uncompacted)?,
             topics: kafka.topics.iter().map(|topic| Topic::new(topic, context)).collect(),
             registry,
+            key_format: kafka.key_format,
             envelope: kafka.envelope,
+            allow_missing: context.allow_missing,
             skips: kafka.invalid == InvalidMessages::Skip,
             folder,
         })

@@ -206,7 +206,8 @@ impl ChangeSource for TopicSource {
         let stored = parent.and_then(|parent| Position::of(parent.tags(), &self.setup.topics));
         let stored = stored
             .filter(|stored| !draft.is_replay && stored.offsets == position.offsets && is_recent(stored));
-        let tags = stored.as_ref().unwrap_or(position).tags(&self.setup.topics);
+        let mut tags = stored.as_ref().unwrap_or(position).tags(&self.setup.topics);
+        tags.extend(draft.evolution.tags(&draft.schema));
         Ok(Description { schema: self.draft.insert(draft).schema.clone(), tags })
     }
 

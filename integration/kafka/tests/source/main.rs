@@ -1,10 +1,12 @@
 //! Kafka as the source of `hollowcast produce`. `TRIALS=poison` runs only the trials whose names contain that word.
 
 mod debezium;
+mod evolution;
 mod invalid;
 mod losses;
 mod reading;
 mod registry;
+mod values;
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -83,6 +85,23 @@ fn trials_on_one_broker() -> Result<()> {
         losses::another_cluster_is_refused_until_the_version_may_be_replaced,
         debezium::json_with_schemas_gets_labels_and_a_truncation_stops_it,
         debezium::json_without_schemas_needs_columns,
+        values::branches_are_named_only_if_their_json_is_alike,
+        values::recursive_types_and_whole_unions_keep_their_logical_types,
+        values::names_may_break_the_rules_of_avro,
+        values::infinite_times_of_all_releases_are_read,
+        values::nulls_in_lists_and_repeated_members_pass,
+        values::empty_values_appear_when_their_column_gets_a_field,
+        values::binary_integers_are_keys,
+        values::binary_integers_are_no_ids_of_schemas,
+        values::json_is_read_behind_the_prefix_of_a_registry,
+        values::a_late_schema_brings_back_the_skipped_messages,
+        values::schemas_are_found_in_contexts_and_after_a_soft_deletion,
+        evolution::old_avro_gets_the_defaults_and_aliases_of_the_newest_schema,
+        evolution::unions_and_recursive_types_are_resolved_too,
+        evolution::old_rows_of_kafka_connect_get_defaults_but_keep_their_nulls,
+        evolution::a_lost_column_is_refused_until_it_returns_or_is_accepted,
+        evolution::a_nested_column_of_avro_is_lost_but_another_record_loses_none,
+        evolution::only_columns_that_were_lost_before_an_upgrade_are_accepted,
         debezium::unavailable_values_are_kept_without_an_envelope,
         debezium::a_forgotten_envelope_is_named_and_can_be_mended,
         debezium::plain_avro_has_logical_types_references_and_guids,

@@ -3,8 +3,8 @@
 use std::collections::HashMap;
 use std::io::{BufRead, BufReader, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
 
 use anyhow::Result;
 use serde_json::{Value, json};
@@ -14,17 +14,20 @@ const LOGIN: &str = "authorization: Basic YW5uOnNlY3JldA==";
 
 pub(crate) struct Registry {
     address: SocketAddr,
+    answers: Arc<Mutex<HashMap<String, Value>>>,
     is_down: Arc<AtomicBool>,
 }
 
 impl Registry {
-    /// Serves answers by their paths, until the tests end.
+    /// Serves answers by their paths, until the tests end. A path with `?` serves only that query.
     pub(crate) fn start(answers: &[(&str, Value)]) -> Result<Self> {
         let mut answers: HashMap<_, _> =
             answers.iter().map(|(path, body)| ((*path).to_owned(), body.clone())).collect();
         answers.insert("/schemas/types".to_owned(), json!(["JSON", "PROTOBUF", "AVRO"]));
         let listener = TcpListener::bind("127.0.0.1:0")?;
-        let registry = Self { address: listener.local_addr()?, is_down: Arc::default() };
+        let answers = Arc::new(Mutex::new(answers));
+        let registry =
+            Self { address: listener.local_addr()?, answers: Arc::clone(&answers), is_down: Arc::default() };
         let is_down = Arc::clone(&registry.is_down);
         std::thread::spawn(move || {
             for stream in listener.incoming().flatten() {
@@ -40,16 +43,25 @@ impl Registry {
         format!("format = 'avro'\nregistry = 'http://ann:secret@{}'\n", self.address)
     }
 
+    pub(crate) fn learn(&self, path: &str, body: Value) {
+        self.answers.lock().unwrap().insert(path.to_owned(), body);
+    }
+
     pub(crate) fn set_down(&self, is_down: bool) {
         self.is_down.store(is_down, Ordering::Relaxed);
     }
 }
 
-fn answer(mut stream: &TcpStream, answers: &HashMap<String, Value>, is_down: bool) -> std::io::Result<()> {
+fn answer(
+    mut stream: &TcpStream,
+    answers: &Mutex<HashMap<String, Value>>,
+    is_down: bool,
+) -> std::io::Result<()> {
     let head: Vec<_> =
         BufReader::new(stream).lines().map_while(Result::ok).take_while(|line| !line.is_empty()).collect();
     let path = head.first().and_then(|line| line.split(' ').nth(1)).unwrap_or_default();
-    let (status, body) = match answers.get(path) {
+    let ((path, query), answers) = (path.split_once('?').unwrap_or((path, "")), answers.lock().unwrap());
+    let (status, body) = match answers.get(&format!("{path}?{query}")).or(answers.get(path)) {
         _ if is_down => (500, json!({"error_code": 50001, "message": "Error in the backend data store"})),
         _ if !head.iter().any(|line| line == LOGIN) => {
             (401, json!({"error_code": 401, "message": "Unauthorized"}))
