@@ -221,7 +221,7 @@ impl Kind {
     /// Declares all members of a struct.
     pub(super) fn declare_members(&self, object: &mut ObjectShape, place: Place) {
         self.members().iter().for_each(|field| field.kind.declare_member(&field.name, object, place));
-        // Inference takes `userName` for a misspelling of the stored `user_name`, unless it sees both.
+        // Inference takes `user_name` for a misspelling of the stored `userName`, unless it sees both.
         for field in self.members() {
             let is_similar = |alias: &&String| field_name(alias) == field_name(&field.name);
             field

@@ -36,14 +36,14 @@ fn stream_and_replay(
 
 pub(crate) fn old_avro_gets_the_defaults_and_aliases_of_the_newest_schema(site: &Site) -> Result<()> {
     let old = json!([
-        {"name": "user_name", "type": "string"},
+        {"name": "userName", "type": "string"},
         {"name": "parts", "type": {"type": "array", "items": record("Part", json!([{"name": "n", "type": "int"}]))}},
     ]);
     let part =
         json!([{"name": "n", "type": "int"}, {"name": "unit", "type": ["string", "null"], "default": "kg"}]);
     let money = json!({"type": "bytes", "logicalType": "decimal", "precision": 9, "scale": 2});
     let new = json!([
-        {"name": "userName", "type": "string", "aliases": ["user_name"]},
+        {"name": "user_name", "type": "string", "aliases": ["userName"]},
         {"name": "parts", "type": {"type": "array", "items": record("Part", part)}},
         {"name": "fee", "type": money, "default": "\u{0}\u{ff}"},
         {"name": "since", "type": {"type": "int", "logicalType": "date"}, "default": 1},
@@ -56,16 +56,16 @@ pub(crate) fn old_avro_gets_the_defaults_and_aliases_of_the_newest_schema(site: 
     ])?;
     let old = |name: &str| framed(1, &[bytes(name), long(1), long(5), long(0)]);
     let resolved = |id: &str| {
-        json!({"id": id, "userName": id, "parts": [{"n": 5, "unit": "kg"}], "fee": 2.55, "since": "1970-01-02",
+        json!({"id": id, "user_name": id, "parts": [{"n": 5, "unit": "kg"}], "fee": 2.55, "since": "1970-01-02",
             "stock": {"west": 2}, "spare": {"n": 9, "unit": "kg"}})
     };
     let (topic, mut service) = site.open(1, &[])?;
     let settings = format!("{}{KEY}", registry.settings());
     topic.put("a", old("a"))?;
     service.start(&settings)?;
-    service.reaches("Item", json!([{"id": "a", "user_name": "a", "parts": [{"n": 5}]}]))?;
+    service.reaches("Item", json!([{"id": "a", "userName": "a", "parts": [{"n": 5}]}]))?;
     topic.put("b", framed(2, &[bytes("b"), long(0), bytes([0]), long(0), long(0), long(1), long(1)]))?;
-    let b = json!({"id": "b", "userName": "b", "parts": [], "fee": 0.0, "since": "1970-01-01", "stock": {},
+    let b = json!({"id": "b", "user_name": "b", "parts": [], "fee": 0.0, "since": "1970-01-01", "stock": {},
         "spare": {"n": 1, "unit": null}});
     service.reaches("Item", json!([resolved("a"), b]))?;
 
