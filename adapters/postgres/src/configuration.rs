@@ -15,7 +15,7 @@ const LOWEST_LIMIT_BYTES: u64 = 64 << 20;
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct PostgresConfiguration {
-    /// The URL of the database.
+    /// The database, as a URL or a string of keywords of libpq.
     pub url: String,
     /// The publication whose tables are published.
     pub publication: String,

@@ -1,12 +1,12 @@
-//! Queries from async code. Those of `pg_walstream` block, so each connection has a thread.
+//! Queries from async code. Each connection has a thread, which receives the next page of a copy while one is encoded.
 
 use std::sync::mpsc::{SyncSender, sync_channel};
 
 use anyhow::{Context, Result};
-use pg_walstream::PgResult;
 use serde::de::DeserializeOwned;
 use tokio::sync::oneshot;
 
+use crate::client::PgResult;
 use crate::database::{Database, Purpose};
 
 /// One query runs, and a copy asks for its next page meanwhile.
@@ -24,13 +24,18 @@ impl Connection {
         let (connection, database) = (Self { queries }, database.clone());
         let (opened, is_open) = oneshot::channel();
         std::thread::Builder::new().name("postgres".to_owned()).spawn(move || {
-            let mut session = match database.connect(purpose) {
+            let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
+                Ok(runtime) => runtime,
+                Err(error) => return drop(opened.send(Err(error.into()))),
+            };
+            let mut session = match runtime.block_on(database.connect(purpose)) {
                 Ok(session) => session,
                 Err(error) => return drop(opened.send(Err(error))),
             };
             let _ = opened.send(Ok(()));
             for (sql, answer) in received {
-                let _ = answer.send(session.exec(&sql).map_err(|error| database.error(&error)));
+                let _ =
+                    answer.send(runtime.block_on(session.exec(&sql)).map_err(|error| database.error(&error)));
             }
         })?;
         is_open.await.context(CLOSED)?.map(|()| connection)

@@ -7,11 +7,11 @@ use anyhow::{Result, anyhow, ensure};
 use futures::future::BoxFuture;
 use futures::stream::{BoxStream, try_unfold};
 use futures::{FutureExt, StreamExt};
-use pg_walstream::PgResult;
 use serde::Deserialize;
 use tokio::time::timeout;
 
 use crate::catalogue::Catalogue;
+use crate::client::PgResult;
 use crate::connection::Connection;
 use crate::marked::Marked;
 use crate::new_slot::NewSlot;

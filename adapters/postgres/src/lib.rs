@@ -16,6 +16,7 @@ mod backlog;
 mod catalogue;
 mod changes;
 mod check;
+mod client;
 mod configuration;
 mod connection;
 mod copy;
@@ -41,6 +42,8 @@ mod text;
 mod transactions;
 
 pub use check::{Findings, check, forget};
+#[doc(hidden)]
+pub use client::parse_untrusted;
 pub use configuration::PostgresConfiguration;
 pub use database::Database;
 #[doc(hidden)]

@@ -3,7 +3,9 @@
 use std::fmt;
 
 use anyhow::{Context, Result};
-use pg_walstream::{PgResult, format_lsn, parse_lsn};
+use pg_walstream::{format_lsn, parse_lsn};
+
+use crate::client::PgResult;
 
 /// A place in the WAL of a cluster, written as `SYSTEM_ID:TIMELINE:LSN`. All transactions that were committed before it are done.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

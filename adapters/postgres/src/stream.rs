@@ -11,14 +11,14 @@ use anyhow::{Result, anyhow, bail, ensure};
 use futures::stream::{BoxStream, try_unfold};
 use futures::{FutureExt, StreamExt};
 use hollowcast_runtime::feed::Batch;
-use pg_walstream::{
-    CancellationToken, LogicalReplicationParser, PgReplicationConnection, parse_keepalive_message,
-};
+use pg_walstream::{LogicalReplicationParser, parse_keepalive_message};
 use prometheus::Gauge;
 use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
 
 use crate::PostgresSource;
 use crate::catalogue::Catalogue;
+use crate::client::Session;
 use crate::database::{Database, Purpose, identifier};
 use crate::mailbox::Mailbox;
 use crate::marked::Marked;
@@ -76,9 +76,9 @@ impl Stream {
     }
 
     fn run(self, mailbox: &Mailbox, stop: &CancellationToken) -> Result<()> {
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build()?;
-        let mut session = self.database.connect(Purpose::Replication)?;
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         let reading = async {
+            let mut session = self.database.connect(Purpose::Replication).await?;
             let control = Marked::open(&self.database, Purpose::Queries, &self.slot).await?;
             let (progress, end) = self.begin(&mut session, &control).await?;
             let mut reader = Reader { stream: self, session: &mut session, control, mailbox, progress };
@@ -91,18 +91,17 @@ impl Stream {
     }
 
     /// Returns where the stream begins, and the LSN at which the WAL ends now.
-    async fn begin(
-        &self,
-        session: &mut PgReplicationConnection,
-        control: &Marked,
-    ) -> Result<(Progress, u64)> {
+    async fn begin(&self, session: &mut Session, control: &Marked) -> Result<(Progress, u64)> {
         let Self { database, slot, after, .. } = self;
-        let end = Position::of_server(&session.identify_system().map_err(|error| database.error(&error))?)?;
+        let identity = session.exec("IDENTIFY_SYSTEM").await.map_err(|error| database.error(&error))?;
+        let end = Position::of_server(&identity)?;
         ensure!(after.leads_to(end), "{database} is another server than a moment ago");
         Slot::free(control, slot).await?;
-        let publication = identifier(&database.publication);
-        let options = [("proto_version", "1"), ("publication_names", &publication), ("messages", "true")];
-        session.start_replication(slot, 0, &options).map_err(|error| database.error(&error))?;
+        // Commands of replication know no `E'…'`.
+        let publication = identifier(&database.publication).replace('\'', "''");
+        let options = format!("proto_version '1', publication_names '{publication}', messages 'true'");
+        let command = format!("START_REPLICATION SLOT {slot} LOGICAL 0/0 ({options})");
+        session.exec(&command).await.map_err(|error| database.error(&error))?;
         // From here on, nobody else can move the slot.
         let start = Slot::start(control, slot, after.lsn).await??;
         Ok((Progress::new(start, *after, self.until)?, end.lsn))
@@ -111,7 +110,7 @@ impl Stream {
 
 struct Reader<'r> {
     stream: Stream,
-    session: &'r mut PgReplicationConnection,
+    session: &'r mut Session,
     control: Marked,
     mailbox: &'r Mailbox,
     progress: Progress,
@@ -122,7 +121,7 @@ impl Reader<'_> {
         let mut parser = LogicalReplicationParser::with_protocol_version(1);
         let mut transactions = Transactions::new(Arc::clone(&self.stream.catalogue));
         let (mut ticks, mut reported_at) = (tokio::time::interval(TICK), Instant::now());
-        let (never, mut has_room) = (CancellationToken::new(), true);
+        let mut has_room = true;
         loop {
             if self.progress.is_complete() {
                 self.deliver(Transaction::default());
@@ -148,7 +147,7 @@ impl Reader<'_> {
                     }
                 }
                 () = self.mailbox.emptied.notified(), if !has_room => has_room = self.mailbox.has_room(),
-                data = self.session.get_copy_data_async(&never), if has_room => {
+                data = self.session.copy_data(), if has_room => {
                     let data = data.map_err(|error| self.stream.database.error(&error))?;
                     match data.first() {
                         Some(b'k') => self.keep_alive(&data, transactions.is_open()).await?,
@@ -194,8 +193,7 @@ impl Reader<'_> {
 
     /// Sends a status message. The server forgets the changes before `flushed`.
     async fn report(&mut self, flushed: u64) -> Result<()> {
-        let sent =
-            self.session.send_standby_status_update(self.progress.read.lsn, flushed, flushed, false).await;
+        let sent = self.session.report(self.progress.read.lsn, flushed).await;
         sent.map_err(|error| self.stream.database.error(&error))
     }
 }

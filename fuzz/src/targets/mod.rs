@@ -21,7 +21,7 @@ use anyhow::{Context, Result};
 /// Parses an input and uses the result. An error means that the input was refused, which is no failure.
 pub(crate) type Target = Box<dyn FnMut(&[u8]) -> Result<()>>;
 
-pub(crate) const TARGETS: [(&str, fn() -> Result<Target>); 27] = [
+pub(crate) const TARGETS: [(&str, fn() -> Result<Target>); 28] = [
     ("agent", || Ok(Box::new(agent::conversation))),
     ("announcement", || Ok(Box::new(objects::announcement))),
     ("avro", || Ok(avro::start())),
@@ -42,6 +42,7 @@ pub(crate) const TARGETS: [(&str, fn() -> Result<Target>); 27] = [
     ("patches", patches::start),
     ("plan", distributed::plans),
     ("postgres", postgres::start),
+    ("postgres-client", || Ok(Box::new(postgres::client))),
     ("receipt", distributed::receipts),
     ("report", || Ok(Box::new(objects::report))),
     ("schema", schema::start),

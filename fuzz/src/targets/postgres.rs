@@ -1,10 +1,10 @@
-//! The text in which PostgreSQL sends a value.
+//! The text in which PostgreSQL sends a value, and what its client reads.
 
 use anyhow::{Context, Error, Result};
 use hollowcast::Store;
 use hollowcast::tools::json::JsonPrinter;
 use hollowcast::wire::{CopyPlans, StructReader};
-use hollowcast_postgres::encode_row;
+use hollowcast_postgres::{encode_row, parse_untrusted};
 use hollowcast_runtime::feed::SourceContext;
 use hollowcast_runtime::metrics::Metrics;
 use serde_json::{Value, json};
@@ -34,6 +34,12 @@ pub(super) fn start() -> Result<Target> {
         context.columns = words.map(str::parse).collect::<Result<_, _>>().map_err(Error::msg)?;
         record(&context, column, text).map(drop)
     }))
+}
+
+/// Reads what the first line names: `string`, `passfile`, `row`, `certificate` or `list`.
+pub(super) fn client(input: &[u8]) -> Result<()> {
+    let (kind, rest) = labelled(input)?;
+    parse_untrusted(kind, rest).context("it is refused")
 }
 
 /// Quotes a text as PostgreSQL does in an array, and expects it back.

@@ -124,6 +124,13 @@ impl Server {
     pub async fn restart(&mut self) -> Result<()> {
         self.process.restart().await
     }
+
+    /// Starts the server again, as a standby without a primary.
+    pub async fn restart_as_standby(&mut self) -> Result<()> {
+        self.put("standby.signal", b"")?;
+        self.process.spawn()?;
+        crate::until("the standby answers", async || Ok(self.sql("SELECT 1").is_ok())).await
+    }
 }
 
 impl Drop for Server {

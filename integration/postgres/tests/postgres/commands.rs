@@ -121,7 +121,7 @@ fn tls_is_verified_and_passwords_are_never_shown() {
             (url(PASSWORD, "sslmode=disable"), "no pg_hba.conf entry"),
             (url("sesame-wrong", &verified(&trusted)), "password authentication failed"),
             (url("sesame/cut", ""), "percent-encode"),
-            (url(PASSWORD, "sslcert=client.crt"), "client certificates are not supported"),
+            (url(PASSWORD, "sslcert=client.crt"), "cannot read the sslcert client.crt"),
         ] {
             site.url = wrong;
             let printed = failure(site.produce(&[])?.args(["--check", "--log", "trace"]))?;

@@ -1,7 +1,9 @@
 //! `hollowcast produce` on real PostgreSQL servers. Most tests share one, and have a database each.
 
 mod catalogue;
+mod certificates;
 mod commands;
+mod connections;
 mod delays;
 mod obstacles;
 mod restores;
