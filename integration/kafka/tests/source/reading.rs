@@ -132,7 +132,7 @@ pub(crate) fn messages_behind_an_open_transaction_show_as_held_up(site: &Site) -
     let (topic, mut service) = site.open(1, &[])?;
     topic.put("1", "{}")?;
     service.start(&format!("{KEY}\nmax_lag = '4s'"))?;
-    service.reaches("Item", json!([{"id": 1}]))?;
+    service.reaches("Item", json!([{"id": "1"}]))?;
     let client = topic.transactions()?;
     client.begin_transaction()?;
     client.send(topic.message(b"2", Some(b"{}"))).map_err(|(error, _)| error)?;
@@ -141,6 +141,6 @@ pub(crate) fn messages_behind_an_open_transaction_show_as_held_up(site: &Site) -
     service.answers("/readyz", "longer than source.max_lag allows")?;
     service.answers("/metrics", "hollowcast_feed_held_up{dataset=\"data\"} 1\n")?;
     client.abort_transaction(PATIENCE)?;
-    service.reaches("Item", json!([{"id": 1}, {"id": 3}]))?;
+    service.reaches("Item", json!([{"id": "1"}, {"id": "3"}]))?;
     service.answers("/metrics", "hollowcast_feed_held_up{dataset=\"data\"} 0\n")
 }
