@@ -146,7 +146,12 @@ bench-fleet: ## Measure 50 consumers and cold starts on an S3 server and NATS; O
 	cargo build --profile examples --locked -p hollowcast-integration --bin bench-fleet
 	target/examples/bench-fleet $(OPTIONS)
 
-.PHONY: bench-kafka
+.PHONY: test-debezium bench-kafka
+test-debezium: ## Carry the history SEED=1 from PostgreSQL through a real Debezium, and compare; HOLLOWCAST_PROGRAM may name a built program
+	scripts/servers.sh kafka debezium postgres
+	cargo build --profile examples --locked -p hollowcast-kafka-trials $(if $(HOLLOWCAST_PROGRAM),,-p hollowcast-cli)
+	target/examples/test-debezium --seed $(or $(SEED),1)
+
 bench-kafka: ## Replay MESSAGES=1000000 Kafka messages, also with kills, next to a plain consumer and `publish`; HOLLOWCAST_PROGRAM may name a built program
 	scripts/servers.sh kafka
 	$(if $(HOLLOWCAST_PROGRAM),,cargo build --release --locked -p hollowcast-cli)

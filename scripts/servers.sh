@@ -53,8 +53,12 @@ releases_install() {
 }
 
 maven_install() {
-    mvn -B -q -f integration/servers/kafka/pom.xml org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies \
-        -DincludeScope=runtime -DoutputDirectory="$1"
+    mvn -B -q -f "integration/servers/$1/pom.xml" org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies \
+        -DincludeScope=runtime -DoutputDirectory="$2"
+}
+
+from_maven() {
+    install "$1" "$(cksum <"integration/servers/$1/pom.xml")" mvn "install Java 17 or newer and Maven" maven_install "$1"
 }
 
 pip_install() {
@@ -206,7 +210,9 @@ if [[ "$wanted" = *" sparkey "* ]]; then install sparkey "sparkey:3.2.5 slf4j:1.
 if [[ "$wanted" = *" duckdb "* ]]; then install duckdb "duckdb==2.0.1 $(python3 -V 2>&1)" pip3 "install Python 3.11 or newer, and pip" pip_install duckdb==2.0.1 & installs+=($!); fi
 if [[ "$wanted" = *" releases "* ]]; then install releases "$(cat integration/servers/releases/* | cksum)" "npm python3" "install Node.js 20 or newer, and Python" releases_install & installs+=($!); fi
 if [[ "$wanted" = *" hollow "* ]]; then install hollow hollow:7.14.23 mvn "install Java 17 or newer and Maven" jar_install com.netflix.hollow:hollow:7.14.23 & installs+=($!); fi
-install kafka "$(cksum <integration/servers/kafka/pom.xml)" mvn "install Java 17 or newer and Maven" maven_install & installs+=($!)
+# Only `make test-debezium` needs it.
+if [[ "$wanted" = *" debezium "* ]]; then from_maven debezium & installs+=($!); fi
+from_maven kafka & installs+=($!)
 
 result=0
 for pid in "${installs[@]}"; do

@@ -14,6 +14,9 @@ pub use topic::Topic;
 
 /// Much longer than any step takes, also on a busy machine.
 pub const PATIENCE: Duration = Duration::from_secs(90);
+/// Settings with which the broker compacts a topic within seconds.
+pub const EAGER: [(&str, &str); 3] =
+    [("segment.ms", "100"), ("min.cleanable.dirty.ratio", "0"), ("delete.retention.ms", "10000")];
 
 /// Starts a broker. With a short session, it would lose its partitions on a busy machine.
 pub fn start_broker() -> Result<KafkaServer> {

@@ -54,6 +54,18 @@ impl Service {
         self.process = None;
     }
 
+    /// Kills the service, and deletes its state directory. The next start is like one on another host.
+    pub fn leave_host(&mut self) -> Result<()> {
+        self.kill();
+        Ok(std::fs::remove_dir_all(self.folder().join("state"))?)
+    }
+
+    /// Starts the service so that it replays the topics at once, and waits for the end of that. `settings` must not set `copy_every`.
+    pub fn replay(&mut self, settings: &str) -> Result<()> {
+        self.start(&format!("copy_every = '1s'\n{settings}"))?;
+        self.logs("copied the source")
+    }
+
     /// The working folder of commands. The dataset is `./data` in it.
     #[must_use]
     pub fn folder(&self) -> &Path {

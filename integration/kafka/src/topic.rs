@@ -5,13 +5,16 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow, ensure};
 use futures::executor::block_on;
-use rdkafka::admin::{AdminClient, AdminOptions, NewPartitions, NewTopic, TopicReplication, TopicResult};
+use rdkafka::admin::{
+    AdminClient, AdminOptions, AlterConfig, NewPartitions, NewTopic, ResourceSpecifier, TopicReplication,
+    TopicResult,
+};
 use rdkafka::client::DefaultClientContext;
 use rdkafka::consumer::{BaseConsumer, Consumer};
 use rdkafka::error::{KafkaError, RDKafkaErrorCode};
 use rdkafka::message::BorrowedMessage;
 use rdkafka::producer::{BaseProducer, BaseRecord, Producer};
-use rdkafka::{ClientConfig, Offset, TopicPartitionList};
+use rdkafka::{ClientConfig, Message, Offset, TopicPartitionList};
 
 use crate::{PATIENCE, eventually};
 
@@ -47,6 +50,36 @@ impl Topic {
         eventually(PAUSE, || succeeded(block_on(admin.create_topics([&new], &AdminOptions::new()))?))?;
         topic.wait_for_partitions()?;
         Ok(topic)
+    }
+
+    /// Waits until another program has created a topic with this number of partitions.
+    pub fn open(broker: SocketAddr, name: &str, partitions: i32) -> Result<Self> {
+        let topic = Self { broker, name: name.to_owned(), partitions, producer: client(broker).create()? };
+        topic.wait_for_partitions().map(|()| topic)
+    }
+
+    /// Replaces all settings of a compacted topic.
+    pub fn configure(&self, settings: &[(&str, &str)]) -> Result<()> {
+        let all = AlterConfig::new(ResourceSpecifier::Topic(&self.name)).set("cleanup.policy", "compact");
+        let all = settings.iter().fold(all, |all, (name, value)| all.set(name, value));
+        let results = block_on(self.admin()?.alter_configs([&all], &AdminOptions::new()))?;
+        results.into_iter().try_for_each(|result| result.map(drop).map_err(|(_, code)| code.into()))
+    }
+
+    /// Closes the segments until the broker has dropped all tombstones. The topic must have the settings [`EAGER`](crate::EAGER).
+    ///
+    /// Only a further message closes a segment. It is a tombstone for the key `filler`, which no record may have.
+    pub fn drop_tombstones(&self, filler: &[u8]) -> Result<()> {
+        eventually(Duration::from_secs(2), || {
+            (0..self.partitions).try_for_each(|at| self.queue(self.message(filler, None).partition(at)))?;
+            self.flush()?;
+            let mut left = 0;
+            self.read(|message| {
+                left += usize::from(message.payload().is_none() && message.key() != Some(filler))
+            })?;
+            ensure!(left == 0, "the topic {} still has {left} tombstones", self.name);
+            Ok(())
+        })
     }
 
     /// Deletes the topic.

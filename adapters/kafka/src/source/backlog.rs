@@ -6,7 +6,7 @@ use std::sync::Arc;
 use anyhow::{Context, Result};
 
 use super::journal::{Journal, Span, Window};
-use super::key::KeyPart;
+use super::key::{self, KeyPart};
 use super::kind::Kind;
 use super::message::{Body, Message};
 use super::setup::Setup;
@@ -16,6 +16,8 @@ pub(super) struct Backlog {
     /// For each topic and key, the last message and its partition.
     last: Vec<HashMap<u128, (Span, i32)>>,
     kinds: Vec<[Option<Arc<Kind>>; 2]>,
+    /// For the topic and old key of each record that needs values from there, the last message. [`Self::finish`] finds it.
+    old_keys: HashMap<(usize, u128), Option<Span>>,
 }
 
 /// A message in a backlog.
@@ -28,7 +30,12 @@ pub(super) struct Entry {
 impl Backlog {
     pub(super) fn new(setup: &Setup) -> Self {
         let last = vec![HashMap::new(); setup.topics.len()];
-        Self { journal: Journal::new(setup.folder.clone()), last, kinds: Vec::new() }
+        Self {
+            journal: Journal::new(setup.folder.clone()),
+            last,
+            kinds: Vec::new(),
+            old_keys: HashMap::new(),
+        }
     }
 
     pub(super) fn push(&mut self, message: &Message) -> Result<()> {
@@ -50,11 +57,19 @@ impl Backlog {
             });
         let span = self.journal.append(|out| write(message, kinds, earlier.unwrap_or_default().0, out))?;
         self.last[message.topic].insert(message.identity, (span, message.partition));
+        if !message.other_key.is_empty()
+            && matches!(&message.body, Body::Record { unavailable, .. } if !unavailable.is_empty())
+        {
+            self.old_keys.insert((message.topic, key::identity(&message.other_key)), None);
+        }
         Ok(())
     }
 
     /// Returns the last message of each key, for each topic in the order of arrival. Nothing may be pushed afterwards.
     pub(super) fn finish(&mut self) -> Vec<Vec<Span>> {
+        for ((topic, identity), span) in &mut self.old_keys {
+            *span = self.last[*topic].get(identity).map(|(span, _)| *span);
+        }
         let spans = std::mem::take(&mut self.last).into_iter().map(|last| {
             let mut spans: Vec<_> = last.into_values().map(|(span, _)| span).collect();
             spans.sort_unstable();
@@ -65,6 +80,11 @@ impl Backlog {
 
     pub(super) fn has_schemas(&self) -> bool {
         self.kinds.iter().any(|[_, row]| row.is_some())
+    }
+
+    /// Returns the last message of the key that a record had before.
+    pub(super) fn last_of_old_key(&self, record: &Message) -> Option<Span> {
+        *self.old_keys.get(&(record.topic, key::identity(&record.other_key)))?
     }
 
     pub(super) fn read(&self, span: Span, window: &mut Window) -> Result<Entry> {
@@ -81,9 +101,8 @@ impl Backlog {
             timestamp_ms: fields.number()? as i64,
             identity: 0,
             kinds: self.kinds.get(fields.number()? as usize)?.clone(),
-            key: fields.list(|part| {
-                Some(KeyPart { name: part.text()?, cell: part.text()?, is_text: part.number()? == 1 })
-            })?,
+            key: fields.list(Fields::key_part)?,
+            other_key: fields.list(Fields::key_part)?,
             body: match fields.number()? {
                 0 => Body::Deletion,
                 1 => Body::Invalid(fields.text()?),
@@ -95,17 +114,18 @@ impl Backlog {
 }
 
 fn write(message: &Message, kinds: usize, earlier: Span, out: &mut Vec<u8>) {
-    let Message { topic, partition, offset, timestamp_ms, key, body, .. } = message;
+    let Message { topic, partition, offset, timestamp_ms, key, other_key, body, .. } = message;
     let place = [*topic as u64, *partition as u64, *offset as u64, *timestamp_ms as u64];
-    for number in
-        [earlier.start, earlier.length].into_iter().chain(place).chain([kinds as u64, key.len() as u64])
-    {
+    for number in [earlier.start, earlier.length].into_iter().chain(place).chain([kinds as u64]) {
         push_number(number, out);
     }
-    for KeyPart { name, cell, is_text } in key {
-        push_bytes(name.as_bytes(), out);
-        push_bytes(cell.as_bytes(), out);
-        push_number((*is_text).into(), out);
+    for key in [key, other_key] {
+        push_number(key.len() as u64, out);
+        for KeyPart { name, cell, is_text } in key {
+            push_bytes(name.as_bytes(), out);
+            push_bytes(cell.as_bytes(), out);
+            push_number((*is_text).into(), out);
+        }
     }
     match body {
         Body::Deletion => push_number(0, out),
@@ -158,6 +178,10 @@ impl Fields<'_> {
 
     fn text(&mut self) -> Option<String> {
         String::from_utf8(self.bytes()?).ok()
+    }
+
+    fn key_part(&mut self) -> Option<KeyPart> {
+        Some(KeyPart { name: self.text()?, cell: self.text()?, is_text: self.number()? == 1 })
     }
 
     fn list<T>(&mut self, element: impl Fn(&mut Self) -> Option<T>) -> Option<Vec<T>> {

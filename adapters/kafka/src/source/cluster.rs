@@ -1,14 +1,15 @@
 //! Asks the brokers about the topics. All functions block.
 
-use std::time::{Duration, SystemTime};
+use std::collections::HashMap;
+use std::time::{Duration, Instant, SystemTime};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use futures::executor::block_on;
 use hollowcast_runtime::feed::CopyAgain;
 use rdkafka::admin::{AdminClient, AdminOptions, ResourceSpecifier};
 use rdkafka::consumer::{BaseConsumer, Consumer};
-use rdkafka::error::RDKafkaErrorCode;
-use rdkafka::{Offset, TopicPartitionList};
+use rdkafka::error::{KafkaError, RDKafkaErrorCode};
+use rdkafka::{Message as _, Offset, TopicPartitionList};
 
 use super::position::Position;
 use crate::events::Events;
@@ -139,8 +140,44 @@ impl Cluster {
         Ok(consumer)
     }
 
+    /// Finds the partitions of a topic that have no message from the offset in `starts` on. Returns them with the ends of their committed part.
+    ///
+    /// The position of a client moves only with messages, and its event for the end of a partition does not name the topic.
+    pub(super) fn empty_tails(&self, topic: &str, starts: &[(i32, i64)]) -> Result<Vec<(i32, i64)>> {
+        let consumer: BaseConsumer<Events> =
+            self.settings.with(&READER).with(&[("enable.partition.eof", "true")]).client()?;
+        let (mut asked, mut assigned) = (TopicPartitionList::new(), TopicPartitionList::new());
+        starts
+            .iter()
+            .try_for_each(|(partition, _)| asked.add_partition_offset(topic, *partition, Offset::End))?;
+        // The ends are learnt first, so that no message before them can appear later.
+        let (ends, mut open) = (consumer.offsets_for_times(asked, PATIENCE)?, HashMap::new());
+        for &(partition, start) in starts {
+            if let Some(Offset::Offset(end)) =
+                ends.find_partition(topic, partition).map(|found| found.offset())
+                && end > start
+            {
+                assigned.add_partition_offset(topic, partition, Offset::Offset(start))?;
+                open.insert(partition, end);
+            }
+        }
+        consumer.assign(&assigned)?;
+        let (mut empty, begun) = (Vec::new(), Instant::now());
+        while !open.is_empty() && begun.elapsed() < PATIENCE {
+            match consumer.poll(Duration::from_millis(100)) {
+                Some(Err(KafkaError::PartitionEOF(partition))) => empty.extend(open.remove_entry(&partition)),
+                Some(Ok(message)) => drop(open.remove(&message.partition())),
+                Some(Err(error))
+                    if error.rdkafka_error_code() == Some(RDKafkaErrorCode::GroupAuthorizationFailed) => {}
+                Some(Err(error)) => return Err(error.into()),
+                None => {}
+            }
+        }
+        Ok(empty)
+    }
+
     /// Only the events of the client tell why a request has failed.
-    fn explain(&self, error: &rdkafka::error::KafkaError) -> anyhow::Error {
+    fn explain(&self, error: &KafkaError) -> anyhow::Error {
         use RDKafkaErrorCode::{LeaderNotAvailable, NotLeaderForPartition};
         if matches!(error.rdkafka_error_code(), Some(LeaderNotAvailable | NotLeaderForPartition)) {
             return anyhow!("a partition of {} has no leader", self.settings.topic);

@@ -18,6 +18,7 @@ use super::formats::{Formats, Payload, Subject, after_prefix, integer, is_json};
 use super::key::{self, KeyPart};
 use super::kind::{Field, Kind};
 use super::message::{Body, Failure, Message, member, parse, refusal};
+use super::moves::other_key;
 use super::registry::SchemaId;
 use super::resolution::Resolution;
 use super::setup::{Setup, Topic};
@@ -54,6 +55,7 @@ impl<'s> Decoder<'s> {
             timestamp_ms: received.timestamp().to_millis().unwrap_or(0),
             identity: 0,
             key: Vec::new(),
+            other_key: Vec::new(),
             kinds: [None, None],
             body: Body::Deletion,
         };
@@ -85,6 +87,8 @@ impl<'s> Decoder<'s> {
             Some(bytes) => !xxh3_128(bytes),
             None => !xxh3_128(message.place(self.setup).as_bytes()),
         };
+        let kind = message.kinds[0].as_deref().unwrap_or(&self.given[topic]);
+        message.other_key = other_key(received, &message.body, kind, &mut self.parser).unwrap_or_default();
         Ok(message)
     }
 

@@ -11,6 +11,7 @@ use hollowcast::{ErrorKind, Schema, State};
 use hollowcast_records::ingest::json_lines::JsonParser;
 use hollowcast_records::ingest::{EncodeOptions, KeyParser, ObjectEncoder};
 use hollowcast_runtime::feed::CopyAgain;
+use rayon::prelude::*;
 
 use super::backlog::Backlog;
 use super::columns;
@@ -23,6 +24,7 @@ use super::position::Position;
 use super::rejections::Rejections;
 use super::rows::{Rows, Stored};
 use super::setup::Setup;
+use super::trail::Trail;
 
 /// The work of a thread at a time.
 const KEYS_PER_PAGE: usize = 16_384;
@@ -48,6 +50,10 @@ pub(super) struct Draft {
     /// For each topic, the columns of its key.
     keys: Vec<Vec<String>>,
     parent: Option<State>,
+    /// For each topic, what the parent has seen of the messages.
+    pub(super) seen: Vec<Trail>,
+    /// The same for this version.
+    pub(super) trails: Vec<Trail>,
     pub(super) is_replay: bool,
     pub(super) position: Position,
     pub(super) schema: Schema,
@@ -63,6 +69,8 @@ impl Draft {
             backlog,
             keys: vec![Vec::new(); setup.topics.len()],
             parent: None,
+            seen: vec![Trail::default(); setup.topics.len()],
+            trails: vec![Trail::default(); setup.topics.len()],
             is_replay,
             position,
             schema: Schema::default(),
@@ -100,6 +108,10 @@ impl Draft {
                 continue;
             }
             self.keys[at] = self.key_columns(at)?;
+            self.drop_outdated(at)?;
+            if self.last[at].is_empty() {
+                continue;
+            }
             let arrivals = Arrivals {
                 setup: &setup,
                 topic: at,
@@ -151,6 +163,30 @@ impl Draft {
         Ok(())
     }
 
+    /// Leaves out the keys whose tombstones are gone, although an older message is still there.
+    fn drop_outdated(&mut self, at: usize) -> Result<()> {
+        if self.seen[at].offsets.is_empty() {
+            return Ok(());
+        }
+        let outdated = self.last[at].par_chunks(KEYS_PER_PAGE).map(|spans| {
+            let (mut rows, mut outdated) = (self.rows(at), Vec::new());
+            for span in spans {
+                let message = rows.entry(*span)?.message;
+                outdated.extend(rows.is_outdated(&message).then_some(*span));
+            }
+            Ok(outdated)
+        });
+        let outdated = outdated.collect::<Result<Vec<_>>>()?.concat();
+        let Some(first) = outdated.first() else { return Ok(()) };
+        tracing::warn!(
+            "{}: this key stays deleted ({} in all), but a new dataset would have it: write a tombstone with the same bytes to that partition",
+            self.rows(at).entry(*first)?.message.place(&self.setup),
+            outdated.len()
+        );
+        self.last[at].retain(|span| outdated.binary_search(span).is_err());
+        Ok(())
+    }
+
     /// Returns the key from the settings, or else from the dataset, or else from the messages.
     fn key_columns(&self, at: usize) -> Result<Vec<String>> {
         let topic = &self.setup.topics[at];
@@ -188,6 +224,7 @@ impl Draft {
                 .as_ref()
                 .and_then(|parent| Stored::of(parent, &self.setup.topics[at].type_name)),
             resolver: self.evolution.resolver(&self.setup.topics[at].type_name, &self.keys[at]),
+            seen: &self.seen[at],
             skips: self.setup.skips,
             parser: JsonParser::default(),
             window: Window::default(),
@@ -207,7 +244,8 @@ impl Draft {
             Sink::All(writer) => writer.type_index(type_name)?,
             Sink::Changes(writer) => writer.type_index(type_name)?,
         };
-        for last in &self.last[*topic][keys.clone()] {
+        // The pages of a replay are cut before its outdated keys are dropped.
+        for last in self.last[*topic].iter().take(keys.end).skip(keys.start) {
             let (message, change) = self.encode(*last, &mut rows, &mut encoder)?;
             let written = match (change, sink) {
                 (Change::Record, Sink::All(writer)) => writer.add_words(index, encoder.words()),
@@ -246,6 +284,10 @@ impl Draft {
             }
             let Some(earlier) = entry.earlier else { break entry.message };
             span = earlier;
+            let before = rows.entry(span)?.message;
+            if rows.is_outdated(&before) {
+                return Ok((before, Change::Deletion));
+            }
         };
         let Some(json) = rows.stored_json(&message.key)?.filter(|_| self.is_replay) else {
             return Ok((message, Change::Nothing));

@@ -20,6 +20,8 @@ pub(super) struct Message {
     pub(super) identity: u128,
     /// Empty if the key cannot be read.
     pub(super) key: Vec<KeyPart>,
+    /// If the primary key has changed: the new key for a deletion, and the old key for a record. Otherwise empty.
+    pub(super) other_key: Vec<KeyPart>,
     /// What the schemas of the key and of the record declare.
     pub(super) kinds: [Option<Arc<Kind>>; 2],
     pub(super) body: Body,
@@ -66,7 +68,8 @@ impl From<anyhow::Error> for Failure {
 impl Message {
     /// Returns roughly the memory that the message takes.
     pub(super) fn bytes(&self) -> usize {
-        let key = self.key.iter().map(|part| size_of::<KeyPart>() + part.name.len() + part.cell.len());
+        let key = self.key.iter().chain(&self.other_key);
+        let key = key.map(|part| size_of::<KeyPart>() + part.name.len() + part.cell.len());
         let body = match &self.body {
             Body::Record { json, .. } => json.capacity(),
             Body::Deletion => 0,

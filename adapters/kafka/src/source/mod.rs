@@ -15,11 +15,13 @@ mod draft;
 mod evolution;
 mod fitting;
 mod formats;
+mod hazards;
 mod journal;
 mod key;
 mod kind;
 mod message;
 mod metrics;
+mod moves;
 mod null_elements;
 mod position;
 mod reader;
@@ -27,11 +29,14 @@ mod registry;
 mod rejections;
 mod resolution;
 mod rows;
+mod sample;
 mod setup;
 mod topics;
+mod trail;
 mod union;
 
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Result;
@@ -47,7 +52,7 @@ use topics::TopicSource;
 
 /// Topics with the settings for reading them.
 pub struct KafkaSource {
-    setup: Setup,
+    setup: Arc<Setup>,
     copy_every: Option<Duration>,
 }
 
@@ -55,12 +60,12 @@ impl KafkaSource {
     /// Checks the settings, and connects in the background. A replay keeps its messages in `folder`.
     pub fn new(configuration: &KafkaConfiguration, context: &SourceContext, folder: PathBuf) -> Result<Self> {
         let copy_every = configuration.copy_every.as_deref().copied();
-        Ok(Self { setup: Setup::new(configuration, context, folder)?, copy_every })
+        Ok(Self { setup: Arc::new(Setup::new(configuration, context, folder)?), copy_every })
     }
 
-    /// Tries brokers, topics and registry, and describes them in a line each. Needs a runtime with several threads.
+    /// Tries brokers, topics, registry and the last messages, and describes them in a line each. Needs a runtime with several threads.
     pub async fn check(&self) -> Result<String> {
-        let Setup { cluster, topics, registry, skips, .. } = &self.setup;
+        let Setup { cluster, topics, registry, skips, .. } = &*self.setup;
         let survey = || {
             anyhow::Ok((
                 cluster.survey(Offset::Beginning)?,
@@ -82,6 +87,7 @@ impl KafkaSource {
             registry.check().await?;
             lines += &format!("reaches {registry}\n");
         }
+        lines += &sample::try_last(&self.setup, starts, &ends).await?;
         if retention < Duration::MAX {
             lines += &format!(
                 "replays the topics if it is behind for {}\n",

@@ -26,15 +26,10 @@ pub(super) struct Position {
 impl Position {
     /// Reads the tags of a version. Returns `None` unless it has just these topics.
     pub(super) fn of(tags: &Tags, topics: &[Topic]) -> Option<Self> {
-        let offsets = topics.iter().map(|topic| {
-            let parts = (0..).map_while(|number| tags.get(&tag(topic, number)));
-            let offsets = parts.flat_map(|part| part.split(',')).map(|offset| offset.parse().ok());
-            offsets.collect::<Option<Vec<i64>>>().filter(|offsets| !offsets.is_empty())
-        });
         let position = Self {
             cluster: tags.get(CLUSTER_TAG)?.clone(),
-            offsets: offsets.collect::<Option<_>>()?,
-            caught_up: humantime::parse_rfc3339(tags.get(CAUGHT_UP_TAG)?).ok()?,
+            offsets: topics.iter().map(|topic| offsets_of(tags, topic)).collect::<Option<_>>()?,
+            caught_up: caught_up_of(tags)?,
         };
         let own = position.tags(topics);
         tags.keys().all(|name| !name.starts_with(OFFSETS_TAG) || own.contains_key(name)).then_some(position)
@@ -64,6 +59,16 @@ impl Position {
                 .map(move |(partition, (own, other))| (topic, partition, other - own))
         })
     }
+}
+
+pub(super) fn offsets_of(tags: &Tags, topic: &Topic) -> Option<Vec<i64>> {
+    let parts = (0..).map_while(|number| tags.get(&tag(topic, number)));
+    let offsets = parts.flat_map(|part| part.split(',')).map(|offset| offset.parse().ok());
+    offsets.collect::<Option<Vec<i64>>>().filter(|offsets| !offsets.is_empty())
+}
+
+pub(super) fn caught_up_of(tags: &Tags) -> Option<SystemTime> {
+    humantime::parse_rfc3339(tags.get(CAUGHT_UP_TAG)?).ok()
 }
 
 fn tag(topic: &Topic, number: usize) -> String {

@@ -16,6 +16,7 @@ use tokio::sync::mpsc;
 use super::avro::STACK_BYTES;
 use super::decoder::Decoder;
 use super::message::Message;
+use super::moves::Halves;
 use super::position::Position;
 use super::setup::Setup;
 use crate::events::Events;
@@ -29,6 +30,9 @@ const LONGEST_SILENCE: Duration = Duration::from_secs(30);
 /// The time without progress after which the log names the partition that is waited for.
 const STALL: Duration = Duration::from_secs(10);
 const MAX_READING_BYTES: usize = 1 << 20;
+/// The limits of a reading that waits for messages which belong to the same version.
+const MAX_HELD_BYTES: usize = 16 << 20;
+const LONGEST_HOLD: Duration = Duration::from_secs(2);
 const QUEUED_READINGS: usize = 4;
 
 /// Messages that have arrived together, if any.
@@ -74,6 +78,10 @@ struct Reader<'s> {
     /// Earlier ends, which stay until they are reached. A busy topic never lets a reader reach the newest ones.
     goal: Position,
     has_caught_up: bool,
+    /// Whether each reading may become a version. A replay orders all its messages itself.
+    follows: bool,
+    /// Whether a partition has come nearer to the goal since the last survey.
+    is_approaching: bool,
     surveyed_at: Instant,
     /// The time of the last message. It is cleared when a stall is logged.
     progressed_at: Option<Instant>,
@@ -81,9 +89,10 @@ struct Reader<'s> {
 
 impl<'s> Reader<'s> {
     fn new(setup: &'s Setup, runtime: Handle, after: Option<Position>, retention: Duration) -> Result<Self> {
+        let follows = after.is_some();
         let mut position = after.map_or_else(|| setup.cluster.survey(Offset::Beginning), Ok)?;
         let ends = setup.cluster.survey(Offset::End)?;
-        align(setup, &mut position, &ends)?;
+        align(setup, &mut position, &ends, follows)?;
         Ok(Self {
             setup,
             consumer: setup.cluster.read_from(&position)?,
@@ -93,6 +102,8 @@ impl<'s> Reader<'s> {
             goal: ends.clone(),
             ends,
             has_caught_up: false,
+            follows,
+            is_approaching: true,
             surveyed_at: Instant::now(),
             progressed_at: Some(Instant::now()),
         })
@@ -103,7 +114,35 @@ impl<'s> Reader<'s> {
             self.survey()?;
         }
         self.decoder.formats.look_back()?;
-        let (mut messages, mut bytes, mut pause) = (Vec::new(), 0, PAUSE);
+        let (mut messages, mut halves, begun) = (Vec::new(), Halves::default(), Instant::now());
+        let mut bytes = 0;
+        loop {
+            let known = messages.len();
+            bytes += self.poll(&mut messages)?;
+            self.advance()?;
+            if !self.follows || bytes >= MAX_HELD_BYTES || begun.elapsed() >= LONGEST_HOLD {
+                break;
+            }
+            // Only within a version do the times of messages order a key that is in several partitions.
+            let is_starting = !self.has_caught_up && !messages.is_empty();
+            messages[known..].iter().for_each(|message| halves.note(message));
+            if !is_starting && !halves.lacks_arrival() {
+                break;
+            }
+        }
+        let behind = self.position.distances(&self.ends).map(|(.., distance)| distance.max(0) as u64).sum();
+        Ok(Reading {
+            messages,
+            bytes,
+            position: self.position.clone(),
+            behind,
+            has_caught_up: self.has_caught_up,
+        })
+    }
+
+    /// Adds the messages that have arrived, and returns their bytes.
+    fn poll(&mut self, messages: &mut Vec<Message>) -> Result<usize> {
+        let (mut bytes, mut pause) = (0, PAUSE);
         while bytes < MAX_READING_BYTES
             && let Some(event) = self.consumer.poll(std::mem::take(&mut pause))
         {
@@ -117,15 +156,7 @@ impl<'s> Reader<'s> {
                 Err(error) => self.judge(&error)?,
             }
         }
-        self.advance()?;
-        let behind = self.position.distances(&self.ends).map(|(.., distance)| distance.max(0) as u64).sum();
-        Ok(Reading {
-            messages,
-            bytes,
-            position: self.position.clone(),
-            behind,
-            has_caught_up: self.has_caught_up,
-        })
+        Ok(bytes)
     }
 
     /// Learns the ends of the partitions. A change of their leaders does not end a replay.
@@ -137,10 +168,32 @@ impl<'s> Reader<'s> {
             Err(error) if is_brief && !error.is::<CopyAgain>() => return Ok(()),
             ends => ends?,
         };
-        if align(self.setup, &mut self.position, &self.ends)? {
+        if align(self.setup, &mut self.position, &self.ends, self.follows)? {
             self.consumer = self.setup.cluster.read_from(&self.position)?;
         }
+        if !std::mem::take(&mut self.is_approaching) {
+            self.pass_empty_tails();
+            self.surveyed_at = Instant::now();
+        }
         Ok(())
+    }
+
+    /// Moves to the end of each partition whose remaining offsets compaction has removed.
+    fn pass_empty_tails(&mut self) {
+        for (at, topic) in self.setup.topics.iter().enumerate() {
+            let offsets = &mut self.position.offsets[at];
+            let partitions = (0..).zip(offsets.iter().copied()).zip(&self.goal.offsets[at]);
+            let starts: Vec<_> =
+                partitions.filter(|((_, offset), goal)| offset < *goal).map(|(start, _)| start).collect();
+            if starts.is_empty() {
+                continue;
+            }
+            match self.setup.cluster.empty_tails(&topic.name, &starts) {
+                Ok(ends) => ends.into_iter().for_each(|(partition, end)| offsets[partition as usize] = end),
+                // The client that reads the messages meets the same trouble, and judges it.
+                Err(error) => tracing::debug!("cannot look at the end of the topic {}: {error}", topic.name),
+            }
+        }
     }
 
     /// Fails unless the client recovers from the error without losing messages.
@@ -172,6 +225,10 @@ impl<'s> Reader<'s> {
     /// Takes the position from the client, which also passes the markers of transactions.
     fn advance(&mut self) -> Result<()> {
         let reached = self.consumer.position()?;
+        let to_goal = |position: &Position| {
+            position.distances(&self.goal).map(|(.., distance)| distance.max(0)).sum::<i64>()
+        };
+        let before = to_goal(&self.position);
         for (topic, offsets) in self.setup.topics.iter().zip(&mut self.position.offsets) {
             for (partition, offset) in (0..).zip(offsets) {
                 let found = reached.find_partition(&topic.name, partition).map(|found| found.offset());
@@ -182,6 +239,8 @@ impl<'s> Reader<'s> {
                 }
             }
         }
+        let left = to_goal(&self.position);
+        self.is_approaching |= left < before || left == 0;
         if self.position.caught_up.elapsed().unwrap_or_default() > self.retention / 2 {
             let reason = "the producer was behind for more than half of delete.retention.ms, so it may have missed deletions";
             return Err(CopyAgain(reason.to_owned()).into());
@@ -208,7 +267,7 @@ impl<'s> Reader<'s> {
 }
 
 /// Checks that `position` lies in the topics that have these `ends`, and adds new partitions to it. Returns whether there are any.
-fn align(setup: &Setup, position: &mut Position, ends: &Position) -> Result<bool> {
+fn align(setup: &Setup, position: &mut Position, ends: &Position, follows: bool) -> Result<bool> {
     ensure!(
         position.cluster == ends.cluster,
         "cluster {} has replaced cluster {}",
@@ -223,9 +282,14 @@ fn align(setup: &Setup, position: &mut Position, ends: &Position) -> Result<bool
         }
         if ends.len() > offsets.len() {
             let (old, new) = (offsets.len(), ends.len());
-            tracing::warn!(
+            let news = format!(
                 "the topic {name} has grown from {old} to {new} partitions: keys move, and only the times of their messages tell their order"
             );
+            // An unread message of a key could otherwise overwrite a later one from its new partition.
+            if follows && offsets.iter().zip(ends).any(|(offset, end)| offset < end) {
+                return Err(CopyAgain(news).into());
+            }
+            tracing::warn!("{news}");
             offsets.extend(setup.cluster.survey(Offset::Beginning)?.offsets[at].iter().skip(old));
             has_grown = true;
         }

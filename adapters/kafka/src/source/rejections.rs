@@ -10,6 +10,7 @@ use super::journal::Span;
 use super::message::{Message, refusal};
 use super::metrics::TopicMetrics;
 use super::setup::Setup;
+use super::trail::{Place, Trail};
 
 /// Further messages of a version are only counted.
 const MAX_LOGGED: usize = 20;
@@ -22,14 +23,17 @@ pub(super) struct Rejections {
 struct Skipped {
     spans: HashSet<Span>,
     /// For each topic.
-    counts: Vec<u64>,
+    places: Vec<Vec<Place>>,
     reasons: Vec<String>,
 }
 
 impl Rejections {
     pub(super) fn new(setup: &Arc<Setup>) -> Self {
-        let skipped =
-            Skipped { spans: HashSet::new(), counts: vec![0; setup.topics.len()], reasons: Vec::new() };
+        let skipped = Skipped {
+            spans: HashSet::new(),
+            places: vec![Vec::new(); setup.topics.len()],
+            reasons: Vec::new(),
+        };
         Self { setup: Arc::clone(setup), skipped: Mutex::new(skipped) }
     }
 
@@ -45,7 +49,7 @@ impl Rejections {
         }
         let mut skipped = self.skipped();
         skipped.spans.insert(span);
-        skipped.counts[message.topic] += 1;
+        skipped.places[message.topic].push((message.partition, message.offset));
         if skipped.reasons.len() < MAX_LOGGED {
             skipped.reasons.push(reason);
         }
@@ -60,6 +64,11 @@ impl Rejections {
         self.skipped().reasons.first().cloned()
     }
 
+    /// Adds the skipped messages to the trails of their topics.
+    pub(super) fn mark(&self, trails: &mut [Trail]) {
+        trails.iter_mut().zip(&self.skipped().places).for_each(|(trail, places)| trail.skip(places));
+    }
+
     /// Logs and counts the skipped messages. This waits for the commit, because each attempt at a version meets them again.
     pub(super) fn report(&self, metrics: &[TopicMetrics]) {
         let skipped = self.skipped();
@@ -67,7 +76,10 @@ impl Rejections {
         if skipped.spans.len() > MAX_LOGGED {
             tracing::warn!("skipped {} more messages", skipped.spans.len() - MAX_LOGGED);
         }
-        metrics.iter().zip(&skipped.counts).for_each(|(topic, count)| topic.skipped.inc_by(*count));
+        metrics
+            .iter()
+            .zip(&skipped.places)
+            .for_each(|(topic, places)| topic.skipped.inc_by(places.len() as u64));
     }
 
     fn skipped(&self) -> MutexGuard<'_, Skipped> {

@@ -1,6 +1,6 @@
 //! The topics as the source of a feed.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
@@ -15,11 +15,13 @@ use tokio::task::{block_in_place, spawn_blocking};
 
 use super::backlog::Backlog;
 use super::draft::{Draft, Page, Sink};
+use super::hazards::Hazards;
 use super::message::Message;
 use super::metrics::TopicMetrics;
-use super::position::{CLUSTER_TAG, Position};
+use super::position::{CLUSTER_TAG, Position, offsets_of};
 use super::reader::{self, Reading};
 use super::setup::Setup;
+use super::trail::{Tips, Trail};
 
 /// A shutdown waits for no more pages than these.
 const PAGES_AT_ONCE: usize = 16;
@@ -37,14 +39,19 @@ pub(super) struct TopicSource {
     draft: Option<Draft>,
     /// Whether changes were lost, which the tags cannot show if a topic is filled again.
     needs_replay: bool,
+    /// What the newest version has seen of each topic.
+    trails: Vec<Trail>,
+    hazards: Arc<Mutex<Hazards>>,
 }
 
 impl TopicSource {
-    pub(super) fn new(setup: Setup, context: SourceContext, copy_every: Option<Duration>) -> Self {
+    pub(super) fn new(setup: Arc<Setup>, context: SourceContext, copy_every: Option<Duration>) -> Self {
         let topics = setup.topics.iter().map(|topic| topic.name.as_str());
         Self {
             metrics: TopicMetrics::of_topics(&context.metrics, context.dataset.name(), topics).into(),
-            setup: Arc::new(setup),
+            trails: vec![Trail::default(); setup.topics.len()],
+            hazards: Arc::new(Mutex::new(Hazards::new(&setup))),
+            setup,
             context,
             copy_every,
             cluster: String::new(),
@@ -88,11 +95,27 @@ impl TopicSource {
     }
 
     fn read(&self, after: Option<Position>) -> BoxStream<'static, Result<Reading>> {
-        let metrics = Arc::clone(&self.metrics);
+        let (metrics, hazards) = (Arc::clone(&self.metrics), Arc::clone(&self.hazards));
         let count = move |reading: &Reading| {
             reading.messages.iter().for_each(|message| metrics[message.topic].read.inc());
+            let warnings = hazards.lock().unwrap_or_else(PoisonError::into_inner).find(&reading.messages);
+            warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
         };
         reader::read(&self.setup, after, self.retention).inspect_ok(count).boxed()
+    }
+
+    fn draft_of(&self, changes: &[Message], position: &Position) -> Result<Draft> {
+        let (mut backlog, mut tips) = (Backlog::new(&self.setup), vec![Tips::default(); self.trails.len()]);
+        for message in changes {
+            backlog.push(message)?;
+            tips[message.topic].note(message);
+        }
+        let mut draft = Draft::new(&self.setup, backlog, position.clone(), false);
+        draft.trails.clone_from(&self.trails);
+        for ((trail, offsets), tips) in draft.trails.iter_mut().zip(&position.offsets).zip(&tips) {
+            trail.advance(offsets, tips);
+        }
+        Ok(draft)
     }
 
     fn write(&self, pages: &[Page], sink: Sink<'_>) -> hollowcast::Result<()> {
@@ -127,6 +150,8 @@ impl ChangeSource for TopicSource {
 
     async fn resume(&mut self, newest: Option<&State>) -> Result<Option<Position>> {
         self.attach(newest).await?;
+        let tags = newest.map(State::tags).cloned().unwrap_or_default();
+        self.trails = Trail::all_of(&tags, &self.setup.topics, self.setup.skips);
         Ok(newest
             .filter(|_| !self.needs_replay)
             .and_then(|newest| Position::of(newest.tags(), &self.setup.topics)))
@@ -136,11 +161,22 @@ impl ChangeSource for TopicSource {
         tracing::info!("replaying the topics from their beginning");
         self.draft = None;
         let (mut readings, mut backlog) = (self.read(None), Backlog::new(&self.setup));
+        let (mut seen, mut tips) = (self.trails.clone(), vec![Tips::default(); self.trails.len()]);
         let position = loop {
             let reading = readings.try_next().await.map_err(|error| self.note_loss(error))?;
             let Reading { messages, position, has_caught_up, .. } =
                 reading.context("the reader has ended")?;
             block_in_place(|| messages.iter().try_for_each(|message| backlog.push(message)))?;
+            for message in &messages {
+                tips[message.topic].note(message);
+                if seen[message.topic].is_foreign(message) {
+                    let place = message.place(&self.setup);
+                    tracing::warn!(
+                        "{place}: the producer has passed this offset without seeing this message, so the topic was created anew"
+                    );
+                    seen[message.topic] = Trail::default();
+                }
+            }
             if has_caught_up {
                 break position;
             }
@@ -153,6 +189,12 @@ impl ChangeSource for TopicSource {
         );
         let draft =
             self.draft.insert(block_in_place(|| Draft::new(&self.setup, backlog, position.clone(), true)));
+        for (at, (seen, ends)) in seen.into_iter().zip(&position.offsets).enumerate() {
+            draft.trails[at].advance(ends, &tips[at]);
+            if !seen.exceeds(ends) {
+                draft.seen[at] = seen;
+            }
+        }
         let pages = stream::iter(draft.pages()).chunks(PAGES_AT_ONCE).map(Ok).boxed();
         Ok(FullCopy { position, message: "replay of Kafka's topics".to_owned(), pages })
     }
@@ -184,15 +226,15 @@ impl ChangeSource for TopicSource {
         let parent =
             Some(parent).filter(|parent| !parent.version().is_none() && !self.context.replaces(parent));
         let replay = self.draft.take().filter(|draft| draft.is_replay && draft.position == *position);
-        let draft = block_in_place(|| {
-            let mut draft = match replay {
-                Some(replay) => replay,
-                None => {
-                    let mut backlog = Backlog::new(&self.setup);
-                    changes.iter().try_for_each(|message| backlog.push(message))?;
-                    Draft::new(&self.setup, backlog, position.clone(), false)
+        let mut draft = block_in_place(|| {
+            let mut draft = replay.map_or_else(|| self.draft_of(changes, position), Ok)?;
+            // A trail tells nothing about the records of another version.
+            for (seen, topic) in draft.seen.iter_mut().zip(&self.setup.topics) {
+                if parent.and_then(|parent| offsets_of(parent.tags(), topic)).as_ref() != Some(&seen.offsets)
+                {
+                    *seen = Trail::default();
                 }
-            };
+            }
             draft.build_on(parent).map(|()| draft)
         })?;
         if draft.schema.types().is_empty() {
@@ -208,6 +250,8 @@ impl ChangeSource for TopicSource {
             .filter(|stored| !draft.is_replay && stored.offsets == position.offsets && is_recent(stored));
         let mut tags = stored.as_ref().unwrap_or(position).tags(&self.setup.topics);
         tags.extend(draft.evolution.tags(&draft.schema));
+        draft.rejections.mark(&mut draft.trails);
+        Trail::state_all(&draft.trails, &self.setup.topics, &mut tags);
         Ok(Description { schema: self.draft.insert(draft).schema.clone(), tags })
     }
 
@@ -221,9 +265,12 @@ impl ChangeSource for TopicSource {
 
     /// Kafka keeps its messages whatever has been read of them.
     async fn acknowledge(&mut self, position: &Position) -> Result<()> {
-        if let Some(draft) = self.draft.take().filter(|draft| draft.position == *position) {
+        if let Some(mut draft) = self.draft.take().filter(|draft| draft.position == *position) {
             draft.rejections.report(&self.metrics);
             self.needs_replay &= !draft.is_replay;
+            // The encoder may have skipped further messages. The next version states them.
+            draft.rejections.mark(&mut draft.trails);
+            self.trails = draft.trails;
         }
         Ok(())
     }

@@ -7,8 +7,8 @@ use serde_json::{Value, json};
 use crate::registry::{Registry, bytes, framed, long, registered};
 use crate::{EAGER, Site, compact, contains};
 
-const DEBEZIUM: &str = "envelope = 'debezium'\n";
-const UNAVAILABLE: &str = "__debezium_unavailable_value";
+pub(crate) const DEBEZIUM: &str = "envelope = 'debezium'\n";
+pub(crate) const UNAVAILABLE: &str = "__debezium_unavailable_value";
 /// 2026-03-04T05:06:07.500, and its day.
 const MICROSECONDS: i64 = 1_772_600_767_500_000;
 const DAYS: i64 = 20_516;
@@ -19,14 +19,14 @@ fn record(name: &str, fields: &[(&str, Value)]) -> Value {
 }
 
 /// Returns a change as the JSON converter writes it with its schema.
-fn change(fields: &Value, op: &str, after: Value) -> String {
+pub(crate) fn change(fields: &Value, op: &str, after: Value) -> String {
     let row = |field: &str| json!({"type": "struct", "fields": fields, "optional": true, "name": "shop.item.Value", "field": field});
     let fields = json!([row("before"), row("after"), {"type": "string", "optional": false, "field": "op"}]);
     let schema = json!({"type": "struct", "fields": fields, "optional": false, "name": "shop.item.Envelope"});
     json!({"schema": schema, "payload": {"before": null, "after": after, "op": op}}).to_string()
 }
 
-fn key(id: i32) -> String {
+pub(crate) fn key(id: i32) -> String {
     let schema = json!({"type": "struct", "fields": [{"type": "int32", "optional": false, "field": "id"}]});
     json!({"schema": schema, "payload": {"id": id}}).to_string()
 }

@@ -1,9 +1,12 @@
 //! Kafka as the source of `hollowcast produce`. `TRIALS=poison` runs only the trials whose names contain that word.
 
 mod debezium;
+mod deletions;
 mod evolution;
+mod hazards;
 mod invalid;
 mod losses;
+mod moves;
 mod reading;
 mod registry;
 mod values;
@@ -14,16 +17,13 @@ use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
-use hollowcast_kafka_trials::{Service, Topic, eventually, start_broker};
+use hollowcast_kafka_trials::{EAGER, Service, Topic, eventually, start_broker};
 use hollowcast_processes::built_program;
 use rdkafka::Message;
 
 /// The trials mostly wait.
 const THREADS: usize = 8;
 const KEY: &str = "[source]\nkey = ['id']";
-/// Settings with which the broker compacts a topic within seconds.
-const EAGER: [(&str, &str); 3] =
-    [("segment.ms", "100"), ("min.cleanable.dirty.ratio", "0"), ("delete.retention.ms", "10000")];
 
 /// What a trial begins with.
 struct Site {
@@ -69,6 +69,16 @@ macro_rules! trials {
 #[test]
 fn trials_on_one_broker() -> Result<()> {
     let trials = trials![
+        deletions::a_deletion_outlasts_its_tombstone_after_the_key_has_changed_its_bytes,
+        deletions::a_deletion_outlasts_its_tombstone_after_the_key_has_changed_its_partition,
+        deletions::a_skipped_message_is_not_taken_for_deleted,
+        deletions::a_new_topic_with_the_same_times_is_not_taken_for_deleted,
+        deletions::a_replay_ends_where_the_last_offsets_are_gone,
+        moves::large_values_follow_their_rows_to_other_keys,
+        moves::a_large_value_is_found_after_its_old_key_was_published_as_deleted,
+        moves::an_outdated_message_does_not_supply_a_large_value,
+        hazards::settings_that_lose_data_are_named,
+        hazards::the_check_decodes_the_last_messages,
         losses::a_producer_that_was_away_finds_deletions_whose_tombstones_are_gone,
         debezium::unavailable_values_are_kept_until_compaction_removes_them,
         debezium::avro_gets_labels_and_outlasts_an_outage_of_the_registry,
