@@ -12,6 +12,7 @@ all_suites=(quick features lints released long stores services pages postgres ka
 slow_tests=(
     a_consumer_may_stop_during_a_compaction
     a_damaged_object_never_leads_to_a_wrong_record
+    a_refused_file_is_published_once_its_rule_is_removed
     functions_and_slots_equal_the_golden_ones
     pointers_that_share_targets_are_refused
     random_datasets

@@ -139,6 +139,8 @@ pub mod log;
 #[doc(hidden)]
 pub mod reload;
 #[doc(hidden)]
+pub mod rules;
+#[doc(hidden)]
 pub mod segment;
 #[doc(hidden)]
 pub mod wire;

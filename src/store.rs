@@ -42,6 +42,7 @@ mod outage;
 mod read_ahead;
 mod reference;
 mod retry;
+mod rules;
 mod settings;
 mod trust;
 mod url;
@@ -74,6 +75,8 @@ pub use reference::ManifestReference;
 pub use retry::RetryOptions;
 #[doc(hidden)]
 pub use settings::SETTING_PREFIX;
+#[doc(hidden)]
+pub use url::refuse_foreign_path;
 
 use crate::error::Result;
 use crate::identity::variable;

@@ -26,7 +26,7 @@ fn global<A: Args>() -> Vec<Arg> {
 
 /// The commands by task, in the order of the help.
 pub(crate) const GROUPS: &[Group] = &[
-    ("Publish records", &["publish", "set", "delete", "produce", "sign"]),
+    ("Publish records", &["publish", "set", "delete", "produce", "rules", "sign"]),
     ("Read records", &["get", "find", "export", "watch", "serve", "agent", "generate"]),
     ("Inspect datasets", &["ls", "versions", "diff", "history", "log", "schema", "stats", "verify"]),
     (

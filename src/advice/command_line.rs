@@ -78,6 +78,7 @@ fn name(term: &Term) -> String {
         Term::Files => "files".into(),
         Term::ColumnOption => "--column".into(),
         Term::DeleteOption => "--delete".into(),
+        Term::ReferenceOption => "--reference".into(),
         Term::KeyOption => "--key".into(),
         Term::Key { type_name: Some(name), columns } => format!("--key {name}={}", columns.join(",")),
         Term::Key { type_name: None, columns } => format!("--key {}", columns.join(",")),

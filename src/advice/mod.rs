@@ -146,6 +146,8 @@ pub enum Term {
     ColumnOption,
     /// The option that names a file with keys to remove.
     DeleteOption,
+    /// The option that declares a reference.
+    ReferenceOption,
     /// The option that names the key.
     KeyOption,
     /// The option that names the key, with a value.

@@ -254,7 +254,7 @@ impl Chain {
         manifest.links[..manifest.links.iter().take_while(is_kept).count()].iter()
     }
 
-    async fn manifest(&self, reference: &ManifestReference) -> Result<Manifest> {
+    pub(crate) async fn manifest(&self, reference: &ManifestReference) -> Result<Manifest> {
         manifest_of(&self.dataset, self.entry.dataset, reference).await
     }
 }

@@ -14,10 +14,13 @@ use crate::environment::{milliseconds, time_of};
 use crate::format::ensure_storable;
 use crate::identifiers::{Nonce, Sequence};
 use crate::keys::TrustError;
+use crate::rules::Seal;
 use crate::store::{CreateOutcome, Dataset, Failure, ObjectName, StoreError};
 
 /// Maximum number of rounds that an append loses to other writers. One of them makes progress in each round.
 const ROUNDS: u32 = 64;
+/// So many characters of four bytes leave room for a fact in the message of an entry.
+const NOTED_CHARACTERS: usize = 1000;
 
 /// The control log of a dataset, for one writer. Any number of writers may append at the same time.
 #[derive(Clone)]
@@ -25,6 +28,8 @@ pub struct Log {
     tail: Tail,
     writer: String,
     message: String,
+    /// The rules that a signed entry vouches for, unless the one before it names later ones.
+    pub(crate) seal: Option<Seal>,
 }
 
 /// The result of an append.
@@ -40,13 +45,19 @@ impl Log {
     /// Opens the log of `dataset`. Its new entries name `writer`.
     #[must_use]
     pub fn new(dataset: Dataset, writer: impl Into<String>) -> Self {
-        Self { tail: Tail::new(dataset), writer: writer.into(), message: String::new() }
+        Self { tail: Tail::new(dataset), writer: writer.into(), message: String::new(), seal: None }
     }
 
     /// Sets the message of its new entries. Fails if the message is too long.
     pub(crate) fn with_message(self, message: &str) -> crate::Result<Self> {
         ensure_storable("the message", message)?;
         Ok(Self { message: message.to_owned(), ..self })
+    }
+
+    /// Sets the message of its new entries to a fact and its reason. A long reason is cut off.
+    pub(crate) fn with_note(self, fact: &str, why: &str) -> Self {
+        let why: String = why.chars().take(NOTED_CHARACTERS).collect();
+        Self { message: if why.is_empty() { fact.to_owned() } else { format!("{fact}: {why}") }, ..self }
     }
 
     /// The name of the writer.
@@ -99,6 +110,8 @@ impl Log {
                     None if annex.is_some() => return Err(TrustError::Signed.into()),
                     None => None,
                 };
+                let rules = self.seal.into_iter().chain(annex.as_ref().and_then(Annex::rules));
+                let rules = rules.max_by_key(|seal| seal.revision);
                 let repaired = annex.map_or(Sequence(0), |annex| annex.repaired);
                 let nonce = Nonce(self.dataset().environment().random.next_bytes());
                 let Some(next) = operation.apply(before.map(|before| &before.entry), nonce)? else {
@@ -107,7 +120,7 @@ impl Log {
                 };
                 let mut next = self.complete(next, before, nonce).encode()?;
                 if let Some(key) = signer {
-                    next = sign(next, repaired, &key, keys)?;
+                    next = sign(next, repaired, rules, &key, keys)?;
                 }
                 let own = self.create(&next).await?.then_some(&next);
                 let entry = &next.entry;
@@ -151,7 +164,8 @@ impl Log {
             }
             let mut next = next.encode()?;
             if let Some((_, key)) = dataset.keys.for_writer(dataset.name())? {
-                next = sign(next, repair.unwrap_or_default(), &key, &dataset.keys)?;
+                let rules = base.and_then(|base| Annex::of(&base.bytes)?.rules());
+                next = sign(next, repair.unwrap_or_default(), rules, &key, &dataset.keys)?;
             }
             let entry = next.entry.sequence;
             let is_created = self.create(&next).await?

@@ -10,6 +10,7 @@ use super::error::LogError;
 use crate::digest::{annex_of, with_annex};
 use crate::identifiers::{ContentHash, Sequence, Version};
 use crate::keys::{Keys, PublicKey, TrustError, Trusted};
+use crate::rules::Seal;
 
 /// Comes before the signed bytes, so that no signature of something else passes for that of an entry.
 const CONTEXT: &[u8] = b"hollowcast log entry 1\0";
@@ -38,6 +39,11 @@ impl<'a> Annex<'a> {
         })
     }
 
+    /// The stored rules that the entry vouches for.
+    pub(crate) fn rules(&self) -> Option<Seal> {
+        Seal::of_pairs(self.pairs)
+    }
+
     pub(super) fn signature(&self) -> Signature {
         Signature { key: self.key.0.to_vec(), bytes: self.signature.to_vec() }
     }
@@ -59,10 +65,12 @@ fn references(entry: &LogEntry) -> impl Iterator<Item = (Version, ContentHash)> 
 pub(super) fn sign(
     StoredEntry { mut entry, bytes }: StoredEntry,
     repaired: Sequence,
+    rules: Option<Seal>,
     key: &SigningKey,
     keys: &Keys,
 ) -> Result<StoredEntry, LogError> {
-    let mut annex = keys.digests.pairs(references(&entry));
+    let mut annex = rules.map(Seal::to_pair).unwrap_or_default();
+    annex.extend(keys.digests.pairs(references(&entry)));
     annex.extend(repaired.0.to_le_bytes());
     annex.extend(key.verifying_key().to_bytes());
     annex.extend([0; SIGNATURE_LENGTH]);

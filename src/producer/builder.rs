@@ -3,7 +3,8 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use super::{CycleListener, DEFAULT_SNAPSHOT_EVERY, Producer, Standby, Validator};
+use super::stored_rules::StoredRules;
+use super::{CycleListener, DEFAULT_SNAPSHOT_EVERY, Producer, RuleCompiler, Standby, Validator};
 use crate::advice::{Wording, command_line};
 use crate::announce::Bus;
 use crate::cache::{Memory, Spool, StateDirectoryOptions};
@@ -27,6 +28,8 @@ pub struct ProducerBuilder {
     state_directory: Option<StateDirectoryOptions>,
     transfer: TransferOptions,
     writer: String,
+    /// Why the stored rules are skipped.
+    skips_rules: Option<String>,
     progress: Arc<dyn Progress>,
     settings: Settings,
 }
@@ -46,12 +49,20 @@ pub(super) struct Settings {
     /// The temporary folder also takes the spooled records.
     pub(super) blobs: BlobWriterOptions,
     pub(super) validators: Vec<Arc<dyn Validator>>,
+    pub(super) rules: StoredRules,
+    /// Whether any change of the schema justifies a version.
+    pub(super) publishes_schema: bool,
     pub(super) announcer: Announcer,
     pub(super) listeners: Vec<Arc<dyn CycleListener>>,
     pub(super) wording: Wording,
 }
 
 impl Settings {
+    /// Returns the validators of the program, and those of the stored rules.
+    pub(super) fn all_validators(&self) -> Vec<Arc<dyn Validator>> {
+        self.validators.iter().chain(&self.rules.validators).cloned().collect()
+    }
+
     pub(super) fn spool(&self, loader: &VersionLoader) -> Spool {
         Spool::new(self.blobs.temporary_folder.as_deref(), loader.segments().state_directory())
     }
@@ -70,6 +81,8 @@ impl ProducerBuilder {
             break_if_unreadable: false,
             blobs: BlobWriterOptions::default(),
             validators: Vec::new(),
+            rules: StoredRules::default(),
+            publishes_schema: false,
             announcer: Announcer::new(&dataset),
             listeners: Vec::new(),
             wording: command_line,
@@ -80,6 +93,7 @@ impl ProducerBuilder {
             state_directory: None,
             transfer: TransferOptions::default(),
             writer: user_and_host(),
+            skips_rules: None,
             progress: Arc::new(()),
             settings,
         }
@@ -89,6 +103,30 @@ impl ProducerBuilder {
     #[must_use]
     pub fn validator(mut self, validator: impl Validator + 'static) -> Self {
         self.settings.validators.push(Arc::new(validator));
+        self
+    }
+
+    /// Makes each cycle obey the [stored rules](crate::rules) of the dataset, except for rollbacks.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn stored_rules(mut self, compiler: RuleCompiler) -> Self {
+        (self.settings.rules.compiler, self.skips_rules) = (Some(compiler), None);
+        self
+    }
+
+    /// Leaves the stored rules unread, and notes `why` in the log.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn skip_stored_rules(mut self, why: &str) -> Self {
+        (self.settings.rules.compiler, self.skips_rules) = (None, Some(why.to_owned()));
+        self
+    }
+
+    /// Publishes a version if only the schema has changed. By default, a new field or reference waits for the next change of a record.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn publish_schema_changes(mut self) -> Self {
+        self.settings.publishes_schema = true;
         self
     }
 
@@ -254,6 +292,9 @@ impl ProducerBuilder {
         let loader =
             VersionLoader::new(&dataset, segments).with_transfer(self.transfer).with_progress(self.progress);
         let mut log = Log::new(dataset, self.writer);
+        if let Some(why) = &self.skips_rules {
+            log = log.with_note("rules skipped", why);
+        }
         log.tail().keep_position_in(loader.segments().state_directory());
         Ok(Standby { settings, log, loader, loaded: None })
     }

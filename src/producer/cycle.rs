@@ -188,7 +188,10 @@ impl Producer {
             let (due, due_later) = self.snapshot_due(options.snapshot);
             let preparation =
                 Preparation::new(&self.settings, &self.loader, &self.newest, baseline, &options, due);
-            let Some((prepared, changes)) = workers::run(move || preparation.run(records)).await? else {
+            let rules = self.settings.rules.update(kind, self.log.tail(), &self.newest);
+            let (prepared, rules) = join(workers::run(move || preparation.run(records)), rules).await;
+            rules?;
+            let Some((prepared, changes)) = prepared? else {
                 return self.confirm_unchanged(kind).await;
             };
             self.tracker.reach(CycleStep::Prepared {
@@ -197,7 +200,7 @@ impl Producer {
             });
             let restores = restored.as_ref().map(|restored| restored.version);
             let same_content = restored.map(|restored| Arc::new(restored) as Arc<dyn Validator>);
-            let validators = self.settings.validators.iter().cloned().chain(same_content).collect();
+            let validators = self.settings.all_validators().into_iter().chain(same_content).collect();
             let (before, after) = (Arc::clone(self.state()), Arc::clone(&prepared.state));
             // Deleting the spool takes about as long as writing it, so that happens during the upload.
             let spool = changes.types.first().map(|change| Arc::clone(&change.written.spool));
@@ -222,8 +225,7 @@ impl Producer {
 
     /// Ends a cycle without changes, unless a validator objects, another producer has claimed the dataset or a delayed commit has arrived meanwhile.
     async fn confirm_unchanged(&mut self, kind: CycleKind) -> Result<CycleOutcome> {
-        let verdicts =
-            judge_unchanged(self.settings.validators.clone(), kind, Arc::clone(self.state())).await;
+        let verdicts = judge_unchanged(self.settings.all_validators(), kind, Arc::clone(self.state())).await;
         if !verdicts.iter().all(Verdict::passed) {
             return Err(ProducerError::refused(verdicts).into());
         }

@@ -70,6 +70,7 @@ impl Standby {
         async move {
             let Self { settings, log, loader, loaded } = self;
             let newest = newest::read(settings, loader, loaded.as_ref(), log.tail()).await?;
+            settings.rules.update(kind, log.tail(), &newest).await?;
             let baseline = newest.baseline(kind, &settings.schema, options)?;
             Ok((newest, CycleWriter::new(kind, &settings.schema, baseline, settings.spool(loader))))
         }
@@ -83,7 +84,7 @@ impl Standby {
         writer: CycleWriter,
     ) -> BoxFuture<'_, Result<DryRun>> {
         async move {
-            let (kind, validators) = (writer.kind, self.settings.validators.clone());
+            let (kind, validators) = (writer.kind, self.settings.all_validators());
             let worded = |finding: Message| finding.worded(self.settings.wording).to_string();
             let (baseline, records) = writer.finish()?;
             let never = SnapshotDue::BeyondDelta(u64::MAX);

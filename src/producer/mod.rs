@@ -58,6 +58,7 @@ mod snapshot_builder;
 mod snapshot_policy;
 mod staged_records;
 mod standby;
+mod stored_rules;
 mod tracker;
 mod validate;
 mod writer;
@@ -84,6 +85,8 @@ pub(crate) use republish::republish;
 pub use snapshot_builder::{SnapshotBuilder, SnapshotOutcome};
 pub use snapshot_policy::DEFAULT_SNAPSHOT_EVERY;
 pub use standby::Standby;
+#[doc(hidden)]
+pub use stored_rules::RuleCompiler;
 pub use validate::{
     Candidate, ChangedRecord, ChangedRecords, Check, CountChange, DanglingReferences, Finding, Limit,
     MAX_EXAMPLES, MinimumCount, RemovedKeys, Validator, Verdict,
@@ -199,6 +202,13 @@ impl Producer {
             Ok(())
         }
         .boxed()
+    }
+
+    /// Tells whether the stored rules have changed since the last cycle, so that a refused version is worth another try. Costs a request.
+    #[doc(hidden)]
+    pub fn has_new_rules(&mut self) -> BoxFuture<'_, bool> {
+        let Self { settings, log, newest, .. } = self;
+        settings.rules.have_changed(log.tail(), newest).map(|changed| changed.unwrap_or(false)).boxed()
     }
 
     /// Stops the producer and releases the dataset, so that the next producer need not wait.

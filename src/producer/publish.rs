@@ -48,6 +48,7 @@ impl Producer {
         let manifest = Manifest { message: options.message, restores, patching, parts, ..manifest };
         let reference = self.upload(&blobs, &manifest).await?;
         self.tracker.reach(CycleStep::Uploaded { bytes });
+        self.settings.rules.confirm(self.log.tail())?;
         self.commit(reference, &references, options.hold_back, options.staging).await?;
         let types = state.tables().iter().zip(counts);
         let types = types.map(|(table, (name, counts))| (name, table.len(), counts)).collect();
@@ -110,7 +111,7 @@ impl Producer {
             schema_hash: ContentHash::of(&state.schema().stored_bytes()),
             key_seed: state.seed(),
             types: types.collect(),
-            tags: state.tags().clone(),
+            tags: self.settings.rules.tagged(state.tags().clone(), &self.newest),
             delta: uploaded.delta.clone(),
             reverse_delta: uploaded.reverse.clone(),
             links: self.links(),

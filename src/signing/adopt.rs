@@ -12,6 +12,7 @@ use crate::loader::Chain;
 use crate::log::signature::{Annex, verify};
 use crate::log::{Claim, LogEntry, Operation, Tail};
 use crate::producer::republish;
+use crate::rules;
 use crate::store::{Writers, ensure_supported};
 
 /// The result of [`Signer::adopt`].
@@ -29,7 +30,7 @@ pub struct Adoption {
 impl Signer {
     /// Creates a signed dataset, or publishes the newest version of an unsigned one again, signed and as a snapshot. Needs no trust file.
     ///
-    /// This trusts the store once, so compare the content with its source. Processes with keys cannot read older versions. The sections lie in a
+    /// Stored rules are signed too. This trusts the store once, so compare the content with its source. Processes with keys cannot read older versions. The sections lie in a
     /// temporary folder meanwhile (`TMPDIR`).
     ///
     /// # Errors
@@ -55,6 +56,7 @@ impl Signer {
                 }
                 return Ok(Adoption { entry: tail.entry.clone(), is_new: false, table });
             }
+            let stored_rules = if tail.is_some() { rules::read(&unchecked).await? } else { None };
             let signed = self.dataset.clone().with_keys(own_keys);
             let mut log = self.log(&signed, "adoption")?;
             let operation: Box<dyn Operation> = match tail.map(|tail| &tail.entry) {
@@ -75,6 +77,9 @@ impl Signer {
             };
             let entry = log.append_to(tail, &*operation, None).await?;
             self.conclude(&mut log, &entry).await;
+            if let Some(stored) = stored_rules {
+                rules::change(&signed, &self.by, "adoption", &|_| Ok(stored.rules.clone())).await?;
+            }
             Ok(Adoption { entry, is_new: true, table })
         }
         .boxed()

@@ -33,6 +33,7 @@ pub use crate::keys::{
 };
 pub use crate::log::Signed;
 pub use adopt::Adoption;
+pub(crate) use signer::Renewal;
 pub use signer::Signer;
 
 use crate::error::Result;

@@ -30,7 +30,7 @@ pub struct Signer {
 }
 
 /// An entry that changes nothing. It has an existing kind, because older releases refuse new ones.
-pub(super) struct Renewal;
+pub(crate) struct Renewal;
 
 impl Operation for Renewal {
     fn apply(&self, tail: Option<&LogEntry>, _nonce: Nonce) -> Result<Option<LogEntry>, LogError> {

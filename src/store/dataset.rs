@@ -193,6 +193,8 @@ mod tests {
             "s3:///airports",
             "s3:/bucket/airports",
             "gs//bucket/airports",
+            "dbfs:/mnt/airports",
+            "hdfs:/airports",
             "s3://bucket/a//b",
             "file://localhost/x",
             "file://data/x",

@@ -77,13 +77,16 @@ impl Dataset {
         if let Some(bytes) = self.read_ahead.object(name, limit).await {
             return Ok(bytes);
         }
-        let path = self.path(name);
+        self.get_at(&self.path(name), limit).await
+    }
+
+    pub(super) async fn get_at(&self, path: &Path, limit: u64) -> Result<Bytes, StoreError> {
         let read = async |path: &Path| {
             let found = self.client().get(path).await?;
             Ok(if found.meta.size > limit { Err(found.meta.size) } else { Ok(body::read(found).await?) })
         };
-        let bytes = self.retry(&path, || read(&path)).await?;
-        bytes.map_err(|found| StoreError::TooLarge { object: self.store().describe(&path), limit, found })
+        let bytes = self.retry(path, || read(path)).await?;
+        bytes.map_err(|found| StoreError::TooLarge { object: self.store().describe(path), limit, found })
     }
 
     /// Reads an object, or returns `None` if it does not exist.

@@ -28,6 +28,7 @@ impl Place {
                     "expected :// after the kind of store; for a folder of this name, write ./ before it",
                 ));
             }
+            refuse_foreign_path(Path::new(text))?;
             return Ok(Self::Folder(PathBuf::from(text)));
         };
         let place = match Cloud::of_scheme(scheme) {
@@ -66,6 +67,23 @@ fn is_mistyped_url(text: &str) -> bool {
         text.strip_prefix(scheme).is_some_and(|rest| rest.starts_with(':') || rest.starts_with("//"))
     };
     ["s3", "gs", "az", "file"].into_iter().any(begins)
+}
+
+/// Refuses a path such as `dbfs:/mnt/items`, which names storage of another system, unless a local folder `dbfs:` exists.
+///
+/// # Errors
+/// [`StoreError`] with the path.
+pub fn refuse_foreign_path(path: &Path) -> Result<(), StoreError> {
+    let text = path.to_string_lossy();
+    let Some((scheme, _)) = text.split_once(":/") else { return Ok(()) };
+    let is_scheme = scheme.starts_with(|first: char| first.is_ascii_alphabetic())
+        && scheme.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"+-._".contains(&byte));
+    if !is_scheme || Path::new(&format!("{scheme}:")).is_dir() {
+        return Ok(());
+    }
+    let advice = "this looks like a URL, and not like a path of this machine; use the path where that storage is mounted, \
+                  or the URL of its bucket; for a folder of this name, write ./ before it";
+    Err(StoreError::url(path, advice))
 }
 
 fn folder(text: &OsStr) -> Result<Place, &'static str> {

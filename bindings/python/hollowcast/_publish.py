@@ -57,6 +57,7 @@ def publish(
     deltas: Literal["rows", "fields"] | None = None,
     parts: int | None = None,
     columns: Mapping[str, str] | None = None,
+    references: Mapping[str, str] | None = None,
     drop_types: Names = (),
     min_count: int | Mapping[str, int] | None = None,
     max_shrink: Limit = None,
@@ -65,6 +66,7 @@ def publish(
     require: Names = (),
     max_field_change: Names | Mapping[str, int | str] = (),
     unique: Names = (),
+    skip_rules: bool = False,
     accept_break: bool = False,
     allow_shrink: bool = False,
     allow_empty: bool = False,
@@ -111,6 +113,7 @@ def publish(
             choice, and begins with 1.
         columns: Types of fields instead of those of the frame: `{"price": "Float64", "zip": "Text"}`.
             Logical types such as `"timestamp"`, `"decimal(9,2)"`, `"map"` and `"json"` are remembered.
+        references: Fields that hold keys of a type: `{"Product.brand": "Brand"}`. The dataset keeps them.
         drop_types: Types to remove. A type that has a frame is replaced, with its fields and its key.
         min_count: Refuses fewer records: `100` for each type, or `{"Airport": 100}`.
         max_shrink: Refuses to lose more records: `1000`, `"10%"`, or `{"Airport": "10%"}`. A limit above
@@ -122,6 +125,8 @@ def publish(
         max_field_change: Refuses a field that changes in more records: `{"price": "20%"}`, `{"price": 1000}`.
         unique: Fields whose values no two records may share: `"sku"`, or `["sku", "ean"]` for each of two.
             `"shop,sku"` is a combination.
+        skip_rules: Publishes without the rules that `hollowcast rules` has stored with the dataset, which
+            the other arguments only add to. It needs a `message`, which the log keeps.
         accept_break: Accepts frames that are incompatible with the dataset. All types must be published again.
         allow_shrink: Allows to remove more than half of the keys of a type with 100 records or more.
         allow_empty: Allows a frame without rows.
@@ -139,7 +144,7 @@ def publish(
     """
     options = native_options(locals())
     if frame is None:
-        if delete is None and not drop_types:
+        if delete is None and not drop_types and not references:
             raise TypeError("expected a data frame, `delete` or `drop_types`, found None")
         frame, options["mode"] = {}, "upsert"
     if delete is not None and options["mode"] == "replace":
@@ -166,6 +171,7 @@ def native_options(arguments: Mapping[str, Any]) -> dict[str, Any]:
         **given,
         **{name: names(given[name]) for name in ("drop_types", "require", "max_field_change", "unique")},
         **{name: _assignments(given[name]) for name in ("columns", "min_count", "max_shrink", "max_change")},
+        "references": _assignments(given["references"]),
         "first_type": _type_of_dataset(given["url"]),
         "keys": [(name, names(fields)) for name, fields in by_type(given["key"] or {})],
         "deletes": [],

@@ -9,6 +9,7 @@ Example:
 from __future__ import annotations
 
 import os
+import re
 import tempfile
 from collections.abc import Iterator, Mapping
 from functools import partial, reduce
@@ -43,6 +44,7 @@ def publish(
     deltas: Literal["rows", "fields"] | None = None,
     parts: int | None = None,
     columns: Mapping[str, str] | None = None,
+    references: Mapping[str, str] | None = None,
     drop_types: Names = (),
     min_count: int | Mapping[str, int] | None = None,
     max_shrink: Limit = None,
@@ -51,6 +53,7 @@ def publish(
     require: Names = (),
     max_field_change: Names | Mapping[str, int | str] = (),
     unique: Names = (),
+    skip_rules: bool = False,
     accept_break: bool = False,
     allow_shrink: bool = False,
     allow_empty: bool = False,
@@ -75,7 +78,8 @@ def publish(
         tasks: The number of tasks that build a type, rounded up to a power of two: `64`, or `{"Item": 64}`.
             By default, the frame is counted and sampled first, and a task gets about 4 million records
             or 1 GB.
-        no_dangling: Refused, like `unique`, because no machine has all records.
+        no_dangling: Refused, like `unique`, because no machine has all records. So is a dataset that stores
+            one of these rules.
         storage_options: They are sent to the executors as part of the job, so keep secrets out of them.
         trust: A file of the driver. Its content is sent to the executors.
         signing_key: A file of the driver. The key is sent nowhere.
@@ -138,7 +142,9 @@ def _has_variant(column_type: str | dict[str, Any]) -> bool:
 
 
 def _by_task(rows: DataFrame, tasks: int) -> DataFrame:
-    if hasattr(type(rows), "repartitionById"):
+    # With Spark Connect, the client may be newer than the server, whose release the session tells.
+    release = tuple(map(int, re.findall("[0-9]+", rows.sparkSession.version)[:2]))
+    if release >= (4, 1) and hasattr(type(rows), "repartitionById"):
         return rows.repartitionById(tasks, "task")
     # Before Spark 4.1, a hash chooses the partition. With spare ones, few tasks have to share theirs.
     return rows.repartition(4 * tasks, "task").sortWithinPartitions("task")

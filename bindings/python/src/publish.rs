@@ -40,6 +40,7 @@ pub(crate) struct Options {
     no_key: bool,
     mode: String,
     columns: Vec<String>,
+    references: Vec<String>,
     drop_types: Vec<String>,
     /// The keys to remove, each as the texts of its fields.
     deletes: ByType<Vec<Vec<String>>>,
@@ -57,6 +58,7 @@ pub(crate) struct Options {
     require: Vec<String>,
     max_field_change: Vec<String>,
     unique: Vec<String>,
+    skip_rules: bool,
     accept_break: bool,
     allow_shrink: bool,
     allow_empty: bool,
@@ -149,6 +151,8 @@ impl Options {
             .warnings(move |note| notes.add([note]))
             .checks(checks)
             .rules(rules)
+            .skip_rules(self.skip_rules.then(|| self.message.clone()))
+            .references(parse("references", &self.references)?)
             .takeover(takeover(self.take_over))
             .wording(keywords)
             .fed_advice("change the records there, or end the feeding with take_over=True"))

@@ -61,6 +61,7 @@ fn name(term: &Term) -> Option<String> {
         Term::File => "frame".into(),
         Term::Files => "frames".into(),
         Term::ColumnOption => "`columns`".into(),
+        Term::ReferenceOption => "references".into(),
         Term::KeyOption => "`key`".into(),
         Term::Key { type_name, columns } => match type_name {
             Some(name) => format!("key={{{name:?}: {columns:?}}}"),

@@ -8,6 +8,7 @@ import tempfile
 import warnings
 from decimal import Decimal
 from pathlib import Path
+from unittest import mock
 
 import pyarrow as pa
 import pyarrow.compute as pc
@@ -275,3 +276,53 @@ def test_executors_use_the_options_of_the_store(s3_url, monkeypatch):
     for price in (1, 2):
         hollowcast.spark.publish(s3_url, items(price=price), key="id", tasks=2, storage_options=options)
     assert hollowcast.open(s3_url, storage_options=options)["Item"][7]["price"] == 2
+
+
+@pytest.mark.parametrize(
+    ("rule", "error"),
+    [
+        (["--require", "price>1"], "stored rule require price>1: .* 199 in all"),
+        (["--max-field-change", "price=10%"], "stored rule max-field-change"),
+        (["--min-count", "200"], "stored rule min-count"),
+        (["--unique", "id"], "stored rule unique id` needs all records at once"),
+    ],
+)
+def test_a_job_obeys_stored_rules_or_refuses(rule, error, command):
+    hollowcast.spark.publish("items", items(price=2), key="id")
+    command("rules", "items", *rule)
+    with pytest.raises(hollowcast.InvalidError, match=error):
+        hollowcast.spark.publish("items", items(199, price=1), tasks=2)
+    assert hollowcast.spark.publish("items", items(199, price=1), skip_rules=True, message="why").version == 2
+
+
+def test_a_job_fails_if_the_rules_change_meanwhile(command, monkeypatch):
+    hollowcast.spark.publish("items", items(price=2), key="id")
+    run = Engine.run
+
+    def with_new_rules(*arguments):
+        command("rules", "items", "--require", "price>1")
+        return run(*arguments)
+
+    monkeypatch.setattr(Engine, "run", with_new_rules)
+    with pytest.raises(hollowcast.ConflictError, match="rules"):
+        hollowcast.spark.publish("items", items(price=1))
+    assert hollowcast.spark.publish("items", items(price=3), references={"Item.id": "Item"}).version == 2
+    assert hollowcast.spark.publish("items", items(price=4)).version == 3
+    assert "not checked" not in command("versions", "items")
+    assert "$references" in command("schema", "items")
+    assert command("verify", "items").startswith("clean")
+
+
+def test_a_path_of_spark_does_not_become_a_local_folder():
+    with pytest.raises(hollowcast.InvalidError, match="looks like a URL"):
+        hollowcast.spark.publish("dbfs:/mnt/items", items(), key="id")
+
+
+@pytest.mark.parametrize(
+    ("server", "by_id"), [("3.5.1", False), ("4.0.0-preview2", False), ("4.1.0", True), ("4.10", True)]
+)
+def test_a_new_client_asks_an_old_server_for_nothing_new(server, by_id):
+    rows = type("Frame", (mock.Mock,), {"repartitionById": mock.Mock()})()
+    rows.sparkSession.version = server
+    hollowcast.spark._by_task(rows, 2)
+    assert (rows.repartitionById.called, rows.repartition.called) == (by_id, not by_id)

@@ -118,3 +118,11 @@ def test_a_signed_dataset_with_patches_is_read_in_parts(spark, signed_items, com
     sizes = json.loads(command("versions", "items", "--json"))[0]["bytes"]
     assert 2 * sizes["delta"] < sizes["reverse"]
     assert command("verify", "items", "--trust", "trust.toml").startswith("clean")
+
+
+def test_a_stored_rule_refuses_a_version(spark, publish_items, command):
+    publish_items(1)
+    command("rules", "items", "--require", "price>0")
+    frame = spark.range(100, numPartitions=1).selectExpr("id", "id AS price")
+    with pytest.raises(hollowcast.InvalidError, match="stored rule require price>0"):
+        hollowcast.spark.publish("items", frame, tasks=2)

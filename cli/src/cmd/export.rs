@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result};
 use clap::{Args, ValueEnum};
 use hollowcast::state::{Row, State, Table};
+use hollowcast::store::refuse_foreign_path;
 use hollowcast_records::export::{CsvOptions, ExportError, Exporter};
 use hollowcast_records::ingest::Delimiter;
 use hollowcast_records::sort_key;
@@ -77,6 +78,7 @@ impl Export {
         if let Some(conflict) = self.conflict(common) {
             return Err(Usage(conflict.to_owned()).into());
         }
+        self.out.as_deref().map_or(Ok(()), refuse_foreign_path).map_err(hollowcast::Error::from)?;
         let session = Session::open(&self.dataset.open(common)?, common)?.of_type(self.type_name.as_deref());
         let loaded = session.load(self.version).await?;
         let state = &loaded.state;

@@ -188,7 +188,12 @@ impl Row<'_> {
         vec![
             entry.sequence.to_string(),
             time(entry.at),
-            if is_repair { "repair" } else { kind_name(entry.kind) }.to_owned(),
+            match is_repair {
+                true => "repair",
+                false if hollowcast::rules::is_change(entry) => "rules",
+                false => kind_name(entry.kind),
+            }
+            .to_owned(),
             entry.epoch.to_string(),
             entry.oldest_version().to_string(),
             entry.latest_version().to_string(),

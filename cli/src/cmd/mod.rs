@@ -23,6 +23,7 @@ pub mod publish;
 pub mod retain;
 pub mod rollback;
 pub mod rollout;
+pub(crate) mod rules;
 pub mod schema;
 #[cfg(feature = "services")]
 pub mod serve;
@@ -46,6 +47,7 @@ pub(crate) enum Command {
     Publish(Box<publish::Publish>),
     Set(Box<edit::Set>),
     Delete(Box<edit::Delete>),
+    Rules(Box<rules::RulesVerb>),
     Get(get::Get),
     Find(find::Find),
     Export(export::Export),
@@ -138,6 +140,7 @@ impl Command {
             Self::Publish(command) => command.run(&common).await,
             Self::Set(command) => command.run(&common).await,
             Self::Delete(command) => command.run(&common).await,
+            Self::Rules(command) => Box::pin(command.run(&common)).await,
             Self::Get(command) => command.run(&common).await,
             Self::Find(command) => command.run(&common).await,
             Self::Export(command) => command.run(&common).await,

@@ -17,7 +17,7 @@ use crate::progress::bars;
 
 /// Fetch and check all objects of a dataset
 ///
-/// Checks checksums and structure, and the fingerprint of each version along the deltas and reverse deltas. Names each object that is damaged or
+/// Checks checksums and structure, the stored rules, and the fingerprint of each version along the deltas and reverse deltas. Names each object that is damaged or
 /// missing. With a trust file, it also checks signatures and digests, and tells how old the newest signature is.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
@@ -38,6 +38,7 @@ impl Verify {
         let options = VerifyOptions { version: self.version.map(Version), progress: bars() };
         let dataset = self.dataset.open(common)?;
         let checked = hollowcast::tools::verify(&dataset, options).await?;
+        hollowcast::rules::read(&dataset).await?;
         let signed = hollowcast::signing::newest(&dataset).await?;
         if common.json {
             print_json(&json!({

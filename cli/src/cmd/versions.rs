@@ -10,6 +10,7 @@ use hollowcast::format::{Manifest, ManifestReference};
 use hollowcast::identifiers::Fingerprint;
 use hollowcast::loader::Chain;
 use hollowcast::log::{EntryKind, LogEntry, Rollout, RolloutState, SnapshotReference, Target};
+use hollowcast::rules;
 use hollowcast::signing::{self, CheckedEntry};
 use hollowcast::tools::Refusal;
 use serde_json::{Map, Value, json};
@@ -34,7 +35,7 @@ const OTHER_ENTRIES: usize = 500;
 /// without a delta, and a late snapshot was added after its version. Attempts to publish the next version that checks refused follow the list.
 ///
 /// With --json, a version also has its parent, its epoch, its fingerprint, and the rings whose target it is; ring "" is the default ring. Its `refusals`
-/// are the refused attempts to publish the version after it.
+/// are the refused attempts to publish the version after it. It is `unchecked` if the dataset had rules, and its writer did not run them.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast versions ./data/airports
@@ -65,11 +66,13 @@ impl Versions {
             Err(error) => return Err(error.into()),
         };
         let refusals = refusals_of(&dataset).await;
+        let revisions = rules::history(&dataset).await?;
         let commits = signed_commits(&dataset, &entry, manifests.len()).await?;
         let is_checked = dataset.checks_signatures()?;
         let rows = manifests.iter().map(|(reference, manifest)| {
             let signature = commits.get(reference).and_then(|commit| Signature::of(commit, is_checked));
-            (Row::new(manifest, &entry, &refusals), signature)
+            let evades_rules = rules::is_unchecked(&revisions, manifest.version, &manifest.tags);
+            (Row { evades_rules, ..Row::new(manifest, &entry, &refusals) }, signature)
         });
         if common.json {
             let rows = rows.map(|(row, signature)| {
@@ -117,6 +120,8 @@ struct Row<'m> {
     rollout: Option<&'m Rollout>,
     /// Refused attempts to publish the next version.
     refusals: Vec<&'m Refusal>,
+    /// Whether the dataset had rules that have not checked the version.
+    evades_rules: bool,
 }
 
 impl<'m> Row<'m> {
@@ -128,6 +133,7 @@ impl<'m> Row<'m> {
             targets: entry.targets.iter().filter(has_version).collect(),
             rollout: entry.rollout.as_ref().filter(|rollout| rollout.version.version == manifest.version),
             refusals: refused_after(refusals, manifest.version).collect(),
+            evades_rules: false,
         }
     }
 
@@ -199,14 +205,15 @@ impl<'m> Row<'m> {
             "rings": self.targets.iter().map(ring).collect::<Vec<_>>(),
             "rollout": self.rollout.map(rollout_json),
             "tags": self.manifest.tags,
+            "unchecked": self.evades_rules,
             "refusals": self.refusals.iter().map(|refusal| refusal_json(refusal)).collect::<Vec<_>>(),
         })
     }
 
     fn cells(&self) -> Vec<String> {
         let size = |length: Option<u64>| length.map_or_else(|| "-".to_owned(), bytes);
-        let tags: Vec<String> =
-            self.manifest.tags.iter().map(|(name, value)| format!("{name}={value}")).collect();
+        let tags = self.manifest.tags.iter().filter(|(name, _)| *name != rules::TAG);
+        let tags: Vec<String> = tags.map(|(name, value)| format!("{name}={value}")).collect();
         vec![
             self.manifest.version.to_string(),
             self.time(),
@@ -221,7 +228,7 @@ impl<'m> Row<'m> {
         ]
     }
 
-    /// Returns remarks: target, rings, rollout, break, late snapshot, parts.
+    /// Returns remarks: target, rings, rollout, break, late snapshot, rules, parts.
     fn notes(&self) -> Vec<String> {
         let mut notes = Vec::new();
         for target in &self.targets {
@@ -237,6 +244,7 @@ impl<'m> Row<'m> {
         notes.extend(unfinished.map(|rollout| format!("rollout {}", rollout.state)));
         notes.extend(self.is_break().then(|| "break".to_owned()));
         notes.extend(self.has_late_snapshot().then(|| "late snapshot".to_owned()));
+        notes.extend(self.evades_rules.then(|| "not checked by the rules".to_owned()));
         let parts = self.manifest.parts.count();
         notes.extend((parts > 1).then(|| format!("{parts} parts")));
         notes

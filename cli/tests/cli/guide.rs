@@ -178,6 +178,12 @@ fn the_output_on_the_page_on_schemas_is_right_with_capnp() {
     follow(&page("cli/tests/transcripts/schema-file.txt"));
 }
 
+#[test]
+fn the_output_on_the_pages_on_rules_and_references_is_right() {
+    follow(&page("docs/rules.md"));
+    follow(&page("docs/references.md"));
+}
+
 #[cfg(feature = "services")]
 #[test]
 fn the_output_in_the_guide_to_rollouts_is_right() {

@@ -37,6 +37,7 @@ mod part_sums;
 mod positions;
 mod produce;
 mod race;
+mod references;
 mod released;
 mod restored;
 mod rollouts;
@@ -49,6 +50,7 @@ mod several_types;
 mod signing;
 #[cfg(all(feature = "services", target_os = "linux"))]
 mod state_directory;
+mod stored_rules;
 mod support;
 mod tables;
 mod takeover;

@@ -4,7 +4,8 @@ use std::ops::Range;
 
 use serde_json::json;
 
-use crate::support::Sandbox;
+use crate::support::waiting::WithDeadline;
+use crate::support::{RunResult, Sandbox};
 
 const AIRPORTS: &str = "icao,name,elevation\nEDDF,Frankfurt,364\nKJFK,Kennedy,13\n";
 const CITIES: &str = "name,people\nBonn,330000\nKiel,250000\n";
@@ -195,4 +196,31 @@ fn a_mark_for_no_value_gets_a_warning_until_it_is_named() {
         json!({"icao": "LFPG", "name": "NAME", "elevation": null})
     );
     assert_eq!(sandbox.run("get", &["KJFK"]).json()["elevation"], 13);
+}
+
+#[test]
+fn a_path_of_another_system_does_not_become_a_local_folder() {
+    let sandbox = Sandbox::new();
+    sandbox.publish("a.csv", "id\n1\n", &["--type", "Item", "--key", "id"]).succeeds();
+    let run = |line: &str| {
+        RunResult::from(sandbox.program().args(line.split(' ')).current_dir(sandbox.folder()).run_to_end())
+    };
+    let lines = [
+        "publish NAME:/mnt/items a.csv --type Item --key id",
+        "export data/airports --out NAME:/items.csv",
+        "publish data/airports Item=NAME:/items.csv",
+        "generate ts data/airports --out NAME:/code",
+        "ls NAME:/mnt",
+    ];
+    for name in ["dbfs", "hdfs", "s3a", "view-fs"] {
+        for line in lines {
+            let refused = run(&line.replace("NAME", name));
+            assert!(refused.code != 0 && refused.stderr.contains("looks like a URL"), "{refused:?}");
+        }
+        assert!(!sandbox.folder().join(format!("{name}:")).exists());
+    }
+    run(&lines[0].replace("NAME", "./dbfs")).succeeds();
+    for line in lines {
+        run(&line.replace("NAME", "dbfs")).succeeds();
+    }
 }

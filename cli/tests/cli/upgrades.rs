@@ -314,3 +314,22 @@ fn an_older_consumer_follows_a_signed_dataset_and_an_older_writer_needs_a_repair
     reader.serves(4);
     newer.run("verify", &keys[2..]).succeeds();
 }
+
+#[test]
+#[ignore = "needs an older release"]
+fn an_older_release_keeps_stored_rules_and_its_versions_are_marked() {
+    let [older, newer] = releases();
+    publish(&newer, 1, &[]).succeeds();
+    newer.run("rules", &["--require", "name!=Bad"]).succeeds();
+    publish(&newer, 2, &[]).succeeds();
+    let reader = Reader::start(&older, "older", "host-a");
+    reader.serves(2);
+    older.run("verify", &[]).succeeds();
+    publish(&older, 3, &[]).succeeds();
+    older.run("rollback", &["2"]).succeeds();
+    assert_eq!(crate::stored_rules::unchecked(&newer), [4, 3]);
+    older.run("retain", &["--keep", "1", "--max-age", "0s"]).succeeds();
+    newer.run("set", &["A00002", "name=Bad"]).fails(3, &["stored rule"]);
+    publish(&newer, 5, &[]).succeeds();
+    reader.serves(5);
+}

@@ -11,6 +11,7 @@ mod objects;
 mod patches;
 mod postgres;
 mod publication;
+mod rules;
 mod schema;
 mod sections;
 mod state_directory;
@@ -21,7 +22,7 @@ use anyhow::{Context, Result};
 /// Parses an input and uses the result. An error means that the input was refused, which is no failure.
 pub(crate) type Target = Box<dyn FnMut(&[u8]) -> Result<()>>;
 
-pub(crate) const TARGETS: [(&str, fn() -> Result<Target>); 28] = [
+pub(crate) const TARGETS: [(&str, fn() -> Result<Target>); 29] = [
     ("agent", || Ok(Box::new(agent::conversation))),
     ("announcement", || Ok(Box::new(objects::announcement))),
     ("avro", || Ok(avro::start())),
@@ -45,6 +46,7 @@ pub(crate) const TARGETS: [(&str, fn() -> Result<Target>); 28] = [
     ("postgres-client", || Ok(Box::new(postgres::client))),
     ("receipt", distributed::receipts),
     ("report", || Ok(Box::new(objects::report))),
+    ("rules", || Ok(Box::new(rules::revision))),
     ("schema", schema::start),
     ("sections", sections::start),
     ("state-directory", || Ok(Box::new(state_directory::restart))),

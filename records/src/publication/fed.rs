@@ -25,6 +25,12 @@ pub fn fed_by(tags: &Tags) -> Option<&str> {
     }
 }
 
+/// Tells whether the version with these tags is from a feed that runs no checks, because its source has acknowledged the writes.
+#[must_use]
+pub fn is_fed_unchecked(tags: &Tags) -> bool {
+    tags.contains_key(KV_TAG)
+}
+
 /// Fails with `Conflict` and `advice` if a feed has published the version with these tags.
 pub fn refuse_fed(tags: &Tags, advice: &str) -> Result<()> {
     let Some(source) = fed_by(tags) else { return Ok(()) };

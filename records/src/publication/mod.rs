@@ -21,12 +21,15 @@ mod members;
 mod partitions;
 mod publisher;
 mod records;
+mod references;
 mod removal;
 mod respelled_keys;
 mod rollback;
 mod row_count;
 mod rules;
 mod schema;
+#[doc(hidden)]
+pub mod stored;
 mod summary;
 #[cfg(test)]
 mod tests;
@@ -52,11 +55,15 @@ pub use declared::Declared;
 pub use draft::{Draft, Receipt};
 pub use edit::Edit;
 pub use error::OptionsError;
+#[doc(hidden)]
+pub use fed::is_fed_unchecked;
 pub use fed::{fed_by, mark_fed, refuse_fed};
 pub use publisher::Publisher;
 pub use records::Records;
+pub use references::Reference;
 pub use rollback::Rollback;
 pub use rules::{MaxFieldChange, Require, Rules, Unique};
+pub use stored::obey_stored_rules;
 pub use typed::{Typed, TypedKey, TypedPath};
 
 /// Files to publish as a version.

@@ -10,7 +10,10 @@ use hollowcast::{Error, Result, State};
 
 use super::row_count::Notice;
 use super::summary::describes_schema;
-use super::{Checks, Content, Draft, Input, InputOptions, Records, Rules, refuse_fed};
+use super::{
+    Checks, Content, Draft, Input, InputOptions, OptionsError, Records, Reference, Rules, obey_stored_rules,
+    refuse_fed,
+};
 
 /// Publishes files with the same steps and checks in every program.
 ///
@@ -37,6 +40,9 @@ pub struct Publisher {
     options: InputOptions,
     checks: Checks,
     rules: Rules,
+    /// Why the stored rules are skipped.
+    skips_rules: Option<String>,
+    references: Vec<Reference>,
     takeover: TakeoverPolicy,
     progress: Arc<dyn Progress>,
     notice: Arc<dyn Fn(&str) + Send + Sync>,
@@ -53,6 +59,8 @@ impl Publisher {
             options,
             checks: Checks::default(),
             rules: Rules::default(),
+            skips_rules: None,
+            references: Vec::new(),
             takeover: TakeoverPolicy::default(),
             progress: Arc::new(()),
             notice: Arc::new(|_| ()),
@@ -72,6 +80,18 @@ impl Publisher {
     #[must_use]
     pub fn rules(self, rules: Rules) -> Self {
         Self { rules, ..self }
+    }
+
+    /// Publishes without the [stored rules](obey_stored_rules) of the dataset, if there is a reason `why`. The log keeps it. Default: they are obeyed.
+    #[must_use]
+    pub fn skip_rules(self, why: Option<String>) -> Self {
+        Self { skips_rules: why, ..self }
+    }
+
+    /// Declares references in the schema. The dataset keeps them. Default: none.
+    #[must_use]
+    pub fn references(self, references: Vec<Reference>) -> Self {
+        Self { references, ..self }
     }
 
     /// Sets what happens if another producer is live. Default: an error. [`TakeoverPolicy::TakeOver`] also takes the dataset from a feed.
@@ -133,7 +153,7 @@ impl Publisher {
         let records = records(newest)?;
         // An edit has no schema of its own.
         if let Some(newest) = newest.filter(|_| records.schema().types().is_empty()) {
-            self.rules.refuse_misfits(newest.schema())?;
+            self.fit_checks(newest.schema())?;
         }
         Ok(Draft { standby, records, progress: Arc::clone(&self.progress) })
     }
@@ -159,12 +179,20 @@ impl Publisher {
     /// Creates a producer that has not claimed the dataset yet. It gets the checks, the rules, the takeover policy and the progress of this publisher.
     ///
     /// # Errors
-    /// As [`ProducerBuilder::stand_by`].
+    /// As [`ProducerBuilder::stand_by`], and an [`OptionsError`] if the reason to skip the stored rules is empty.
     pub fn stand_by(&self, producer: ProducerBuilder) -> Result<Standby> {
+        let producer = match self.skips_rules.as_deref().map(str::trim) {
+            None => obey_stored_rules(producer),
+            Some("") => {
+                Err(OptionsError("to skip the stored rules, pass a message that says why".to_owned()))?
+            }
+            Some(why) => producer.skip_stored_rules(why),
+        };
         // Changes name each key that they remove.
         let allow_shrink = self.checks.allow_shrink || self.options.content != Content::Complete;
         Checks { allow_shrink, ..self.checks.clone() }
             .add_to(self.rules.add_to(producer))
+            .publish_schema_changes()
             .takeover(self.takeover)
             .wording(self.wording)
             .break_if_unreadable(self.options.accept_break)
@@ -183,7 +211,7 @@ impl Publisher {
     /// Finds the schema of the files for the version after `newest`, which is `None` before the first version.
     ///
     /// # Errors
-    /// As [`Input::prepare`], and an [`OptionsError`](super::OptionsError) if a rule does not fit the schema.
+    /// As [`Input::prepare`], and an [`OptionsError`] if a rule or a reference does not fit the schema.
     pub fn prepare(&self, input: Input, newest: Option<&State>) -> Result<Records> {
         let stored = newest.map(|newest| &**newest.schema());
         let tell = |notice: Message| {
@@ -193,7 +221,9 @@ impl Publisher {
         };
         let mut records = input.prepare_after(&self.options, (stored, newest), &*self.progress, &tell)?;
         records.types.iter_mut().for_each(|input| input.notice = Notice(Arc::clone(&self.notice)));
-        self.rules.refuse_misfits(records.schema())?;
+        records.schema =
+            self.references.iter().try_fold(records.schema, |schema, reference| reference.add_to(schema))?;
+        self.fit_checks(records.schema())?;
         for absent in newest.iter().flat_map(|newest| records.absent_keys(newest)) {
             tell(
                 Message::new(format!("warning: {absent}; "))
@@ -202,6 +232,14 @@ impl Publisher {
             );
         }
         Ok(records)
+    }
+
+    /// Refuses rules that do not fit `schema`, and warns of checks that have nothing to check.
+    fn fit_checks(&self, schema: &hollowcast::Schema) -> Result<()> {
+        if let Some(warning) = self.checks.idle_warning(schema) {
+            (self.notice)(&warning.worded(self.wording).to_string());
+        }
+        self.rules.refuse_misfits(schema)
     }
 
     /// Loads the version to build on, and refuses it if it is fed.

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use hollowcast::producer::Deltas;
 use hollowcast::{Dataset, State};
-use hollowcast_records::publication::{ColumnType, TypedKey};
+use hollowcast_records::publication::{ColumnType, Reference, TypedKey};
 use tokio_util::sync::CancellationToken;
 
 use super::Health;
@@ -27,6 +27,8 @@ pub struct SourceContext {
     pub type_name: Option<String>,
     /// Types of columns, instead of the declared or inferred ones.
     pub columns: Vec<ColumnType>,
+    /// References, which the feed adds to the schema of the source.
+    pub references: Vec<Reference>,
     /// The keys of new types.
     pub key: Vec<TypedKey>,
     /// Whether the source may lack fields and types of the dataset.
@@ -56,6 +58,7 @@ impl SourceContext {
             shutdown,
             type_name: None,
             columns: Vec::new(),
+            references: Vec::new(),
             key: Vec::new(),
             allow_missing: false,
             widen: false,

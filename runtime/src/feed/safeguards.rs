@@ -4,7 +4,7 @@ use futures::future::BoxFuture;
 use hollowcast::advice::Wording;
 use hollowcast::producer::ProducerBuilder;
 use hollowcast::{Error, ErrorKind, Result, Schema, State};
-use hollowcast_records::publication::{Checks, Rules, fed_by};
+use hollowcast_records::publication::{Checks, Rules, fed_by, obey_stored_rules};
 
 use super::SourceContext;
 use super::losses::Losses;
@@ -27,7 +27,12 @@ impl Safeguards {
     pub(super) fn add_to(&self, producer: ProducerBuilder) -> ProducerBuilder {
         let producer = self.context.deltas.into_iter().fold(producer, ProducerBuilder::deltas);
         let producer = self.context.parts.into_iter().fold(producer, ProducerBuilder::parts);
-        self.checks.add_to_feed(self.rules.add_to(producer)).wording(self.wording)
+        self.checks.add_to_feed(self.rules.add_to(obey_stored_rules(producer))).wording(self.wording)
+    }
+
+    /// Adds the configured references to the schema of the source.
+    pub(super) fn with_references(&self, schema: Schema) -> Result<Schema> {
+        self.context.references.iter().try_fold(schema, |schema, reference| reference.add_to(schema))
     }
 
     /// Returns the version that the source `name` has to continue, which is none if it is replaced. Fails if that source has not published it.
@@ -62,6 +67,9 @@ impl Safeguards {
 
     /// Refuses a copy with `schema` that takes more from `parent` than is allowed. Returns whether its types must be stated anew.
     pub(super) fn judge_schema(&self, parent: &State, schema: &Schema) -> Result<bool> {
+        if let Some(warning) = self.checks.idle_warning(schema) {
+            tracing::warn!("{}", warning.worded(self.wording));
+        }
         let Losses { types, fields, changes, lacks_label } = Losses::between(parent.schema(), schema);
         if parent.version().is_none() || self.context.replaces(parent) {
             return Ok(lacks_label || !fields.is_empty());

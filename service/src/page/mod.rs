@@ -22,6 +22,7 @@ mod part;
 mod record;
 mod records;
 mod rollout;
+mod rules;
 mod schema;
 mod subject;
 mod table;
@@ -113,7 +114,7 @@ async fn versions(visit: Visit) -> Answer {
     let followed = visit.with_history()?;
     let timeline = followed.timeline(parameters.before, VERSIONS).await;
     let timeline = timeline.map_err(|error| visit.failure(&error))?;
-    Ok(timeline::page(subject, &timeline, &followed.signers(), parameters.before))
+    Ok(timeline::page(subject, &timeline, &followed.signers(), &followed.rules(), parameters.before))
 }
 
 async fn schema(visit: Visit) -> Result<Response, Failure> {

@@ -103,7 +103,7 @@ fn text(markup: maud::Markup) -> String {
 fn an_undone_version_says_how_long_readers_had_it() {
     let timeline = timeline_with_undo();
     let subject = subject(timeline.dataset.clone());
-    let shown = text(timeline::page(&subject, &timeline, &Signers::default(), None));
+    let shown = text(timeline::page(&subject, &timeline, &Signers::default(), &Ok(None), None));
     assert!(shown.contains("Version 15 is 38 hours old. Readers get the newest."), "{shown}");
     assert!(shown.contains("Release 14 Undone after 17 min"), "{shown}");
     assert!(shown.contains("Held at version 13 for 10 min: elevations are in metres"), "{shown}");
@@ -126,8 +126,13 @@ fn a_version_that_was_taken_back_does_not_wait_for_an_unpin() {
         Rollout { number: 40, version: 15, before: 14, plan, ring, state: RolloutState::TakenBack, by, why };
     timeline.dataset =
         DatasetStatus { hold: Some(hold), rollout: Some(rollout), ..status(timeline.versions[1].clone()) };
-    let shown =
-        text(timeline::page(&subject(timeline.dataset.clone()), &timeline, &Signers::default(), None));
+    let shown = text(timeline::page(
+        &subject(timeline.dataset.clone()),
+        &timeline,
+        &Signers::default(),
+        &Ok(None),
+        None,
+    ));
     assert!(shown.contains("Version 15 taken back from canary: “too slow”"), "{shown}");
     assert!(shown.contains("Release 15 Taken back") && !shown.contains("unpin"), "{shown}");
 }
@@ -139,8 +144,13 @@ fn a_silent_store_is_told_with_its_time() {
     dataset.problem =
         Some(Problem { message: "connection refused".to_owned(), is_damaged: false, is_empty: false, since });
     let timeline = Timeline { dataset, ..timeline_with_undo() };
-    let shown =
-        text(timeline::page(&subject(timeline.dataset.clone()), &timeline, &Signers::default(), None));
+    let shown = text(timeline::page(
+        &subject(timeline.dataset.clone()),
+        &timeline,
+        &Signers::default(),
+        &Ok(None),
+        None,
+    ));
     assert!(shown.contains("Version 15 is 38 hours old, and was the newest 3 minutes ago."), "{shown}");
     assert!(shown.contains("connection refused"), "{shown}");
 }

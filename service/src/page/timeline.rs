@@ -1,19 +1,28 @@
 //! The versions of a dataset: how old is the data, is a bad version out, and who holds the readers?
 
+use hollowcast::Version;
+use hollowcast::rules::{TAG, is_unchecked};
 use maud::{Markup, html};
 
 use super::chart;
 use super::counts;
 use super::events;
 use super::rollout;
+use super::rules;
 use super::subject::{Page, Subject, Tab};
 use super::undo::Undo;
 use super::words::{Units, bytes, duration, number};
-use crate::read::Signers;
 use crate::read::answers::{Event, EventKind, Hold, HoldReason, RolloutState, Timeline, VersionSummary};
+use crate::read::{KnownRules, Signers};
 
 /// Shows versions and events. `before` is the version that the address names as the end of the page.
-pub(super) fn page(subject: &Subject, timeline: &Timeline, signers: &Signers, before: Option<u64>) -> Markup {
+pub(super) fn page(
+    subject: &Subject,
+    timeline: &Timeline,
+    signers: &Signers,
+    rules: &KnownRules,
+    before: Option<u64>,
+) -> Markup {
     let address = subject.address(&[]).with("before", before);
     subject.render(Page {
         tab: Tab::Versions,
@@ -23,7 +32,8 @@ pub(super) fn page(subject: &Subject, timeline: &Timeline, signers: &Signers, be
         notice: html! { (rollout::notice(&subject.dataset)) (notice(subject, timeline)) },
         content: html! {
             div.overview { (chart::of(subject, &timeline.versions)) (facts(subject, timeline, signers)) }
-            (versions(subject, timeline, signers))
+            (rules::section(rules, subject.clock))
+            (versions(subject, timeline, signers, rules))
             (pages(subject, timeline, before))
         },
         has_search: false,
@@ -154,7 +164,7 @@ fn ends_a_hold(event: &Event, events: &[Event]) -> bool {
     matches!(event.what, EventKind::Released { .. }) && events.iter().any(is_end)
 }
 
-fn versions(subject: &Subject, timeline: &Timeline, signers: &Signers) -> Markup {
+fn versions(subject: &Subject, timeline: &Timeline, signers: &Signers, rules: &KnownRules) -> Markup {
     html! {
         div.scroll tabindex="0" role="region" aria-label="Versions" {
             table.fold.versions {
@@ -170,7 +180,7 @@ fn versions(subject: &Subject, timeline: &Timeline, signers: &Signers) -> Markup
                 tbody {
                     @for row in rows(timeline) {
                         @match row {
-                            Row::Version(version) => { (version_row(subject, timeline, version, signers.of_versions.get(&version.version))) }
+                            Row::Version(version) => { (version_row(subject, timeline, version, signers.of_versions.get(&version.version), rules)) }
                             Row::Event(event) => { (event_row(subject, event)) }
                         }
                     }
@@ -185,7 +195,9 @@ fn version_row(
     timeline: &Timeline,
     version: &VersionSummary,
     key: Option<&String>,
+    rules: &KnownRules,
 ) -> Markup {
+    let revisions = rules.as_ref().map(Option::as_slice).unwrap_or_default();
     let changes = subject.changes_of(version.version).filter(|_| version.version > timeline.oldest);
     html! {
         tr {
@@ -198,6 +210,7 @@ fn version_row(
             td {
                 @if let Some(reason) = events::reason(version) { bdi { (reason) } }
                 (tags(subject, timeline, version))
+                @if is_unchecked(revisions, Version(version.version), &version.tags) { " " span.tag.alert { "Not checked by the rules" } }
                 @if !version.writer.is_empty() { small { bdi { (version.writer) } @if let Some(key) = key { ", signed by " bdi { (key) } } } }
             }
             (counts::cells(counts::of_version(version)))
@@ -218,7 +231,7 @@ fn tags(subject: &Subject, timeline: &Timeline, version: &VersionSummary) -> Mar
             _ => { @if version.version > current { " " span.tag { "Waits" } } }
         }
         @if version.is_break { " " span.tag { "New schema" } }
-        @for (name, value) in &version.tags { " " span.tag { bdi { (name) @if !value.is_empty() { ": " (value) } } } }
+        @for (name, value) in version.tags.iter().filter(|(name, _)| *name != TAG) { " " span.tag { bdi { (name) @if !value.is_empty() { ": " (value) } } } }
         @if let Some(undo) = Undo::of(version, timeline) {
             " " span.tag.removed { "Undone" @if let Some(lasted) = undo.lasted { " after " (duration(lasted, Units::Short)) } }
         }

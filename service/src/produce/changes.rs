@@ -70,6 +70,7 @@ impl ProducerConfiguration {
         let mut context = SourceContext::new(self.open_dataset()?, Metrics::new(), shutdown);
         context.type_name = self.source.type_name.clone();
         context.columns = self.source.columns.clone();
+        context.references = self.source.references.clone();
         context.key = self.source.key.clone();
         context.allow_missing = self.source.allow_missing;
         context.widen = self.source.widen;

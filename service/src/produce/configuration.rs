@@ -7,7 +7,7 @@ use std::time::Duration;
 use hollowcast::producer::Deltas;
 use hollowcast::{Dataset, Result};
 use hollowcast_records::ingest::{Delimiter, Encoding, FileSearch, Format, TextOptions};
-use hollowcast_records::publication::{Checks, ColumnType, Rules, TypedKey, TypedPath};
+use hollowcast_records::publication::{Checks, ColumnType, Reference, Rules, TypedKey, TypedPath};
 use hollowcast_runtime::http::MonitoringConfiguration;
 use hollowcast_runtime::producing::RetentionConfiguration;
 use serde::{Deserialize, Deserializer};
@@ -73,6 +73,9 @@ pub struct SourceConfiguration {
     pub new_type: bool,
     /// Types of columns.
     pub columns: Vec<ColumnType>,
+    /// References between types.
+    #[serde(default)]
+    pub references: Vec<Reference>,
     /// Whether fields are widened.
     pub widen: bool,
     /// The format; none to recognise it.

@@ -27,6 +27,7 @@ pub(super) fn configured(configuration: &ProducerConfiguration) -> Publisher {
     Publisher::new(options)
         .checks(configuration.checks.clone())
         .rules(source.rules.clone())
+        .references(source.references.clone())
         .wording(settings)
         .notices(|text| tracing::info!("{text}"))
         .fed_advice("choose another dataset, or end the feeding once with `hollowcast publish --take-over`")

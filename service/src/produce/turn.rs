@@ -24,6 +24,8 @@ pub(super) struct Turn<'s> {
     producer: Producer,
     /// The newest version has the content of the source, as far as that is known.
     is_current: bool,
+    /// A check has refused the last input, so other rules are a reason to try it again.
+    is_refused: bool,
 }
 
 /// The turn is over: another producer has taken over, or the service ends.
@@ -36,7 +38,7 @@ impl<'s> Turn<'s> {
         source: &'s mut Source,
         shutdown: &'s Shutdown,
     ) -> Self {
-        Self { service, shutdown, source, producer, is_current: false }
+        Self { service, shutdown, source, producer, is_current: false, is_refused: false }
     }
 
     /// Publishes the source whenever it is ready, until the turn is over.
@@ -50,6 +52,7 @@ impl<'s> Turn<'s> {
         while let Ok(input) = self.next_input().await {
             let result = publisher.publish(&mut self.producer, input).await;
             self.is_current = result.is_ok();
+            self.is_refused = matches!(result, Err(Failure::Refused(_)));
             match &result {
                 Ok(outcome) => self.service.metrics.succeeded(outcome, self.producer.state()),
                 Err(Failure::Invalid(_) | Failure::Refused(_)) => self.service.metrics.refused(),
@@ -86,11 +89,15 @@ impl<'s> Turn<'s> {
     async fn next_input(&mut self) -> Result<Result<SourceInput, Error>, Over> {
         let is_watched = self.is_current && self.source.is_watched();
         let metrics = is_watched.then_some(&*self.service.metrics);
-        tokio::select! {
-            biased;
-            () = self.shutdown.requested() => Err(Over),
-            input = self.source.next() => Ok(input),
-            over = until_fenced(&mut self.producer, metrics) => Err(over),
+        loop {
+            tokio::select! {
+                biased;
+                () = self.shutdown.requested() => return Err(Over),
+                input = self.source.next() => return Ok(input),
+                watched = watch(&mut self.producer, metrics, self.is_refused) => watched?,
+            }
+            self.is_refused = false;
+            self.source.retry_in(Duration::ZERO);
         }
     }
 }
@@ -106,19 +113,30 @@ async fn set_policy(service: &ProducerService) {
 }
 
 /// Reads the log from time to time until another producer has taken over, or the newest version is lost. Meanwhile, `metrics` show that the newest version is up to date.
-async fn until_fenced(producer: &mut Producer, metrics: Option<&ProducerMetrics>) -> Over {
+///
+/// With `until_new_rules`, it also ends when the stored rules have changed.
+async fn watch(
+    producer: &mut Producer,
+    metrics: Option<&ProducerMetrics>,
+    until_new_rules: bool,
+) -> Result<(), Over> {
     loop {
         sleep(CONFIRMATION).await;
         let (published, version) = (producer.entry().latest, producer.version());
         match producer.restore().await {
             // The store was restored from a backup. The next turn publishes the source again.
-            Ok(()) if producer.entry().latest != published && producer.version() <= version => return Over,
+            Ok(()) if producer.entry().latest != published && producer.version() <= version => {
+                return Err(Over);
+            }
             Ok(()) => metrics.into_iter().for_each(ProducerMetrics::checked),
             Err(error) if error.kind() == ErrorKind::Fenced => {
                 tracing::warn!("{error}");
-                return Over;
+                return Err(Over);
             }
             Err(error) => tracing::warn!("the log cannot be read: {error}"),
+        }
+        if until_new_rules && producer.has_new_rules().await {
+            return Ok(());
         }
     }
 }

@@ -62,6 +62,7 @@ pub(super) fn settings(advice: &Advice) -> String {
 fn name(term: &Term) -> Option<String> {
     Some(match term {
         Term::ColumnOption => "source.columns".into(),
+        Term::ReferenceOption => "source.references".into(),
         Term::KeyOption => "source.key".into(),
         Term::Key { type_name, columns } => {
             let of_type = type_name.as_ref().map(|name| format!("{name}=")).unwrap_or_default();

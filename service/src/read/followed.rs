@@ -124,6 +124,11 @@ impl Followed {
         self.consumer.get()?.signed()
     }
 
+    /// Returns the stored rules, from memory.
+    pub(crate) fn rules(&self) -> super::KnownRules {
+        self.past.rules()
+    }
+
     /// Returns who has signed the dataset, from memory.
     pub(crate) fn signers(&self) -> Signers {
         Signers { newest: self.signed(), ..self.past.signers() }

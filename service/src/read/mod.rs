@@ -31,5 +31,6 @@ pub use error::ReadError;
 pub use followed::Followed;
 pub(crate) use known::Signers;
 pub(crate) use part::HeldPart;
+pub(crate) use past::KnownRules;
 pub use view::{RecordQuery, View};
 pub(crate) use visible::{Guarded, Permitted, Visible};

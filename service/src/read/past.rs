@@ -6,7 +6,8 @@ use std::time::Duration;
 use futures::{StreamExt, TryStreamExt, stream};
 use hollowcast::loader::VersionLoader;
 use hollowcast::log::LogEntry;
-use hollowcast::{Consumer, signing, tools};
+use hollowcast::rules::{self, Revision};
+use hollowcast::{Consumer, ErrorKind, signing, tools};
 use tokio::sync::Notify;
 
 use super::answers::{Event, Hold, Refusal, Rollout, VersionSummary};
@@ -24,16 +25,20 @@ const REQUESTS: usize = 16;
 /// How long a page waits for versions that are not in memory.
 const PATIENCE: Duration = Duration::from_secs(3);
 
+/// The stored rules, or the reason why no writer can use them.
+pub(crate) type KnownRules = Result<Option<Revision>, String>;
+
 /// Reads manifests and the log, and keeps what they say. Both never change, so each object is read once.
 pub(super) struct Past {
     loader: VersionLoader,
     known: Mutex<Known>,
+    rules: Mutex<KnownRules>,
     refreshed: Notify,
 }
 
 impl Past {
     pub(super) fn new(loader: VersionLoader) -> Self {
-        Self { loader, known: Mutex::default(), refreshed: Notify::new() }
+        Self { loader, known: Mutex::default(), rules: Mutex::new(Ok(None)), refreshed: Notify::new() }
     }
 
     /// Moves to the newest entry of the log, which the consumer has just read.
@@ -61,12 +66,32 @@ impl Past {
         if let Some(entry) = entry.filter(|_| unread > 0) {
             // An event is the difference to the entry before.
             let entries = signing::entries(self.loader.dataset(), unread.min(ENTRIES) as usize + 1).await?;
+            // Each change of the rules has an entry, so they cost no request otherwise.
+            let has_gap = unread > ENTRIES || unread == entry.sequence.0;
+            let mut news = entries.iter().filter_map(|checked| checked.entry.as_ref());
+            if has_gap || news.any(rules::is_change) || self.rules().is_err() {
+                self.read_rules().await?;
+            }
             let mut known = self.known();
             if known.continues(&entry) {
                 known.add_entries(entries);
             }
         }
         self.read_refusals().await
+    }
+
+    async fn read_rules(&self) -> hollowcast::Result<()> {
+        let found = match rules::read(self.loader.dataset()).await {
+            Err(error) if error.kind() == ErrorKind::Unavailable => return Err(error),
+            found => found.map_err(|error| error.to_string()),
+        };
+        *self.rules.lock().unwrap_or_else(PoisonError::into_inner) = found;
+        Ok(())
+    }
+
+    /// Returns the stored rules.
+    pub(super) fn rules(&self) -> KnownRules {
+        self.rules.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// Reads the refused publishes, which the log does not name, if there is a new one.

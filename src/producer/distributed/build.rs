@@ -63,7 +63,8 @@ impl Build {
             return Err(ProducerError::Relabelled { type_name: name.clone() }.into());
         }
         let mut scanned = Vec::new();
-        for validator in &settings.validators {
+        let validators = settings.all_validators();
+        for validator in &validators {
             if let Scope::Ranges(rule) = validator.scope() {
                 scanned.extend(rule.scanned_types(&schema)?);
             }
@@ -85,7 +86,7 @@ impl Build {
             has_snapshot: !preparation.allows_delta() || preparation.snapshot.is_due(1),
             compression: settings.blobs.compression,
             parts: preparation.parts,
-            rules: rules_of(&settings.validators)?,
+            rules: rules_of(&validators)?,
             types: Vec::new(),
         };
         let estimates = estimates.to_vec();

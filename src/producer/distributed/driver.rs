@@ -21,6 +21,7 @@ use crate::format::{FinishedBlob, PREAMBLE_LENGTH, ensure_storable};
 use crate::identifiers::TypeId;
 use crate::loader::transfer::RemoteBlob;
 use crate::log::LogEntry;
+use crate::rules::{self, RulesError};
 use crate::schema::{Schema, TypeFilter};
 use crate::state::State;
 use crate::store::{ObjectKind, ObjectName, REQUESTS};
@@ -111,7 +112,8 @@ impl Driver {
         self.producer.restore().await?;
         self.producer.ownership.first_heartbeat().await;
         self.delete_staged().await;
-        let newest = &mut self.producer.newest;
+        let Producer { settings, log, newest, .. } = &mut *self.producer;
+        settings.rules.update(CycleKind::Full, log.tail(), newest).await?;
         if let Some(manifest) = newest.manifest.as_ref().filter(|_| !newest.is_unreadable) {
             let schema = Arc::clone(newest.state.schema());
             let sums = schema.types().iter().map(|record_type| {
@@ -124,7 +126,9 @@ impl Driver {
                 manifest.key_seed,
                 Arc::clone(&schema),
             );
-            newest.state = Arc::new(empty.outlined(manifest.tags.clone(), sums));
+            let mut tags = manifest.tags.clone();
+            tags.remove(rules::TAG);
+            newest.state = Arc::new(empty.outlined(tags, sums));
         }
         let stored_bytes = self.stored_bytes().await.unwrap_or_default();
         Build::new(&self.producer, options, estimates, stored_bytes)
@@ -219,7 +223,7 @@ async fn conclude(
     // A driver that is fenced uploads nothing.
     producer.restore().await?;
     let random = &*producer.log.dataset().environment().random;
-    let decision = build.decide(receipts, &producer.settings.validators, random)?;
+    let decision = build.decide(receipts, &producer.settings.all_validators(), random)?;
     if let Decision::Publish(prepared, _) = &decision
         && let Some(publication) = already_published(producer, prepared)
     {
@@ -227,6 +231,10 @@ async fn conclude(
         return Ok(Some(CycleOutcome::Published(Box::new(publication))));
     }
     build.plan.confirm(&producer.entry)?;
+    // The tasks may have run for hours, and have measured for the rules of the plan.
+    if producer.settings.rules.have_changed(producer.log.tail(), &producer.newest).await? {
+        return Err(RulesError::Changed.into());
+    }
     if !matches!(decision, Decision::Repeat) {
         producer.tracker.reach(CycleStep::Populated);
     }

@@ -189,6 +189,7 @@ fn preparation(
         segments,
         blobs: BlobWriterOptions { compression, temporary_folder, digests, cut: Some(cut) },
         tags: Tags::new(),
+        publishes_schema: false,
         has_new_tags: false,
         deltas: [if planned.has_patches { Deltas::Fields } else { Deltas::Rows }; 2],
         kept_parts: None,

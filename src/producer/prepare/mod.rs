@@ -66,6 +66,7 @@ impl<B> Blobs<B> {
 
 /// Everything that a version is prepared from, besides its records.
 #[derive(Clone)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 pub(super) struct Preparation {
     /// The newest version under its own schema.
     pub(super) published: Arc<State>,
@@ -79,6 +80,8 @@ pub(super) struct Preparation {
     pub(super) tags: Tags,
     /// The tags alone justify a version.
     pub(super) has_new_tags: bool,
+    /// Any change of the schema justifies a version, and not only a new logical type.
+    pub(super) publishes_schema: bool,
     /// The form of deltas that the newest version keeps, and that of the next one. A new choice justifies a version, too.
     pub(super) deltas: [Deltas; 2],
     /// The sums of parts in the newest version, if its manifest is known.
@@ -122,6 +125,7 @@ impl Preparation {
             blobs: settings.blobs.clone(),
             tags: options.tags.clone(),
             has_new_tags: options.publish_tags && options.tags != *newest.state.tags(),
+            publishes_schema: settings.publishes_schema && newest.reference.is_some(),
             allow_empty: options.allow_empty,
             deltas,
             parts,
@@ -158,6 +162,7 @@ impl Preparation {
             && self.kept_parts.as_ref().is_none_or(|kept| kept.count() == self.parts)
             && !after.relabels(before)
             && !before.relabels(after)
+            && (!self.publishes_schema || Arc::ptr_eq(before, after) || before == after)
     }
 
     fn prepared(

@@ -18,6 +18,7 @@ fn after(published: Arc<State>) -> Preparation {
         segments: SegmentStore::heap(),
         blobs: BlobWriterOptions::default(),
         tags: Tags::new(),
+        publishes_schema: false,
         has_new_tags: false,
         deltas: [Deltas::Rows; 2],
         kept_parts: None,

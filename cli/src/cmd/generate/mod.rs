@@ -64,6 +64,7 @@ impl Generate {
     /// Writes the one file of the language.
     pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
         let package = self.package()?;
+        hollowcast::store::refuse_foreign_path(&self.out).map_err(hollowcast::Error::from)?;
         let session = Session::open(&self.dataset.open(common)?, common)?.without_records();
         let state = session.load(self.version).await?.state;
         if let Some(unknown) = self.types.iter().find(|name| state.schema().find_type(name).is_none()) {

@@ -12,7 +12,7 @@ use hollowcast::producer::CycleOptions;
 use hollowcast::{Dataset, Schema};
 use hollowcast_records::ingest::{Delimiter, FileSearch, Format, Source, TextOptions};
 use hollowcast_records::publication::{
-    ColumnType, Content, Draft, Input, InputOptions, Typed, TypedKey, TypedPath,
+    ColumnType, Content, Draft, Input, InputOptions, Reference, Typed, TypedKey, TypedPath,
 };
 
 use crate::arguments::{Common, DatasetUrl};
@@ -43,13 +43,14 @@ const CHECKS: &str = "Checks before anything is published";
 #[command(
     // The usage that clap derives from the group shows the files before the URL.
     override_usage = "hollowcast publish [OPTIONS] <URL> [[TYPE=]FILE]...",
-    group = ArgGroup::new("what").required(true).multiple(true).args(["files", "upsert", "merge", "delete", "drop_type"]),
+    group = ArgGroup::new("what").required(true).multiple(true).args(["files", "upsert", "merge", "delete", "drop_type", "reference"]),
     after_help = "Examples:
   hollowcast publish ./data/airports airports.csv --type Airport --key icao
   hollowcast publish ./data/airports airports-march.csv.zst --tag release=20260304
   hollowcast publish ./data/airports airports.csv --message 'corrected elevations'
   zcat movies.jsonl.gz | hollowcast publish ./data/movies - --type Movie --key id
   hollowcast publish ./data/shop Item=items.csv Sale=sales.csv --key Item=id --key Sale=shop,day
+  hollowcast publish ./data/shop --reference Sale.item=Item --no-dangling
   hollowcast publish ./data/items s3://lake/items --marker _SUCCESS
   hollowcast publish ./data/shop Item=items.jsonl --schema shop.capnp
   hollowcast publish ./data/airports airports.csv --min-count 5000 --max-shrink 10%
@@ -102,6 +103,11 @@ pub struct Publish {
     /// generated code for the old field stay at their version.
     #[arg(long, conflicts_with_all = ["schema", "upsert", "merge", "delete"], help_heading = TYPES)]
     widen: bool,
+    /// Declare that a field holds keys of a type, as in Product.brand=Brand; can be repeated
+    ///
+    /// The dataset keeps the reference, and --no-dangling checks it. Without files, the version changes only the schema.
+    #[arg(long, value_name = "TYPE.FIELD=TYPE", help_heading = TYPES)]
+    reference: Vec<Reference>,
     /// Allow types that an existing dataset does not have yet
     #[arg(long, help_heading = TYPES)]
     new_type: bool,
@@ -182,8 +188,10 @@ impl Publish {
         let given = self.schema.as_deref().map(read_schema).transpose().map_err(hollowcast::Error::from)?;
         let (files, options) = (self.record_files().cloned(), common.borrowed_store_options());
         let search = FileSearch::new(files, self.marker.clone(), self.dataset.as_os_str(), &options)?;
-        let (dataset, publisher) =
-            (search.open_dataset()?, self.version.publisher(self.input_options(given)));
+        let (dataset, publisher) = (
+            search.open_dataset()?,
+            self.version.publisher(self.input_options(given)).references(self.reference.clone()),
+        );
         let draft =
             publisher.draft(self.version.producer(&dataset, common)?, |_| self.input(&search)).await?;
         Ok((dataset, draft))

@@ -62,6 +62,11 @@ pub(in crate::cmd) struct VersionArgs {
     checks: Checks,
     #[command(flatten)]
     rules: Rules,
+    /// Publish without the rules that the dataset stores; this needs --message
+    ///
+    /// The log keeps the message, and `versions` marks the version. All other checks still apply.
+    #[arg(long, help_heading = VERSION)]
+    skip_rules: bool,
 }
 
 /// Parses `NAME=VALUE`.
@@ -84,6 +89,7 @@ impl VersionArgs {
         Publisher::new(options)
             .checks(self.checks.clone())
             .rules(self.rules.clone())
+            .skip_rules(self.skip_rules.then(|| self.message.clone()))
             .takeover(self.takeover.policy())
             .progress(bars())
             .notices(|text| message(text))
@@ -91,6 +97,9 @@ impl VersionArgs {
     }
 
     pub(in crate::cmd) fn cycle_options(&self) -> Result<CycleOptions> {
+        if self.skip_rules && self.message.trim().is_empty() {
+            return Err(exit::Usage("--skip-rules needs a reason: pass --message".to_owned()).into());
+        }
         Ok(CycleOptions {
             message: self.message.clone(),
             tags: self.tags.iter().cloned().collect(),

@@ -2,6 +2,7 @@
 
 mod commands;
 mod page;
+mod rules;
 #[cfg(feature = "services")]
 mod services;
 

@@ -78,3 +78,16 @@ pub(crate) fn a_field_is_widened_only_on_request(site: &Site) -> Result<()> {
     service.start("[source]\nwiden = true")?;
     service.reaches("Item", json!([{"id": "a", "price": 1.0}, {"id": "b", "price": 2.5}]))
 }
+
+pub(crate) fn a_live_producer_obeys_stored_rules(site: &Site) -> Result<()> {
+    let (topic, mut service) = site.open(1, &[])?;
+    topic.put("1", r#"{"id":1,"price":1}"#)?;
+    service.start(&format!("{KEY}\nreferences = ['Item.id=Item']"))?;
+    service.reaches("Item", json!([{"id": 1, "price": 1}]))?;
+    service.run(&["rules", "./data", "--require", "price>0", "--no-dangling"])?;
+    topic.put("1", r#"{"id":1,"price":0}"#)?;
+    service.logs("stored rule require price>0")?;
+    ensure!(service.records("Item")? == [json!({"id": 1, "price": 1})], "a version breaks the rule");
+    topic.put("1", r#"{"id":1,"price":2}"#)?;
+    service.reaches("Item", json!([{"id": 1, "price": 2}]))
+}

@@ -84,6 +84,7 @@ fn trials_on_one_broker() -> Result<()> {
         debezium::avro_gets_labels_and_outlasts_an_outage_of_the_registry,
         invalid::poison_holds_versions_back_until_its_key_is_mended,
         invalid::skipped_poison_keeps_the_old_record_also_in_a_replay,
+        invalid::a_live_producer_obeys_stored_rules,
         invalid::a_field_is_widened_only_on_request,
         reading::the_first_version_waits_for_open_transactions,
         reading::changes_follow_the_replay_and_outlast_a_kill,

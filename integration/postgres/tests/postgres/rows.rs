@@ -175,3 +175,23 @@ fn a_refused_version_is_not_acknowledged_and_is_tried_again_with_later_changes()
         Ok(())
     });
 }
+
+#[test]
+fn a_live_producer_obeys_stored_rules_and_goes_on_when_they_are_removed() {
+    with_servers(async {
+        let site = Site::new(ITEMS).await?;
+        let producer = site.follow(&["SOURCE_REFERENCES=Items.id=Items"]).await?;
+        let run = |arguments: &[&str]| hollowcast_processes::output_of(&mut site.hollowcast(arguments)?, b"");
+        assert!(String::from_utf8(run(&["schema", &site.dataset])?)?.contains("$references(\"Items\")"));
+        run(&["rules", &site.dataset, "--require", "stock>=0", "--no-dangling"])?;
+        site.sql("UPDATE items SET stock = 7 WHERE id = 2")?;
+        site.agrees("Items", "items").await?;
+        site.sql("UPDATE items SET stock = -1 WHERE id = 2")?;
+        producer.logs("stored rule require stock>=0").await?;
+        assert_eq!(site.records("Items")?[1]["stock"], 7);
+        run(&["rules", &site.dataset, "--clear"])?;
+        site.agrees("Items", "items").await?;
+        assert_eq!(producer.copies()?, 1);
+        Ok(())
+    });
+}

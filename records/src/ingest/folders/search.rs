@@ -48,6 +48,7 @@ impl FileSearch {
         let (mut located, mut buckets) = (Vec::new(), Vec::<Bucket>::new());
         for path in paths {
             let Some((url, value)) = split_url(&path.value) else {
+                hollowcast::store::refuse_foreign_path(&path.value)?;
                 located.push((None, path));
                 continue;
             };

@@ -14,7 +14,7 @@ use hollowcast::producer::{ProducerBuilder, Validator};
 use hollowcast::{Result, Schema};
 use serde::Deserialize;
 
-use super::OptionsError;
+use super::{OptionsError, stored};
 pub use field_change::MaxFieldChange;
 pub use require::Require;
 use rule::Rule;
@@ -63,7 +63,9 @@ impl Rules {
             match name.as_str() {
                 require::NAME => Ok(Arc::new(text.parse::<Require>()?)),
                 field_change::NAME => Ok(Arc::new(text.parse::<MaxFieldChange>()?)),
-                _ => Err(OptionsError(format!("the plan has the unknown rule {name}")).into()),
+                _ => stored::of_task(name, text).unwrap_or_else(|| {
+                    Err(OptionsError(format!("the plan has the unknown rule {name}")).into())
+                }),
             }
         };
         plan.rules().iter().map(rule).collect()

@@ -172,6 +172,9 @@ impl<'f, S: ChangeSource> Session<'f, S> {
             }
             if began.duration_since(confirmed_at) > CONFIRMATION {
                 self.confirm().await?;
+                if refusals.failures() > 0 && self.producer.has_new_rules().await {
+                    refusals.reset();
+                }
                 confirmed_at = began;
             }
             self.source.acknowledge(&committed).await?;
@@ -244,6 +247,9 @@ impl<'f, S: ChangeSource> Session<'f, S> {
     async fn describe(&mut self, position: &S::Position, changes: &[S::Change]) -> Result<Description> {
         let mut description = self.source.describe(self.producer.state(), position, changes).await?;
         mark_fed(&mut description.tags, S::NAME);
+        if let Some(safeguards) = &self.feed.safeguards {
+            description.schema = safeguards.with_references(description.schema)?;
+        }
         Ok(description)
     }
 }

@@ -1,0 +1,60 @@
+//! The objects in `rules/`. They have no [`ObjectName`](super::ObjectName), so no retention lists them.
+
+use bytes::Bytes;
+use futures::TryStreamExt;
+use object_store::path::Path;
+use object_store::{ObjectMeta, ObjectStore, ObjectStoreExt, PutMode};
+
+use super::{Dataset, StoreError};
+
+const FOLDER: &str = "rules";
+
+impl Dataset {
+    fn path_of_rules(&self, number: u64) -> Path {
+        self.root().clone().join(FOLDER).join(format!("{number:020}"))
+    }
+
+    /// The place of a revision, for messages.
+    pub(crate) fn place_of_rules(&self, number: u64) -> String {
+        self.store().describe(&self.path_of_rules(number))
+    }
+
+    /// Lists the revisions in ascending order.
+    pub(crate) async fn list_rules(&self) -> Result<Vec<(u64, ObjectMeta)>, StoreError> {
+        let (folder, client) = (self.root().clone().join(FOLDER), self.store().client());
+        let objects = self.retry(&folder, || client.list(Some(&folder)).try_collect::<Vec<_>>()).await?;
+        let numbered = objects.into_iter().filter_map(|object| {
+            let number = object.location.filename()?.parse().ok()?;
+            (object.location == self.path_of_rules(number)).then_some((number, object))
+        });
+        let mut numbered: Vec<_> = numbered.collect();
+        numbered.sort_unstable_by_key(|(number, _)| *number);
+        Ok(numbered)
+    }
+
+    /// Reads a revision, or returns `None` if it does not exist.
+    pub(crate) async fn find_rules(&self, number: u64, limit: u64) -> Result<Option<Bytes>, StoreError> {
+        match self.get_at(&self.path_of_rules(number), limit).await {
+            Err(error) if error.is_not_found() => Ok(None),
+            found => found.map(Some),
+        }
+    }
+
+    /// Creates a revision if it does not exist. Returns whether the stored one is this one.
+    pub(crate) async fn create_rules(
+        &self,
+        number: u64,
+        bytes: Bytes,
+        limit: u64,
+    ) -> Result<bool, StoreError> {
+        let (path, client) = (self.path_of_rules(number), self.store().client());
+        let create = || async {
+            match client.put_opts(&path, bytes.clone().into(), PutMode::Create.into()).await {
+                Ok(_) => Ok(true),
+                Err(error) => client.head(&path).await.map(|_| false).map_err(|_| error),
+            }
+        };
+        // A try may have succeeded without an answer.
+        Ok(self.retry(&path, create).await? || self.get_at(&path, limit).await? == bytes)
+    }
+}
