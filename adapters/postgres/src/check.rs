@@ -1,15 +1,24 @@
 //! What a user asks before the first version and after the last one.
 
 use anyhow::{Context, Result, bail, ensure};
-use hollowcast::Schema;
-use hollowcast_runtime::feed::SourceContext;
+use futures::FutureExt;
+use hollowcast::cache::Memory;
+use hollowcast::log::Tail;
+use hollowcast::schema::TypeFilter;
+use hollowcast::tools::{History, HistoryOptions};
+use hollowcast::{ErrorKind, Schema};
+use hollowcast_records::publication::{Checks, Rules};
+use hollowcast_runtime::feed::{ChangeSource, Safeguards, SourceContext};
 
+use crate::PostgresSource;
 use crate::catalogue::Catalogue;
 use crate::connection::Connection;
 use crate::database::{Database, Purpose};
+use crate::hazards::{failing_writes, omissions};
 use crate::mapping::Mapping;
 use crate::problems::{Problem, Server};
 use crate::slot::{Slot, mebibytes};
+use crate::source::Identified;
 
 /// The result of [`check`].
 #[derive(Debug)]
@@ -19,27 +28,36 @@ pub struct Findings {
     pub notes: String,
     /// The SQL that is missing, with a comment for each statement; empty if the tables can be published.
     pub missing: String,
+    /// Why the producer would refuse to continue the dataset with these tables. Their rows are not examined.
+    pub refusal: Option<String>,
 }
 
-/// Finds what the database lacks, and slots that no producer uses. Changes nothing.
+/// Finds what the database lacks, what the producer would refuse, and slots that no producer uses. Changes nothing.
 pub async fn check(database: &Database, context: &SourceContext) -> Result<Findings> {
     let own = Slot::name_of(&context.dataset).await?;
     let connection = Connection::open(database, Purpose::Queries).await?;
-    let (server, catalogue) = (Server::read(&connection).await?, Catalogue::read(&connection).await?);
+    let server = Server::read(&connection).await?;
+    let catalogue = Catalogue::read(&connection, &database.exclusions).await?;
     let mut problems = server.problems(own.as_deref());
     problems.extend(server.problems_of(&database.publication, catalogue.as_ref()));
-    let mut notes = String::new();
-    if let Some(catalogue) = catalogue.filter(|_| problems.is_empty()) {
-        // Only a connection shows whether pg_hba.conf and `max_wal_senders` allow it.
-        Connection::open(database, Purpose::Replication).await?;
-        let mapping = Mapping::new(&catalogue, &Schema::default(), "", context)?;
-        for (table, encoder) in catalogue.tables.iter().zip(&mapping.encoders) {
-            notes += &format!(
-                "{table} becomes the type {}, with the key {}\n",
-                encoder.type_name,
-                table.key().join(", ")
-            );
+    let (mut notes, mut refusal) = (String::new(), None);
+    if let Some(catalogue) = &catalogue {
+        if problems.is_empty() {
+            // Only a connection shows whether pg_hba.conf and `max_wal_senders` allow it.
+            let identified = Identified::open(database, "").await?;
+            match next_mapping(catalogue, &identified, context).await {
+                Ok(mapping) => notes += &types(catalogue, &mapping),
+                Err(error) if matches!(error.kind(), ErrorKind::Invalid | ErrorKind::Conflict) => {
+                    refusal = Some(error.to_string());
+                }
+                Err(error) => return Err(error.into()),
+            }
+            problems = failing_writes(&catalogue.tables);
         }
+        // An excluded table without a key may well be one that is never updated.
+        let of_excluded = failing_writes(&catalogue.excluded);
+        let lines = omissions(catalogue).into_iter().chain(of_excluded.iter().map(Problem::to_string));
+        notes.extend(lines.map(|line| line + "\n"));
     }
     for Slot { name, is_active, retained_bytes, .. } in Slot::all(&connection).await? {
         let retained = mebibytes(retained_bytes);
@@ -56,7 +74,55 @@ pub async fn check(database: &Database, context: &SourceContext) -> Result<Findi
     }
     let statement =
         |Problem { fact, sql }: &Problem| format!("-- {}\n{sql}\n", fact.replace(['\n', '\r'], " "));
-    Ok(Findings { notes, missing: problems.iter().map(statement).collect() })
+    Ok(Findings { notes, missing: problems.iter().map(statement).collect(), refusal })
+}
+
+/// Takes the steps of the producer from the newest version to the schema of a copy.
+async fn next_mapping(
+    catalogue: &Catalogue,
+    server: &Identified,
+    context: &SourceContext,
+) -> hollowcast::Result<Mapping> {
+    let safeguards = Safeguards {
+        context: context.clone(),
+        checks: Checks::default(),
+        rules: Rules::default(),
+        wording: |_| String::new(),
+        set_policy: Box::new(|| async { Ok(()) }.boxed()),
+    };
+    let types = TypeFilter::only::<&str>([]);
+    let options = HistoryOptions { memory: Memory::Heap, types, ..HistoryOptions::default() };
+    let has_version =
+        Tail::new(context.dataset.clone()).find().await?.is_some_and(|tail| tail.entry.latest.is_some());
+    let mut history = None;
+    let newest = match has_version {
+        true => History::open_with(&context.dataset, options)
+            .await
+            .map(|opened| Some(history.insert(opened).newest())),
+        false => Ok(None),
+    };
+    let Some(newest) = safeguards.continued(newest, PostgresSource::NAME)? else {
+        let mapping = Mapping::new(catalogue, &Schema::default(), "", context)?;
+        safeguards.with_references(mapping.schema.clone())?;
+        return Ok(mapping);
+    };
+    server.may_continue(newest, context)?;
+    let mapping = Mapping::after(newest, catalogue, context)?;
+    safeguards.judge_schema(newest, &safeguards.with_references(mapping.schema.clone())?)?;
+    Ok(mapping)
+}
+
+/// Returns a line for each type, and one for the fields without a column.
+fn types(catalogue: &Catalogue, mapping: &Mapping) -> String {
+    let mut lines = String::new();
+    for (table, encoder) in catalogue.tables.iter().zip(&mapping.encoders) {
+        let key = table.key().join(", ");
+        lines += &format!("{table} becomes the type {}, with the key {key}\n", encoder.type_name);
+    }
+    if !mapping.missing.is_empty() {
+        lines += &format!("these fields have no column, and are null: {}\n", mapping.missing);
+    }
+    lines
 }
 
 /// Drops the slot with this name, or else that of the dataset. Returns a line that says so.

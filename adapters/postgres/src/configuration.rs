@@ -19,6 +19,9 @@ pub struct PostgresConfiguration {
     pub url: String,
     /// The publication whose tables are published.
     pub publication: String,
+    /// The tables of the publication that are left out.
+    #[serde(default)]
+    pub exclude_tables: Vec<String>,
     /// The shortest time between two versions.
     #[serde(with = "humantime_serde")]
     pub interval: Duration,

@@ -3,7 +3,7 @@
 use std::pin::pin;
 use std::time::Duration;
 
-use anyhow::{Result, anyhow, ensure};
+use anyhow::{Result, anyhow};
 use futures::future::BoxFuture;
 use futures::stream::{BoxStream, try_unfold};
 use futures::{FutureExt, StreamExt};
@@ -13,6 +13,7 @@ use tokio::time::timeout;
 use crate::catalogue::Catalogue;
 use crate::client::PgResult;
 use crate::connection::Connection;
+use crate::cursors;
 use crate::marked::Marked;
 use crate::new_slot::NewSlot;
 use crate::position::Position;
@@ -60,13 +61,7 @@ impl Snapshot {
         let process = replication.query("SELECT pg_backend_pid()".to_owned()).await?;
         let process = process.get_value(0, 0).unwrap_or_default().parse()?;
         let lsn = slot.create(&replication, process, control).await?;
-        // The cursors lock the tables.
-        let tables = catalogue.tables.iter().enumerate();
-        let cursors =
-            tables.map(|(at, table)| format!("DECLARE table{at} NO SCROLL CURSOR FOR {};", table.select()));
-        with_blockers_logged(replication.query(cursors.collect()), process, control).await?;
-        // A table that was rewritten after the snapshot would read as empty.
-        ensure!(catalogue.is_current(&replication).await?, "the tables were altered while the copy began");
+        cursors::declare(&replication, control, catalogue).await?;
         let tables = catalogue.tables.iter().map(ToString::to_string).collect();
         Ok((Self { connection: replication, tables }, end.copied_at(lsn)))
     }

@@ -8,6 +8,7 @@ use hollowcast_runtime::configuration::ConfigurationError;
 
 use crate::PostgresConfiguration;
 use crate::client::{Hosts, Session};
+use crate::exclusions::Exclusions;
 
 /// Settings of server, database or role must not change the text of a value, hide rows, or end a copy.
 ///
@@ -17,7 +18,7 @@ const SETTINGS: &str = "
     SET statement_timeout = 0; SET lock_timeout = 0; SET idle_in_transaction_session_timeout = '30s'; SET idle_session_timeout = '30s';
     SET search_path = pg_catalog; SET wal_sender_timeout = '30s'; SET jit = off; SET row_security = off; SET quote_all_identifiers = off;
     SET TimeZone = 'UTC'; SET DateStyle = 'ISO'; SET IntervalStyle = 'iso_8601'; SET extra_float_digits = 3; SET bytea_output = 'hex';
-    SET application_name = 'hollowcast';
+    SET application_name = 'hollowcast'; SET lc_monetary FROM CURRENT;
     SELECT set_config('client_connection_check_interval', '1s', false) WHERE version() LIKE '%linux%';
     SELECT set_config('client_encoding', 'SQL_ASCII', false) WHERE current_setting('server_encoding') = 'SQL_ASCII';
     SELECT set_config('transaction_timeout', '0', false) WHERE current_setting('transaction_timeout', true) IS NOT NULL";
@@ -27,6 +28,7 @@ const SETTINGS: &str = "
 pub struct Database {
     hosts: Arc<Hosts>,
     pub(crate) publication: String,
+    pub(crate) exclusions: Exclusions,
 }
 
 /// What a connection is for.
@@ -47,7 +49,8 @@ impl Database {
             let reason = "name the publication whose tables are published, such as shop";
             return Err(ConfigurationError::new("postgres.publication", reason));
         }
-        Ok(Self { hosts: Arc::new(hosts), publication })
+        let exclusions = Exclusions(configuration.exclude_tables.clone());
+        Ok(Self { hosts: Arc::new(hosts), publication, exclusions })
     }
 
     /// Opens a session. All that work at one time are on the same server.

@@ -52,10 +52,14 @@ impl FieldType {
         Self { stored, label, spelling, is_array }
     }
 
-    /// Returns whether the field can be null without an optional group.
     pub(crate) fn is_pointer(&self) -> bool {
-        matches!(self.stored, Type::Text | Type::Data | Type::List(_))
+        is_pointer(&self.stored)
     }
+}
+
+/// Returns whether a field can be null without an optional group.
+pub(crate) fn is_pointer(stored: &DeclaredType) -> bool {
+    matches!(stored, Type::Text | Type::Data | Type::List(_))
 }
 
 /// Maps a type by its oid, which is fixed for the built-in ones.

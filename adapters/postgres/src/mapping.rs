@@ -3,15 +3,20 @@
 use std::collections::HashSet;
 
 use hollowcast::schema::infer::field_name;
-use hollowcast::schema::{Field, FieldKind, MemberDeclaration, SchemaDeclaration, StructDefinition, Type};
+use hollowcast::schema::{
+    DeclaredType, Field, FieldKind, Logical, MemberDeclaration, SchemaDeclaration, StructDefinition, Type,
+};
 use hollowcast::wire::RecordBuilder;
-use hollowcast::{Result, Schema};
+use hollowcast::{Result, Schema, State};
 use hollowcast_runtime::feed::SourceContext;
 
 use crate::catalogue::{Catalogue, Table};
 use crate::encoder::{Cell, Encoder};
-use crate::field_type::FieldType;
+use crate::field_type::{FieldType, is_pointer};
 use crate::invalid;
+
+/// Lists the columns whose loss was accepted, so that `allow_missing` is needed only once for each.
+pub(crate) const MISSING_TAG: &str = "postgres.missing";
 
 /// A schema, and an encoder for each table of the catalogue.
 pub(crate) struct Mapping {
@@ -28,7 +33,21 @@ pub(crate) struct MappedTable<'t> {
     pub(crate) fields: Vec<FieldType>,
 }
 
+/// A stored field whose column is gone. It stays, and is null.
+struct Gone {
+    column: String,
+    stored: DeclaredType,
+    label: Option<Logical>,
+}
+
 impl Mapping {
+    /// Maps the tables for the version after `parent`.
+    pub(crate) fn after(parent: &State, catalogue: &Catalogue, context: &SourceContext) -> Result<Self> {
+        let none = Schema::default();
+        let stored = if context.replaces(parent) { &none } else { &**parent.schema() };
+        Self::new(catalogue, stored, parent.tags().get(MISSING_TAG).map_or("", String::as_str), context)
+    }
+
     /// Maps the tables. Fields of the `stored` schema keep their places, and new columns follow them.
     ///
     /// A type with a changed field or key is declared anew. The feed decides whether that may be published.
@@ -40,22 +59,29 @@ impl Mapping {
         context: &SourceContext,
     ) -> Result<Self> {
         let tables: Vec<_> = catalogue.tables.iter().map(|table| MappedTable::new(table, context)).collect();
-        check_names(&tables, context)?;
         let (known, mut declaration) = (stored.to_declaration(), SchemaDeclaration::default());
-        let mut missing = Vec::new();
-        for mapped in &tables {
+        let members_of = |mapped: &MappedTable<'_>| {
             let kept = known.structs.iter().find(|known| known.name == mapped.type_name);
-            let members = match kept {
-                Some(kept) if mapped.continues(stored, accepted, context)? => kept.members.clone(),
-                _ => Vec::new(),
-            };
-            let columns = members.iter().map(|member| names(member).1);
-            let gone = columns.filter(|name| mapped.table.columns.iter().all(|column| column.name != *name));
-            missing.extend(gone.map(|name| mapped.path_of(name)));
-            mapped.declare(members, &mut declaration);
+            kept.map_or(&[][..], |kept| &kept.members)
+        };
+        let gone: Vec<_> = tables.iter().map(|mapped| mapped.gone(stored, members_of(mapped))).collect();
+        check_names(&tables, &gone, context)?;
+        let (accepted, mut missing) = (format!(",{accepted},"), Vec::new());
+        for (mapped, gone) in tables.iter().zip(&gone) {
+            for Gone { column, .. } in gone {
+                let (table, path) = (mapped.table, format!("{}.{column}", mapped.type_name));
+                if !context.allow_missing && !accepted.contains(&format!(",{path},")) {
+                    return Err(invalid(format!(
+                        "{table} lacks the column {column}, which the dataset has; restore it, or set source.allow_missing = true to make the field null"
+                    )));
+                }
+                missing.push(path);
+            }
+            let members = if mapped.continues(stored) { members_of(mapped).to_vec() } else { Vec::new() };
+            mapped.declare(members, gone, &mut declaration);
         }
         let mut schema = Schema::from_declaration(&declaration).map_err(invalid)?;
-        tables.iter().try_for_each(|mapped| mapped.label(&mut schema))?;
+        tables.iter().zip(&gone).try_for_each(|(mapped, gone)| mapped.label(gone, &mut schema))?;
         let encoders = tables.into_iter().map(|mapped| Encoder::new(&schema, mapped)).collect();
         Ok(Self { schema, encoders, missing: missing.join(",") })
     }
@@ -70,56 +96,67 @@ impl<'t> MappedTable<'t> {
         Self { table, fields: fields.collect(), type_name }
     }
 
-    fn path_of(&self, column: &str) -> String {
-        format!("{}.{column}", self.type_name)
+    /// Returns those `members` of the stored type whose columns the table lacks.
+    fn gone(&self, stored: &Schema, members: &[MemberDeclaration]) -> Vec<Gone> {
+        let Some(index) = stored.find_type(&self.type_name) else { return Vec::new() };
+        let structure = stored.structure(stored.record_type(index).structure);
+        let gone = members.iter().filter_map(|member| {
+            let column = names(member).1;
+            let field = structure.fields.iter().find(|field| field.shown_name() == column)?;
+            self.table.columns.iter().all(|known| known.name != column).then_some(())?;
+            let label = stored.logical(structure, field).cloned();
+            Some(Gone { column: column.to_owned(), stored: value_type(member)?.clone(), label })
+        });
+        gone.collect()
     }
 
-    /// Returns whether the stored type stays, with its fields. Fails if a column is missing and may not be.
-    fn continues(&self, stored: &Schema, accepted: &str, context: &SourceContext) -> Result<bool> {
+    /// Returns whether the stored type stays, with its fields.
+    fn continues(&self, stored: &Schema) -> bool {
         let (table, index) = (self.table, stored.find_type(&self.type_name));
-        let Some(record_type) = index.map(|index| stored.record_type(index)) else { return Ok(false) };
+        let Some(record_type) = index.map(|index| stored.record_type(index)) else { return false };
         let structure = stored.structure(record_type.structure);
         let key = record_type.key.iter().map(|path| stored.field(record_type.structure, path).shown_name());
-        let mut fits = key.eq(table.key());
-        for field in &structure.fields {
-            let name = field.shown_name();
-            match table.columns.iter().position(|column| column.name == name) {
-                Some(at) => fits &= holds(stored, structure, field, &self.fields[at]),
-                None if context.allow_missing
-                    || accepted.split(',').any(|path| path == self.path_of(name)) => {}
-                None => {
-                    return Err(invalid(format!(
-                        "{table} lacks the column {name}, which the dataset has; restore it, or set source.allow_missing = true to make the field null"
-                    )));
-                }
-            }
-        }
-        Ok(fits)
+        key.eq(table.key())
+            && structure.fields.iter().all(|field| {
+                let at = table.columns.iter().position(|column| column.name == field.shown_name());
+                // The field `aB` of a column `a_b` needs another name if there is a column `aB`.
+                let is_name_taken = field.name != field.shown_name()
+                    && table.columns.iter().any(|column| column.name == field.name);
+                !is_name_taken && at.is_none_or(|at| holds(stored, structure, field, &self.fields[at]))
+            })
     }
 
-    /// Declares the type with these members, and one for each further column.
-    fn declare(&self, mut members: Vec<MemberDeclaration>, declaration: &mut SchemaDeclaration) {
-        let (columns, key) = (&self.table.columns, self.table.key());
-        let mut taken: HashSet<_> = columns.iter().map(|column| column.name.clone()).collect();
+    /// Declares the type with these members, and one for each further column, present or gone.
+    fn declare(
+        &self,
+        mut members: Vec<MemberDeclaration>,
+        gone: &[Gone],
+        declaration: &mut SchemaDeclaration,
+    ) {
+        let key = self.table.key();
+        let present =
+            self.table.columns.iter().zip(&self.fields).map(|(column, field)| (&column.name, &field.stored));
+        let columns: Vec<_> = present.chain(gone.iter().map(|gone| (&gone.column, &gone.stored))).collect();
+        let mut taken: HashSet<_> = columns.iter().map(|(column, _)| (*column).clone()).collect();
         taken.extend(members.iter().flat_map(|member| <[&str; 2]>::from(names(member))).map(str::to_owned));
-        for (column, field) in columns.iter().zip(&self.fields) {
-            if members.iter().any(|member| names(member).1 == column.name) {
+        for (column, stored) in columns {
+            if members.iter().any(|member| names(member).1 == column) {
                 continue;
             }
-            let mut name = field_name(&column.name);
-            while name != column.name && !taken.insert(name.clone()) {
+            let mut name = field_name(column);
+            while name != *column && !taken.insert(name.clone()) {
                 name.push_str("Alt");
             }
             let is_optional = |member: &&MemberDeclaration| matches!(member, MemberDeclaration::Group { .. });
             let ordinal = (members.len() + members.iter().filter(is_optional).count()) as u16;
-            let mut member = match field.is_pointer() || key.contains(&column.name) {
-                true => MemberDeclaration::field(&name, ordinal, field.stored.clone()),
-                false => MemberDeclaration::optional(&name, ordinal, field.stored.clone()),
+            let mut member = match is_pointer(stored) || key.contains(column) {
+                true => MemberDeclaration::field(&name, ordinal, stored.clone()),
+                false => MemberDeclaration::optional(&name, ordinal, stored.clone()),
             };
             if let MemberDeclaration::Field { original_name, .. }
             | MemberDeclaration::Group { original_name, .. } = &mut member
             {
-                *original_name = (name != column.name).then(|| column.name.clone());
+                *original_name = (name != *column).then(|| column.clone());
             }
             members.push(member);
         }
@@ -128,12 +165,14 @@ impl<'t> MappedTable<'t> {
         declaration.add_type(&self.type_name, &key, members.clone());
     }
 
-    fn label(&self, schema: &mut Schema) -> Result<()> {
+    fn label(&self, gone: &[Gone], schema: &mut Schema) -> Result<()> {
         let structure =
             schema.record_type(schema.find_type(&self.type_name).expect("it was declared")).structure;
-        for (column, field) in self.table.columns.iter().zip(&self.fields) {
-            let Some(label) = field.label.clone() else { continue };
-            let name = field_of(schema.structure(structure), &column.name).name.clone();
+        let present =
+            self.table.columns.iter().zip(&self.fields).map(|(column, field)| (&column.name, &field.label));
+        for (column, label) in present.chain(gone.iter().map(|gone| (&gone.column, &gone.label))) {
+            let Some(label) = label.clone() else { continue };
+            let name = field_of(schema.structure(structure), column).name.clone();
             schema.set_logical(structure, &name, label).map_err(invalid)?;
         }
         Ok(())
@@ -165,6 +204,16 @@ fn names(member: &MemberDeclaration) -> (&str, &str) {
     }
 }
 
+/// Returns the type of a member's value, which is the last member of an optional group.
+fn value_type(member: &MemberDeclaration) -> Option<&DeclaredType> {
+    match member {
+        MemberDeclaration::Field { value_type, .. } => Some(value_type),
+        MemberDeclaration::Group { members, .. } | MemberDeclaration::Union { members } => {
+            value_type(members.last()?)
+        }
+    }
+}
+
 /// Returns whether a stored field has the wanted type. Whether one label can follow another is left to [`Schema::compatibility`].
 fn holds(stored: &Schema, parent: &StructDefinition, field: &Field, wanted: &FieldType) -> bool {
     let value = match field.kind {
@@ -189,7 +238,7 @@ fn type_name(table: &Table) -> String {
 }
 
 /// Refuses tables with the same type name, and types for columns that do not exist.
-fn check_names(tables: &[MappedTable<'_>], context: &SourceContext) -> Result<()> {
+fn check_names(tables: &[MappedTable<'_>], gone: &[Vec<Gone>], context: &SourceContext) -> Result<()> {
     for (at, MappedTable { table, type_name, .. }) in tables.iter().enumerate() {
         if let Some(other) = tables[..at].iter().find(|other| other.type_name == *type_name) {
             let other = other.table;
@@ -199,15 +248,13 @@ fn check_names(tables: &[MappedTable<'_>], context: &SourceContext) -> Result<()
         }
     }
     for given in &context.columns {
-        let is_in = |mapped: &MappedTable<'_>| {
-            let names = mapped
-                .table
-                .columns
-                .iter()
-                .flat_map(|column| [column.name.clone(), format!("{}[]", column.name)]);
-            names.into_iter().any(|name| given.given_to(&mapped.type_name, &name).is_some())
+        let is_in = |(mapped, gone): (&MappedTable<'_>, &Vec<Gone>)| {
+            let present = mapped.table.columns.iter().map(|column| &column.name);
+            let columns = present.chain(gone.iter().map(|gone| &gone.column));
+            let mut names = columns.flat_map(|column| [column.clone(), format!("{column}[]")]);
+            names.any(|name| given.given_to(&mapped.type_name, &name).is_some())
         };
-        if !tables.iter().any(is_in) {
+        if !tables.iter().zip(gone).any(is_in) {
             let column = given.column();
             return Err(invalid(format!(
                 "source.columns names the column {column}, which its table or the publication lacks; correct or remove it"

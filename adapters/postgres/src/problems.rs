@@ -79,9 +79,10 @@ impl Server {
             );
             return vec![Problem { fact: format!("the publication {name} does not exist"), sql }];
         };
+        let besides = if catalogue.excluded.is_empty() { "" } else { " besides postgres.exclude_tables" };
         found.add(
             catalogue.tables.is_empty(),
-            format!("the publication {name} has no tables"),
+            format!("the publication {name} has no tables{besides}"),
             format!("ALTER PUBLICATION {quoted} ADD TABLE TABLE_NAME;"),
         );
         found.add(
@@ -119,7 +120,7 @@ impl Problems {
         );
         self.add(
             table.columns.iter().any(|column| !column.may_read),
-            format!("the role {role} may not read {table}"),
+            format!("the role {role} may not read {table}, which postgres.exclude_tables does not name"),
             format!("GRANT SELECT ON {} TO {quoted};", table.quoted()),
         );
         self.add(
@@ -131,9 +132,16 @@ impl Problems {
 
     fn of_key(&mut self, table: &Table, publication: &str) {
         let key = table.key();
+        if let Some(index) = table.parts.first().and_then(|own| own.spare_index.as_deref()) {
+            return self.add(
+                true,
+                format!("{table} has no primary key, or a deferrable one, but its unique index {index} can be the key"),
+                format!("ALTER TABLE {} REPLICA IDENTITY USING INDEX {};", table.quoted(), identifier(index)),
+            );
+        }
         if key.is_empty() {
             let fact = format!(
-                "{table} has no primary key, or a deferrable one; add one, or drop the table from the publication, which can make its updates fail"
+                "{table} has no primary key, or a deferrable one; add one, name the table in postgres.exclude_tables, or drop it from the publication, which can make its updates fail"
             );
             return self.add(
                 true,

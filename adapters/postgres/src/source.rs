@@ -10,7 +10,7 @@ use futures::stream::BoxStream;
 use futures::{StreamExt, TryFutureExt};
 use hollowcast::producer::{ChangeWriter, Writer};
 use hollowcast::wire::RecordBuilder;
-use hollowcast::{Error, ErrorKind, Schema, State};
+use hollowcast::{Error, ErrorKind, State};
 use hollowcast_runtime::feed::{
     Batch, ChangeSource, CopyAgain, Description, FullCopy, Preparation, SourceContext,
 };
@@ -27,7 +27,8 @@ use crate::copy::{Page, Snapshot};
 use crate::database::{Database, Purpose};
 use crate::encoder::{Cell, Encoder};
 use crate::guard::{Guard, SlotMetrics};
-use crate::mapping::Mapping;
+use crate::hazards;
+use crate::mapping::{MISSING_TAG, Mapping};
 use crate::marked::{self, Marked, Pings};
 use crate::new_slot::NewSlot;
 use crate::position::{LastChange, Position};
@@ -41,8 +42,6 @@ const POSITION_TAG: &str = "postgres.position";
 const LAST_CHANGE_TAG: &str = "postgres.last_change";
 const CATALOGUE_TAG: &str = "postgres.catalogue";
 const DATABASE_TAG: &str = "postgres.database";
-/// Lists the columns whose loss was accepted, so that `allow_missing` is needed only once for each.
-const MISSING_TAG: &str = "postgres.missing";
 /// The longest value of a tag. With a longer list, `allow_missing` has to stay.
 const TAG_BYTES: usize = 4096;
 /// The time after which the catalogue is read although no version is due.
@@ -87,7 +86,7 @@ struct Tables {
 }
 
 /// A connection for replication, and what its server says of itself.
-struct Identified {
+pub(crate) struct Identified {
     replication: Marked,
     end: Position,
     database: String,
@@ -117,7 +116,7 @@ impl ChangeSource for PostgresSource {
         };
         let is_known =
             |catalogue: &Catalogue| newest.tags().get(CATALOGUE_TAG) == Some(&self.stamp(catalogue));
-        let doubt = match Catalogue::read(&control).await?.filter(is_known) {
+        let doubt = match Catalogue::read(&control, &self.database.exclusions).await?.filter(is_known) {
             _ if !position.leads_to(end) => "the database has failed over, or was restored".to_owned(),
             None => "the tables or source.columns have changed".to_owned(),
             Some(catalogue) => match Slot::start(&control, &self.slot, position.lsn).await? {
@@ -152,13 +151,15 @@ impl ChangeSource for PostgresSource {
         self.tables = None;
         let control = Marked::open(database, Purpose::Queries, &self.slot).await?;
         let _pings = control.keep_alive();
-        let (server, catalogue) = (Server::read(&control).await?, Catalogue::read(&control).await?);
+        let (server, catalogue) =
+            (Server::read(&control).await?, Catalogue::read(&control, &database.exclusions).await?);
         refuse(&server.problems(Some(&self.slot)))?;
         refuse(&server.problems_of(publication, catalogue.as_ref()))?;
         let catalogue = catalogue.expect("a missing publication is a problem");
         let Identified { replication, end, database: name } = self.identify().await?;
         ensure!((end.system, name) == self.admitted, "{database} is another server than a moment ago");
         begins();
+        hazards::log(&catalogue);
         let is_slot_hidden =
             self.committed.is_some_and(|committed| end.lsn < committed.lsn && end.leads_to(committed));
         let slot = if is_slot_hidden { NewSlot::Hidden(&self.slot) } else { NewSlot::Replacing(&self.slot) };
@@ -195,7 +196,7 @@ impl ChangeSource for PostgresSource {
 
     async fn describe(&mut self, parent: &State, position: &Position, _: &[Change]) -> Result<Description> {
         let tables = self.tables.as_mut().context("the tables are not known yet")?;
-        // A copy has just read the catalogue. Another reading could queue behind an `ALTER TABLE` that waits for the copy.
+        // A copy has just read the catalogue.
         let is_due = tables.checked.0 != *position || tables.checked.1.elapsed() >= CATALOGUE_EVERY;
         if is_due && tables.routine.ready.is_none() {
             let is_current = tables.catalogue.is_current(&tables.control).await?;
@@ -204,12 +205,7 @@ impl ChangeSource for PostgresSource {
         }
         let mapping = match &mut tables.mapping {
             Some(mapping) => mapping,
-            unknown @ None => {
-                let none = Schema::default();
-                let stored = if self.context.replaces(parent) { &none } else { &**parent.schema() };
-                let accepted = parent.tags().get(MISSING_TAG).map_or("", String::as_str);
-                unknown.insert(Mapping::new(&tables.catalogue, stored, accepted, &self.context)?)
-            }
+            unknown @ None => unknown.insert(Mapping::after(parent, &tables.catalogue, &self.context)?),
         };
         let (schema, catalogue) = (mapping.schema.clone(), Arc::clone(&tables.catalogue));
         let missing = Some(mapping.missing.clone()).filter(|list| (1..=TAG_BYTES).contains(&list.len()));
@@ -282,20 +278,9 @@ impl PostgresSource {
             self.guard_slot(true).await?;
         }
         refuse(&Server::read(&control).await?.problems(Some(&self.slot)))?;
-        let Identified { end, database, .. } = self.identify().await?;
-        if let Some(newest) = newest {
-            let system = position_of(newest).map_or(0, |position| position.system);
-            let name = newest.tags().get(DATABASE_TAG).map_or("", String::as_str);
-            if (system, name) != (end.system, &database) {
-                let (version, dataset) = (newest.version(), &self.context.dataset);
-                let reason = format!(
-                    "version {version} of {dataset} is from the database {name} of cluster {system}, but this is {database} of cluster {}; \
-                     check postgres.url, or set source.replace_version = {version} to replace all its records",
-                    end.system
-                );
-                return Err(Error::new(ErrorKind::Conflict, reason).into());
-            }
-        }
+        let server = self.identify().await?;
+        newest.map_or(Ok(()), |newest| server.may_continue(newest, &self.context))?;
+        let Identified { end, database, .. } = server;
         self.admitted = (end.system, database);
         Ok((control, end))
     }
@@ -320,10 +305,7 @@ impl PostgresSource {
 
     async fn identify(&self) -> Result<Identified> {
         let mark = if self.is_active { self.slot.as_str() } else { "" };
-        let replication = Marked::open(&self.database, Purpose::Replication, mark).await?;
-        let answer = replication.query("IDENTIFY_SYSTEM".to_owned()).await?;
-        let (end, database) = (Position::of_server(&answer)?, answer.get_value(0, 3).unwrap_or_default());
-        Ok(Identified { replication, end, database })
+        Identified::open(&self.database, mark).await
     }
 
     /// Returns a text that changes with everything that decides what record a row becomes.
@@ -335,6 +317,33 @@ impl PostgresSource {
     fn encoders(&self) -> &[Encoder] {
         let mapping = self.tables.as_ref().and_then(|tables| tables.mapping.as_ref());
         &mapping.expect("a version is described before it is written").encoders
+    }
+}
+
+impl Identified {
+    /// Connects with the [mark](Marked::open) of a slot.
+    pub(crate) async fn open(database: &Database, mark: &str) -> Result<Self> {
+        let replication = Marked::open(database, Purpose::Replication, mark).await?;
+        let answer = replication.query("IDENTIFY_SYSTEM".to_owned()).await?;
+        let (end, database) = (Position::of_server(&answer)?, answer.get_value(0, 3).unwrap_or_default());
+        Ok(Self { replication, end, database })
+    }
+
+    /// Fails unless the newest version is from this database.
+    pub(crate) fn may_continue(&self, newest: &State, context: &SourceContext) -> hollowcast::Result<()> {
+        let Self { end, database, .. } = self;
+        let system = position_of(newest).map_or(0, |position| position.system);
+        let name = newest.tags().get(DATABASE_TAG).map_or("", String::as_str);
+        if (system, name) == (end.system, database) {
+            return Ok(());
+        }
+        let (version, dataset) = (newest.version(), &context.dataset);
+        let reason = format!(
+            "version {version} of {dataset} is from the database {name} of cluster {system}, but this is {database} of cluster {}; \
+             check postgres.url, or set source.replace_version = {version} to replace all its records",
+            end.system
+        );
+        Err(Error::new(ErrorKind::Conflict, reason))
     }
 }
 

@@ -31,16 +31,14 @@ impl Safeguards {
     }
 
     /// Adds the configured references to the schema of the source.
-    pub(super) fn with_references(&self, schema: Schema) -> Result<Schema> {
+    #[doc(hidden)]
+    pub fn with_references(&self, schema: Schema) -> Result<Schema> {
         self.context.references.iter().try_fold(schema, |schema, reference| reference.add_to(schema))
     }
 
     /// Returns the version that the source `name` has to continue, which is none if it is replaced. Fails if that source has not published it.
-    pub(super) fn continued<'s>(
-        &self,
-        newest: Result<Option<&'s State>>,
-        name: &str,
-    ) -> Result<Option<&'s State>> {
+    #[doc(hidden)]
+    pub fn continued<'s>(&self, newest: Result<Option<&'s State>>, name: &str) -> Result<Option<&'s State>> {
         let newest = match newest {
             Ok(Some(newest)) if !self.context.replaces(newest) => newest,
             Ok(_) => return Ok(None),
@@ -66,7 +64,8 @@ impl Safeguards {
     }
 
     /// Refuses a copy with `schema` that takes more from `parent` than is allowed. Returns whether its types must be stated anew.
-    pub(super) fn judge_schema(&self, parent: &State, schema: &Schema) -> Result<bool> {
+    #[doc(hidden)]
+    pub fn judge_schema(&self, parent: &State, schema: &Schema) -> Result<bool> {
         if let Some(warning) = self.checks.idle_warning(schema) {
             tracing::warn!("{}", warning.worded(self.wording));
         }

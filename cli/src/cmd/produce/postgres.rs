@@ -1,6 +1,6 @@
 //! PostgreSQL as the source of `produce`.
 
-use anyhow::{Result, ensure};
+use anyhow::{Result, bail, ensure};
 use hollowcast_postgres::{Database, PostgresConfiguration, PostgresSource, check, forget};
 use serde::Deserialize;
 
@@ -30,6 +30,9 @@ pub(super) async fn run(job: Job, slot: Option<String>) -> Result<()> {
             let findings = check(&database, &job.context()?).await?;
             print(findings.notes.as_bytes())?;
             print(findings.missing.as_bytes())?;
+            if let Some(refusal) = findings.refusal {
+                bail!("the producer would refuse the tables: {refusal}");
+            }
             ensure!(
                 findings.missing.is_empty(),
                 "the database is not ready; run the SQL above as a superuser, and check again"

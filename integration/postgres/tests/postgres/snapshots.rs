@@ -16,7 +16,7 @@ pub(crate) fn writing(site: &Site, sql: &str) -> Result<(Session, String)> {
     Ok((session, process))
 }
 
-async fn blocks(site: &Site, process: &str) -> Result<()> {
+pub(crate) async fn blocks(site: &Site, process: &str) -> Result<()> {
     let sql = format!("SELECT count(*) FROM pg_stat_activity WHERE {process} = ANY (pg_blocking_pids(pid))");
     until("the copy waits", async || Ok(site.sql(&sql)? != "0")).await
 }
