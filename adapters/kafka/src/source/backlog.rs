@@ -16,6 +16,8 @@ pub(super) struct Backlog {
     /// For each topic and key, the last message and its partition.
     last: Vec<HashMap<u128, (Span, i32)>>,
     kinds: Vec<[Option<Arc<Kind>>; 2]>,
+    /// For each topic and key, the last message that arrived after a younger one from another partition. They are linked like the others.
+    overtaken: HashMap<(usize, u128), Span>,
     /// For the topic and old key of each record that needs values from there, the last message. [`Self::finish`] finds it.
     old_keys: HashMap<(usize, u128), Option<Span>>,
 }
@@ -34,18 +36,31 @@ impl Backlog {
             journal: Journal::new(setup.folder.clone()),
             last,
             kinds: Vec::new(),
+            overtaken: HashMap::new(),
             old_keys: HashMap::new(),
         }
     }
 
     pub(super) fn push(&mut self, message: &Message) -> Result<()> {
+        if !message.other_key.is_empty() && lacks_values(message) {
+            self.old_keys.insert((message.topic, key::identity(&message.other_key)), None);
+        }
         let earlier = self.last[message.topic].get(&message.identity).copied();
         // Partitions are read in any order, and a key moves to another one when their number grows.
         if let Some((span, _)) = earlier.filter(|(_, partition)| *partition != message.partition)
             && self.read(span, &mut Window::default())?.message.timestamp_ms > message.timestamp_ms
         {
+            let key = (message.topic, message.identity);
+            let span = self.append(message, self.overtaken.get(&key).copied())?;
+            self.overtaken.insert(key, span);
             return Ok(());
         }
+        let span = self.append(message, earlier.map(|(span, _)| span))?;
+        self.last[message.topic].insert(message.identity, (span, message.partition));
+        Ok(())
+    }
+
+    fn append(&mut self, message: &Message, earlier: Option<Span>) -> Result<Span> {
         let address =
             |kinds: &[Option<Arc<Kind>>; 2]| kinds.each_ref().map(|kind| kind.as_ref().map(Arc::as_ptr));
         let known = self.kinds.iter().rposition(|kinds| address(kinds) == address(&message.kinds));
@@ -55,12 +70,41 @@ impl Backlog {
                 self.kinds.push(message.kinds.clone());
                 self.kinds.len() - 1
             });
-        let span = self.journal.append(|out| write(message, kinds, earlier.unwrap_or_default().0, out))?;
-        self.last[message.topic].insert(message.identity, (span, message.partition));
-        if !message.other_key.is_empty()
-            && matches!(&message.body, Body::Record { unavailable, .. } if !unavailable.is_empty())
-        {
-            self.old_keys.insert((message.topic, key::identity(&message.other_key)), None);
+        self.journal.append(|out| write(message, kinds, earlier.unwrap_or_default(), out))
+    }
+
+    /// Puts the overtaken messages of a key among its others, if a record may need values from them. Call it after the last push.
+    pub(super) fn order_overtaken(&mut self) -> Result<()> {
+        let mut window = Window::default();
+        for ((topic, identity), overtaken) in std::mem::take(&mut self.overtaken) {
+            let (last, partition) = self.last[topic][&identity];
+            let Entry { message: newest, earlier } = self.read(last, &mut window)?;
+            if !lacks_values(&newest) && !self.old_keys.contains_key(&(topic, identity)) {
+                continue;
+            }
+            let mut all = Vec::new();
+            for mut next in [earlier, Some(overtaken)] {
+                while let Some(span) = next {
+                    let Entry { message, earlier } = self.read(span, &mut window)?;
+                    all.push((message.timestamp_ms, message.partition, message.offset, span));
+                    next = earlier;
+                }
+            }
+            // Within a partition, the offsets prevail over the times.
+            all.sort_unstable_by_key(|&(_, partition, offset, _)| (partition, offset));
+            for at in 1..all.len() {
+                if all[at].1 == all[at - 1].1 {
+                    all[at].0 = all[at].0.max(all[at - 1].0);
+                }
+            }
+            all.sort_unstable();
+            let mut earlier = None;
+            for (.., span) in all {
+                let message = self.read(span, &mut window)?.message;
+                earlier = Some(self.append(&message, earlier)?);
+            }
+            let last = self.append(&newest, earlier)?;
+            self.last[topic].insert(identity, (last, partition));
         }
         Ok(())
     }
@@ -111,6 +155,10 @@ impl Backlog {
         };
         Some(Entry { message, earlier: (earlier.length > 0).then_some(earlier) })
     }
+}
+
+fn lacks_values(message: &Message) -> bool {
+    matches!(&message.body, Body::Record { unavailable, .. } if !unavailable.is_empty())
 }
 
 fn write(message: &Message, kinds: usize, earlier: Span, out: &mut Vec<u8>) {

@@ -110,6 +110,7 @@ impl TopicSource {
             backlog.push(message)?;
             tips[message.topic].note(message);
         }
+        backlog.order_overtaken()?;
         let mut draft = Draft::new(&self.setup, backlog, position.clone(), false);
         draft.trails.clone_from(&self.trails);
         for ((trail, offsets), tips) in draft.trails.iter_mut().zip(&position.offsets).zip(&tips) {
@@ -187,6 +188,7 @@ impl ChangeSource for TopicSource {
             position.cluster,
             self.cluster
         );
+        block_in_place(|| backlog.order_overtaken())?;
         let draft =
             self.draft.insert(block_in_place(|| Draft::new(&self.setup, backlog, position.clone(), true)));
         for (at, (seen, ends)) in seen.into_iter().zip(&position.offsets).enumerate() {

@@ -76,6 +76,7 @@ fn trials_on_one_broker() -> Result<()> {
         deletions::a_replay_ends_where_the_last_offsets_are_gone,
         moves::large_values_follow_their_rows_to_other_keys,
         moves::a_large_value_is_found_after_its_old_key_was_published_as_deleted,
+        moves::large_values_are_found_in_the_former_partition_of_a_key,
         moves::an_outdated_message_does_not_supply_a_large_value,
         hazards::settings_that_lose_data_are_named,
         hazards::the_check_decodes_the_last_messages,

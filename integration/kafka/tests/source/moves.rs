@@ -85,3 +85,18 @@ pub(crate) fn an_outdated_message_does_not_supply_a_large_value(site: &Site) -> 
     ensure!(service.records("Item")? == [row(1, "new")], "{:?}", service.records("Item"));
     Ok(())
 }
+
+/// Whichever partition is read first, one key has its older messages in the other one. These were dropped, and their values with them.
+pub(crate) fn large_values_are_found_in_the_former_partition_of_a_key(site: &Site) -> Result<()> {
+    let (topic, mut service) = site.open(2, &[])?;
+    for id in [1, 2] {
+        for (time, partition, text) in [(1, id, "old"), (2, id, "new"), (3, id + 1, UNAVAILABLE)] {
+            let (key, value) = (key(id), event("u", row(id, text)));
+            let message = topic.message(key.as_bytes(), Some(value.as_bytes()));
+            topic.queue(message.partition(partition % 2).timestamp(time))?;
+        }
+    }
+    topic.flush()?;
+    service.start(DEBEZIUM)?;
+    service.reaches("Item", json!([row(1, "new"), row(2, "new")]))
+}

@@ -139,7 +139,8 @@ fn main() -> Result<()> {
                 service.start(SETTINGS)?;
             }
             shop.work(TRANSACTIONS)?;
-            println!("after {migration:?}: {} rows are equal", settle(&mut shop, &service)?);
+            let count = settle(&mut shop, &service).with_context(|| format!("after {migration:?}"))?;
+            println!("after {migration:?}: {count} rows are equal");
             if round % 2 == 1 {
                 compact_and_replay(&mut shop, &mut service, &topics)?;
             }
