@@ -19,13 +19,17 @@ pub fn command_line(advice: &Advice) -> String {
         Advice::ChooseType => "pass --type or TYPE=FILE".into(),
         Advice::ColumnType { column, to } => format!("pass --column {}", argument(&format!("{column}={to}"))),
         Advice::ColumnAsText(column) => format!("pass --column {column}=Text"),
+        Advice::Comment(prefix) if prefix.starts_with('-') => format!("pass --comment={}", argument(prefix)),
+        Advice::Comment(prefix) => format!("pass --comment {}", argument(prefix)),
         Advice::DecimalComma => "pass --decimal-comma".into(),
         Advice::Delimiter => "pass --delimiter".into(),
         Advice::DropType(name) => format!("pass --drop-type {name}"),
         Advice::DropTypeOrAcceptBreak(name) => {
             format!("pass --drop-type {name} to replace this type, or --accept-break to replace all types")
         }
+        Advice::Duplicates => "pass --duplicates first or --duplicates last".into(),
         Advice::Encoding(name) => format!("pass --encoding {name}"),
+        Advice::Escapes => "pass --escapes".into(),
         Advice::ExportAndWiden(column) => {
             format!("export the records, and publish them with --column {column}=Float64 --widen")
         }
@@ -34,6 +38,7 @@ pub fn command_line(advice: &Advice) -> String {
                 .into()
         }
         Advice::NamePlan => "name a plan, such as `--plan canary:10m,100%`".into(),
+        Advice::Names => "name the columns with --names".into(),
         Advice::NewColumn => "pass --new-column".into(),
         Advice::NewType => "pass --new-type".into(),
         Advice::NoKey => "pass --no-key".into(),
@@ -50,8 +55,10 @@ pub fn command_line(advice: &Advice) -> String {
         ),
         Advice::Schema => "pass --schema".into(),
         Advice::Sheet => "pass --sheet".into(),
+        Advice::ShortRows => "pass --short-rows".into(),
         Advice::ShowSchema => "`hollowcast schema` prints it in full".into(),
         Advice::SigningKey => "pass --signing-key or set HOLLOWCAST_SIGNING_KEY".into(),
+        Advice::SkipFooter(lines) => format!("pass --skip-footer {lines}"),
         Advice::SkipLines(lines) => format!("pass --skip-lines {lines}"),
         Advice::TrustFile => "pass --trust or set HOLLOWCAST_TRUST".into(),
         Advice::UnpinNow => "run `hollowcast unpin --now`".into(),

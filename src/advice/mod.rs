@@ -66,6 +66,8 @@ pub enum Advice {
     },
     /// Store this column as text.
     ColumnAsText(String),
+    /// Skip the lines of a table that begin with this prefix.
+    Comment(String),
     /// Read numbers with a decimal comma.
     DecimalComma,
     /// Name the delimiter of CSV.
@@ -74,14 +76,20 @@ pub enum Advice {
     DropType(String),
     /// Replace this type, or all types. The words state both purposes.
     DropTypeOrAcceptBreak(String),
+    /// Keep the first or the last of the records with one key.
+    Duplicates,
     /// Read text files in this encoding.
     Encoding(String),
+    /// Decode the backslash escapes of databases.
+    Escapes,
     /// Export the records, and publish them with floats in this column.
     ExportAndWiden(String),
     /// Merge records instead of replacing them, or allow records without all fields. The words state both purposes.
     MergeOrAllowMissing,
     /// Name the plan of the rollout that is to begin.
     NamePlan,
+    /// State the names of the columns of a table.
+    Names,
     /// Allow new columns in changes.
     NewColumn,
     /// Allow a new type in an existing dataset.
@@ -109,10 +117,14 @@ pub enum Advice {
     Schema,
     /// Name the sheet of a workbook.
     Sheet,
+    /// Allow rows that lack their last cells.
+    ShortRows,
     /// Print the whole schema that the previous notice sums up. The words are a whole notice.
     ShowSchema,
     /// Name the file of the private key.
     SigningKey,
+    /// Skip this many lines at the end of a table.
+    SkipFooter(u64),
     /// Skip this many lines above the header.
     SkipLines(u64),
     /// Name the trust file.

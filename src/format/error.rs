@@ -36,7 +36,7 @@ pub enum FormatError {
         supported: u32,
     },
     /// Data to be written breaks a rule or a limit of the format.
-    #[error("cannot write {what}: it is {found}, expected {expected}; change the published data")]
+    #[error("cannot write {what}: it is {found}, expected {expected}; {}", remedy(.what))]
     Refused {
         /// The invalid part.
         what: String,
@@ -65,6 +65,24 @@ pub enum FormatError {
         /// Error of the writer.
         source: io::Error,
     },
+}
+
+/// Returns the remedy for a part that cannot be written. Messages, names and tags are not the records.
+fn remedy(what: &str) -> &'static str {
+    match what {
+        "the number of tags" => "give the version fewer tags",
+        _ if [
+            "the length of the message",
+            "the length of the name of",
+            "the length of the value of a tag",
+        ]
+        .iter()
+        .any(|text| what.starts_with(text)) =>
+        {
+            "shorten it"
+        }
+        _ => "change the published data",
+    }
 }
 
 impl Classify for FormatError {

@@ -4,6 +4,8 @@
 //! word, the bits of its live fields. Fields outside unions are always live, and so are the discriminants and the fields of the arm that is set. All
 //! other bits stay zero.
 
+use std::collections::BTreeMap;
+
 use crate::schema::{Field, FieldKind, FieldPath, Logical, Schema, StructDefinition, StructIndex, Type};
 
 use super::ElementSize;
@@ -13,14 +15,14 @@ use super::slot::{data_bits, element_size};
 /// Copies records into canonical form. Compiled from a schema.
 #[derive(Clone, Debug)]
 pub struct CopyPlans {
-    /// A plan for each struct of the schema, at the same index. Those of groups are unused.
+    /// A plan for each struct of the schema, at the same index. Those of groups are empty.
     pub(super) structs: Vec<StructPlan>,
     /// Whether the schema has sets or maps, whose order depends on the spelling of their keys.
     pub(super) has_collections: bool,
 }
 
 /// The plan for a struct.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct StructPlan {
     pub(super) name: Box<str>,
     /// The bits of each data word that belong to no field.
@@ -149,12 +151,16 @@ impl CopyPlans {
 
 impl StructPlan {
     fn new(schema: &Schema, definition: &StructDefinition) -> Self {
+        // Each group is as wide as its struct, and a wide table has thousands.
+        if definition.is_group {
+            return Self::default();
+        }
         let mut collector = Collector {
             schema,
             known: vec![0; usize::from(definition.data_words)],
             slots: vec![Vec::new(); usize::from(definition.pointer_words)],
         };
-        let mut open = collector.open();
+        let mut open = Open::default();
         collector.collect(definition, &Scope::default(), &mut open);
         let members = open.close();
         let is_plain = members.unions.is_empty() && collector.slots.iter().all(|fields| fields.len() == 1);
@@ -193,9 +199,11 @@ impl Scope {
     }
 }
 
-/// [`Members`] under construction. Masks have the full width of the struct.
+/// [`Members`] under construction.
+#[derive(Default)]
 struct Open {
-    masks: Vec<u64>,
+    /// By their words. A wide table has thousands of arms, each of which uses one word.
+    masks: BTreeMap<usize, u64>,
     enums: Vec<EnumField>,
     labelled: Vec<LabelledNumber>,
     unions: Vec<UnionPlan>,
@@ -203,11 +211,11 @@ struct Open {
 
 impl Open {
     fn close(self) -> Members {
-        let first = self.masks.iter().position(|mask| *mask != 0).unwrap_or(0);
-        let end = self.masks.iter().rposition(|mask| *mask != 0).map_or(first, |last| last + 1);
+        let first = self.masks.first_key_value().map_or(0, |(word, _)| *word);
+        let end = self.masks.last_key_value().map_or(first, |(word, _)| word + 1);
         Members {
             first_word: first as u16,
-            masks: self.masks[first..end].into(),
+            masks: (first..end).map(|word| self.masks.get(&word).copied().unwrap_or(0)).collect(),
             enums: self.enums.into(),
             labelled: self.labelled.into(),
             unions: self.unions.into(),
@@ -223,10 +231,6 @@ struct Collector<'s> {
 }
 
 impl Collector<'_> {
-    fn open(&self) -> Open {
-        Open { masks: vec![0; self.known.len()], enums: Vec::new(), labelled: Vec::new(), unions: Vec::new() }
-    }
-
     /// Adds the fields of a struct or group to `open`.
     fn collect(&mut self, definition: &StructDefinition, scope: &Scope, open: &mut Open) {
         for field in definition.fields.iter().filter(|field| field.discriminant.is_none()) {
@@ -244,7 +248,7 @@ impl Collector<'_> {
             definition.fields.iter().filter_map(|field| Some((field.discriminant?, field))).collect();
         fields.sort_by_key(|(value, _)| *value);
         let arm = |(value, field): (u16, &Field)| {
-            let mut open = self.open();
+            let mut open = Open::default();
             self.field(definition, field, &scope.arm(Condition { discriminant, value }), &mut open);
             open.close()
         };
@@ -293,7 +297,7 @@ impl Collector<'_> {
         if width > 0 {
             let first_bit = u64::from(offset) * u64::from(width);
             let bits = (u64::MAX >> (64 - width)) << (first_bit % 64);
-            open.masks[(first_bit / 64) as usize] |= bits;
+            *open.masks.entry((first_bit / 64) as usize).or_default() |= bits;
             self.known[(first_bit / 64) as usize] |= bits;
         }
     }

@@ -23,6 +23,7 @@ pub(crate) fn keywords(advice: &Advice) -> String {
         Advice::DropTypeOrAcceptBreak(name) => format!(
             "pass drop_types={name:?} to replace this type, or accept_break=True to replace all types"
         ),
+        Advice::Duplicates => "drop the others first, as `drop_duplicates` of pandas does".into(),
         Advice::MergeOrAllowMissing => {
             r#"pass mode="merge" instead of mode="upsert" to keep the stored values, or allow_missing=True to store null"#.into()
         }
@@ -49,7 +50,8 @@ pub(crate) fn keywords(advice: &Advice) -> String {
         Advice::AllowZeroFormulas => command_line(advice),
         // Python reads no CSV, edits no single fields, and does not show an inferred schema.
         Advice::Delimiter | Advice::ExportAndWiden(_) | Advice::Null | Advice::ShowSchema => command_line(advice),
-        Advice::DecimalComma | Advice::Encoding(_) | Advice::NoQuotes
+        Advice::Comment(_) | Advice::Escapes | Advice::Names | Advice::ShortRows | Advice::SkipFooter(_)
+        | Advice::DecimalComma | Advice::Encoding(_) | Advice::NoQuotes
         | Advice::NullWord(_) | Advice::Sheet | Advice::SkipLines(_) => command_line(advice),
         _ => command_line(advice),
     }

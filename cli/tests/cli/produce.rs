@@ -315,7 +315,7 @@ fn data_that_looks_like_advice_stays_as_it_is() {
     for (file, reason) in [
         (
             "icao,--widen\n--allow-empty,1\n--allow-empty,2\n",
-            "two records with the key --allow-empty; keys must be unique",
+            r#"two records with the key --allow-empty; keys must be unique; to keep one of them, set source.duplicates to "first" or "last""#,
         ),
         (
             "icao,--key\nA,1\n",

@@ -26,6 +26,11 @@ pub(super) fn dialects() -> Result<Target> {
             match (word, word.parse(), word.parse()) {
                 ("decimal-comma", ..) => options.decimal_comma = true,
                 ("no-quotes", ..) => options.no_quotes = true,
+                ("comment", ..) => options.comment = Some("#".to_owned()),
+                ("escapes", ..) => options.escapes = true,
+                ("footer", ..) => options.skip_footer += 1,
+                ("names", ..) => options.names = vec!["id".to_owned(), "name".to_owned()],
+                ("short-rows", ..) => options.short_rows = true,
                 (_, Ok(lines), _) => options.skip_lines = lines,
                 (_, _, Ok(encoding)) => options.encoding = Some(encoding),
                 _ => nulls.push(word.to_owned()),

@@ -16,6 +16,12 @@ producer:
       encoding: windows-1252
       skip_lines: 2
       no_quotes: false
+      names: []
+      comment: "#"
+      skip_footer: 1
+      short_rows: true
+      escapes: false
+      duplicates: last
       sheet: ""
       sheets: []
       allow_zero_formulas: false

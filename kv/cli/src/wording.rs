@@ -17,14 +17,20 @@ pub(crate) fn namespaces(advice: &Advice) -> String {
         Advice::AllowZeroFormulas
         | Advice::ColumnAsText(_)
         | Advice::ColumnType { .. }
+        | Advice::Comment(_)
         | Advice::DecimalComma
         | Advice::Delimiter
+        | Advice::Duplicates
         | Advice::Encoding(_)
+        | Advice::Escapes
+        | Advice::Names
         | Advice::NoQuotes
         | Advice::Null
         | Advice::NullWord(_)
         | Advice::Schema
         | Advice::Sheet
+        | Advice::ShortRows
+        | Advice::SkipFooter(_)
         | Advice::SkipLines(_)
         | Advice::Term(_) => command_line(advice),
         // These concern only the publication of a version.

@@ -8,7 +8,7 @@ use hollowcast::progress::{Progress, Stage, Unit};
 use hollowcast::wire::StructReader;
 use hollowcast_kv_client::{Client, Content, Namespace, Operation};
 use hollowcast_records::ingest::{
-    BytesRead, EncodeOptions, Fault, InputError, MissingFields, Order, Source, encode_with,
+    BytesRead, EncodeOptions, Fault, InputError, MissingFields, Order, Source, encode_with_note,
 };
 
 use crate::analysis::Tally;
@@ -26,6 +26,8 @@ pub struct Load {
     sources: Vec<Source>,
     /// The distribution of the records.
     pub analysis: Analysis,
+    /// Counts the records that were dropped because of their keys, if there are any.
+    pub duplicates: Option<String>,
 }
 
 impl Load {
@@ -34,8 +36,9 @@ impl Load {
         let (mapping, tally) = (Mapping::new(namespace)?, Tally::new());
         let total = sources.iter().map(Source::size).sum::<Result<_, _>>()?;
         progress.stage(Stage { name: "checking the files", unit: Unit::Bytes, total: Some(total) });
-        read(&mapping, &sources, &|bytes| progress.advance(bytes), |operation| tally.add(&operation))?;
-        Ok(Self { mapping, sources, analysis: tally.finish() })
+        let duplicates =
+            read(&mapping, &sources, &|bytes| progress.advance(bytes), |operation| tally.add(&operation))?;
+        Ok(Self { mapping, sources, analysis: tally.finish(), duplicates })
     }
 
     /// Writes the records, and returns the number of keys that were set.
@@ -47,19 +50,19 @@ impl Load {
     ) -> anyhow::Result<u64> {
         progress.stage(Stage { name: "writing", unit: Unit::Records, total: Some(self.analysis.keys()) });
         write_all(client, existing, progress, |batches| {
-            read(&self.mapping, &self.sources, &drop, |operation| batches.add(operation))
+            read(&self.mapping, &self.sources, &drop, |operation| batches.add(operation)).map(drop)
         })
         .await
     }
 }
 
-/// Passes an operation for each record to `sink`, from several threads.
+/// Passes an operation for each record to `sink`, from several threads. Returns the note on dropped duplicates.
 fn read(
     mapping: &Mapping,
     sources: &[Source],
     bytes_read: &BytesRead<'_>,
     sink: impl Fn(Operation) -> Result<()> + Sync,
-) -> Result<()> {
+) -> Result<Option<String>> {
     let content = mapping.namespace.content();
     let options = EncodeOptions {
         converts_to_text: content == Content::Text,
@@ -75,7 +78,8 @@ fn read(
         operation.check().map_err(|error| invalid(error.to_string()))?;
         sink(operation)
     };
-    let encoded = encode_with(sources, mapping.schema(), TYPE, Order::Any, options, bytes_read, convert);
+    let encoded =
+        encode_with_note(sources, mapping.schema(), TYPE, Order::Any, options, bytes_read, &convert);
     Ok(encoded.map_err(without_advice)?)
 }
 

@@ -13,7 +13,7 @@ use super::format::Format;
 use super::json_lines::MAX_LINE;
 use super::json_objects::{Object, ObjectCutter};
 use super::source::Source;
-use super::table::{Dialect, RowCutter, if_plain_quotes};
+use super::table::{Dialect, RowCutter, above_footer, if_plain_quotes, sifted};
 
 /// Whole records of a source.
 #[derive(Debug, Default)]
@@ -159,19 +159,20 @@ enum Cutter {
 }
 
 impl<'a> ChunkReader<'a> {
-    /// Opens a source, and skips a byte order mark and the lines above a table.
+    /// Opens a source, and skips a byte order mark and the lines of a table that are no rows.
     pub(super) fn new(source: &'a Source, bytes_read: &'a BytesRead<'a>) -> Result<Self, InputError> {
-        let (cutter, skipped_bytes, line) = match source.format() {
-            Format::JsonLines | Format::Parquet => (Cutter::Lines, 0, 1),
-            Format::Json => (Cutter::Objects(ObjectCutter::default()), 0, 1),
+        let (cutter, reader, line) = match source.format() {
+            Format::JsonLines | Format::Parquet => (Cutter::Lines, source.read_text(bytes_read)?, 1),
+            Format::Json => (Cutter::Objects(ObjectCutter::default()), source.read_text(bytes_read)?, 1),
             Format::Csv | Format::Tsv => {
                 let dialect = Dialect::of(source)?;
-                (Cutter::Rows(RowCutter::new(dialect)), dialect.skipped_bytes, dialect.first_line)
+                let mut text = above_footer(source, bytes_read)?;
+                let skipped = io::copy(&mut (&mut text).take(dialect.skipped_bytes), &mut io::sink());
+                skipped.map_err(|error| source.read_error(0, error))?;
+                let rows = sifted(text, dialect, &source.table().options);
+                (Cutter::Rows(RowCutter::new(dialect)), rows, dialect.first_line)
             }
         };
-        let mut reader = source.read_text(bytes_read)?;
-        let skipped = io::copy(&mut (&mut reader).take(skipped_bytes), &mut io::sink());
-        skipped.map_err(|error| source.read_error(0, error))?;
         Ok(Self { source, reader, cutter, line, rest: Vec::new(), failure: None, has_ended: false })
     }
 

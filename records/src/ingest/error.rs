@@ -77,7 +77,7 @@ pub enum InputError {
         file: String,
         /// Number of lines before the error.
         line: u64,
-        /// `gzip` or `zstd`.
+        /// `gzip`, `zstd` or `zip`.
         compression: &'static str,
         /// The cause.
         source: io::Error,

@@ -27,7 +27,7 @@ pub enum Format {
 pub(super) type Foreign = (&'static str, &'static str);
 
 const SAVE: &str = "save it as .xlsx without a password, or as CSV";
-const UNPACK: &str = "unpack it first; only gzip and zstd are read directly";
+const UNPACK: &str = "unpack it first; only gzip, zstd and a zip with one file are read directly";
 const CONVERT: &str = "convert it to CSV, JSON or Parquet";
 const UTF_32: Foreign = ("text in UTF-32", "convert it with `iconv -f UTF-32 -t UTF-8`");
 const ZIP: &[u8] = b"PK\x03\x04";
@@ -108,6 +108,11 @@ pub(super) fn is_workbook(name: &str, beginning: &[u8]) -> bool {
     let parts = ["xl/work", "xl/_rels", "xl/theme", "xl/styles", "xl/sharedStrings", "xl/drawings"];
     let has = |part: &&str| memchr::memmem::find(beginning, part.as_bytes()).is_some();
     beginning.starts_with(ZIP) && (matches!(&*extension(name), "xlsx" | "xlsm") || parts.iter().any(has))
+}
+
+/// Whether a file is an archive that is not called a workbook.
+pub(super) fn may_be_packed(name: &str, beginning: &[u8]) -> bool {
+    beginning.starts_with(ZIP) && !matches!(&*extension(name), "xlsx" | "xlsm")
 }
 
 fn binary_format(beginning: &[u8]) -> Option<Foreign> {

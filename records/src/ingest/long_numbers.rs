@@ -1,7 +1,7 @@
 //! Finds the numbers in JSON that have more digits than a float.
 
 use super::json_lines::{Members, Number, Value};
-use super::table::is_too_precise;
+use super::table::{DigitCheck, is_too_precise};
 
 /// Number of paths that are kept. Each key of a map makes another one.
 const MAX_PATHS: usize = 64;
@@ -15,10 +15,10 @@ pub(crate) struct LongNumbers {
 
 /// Whether a string has a number that a field of floats would round.
 #[inline]
-pub(super) fn is_long_number(text: &str) -> bool {
+pub(super) fn is_long_number(text: &str, check: &mut DigitCheck) -> bool {
     text.len() > f64::DIGITS as usize
         && Number::parse(text).is_some_and(|number| !number.is_integer())
-        && is_too_precise(text)
+        && (is_too_precise(text) || check.changes(text))
 }
 
 impl LongNumbers {
@@ -33,11 +33,12 @@ impl LongNumbers {
     }
 
     fn search_value<'v>(&mut self, value: Value<'v>, path: &mut Vec<&'v str>, (file, line): (&str, u64)) {
+        let is_rounded = |number| is_too_precise(number) || DigitCheck { tries_left: 1 }.changes(number);
         match value {
-            Value::Number(number) if !number.is_integer() && is_too_precise(number.text()) => {
+            Value::Number(number) if !number.is_integer() && is_rounded(number.text()) => {
                 self.add(path.join("."), || format!("{} in {file}:{line}", value.describe()));
             }
-            Value::Text(text) if is_long_number(text) => {
+            Value::Text(text) if is_long_number(text, &mut DigitCheck { tries_left: 1 }) => {
                 self.add(path.join("."), || format!("{} in {file}:{line}", value.describe()));
             }
             Value::List(elements) => {

@@ -13,9 +13,11 @@
 //! threads. Keeps semantics 4 (a record that does not fit the schema or the limits, or has a null in its key, fails the cycle by type, key and field) for
 //! records from files.
 
+mod archive;
 mod chunks;
 #[cfg(feature = "columnar")]
 pub mod columnar;
+mod date_pattern;
 mod encode;
 mod encoding;
 mod error;
@@ -36,11 +38,14 @@ mod tests;
 
 #[cfg(feature = "parquet")]
 pub(crate) use self::parquet::with_leaves;
+pub(crate) use date_pattern::DatePattern;
 #[cfg(feature = "columnar")]
 #[doc(hidden)]
 pub use encode::BatchEncoder;
-pub(crate) use encode::{Delivery, KeepRow, Restatement, Restater, bytes_of_base64, deliver};
-pub use encode::{EncodeOptions, KeyedEncoder, Order, encode, encode_with};
+pub(crate) use encode::{
+    Delivery, KeepRow, Restatement, Restater, bytes_of_base64, deliver, deliver_distinct,
+};
+pub use encode::{Duplicates, EncodeOptions, KeyedEncoder, Order, encode, encode_with};
 pub use encoding::Encoding;
 pub use error::{Fault, InputError, MissingFields};
 #[doc(hidden)]
@@ -57,7 +62,7 @@ pub use source::Source;
 pub use table::{Delimiter, TextOptions};
 pub(crate) use table::{Expected, Remarks, first_rows};
 #[doc(hidden)]
-pub use {encode::ObjectEncoder, observe::ObjectObserver};
+pub use {encode::ObjectEncoder, encode::encode_with_note, observe::ObjectObserver};
 
 /// Receives the number of bytes that were read from a file since the last call. Compressed files count in their compressed size.
 pub type BytesRead<'a> = dyn Fn(u64) + Sync + 'a;

@@ -11,7 +11,7 @@ use super::format::Format;
 use super::json_lines::{Document, JsonParser, MAX_LINE, Number, Value};
 use super::long_numbers::is_long_number;
 use super::source::Source;
-use super::table::{Remarks, is_too_precise, survey};
+use super::table::{DigitCheck, Remarks, is_too_precise, survey};
 use super::{BytesRead, LongNumbers, Restater};
 
 /// Returns the shape of the records in these files.
@@ -134,11 +134,12 @@ pub struct ObjectObserver {
     /// The shape of the objects so far.
     pub shape: ObjectShape,
     room: usize,
+    digit_check: DigitCheck,
 }
 
 impl Default for ObjectObserver {
     fn default() -> Self {
-        Self { shape: ObjectShape::default(), room: 2 * NODES }
+        Self { shape: ObjectShape::default(), room: 2 * NODES, digit_check: DigitCheck { tries_left: 64 } }
     }
 }
 
@@ -150,7 +151,7 @@ impl ObjectObserver {
         let (mut cursor, mut has_long) = (0, false);
         for (name, value) in document.members() {
             if let Some(column) = self.shape.member(&mut cursor, name, place) {
-                has_long |= observe_value(column, value, place, &mut self.room);
+                has_long |= observe_value(column, value, place, &mut self.room, &mut self.digit_check);
             }
         }
         if self.room < NODES {
@@ -202,18 +203,25 @@ fn refuse_too_long(source: &Source, line: u64, bytes: usize) -> Result<(), Input
 }
 
 /// `room` is the number of members that may still be added to the shape of the records. Returns whether a float would round a number.
-fn observe_value(shape: &mut Shape, value: Value<'_>, place: Place, room: &mut usize) -> bool {
+fn observe_value(
+    shape: &mut Shape,
+    value: Value<'_>,
+    place: Place,
+    room: &mut usize,
+    check: &mut DigitCheck,
+) -> bool {
     let mut has_long = false;
     match value {
         Value::Null => shape.observe_null(place),
         Value::Bool(_) => shape.observe_bool(place),
         Value::Text(text) => {
             shape.observe_text(text, place);
-            has_long = is_long_number(text);
+            has_long = is_long_number(text, check);
         }
         Value::Number(number) => {
             observe_number(shape, number, place);
-            has_long = !number.is_integer() && is_too_precise(number.text());
+            has_long =
+                !number.is_integer() && (is_too_precise(number.text()) || check.changes(number.text()));
         }
         Value::Object(members) => {
             let (object, mut cursor) = (shape.observe_object(place), 0);
@@ -223,12 +231,15 @@ fn observe_value(shape: &mut Shape, value: Value<'_>, place: Place, room: &mut u
                     value,
                     place,
                     room,
+                    check,
                 );
             }
         }
         Value::List(elements) => {
             let element = shape.observe_list(place);
-            elements.into_iter().for_each(|value| has_long |= observe_value(element, value, place, room));
+            elements
+                .into_iter()
+                .for_each(|value| has_long |= observe_value(element, value, place, room, check));
         }
     }
     has_long

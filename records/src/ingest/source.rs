@@ -7,11 +7,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::SystemTime;
 
+use super::archive::Member;
 use super::error::InputError;
 use super::folders::Origin;
-use super::format::is_workbook;
+use super::format::{is_workbook, may_be_packed};
 use super::table::{Sheet, TableSettings};
-use super::{BytesRead, Delimiter, Encoding, Expected, Fault, Format, TextOptions};
+use super::{BytesRead, Delimiter, Duplicates, Encoding, Expected, Fault, Format, TextOptions};
 
 /// Size of a read buffer.
 const READ_BYTES: usize = 256 << 10;
@@ -28,6 +29,7 @@ pub(super) enum Compression {
     None,
     Gzip,
     Zstd,
+    Zip(Member),
 }
 
 /// A file or stream that can be read several times.
@@ -120,17 +122,29 @@ impl Source {
             beginning
         };
         let mut beginning = first_bytes(self.read(&|_| {})?);
+        let (mut name, mut why_packed) = (self.name.clone(), None);
+        if self.compression == Compression::None && may_be_packed(&name, &beginning) {
+            match Member::only(&self.file) {
+                Ok((member, inner)) => {
+                    (self.compression, name) = (Compression::Zip(member), inner);
+                    beginning = first_bytes(self.read(&|_| {})?);
+                }
+                Err(reason) => why_packed = Some(reason),
+            }
+        }
         self.encoding = Encoding::recognise(&beginning);
         if self.encoding.is_some() {
             beginning = first_bytes(self.read_text(&|_| {})?);
         }
-        let is_workbook = is_workbook(&self.name, &beginning) && matches!(given, None | Some(Format::Csv));
-        let format =
-            if is_workbook { Ok(Format::Csv) } else { Format::recognise(&self.name, &beginning, given) };
-        let format = format.map_err(|(found, advice)| InputError::Foreign {
-            file: self.name.clone(),
-            found,
-            advice,
+        let is_workbook = is_workbook(&name, &beginning) && matches!(given, None | Some(Format::Csv));
+        let format = if is_workbook { Ok(Format::Csv) } else { Format::recognise(&name, &beginning, given) };
+        let format = format.map_err(|(found, advice)| {
+            let error = InputError::Foreign { file: self.name.clone(), found, advice };
+            why_packed
+                .filter(|_| found.contains("zip"))
+                .map(Into::into)
+                .into_iter()
+                .fold(error, InputError::advising)
         })?;
         // Parquet and workbooks are not read from front to back.
         if (format == Format::Parquet || is_workbook) && self.compression != Compression::None {
@@ -162,7 +176,7 @@ impl Source {
     /// Sets how a text file or a workbook is read. Options that do not concern the format have no effect.
     #[must_use]
     pub fn with_options(mut self, options: &TextOptions) -> Self {
-        self.table.options = options.clone();
+        (self.table.options, self.table.footer_start) = (options.clone(), OnceLock::new());
         self.sheet = self.sheet.map(|_| OnceLock::new());
         self
     }
@@ -186,6 +200,10 @@ impl Source {
 
     pub(super) fn table(&self) -> &TableSettings {
         &self.table
+    }
+
+    pub(crate) fn duplicates(&self) -> Option<Duplicates> {
+        self.table.options.duplicates
     }
 
     pub(crate) fn has_only_types(&self) -> bool {
@@ -271,6 +289,7 @@ impl Source {
         let file: Box<dyn Read + Send> = match self.compression {
             Compression::None => return Ok(Box::new(counted)),
             Compression::Gzip => Box::new(flate2::bufread::MultiGzDecoder::new(counted)),
+            Compression::Zip(member) => member.read(counted).map_err(unreadable)?,
             Compression::Zstd => {
                 Box::new(zstd::stream::read::Decoder::with_buffer(counted).map_err(unreadable)?)
             }
@@ -320,6 +339,7 @@ impl Source {
             Compression::None => return unreadable(&self.name, source),
             Compression::Gzip => "gzip",
             Compression::Zstd => "zstd",
+            Compression::Zip(_) => "zip",
         };
         InputError::Damaged { file: self.name.clone(), line, compression, source }
     }

@@ -7,6 +7,7 @@ use hollowcast::schema::{DeclaredType, FieldKind, Logical, Schema, Type};
 use serde::Deserialize;
 
 use super::typed::split;
+use crate::ingest::DatePattern;
 
 const VALUE_TYPES: [DeclaredType; 13] = {
     use Type::{
@@ -17,7 +18,8 @@ const VALUE_TYPES: [DeclaredType; 13] = {
 
 /// The type of a column: `price=Float64` in all record types, or `Item=price=Float64` in one of them.
 ///
-/// The type may be a [logical](hollowcast::schema::Logical) one: `at=timestamp`, `price=decimal(9,2)`.
+/// The type may be a [logical](hollowcast::schema::Logical) one: `at=timestamp`, `price=decimal(9,2)`. A date, time or timestamp may state
+/// its spelling in the files: `day=date(%d %B %Y)`.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "String")]
 pub struct ColumnType {
@@ -27,13 +29,14 @@ pub struct ColumnType {
     /// With a label, the type of a new field for its values.
     pub(super) value_type: DeclaredType,
     pub(super) label: Option<ColumnLabel>,
+    pub(super) pattern: Option<DatePattern>,
 }
 
 impl ColumnType {
     /// Gives a type to a column of one record type, or of all.
     #[must_use]
     pub fn new(type_name: Option<String>, column: String, value_type: DeclaredType) -> Self {
-        Self { type_name, column, value_type, label: None }
+        Self { type_name, column, value_type, label: None, pattern: None }
     }
 
     /// Returns the stored type and the label that this gives to a column of a type; `None` if it is about another column.
@@ -54,6 +57,13 @@ impl ColumnType {
     #[must_use]
     pub fn within(&self, type_name: &str) -> Option<(&str, &DeclaredType, Option<&ColumnLabel>)> {
         self.is_for(type_name).then_some((&self.column, &self.value_type, self.label.as_ref()))
+    }
+
+    /// Whether the type states the spelling of a date or time.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_pattern(&self) -> bool {
+        self.pattern.is_some()
     }
 
     /// Whether the type `type_name` has a field for the column.
@@ -124,7 +134,10 @@ impl FromStr for ColumnType {
         let (column, name) =
             text.rsplit_once('=').ok_or("expected a column and its type, such as price=Float64")?;
         let value_type = VALUE_TYPES.into_iter().find(|known| known.to_string().eq_ignore_ascii_case(name));
-        let (value_type, label) = match (value_type, name.parse::<ColumnLabel>()) {
+        let pattern = DatePattern::of_type(name).transpose()?;
+        let label =
+            pattern.as_ref().map_or_else(|| name.parse::<ColumnLabel>(), |it| Ok(it.label.clone().into()));
+        let (value_type, label) = match (value_type, label) {
             (Some(value_type), _) => (value_type, None),
             (None, Ok(label)) => (label.stored_type().unwrap_or(Type::Text), Some(label)),
             (None, Err(error)) => {
@@ -133,7 +146,7 @@ impl FromStr for ColumnType {
             }
         };
         let (type_name, column) = split(column).map_or((None, column), |(name, rest)| (Some(name), rest));
-        Ok(Self { label, ..Self::new(type_name.map(str::to_owned), column.to_owned(), value_type) })
+        Ok(Self { label, pattern, ..Self::new(type_name.map(str::to_owned), column.to_owned(), value_type) })
     }
 }
 

@@ -22,7 +22,9 @@ mod partitions;
 mod publisher;
 mod records;
 mod references;
+mod remedies;
 mod removal;
+mod respelled;
 mod respelled_keys;
 mod rollback;
 mod row_count;
@@ -182,6 +184,8 @@ impl Input {
         types.iter_mut().for_each(|input| input.has_only_schema = empty.contains(&input.name));
         refuse_references(&schema, &options.drop_types)?;
         types.iter_mut().try_for_each(|input| input.read_deletes(&schema))?;
+        let respelled = types.iter().filter_map(|input| input.respelled_columns(options, &schema, newest?));
+        respelled.flatten().for_each(|note| notice(note.on_one_line()));
         let mut options = options.clone();
         options.drop_types.extend(widened);
         Ok(Records { types, schema, options })

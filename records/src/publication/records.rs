@@ -13,7 +13,7 @@ use hollowcast::wire::{StructReader, key_text};
 use super::error::Mismatch;
 use super::types::TypeInput;
 use super::{Content, InputOptions, reading};
-use crate::ingest::{BytesRead, Delivery, EncodeOptions, InputError, KeepRow, Order, deliver, encode_with};
+use crate::ingest::{BytesRead, Delivery, EncodeOptions, InputError, KeepRow, deliver_distinct};
 
 /// The records of an [`Input`](super::Input) or an [`Edit`](super::Edit), ready to be published.
 #[derive(Debug)]
@@ -127,12 +127,16 @@ impl Records {
             if let Some((stored, restatement)) = stored.zip(input.restatement.get())
                 && restatement.applies_to(schema, stored.0)
             {
-                restatement.deliver(&input.sources, stored, &bytes_read, &add)?;
+                restatement
+                    .deliver(&input.sources, stored, &bytes_read, &add)
+                    .map_err(|error| input.with_remedy(error, schema))?;
                 continue;
             }
             let delivery =
                 stored.map_or(Delivery::AtOnce, |(comparison, keep)| Delivery::Compared(comparison, keep));
-            deliver(&input.sources, schema, index, delivery, options, &bytes_read, &add)?;
+            let note =
+                deliver_distinct(&input.sources, (schema, index), delivery, options, &bytes_read, &add);
+            note.map_err(|error| input.with_remedy(error, schema))?.inspect(|note| (input.notice.0)(note));
         }
         self.types.iter().try_for_each(TypeInput::ensure_listed)
     }
@@ -162,7 +166,16 @@ impl Records {
             needs_all_fields: !self.options.allow_missing,
             ..self.options.encode_options()
         };
-        encode_with(&input.sources, parent.schema(), index, Order::Lines, options, bytes_read, upsert)?;
+        let schema = parent.schema();
+        let note = deliver_distinct(
+            &input.sources,
+            (schema, index),
+            Delivery::InOrder,
+            options,
+            bytes_read,
+            &upsert,
+        );
+        note.map_err(|error| input.with_remedy(error, schema))?.inspect(|note| (input.notice.0)(note));
         input.deletes.iter().try_for_each(|key| writer.delete_bytes(index, key))
     }
 }

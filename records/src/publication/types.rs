@@ -9,7 +9,7 @@ use hollowcast::schema::infer::ColumnLabel;
 use hollowcast::schema::{Field, Schema, Type, TypeIndex};
 
 use super::row_count::Notice;
-use super::{Input, InputOptions, OptionsError};
+use super::{ColumnType, Input, InputOptions, OptionsError};
 use crate::filter::values::FieldReader;
 use crate::ingest::{Expected, InputError, KeyParser, LongNumbers, Restatement, Source, read_keys};
 
@@ -52,6 +52,11 @@ impl TypeInput {
             if options.schema.is_none() {
                 source.value.refuse_null_elements();
             }
+            if source.value.has_only_types() && options.columns.iter().any(ColumnType::has_pattern) {
+                let problem =
+                    " can have no pattern in a distributed build: convert the column to a date first";
+                return Err(OptionsError::advising(Message::from(Term::ColumnOption) + problem));
+            }
             let input = of_type(source.type_name, options, known, &mut types)?;
             input.sources.push(source.value.with_nulls(&options.nulls));
         }
@@ -85,6 +90,7 @@ impl TypeInput {
         }
         for given in options.columns.iter().filter(|given| given.is_for(&self.name)) {
             expected.give(&given.column, &given.value_type, given.label.as_ref().map(ColumnLabel::logical));
+            expected.patterns.extend(given.pattern.clone().map(|pattern| (given.column.clone(), pattern)));
         }
         let expected = Arc::new(expected);
         self.sources.iter_mut().for_each(|source| source.expect(Arc::clone(&expected)));

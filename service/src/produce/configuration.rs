@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use hollowcast::producer::Deltas;
 use hollowcast::{Dataset, Result};
-use hollowcast_records::ingest::{Delimiter, Encoding, FileSearch, Format, TextOptions};
+use hollowcast_records::ingest::{Delimiter, Duplicates, Encoding, FileSearch, Format, TextOptions};
 use hollowcast_records::publication::{Checks, ColumnType, Reference, Rules, TypedKey, TypedPath};
 use hollowcast_runtime::http::MonitoringConfiguration;
 use hollowcast_runtime::producing::RetentionConfiguration;
@@ -95,6 +95,20 @@ pub struct SourceConfiguration {
     pub skip_lines: u64,
     /// Whether double quotes are ordinary characters.
     pub no_quotes: bool,
+    /// The names of the columns of a table without a header.
+    pub names: Vec<String>,
+    /// The prefix of comments in a table.
+    #[serde(deserialize_with = "optional")]
+    pub comment: Option<String>,
+    /// The number of lines below a table.
+    pub skip_footer: u64,
+    /// Whether rows may lack their last cells.
+    pub short_rows: bool,
+    /// Whether backslashes begin escapes.
+    pub escapes: bool,
+    /// The record that stays of those with one key; none to refuse them.
+    #[serde(deserialize_with = "optional")]
+    pub duplicates: Option<Duplicates>,
     /// The sheet of a workbook; none for the first.
     #[serde(deserialize_with = "optional")]
     pub sheet: Option<String>,
@@ -144,6 +158,12 @@ impl SourceConfiguration {
         options.encoding = self.encoding;
         options.skip_lines = self.skip_lines;
         options.no_quotes = self.no_quotes;
+        options.names.clone_from(&self.names);
+        options.comment.clone_from(&self.comment);
+        options.skip_footer = self.skip_footer;
+        options.short_rows = self.short_rows;
+        options.escapes = self.escapes;
+        options.duplicates = self.duplicates;
         options.sheet = self.sheet.clone();
         self.sheets.iter().for_each(|sheet| options.add_sheet(sheet.clone()));
         options.allow_zero_formulas = self.allow_zero_formulas;
@@ -174,6 +194,9 @@ impl ProducerConfiguration {
             2.. => ("source", "set only one of source.files, source.command, postgres.url and kafka.url"),
             _ if source.command.is_some() && source.every.is_zero() => {
                 ("source.every", "the command needs a pause between its runs")
+            }
+            _ if !source.streams.is_empty() && source.columns.iter().any(ColumnType::has_pattern) => {
+                ("source.columns", "only files and commands can have a pattern for dates; remove it")
             }
             _ if self.retention.versions == 0 => ("retention.versions", "at least 1 version is kept"),
             _ => return Ok(()),

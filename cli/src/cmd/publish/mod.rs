@@ -30,7 +30,7 @@ const CHECKS: &str = "Checks before anything is published";
 /// Publish files as the next version
 ///
 /// The files of a type contain all of its records; records that are missing from them are removed. Types without a file do not change. Supported formats
-/// are CSV, TSV, Excel workbooks (`.xlsx`), JSON lines, JSON arrays and Parquet, optionally compressed (`.gz`, `.zst`). `-` reads standard input.
+/// are CSV, TSV, Excel workbooks (`.xlsx`), JSON lines, JSON arrays and Parquet, optionally compressed (`.gz`, `.zst`, `.zip`). `-` reads standard input.
 ///
 /// A FILE can also be a folder, a pattern, or a URL such as `s3://bucket/path`. A folder `country=DE` in its path adds the column `country`.
 ///
@@ -61,6 +61,7 @@ const CHECKS: &str = "Checks before anything is published";
   hollowcast publish ./data/items items.csv --type Item --key id --column price=Float64
   hollowcast publish ./data/items items.csv --widen
   hollowcast publish ./data/items export.csv --decimal-comma --encoding windows-1252 --skip-lines 2
+  hollowcast publish ./data/zones zone1970.tab --names countries,place,zone,remark --comment '#' --short-rows
   hollowcast publish ./data/items items.xlsx --sheet Prices --null stock=NA
   hollowcast publish ./data/airports cities.csv --type City --key name --new-type
   hollowcast publish ./data/airports --drop-type City
@@ -94,6 +95,8 @@ pub struct Publish {
     ///
     /// The logical types timestamp, date, time, duration(ms), decimal(9,2), decimal and uuid are checked, and compared by value: at=timestamp. The kind map
     /// stores an object with any keys, and json a value of any shape. Later files need not repeat these.
+    ///
+    /// A date, time or timestamp in another spelling than ISO 8601 needs its pattern with each file: 'day=date(%d %B %Y)'.
     #[allow(clippy::doc_markdown)]
     #[arg(long, value_name = "[TYPE=]COLUMN=KIND", conflicts_with = "schema", help_heading = TYPES)]
     column: Vec<ColumnType>,

@@ -119,3 +119,11 @@ fn unreadable_files_are_refused_with_a_remedy() {
         publish(&sandbox, &half).fails(3, &["damaged", "create the file again"]);
     }
 }
+
+#[test]
+fn an_index_that_pandas_has_not_written_is_named() {
+    let file = sample("pandas-range-index.parquet").display().to_string();
+    let publish = |key| Sandbox::new().run("publish", &[&file, "--type=Tea", "--key", key]);
+    publish("number").fails(3, &["the key number is the index of pandas", "index=True"]);
+    publish("name").fails(0, &["number is the index of pandas", "to keep it"]);
+}

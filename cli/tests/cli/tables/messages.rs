@@ -52,6 +52,6 @@ fn an_empty_column_and_a_row_of_sums_get_a_note() {
 fn a_footer_and_a_short_row_are_shown() {
     for row in ["(2 rows)", "3,Sencha"] {
         let refused = first("1.csv", format!("id,name,stock\n1,a,5\n2,b,6\n{row}\n"), &[]).1;
-        refused.fails(3, &["1.csv:4", &format!("in \"{row}\""), "remove the line"]);
+        refused.fails(3, &["1.csv:4", &format!("in \"{row}\""), "--skip-footer 1", "--short-rows"]);
     }
 }

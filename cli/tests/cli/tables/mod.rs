@@ -1,9 +1,12 @@
 //! Tables as people save them.
 
+mod damage;
+mod dates;
 mod dialects;
 mod limits;
 mod messages;
 mod numbers;
+mod shipped;
 mod workbooks;
 
 use crate::support::{RunResult, Sandbox};

@@ -115,6 +115,25 @@ fn numbers_keep_their_value_and_times_become_iso_text() {
 }
 
 #[test]
+fn a_sheet_takes_the_options_for_tables() {
+    let sandbox = dataset("id,day\n1,2026-03-04\n2,2026-03-05\n");
+    let content = sheet(&[
+        "No.|Day",
+        "# two\nlines|x",
+        "1|1:46085",
+        "2|1.1.2020",
+        "2|5.3.2026",
+        "Total\nof all|2",
+        "Source",
+    ]);
+    let options = ["--names=id,day", "--skip-lines=1", "--comment=#", "--skip-footer=2", "--duplicates=last"];
+    let result =
+        publish(&sandbox, "2.xlsx", content, &[&options[..], &["--column=day=date(%d.%m.%Y)"]].concat());
+    result.fails(0, &["dropped 1 duplicate record"]);
+    assert_eq!(records(&sandbox), "{'id':1,'day':'2026-03-04'}{'id':2,'day':'2026-03-05'}");
+}
+
+#[test]
 fn a_sheet_may_have_margins_titles_and_numbers_as_text() {
     let sandbox = dataset("id,name,price\n1,\"a\nb\",1200.5\n2,,1.5\n");
     is_unchanged(publish(

@@ -8,7 +8,7 @@ use clap::Args;
 use hollowcast_kv_client::{Client, DEFAULT_NAMESPACE, Namespace};
 use hollowcast_kv_datasets::{self as datasets, Existing, Plan};
 use hollowcast_records::ingest::{Delimiter, Format, Source, TextOptions};
-use hollowcast_runtime::output::counted;
+use hollowcast_runtime::output::{counted, message};
 use hollowcast_runtime::progress::bars;
 use serde_json::json;
 
@@ -92,7 +92,9 @@ impl Files {
 
     /// Reads all records, and checks that they fit `namespace`.
     pub(super) fn check_against(&self, namespace: &Namespace) -> Result<datasets::Load> {
-        Ok(datasets::Load::check(namespace, self.open()?, &*bars())?)
+        let load = datasets::Load::check(namespace, self.open()?, &*bars())?;
+        load.duplicates.iter().for_each(message);
+        Ok(load)
     }
 
     pub(super) fn open(&self) -> Result<Vec<Source>> {

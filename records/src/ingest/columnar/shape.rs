@@ -48,6 +48,9 @@ pub(in crate::ingest) fn observe_tables(
     let (mut all, mut declared, mut noted) = (ObjectShape::default(), Vec::new(), HashSet::new());
     for (file, source) in tables() {
         let table = open(source)?;
+        if let Some(name) = table.hidden_index().filter(|name| noted.insert(name.clone())) {
+            outlook.report_hidden_index(source, &name)?;
+        }
         let (kept, left_out): (Vec<_>, Vec<_>) =
             table.headings.iter().enumerate().partition(|(_, heading)| outlook.keeps(heading));
         for (_, Heading { name, .. }) in left_out.into_iter().filter(|(_, it)| noted.insert(it.name.clone()))
@@ -111,6 +114,20 @@ fn without_rows<'a>(headings: impl Iterator<Item = &'a Heading>) -> ObjectShape 
 }
 
 impl Outlook<'_> {
+    /// Refuses a file whose key is an index that pandas has not written. Another such index gets a note.
+    fn report_hidden_index(&self, source: &Source, name: &str) -> Result<(), InputError> {
+        let problem = format!(
+            "{name} is the index of pandas, which has written no column for it; write the file with `to_parquet(index=True)`"
+        );
+        if self.key.iter().any(|column| column == name)
+            && source.origin.partition.iter().all(|it| it.name != name)
+        {
+            return Err(source.read_error(0, std::io::Error::other(format!("the key {problem}"))));
+        }
+        (self.notice)(format!("{}: {problem} to keep it", source.name()));
+        Ok(())
+    }
+
     fn keeps(&self, heading: &Heading) -> bool {
         let is_named = || self.key.contains(&heading.name) || self.given.contains(&&heading.name[..]);
         !heading.is_unnamed_index() || heading.field_type.is_some() || is_named()

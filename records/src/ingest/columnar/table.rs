@@ -75,6 +75,16 @@ impl<'a> TableReader<'a> {
         None
     }
 
+    /// Returns the name of an index of pandas that is no column.
+    #[cfg_attr(not(feature = "parquet"), allow(clippy::unused_self))]
+    pub(super) fn hidden_index(&self) -> Option<String> {
+        #[cfg(feature = "parquet")]
+        if let Some(parquet) = &self.parquet {
+            return parquet.hidden_index().filter(|name| self.headings.iter().all(|it| it.name != *name));
+        }
+        None
+    }
+
     /// Runs `work` on the `selected` columns of all rows, and `fold` on the results in their order, as [`process_chunks`] does.
     pub(in crate::ingest) fn process<W, T: Send>(
         &self,

@@ -2,7 +2,9 @@
 //!
 //! The producer checks these values too. Here, an error has the name of the column, and a key has its stored spelling before a merge looks it up.
 
-use hollowcast::schema::{Field, FieldKind, Logical, LogicalError, StructDefinition, StructIndex, Type};
+use hollowcast::schema::{
+    Field, FieldKind, Logical, LogicalError, Schema, StructDefinition, StructIndex, Type,
+};
 use hollowcast::wire::{PointerPosition, StructPosition, element_size};
 
 use super::super::error::{Fault, shown};
@@ -52,6 +54,10 @@ impl RecordEncoder<'_> {
             }
             (_, other) => return Err(self.target.misfit(&Type::Text, other)),
         };
+        let pattern = self.target.patterns.iter().find(|(known, _)| std::ptr::eq(*known, label));
+        let pattern = pattern.filter(|_| !self.target.has_typed_dates || label.normalized(text).is_err());
+        let plain = pattern.map(|(_, pattern)| pattern.plain(text)).transpose()?;
+        let text = plain.as_deref().unwrap_or(text);
         self.builder.set_text(pointer, &label.normalized(text).map_err(misfit)?).map_err(refused)
     }
 
@@ -96,6 +102,25 @@ impl RecordEncoder<'_> {
         }
         Ok(())
     }
+}
+
+/// Returns the label of the text field for a column, which is dotted and has `[]` for the elements of a list.
+pub(super) fn label_at<'s>(schema: &'s Schema, structure: StructIndex, column: &str) -> Option<&'s Logical> {
+    let definition = schema.structure(structure);
+    definition.fields.iter().find_map(|field| {
+        let rest = column.strip_prefix(field.shown_name())?.trim_start_matches("[]");
+        let mut value_type = match &field.kind {
+            FieldKind::Slot { value_type, .. } => value_type,
+            FieldKind::Group(group) => return label_at(schema, *group, rest.strip_prefix('.')?),
+        };
+        while let Type::List(element) = value_type {
+            value_type = element;
+        }
+        match value_type {
+            Type::Struct(inner) => label_at(schema, *inner, rest.strip_prefix('.')?),
+            _ => schema.logical(definition, field).filter(|_| rest.is_empty()),
+        }
+    })
 }
 
 #[cold]

@@ -10,6 +10,7 @@ mod batch_encoder;
 mod column_plan;
 #[cfg(feature = "columnar")]
 mod columns;
+mod duplicates;
 mod keyed;
 mod labelled;
 mod missing;
@@ -28,6 +29,8 @@ use hollowcast::state::Table;
 
 #[cfg(feature = "columnar")]
 pub use batch_encoder::BatchEncoder;
+pub use duplicates::Duplicates;
+pub(crate) use duplicates::deliver_distinct;
 pub use keyed::KeyedEncoder;
 pub use object::ObjectEncoder;
 pub(crate) use outlet::{Delivery, KeepRow};
@@ -46,7 +49,7 @@ use super::format::Format;
 use super::json_lines::JsonParser;
 use super::observe::for_each_line;
 use super::source::Source;
-use super::table::{Expected, Header};
+use super::table::{Expected, Header, explain_row};
 
 /// The order in which the sink receives records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -98,14 +101,28 @@ pub fn encode_with(
     bytes_read: &BytesRead<'_>,
     sink: impl Fn(&[u64]) -> hollowcast::Result<()> + Sync,
 ) -> Result<(), InputError> {
+    encode_with_note(sources, schema, record_type, order, options, bytes_read, &sink).map(drop)
+}
+
+/// Runs [`encode_with`], and returns the note on the [`Duplicates`] that it has dropped.
+#[doc(hidden)]
+pub fn encode_with_note(
+    sources: &[Source],
+    schema: &Schema,
+    record_type: TypeIndex,
+    order: Order,
+    options: EncodeOptions<'_>,
+    bytes_read: &BytesRead<'_>,
+    sink: &Sink<'_>,
+) -> Result<Option<String>, InputError> {
     let delivery = match order {
         Order::Any => Delivery::AtOnce,
         Order::Lines => Delivery::InOrder,
     };
-    deliver(sources, schema, record_type, delivery, options, bytes_read, &sink)
+    deliver_distinct(sources, (schema, record_type), delivery, options, bytes_read, sink)
 }
 
-/// Runs [`encode_with`] with any kind of delivery.
+/// Runs [`encode_with`] with any kind of delivery, and with all duplicates.
 pub(crate) fn deliver(
     sources: &[Source],
     schema: &Schema,
@@ -117,7 +134,7 @@ pub(crate) fn deliver(
 ) -> Result<(), InputError> {
     let mut target = Target::new(schema, record_type, options);
     for source in sources {
-        target.partition = &source.origin.partition;
+        target.begin_file(source);
         let outlet = Outlet { source, delivery, sink };
         match source.format() {
             Format::JsonLines | Format::Json => encode_lines(&target, bytes_read, &outlet)?,
@@ -168,4 +185,5 @@ fn encode_rows<'t>(
         })
     };
     process(source, bytes_read, || RecordEncoder::new(target), work, |batch| outlet.pass_on(&batch))
+        .map_err(|error| explain_row(source, &header, error))
 }

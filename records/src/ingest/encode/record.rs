@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::sync::OnceLock;
 
 use hollowcast::schema::{
-    EnumIndex, Field, FieldKind, FieldPath, RecordType, Schema, StructIndex, Type, TypeIndex,
+    EnumIndex, Field, FieldKind, FieldPath, Logical, RecordType, Schema, StructIndex, Type, TypeIndex,
 };
 use hollowcast::tools::json::JsonPrinter;
 use hollowcast::wire::{RecordBuilder, StructPosition};
@@ -13,7 +13,9 @@ use super::super::error::{Fault, shown};
 use super::super::json_lines::{Document, Value};
 use super::super::partition::PartitionColumn;
 use super::super::table::Cell;
+use super::super::{DatePattern, Source};
 use super::EncodeOptions;
+use super::labelled::label_at;
 use super::scalar::cell_value;
 use super::slot::Slot;
 use super::structure::Arms;
@@ -33,6 +35,10 @@ pub(in super::super) struct Target<'s> {
     pub(super) key: Vec<Vec<&'s str>>,
     /// The partition columns of the current file.
     pub(super) partition: &'s [PartitionColumn],
+    /// The stated spellings of the current file. The address of a label in the schema stands for its field.
+    pub(super) patterns: Vec<(&'s Logical, &'s DatePattern)>,
+    /// Whether the dates of the current file may be values, which have no spelling, beside texts.
+    pub(super) has_typed_dates: bool,
 }
 
 /// The field of a column.
@@ -64,12 +70,25 @@ impl<'s> Target<'s> {
             options,
             printer: OnceLock::new(),
             partition: &[],
+            patterns: Vec::new(),
+            has_typed_dates: false,
             optional: (0..schema.structs().len() as u32)
                 .map(|at| optional_position(schema, StructIndex(at)))
                 .collect(),
             enumerants: enumerants.collect(),
             key: record_type.key.iter().map(|path| names_of(schema, record_type.structure, path)).collect(),
         }
+    }
+
+    /// Takes what a file says about its records.
+    pub(super) fn begin_file(&mut self, source: &'s Source) {
+        self.partition = &source.origin.partition;
+        self.has_typed_dates = source.is_workbook();
+        let (schema, structure) = (self.schema, self.record_type.structure);
+        // The last pattern of a column counts.
+        let patterns = source.table().expected.patterns.iter().rev();
+        self.patterns =
+            patterns.filter_map(|(column, it)| Some((label_at(schema, structure, column)?, it))).collect();
     }
 
     pub(in super::super) fn schema(&self) -> &'s Schema {

@@ -93,11 +93,11 @@ impl<'t> Restater<'t> {
         source: &'f Source,
         header: Option<&Header>,
     ) -> Option<FileRestater<'f>> {
-        if self.has_given_up.load(Ordering::Relaxed) {
+        if self.has_given_up.load(Ordering::Relaxed) || source.duplicates().is_some() {
             return None;
         }
         let mut target = Target::new(self.schema, self.index, self.options);
-        target.partition = &source.origin.partition;
+        target.begin_file(source);
         let columns = match header {
             None => Vec::new(),
             // Options can make the first pass read names and cells in another way than the second.

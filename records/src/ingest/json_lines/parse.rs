@@ -12,6 +12,9 @@ const FEW_MEMBERS: usize = 16;
 /// Maximum capacity that the buffers keep for the next line.
 const KEPT_CAPACITY: usize = 1 << 16;
 
+/// Above this number of bytes, the tokens of a line may need more memory than there is.
+const LONG_LINE: usize = 1 << 20;
+
 /// Parses lines one after another, in reused buffers.
 #[derive(Debug, Default)]
 pub struct JsonParser {
@@ -36,6 +39,9 @@ impl JsonParser {
             Fault::syntax(at, "UTF-8", format!("byte 0x{:02x}", line[at]))
         })?;
         self.clear();
+        if line.len() > LONG_LINE {
+            self.reserve_for(line)?;
+        }
         let mut cursor = Cursor { line: text, at: 0, parser: self };
         cursor.skip_space();
         if cursor.at == line.len() {
@@ -43,6 +49,15 @@ impl JsonParser {
         }
         cursor.record()?;
         Ok(Some(Document { line: text, unescaped: &self.unescaped, tokens: &self.tokens }))
+    }
+
+    /// Takes the memory for all tokens at once, because a buffer that fails to grow would abort the process.
+    #[cold]
+    fn reserve_for(&mut self, line: &[u8]) -> Result<(), Fault> {
+        let most = 1 + line.iter().filter(|byte| matches!(byte, b',' | b':' | b'[' | b'{')).count();
+        self.tokens.try_reserve_exact(most).map_err(|_| {
+            Fault::value("a record whose values fit into memory", format!("about {most} values: split it"))
+        })
     }
 
     fn clear(&mut self) {

@@ -43,6 +43,15 @@ impl ParquetFile {
         groups.map(|group| group.num_rows().clamp(0, u32::MAX.into()) as u64).sum()
     }
 
+    /// Returns the name of an index of consecutive numbers, which pandas describes in the metadata instead of writing a column.
+    pub(super) fn hidden_index(&self) -> Option<String> {
+        let entries = self.file.metadata().file_metadata().key_value_metadata()?;
+        let pandas = entries.iter().find(|entry| entry.key == "pandas")?.value.as_ref()?;
+        let pandas: serde_json::Value = serde_json::from_str(pandas).ok()?;
+        let range = pandas["index_columns"].as_array()?.iter().find(|index| index["kind"] == "range")?;
+        range["name"].as_str().map(str::to_owned)
+    }
+
     /// Reads some columns.
     pub(super) fn batches<'a>(&'a self, selected: &[usize], meter: Meter<'a>) -> io::Result<Batches<'a>> {
         let mask = ProjectionMask::roots(&self.schema, selected.iter().copied());

@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 
+use super::escapes::NULL;
 use super::expected::{Expected, Kind, folded};
 use super::rows::{Cell, Form};
 use super::short_number::ShortNumber;
@@ -16,6 +17,8 @@ use crate::ingest::json_lines::Number;
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Column {
     pub(super) name: String,
+    /// Whether the name has a number, because the header repeats it.
+    pub(super) is_numbered: bool,
     /// `None` for a new column, whose cells decide.
     pub(super) kind: Option<Kind>,
     nulls: Vec<String>,
@@ -32,11 +35,22 @@ impl Column {
         };
         Self {
             kind: expected.kind(&name),
-            nulls: settings.nulls.iter().map(word).collect(),
+            is_numbered: false,
+            // After decoding, these two characters are a text.
+            nulls: settings
+                .nulls
+                .iter()
+                .map(word)
+                .filter(|word| !dialect.has_escapes || word != NULL)
+                .collect(),
             has_decimal_comma: settings.options.decimal_comma,
             is_in_sheet: dialect.is_sheet,
             name,
         }
+    }
+
+    pub(super) fn numbered(self, is_numbered: bool) -> Self {
+        Self { is_numbered, ..self }
     }
 
     /// Whether [`Column::respell`] can change a cell.

@@ -5,6 +5,8 @@ use std::str::FromStr;
 
 use serde::Deserialize;
 
+use super::TextOptions;
+
 /// The delimiters that are recognised without an option.
 const USUAL: [u8; 4] = *b",;\t|";
 
@@ -34,10 +36,14 @@ impl Delimiter {
 
     /// Recognises the delimiter in the beginning of a file: the character of the header that most rows contain equally often.
     ///
-    /// Fails with two delimiters that fit equally well.
-    pub(super) fn recognise(beginning: &[u8], has_quotes: bool) -> Result<Self, [Self; 2]> {
-        let fit = |byte| Some((fitting_rows(beginning, byte, has_quotes)?, Self(byte)));
-        let mut fits: Vec<_> = USUAL.into_iter().filter_map(fit).collect();
+    /// Given names stand for the header, if a row has that many cells. Fails with two delimiters that fit equally well.
+    pub(super) fn recognise(beginning: &[u8], options: &TextOptions) -> Result<Self, [Self; 2]> {
+        let fits = |given: Option<usize>| -> Vec<_> {
+            let fit = |byte| Some((fitting_rows(beginning, byte, given, options)?, Self(byte)));
+            USUAL.into_iter().filter_map(fit).filter(|(rows, _)| *rows > 0 || given.is_none()).collect()
+        };
+        let by_names = (options.names.len() > 1).then(|| fits(Some(options.names.len() - 1)));
+        let mut fits = by_names.filter(|fits| !fits.is_empty()).unwrap_or_else(|| fits(None));
         fits.sort_by_key(|(rows, _)| std::cmp::Reverse(*rows));
         match fits[..] {
             [] => Ok(Self::COMMA),
@@ -47,9 +53,10 @@ impl Delimiter {
     }
 }
 
-/// Counts the rows with as many delimiters as the header. Returns `None` if the header has none.
-fn fitting_rows(text: &[u8], delimiter: u8, has_quotes: bool) -> Option<usize> {
-    let mut is_quoted = false;
+/// Counts the rows with as many delimiters as the header, or as are `given` in its place. Returns `None` if the header has none.
+fn fitting_rows(text: &[u8], delimiter: u8, given: Option<usize>, options: &TextOptions) -> Option<usize> {
+    let (mut is_quoted, has_quotes) =
+        (false, !(options.no_quotes || (options.escapes && delimiter == b'\t')));
     let unquoted = text.iter().copied().filter(|byte| {
         is_quoted ^= has_quotes && *byte == b'"';
         !is_quoted
@@ -58,8 +65,9 @@ fn fitting_rows(text: &[u8], delimiter: u8, has_quotes: bool) -> Option<usize> {
     let rows =
         unquoted.split(|byte| matches!(byte, b'\r' | b'\n')).filter(|row| !row.trim_ascii().is_empty());
     let mut counts = rows.map(|row| memchr::memchr_iter(delimiter, row).count());
-    let header = counts.next().filter(|count| *count > 0)?;
-    Some(counts.filter(|count| *count == header).count())
+    let header = given.or_else(|| counts.next()).filter(|count| *count > 0)?;
+    let least = if options.short_rows { 1 } else { header };
+    Some(counts.filter(|count| (least..=header).contains(count)).count())
 }
 
 impl FromStr for Delimiter {

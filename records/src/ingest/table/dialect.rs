@@ -4,7 +4,7 @@ use std::io::{self, BufRead, BufReader, Read};
 
 use super::rows::{Cell, Form, Rows};
 use super::spelling::CellKind;
-use super::{Delimiter, TableSettings};
+use super::{Delimiter, TableSettings, above_footer, sifted};
 use crate::ingest::source::DETECTION_BYTES;
 use crate::ingest::{Format, InputError, Source};
 
@@ -18,6 +18,8 @@ pub(in crate::ingest) struct Dialect {
     pub(super) delimiter: Delimiter,
     /// Whether a cell may be in double quotes.
     pub(super) has_quotes: bool,
+    /// Whether a backslash begins an escape.
+    pub(super) has_escapes: bool,
     /// Whether spaces before a cell are layout.
     pub(super) skips_spaces: bool,
     /// Whether spaces after a cell are layout.
@@ -35,6 +37,7 @@ impl Dialect {
     pub(in crate::ingest) const KEYS: Self = Self {
         delimiter: Delimiter::COMMA,
         has_quotes: true,
+        has_escapes: false,
         skips_spaces: false,
         trims_ends: false,
         is_sheet: false,
@@ -49,14 +52,16 @@ impl Dialect {
             return Ok(Self { is_sheet: source.is_workbook(), ..Self::KEYS });
         }
         let Beginning { text, skipped_bytes, first_line, declared } = Beginning::of(source)?;
-        let has_quotes = !settings.options.no_quotes;
         let delimiter = match settings.delimiter.or(declared) {
             Some(delimiter) => delimiter,
             None if source.format() == Format::Tsv && may_have_tabs(&text, settings) => Delimiter::TAB,
-            None => Delimiter::recognise(&text, has_quotes)
+            None => Delimiter::recognise(&text, &settings.options)
                 .map_err(|candidates| InputError::Ambiguous { file: source.name().to_owned(), candidates })?,
         };
-        let plain = Self { delimiter, has_quotes, skipped_bytes, first_line, ..Self::KEYS };
+        let has_escapes = settings.options.escapes;
+        // Databases that write tabs and escapes do not quote.
+        let has_quotes = !(settings.options.no_quotes || (has_escapes && delimiter == Delimiter::TAB));
+        let plain = Self { delimiter, has_quotes, has_escapes, skipped_bytes, first_line, ..Self::KEYS };
         // A dataset whose names have such spaces has them in its values too.
         let keeps_spaces = delimiter.byte() == b' ' || settings.expected.has_name_after_space();
         Ok(if keeps_spaces { plain } else { plain.with_spaces_of(&String::from_utf8_lossy(&text)) })
@@ -118,23 +123,29 @@ pub(super) struct Beginning {
 }
 
 impl Beginning {
-    /// Reads the bytes after the lines to skip, and after a line that declares the delimiter.
+    /// Reads the bytes after the lines to skip, and after a line that declares the delimiter. Comments become empty lines.
     pub(super) fn of(source: &Source) -> Result<Self, InputError> {
         let lines = if source.is_workbook() { 0 } else { source.table().options.skip_lines };
-        let (mut reader, mut first) = (source.read_text(&|_| {})?, Vec::new());
+        let (mut reader, mut first) = (above_footer(source, &|_| {})?, Vec::new());
         // The pass meets the same errors, and knows their lines. The first line must arrive in one piece.
         let _ = (&mut reader).take(DETECTION_BYTES).read_to_end(&mut first);
         let mut beginning = Self { text: Vec::new(), skipped_bytes: 0, first_line: 1, declared: None };
-        let _ = beginning.read(&mut BufReader::new(first.as_slice().chain(reader)), lines);
+        let mut reader = BufReader::new(first.as_slice().chain(reader));
+        let _ = beginning.skip(&mut reader, lines);
+        let (is_sheet, options) = (source.is_workbook(), &source.table().options);
+        let has_escapes = options.escapes && !is_sheet;
+        let lines = Dialect { is_sheet, has_quotes: is_sheet, has_escapes, ..Dialect::KEYS };
+        let _ =
+            sifted(Box::new(reader), lines, options).take(DETECTION_BYTES).read_to_end(&mut beginning.text);
         Ok(beginning)
     }
 
-    fn read(&mut self, reader: &mut impl BufRead, lines: u64) -> io::Result<()> {
+    fn skip(&mut self, reader: &mut impl BufRead, lines: u64) -> io::Result<()> {
         loop {
             let rest = reader.fill_buf()?;
             let declared = Delimiter::declared(first_line(rest)).filter(|_| self.declared.is_none());
             if rest.is_empty() || (self.first_line > lines && declared.is_none()) {
-                return reader.take(DETECTION_BYTES).read_to_end(&mut self.text).map(|_| ());
+                return Ok(());
             }
             self.declared = self.declared.or(declared);
             self.skip_line(reader)?;

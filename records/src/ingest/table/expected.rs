@@ -4,6 +4,8 @@ use std::collections::HashMap;
 
 use hollowcast::schema::{Field, FieldKind, Logical, Schema, StructDefinition, Type, TypeIndex};
 
+use crate::ingest::DatePattern;
+
 /// The values that a column must have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
@@ -60,6 +62,8 @@ pub(crate) struct Expected {
     pub(super) has_empty_record: bool,
     /// The columns of the key.
     pub(crate) key: Vec<String>,
+    /// The columns whose dates or times have a stated spelling. Other formats than tables use them too.
+    pub(crate) patterns: Vec<(String, DatePattern)>,
 }
 
 impl Expected {

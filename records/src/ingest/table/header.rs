@@ -1,12 +1,12 @@
 //! The names of the columns, and the rows below them.
 
-use std::collections::HashSet;
-
 use hollowcast::advice::{Advice, Message};
-use hollowcast::schema::limits::NAME_BYTES;
 
 use super::column::Column;
+use super::escapes::decode;
+use super::expected::folded;
 use super::header_faults::{explain, if_title};
+use super::names::{Name, names_of};
 use super::rows::{Cell, Form, Rows};
 use super::{Dialect, Expected};
 use crate::ingest::chunks::{Chunk, ChunkReader};
@@ -16,13 +16,16 @@ use crate::ingest::{Fault, InputError, Source};
 /// Number of rows that show whether rows end with more delimiters than the header.
 const SAMPLE_ROWS: usize = 20;
 
-/// The first row that is not blank, with the names of the columns.
+/// The names of the columns: those that the options give, or else the first row that is not blank.
 #[derive(Debug, PartialEq, Eq)]
 pub(in crate::ingest) struct Header {
     /// The columns, without unused ones. Empty for an empty file.
     pub(super) columns: Vec<Column>,
-    /// Line of the header.
+    /// Line of the header; 0 if the file has none.
     pub(in crate::ingest) line: u64,
+    pub(super) has_given_names: bool,
+    /// The line of the first record, and a cell of it that equals a given name.
+    pub(super) first_record: Option<(u64, Option<String>)>,
     pub(super) dialect: Dialect,
     /// The header as the file has it.
     written: String,
@@ -52,7 +55,7 @@ impl Header {
     pub(in crate::ingest) fn read(source: &Source, expected: &Expected) -> Result<Self, InputError> {
         let header = Self::parse(source, expected);
         let has_key = |header: &Self| expected.key.iter().all(|key| header.names().any(|name| name == key));
-        if header.as_ref().is_ok_and(has_key) {
+        if header.as_ref().is_ok_and(has_key) || !source.table().options.names.is_empty() {
             return header;
         }
         explain(source, expected).map_or(header, Err)
@@ -61,7 +64,7 @@ impl Header {
     fn parse(source: &Source, expected: &Expected) -> Result<Self, InputError> {
         let dialect = Dialect::of(source)?;
         let (mut reader, mut chunk) = (ChunkReader::new(source, &|_| {})?, Chunk::default());
-        let (mut header, mut widths) = (None, Vec::new());
+        let (mut header, mut widths) = (Self::given(source, expected, dialect)?, Vec::new());
         while widths.len() < SAMPLE_ROWS {
             match reader.next(&mut chunk) {
                 Ok(true) => {}
@@ -80,20 +83,64 @@ impl Header {
                         break;
                     }
                 };
-                match &header {
+                match &mut header {
                     // A quoted cell alone is the name of the only column.
                     _ if rows.cells.iter().all(Cell::is_blank) && !is_one_quoted(&rows.cells) => {}
                     None => {
+                        if dialect.has_escapes {
+                            rows.cells
+                                .iter_mut()
+                                .try_for_each(decode)
+                                .map_err(|fault| source.error(line, fault))?;
+                        }
                         let names = Self::of_row(source, expected, dialect, line, &rows.cells)?;
                         header = Some(Self { written: rows.written().to_owned(), ..names });
                     }
-                    Some(_) => widths.push(rows.cells.len()),
+                    Some(header) => {
+                        if header.first_record.is_none() {
+                            header.meet_first_row(line, &rows);
+                        }
+                        widths.extend((line > header.line).then_some(rows.cells.len()));
+                    }
                 }
             }
         }
         let header = header.map_or_else(|| Self::of_row(source, expected, dialect, 0, &[]), Ok)?;
         let usual_width = widths.into_iter().reduce(|all, width| if all == width { all } else { 0 });
         Ok(Self { usual_width: usual_width.unwrap_or(0), ..header })
+    }
+
+    /// Returns the header that the options give, if they do.
+    fn given(source: &Source, expected: &Expected, dialect: Dialect) -> Result<Option<Self>, InputError> {
+        let names = &source.table().options.names;
+        if names.is_empty() {
+            return Ok(None);
+        }
+        let cells: Vec<_> = names.iter().map(|name| Cell { text: name.into(), form: Form::Plain }).collect();
+        let written = names.join(&char::from(dialect.delimiter.byte()).to_string());
+        Ok(Some(Self {
+            written,
+            has_given_names: true,
+            ..Self::of_row(source, expected, dialect, 0, &cells)?
+        }))
+    }
+
+    /// Notes the first row below the header. If it spells the given names, it is the header.
+    fn meet_first_row(&mut self, line: u64, rows: &Rows<'_>) {
+        if !self.has_given_names || self.line > 0 {
+            self.first_record = Some((line, None));
+            return;
+        }
+        let (names, cells) =
+            (self.names().map(|name| folded(name)), rows.cells.iter().map(|cell| folded(&cell.text)));
+        let names: Vec<_> = names.collect();
+        if names.len() > 1 && cells.eq(names.iter().cloned()) {
+            (self.line, self.written) = (line, rows.written().to_owned());
+            return;
+        }
+        let names: std::collections::HashSet<_> = names.into_iter().collect();
+        let like = rows.cells.iter().find(|cell| !cell.is_blank() && names.contains(&folded(&cell.text)));
+        self.first_record = Some((line, like.map(|cell| cell.text.to_string())));
     }
 
     fn of_row(
@@ -116,12 +163,16 @@ impl Header {
         let is_used: Vec<bool> = cells.iter().enumerate().map(is_used).collect();
         let used: Vec<_> = cells.iter().zip(&is_used).filter_map(|(cell, is)| is.then_some(cell)).collect();
         let names = names_of(&used, expected, dialect).map_err(|fault| source.error(line, fault))?;
-        let columns: Vec<_> =
-            names.into_iter().map(|name| Column::new(name, expected, source.table(), dialect)).collect();
+        let column = |Name { text, is_numbered }| {
+            Column::new(text, expected, source.table(), dialect).numbered(is_numbered)
+        };
+        let columns: Vec<_> = names.into_iter().map(column).collect();
         Ok(Self {
             respelled: (0..columns.len()).filter(|at| columns[*at].may_respell()).collect(),
             named_width: cells.iter().rposition(is_named).map_or(0, |last| last + 1),
             usual_width: 0,
+            has_given_names: false,
+            first_record: None,
             written: String::new(),
             // In a table of one column, spaces or two quotes are a value.
             keeps_blank_rows: cells.len() == 1 || expected.has_empty_record,
@@ -130,6 +181,11 @@ impl Header {
             dialect,
             is_used,
         })
+    }
+
+    /// Returns the number of cells in a complete row.
+    pub(super) fn width(&self) -> usize {
+        self.is_used.len()
     }
 
     pub(super) fn has_decimal_comma(&self) -> bool {
@@ -183,6 +239,12 @@ impl Header {
             if rows.cells.len() != self.columns.len() || self.columns.len() != self.is_used.len() {
                 self.fit(source, line, written, &mut rows.cells)?;
             }
+            if self.dialect.has_escapes {
+                let mut cells = rows.cells.iter_mut().zip(&self.columns);
+                let decoded =
+                    cells.try_for_each(|(cell, column)| decode(cell).map_err(|it| it.within(&column.name)));
+                decoded.map_err(|fault| source.error(line, fault))?;
+            }
             let respelled =
                 self.respelled.iter().try_for_each(|at| self.columns[*at].respell(&mut rows.cells[*at]));
             respelled.and_then(|()| each(line, &rows.cells)).map_err(|fault| source.error(line, fault))?;
@@ -207,7 +269,8 @@ impl Header {
         let is_used = |position: usize| self.is_used.get(position) == Some(&true);
         let stray = cells.iter().enumerate().find(|(position, cell)| !is_used(*position) && !cell.is_blank());
         let has_padding = found == self.usual_width && found > expected && stray.is_none();
-        if !(self.dialect.is_sheet || has_padding || (self.named_width..=expected).contains(&found)) {
+        let least = if source.table().options.short_rows { 1 } else { self.named_width };
+        if !(self.dialect.is_sheet || has_padding || (least..=expected).contains(&found)) {
             let fault = Fault::value(
                 format!("{expected} cells, one for each column"),
                 format!("{found} in {}", shown(row)),
@@ -215,17 +278,19 @@ impl Header {
             let error = source.error(line, fault);
             return Err(match cells.iter().any(|cell| cell.form == Form::Quoted) {
                 _ if found > expected && found == self.usual_width => error.advising(self.if_title()),
-                true if found < expected && self.may_lack_quotes() => error.advising(if_plain_quotes()),
-                _ if found < expected => {
-                    error.advising("add the missing cells, or remove the line if it is no record".into())
+                true if found < expected && self.may_lack_quotes() => {
+                    error.advising(if_plain_quotes() + "; " + if_short())
                 }
+                _ if found < expected => error.advising(if_short()),
                 _ => error,
             });
         }
         if let Some((position, cell)) = stray {
             let expected = format!("no value in column {}, because it has no name", position + 1);
             let error = source.error(line, Fault::value(expected, shown(&cell.text)));
-            return Err(error.advising(Message::new("name the column; ") + self.if_title()));
+            let advice =
+                if self.has_given_names { Message::default() } else { Message::from(Advice::Names) + "; " };
+            return Err(error.advising(advice + self.if_title()));
         }
         let mut is_used = self.is_used.iter();
         cells.retain(|_| is_used.next() == Some(&true));
@@ -233,7 +298,11 @@ impl Header {
         Ok(())
     }
 
+    /// Returns the advice for a header with fewer names than the rows have cells.
     pub(super) fn if_title(&self) -> Message {
+        if self.has_given_names {
+            return Message::from(Advice::Names) + ", one name for each cell";
+        }
         let names: Vec<_> = self.names().filter(|name| !name.is_empty()).take(3).cloned().collect();
         if_title(self.line, &names.join(" "))
     }
@@ -280,26 +349,10 @@ pub(in crate::ingest) fn if_plain_quotes() -> Message {
     Message::new("if quotes are ordinary characters in this file, ") + Advice::NoQuotes
 }
 
-fn is_one_quoted(cells: &[Cell<'_>]) -> bool {
-    matches!(cells, [Cell { form: Form::Quoted, .. }])
+fn if_short() -> Message {
+    Message::new("if rows leave out their last cells, ") + Advice::ShortRows
 }
 
-/// Returns the names in the cells of a header. Spaces around a name count only if it is expected or quoted with them, or differs from another one by them.
-fn names_of(cells: &[&Cell<'_>], expected: &Expected, dialect: Dialect) -> Result<Vec<String>, Fault> {
-    let mut taken = HashSet::new();
-    for Cell { text, .. } in cells {
-        if text.len() > NAME_BYTES {
-            return Err(Fault::value(format!("a column name of at most {NAME_BYTES} bytes"), shown(text)));
-        }
-        if !taken.insert(&**text) {
-            return Err(Fault::value("distinct column names", "this name twice").within(text));
-        }
-    }
-    let mut names = Vec::new();
-    for Cell { text, form } in cells {
-        let trimmed = (*form == Form::Plain || dialect.is_sheet).then(|| text.trim());
-        let other = expected.similar(text).or(trimmed).filter(|_| !expected.has(text));
-        names.push(other.filter(|other| taken.insert(other)).unwrap_or(text).to_owned());
-    }
-    Ok(names)
+fn is_one_quoted(cells: &[Cell<'_>]) -> bool {
+    matches!(cells, [Cell { form: Form::Quoted, .. }])
 }

@@ -1,10 +1,11 @@
-//! Explains a first row that is no header: a title, or already a record.
+//! Explains a first row that is no header: a title, a comment, or already a record.
 
 use hollowcast::advice::{Advice, Message};
 
 use super::dialect::Beginning;
 use super::expected::{Expected, folded};
 use super::spelling::CellKind;
+use super::stray_rows::comment_prefix;
 use crate::ingest::error::shown;
 use crate::ingest::{Fault, InputError, Source};
 
@@ -20,19 +21,43 @@ pub(super) fn explain(source: &Source, expected: &Expected) -> Option<InputError
     let (number, first) = lines.next()?;
     let has = |line, name: &String| cells(line).any(|cell| folded(cell) == folded(name));
     let has_key = |line| !expected.key.is_empty() && expected.key.iter().all(|name| has(line, name));
-    if has_key(first) {
+    let is_remark = comment_prefix(first).is_some() && lines.clone().any(|(_, line)| has_key(line));
+    if has_key(first) && !is_remark {
         return None;
     }
     let found = shown(first.replace('"', "").trim_matches(DELIMITERS));
     let error = source.error(number, Fault::value("the names of the columns", found));
-    if let Some((header, _)) = lines.find(|(_, line)| has_key(line)) {
-        return Some(
-            error.advising(Message::new(format!("they are in line {header}, so ")) + skip(header - 1)),
-        );
+    let (header, comments) = (lines.find(|(_, line)| has_key(line)), comments_above(&text, has_key));
+    let if_comment = |prefix: &str| Message::new("if it is a comment, ") + Advice::Comment(prefix.to_owned());
+    if let Some((header, line)) = header {
+        let advice = Message::new(format!("they are in line {header}, so ")) + skip(header - 1);
+        return Some(error.advising(match comments {
+            Some((prefix, row)) if row == line => advice + "; or " + if_comment(prefix),
+            Some((prefix, _)) if comment_prefix(line).is_some() => if_comment(prefix) + "; " + if_no_header(),
+            _ => advice,
+        }));
+    }
+    if let Some((prefix, row)) = comments {
+        let lacks_header = if expected.key.is_empty() { is_record(cells(row)) } else { !has_key(row) };
+        let advice = if_comment(prefix);
+        return Some(error.advising(if lacks_header { advice + "; " + if_no_header() } else { advice }));
     }
     let names: std::collections::HashSet<_> = expected.names().map(|name| folded(name)).collect();
     let is_record = is_record(cells(first)) && cells(first).all(|cell| !names.contains(&folded(cell)));
-    is_record.then(|| error.advising("the header is missing; add it as the first line".into()))
+    is_record.then(|| error.advising(Message::new("the header is missing, so ") + Advice::Names))
+}
+
+/// Returns the prefix of the comments with which a text begins, and the first row below them, which is empty if there is none.
+fn comments_above<'t>(text: &'t str, has_key: impl Fn(&'t str) -> bool) -> Option<(&'static str, &'t str)> {
+    let mut lines = text.split(['\n', '\r']).filter(|line| cells(line).next().is_some());
+    let first = lines.next()?;
+    let prefix = comment_prefix(first.trim_start_matches('"'))?;
+    let is_row = |(_, line): &(usize, &str)| !line.trim_start_matches([' ', '"']).starts_with(prefix);
+    let (more, row) = lines.enumerate().find(is_row).unwrap_or_default();
+    // The first name of a header may be `#` or `# of items`.
+    let width = |line: &str| line.matches(DELIMITERS).count();
+    let is_header = more == 0 && !has_key(row) && width(first) > 0 && width(first) == width(row);
+    (!is_header).then_some((prefix, row))
 }
 
 /// The title may have another delimiter than the table, or none.
@@ -53,7 +78,15 @@ pub(super) fn is_record<'c>(cells: impl Iterator<Item = &'c str>) -> bool {
 
 /// Returns the advice for a header that may be a title.
 pub(super) fn if_title(line: u64, title: &str) -> Message {
+    if let Some(prefix) = comment_prefix(title) {
+        return Message::new(format!("if {} in line {line} is a comment, ", shown(title)))
+            + Advice::Comment(prefix.to_owned());
+    }
     Message::new(format!("if {} in line {line} is a title, ", shown(title))) + skip(line)
+}
+
+pub(super) fn if_no_header() -> Message {
+    Message::new("if the header is missing, ") + Advice::Names
 }
 
 fn skip(lines: u64) -> Message {

@@ -3,32 +3,44 @@
 //! A [`Dialect`] tells how a file is written. The [`RowCutter`] checks the syntax and finds the ends of chunks, [`Rows`] splits a chunk into cells, and the
 //! [`Header`] gives the cells their columns and the plain spelling of their values. [`survey`] is the first pass. A sheet is converted to CSV once.
 
+mod cell_notes;
 mod column;
 mod cutter;
+mod damage;
 mod delimiter;
 mod dialect;
+mod escapes;
 mod expected;
 mod header;
 mod header_faults;
+mod lines;
 mod marks;
+mod names;
 mod options;
 mod remarks;
+mod row_faults;
 mod rows;
 mod sample;
 mod short_number;
+mod sieve;
 mod spelling;
+mod stray_rows;
 mod survey;
 mod workbook;
 
 pub(super) use cutter::RowCutter;
+pub(super) use damage::DigitCheck;
 pub use delimiter::Delimiter;
 pub(super) use dialect::Dialect;
 pub(crate) use expected::Expected;
 pub(super) use header::{Header, if_plain_quotes};
+pub(super) use lines::above_footer;
 pub use options::TextOptions;
 pub(crate) use remarks::Remarks;
+pub(super) use row_faults::explain_row;
 pub(super) use rows::{Cell, Rows, for_each_row, utf8};
 pub(crate) use sample::first_rows;
+pub(super) use sieve::sifted;
 pub(super) use spelling::is_too_precise;
 pub(super) use survey::survey;
 pub(super) use workbook::Sheet;
@@ -48,4 +60,6 @@ pub(super) struct TableSettings {
     pub(super) types: workbook::TypeNames,
     /// Whether the rows are keys, which have no header and no dialect.
     pub(super) is_keys: bool,
+    /// The number of bytes above the footer, once it is known.
+    pub(super) footer_start: std::sync::OnceLock<u64>,
 }

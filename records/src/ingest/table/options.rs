@@ -1,12 +1,14 @@
 //! The options that settle how a file is read.
 
 use super::workbook::LaterSheets;
-use crate::ingest::Encoding;
+use crate::ingest::{Duplicates, Encoding};
 
 /// Options for text files and workbooks; see [`Source::with_options`](crate::ingest::Source::with_options).
 #[derive(Clone, Debug, Default)]
 #[cfg_attr(feature = "clap", derive(clap::Args), command(about = None, long_about = None))]
 #[non_exhaustive]
+// The options are independent of each other.
+#[allow(clippy::struct_excessive_bools)]
 pub struct TextOptions {
     /// Read numbers with a decimal comma: 1.249,90 and 1 249,90 are 1249.9
     #[cfg_attr(feature = "clap", arg(long))]
@@ -23,6 +25,27 @@ pub struct TextOptions {
     /// Read double quotes in CSV and TSV as ordinary characters
     #[cfg_attr(feature = "clap", arg(long))]
     pub no_quotes: bool,
+    /// Names of the columns of a table without a header; with --skip-lines 1, they replace the header
+    #[cfg_attr(feature = "clap", arg(long, value_name = "NAME,...", value_delimiter = ','))]
+    pub names: Vec<String>,
+    /// Skip the lines of a table that begin with this prefix, such as '#'
+    #[cfg_attr(feature = "clap", arg(long, value_name = "PREFIX"))]
+    pub comment: Option<String>,
+    /// Skip this many lines of CSV, or rows of a sheet, at the end; empty ones after them do not count
+    #[cfg_attr(
+        feature = "clap",
+        arg(long, value_name = "LINES", default_value_t, hide_default_value = true)
+    )]
+    pub skip_footer: u64,
+    /// Allow rows that lack their last cells, which are then null
+    #[cfg_attr(feature = "clap", arg(long))]
+    pub short_rows: bool,
+    /// Decode the backslashes that databases write: \t, \n, a doubled backslash, and \N for null
+    #[cfg_attr(feature = "clap", arg(long))]
+    pub escapes: bool,
+    /// Keep the first or the last of the records that have the same key, and count the others
+    #[cfg_attr(feature = "clap", arg(long, value_enum, value_name = "WHICH"))]
+    pub duplicates: Option<Duplicates>,
     // It must precede `sheet`, which takes the values of the flag away.
     #[cfg_attr(feature = "clap", command(flatten))]
     later_sheets: LaterSheets,

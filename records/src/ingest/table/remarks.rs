@@ -7,11 +7,11 @@ use hollowcast::advice::{Advice, Message};
 use hollowcast::schema::infer::InferenceError;
 
 use super::Header;
+use super::cell_notes::Cells;
 use super::column::Column;
-use super::expected::{Kind, folded};
-use super::header_faults::is_record;
-use super::spelling::{CellKind, from_decimal_comma, has_three_decimals, is_null_word};
-use super::survey::{Sample, Seen, Survey};
+use super::expected::folded;
+use super::header_faults::{if_no_header, is_record};
+use super::survey::{Sample, Survey};
 use crate::ingest::encoding::utf8_sample;
 use crate::ingest::error::shown;
 use crate::ingest::{InputError, LongNumbers, Source};
@@ -23,6 +23,8 @@ pub(crate) struct Remarks {
     /// The subjects of the notes. Many files of one kind get each note once.
     subjects: HashSet<(&'static str, String)>,
     misfits: Vec<Misfit>,
+    /// Whether the first row of a table has none of the expected names, not even the key.
+    lacks_header: bool,
     /// The numbers of JSON that a float would round.
     pub(crate) long_numbers: LongNumbers,
 }
@@ -46,7 +48,8 @@ impl Remarks {
     /// Adds the cell, and its probable cause, to an error of inference about it.
     pub(crate) fn explain(&self, error: Error) -> Error {
         let Some(InferenceError::Value { file, line, field, .. }) = error.downcast_ref() else {
-            return error;
+            let message = error.message() + "; " + if_no_header();
+            return if self.lacks_header { error.with_message(message) } else { error };
         };
         let is_meant = |it: &&Misfit| it.file == *file && it.column == *field && it.cell.line == *line;
         let message = match self.misfits.iter().find(is_meant) {
@@ -98,14 +101,39 @@ impl Remarks {
         Ok(())
     }
 
-    pub(super) fn about_table(&mut self, source: &Source, header: &Header, survey: &Survey) {
+    pub(super) fn about_table(
+        &mut self,
+        source: &Source,
+        header: &Header,
+        survey: &Survey,
+    ) -> Result<(), InputError> {
         let (file, settings) = (source.name(), source.table());
-        if let Some(Sample { line, text }) = &survey.total {
-            let note = format!(
-                "{file}:{line}: the row {} counts as a record; remove it if it is a sum",
-                shown(text)
+        for (topic, note) in
+            survey.stray_rows.notes(source, header, (survey.records.side.count, &survey.columns))?
+        {
+            self.note(topic, "", note);
+        }
+        if let Some(Sample { line, text }) = survey.backslashes.escaped() {
+            let facts = format!("{file}:{line}: the backslashes in cells such as {} stay; ", shown(text));
+            self.note(
+                "escapes",
+                "",
+                Message::new(facts) + "if they are the escapes of a database, " + Advice::Escapes,
             );
-            self.note("total", "", note.into());
+        }
+        let is_in_path = |key: &String| source.origin.partition.iter().any(|column| column.name == *key);
+        self.lacks_header |= !header.has_given_names
+            && !header.columns.is_empty()
+            && !settings.expected.key.iter().all(is_in_path)
+            && header.names().all(|name| !settings.expected.has(name));
+        if let Some(Column { name, .. }) =
+            header.columns.iter().find(|it| it.is_numbered && it.kind.is_none())
+        {
+            let facts =
+                format!("{file}: the header repeats a name, so a column is called {name}; for other names, ");
+            let advice = Message::from(Advice::SkipLines(header.line)) + ", and " + Advice::Names;
+            let advice = if header.has_given_names { Advice::Names.into() } else { advice };
+            self.note("repeated name", name, Message::new(facts) + advice);
         }
         if let Some((line, is_skipped)) = survey.odd_rows.header {
             let result = match is_skipped {
@@ -130,7 +158,12 @@ impl Remarks {
         }
         for (column, seen) in header.columns.iter().zip(&survey.columns) {
             let cells = Cells { source, header, column, seen };
-            let notes = [("type", cells.note_on_type()), ("null word", cells.note_on_null_word())];
+            let notes = [
+                ("type", cells.note_on_type().or_else(|| cells.note_on_changed_digits())),
+                ("null word", cells.note_on_null_word()),
+                ("error cell", cells.note_on_error_cell()),
+                ("shortened", cells.note_on_shortened_number()),
+            ];
             for (topic, note) in notes {
                 note.into_iter().for_each(|note| self.note(topic, &column.name, note));
             }
@@ -139,6 +172,7 @@ impl Remarks {
                 self.misfits.push(Misfit { file, column, cell, problem });
             }
         }
+        Ok(())
     }
 
     /// Reports what a key would have shown.
@@ -148,165 +182,15 @@ impl Remarks {
                 format!("{file}: rows of empty cells are no records; it has {}", survey.odd_rows.blank);
             self.note("blank rows", "", note.into());
         }
-        if header.columns.iter().any(|column| column.kind.is_some()) {
+        if header.has_given_names || header.columns.iter().any(|column| column.kind.is_some()) {
             return;
         }
         let has_delimiter = |cell: &Sample| cell.text.contains([';', '\t', '|']);
         if is_record(header.names().take(1).map(String::as_str)) {
             let note = format!("{file}:{}: the names of the columns look like values", header.line);
-            self.note("header", "", (note + "; if the header is missing, add it").into());
+            self.note("header", "", Message::new(note) + "; " + if_no_header());
         } else if matches!(&survey.columns[..], [only] if only.text.as_ref().is_some_and(has_delimiter)) {
             self.note("header", "", Message::new(format!("{file} has one column; ")) + header.if_title());
         }
     }
-}
-
-/// The cells of a column in a file.
-struct Cells<'c> {
-    source: &'c Source,
-    header: &'c Header,
-    column: &'c Column,
-    seen: &'c Seen,
-}
-
-impl Cells<'_> {
-    fn cite(&self, cell: &Sample) -> String {
-        format!("{} in {}:{}", shown(&cell.text), self.source.name(), cell.line)
-    }
-
-    fn typed(&self, to: &str) -> Advice {
-        Advice::ColumnType { column: self.column.name.clone(), to: to.to_owned() }
-    }
-
-    /// Whether a cell is another number, or one at all, with a decimal comma.
-    fn needs_decimal_comma(&self, cell: &Sample) -> bool {
-        !self.header.has_decimal_comma()
-            && cell.text.contains([',', '.', ' ', '\u{a0}', '\u{202f}'])
-            && cell.text.trim() == cell.text
-            && from_decimal_comma(&cell.text).is_some()
-    }
-
-    fn note_on_type(&self) -> Option<Message> {
-        let Self { column: Column { name, kind, .. }, seen, .. } = self;
-        let begin = |facts: String| Message::new(format!("column {name} {facts}"));
-        let is_given = self.source.table().expected.is_given(name);
-        let has_numbers = !seen.has_words && (self.header.has_semicolons() || !seen.shape.text.seen());
-        if let Some(cell) = seen.thousands(self.header).filter(|_| !is_given && has_numbers) {
-            let facts = match kind {
-                None if self.header.has_semicolons() => "stays Text, because the point of",
-                Some(Kind::Integer) if self.header.has_semicolons() => return None,
-                Some(Kind::Bool | Kind::Text) => return None,
-                _ => "has numbers, but the point of",
-            };
-            let facts = begin(format!("{facts} {} may separate thousands; if so, ", self.cite(cell)));
-            let facts = facts + Advice::DecimalComma;
-            return Some(if *kind == Some(Kind::Decimal) {
-                facts
-            } else {
-                facts + "; if not, " + self.typed("Float64")
-            });
-        }
-        match (kind, &seen.too_precise, &seen.text) {
-            (Some(Kind::Float), Some(cell), _) if !is_given => {
-                let facts =
-                    begin(format!("has floats, so {} is rounded; to keep all digits, ", self.cite(cell)));
-                Some(facts + self.typed("Text") + " and widen the field")
-            }
-            (Some(_), ..) => None,
-            (None, Some(cell), _) if !seen.has_words => {
-                let facts = begin(format!("is Text, because a float would round {}; ", self.cite(cell)));
-                Some(facts + self.typed("Float64") + " to accept that")
-            }
-            (None, _, Some(cell)) => Some(begin(String::new()) + self.why_text(cell)?),
-            (None, _, None) => {
-                let facts = match (&seen.twins, &seen.code) {
-                    (Some([first, second]), _) => {
-                        format!("{} and {} become the same number", shown(&first.text), self.cite(second))
-                    }
-                    (None, Some(cell)) if !seen.shape.boolean.seen() => {
-                        format!("{} becomes a number", self.cite(cell))
-                    }
-                    _ => return None,
-                };
-                Some(begin(format!("has floats, so {facts}; if they are codes, ")) + self.typed("Text"))
-            }
-        }
-    }
-
-    /// Explains why a new column is text although its cells look like numbers. `cell` is its first text.
-    fn why_text(&self, cell: &Sample) -> Option<Message> {
-        let (shape, cited) = (&self.seen.shape, self.cite(cell));
-        let facts = Message::new(format!("is Text because of cells such as {cited}; "));
-        if !self.seen.has_words && self.needs_decimal_comma(cell) {
-            return Some(facts + "if they are numbers with a decimal comma, " + decimal_comma_for(cell));
-        }
-        if !self.seen.has_words && self.header.dialect.is_sheet && CellKind::of(&cell.text).is_number() {
-            let to = if cell.text.contains('.') { "Float64" } else { "Int64" };
-            return Some(facts + "if they are numbers that the sheet stores as text, " + self.typed(to));
-        }
-        if shape.text.count < shape.integer.count + shape.float.count {
-            let facts = Message::new(format!("has mostly numbers, but is Text because of {cited}; "));
-            if cell.text.starts_with('0') && cell.text.bytes().all(|byte| byte.is_ascii_digit()) {
-                return Some(facts + "that suits codes; to get numbers, write them without leading zeros");
-            }
-            return Some(
-                facts + "write a plain number there, or if that cell stands for no value, " + Advice::Null,
-            );
-        }
-        // Telephone numbers and long codes are digits too.
-        let is_code = cell.text.trim_start_matches('+').bytes().all(|byte| byte.is_ascii_digit());
-        if is_null_word(&cell.text) && shape.integer.count + shape.float.count > 0 {
-            return Some(facts + "if they stand for no value, " + Advice::NullWord(cell.text.clone()));
-        }
-        (!self.seen.has_words && !is_code)
-            .then(|| facts + "to get numbers, write plain ones such as -1249.90")
-    }
-
-    /// Warns of a word for null that may be a value: NA is also Namibia.
-    fn note_on_null_word(&self) -> Option<Message> {
-        let Self { column: Column { name, kind, .. }, seen, .. } = self;
-        let cell = seen.null_word.as_ref()?;
-        let is_text = kind.map_or(seen.shape.text.seen(), |kind| kind == Kind::Text);
-        let is_for_all = self.source.table().nulls.contains(&cell.text);
-        (is_text && is_for_all && cell.text.chars().all(char::is_alphanumeric)).then(|| {
-            let facts =
-                format!("column {name} has texts, and {} becomes null; if it is a text, ", self.cite(cell));
-            Message::new(facts)
-                + Advice::NullWord(format!("COLUMN={}", cell.text))
-                + " for each other column instead"
-        })
-    }
-
-    fn problem(&self, cell: &Sample) -> Option<Message> {
-        let expected = match self.column.kind? {
-            Kind::Bool => "true or false",
-            Kind::Integer => "an integer",
-            Kind::Float | Kind::Decimal | Kind::Text => "a number",
-        };
-        let facts = Message::new(format!("expected {expected}, found {}: ", shown(&cell.text)));
-        if is_null_word(&cell.text) {
-            return Some(facts + "if it stands for no value, " + Advice::NullWord(cell.text.clone()));
-        }
-        if self.column.kind == Some(Kind::Bool) {
-            return None;
-        }
-        let is_number = CellKind::of(&cell.text).is_number();
-        if self.needs_decimal_comma(cell) && !is_number {
-            return Some(facts + "if the file has decimal commas, " + decimal_comma_for(cell));
-        }
-        let is_thousands = cell.text.ends_with(".000") || self.seen.thousands(self.header).is_some();
-        (is_number && has_three_decimals(&cell.text) && is_thousands && !self.header.has_decimal_comma())
-            .then(|| {
-                let facts = facts + "if the point separates thousands, " + Advice::DecimalComma;
-                facts + "; if not, " + self.typed("Float64") + " and widen the field"
-            })
-    }
-}
-
-/// Advises the option, with a warning if it would turn a number such as `1,250` into a thousandth.
-fn decimal_comma_for(cell: &Sample) -> Message {
-    let is_ambiguous = cell.text.rsplit_once(',').is_some_and(|(_, digits)| digits.len() == 3);
-    let warning =
-        if is_ambiguous { "; if the comma separates thousands, save the file without it" } else { "" };
-    Message::from(Advice::DecimalComma) + warning
 }

@@ -5,13 +5,16 @@ use std::collections::hash_map::Entry;
 
 use hollowcast::schema::infer::{Member, ObjectShape, Place, Shape};
 
+use super::damage::{DigitCheck, is_error_cell, is_shortened};
+use super::escapes::Backslashes;
 use super::expected::Kind;
 use super::header::OddRows;
 use super::rows::{Cell, Form};
 use super::spelling::{
     CellKind, from_decimal_comma, has_three_decimals, is_clearly_text, is_dressed_number, is_too_precise,
 };
-use super::{Header, Remarks};
+use super::stray_rows::StrayRows;
+use super::{Header, Remarks, explain_row};
 use crate::ingest::chunks::{Chunk, ChunkReader, process};
 use crate::ingest::encode::{ChunkRestater, FileRestater};
 use crate::ingest::{BytesRead, InputError, Restater, Source};
@@ -22,8 +25,8 @@ const MAX_SPELLINGS: usize = 200_000;
 /// Number of characters that are kept of a cell, which is more than a message shows.
 const SAMPLE_LENGTH: usize = 48;
 
-/// The first cells of rows that sum up the others.
-const TOTALS: [&str; 7] = ["total", "totals", "total:", "grand total", "sum", "summe", "gesamt"];
+/// Number of long floats in a chunk whose digits are checked, in all columns together.
+const DIGIT_CHECKS: usize = 128;
 
 /// A cell for a message.
 #[derive(Clone, Debug)]
@@ -34,7 +37,7 @@ pub(super) struct Sample {
 
 impl Sample {
     #[cold]
-    fn new(line: u64, text: &str) -> Self {
+    pub(super) fn new(line: u64, text: &str) -> Self {
         Self { line, text: text.chars().take(SAMPLE_LENGTH).collect() }
     }
 }
@@ -53,6 +56,13 @@ pub(super) struct Seen {
     pub(super) has_words: bool,
     /// A number with more digits than a float has.
     pub(super) too_precise: Option<Sample>,
+    /// A number of 16 or 17 digits that a float changes.
+    pub(super) changed: Option<Sample>,
+    digit_check: DigitCheck,
+    /// A cell such as `#REF!`.
+    pub(super) error: Option<Sample>,
+    /// A number such as `4.00638E+12`.
+    pub(super) shortened: Option<Sample>,
     /// A number such as `1.340`.
     three_decimals: Option<Sample>,
     /// Whether the point of a number cannot separate thousands.
@@ -76,11 +86,11 @@ pub(super) struct Seen {
 /// The rows of a chunk, or of a file.
 #[derive(Debug)]
 pub(super) struct Survey {
-    records: ObjectShape,
+    pub(super) records: ObjectShape,
     pub(super) columns: Vec<Seen>,
     pub(super) odd_rows: OddRows,
-    /// The first cell of the last row, if it is a word such as `Total`.
-    pub(super) total: Option<Sample>,
+    pub(super) stray_rows: StrayRows,
+    pub(super) backslashes: Backslashes,
 }
 
 /// Returns the shape of a table, which is the file with the index `file`, and adds to `remarks`.
@@ -98,7 +108,12 @@ pub(in crate::ingest) fn survey(
     let work = |(): &mut (), chunk: &Chunk| {
         let (mut part, mut restated) =
             (Survey::new(&header), restater.as_ref().and_then(FileRestater::chunk));
+        let is_plain = !header.dialect.has_escapes && !header.dialect.is_sheet;
+        let has_backslash = is_plain && memchr::memchr(b'\\', &chunk.bytes).is_some();
         let add = |line, cells: &[Cell<'_>]| {
+            if has_backslash {
+                part.backslashes.add(line, cells);
+            }
             part.add(&header, Place { file, line }, cells);
             if let Some(restated) = &mut restated {
                 restated.row(line, cells);
@@ -116,9 +131,9 @@ pub(in crate::ingest) fn survey(
         all.merge(part);
         Ok(())
     };
-    process(source, bytes_read, || (), work, merge)?;
+    process(source, bytes_read, || (), work, merge).map_err(|error| explain_row(source, &header, error))?;
     find_twins(source, &header, &mut all.columns)?;
-    remarks.about_table(source, &header, &all);
+    remarks.about_table(source, &header, &all)?;
     remarks.about_cells(source, &header, &all)?;
     let mut members = Vec::new();
     for (column, seen) in header.columns.iter().zip(all.columns) {
@@ -144,8 +159,15 @@ pub(in crate::ingest) fn survey(
 
 impl Survey {
     fn new(header: &Header) -> Self {
-        let columns = vec![Seen::default(); header.columns.len()];
-        Self { records: ObjectShape::default(), columns, odd_rows: OddRows::default(), total: None }
+        let digit_check =
+            DigitCheck { tries_left: (DIGIT_CHECKS / header.columns.len().max(1)).max(2) as u8 };
+        Self {
+            records: ObjectShape::default(),
+            columns: vec![Seen { digit_check, ..Seen::default() }; header.columns.len()],
+            odd_rows: OddRows::default(),
+            stray_rows: StrayRows::default(),
+            backslashes: Backslashes::default(),
+        }
     }
 
     fn add(&mut self, header: &Header, place: Place, cells: &[Cell<'_>]) {
@@ -153,15 +175,14 @@ impl Survey {
         for ((seen, column), cell) in self.columns.iter_mut().zip(&header.columns).zip(cells) {
             seen.add(column.kind, cell, place);
         }
-        let label = cells.iter().map(|cell| &*cell.text).find(|text| !text.is_empty());
-        let total = label.filter(|label| TOTALS.iter().any(|word| word.eq_ignore_ascii_case(label)));
-        self.total = total.map(|label| Sample::new(place.line, label));
+        let has_numbers =
+            self.columns.first().is_some_and(|seen| seen.shape.integer.count >= seen.shape.text.count.max(1));
+        self.stray_rows.add(header, place.line, cells, has_numbers);
     }
 
     fn merge(&mut self, later: Self) {
-        if later.records.side.seen() {
-            self.total = later.total;
-        }
+        self.stray_rows.merge(later.stray_rows);
+        self.backslashes.merge(later.backslashes);
         self.records.merge(later.records);
         self.odd_rows.blank += later.odd_rows.blank;
         self.odd_rows.header = self.odd_rows.header.or(later.odd_rows.header);
@@ -203,6 +224,9 @@ impl Seen {
             keep(&mut self.too_precise);
             kind = if expected.is_none() { CellKind::Text } else { kind };
         }
+        if is_shortened(text) {
+            keep(&mut self.shortened);
+        }
         let fits = match kind {
             CellKind::Null => return self.shape.observe_null(place),
             CellKind::Bool => {
@@ -216,6 +240,9 @@ impl Seen {
             CellKind::Float => {
                 self.shape.observe_float(place);
                 self.shape.observe_digits(text);
+                if matches!(expected, None | Some(Kind::Float)) && self.digit_check.changes(text) {
+                    keep(&mut self.changed);
+                }
                 if has_three_decimals(text) {
                     keep(&mut self.three_decimals);
                     let digits = text.trim_start_matches('-');
@@ -230,6 +257,9 @@ impl Seen {
             }
             CellKind::Text => {
                 self.shape.observe_text(text, place);
+                if is_error_cell(text) {
+                    keep(&mut self.error);
+                }
                 if expected.is_none() && !self.has_words {
                     keep(&mut self.text);
                     self.has_words = !is_dressed_number(text) && from_decimal_comma(text).is_none();
@@ -271,6 +301,9 @@ impl Seen {
             (&mut self.too_precise, later.too_precise),
             (&mut self.three_decimals, later.three_decimals),
             (&mut self.code, later.code),
+            (&mut self.changed, later.changed),
+            (&mut self.error, later.error),
+            (&mut self.shortened, later.shortened),
         ];
         for (first, later) in samples {
             *first = first.take().or(later);

@@ -42,7 +42,7 @@ fn invalid_rows_are_refused_with_their_line() {
         (
             "a,b\n1,2\n1\n",
             "file:3: field (record): expected 2 cells, one for each column, found 1 in \"1\": \
-             add the missing cells, or remove the line if it is no record",
+             if a footer begins here, pass --skip-footer 1; if rows leave out their last cells, pass --short-rows",
         ),
         (
             "a,b\n\"x\ny\",2\n1,2,3\n",
@@ -61,14 +61,13 @@ fn invalid_rows_are_refused_with_their_line() {
         (
             "a,b\r1,2\r\r3\r",
             "file:4: field (record): expected 2 cells, one for each column, found 1 in \"3\": \
-             add the missing cells, or remove the line if it is no record",
+             if a footer begins here, pass --skip-footer 1; if rows leave out their last cells, pass --short-rows",
         ),
         (
             "Teas,,\na,b,c\n",
             "file:2: field (record): expected no value in column 2, because it has no name, found \"b\": \
-             name the column; if \"Teas\" in line 1 is a title, pass --skip-lines 1",
+             name the columns with --names; if \"Teas\" in line 1 is a title, pass --skip-lines 1",
         ),
-        ("a,a\n1,2\n", "file:1: field a: expected distinct column names, found this name twice"),
     ];
     for (content, expected) in cases {
         assert_eq!(message(observed(csv(content))), expected);

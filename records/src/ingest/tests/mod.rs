@@ -8,6 +8,7 @@ mod mapping;
 #[cfg(feature = "parquet")]
 mod parquet;
 mod round_trip;
+mod shipped;
 
 use std::sync::Mutex;
 

@@ -1,0 +1,215 @@
+//! The notes and errors about the cells of one column.
+
+use hollowcast::advice::{Advice, Message};
+
+use super::Header;
+use super::column::Column;
+use super::damage::is_shortened;
+use super::expected::Kind;
+use super::spelling::{CellKind, from_decimal_comma, has_three_decimals, is_null_word};
+use super::survey::{Sample, Seen};
+use crate::ingest::Source;
+use crate::ingest::error::shown;
+
+const SHORTENED: &str =
+    "a spreadsheet may have rounded a long number; if so, export the file again from its source";
+
+/// The cells of a column in a file.
+pub(super) struct Cells<'c> {
+    pub(super) source: &'c Source,
+    pub(super) header: &'c Header,
+    pub(super) column: &'c Column,
+    pub(super) seen: &'c Seen,
+}
+
+impl Cells<'_> {
+    fn cite(&self, cell: &Sample) -> String {
+        format!("{} in {}:{}", shown(&cell.text), self.source.name(), cell.line)
+    }
+
+    fn typed(&self, to: &str) -> Advice {
+        Advice::ColumnType { column: self.column.name.clone(), to: to.to_owned() }
+    }
+
+    /// Whether a cell is another number, or one at all, with a decimal comma.
+    fn needs_decimal_comma(&self, cell: &Sample) -> bool {
+        !self.header.has_decimal_comma()
+            && cell.text.contains([',', '.', ' ', '\u{a0}', '\u{202f}'])
+            && cell.text.trim() == cell.text
+            && from_decimal_comma(&cell.text).is_some()
+    }
+
+    pub(super) fn note_on_type(&self) -> Option<Message> {
+        let Self { column: Column { name, kind, .. }, seen, .. } = self;
+        let begin = |facts: String| Message::new(format!("column {name} {facts}"));
+        let is_given = self.source.table().expected.is_given(name);
+        let has_numbers = !seen.has_words && (self.header.has_semicolons() || !seen.shape.text.seen());
+        if let Some(cell) = seen.thousands(self.header).filter(|_| !is_given && has_numbers) {
+            let facts = match kind {
+                None if self.header.has_semicolons() => "stays Text, because the point of",
+                Some(Kind::Integer) if self.header.has_semicolons() => return None,
+                Some(Kind::Bool | Kind::Text) => return None,
+                _ => "has numbers, but the point of",
+            };
+            let facts = begin(format!("{facts} {} may separate thousands; if so, ", self.cite(cell)));
+            let facts = facts + Advice::DecimalComma;
+            return Some(if *kind == Some(Kind::Decimal) {
+                facts
+            } else {
+                facts + "; if not, " + self.typed("Float64")
+            });
+        }
+        match (kind, &seen.too_precise, &seen.text) {
+            (Some(Kind::Float), Some(cell), _) if !is_given => {
+                let facts =
+                    begin(format!("has floats, so {} is rounded; to keep all digits, ", self.cite(cell)));
+                Some(facts + self.typed("Text") + " and widen the field")
+            }
+            (Some(_), ..) => None,
+            (None, Some(cell), _) if !seen.has_words => {
+                let facts = begin(format!("is Text, because a float would round {}; ", self.cite(cell)));
+                Some(facts + self.typed("Float64") + " to accept that")
+            }
+            (None, _, Some(cell)) => Some(begin(String::new()) + self.why_text(cell)?),
+            (None, _, None) => {
+                let facts = match (&seen.twins, &seen.code) {
+                    (Some([first, second]), _) => {
+                        format!("{} and {} become the same number", shown(&first.text), self.cite(second))
+                    }
+                    (None, Some(cell)) if !seen.shape.boolean.seen() => {
+                        format!("{} becomes a number", self.cite(cell))
+                    }
+                    _ => return None,
+                };
+                Some(begin(format!("has floats, so {facts}; if they are codes, ")) + self.typed("Text"))
+            }
+        }
+    }
+
+    /// Explains why a new column is text although its cells look like numbers. `cell` is its first text.
+    fn why_text(&self, cell: &Sample) -> Option<Message> {
+        let (shape, cited) = (&self.seen.shape, self.cite(cell));
+        let facts = Message::new(format!("is Text because of cells such as {cited}; "));
+        if !self.seen.has_words && self.needs_decimal_comma(cell) {
+            return Some(facts + "if they are numbers with a decimal comma, " + decimal_comma_for(cell));
+        }
+        if !self.seen.has_words && self.header.dialect.is_sheet && CellKind::of(&cell.text).is_number() {
+            let to = if cell.text.contains('.') { "Float64" } else { "Int64" };
+            return Some(facts + "if they are numbers that the sheet stores as text, " + self.typed(to));
+        }
+        if shape.text.count < shape.integer.count + shape.float.count {
+            let facts = Message::new(format!("has mostly numbers, but is Text because of {cited}; "));
+            if cell.text.starts_with('0') && cell.text.bytes().all(|byte| byte.is_ascii_digit()) {
+                return Some(facts + "that suits codes; to get numbers, write them without leading zeros");
+            }
+            return Some(
+                facts + "write a plain number there, or if that cell stands for no value, " + Advice::Null,
+            );
+        }
+        // Telephone numbers and long codes are digits too.
+        let is_code = cell.text.trim_start_matches('+').bytes().all(|byte| byte.is_ascii_digit());
+        if is_null_word(&cell.text) && shape.integer.count + shape.float.count > 0 {
+            return Some(facts + "if they stand for no value, " + Advice::NullWord(cell.text.clone()));
+        }
+        (!self.seen.has_words && !is_code)
+            .then(|| facts + "to get numbers, write plain ones such as -1249.90")
+    }
+
+    /// Warns of a word for null that may be a value: NA is also Namibia.
+    pub(super) fn note_on_null_word(&self) -> Option<Message> {
+        let Self { column: Column { name, kind, .. }, seen, .. } = self;
+        let cell = seen.null_word.as_ref()?;
+        let is_text = kind.map_or(seen.shape.text.seen(), |kind| kind == Kind::Text);
+        let is_for_all = self.source.table().nulls.contains(&cell.text);
+        (is_text && is_for_all && cell.text.chars().all(char::is_alphanumeric)).then(|| {
+            let facts =
+                format!("column {name} has texts, and {} becomes null; if it is a text, ", self.cite(cell));
+            Message::new(facts)
+                + Advice::NullWord(format!("COLUMN={}", cell.text))
+                + " for each other column instead"
+        })
+    }
+
+    pub(super) fn note_on_changed_digits(&self) -> Option<Message> {
+        let Self { column: Column { name, kind, .. }, seen, .. } = self;
+        let has_floats = kind.is_some() || !(seen.shape.text.seen() || seen.shape.boolean.seen());
+        let cell =
+            seen.changed.as_ref().filter(|_| has_floats && !self.source.table().expected.is_given(name))?;
+        let float: f64 = cell.text.parse().ok()?;
+        let facts = format!(
+            "column {name} has floats, so {} is rounded to {float:?}; to keep all digits, ",
+            self.cite(cell)
+        );
+        Some(
+            Message::new(facts)
+                + self.typed("Text")
+                + if kind.is_some() { " and widen the field" } else { "" },
+        )
+    }
+
+    /// Shows an error of a spreadsheet in a column of texts. A column of numbers refuses it.
+    pub(super) fn note_on_error_cell(&self) -> Option<Message> {
+        let cell =
+            self.seen.error.as_ref().filter(|_| matches!(self.column.kind, None | Some(Kind::Text)))?;
+        let facts = format!(
+            "column {} has the error {}, which is stored as text; ",
+            self.column.name,
+            self.cite(cell)
+        );
+        Some(
+            Message::new(facts)
+                + "correct the formula, or if it stands for no value, "
+                + Advice::NullWord(cell.text.clone()),
+        )
+    }
+
+    pub(super) fn note_on_shortened_number(&self) -> Option<Message> {
+        let Self { column: Column { name, kind, .. }, seen, .. } = self;
+        let wants_floats =
+            kind.is_some_and(Kind::has_fractions) && self.source.table().expected.is_given(name);
+        // A sheet has all digits of its numbers.
+        let is_stored = self.header.dialect.is_sheet && !seen.shape.text.seen();
+        let cell = seen.shortened.as_ref().filter(|_| !wants_floats && !is_stored)?;
+        let facts = Message::new(format!("column {name} has {}: {SHORTENED}", self.cite(cell)));
+        Some(match kind {
+            None | Some(Kind::Float) => facts + "; if it is a measurement, " + self.typed("Float64"),
+            Some(_) => facts,
+        })
+    }
+
+    pub(super) fn problem(&self, cell: &Sample) -> Option<Message> {
+        let expected = match self.column.kind? {
+            Kind::Bool => "true or false",
+            Kind::Integer => "an integer",
+            Kind::Float | Kind::Decimal | Kind::Text => "a number",
+        };
+        let facts = Message::new(format!("expected {expected}, found {}: ", shown(&cell.text)));
+        if is_null_word(&cell.text) {
+            return Some(facts + "if it stands for no value, " + Advice::NullWord(cell.text.clone()));
+        }
+        if is_shortened(&cell.text) {
+            return Some(facts + SHORTENED);
+        }
+        if self.column.kind == Some(Kind::Bool) {
+            return None;
+        }
+        let is_number = CellKind::of(&cell.text).is_number();
+        if self.needs_decimal_comma(cell) && !is_number {
+            return Some(facts + "if the file has decimal commas, " + decimal_comma_for(cell));
+        }
+        let is_thousands = cell.text.ends_with(".000") || self.seen.thousands(self.header).is_some();
+        (is_number && has_three_decimals(&cell.text) && is_thousands && !self.header.has_decimal_comma())
+            .then(|| {
+                let facts = facts + "if the point separates thousands, " + Advice::DecimalComma;
+                facts + "; if not, " + self.typed("Float64") + " and widen the field"
+            })
+    }
+}
+
+/// Advises the option, with a warning if it would turn a number such as `1,250` into a thousandth.
+fn decimal_comma_for(cell: &Sample) -> Message {
+    let is_ambiguous = cell.text.rsplit_once(',').is_some_and(|(_, digits)| digits.len() == 3);
+    let warning =
+        if is_ambiguous { "; if the comma separates thousands, save the file without it" } else { "" };
+    Message::from(Advice::DecimalComma) + warning
+}

@@ -1,0 +1,172 @@
+//! Finds the rows that count as records, but look like comments, footnotes or another header.
+
+use hollowcast::advice::{Advice, Message};
+
+use super::Header;
+use super::damage::is_error_cell;
+use super::expected::folded;
+use super::lines::count_from;
+use super::rows::{Cell, Form};
+use super::spelling::is_null_word;
+use super::survey::{Sample, Seen};
+use crate::ingest::error::shown;
+use crate::ingest::{InputError, Source};
+
+/// The first cells of rows that sum up the others.
+const TOTALS: [&str; 7] = ["total", "totals", "total:", "grand total", "sum", "summe", "gesamt"];
+
+/// The first words of footnotes.
+const FOOTNOTES: [&str; 11] = [
+    "source",
+    "sources",
+    "source:",
+    "sources:",
+    "note:",
+    "notes:",
+    "quelle:",
+    "copyright",
+    "generated",
+    "exported",
+    "downloaded",
+];
+
+/// The stray rows of a chunk, or of a file. Each sample is the first cell of the first such row.
+#[derive(Debug, Default)]
+pub(super) struct StrayRows {
+    comment: Option<Sample>,
+    /// Number of rows that look like comments.
+    comments: u64,
+    header: Option<Sample>,
+    /// The sums and footnotes after the last ordinary row.
+    footer: Option<Sample>,
+    has_ordinary_row: bool,
+}
+
+impl StrayRows {
+    /// Adds a row. `has_numbers` tells whether its first column has numbers.
+    #[inline]
+    pub(super) fn add(&mut self, header: &Header, line: u64, cells: &[Cell<'_>], has_numbers: bool) {
+        let Some((first, others)) = cells.split_first() else { return };
+        if matches!(first.text.as_bytes(), [..=b'/' | b';', ..]) {
+            self.add_comment(header, line, first);
+        }
+        let name = header.columns[0].name.as_str();
+        if first.text.len() == name.len() && first.text.eq_ignore_ascii_case(name) && !others.is_empty() {
+            self.add_header(header, line, cells);
+        }
+        let label = cells.iter().map(|cell| &*cell.text).find(|text| !text.is_empty()).unwrap_or_default();
+        let is_alone = || others.iter().all(|cell| cell.text.is_empty());
+        if TOTALS.iter().any(|word| word.eq_ignore_ascii_case(label))
+            || (is_alone() && self.is_footnote(label, has_numbers, !others.is_empty()))
+        {
+            self.footer.get_or_insert_with(|| Sample::new(line, label));
+        } else {
+            (self.footer, self.has_ordinary_row) = (None, true);
+        }
+    }
+
+    fn add_comment(&mut self, header: &Header, line: u64, cell: &Cell<'_>) {
+        let may_be_comment = header.dialect.is_sheet || cell.form == Form::Plain;
+        if may_be_comment && comment_prefix(&cell.text).is_some() {
+            self.comments += 1;
+            self.comment.get_or_insert_with(|| Sample::new(line, &cell.text));
+        }
+    }
+
+    #[cold]
+    fn add_header(&mut self, header: &Header, line: u64, cells: &[Cell<'_>]) {
+        let same = header.names().zip(cells).filter(|(name, cell)| folded(name) == folded(&cell.text));
+        if 2 * same.count() > cells.len() {
+            self.header.get_or_insert_with(|| Sample::new(line, &cells[0].text));
+        }
+    }
+
+    /// Whether a text that is alone in its row is a remark, and no record without other values.
+    fn is_footnote(&self, text: &str, has_numbers: bool, has_columns: bool) -> bool {
+        let Some(space) = memchr::memchr(b' ', text.as_bytes()) else { return false };
+        let is_sentence = || text.split(' ').count() > 3 && (text.ends_with('.') || text.contains(": "));
+        let word = &text[..space];
+        let is_marked = text.starts_with(['*', '†', '‡', '©', '¹'])
+            || (text.starts_with('(') && text.ends_with(" rows)"))
+            || ((has_columns || word.ends_with(':'))
+                && FOOTNOTES.iter().any(|it| it.eq_ignore_ascii_case(word)));
+        is_marked || has_numbers || self.footer.is_some() || (has_columns && is_sentence())
+    }
+
+    pub(super) fn merge(&mut self, later: Self) {
+        self.comment = self.comment.take().or(later.comment);
+        self.comments += later.comments;
+        self.header = self.header.take().or(later.header);
+        self.footer = self.footer.take().filter(|_| !later.has_ordinary_row).or(later.footer);
+        self.has_ordinary_row |= later.has_ordinary_row;
+    }
+
+    /// Returns the notes on a table of so many `rows`, with their topics.
+    pub(super) fn notes(
+        &self,
+        source: &Source,
+        header: &Header,
+        (rows, columns): (u64, &[Seen]),
+    ) -> Result<Vec<(&'static str, Message)>, InputError> {
+        let begin = |row: &Sample| {
+            Message::new(format!(
+                "{}:{}: the row {} counts as a record",
+                source.name(),
+                row.line,
+                shown(&row.text)
+            ))
+        };
+        let mut notes = Vec::new();
+        // Colours and hashtags begin with such a mark in all rows.
+        let comment = self.comment.as_ref().filter(|_| self.comments < rows);
+        if let Some((row, prefix)) = comment.and_then(|row| Some((row, comment_prefix(&row.text)?))) {
+            let facts = format!("; rows that look like comments: {}; if they are, ", self.comments);
+            notes.push(("comment", begin(row) + facts + Advice::Comment(prefix.to_owned())));
+        }
+        if let Some(row) = self.footer.as_ref().filter(|_| self.has_ordinary_row || rows == 1) {
+            let advice = Advice::SkipFooter(count_from(source, row.line)?);
+            notes.push(("footer", begin(row) + "; if it is a sum or a footnote, " + advice));
+        }
+        let is_first = |row: &Sample| header.first_record.as_ref().is_some_and(|it| it.0 == row.line);
+        let by_names = header.first_record.clone().and_then(|(line, like)| Some(Sample::new(line, &like?)));
+        let by_types = words_among_numbers(columns)
+            .filter(|(row, count)| *count > 1 || (is_first(row) && header.has_given_names));
+        if let Some(row) = by_names.as_ref().or(self.header.as_ref()).or(by_types.map(|(row, _)| row)) {
+            let facts = begin(row) + ", but looks like a header; ";
+            let advice = match (is_first(row), header.has_given_names) {
+                (true, true) => Message::new("if it is one, ") + Advice::SkipLines(row.line),
+                (true, false) => {
+                    Message::new("if so, ") + Advice::SkipLines(row.line) + ", and " + Advice::Names
+                }
+                (false, _) => "if tables were joined, publish them as separate files".into(),
+            };
+            notes.push(("another header", facts + advice));
+        }
+        Ok(notes)
+    }
+}
+
+/// Returns the mark with which a line begins, if comments usually do.
+pub(super) fn comment_prefix(line: &str) -> Option<&'static str> {
+    let line = line.trim_start_matches(' ');
+    let is_error = || line.split([',', ';', '\t', '|']).next().is_some_and(is_error_cell);
+    let prefix = ["#", "//", "-- ", "; ", "! ", "% "].into_iter().find(|prefix| line.starts_with(prefix));
+    prefix.filter(|_| !is_error()).map(str::trim_end)
+}
+
+/// Finds a row that has the first word of each column of numbers. Returns one of its words, and the number of these columns.
+fn words_among_numbers(columns: &[Seen]) -> Option<(&Sample, usize)> {
+    let numbers = columns.iter().filter(|seen| {
+        let count = seen.shape.integer.count + seen.shape.float.count;
+        count > 0 && count >= seen.shape.text.count
+    });
+    let is_word = |cell: &&Sample| cell.text.starts_with(char::is_alphabetic) && !is_null_word(&cell.text);
+    let words: Vec<_> = numbers
+        .map(|seen| seen.text.as_ref().or(seen.misfit.as_ref()).filter(is_word))
+        .collect::<Option<_>>()?;
+    let (first, others) = words.split_first()?;
+    others
+        .iter()
+        .all(|word| word.line == first.line && word.text != first.text)
+        .then_some((*first, words.len()))
+}
