@@ -3,7 +3,7 @@
 use std::fs;
 
 use super::super::{NEW, first, is_unchanged, records};
-use super::{edited, merged, notes, rows, sheet, workbook};
+use super::{edited, edited_sheet, merged, notes, rows, sheet, workbook};
 use crate::support::Sandbox;
 
 #[test]
@@ -33,6 +33,25 @@ fn a_range_over_several_columns_gets_a_note() {
     let expected =
         "{'id':1,'small':2,'large':3}{'id':2,'small':4,'large':null}{'id':3,'small':4,'large':null}";
     assert_eq!(records(&sandbox), expected);
+}
+
+#[test]
+fn the_formulas_and_times_of_a_footer_do_not_count() {
+    let cells = ["id|day", "1|1:45000", "<c><f>A2</f><v>0</v></c>|2:45001.5", "<c><f>A2</f></c>"];
+    let content = edited_sheet(&cells, &[("</workbook>", r#"<calcPr fullCalcOnLoad="1"/></workbook>"#)]);
+    let (sandbox, result) = first("1.xlsx", &content, &["--skip-footer=2"]);
+    assert_eq!(notes(result), "");
+    assert_eq!(records(&sandbox), "{'id':1,'day':'2023-03-15'}");
+    first("1.xlsx", &content, &["--skip-footer=1"]).1.fails(3, &["A3", "--allow-zero-formulas"]);
+}
+
+#[test]
+fn the_first_row_keeps_its_zeros_unless_it_is_the_header() {
+    let format = ("<cellXfs>", r#"<numFmts><numFmt numFmtId="14" formatCode="00"/></numFmts><cellXfs>"#);
+    let content = edited_sheet(&["id|1:1", "a|1:2"], &[format]);
+    assert_eq!(records(&first("1.xlsx", &content, &[]).0), "{'id':'a','1':2}");
+    let named = first("1.xlsx", &content, &["--names=id,month", "--column=month=Text"]).0;
+    assert_eq!(records(&named), "{'id':'a','month':'02'}{'id':'id','month':'01'}");
 }
 
 #[test]

@@ -119,7 +119,7 @@ impl<'c> Conversion<'c> {
     }
 
     fn is_below_header(&self) -> bool {
-        self.rows > 0
+        self.rows > 0 || !self.source.table().options.names.is_empty()
     }
 
     fn check_row(&self, bytes: usize) -> Result<(), InputError> {

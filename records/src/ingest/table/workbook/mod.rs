@@ -69,7 +69,8 @@ impl Sheet {
 /// Converts a sheet. It is read again if its end changes the meaning of earlier cells.
 fn convert<'p>(package: &mut Package<'p>, book: &Book, path: &str) -> Result<Conversion<'p>, InputError> {
     let (source, mut merged, mut with_times) = (package.source, Vec::new(), HashSet::new());
-    let (footer_rows, mut footer) = (0u32, None);
+    let footer_rows = u32::try_from(source.table().options.skip_footer).unwrap_or(u32::MAX);
+    let mut footer = None;
     loop {
         let times = Times { is_1904: book.is_1904, with_times, ..Times::default() };
         let mut conversion = Conversion::new(source, times, footer.unwrap_or(u32::MAX))?;
