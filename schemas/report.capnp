@@ -17,6 +17,14 @@ struct Report {
   # Null if the last refresh succeeded.
   intervalMs @8 :UInt64;
   uptimeMs @9 :UInt64;
+  signatures @10 :Signatures;
+
+  enum Signatures {
+    unknown @0;
+    # The report is from a release before 0.2.0.
+    checked @1;
+    unchecked @2;
+  }
 }
 
 struct Trouble {

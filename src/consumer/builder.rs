@@ -347,7 +347,7 @@ impl ConsumerBuilder {
             segments.state_directory(),
             self.remote.clone().map(|remote| remote as _),
         ));
-        let reporter = Reporter::start(Arc::clone(&membership), fleet, self.report_interval);
+        let reporter = Reporter::start(Arc::clone(&membership), &self.dataset, fleet, self.report_interval);
         // The program may die again as soon as it has a state.
         reporter.deliver_trouble(self.first_refresh).await;
         let started = self.follow(segments, Some(membership)).await;

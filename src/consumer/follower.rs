@@ -249,6 +249,7 @@ impl Follower {
             loop {
                 let entry = Arc::new(self.read_log().await?);
                 self.entry.store(Some(Arc::clone(&entry)));
+                self.loader.dataset().warn_of_ignored_signatures();
                 // The position of a signed dataset is written while the version is fetched.
                 let recorded = self.tail.recorded();
                 let followed = async {

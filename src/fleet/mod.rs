@@ -46,8 +46,11 @@ pub struct Fleet {
     /// The dataset, or its namesake in the store at `HOLLOWCAST_FLEET`.
     home: Dataset,
     /// The objects of the last LIST. A damaged one has no report.
-    known: BTreeMap<ObjectName, (ListedObject, Option<Report>)>,
+    known: BTreeMap<ObjectName, (ListedObject, Option<Stored>)>,
 }
+
+/// A report, and whether its consumer checks signatures.
+type Stored = (Report, Option<bool>);
 
 /// A consumer that has reported.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -89,6 +92,10 @@ impl Fleet {
     /// # Errors
     /// Any error of the store. The next call continues with the reports that were not read.
     pub async fn members(&mut self) -> Result<Vec<Member>> {
+        Ok(self.members_with_checks().await?.into_iter().map(|(member, _)| member).collect())
+    }
+
+    async fn members_with_checks(&mut self) -> Result<Vec<(Member, Option<bool>)>> {
         let listed = self.list().await?;
         self.known.retain(|name, (object, _)| listed.get(name) == Some(object));
         let changed = listed.into_values().filter(|object| !self.known.contains_key(&object.name));
@@ -97,10 +104,10 @@ impl Fleet {
         while let Some((object, report)) = reads.try_next().await? {
             self.known.insert(object.name, (object, report));
         }
-        let members = self.known.values().cloned();
-        Ok(members
-            .filter_map(|(object, report)| Some(Member { report: report?, written_at: object.modified }))
-            .collect())
+        let members = self.known.values().cloned().filter_map(|(object, stored)| {
+            stored.map(|(report, checks)| (Member { report, written_at: object.modified }, checks))
+        });
+        Ok(members.collect())
     }
 
     /// Deletes the reports of consumers that are gone. The newest report tells the time, so a wrong clock deletes nothing.
@@ -119,7 +126,7 @@ impl Fleet {
     }
 }
 
-async fn read(home: &Dataset, object: ListedObject) -> Result<(ListedObject, Option<Report>)> {
+async fn read(home: &Dataset, object: ListedObject) -> Result<(ListedObject, Option<Stored>)> {
     let stored = home.find_unless_too_large(&object.name, Report::LIMIT).await?;
     Ok((object, stored.and_then(|bytes| Report::decode(&bytes))))
 }

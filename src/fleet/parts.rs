@@ -1,19 +1,19 @@
-//! The parts that consumers hold, in their reports.
+//! The pods of consumers and the parts that they hold, in their reports.
 //!
-//! The part follows the name of the host, so that the tools of every release show it, and tell the processes of one host apart.
+//! Both follow the name of the host, so that the tools of every release show them, and tell the processes of one host apart.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Report;
+use crate::identity::variable;
 use crate::log::{LogEntry, ring_label};
 use crate::part::Part;
 
-/// Returns the host as a consumer of `part` reports it.
-pub(super) fn host_with(host: String, part: Option<Part>) -> String {
-    match part {
-        Some(part) => format!("{host} (part {part})"),
-        None => host,
-    }
+/// Returns the host as a consumer of `part` in this process reports it.
+pub(super) fn host_with(mut host: String, part: Option<Part>) -> String {
+    host.extend(variable("HOLLOWCAST_POD").map(|pod| format!(" (pod {pod})")));
+    host.extend(part.map(|part| format!(" (part {part})")));
+    host
 }
 
 impl Report {
@@ -21,6 +21,21 @@ impl Report {
     #[must_use]
     pub fn part(&self) -> Option<Part> {
         self.host.strip_suffix(')')?.rsplit_once(" (part ")?.1.parse().ok()
+    }
+
+    /// Returns the host with the part, but without the pod.
+    pub(super) fn host_without_pod(&self) -> String {
+        let around =
+            self.host.split_once(" (pod ").and_then(|(host, rest)| Some([host, rest.split_once(')')?.1]));
+        around.map_or_else(|| self.host.clone(), |around| around.concat())
+    }
+
+    /// Returns the name that all consumers of the program share. The pods of a `StatefulSet`, `shop-0` and `shop-1`, share `shop-*`.
+    fn program(&self) -> String {
+        match self.name.rsplit_once('-') {
+            Some((set, ordinal)) if ordinal.parse::<u32>().is_ok() => format!("{set}-*"),
+            _ => self.name.clone(),
+        }
     }
 }
 
@@ -32,7 +47,7 @@ pub fn missing_parts<'r>(reports: impl IntoIterator<Item = &'r Report>, entry: &
     for report in reports.into_iter().filter(|report| report.dataset == Some(entry.dataset)) {
         let of_place = &entry.target_of(&report.ring, report.place).ring;
         let ring = if report.ring.is_empty() { of_place } else { &report.ring };
-        programs.entry((ring, &report.name)).or_default().insert(report.part().unwrap_or(Part::WHOLE));
+        programs.entry((ring, report.program())).or_default().insert(report.part().unwrap_or(Part::WHOLE));
     }
     let warnings = programs.into_iter().filter_map(|((ring, name), held)| {
         let count = held.iter().map(|part| part.count()).max()?;

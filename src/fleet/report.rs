@@ -6,6 +6,7 @@ use std::time::Duration;
 use capnp::message::Builder;
 use capnp::serialize::write_message_to_words;
 
+use crate::generated::report_capnp::report::Signatures;
 use crate::generated::report_capnp::{report, trouble};
 use crate::identifiers::{DatasetId, Version};
 use crate::log::Place;
@@ -19,7 +20,7 @@ const TEXT_LENGTH: usize = 512;
 pub struct Report {
     /// The name of the program, which all its instances share.
     pub name: String,
-    /// The host. For the consumer of a [part](Report::part), that follows: `web-3 (part 3/16)`.
+    /// The host. The pod in `HOLLOWCAST_POD` and the [part](Report::part) follow, if the consumer has them: `web-3 (pod shop-x7k2p) (part 3/16)`.
     pub host: String,
     /// The named ring; "" if there is none.
     pub ring: String,
@@ -65,7 +66,7 @@ impl Report {
     /// Maximum length of a stored report, in bytes. A controller reads those of all consumers.
     pub const LIMIT: u64 = 16 << 10;
 
-    pub(crate) fn encode(&self) -> Vec<u8> {
+    pub(crate) fn encode(&self, checks_signatures: bool) -> Vec<u8> {
         let mut message = Builder::new_default();
         let mut root = message.init_root::<report::Builder<'_>>();
         root.set_name(line(&self.name));
@@ -75,6 +76,7 @@ impl Report {
         root.set_version(self.version.0);
         root.set_interval_ms(self.interval.as_millis() as u64);
         root.set_uptime_ms(self.uptime.as_millis() as u64);
+        root.set_signatures(if checks_signatures { Signatures::Checked } else { Signatures::Unchecked });
         if let Some(dataset) = self.dataset {
             root.set_dataset(&dataset.0);
         }
@@ -87,11 +89,16 @@ impl Report {
         write_message_to_words(&message)
     }
 
-    /// Decodes a report. Returns `None` if `bytes` are not valid.
-    pub(super) fn decode(bytes: &[u8]) -> Option<Self> {
+    /// Decodes a report, and whether its consumer checks signatures, if it says so. Returns `None` if `bytes` are not valid.
+    pub(super) fn decode(bytes: &[u8]) -> Option<(Self, Option<bool>)> {
         let message = read_message(bytes, Self::LIMIT as usize).ok()?;
         let root = message.get_root::<report::Reader<'_>>().ok()?;
-        Some(Self {
+        let checks_signatures = match root.get_signatures() {
+            Ok(Signatures::Checked) => Some(true),
+            Ok(Signatures::Unchecked) => Some(false),
+            Ok(Signatures::Unknown) | Err(_) => None,
+        };
+        let report = Self {
             name: text(root.get_name())?,
             host: text(root.get_host())?,
             ring: text(root.get_ring())?,
@@ -102,7 +109,8 @@ impl Report {
             last_error: text(root.get_last_error()).filter(|error| !error.is_empty()),
             interval: Duration::from_millis(root.get_interval_ms()),
             uptime: Duration::from_millis(root.get_uptime_ms()),
-        })
+        };
+        Some((report, checks_signatures))
     }
 }
 

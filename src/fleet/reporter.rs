@@ -31,6 +31,7 @@ struct Writer {
     membership: Arc<Membership>,
     home: Dataset,
     interval: Duration,
+    checks_signatures: bool,
     /// Locked during a request, so that reports do not overtake each other.
     last: Mutex<Option<Sent>>,
 }
@@ -46,9 +47,21 @@ struct Sent {
 }
 
 impl Reporter {
-    pub(crate) fn start(membership: Arc<Membership>, fleet: Fleet, interval: Duration) -> Self {
+    pub(crate) fn start(
+        membership: Arc<Membership>,
+        dataset: &Dataset,
+        fleet: Fleet,
+        interval: Duration,
+    ) -> Self {
         let interval = interval.clamp(SHORTEST_INTERVAL, LONGEST_INTERVAL);
-        let writer = Arc::new(Writer { membership, home: fleet.home, interval, last: Mutex::default() });
+        let checks_signatures = dataset.digests().is_some();
+        let writer = Arc::new(Writer {
+            membership,
+            home: fleet.home,
+            interval,
+            checks_signatures,
+            last: Mutex::default(),
+        });
         let shared = Arc::clone(&writer);
         let task =
             tokio::spawn(async move { futures::join!(shared.membership.watch_probations(), shared.run()) });
@@ -134,7 +147,7 @@ impl Writer {
             Some(wait) => (wait / REPORTS_ON_TRIAL).clamp(SHORTEST_INTERVAL, self.interval),
             None => self.home.environment().jitter(self.interval),
         };
-        let sent = self.home.put(&self.membership.object(), report.encode()).await;
+        let sent = self.home.put(&self.membership.object(), report.encode(self.checks_signatures)).await;
         if let Err(error) = &sent {
             if error.kind() == ErrorKind::Unavailable {
                 pause = pause.min(RETRY);

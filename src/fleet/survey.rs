@@ -83,14 +83,21 @@ impl Fleet {
     /// # Errors
     /// As [`Fleet::members`].
     pub async fn survey(&mut self, entry: &LogEntry) -> Result<Survey> {
-        let mut members = self.members().await?;
-        members.retain(|member| member.report.dataset == Some(entry.dataset));
-        let Some(newest) = members.iter().map(|member| member.written_at).max() else {
-            return Ok(Survey { consumers: Vec::new(), is_by_own_clock: false });
+        Ok(self.survey_with_checks(entry).await?.0)
+    }
+
+    /// As [`Fleet::survey`]. Also tells for each of its consumers whether it checks signatures; `None` if its release does not report that.
+    #[doc(hidden)]
+    pub async fn survey_with_checks(&mut self, entry: &LogEntry) -> Result<(Survey, Vec<Option<bool>>)> {
+        let mut members = self.members_with_checks().await?;
+        members.retain(|(member, _)| member.report.dataset == Some(entry.dataset));
+        let Some(newest) = members.iter().map(|(member, _)| member.written_at).max() else {
+            return Ok((Survey { consumers: Vec::new(), is_by_own_clock: false }, Vec::new()));
         };
         let store_time = self.store_time().await;
         let now = store_time.unwrap_or_else(|| self.home.environment().clock.now()).max(newest);
-        Ok(Survey { consumers: standings(&members, entry, now), is_by_own_clock: store_time.is_none() })
+        let (consumers, checks) = standings(&members, entry, now).into_iter().unzip();
+        Ok((Survey { consumers, is_by_own_clock: store_time.is_none() }, checks))
     }
 
     /// Reads the store's clock by writing an empty object, whose name sorts after all reports.
@@ -101,21 +108,26 @@ impl Fleet {
     }
 }
 
-fn standings(members: &[Member], entry: &LogEntry, now: SystemTime) -> Vec<Standing> {
+fn standings(
+    members: &[(Member, Option<bool>)],
+    entry: &LogEntry,
+    now: SystemTime,
+) -> Vec<(Standing, Option<bool>)> {
+    // The successor of a pod has another name.
     let mut last_starts = BTreeMap::new();
-    for Member { report, written_at } in members {
-        let last = last_starts.entry((&report.name, &report.host)).or_default();
+    for (Member { report, written_at }, _) in members {
+        let last = last_starts.entry((&report.name, report.host_without_pod())).or_default();
         *last = written_at.checked_sub(report.uptime).max(*last);
     }
-    let present = members.iter().filter_map(|member| {
+    let present = members.iter().filter_map(|(member, checks)| {
         let standing = Standing::of(member, entry, now);
         let has_successor =
-            last_starts[&(&member.report.name, &member.report.host)] > Some(member.written_at);
+            last_starts[&(&member.report.name, member.report.host_without_pod())] > Some(member.written_at);
         let is_gone = standing.age > GONE || has_successor && standing.stuck == Some(Stuck::Silent);
-        (!is_gone).then_some(standing)
+        (!is_gone).then_some((standing, *checks))
     });
     let mut standings: Vec<_> = present.collect();
-    standings.sort_by_cached_key(|Standing { stuck, report, .. }| {
+    standings.sort_by_cached_key(|(Standing { stuck, report, .. }, _)| {
         (stuck.is_none(), *stuck, report.name.clone(), report.host.clone())
     });
     standings

@@ -7,7 +7,7 @@ mod trust_file;
 
 use std::fmt;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 
 use arc_swap::ArcSwapOption;
@@ -92,6 +92,10 @@ pub(crate) struct Keys {
     has_keys: OnceLock<bool>,
     /// The number of the last repair, according to the last accepted entry.
     repaired: AtomicU64,
+    /// Whether the last tail that this process has found has a signature, checked or not.
+    pub(crate) is_log_signed: AtomicBool,
+    /// Whether a consumer has warned that it does not check the signatures.
+    pub(crate) has_warned: AtomicBool,
     /// The last entry whose signature was verified or made.
     pub(crate) verified: ArcSwapOption<Bytes>,
     pub(crate) digests: KnownDigests,

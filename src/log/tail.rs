@@ -24,7 +24,7 @@ use crate::log::entries::newest_first;
 use crate::log::entry::{LogEntry, StoredEntry};
 use crate::log::error::LogError;
 use crate::log::guard::{Guard, Signed};
-use crate::log::signature::verify;
+use crate::log::signature::{Annex, verify};
 use crate::store::{Dataset, ListedObject, ObjectKind, ObjectName, StoreError};
 
 /// An entry that was read beside a LIST is read again if both took longer. A restore from a backup may have given its number to another entry.
@@ -174,6 +174,7 @@ impl Tail {
                 let (listed, expected) = self.search().await?;
                 let Some((highest, object)) = listed else {
                     self.known = None;
+                    self.dataset.note_tail(false);
                     return Ok(());
                 };
                 // The number is not sufficient: if the dataset was deleted and created again, another entry can have it.
@@ -208,6 +209,7 @@ impl Tail {
                 self.dataset.environment().clock.sleep(delay).await;
             }
             self.expected = None;
+            self.dataset.note_tail(self.known().is_some_and(|tail| Annex::of(&tail.bytes).is_some()));
             Ok(())
         }
         .boxed()

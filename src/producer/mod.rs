@@ -84,7 +84,7 @@ pub use listener::{
 pub(crate) use republish::republish;
 pub use snapshot_builder::{SnapshotBuilder, SnapshotOutcome};
 pub use snapshot_policy::DEFAULT_SNAPSHOT_EVERY;
-pub use standby::Standby;
+pub use standby::{Standby, StandbyListener};
 #[doc(hidden)]
 pub use stored_rules::RuleCompiler;
 pub use validate::{

@@ -14,7 +14,7 @@ use super::newest::{self, Newest};
 use super::tracker::CycleTracker;
 use crate::announce::{AnnouncementWatcher, HintWriter, PollOptions, StoreWatcher};
 use crate::environment::{Backoff, Environment};
-use crate::error::{Classify, ErrorKind, Result};
+use crate::error::{Classify, Error, ErrorKind, Result};
 use crate::identifiers::Version;
 use crate::loader::{COMPACTION_RETRY, Loaded, VersionLoader, catch_panic};
 use crate::log::liveness::TakeoverPolicy;
@@ -65,6 +65,16 @@ pub struct Standby {
     pub(super) loaded: Option<Loaded>,
 }
 
+/// Learns whether a [`Standby`] could take over.
+#[doc(hidden)]
+pub trait StandbyListener: Send + Sync {
+    /// The standby has accepted the log, and waits for its owner.
+    fn waits(&self);
+
+    /// The standby has loaded the newest version, or `failure` would fail a takeover too.
+    fn followed(&self, failure: Option<&Error>);
+}
+
 impl Standby {
     /// Waits until no other producer is live, then claims the dataset and restores its newest version.
     ///
@@ -74,24 +84,32 @@ impl Standby {
     /// As [`ProducerBuilder::start`](super::ProducerBuilder::start), except that a live producer is no error.
     #[must_use]
     pub fn take_over(self) -> BoxFuture<'static, Result<Producer>> {
-        self.take_over_unless(|_| false)
+        self.take_over_unless(|_| false, None)
     }
 
     /// Like [`Standby::take_over`], but fails if the store has no space for the claim, so that the caller can delete old versions.
+    /// Tells `listener` how the wait goes.
     #[doc(hidden)]
     #[must_use]
-    pub fn take_over_unless_full(self) -> BoxFuture<'static, Result<Producer>> {
-        self.take_over_unless(LogError::is_full)
+    pub fn take_over_telling(
+        self,
+        listener: Arc<dyn StandbyListener>,
+    ) -> BoxFuture<'static, Result<Producer>> {
+        self.take_over_unless(LogError::is_full, Some(listener))
     }
 
-    fn take_over_unless(mut self, gives_up: fn(&LogError) -> bool) -> BoxFuture<'static, Result<Producer>> {
+    fn take_over_unless(
+        mut self,
+        gives_up: fn(&LogError) -> bool,
+        listener: Option<Arc<dyn StandbyListener>>,
+    ) -> BoxFuture<'static, Result<Producer>> {
         async move {
             let ownership = {
                 let Self { settings, log, loader, loaded } = &mut self;
                 tokio::select! {
                     biased;
-                    ownership = claim_in_turn(log, settings.writers, gives_up) => ownership?,
-                    never = follow(loader, loaded) => match never {},
+                    ownership = claim_in_turn(log, settings.writers, gives_up, listener.as_deref()) => ownership?,
+                    never = follow(loader, loaded, settings.break_if_unreadable, listener.as_deref()) => match never {},
                 }
             };
             let mut backoff = Backoff::new(FIRST_RETRY, LONGEST_RETRY);
@@ -185,10 +203,13 @@ async fn claim_in_turn(
     log: &mut Log,
     writers: Writers,
     gives_up: fn(&LogError) -> bool,
+    mut untold: Option<&dyn StandbyListener>,
 ) -> Result<Ownership, LogError> {
     let mut backoff = Backoff::new(FIRST_RETRY, LONGEST_RETRY);
     loop {
-        match log.claim(TakeoverPolicy::Wait(None), writers).await {
+        // Without time to wait, the claim tells of an owner at once.
+        match log.claim(TakeoverPolicy::Wait(untold.map(|_| Duration::ZERO)), writers).await {
+            Err(LogError::Live { .. }) => untold.take().into_iter().for_each(StandbyListener::waits),
             Err(LogError::Overtaken { .. }) => backoff.reset(),
             Err(error) if error.kind() == ErrorKind::Unavailable && !gives_up(&error) => {
                 pause(&mut backoff, log.dataset().environment(), &error).await;
@@ -204,14 +225,26 @@ async fn pause(backoff: &mut Backoff, environment: &Environment, error: &impl st
     environment.clock.sleep(environment.jitter(backoff.next_pause())).await;
 }
 
-/// Keeps the newest version in `loaded`, and compacts it. Errors are only logged, because the claim restores the version anyway.
-async fn follow(loader: &VersionLoader, loaded: &mut Option<Loaded>) -> Infallible {
+/// Keeps the newest version in `loaded`, and compacts it. Errors end nothing, because the claim restores the version anyway.
+async fn follow(
+    loader: &VersionLoader,
+    loaded: &mut Option<Loaded>,
+    break_if_unreadable: bool,
+    listener: Option<&dyn StandbyListener>,
+) -> Infallible {
     let mut tail = Tail::new(loader.dataset().clone());
     let mut watcher = StoreWatcher::new(loader.dataset().clone(), PollOptions::default());
     let mut compact_at = Duration::ZERO;
     loop {
-        if let Err(error) = load_newest(loader, &mut tail, loaded).await {
+        let failure = load_newest(loader, &mut tail, loaded).await.err();
+        if let Some(error) = &failure {
             tracing::warn!(%error, "standing by: the newest version cannot be loaded");
+        }
+        // A takeover waits for a store that does not answer.
+        if let Some(listener) = listener
+            && failure.as_ref().is_none_or(|error| error.kind() != ErrorKind::Unavailable)
+        {
+            listener.followed(failure.as_ref().filter(|error| !(break_if_unreadable && error.is_loss())));
         }
         if let Some(loaded) = loaded {
             compact_if_due(loader, loaded, &mut compact_at).await;

@@ -2,11 +2,12 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use super::Dataset;
 use crate::digest::KnownDigests;
 use crate::error::Result;
-use crate::keys::Keys;
+use crate::keys::{Keys, TrustError};
 
 impl Dataset {
     /// The same dataset, checked against this trust file. Default: the variable `HOLLOWCAST_TRUST`.
@@ -37,6 +38,36 @@ impl Dataset {
     /// As [`Dataset::checks_signatures`]; `Invalid` if only one of the two files is set, or if the trust file does not list the signing key.
     pub fn signs(&self) -> Result<bool> {
         Ok(self.keys.for_writer(self.name())?.is_some())
+    }
+
+    /// Fails if the keys keep a writer from continuing the log, as this process has last read it. Needs no network.
+    #[doc(hidden)]
+    pub fn ensure_keys_suffice(&self) -> Result<()> {
+        match !self.signs()? && self.keys.is_log_signed.load(Ordering::Relaxed) {
+            true => Err(TrustError::Signed.into()),
+            false => Ok(()),
+        }
+    }
+
+    /// Tells whether the log, as this process has last read it, has signatures that are not checked. Needs no network.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn ignores_signatures(&self) -> bool {
+        self.keys.is_log_signed.load(Ordering::Relaxed) && self.digests().is_none()
+    }
+
+    /// Warns once if the dataset [ignores signatures](Self::ignores_signatures).
+    pub(crate) fn warn_of_ignored_signatures(&self) {
+        if self.ignores_signatures() && !self.keys.has_warned.swap(true, Ordering::Relaxed) {
+            tracing::warn!(
+                "{self} is signed, but this reader does not check its signatures, so whoever can write to the store can change its data; set HOLLOWCAST_TRUST to a trust file with its keys, see docs/security.md"
+            );
+        }
+    }
+
+    /// Notes whether the tail of the log has a signature.
+    pub(crate) fn note_tail(&self, is_signed: bool) {
+        self.keys.is_log_signed.store(is_signed, Ordering::Relaxed);
     }
 
     /// Returns the paths of the trust file and of the signing key.

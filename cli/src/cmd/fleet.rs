@@ -18,7 +18,8 @@ use crate::output::{counted, message, print_json, print_table};
 /// "failing" to refresh, or stays "behind" its target. Consumers report every five minutes, and at once for trouble or a version on trial. If they have
 /// the variable `HOLLOWCAST_FLEET`, this command needs it too.
 ///
-/// With --json, the output is an array of `{"name", "host", "ring", "place", "version", "target", "age_seconds", "stuck", "last_error"}`.
+/// With --json, the output is an array of `{"name", "host", "ring", "place", "version", "target", "age_seconds", "stuck", "last_error",
+/// "checks_signatures"}`. The last is null for a consumer of a release before 0.2.0. The table shows it if the dataset is signed.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast fleet ./data/airports
@@ -37,17 +38,25 @@ impl Fleet {
     pub async fn run(&self, common: &Common) -> Result<u8> {
         let dataset = self.dataset.open(common)?;
         let chain = Chain::open(&dataset).await?;
-        let survey = fleet::Fleet::open(&dataset)?.survey(chain.entry()).await?;
+        let (survey, checks) = fleet::Fleet::open(&dataset)?.survey_with_checks(chain.entry()).await?;
+        let is_signed = !chain.entry().signatures.is_empty();
         let listed = if self.stuck { &survey.consumers[..survey.stuck()] } else { &survey.consumers };
         if common.json {
-            print_json(&listed.iter().map(json).collect::<Vec<_>>())?;
+            print_json(
+                &listed.iter().zip(&checks).map(|(each, checks)| json(each, *checks)).collect::<Vec<_>>(),
+            )?;
         } else {
             if !listed.is_empty() {
-                let headings =
-                    ["NAME", "HOST", "RING", "PLACE", "VERSION", "TARGET", "AGE", "STUCK", "LAST ERROR"];
-                print_table(&headings, &[3, 4, 5, 6], listed.iter().map(row).collect())?;
+                table(listed, &checks, is_signed || checks.contains(&Some(true)))?;
             }
             message(summary(&survey));
+            let unchecked = checks.iter().filter(|checks| **checks == Some(false)).count() as u64;
+            if is_signed && unchecked > 0 {
+                let consumers = counted(unchecked, "consumer does", "consumers do");
+                message(format_args!(
+                    "the dataset is signed, but {consumers} not check signatures: set HOLLOWCAST_TRUST there"
+                ));
+            }
             if listed.iter().any(|each| each.stuck.is_none() && each.report.version != each.target) {
                 message(
                     "VERSION is that of the last report, which is AGE old; a consumer may have reached its target since",
@@ -79,6 +88,21 @@ fn summary(survey: &Survey) -> String {
     format!("{consumers}, {} stuck; {}", survey.stuck(), versions.collect::<Vec<_>>().join(", "))
 }
 
+fn table(listed: &[Standing], checks: &[Option<bool>], shows_checks: bool) -> Result<()> {
+    const SIGNATURES: usize = 7;
+    let mut headings =
+        vec!["NAME", "HOST", "RING", "PLACE", "VERSION", "TARGET", "AGE", "STUCK", "LAST ERROR"];
+    let mut rows: Vec<_> = listed.iter().map(row).collect();
+    if shows_checks {
+        headings.insert(SIGNATURES, "SIGNATURES");
+        for (row, checks) in rows.iter_mut().zip(checks) {
+            let word = checks.map_or("unknown", |checks| if checks { "checked" } else { "unchecked" });
+            row.insert(SIGNATURES, word.to_owned());
+        }
+    }
+    print_table(&headings, &[3, 4, 5, 6], rows)
+}
+
 fn row(standing @ Standing { report, .. }: &Standing) -> Vec<String> {
     vec![
         report.name.clone(),
@@ -93,7 +117,7 @@ fn row(standing @ Standing { report, .. }: &Standing) -> Vec<String> {
     ]
 }
 
-fn json(standing @ Standing { report, .. }: &Standing) -> Value {
+fn json(standing @ Standing { report, .. }: &Standing, checks_signatures: Option<bool>) -> Value {
     json!({
         "name": report.name,
         "host": report.host,
@@ -104,5 +128,6 @@ fn json(standing @ Standing { report, .. }: &Standing) -> Value {
         "age_seconds": standing.age.as_secs(),
         "stuck": standing.stuck.map(Stuck::name),
         "last_error": standing.last_error(),
+        "checks_signatures": checks_signatures,
     })
 }

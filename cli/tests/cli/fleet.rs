@@ -101,6 +101,49 @@ async fn a_ring_that_lacks_a_part_gets_a_warning() {
     assert!(sandbox.run("rollout status", &[]).succeeds().stdout.contains(warning));
 }
 
+/// Waits until `fleet` lists these hosts, and returns its messages.
+fn lists(sandbox: &Sandbox, hosts: &[&str]) -> String {
+    until(|| {
+        let result = sandbox.run("fleet", &["--json"]).succeeds();
+        let listed: Vec<_> =
+            result.json().as_array().unwrap().iter().map(|each| each["host"].clone()).collect();
+        if listed == hosts { Ok(result.stderr) } else { Err(result.stdout) }
+    })
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_pods_of_a_stateful_set_hold_the_parts_together() {
+    let sandbox = published();
+    sandbox.publish("2.csv", "icao\nEDDF\nKJFK\n", &["--parts", "2"]).succeeds();
+    let pod = async |name: &str, part: u32| {
+        let builder = Consumer::builder(&Dataset::open(sandbox.dataset()).unwrap()).memory(Memory::Heap);
+        builder.name(name).host("a").part(part, 2, ["Airport"]).start().await.unwrap()
+    };
+    let (_first, second) = (pod("eu-reader-0", 0).await, pod("eu-reader-1", 1).await);
+    assert_eq!(lists(&sandbox, &["a (part 0/2)", "a (part 1/2)"]), "");
+
+    second.leave().await;
+    let _of_another_set = pod("us-reader-11", 1).await;
+    let warnings = lists(&sandbox, &["a (part 0/2)", "a (part 1/2)"]);
+    for warning in ["named eu-reader-* holds part 1 of 2", "named us-reader-* holds part 0 of 2"] {
+        assert!(warnings.contains(warning), "{warnings}");
+    }
+}
+
+#[test]
+fn pods_of_one_host_are_told_apart_and_keep_their_journals() {
+    let sandbox = published();
+    let watch_in = |pod| start(sandbox.command("watch").args(["--name", "shop"]).env("HOLLOWCAST_POD", pod));
+    let first = watch_in("shop-a");
+    lists(&sandbox, &["jobs-2 (pod shop-a)"]);
+    let _second = watch_in("shop-b");
+    lists(&sandbox, &["jobs-2 (pod shop-a)", "jobs-2 (pod shop-b)"]);
+    // The journal names the report, so a successor that continues it replaces the report.
+    end_by(first, Signal::KILL);
+    let _third = watch_in("shop-c");
+    lists(&sandbox, &["jobs-2 (pod shop-b)", "jobs-2 (pod shop-c)"]);
+}
+
 #[test]
 fn a_consumer_that_cannot_report_follows_nevertheless_semantics_34() {
     let sandbox = published();

@@ -34,6 +34,15 @@ groups:
           summary: 'Readers refuse the log of {{ $labels.dataset }}: it does not fit their trust file'
           description: Somebody without a trusted key has written to the store, or the trust file is out of date. Readers keep their version.
 
+      # Has a reader lost its trust file? Turning signing on or off takes a while.
+      - alert: HollowcastSignaturesUnchecked
+        expr: count by (dataset) (hollowcast_trust_unchecked == 1)
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.dataset }} is signed, but {{ $value }} of its readers do not check signatures'
+          description: Whoever can write to the store can change their data. Give them a trust file with the keys of the dataset.
+
       # Are new entries withheld? Producers renew the signature after an idle hour.
       - alert: HollowcastSignatureOld
         expr: max by (dataset) (time() - hollowcast_trust_signed_timestamp_seconds) > 3 * 3600

@@ -25,6 +25,9 @@
 {{- if not (or (eq .role "agent") (hasKey .settings.config "name") (omit (.settings.state | default dict) "emptyDir" "ephemeral")) }}
 # Tells the readers of one node apart in `hollowcast fleet`.
 - { name: HOLLOWCAST_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+{{- else }}
+# Tells them apart without changing their names.
+- { name: HOLLOWCAST_POD, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
 {{- end }}
 {{- end }}
 {{- if and (eq .role "reader") (eq .settings.kind "StatefulSet") }}

@@ -67,6 +67,26 @@ tests:
       - alertname: HollowcastUntrusted
         eval_time: 70m
 
+  - name: two of three readers lose their trust file for an hour, while signing is turned on quickly for another dataset
+    interval: 1m
+    input_series:
+      - { series: 'hollowcast_trust_unchecked{dataset="airports", instance="a"}', values: 0+0x9 1+0x59 0+0x20 }
+      - { series: 'hollowcast_trust_unchecked{dataset="airports", instance="b"}', values: 0+0x9 1+0x59 0+0x20 }
+      - { series: 'hollowcast_trust_unchecked{dataset="airports", instance="c"}', values: 0+0x90 }
+      - { series: 'hollowcast_trust_unchecked{dataset="movies", instance="a"}', values: 0+0x19 1+0x11 0+0x58 }
+    alert_rule_test:
+      - alertname: HollowcastSignaturesUnchecked
+        eval_time: 20m
+      - alertname: HollowcastSignaturesUnchecked
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { severity: warning, dataset: airports }
+            exp_annotations:
+              summary: airports is signed, but 2 of its readers do not check signatures
+              description: Whoever can write to the store can change their data. Give them a trust file with the keys of the dataset.
+      - alertname: HollowcastSignaturesUnchecked
+        eval_time: 75m
+
   - name: entries are withheld from one of two readers, while both see the renewals of another dataset
     interval: 1m
     input_series:

@@ -158,6 +158,8 @@ class Pods(unittest.TestCase):
         self.assertEqual(variables("minimal", "reader")["HOLLOWCAST_HOST"], "spec.nodeName")
         self.assertNotIn("HOLLOWCAST_NAME", variables("node-reader", "reader"))
         self.assertNotIn("HOLLOWCAST_NAME", variables("many-datasets", "reader"))
+        self.assertEqual(variables("node-reader", "reader")["HOLLOWCAST_POD"], "metadata.name")
+        self.assertNotIn("HOLLOWCAST_POD", variables("minimal", "reader"))
 
     def test_a_closed_network_leaves_a_way_to_credentials(self):
         egress = objects("closed-network", "NetworkPolicy")["hollowcast"]["spec"]["egress"]
@@ -211,6 +213,7 @@ class Sidecars(unittest.TestCase):
         self.assertEqual(agent["resources"]["limits"], {"memory": "4Gi"})
         self.assertIn({"name": "AWS_REGION", "value": "eu-west-1"}, agent["env"])
         self.assertLessEqual({"HOLLOWCAST_BUS", "HOLLOWCAST_HOST"}, set(names(agent["env"])))
+        self.assertIn({"name": "HOLLOWCAST_POD", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}}, agent["env"])
 
     def test_the_manifests_keep_what_they_have(self):
         self.assertEqual(objects("agent", "Service")["entrance"]["spec"], {"selector": {"app": "shop"}, "ports": [{"port": 80}]})

@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 
 use super::metrics::FeedMetrics;
 use crate::metrics::Metrics;
-use crate::producing::{ProducerMetrics, StoreRights};
+use crate::producing::{ProducerMetrics, Readiness};
 
 /// A feed and its source look for changes about once a second, so a shorter time without news is no lag.
 const NEWS_EVERY: Duration = Duration::from_secs(3);
@@ -17,7 +17,7 @@ const NEWS_EVERY: Duration = Duration::from_secs(3);
 /// The state of a feed, for `/metrics` and `/readyz`.
 pub struct Health {
     pub(super) producer: Arc<ProducerMetrics>,
-    pub(super) rights: StoreRights,
+    pub(super) readiness: Arc<Readiness>,
     feed: Option<FeedMetrics>,
     lag: Mutex<Lag>,
 }
@@ -68,7 +68,7 @@ impl Health {
     pub fn new(metrics: &Metrics, dataset: &Dataset) -> Self {
         Self {
             producer: Arc::new(ProducerMetrics::new(metrics, dataset)),
-            rights: StoreRights::default(),
+            readiness: Arc::new(Readiness::new(dataset)),
             feed: None,
             lag: Mutex::default(),
         }
@@ -92,11 +92,13 @@ impl Health {
         (lag.writes, lag.time())
     }
 
-    /// Returns the reasons why the feed is not ready. A standby is ready once it has tried its rights.
+    /// Returns the reasons why the feed is not ready. A standby is ready if it could take over.
     pub fn obstacles(&self) -> Vec<String> {
+        let mut others = self.readiness.obstacles();
         let lag = self.lag.lock();
+        others.retain(|reason| Some(reason) != lag.failure.as_ref());
         let errors = lag.failure.iter().chain(&lag.silence).cloned();
-        errors.chain(self.rights.obstacle()).chain(lag.excess()).collect()
+        errors.chain(others).chain(lag.excess()).collect()
     }
 
     pub(super) fn allows(&self, lag: Option<Duration>) {

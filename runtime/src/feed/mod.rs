@@ -24,6 +24,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Result;
+use hollowcast::advice::{Wording, command_line};
 use hollowcast::announce::Bus;
 use hollowcast::identity::user_and_host;
 use hollowcast::log::LogError;
@@ -76,7 +77,9 @@ impl Feed {
     /// # Errors
     /// The state directory cannot be used. Other errors are logged and retried.
     pub async fn run(&self, mut source: impl ChangeSource) -> Result<()> {
-        let _trial = self.health.rights.try_on(&self.dataset);
+        let wording =
+            self.safeguards.as_ref().map_or(command_line as Wording, |safeguards| safeguards.wording);
+        let _trial = self.health.readiness.begin(wording);
         let max_lag = self.safeguards.as_ref().and_then(|safeguards| safeguards.context.max_lag);
         self.health.allows(max_lag.map(|max_lag| max_lag.saturating_add(self.interval)));
         let mut outage = Outage::new("taking over the dataset", &self.dataset);
@@ -114,9 +117,10 @@ impl Feed {
         }
         tracing::info!("standing by for {}", self.dataset);
         self.health.works(0);
-        let taken = standby.take_over_unless_full().await;
+        let taken = standby.take_over_telling(Arc::clone(&self.health.readiness) as _).await;
         if let Err(error) = &taken {
             self.health.producer.cannot_take_over(error);
+            self.health.readiness.cannot_take_over(error);
             // Retention belongs to a turn, which cannot begin without space for the claim.
             if let Some(LogError::Store(StoreError::Full { .. })) = error.downcast_ref() {
                 retention::once(&self.dataset, &self.retention, &self.health.producer).await;
@@ -155,7 +159,7 @@ impl Feed {
     /// Publishes until another producer takes over, or until the source may no longer continue the dataset.
     async fn turn(&self, source: &mut impl ChangeSource, producer: &mut Producer) {
         tracing::info!("active in epoch {}", producer.epoch());
-        self.health.rights.are_proven();
+        self.health.readiness.has_taken_over();
         self.health.begins_turn(producer);
         let _renewal = renewal::begin(&self.dataset);
         let mut outage = Outage::new("feeding", &self.dataset);

@@ -1,9 +1,12 @@
-//! Limits the number of connections.
+//! Limits the number of connections, and tells their clients of the end of the server.
 
 use std::collections::HashMap;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
+use axum::http::header::CONNECTION;
+use axum::http::{HeaderValue, Version};
+use axum::response::Response;
 use tokio::task::{AbortHandle, Id, JoinSet};
 
 /// The open connections. At the limit, the connection whose last request is oldest is closed, so that idle and slow clients cannot lock others out.
@@ -11,23 +14,39 @@ pub(super) struct Connections {
     limit: usize,
     tasks: JoinSet<()>,
     open: HashMap<Id, (Arc<Activity>, AbortHandle)>,
+    shared: Arc<Shared>,
+}
+
+#[derive(Default)]
+struct Shared {
     /// The number of connections so far, which serves as a clock.
-    clock: Arc<AtomicU64>,
+    clock: AtomicU64,
+    /// Each answer closes its connection.
+    is_draining: AtomicBool,
 }
 
 /// The time of the last request of a connection, or else of its beginning.
 pub(super) struct Activity {
-    clock: Arc<AtomicU64>,
+    shared: Arc<Shared>,
     last: AtomicU64,
 }
 
 impl Connections {
     pub(super) fn new(limit: usize) -> Self {
-        Self { limit, tasks: JoinSet::new(), open: HashMap::new(), clock: Arc::default() }
+        Self { limit, tasks: JoinSet::new(), open: HashMap::new(), shared: Arc::default() }
     }
 
     pub(super) fn count(&self) -> usize {
         self.open.len()
+    }
+
+    /// Makes each further answer the last one of its connection.
+    pub(super) fn drain(&self) {
+        self.shared.is_draining.store(true, Ordering::Relaxed);
+    }
+
+    pub(super) fn is_draining(&self) -> bool {
+        self.shared.is_draining.load(Ordering::Relaxed)
     }
 
     /// Runs a new connection, which must renew its activity with each request.
@@ -35,8 +54,8 @@ impl Connections {
         if self.count() >= self.limit {
             self.close_most_idle();
         }
-        let last = AtomicU64::new(self.clock.fetch_add(1, Ordering::Relaxed));
-        let activity = Arc::new(Activity { clock: Arc::clone(&self.clock), last });
+        let last = AtomicU64::new(self.shared.clock.fetch_add(1, Ordering::Relaxed));
+        let activity = Arc::new(Activity { shared: Arc::clone(&self.shared), last });
         let connection = connection(Arc::clone(&activity));
         let task = self.tasks.spawn(async { drop(connection.await) });
         self.open.insert(task.id(), (activity, task));
@@ -60,6 +79,16 @@ impl Connections {
 
 impl Activity {
     pub(super) fn renew(&self) {
-        self.last.store(self.clock.load(Ordering::Relaxed), Ordering::Relaxed);
+        self.last.store(self.shared.clock.load(Ordering::Relaxed), Ordering::Relaxed);
+    }
+
+    /// Completes the answer to a request in `version` of HTTP.
+    pub(super) fn complete(&self, mut answer: Response, version: Version) -> Response {
+        if self.shared.is_draining.load(Ordering::Relaxed) {
+            answer.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
+            // Otherwise, hyper would add `keep-alive` for a client of HTTP/1.0.
+            *answer.version_mut() = version;
+        }
+        answer
     }
 }

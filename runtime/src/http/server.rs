@@ -3,6 +3,7 @@
 use std::future::ready;
 use std::io;
 use std::net::SocketAddr;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,6 +11,7 @@ use axum::Router;
 use axum::extract::ConnectInfo;
 use axum::response::Response;
 use axum::serve::Listener;
+use futures::TryFutureExt;
 use futures::future::{BoxFuture, Either};
 use hyper::Request;
 use hyper::body::Incoming;
@@ -20,7 +22,7 @@ use hyper_util::server::graceful::GracefulShutdown;
 use hyper_util::service::TowerToHyperService;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::connections::Connections;
@@ -37,6 +39,8 @@ const MAX_IDLE: Duration = Duration::from_secs(620);
 const MAX_STALL: Duration = Duration::from_secs(30);
 /// The longest time for the handshake of TLS.
 const MAX_HANDSHAKE: Duration = Duration::from_secs(10);
+/// The longest time after a shutdown in which idle connections stay open. To close one could cross a request, so its next answer closes it.
+const MAX_DRAIN: Duration = Duration::from_secs(4);
 
 /// Answers a request at once, or returns `None` if the router should.
 pub type Shortcut = Box<dyn Fn(&Request<Incoming>) -> Option<Response> + Send + Sync>;
@@ -123,7 +127,10 @@ impl Server {
         self.address
     }
 
-    /// Answers requests with `router` until `shutdown` is cancelled. Requests that are being answered have `grace` to end.
+    /// Answers requests with `router` until `shutdown` is cancelled, and then for at most `grace`.
+    ///
+    /// After the shutdown, each answer has `Connection: close`. The server ends as soon as it has no connection. It closes idle ones after four
+    /// seconds or half of `grace`, and accepts new ones for three quarters of that time.
     pub async fn serve(mut self, router: Router, shutdown: CancellationToken, grace: Duration) {
         let scheme = if self.handshake.is_some() { "https" } else { "http" };
         tracing::info!("{} on {scheme}://{}", self.purpose, self.address);
@@ -133,8 +140,19 @@ impl Server {
         let (shortcut, tells_peers) = (Arc::new(self.shortcut), self.tells_peers);
         let graceful = GracefulShutdown::new();
         let mut connections = Connections::new(self.max_connections);
+        let (drain, drained) = (MAX_DRAIN.min(grace / 2), CancellationToken::new());
+        // The last connection needs time for its request.
+        let without_listener = drain / 4;
+        let mut listening = pin!(async {
+            shutdown.cancelled().await;
+            sleep(drain.saturating_sub(without_listener)).await;
+        });
         loop {
             tokio::select! {
+                biased;
+                () = shutdown.cancelled(), if !connections.is_draining() => connections.drain(),
+                () = &mut listening => break,
+                Some(()) = connections.ended() => {}
                 (stream, peer) = Listener::accept(&mut self.listener) => connections.spawn(|activity| {
                     prepare(&stream);
                     let (shortcut, router) = (Arc::clone(&shortcut), TowerToHyperService::new(router.clone()));
@@ -143,28 +161,31 @@ impl Server {
                         if tells_peers {
                             request.extensions_mut().insert(ConnectInfo(peer));
                         }
-                        match shortcut(&request) {
-                            Some(answer) => Either::Left(ready(Ok(answer))),
-                            None => Either::Right(router.call(request)),
+                        let version = request.version();
+                        if let Some(answer) = shortcut(&request) {
+                            return Either::Left(ready(Ok(activity.complete(answer, version))));
                         }
+                        let activity = Arc::clone(&activity);
+                        Either::Right(router.call(request).map_ok(move |answer| activity.complete(answer, version)))
                     });
                     let Some(handshake) = &self.handshake else {
                         return Either::Left(graceful.watch(builder.serve_connection(TokioIo::new(stream), service)));
                     };
                     // The handshake runs in the task of the connection, where a silent client holds up nobody else.
-                    let secured = secured(handshake(stream), peer, shutdown.clone());
+                    let secured = secured(handshake(stream), peer, drained.clone());
                     let (builder, watcher) = (builder.clone(), graceful.watcher());
                     Either::Right(async move {
                         let Some(stream) = secured.await else { return Ok(()) };
                         watcher.watch(builder.serve_connection(TokioIo::new(stream), service)).await
                     })
                 }),
-                Some(()) = connections.ended() => {}
-                () = shutdown.cancelled() => break,
+                () = ready(()), if connections.is_draining() && connections.count() == 0 => break,
             }
         }
         drop(self.listener);
-        if timeout(grace, graceful.shutdown()).await.is_err() {
+        let _ = timeout(without_listener, async { while connections.ended().await.is_some() {} }).await;
+        drained.cancel();
+        if timeout(grace.saturating_sub(drain), graceful.shutdown()).await.is_err() {
             let grace = humantime::format_duration(grace);
             tracing::warn!(
                 "{} connections were closed before their answers ended, after {grace}",

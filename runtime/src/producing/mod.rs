@@ -1,7 +1,8 @@
-//! What all services that publish have: metrics, a trial of their rights, the deletion of old versions, the renewal of signatures, and pauses after errors.
+//! What all services that publish have: metrics, readiness, the deletion of old versions, the renewal of signatures, and pauses after errors.
 
 mod metrics;
 mod outage;
+mod readiness;
 #[doc(hidden)]
 pub mod renewal;
 mod report;
@@ -10,6 +11,8 @@ mod rights;
 
 pub use metrics::ProducerMetrics;
 pub use outage::Outage;
+#[doc(hidden)]
+pub use readiness::Readiness;
 pub use report::{described, kept};
 pub use retention::RetentionConfiguration;
 pub use rights::StoreRights;

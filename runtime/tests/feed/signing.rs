@@ -67,3 +67,38 @@ async fn a_feed_signs_and_renews_the_signature_once_after_an_idle_hour() {
     assert_eq!(content(&*world.published().await), (2, Some(2), vec![[1, 10], [2, 20]]));
     feed.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_feed_is_ready_only_while_it_can_sign() {
+    let (world, folder) = (World::new(&[(1, Some(10))]), tempfile::tempdir().unwrap());
+    let [key, trust, new] = ["feed.pem", "trust.toml", "new"].map(|name| folder.path().join(name));
+    let (private, public) = key_pair([1; 32]);
+    fs::write(&key, private).unwrap();
+    let with_key = || dataset(world.store.clone()).with_signing_key(&key);
+    let table = Signer::new(&with_key(), "ada").adopt().await.unwrap().table;
+    fs::write(&trust, &table).unwrap();
+    let start = || {
+        let context =
+            SourceContext::new(with_key().with_trust(&trust), Metrics::default(), CancellationToken::new());
+        assert!(!context.health.obstacles().is_empty(), "ready before it has run");
+        world.start_with(context, None)
+    };
+    let active = start();
+    world.published().await;
+    let (standby, keyless) = (start(), world.start());
+    let are_ready = || [&active, &standby].iter().all(|feed| feed.health.obstacles().is_empty());
+    until(|| are_ready() && keyless.health.obstacles().len() == 1).await;
+    assert!(keyless.obstacle().await.contains("this writer has no keys"));
+
+    fs::write(&new, table.replace(&public, &key_pair([2; 32]).1)).unwrap();
+    fs::rename(&new, &trust).unwrap();
+    for feed in [&active, &standby] {
+        assert!(feed.health.obstacles().concat().contains("does not list this writer's key"));
+    }
+    fs::write(&new, &table).unwrap();
+    fs::rename(&new, &trust).unwrap();
+    until(are_ready).await;
+    for feed in [keyless, standby, active] {
+        feed.stop().await;
+    }
+}

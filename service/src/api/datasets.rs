@@ -8,7 +8,7 @@ use utoipa::{IntoParams, ToSchema};
 use super::error::{ApiError, Errors};
 use super::extract::{AtVersion, Path, Query, limit};
 use super::revision::numbered;
-use crate::read::answers::{DatasetStatus, Difference, Event, Fleet, SchemaAnswer, Timeline};
+use crate::read::answers::{DatasetStatus, Difference, Event, Readers, SchemaAnswer, Timeline};
 use crate::read::{HeldPart, Visible};
 
 /// The number of events in the list of datasets.
@@ -131,14 +131,14 @@ pub(super) struct Members {
 #[utoipa::path(
     get, path = "/{dataset}/fleet", tag = "datasets",
     params(("dataset" = String, Path, description = "The name of the dataset", example = "airports")),
-    responses((status = 200, description = "The fleet.", body = Fleet), Errors),
+    responses((status = 200, description = "The fleet.", body = Readers), Errors),
 )]
 pub(super) async fn fleet(
     datasets: Visible,
     Path(dataset): Path<String>,
     Query(members): Query<Members>,
-) -> Result<Json<Fleet>, ApiError> {
-    Ok(Json(datasets.find(&dataset)?.with_history()?.fleet(limit(members.limit)?).await?))
+) -> Result<Json<Readers>, ApiError> {
+    Ok(Json(datasets.find(&dataset)?.with_history()?.readers(limit(members.limit)?).await?))
 }
 
 /// Selects a part of the changes.

@@ -7,9 +7,10 @@ use std::time::{Duration, SystemTime};
 use axum::Extension;
 use axum::extract::State;
 use axum::http::HeaderMap;
-use axum::response::Sse;
+use axum::http::header::CONNECTION;
 use axum::response::sse::{Event, KeepAlive};
-use futures::{Stream, StreamExt, stream};
+use axum::response::{IntoResponse, Sse};
+use futures::{StreamExt, stream};
 use tokio::sync::broadcast::error::RecvError;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
@@ -39,7 +40,7 @@ pub(super) async fn events(
     Path(dataset): Path<String>,
     token: Option<Extension<Token>>,
     headers: HeaderMap,
-) -> Result<Sse<impl Stream<Item = Result<Event, Infallible>>>, ApiError> {
+) -> Result<impl IntoResponse, ApiError> {
     let followed = datasets.find(&dataset)?;
     let refreshes = followed.refreshes();
     let missed = stream::iter(missed(&followed, &headers));
@@ -60,8 +61,9 @@ pub(super) async fn events(
     let events = missed.chain(events).take_while(move |_| ready(is_allowed())).take_until(revoked);
     // The shutdown waits for all answers.
     let events = events.take_until(shutdown.cancelled_owned());
-    Ok(Sse::new(events.map(move |refreshed| Ok(event(&followed, &refreshed))))
-        .keep_alive(KeepAlive::default()))
+    let events = events.map(move |refreshed| Ok::<_, Infallible>(event(&followed, &refreshed)));
+    // At a shutdown, it is too late to tell this client.
+    Ok(([(CONNECTION, "close")], Sse::new(events).keep_alive(KeepAlive::default())))
 }
 
 async fn revoked(is_allowed: impl Fn() -> bool) {

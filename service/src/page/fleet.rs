@@ -9,7 +9,7 @@ use super::events::sentence;
 use super::rollout;
 use super::subject::{Page, Subject, Tab};
 use super::words::{Units, count, duration, number};
-use crate::read::answers::{Fleet, FleetMember};
+use crate::read::answers::{Reader, Readers};
 
 /// Readers on the page.
 pub(super) const LIMIT: usize = 200;
@@ -20,7 +20,7 @@ pub(super) fn address(subject: &Subject) -> Address {
     Address::new(&[&subject.dataset.name, "fleet"])
 }
 
-pub(super) fn page(subject: &Subject, fleet: &Fleet) -> Markup {
+pub(super) fn page(subject: &Subject, fleet: &Readers) -> Markup {
     let readers = count(fleet.total as u64, "reader");
     subject.render(Page {
         tab: Tab::Fleet,
@@ -39,7 +39,7 @@ pub(super) fn page(subject: &Subject, fleet: &Fleet) -> Markup {
     })
 }
 
-fn table(subject: &Subject, fleet: &Fleet) -> Markup {
+fn table(subject: &Subject, fleet: &Readers) -> Markup {
     html! {
         ul.facets {
             @for (version, readers) in fleet.versions.iter().rev().take(VERSIONS) {
@@ -58,7 +58,7 @@ fn table(subject: &Subject, fleet: &Fleet) -> Markup {
                         th scope="col" { "State and last error" }
                     }
                 }
-                tbody { @for member in &fleet.consumers { (row(member)) } }
+                tbody { @for member in &fleet.consumers { (row(member, fleet.is_signed)) } }
             }
         }
         @if fleet.total > fleet.consumers.len() {
@@ -68,7 +68,7 @@ fn table(subject: &Subject, fleet: &Fleet) -> Markup {
     }
 }
 
-fn row(member: &FleetMember) -> Markup {
+fn row(member: &Reader, is_signed: bool) -> Markup {
     html! {
         tr {
             th scope="row" { bdi { (member.name) } " " bdi.soft { (member.host) } }
@@ -80,6 +80,12 @@ fn row(member: &FleetMember) -> Markup {
                 @if let Some(stuck) = member.stuck { span.tag.alert { (sentence(stuck)) } " " }
                 @if member.version != member.target { "Version " (member.target) " is due" }
                 @if let Some(error) = &member.last_error { small { bdi { (error) } } }
+                @match member.checks_signatures {
+                    Some(true) => { small { "Checks signatures" } }
+                    Some(false) if is_signed => { small { strong { "Does not check signatures" } } }
+                    None if is_signed => { small { "Unknown whether it checks signatures" } }
+                    _ => {}
+                }
             }
         }
     }

@@ -124,7 +124,7 @@ async fn schema(visit: Visit) -> Result<Response, Failure> {
 }
 
 async fn fleet(visit: Visit) -> Answer {
-    let fleet = visit.with_history()?.fleet(fleet::LIMIT).await.map_err(|error| visit.failure(&error))?;
+    let fleet = visit.with_history()?.readers(fleet::LIMIT).await.map_err(|error| visit.failure(&error))?;
     Ok(fleet::page(&visit.subject, &fleet))
 }
 

@@ -20,15 +20,16 @@ mod turn;
 mod wording;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use hollowcast::announce::Bus;
 use hollowcast::identity::user_and_host;
 use hollowcast::log::LogError;
-use hollowcast::producer::{DEFAULT_SNAPSHOT_EVERY, Memory, Producer, Standby};
+use hollowcast::producer::{DEFAULT_SNAPSHOT_EVERY, Memory, Producer, Standby, StandbyListener};
 use hollowcast::store::{StoreError, uploads_aborted};
-use hollowcast::{Dataset, Result, Schema};
+use hollowcast::{Dataset, ErrorKind, Result, Schema};
 use hollowcast_records::publication::Publisher;
-use hollowcast_runtime::producing::{StoreRights, renewal};
+use hollowcast_runtime::producing::{Readiness, renewal};
 use tokio::runtime::Handle;
 use tokio_util::sync::CancellationToken;
 
@@ -44,6 +45,9 @@ pub use hollowcast_runtime::producing::{Outage, ProducerMetrics, RetentionConfig
 use source::Source;
 use turn::Turn;
 
+/// The longest pause after a takeover that failed because of keys. Such an attempt writes nothing, and a corrected file should count soon.
+const LOOK_AT_KEYS: Duration = Duration::from_secs(5);
+
 /// A producer service that is ready to run.
 pub struct ProducerService {
     configuration: ProducerConfiguration,
@@ -51,7 +55,7 @@ pub struct ProducerService {
     publisher: Publisher,
     bus: Option<Arc<dyn Bus>>,
     metrics: Arc<ProducerMetrics>,
-    rights: StoreRights,
+    readiness: Arc<Readiness>,
 }
 
 /// Runs the producer service until the process is told to end.
@@ -62,8 +66,8 @@ pub async fn produce(configuration: ProducerConfiguration, bus: Option<Arc<dyn B
     let shutdown = shutdown::on_signal()?;
     let metrics = Metrics::new();
     let service = ProducerService::new(configuration, bus, &metrics)?;
-    let (_trial, rights) = (service.rights.try_on(&service.dataset), service.rights.clone());
-    let obstacles = move || Vec::from_iter(rights.obstacle());
+    let (_trial, readiness) = (service.readiness.begin(wording::settings), Arc::clone(&service.readiness));
+    let obstacles = move || readiness.obstacles();
     // Metrics are useful until the end.
     let _answers = monitor(service.configuration.http.listen, &metrics, obstacles).await?;
     let dataset = &service.dataset;
@@ -90,8 +94,8 @@ impl ProducerService {
         let dataset = configuration.open_dataset()?;
         let metrics = Arc::new(ProducerMetrics::new(metrics, &dataset));
         let publisher = publisher::configured(&configuration);
-        let service =
-            Self { configuration, dataset, publisher, bus, metrics, rights: StoreRights::default() };
+        let readiness = Arc::new(Readiness::new(&dataset));
+        let service = Self { configuration, dataset, publisher, bus, metrics, readiness };
         service.stand_by()?;
         Ok(service)
     }
@@ -130,7 +134,11 @@ impl ProducerService {
                 }
                 Err(error) => {
                     self.metrics.cannot_take_over(&error);
+                    self.readiness.cannot_take_over(&error);
+                    let is_about_keys =
+                        error.kind() == ErrorKind::Untrusted || self.dataset.ensure_keys_suffice().is_err();
                     let pause = outage.fails(&error.worded(wording::settings));
+                    let pause = if is_about_keys { pause.min(LOOK_AT_KEYS) } else { pause };
                     tokio::select! {
                         () = tokio::time::sleep(pause) => {}
                         () = shutdown.requested() => return Ok(()),
@@ -147,8 +155,9 @@ impl ProducerService {
     async fn stand_by_unless_fed(&self) -> Result<Standby> {
         let mut standby = self.stand_by()?;
         self.metrics.stands_by();
-        if let Ok(Some(newest)) = standby.newest().await {
-            self.publisher.refuse_fed(newest)?;
+        match standby.newest().await {
+            Ok(newest) => newest.map_or(Ok(()), |newest| self.publisher.refuse_fed(newest))?,
+            Err(error) => self.readiness.followed(Some(&error)),
         }
         Ok(standby)
     }
@@ -161,7 +170,7 @@ impl ProducerService {
         };
         tracing::info!("standing by for {}", self.dataset);
         self.metrics.stands_by();
-        let taken = standby.take_over_unless_full().await;
+        let taken = standby.take_over_telling(Arc::clone(&self.readiness) as _).await;
         // Retention belongs to a turn, which cannot begin without space for the claim.
         if let Err(error) = &taken
             && let Some(LogError::Store(StoreError::Full { .. })) = error.downcast_ref()
@@ -201,7 +210,7 @@ impl ProducerService {
             return Err(error);
         }
         tracing::info!("active in epoch {}", producer.epoch());
-        self.rights.are_proven();
+        self.readiness.has_taken_over();
         self.metrics.begins_turn(&producer);
         source.begin_turn();
         let _retention = retention::begin(&self.dataset, &self.configuration.retention, &self.metrics);

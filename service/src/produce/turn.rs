@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use hollowcast::log::LogEntry;
-use hollowcast::producer::{Producer, Standby};
+use hollowcast::producer::{Producer, Standby, StandbyListener};
 use hollowcast::{Error, ErrorKind};
-use hollowcast_runtime::producing::{described, kept};
+use hollowcast_runtime::producing::{Readiness, described, kept};
 use tokio::time::sleep;
 
 use super::ending::Shutdown;
@@ -66,6 +66,7 @@ impl<'s> Turn<'s> {
             match result {
                 Ok(outcome) => {
                     outage.ends();
+                    self.service.readiness.followed(None);
                     tracing::info!("{}", described(&outcome));
                     report_hold(self.producer.entry());
                 }
@@ -94,7 +95,7 @@ impl<'s> Turn<'s> {
                 biased;
                 () = self.shutdown.requested() => return Err(Over),
                 input = self.source.next() => return Ok(input),
-                watched = watch(&mut self.producer, metrics, self.is_refused) => watched?,
+                watched = watch(&mut self.producer, metrics, &self.service.readiness, self.is_refused) => watched?,
             }
             self.is_refused = false;
             self.source.retry_in(Duration::ZERO);
@@ -118,12 +119,15 @@ async fn set_policy(service: &ProducerService) {
 async fn watch(
     producer: &mut Producer,
     metrics: Option<&ProducerMetrics>,
+    readiness: &Readiness,
     until_new_rules: bool,
 ) -> Result<(), Over> {
     loop {
         sleep(CONFIRMATION).await;
         let (published, version) = (producer.entry().latest, producer.version());
-        match producer.restore().await {
+        let restored = producer.restore().await;
+        readiness.followed(restored.as_ref().err().filter(|error| error.kind() == ErrorKind::Untrusted));
+        match restored {
             // The store was restored from a backup. The next turn publishes the source again.
             Ok(()) if producer.entry().latest != published && producer.version() <= version => {
                 return Err(Over);

@@ -3,6 +3,7 @@
 //! Times are RFC 3339 in JSON. Records, keys and values are JSON as `hollowcast get` prints it.
 
 mod fleet;
+mod released;
 
 use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -12,7 +13,9 @@ use serde::{Serialize, Serializer};
 use serde_json::value::RawValue;
 use utoipa::ToSchema;
 
-pub use fleet::{Fleet, FleetMember, Rollout, RolloutState};
+pub(crate) use fleet::{Reader, Readers};
+pub use fleet::{Rollout, RolloutState};
+pub use released::{Fleet, FleetMember};
 
 /// A point in time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ToSchema)]

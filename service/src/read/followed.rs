@@ -129,6 +129,11 @@ impl Followed {
         self.past.rules()
     }
 
+    /// Tells whether the dataset has signatures that are not checked.
+    pub(crate) fn ignores_signatures(&self) -> bool {
+        self.dataset.ignores_signatures()
+    }
+
     /// Returns who has signed the dataset, from memory.
     pub(crate) fn signers(&self) -> Signers {
         Signers { newest: self.signed(), ..self.past.signers() }

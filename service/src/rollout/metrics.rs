@@ -20,6 +20,8 @@ const STATES: [(HoldReason, &str); 3] = [
 /// The metrics of a controller, which all have the dataset as a label.
 pub struct RolloutMetrics {
     dataset: String,
+    /// Has the keys with which the controller signs.
+    written: Dataset,
     state: GaugeVec,
     ring_version: GaugeVec,
     held_versions: GaugeVec,
@@ -37,6 +39,7 @@ impl RolloutMetrics {
         let gauge = |name, help| metrics.gauge(name, &["dataset"], help);
         Arc::new(Self {
             dataset: dataset.name().to_owned(),
+            written: dataset.clone(),
             state: metrics.gauge(
                 "hollowcast_rollout_state",
                 &["dataset", "state"],
@@ -69,7 +72,7 @@ impl RolloutMetrics {
                 "hollowcast_rollout_controller_failing",
                 "1 while this controller cannot read or write the log.",
             ),
-            last_error: Mutex::default(),
+            last_error: Mutex::new(Some(format!("the log of {dataset} has not been read yet"))),
         })
     }
 
@@ -90,7 +93,9 @@ impl RolloutMetrics {
     /// Returns the reasons why the controller is not ready.
     #[must_use]
     pub fn obstacles(&self) -> Vec<String> {
-        self.last_error().iter().cloned().collect()
+        // A missing key would otherwise show only at the next decision.
+        let keys = self.written.ensure_keys_suffice().err().map(|error| error.to_string());
+        Vec::from_iter(keys.or_else(|| self.last_error().clone()))
     }
 
     fn last_error(&self) -> MutexGuard<'_, Option<String>> {

@@ -78,7 +78,8 @@ fn routers(
     let pages = page::router(datasets.clone()).layer(compression());
     let data = api::router(datasets.clone(), shutdown.clone()).merge(pages);
     let max_unconfirmed = settings.ready.max_unconfirmed.map(Serde::into_inner);
-    let readiness = Readiness::new(datasets.clone(), max_unconfirmed, settings.ready.all_datasets);
+    let readiness =
+        Readiness::new(datasets.clone(), max_unconfirmed, settings.ready.all_datasets, shutdown.clone());
     let (access, guard) = (&settings.http.access, guard.clone());
     if access.tokens_file.is_some() && access.operations_listen.is_none() {
         let guarded = guard.protect(data.merge(monitoring::metrics(metrics.clone(), datasets.clone())));

@@ -24,6 +24,7 @@ pub(super) struct Gauges {
     directory: GaugeVec,
     trusted: GaugeVec,
     signed: GaugeVec,
+    unchecked: GaugeVec,
 }
 
 impl Gauges {
@@ -81,13 +82,17 @@ impl Gauges {
                 "hollowcast_trust_signed_timestamp_seconds",
                 "When that entry was signed. If this is long ago, newer entries may be withheld.",
             ),
+            unchecked: gauge(
+                "hollowcast_trust_unchecked",
+                "1 while the dataset is signed, and this service does not check its signatures.",
+            ),
         }
     }
 
     /// Shows the current state of all datasets.
     pub(super) fn update(&self, datasets: &Datasets) {
         // Types, holds, keys and datasets can disappear.
-        for gauge in [&self.hold, &self.part, &self.records, &self.trusted] {
+        for gauge in [&self.hold, &self.part, &self.records, &self.trusted, &self.unchecked] {
             gauge.reset();
         }
         if let Some(bytes) = datasets.state_directory_bytes() {
@@ -99,6 +104,7 @@ impl Gauges {
             if let Some(held) = dataset.part().filter(|_| status.current.is_some()) {
                 self.part.with_label_values(&[&held.dataset, &held.part]).set(1.0);
             }
+            self.unchecked.with_label_values(&[dataset.name()]).set(dataset.ignores_signatures().into());
             if let Some(Signed { entry, at, key, key_name, .. }) = dataset.signed() {
                 let key = key_name.unwrap_or(key);
                 self.trusted.with_label_values(&[dataset.name(), &key]).set(entry.0 as f64);

@@ -6,6 +6,8 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use tokio_util::sync::CancellationToken;
+
 use crate::read::Datasets;
 use crate::read::answers::DatasetStatus;
 
@@ -16,15 +18,24 @@ pub(super) struct Readiness {
     /// The start also waits for damaged datasets below a `/*`.
     all_datasets: bool,
     has_started: AtomicBool,
+    shutdown: CancellationToken,
 }
 
 impl Readiness {
-    pub(super) fn new(datasets: Datasets, max_unconfirmed: Option<Duration>, all_datasets: bool) -> Self {
-        Self { datasets, max_unconfirmed, all_datasets, has_started: AtomicBool::new(false) }
+    pub(super) fn new(
+        datasets: Datasets,
+        max_unconfirmed: Option<Duration>,
+        all_datasets: bool,
+        shutdown: CancellationToken,
+    ) -> Self {
+        Self { datasets, max_unconfirmed, all_datasets, has_started: AtomicBool::new(false), shutdown }
     }
 
     /// Returns the reasons why the service should get no requests.
     pub(super) fn obstacles(&self) -> Vec<String> {
+        if self.shutdown.is_cancelled() {
+            return vec!["the service is shutting down".to_owned()];
+        }
         // Read first, so that the names include all that a finished search has found.
         let is_searching = self.datasets.is_searching();
         let names = self.datasets.names();
@@ -91,7 +102,10 @@ mod tests {
             let datasets = Datasets::start(Options { sources, state_directory, ..Options::default() })?;
             let settled = || datasets.get("movies")?.state().and(datasets.get("flats")?.status().problem);
             until(|| settled().is_some()).await;
-            assert_eq!(Readiness::new(datasets, None, false).obstacles().len(), obstacles);
+            assert_eq!(
+                Readiness::new(datasets, None, false, CancellationToken::new()).obstacles().len(),
+                obstacles
+            );
         }
         Ok(())
     }

@@ -1,5 +1,6 @@
 //! Access to the read service: tokens, TLS, hosts, the access log and the port for monitoring.
 
+mod draining;
 mod options;
 mod parts;
 mod routes;

@@ -45,11 +45,9 @@ fn a_certificate_is_renewed_file_by_file_without_a_failed_request() {
     let ((old, old_key), (new, new_key)) = (certificate(3000), certificate(3000));
     sandbox.file("tls.crt", old.pem());
     sandbox.file("tls.key", old_key);
-    // A service that waits for the silent client does not end within the test.
-    let mut command = serve(&sandbox, &ARGUMENTS);
-    let service = Service::spawn(&sandbox, "serve", command.env("HOLLOWCAST_SHUTDOWN_TIMEOUT", "1h"));
+    let service = Service::spawn(&sandbox, "serve", &mut serve(&sandbox, &ARGUMENTS));
     let port = Port::of(&service, "listening on https://");
-    let _silent = port.connect();
+    let silent = port.connect();
     let get = |connection| exchange(connection, "GET", LOOKUP, "", "").body;
     until(|| {
         Some(get(connect(&port, &old).unwrap())).filter(|body| body.contains("Fresh")).ok_or_else(String::new)
@@ -67,6 +65,7 @@ fn a_certificate_is_renewed_file_by_file_without_a_failed_request() {
     let later = until(|| connect(&port, &new));
     assert!(get(earlier).contains("Fresh") && get(later).contains("Fresh"));
     assert!(connect(&port, &old).is_err());
+    drop((silent, plain));
     assert_eq!(service.terminate(), Some(0));
 }
 

@@ -2,6 +2,8 @@
 
 mod commands;
 mod page;
+#[cfg(feature = "services")]
+mod readiness;
 mod rules;
 #[cfg(feature = "services")]
 mod services;

@@ -4,6 +4,7 @@ use super::*;
 use crate::support::service::Service;
 
 const KEYS: &str = "trust = 'trust.toml'\nsigning_key = 'owner.pem'\n";
+const UNCHECKED: &str = "is signed, but this reader does not check its signatures";
 const LISTEN: &str = "[http]\nlisten = '127.0.0.1:0'\n";
 
 impl Site {
@@ -115,4 +116,73 @@ fn a_reader_without_a_trust_file_does_not_claim_to_check() {
     let reader = site.start("serve", &format!("datasets = ['data/airports']\n{LISTEN}"));
     reader.answers("/airports", "<dt>Signature</dt><dd>Not checked</dd>");
     assert!(!reader.get("/metrics").contains("hollowcast_trust_entry{"));
+    reader.measures("hollowcast_trust_unchecked{dataset=\"airports\"} 1");
+    site.sandbox.file("2.csv", "icao,name\nEDDF,Rhein-Main\n");
+    site.run(&OWNER, "publish", &["2.csv"]).succeeds();
+    reader.answers("/api/airports/Airport/EDDF", "Rhein-Main");
+    assert_eq!(reader.log().matches(UNCHECKED).count(), 1, "{}", reader.log());
+
+    site.run(&OWNER, "sign", &["--off"]).succeeds();
+    reader.answers("/metrics", "hollowcast_trust_unchecked{dataset=\"airports\"} 0");
+}
+
+#[test]
+fn a_reader_warns_as_soon_as_its_dataset_is_signed_also_if_its_trust_file_says_unsigned() {
+    let site = Site::new();
+    site.run(&OWNER, "sign", &["--off"]).succeeds();
+    site.sandbox.file("old.toml", "[airports]\nunsigned = true\n");
+    let reader = site.start("serve", &format!("datasets = ['data/airports']\ntrust = 'old.toml'\n{LISTEN}"));
+    reader.answers("/readyz", "200 OK");
+    reader.measures("hollowcast_trust_unchecked{dataset=\"airports\"} 0");
+    assert!(!reader.log().contains(UNCHECKED));
+    site.run(&[], "sign", &["--adopt", "--signing-key", "owner.pem"]).succeeds();
+    reader.logs(UNCHECKED);
+    reader.measures("hollowcast_trust_unchecked{dataset=\"airports\"} 1");
+}
+
+#[test]
+fn the_fleet_shows_who_checks_signatures() {
+    let site = Site::new();
+    let listed = |count: usize| {
+        crate::support::waiting::until(|| {
+            let listed = site.run(&READER, "fleet", &["--json"]).json();
+            if listed.as_array().unwrap().len() == count { Ok(listed) } else { Err(listed.to_string()) }
+        })
+    };
+    let watch = |name| Service::spawn(&site.sandbox, name, site.command(&[], "watch").args(["--name", name]));
+    let older = watch("a-older");
+    listed(1);
+    drop(older);
+    // Earlier releases leave the two bytes after the place empty.
+    let report = fs::read_dir(site.sandbox.dataset().join("fleet"))
+        .unwrap()
+        .map(|file| file.unwrap().path())
+        .min()
+        .unwrap();
+    let mut bytes = fs::read(&report).unwrap();
+    assert_eq!(bytes.splice(18..20, [0, 0]).collect::<Vec<_>>(), [2, 0]);
+    fs::write(report, bytes).unwrap();
+    let careless = watch("b-careless");
+    let reader =
+        site.start("serve", &format!("datasets = ['data/airports']\ntrust = 'trust.toml'\n{LISTEN}"));
+    let checks = |listed: &Value| [0_usize, 1, 2].map(|at| listed[at]["checks_signatures"].as_bool());
+    assert_eq!(checks(&listed(3)), [None, Some(false), Some(true)]);
+
+    let table = site.run(&[], "fleet", &[]).succeeds();
+    let words: Vec<_> =
+        table.stdout.lines().skip(1).filter_map(|row| row.split_whitespace().last()).collect();
+    assert_eq!(words, ["unknown", "unchecked", "checked"], "{table:?}");
+    assert!(table.stderr.contains("1 consumer does not check signatures"), "{table:?}");
+    reader.answers("/readyz", "200 OK");
+    let answer: Value =
+        serde_json::from_str(reader.get("/api/airports/fleet").split_once("\r\n\r\n").unwrap().1).unwrap();
+    assert_eq!(
+        (checks(&answer["consumers"]), answer["is_signed"].as_bool()),
+        ([None, Some(false), Some(true)], Some(true))
+    );
+    for words in ["Unknown whether it checks", "Does not check signatures", "Checks signatures"] {
+        reader.answers("/airports/fleet", words);
+    }
+    reader.measures("hollowcast_trust_unchecked{dataset=\"airports\"} 0");
+    assert!(careless.log().contains(UNCHECKED) && !reader.log().contains(UNCHECKED));
 }

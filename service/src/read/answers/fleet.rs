@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use hollowcast::fleet::{Standing, Stuck, Survey};
+use hollowcast::log::LogEntry;
 use hollowcast::rollout::{self, ring_label};
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -67,57 +68,75 @@ impl From<&rollout::Rollout> for Rollout {
 
 /// The named consumers of a dataset, by their last reports.
 #[derive(Clone, Debug, Serialize, ToSchema)]
-pub struct Fleet {
+#[schema(as = Fleet)]
+pub(crate) struct Readers {
     /// Number of consumers.
-    pub total: usize,
+    pub(crate) total: usize,
     /// Number of those that are stuck.
-    pub stuck: usize,
+    pub(crate) stuck: usize,
     /// Number of consumers for each version.
     #[schema(value_type = BTreeMap<String, usize>)]
-    pub versions: BTreeMap<u64, usize>,
+    pub(crate) versions: BTreeMap<u64, usize>,
     /// The consumers, the stuck ones first; may be a part of them.
-    pub consumers: Vec<FleetMember>,
+    pub(crate) consumers: Vec<Reader>,
     /// Whether ages go by the clock of this service, because it may not write to `fleet/` in order to read the store's.
-    pub is_by_own_clock: bool,
+    pub(crate) is_by_own_clock: bool,
+    /// Whether the dataset is signed.
+    #[schema(required = false)]
+    pub(crate) is_signed: bool,
 }
 
 /// A named consumer.
 #[derive(Clone, Debug, Serialize, ToSchema)]
-pub struct FleetMember {
+#[schema(as = FleetMember)]
+pub(crate) struct Reader {
     /// The name of the program.
-    pub name: String,
-    /// The host.
-    pub host: String,
+    pub(crate) name: String,
+    /// The host. The pod and the part follow in parentheses, if the consumer has them.
+    pub(crate) host: String,
     /// The named ring; may be empty.
-    pub ring: String,
+    pub(crate) ring: String,
     /// The place of the host in the fleet, from 0 to 100. The ring `10%` contains the places below 10.
-    pub place: f64,
+    pub(crate) place: f64,
     /// The served version; 0 if there is none.
-    pub version: u64,
+    pub(crate) version: u64,
     /// The version that it should serve.
-    pub target: u64,
+    pub(crate) target: u64,
     /// The age of the report.
-    pub age_seconds: u64,
+    pub(crate) age_seconds: u64,
     /// `trouble`, `silent`, `failing` or `behind`; none if it is not stuck.
-    pub stuck: Option<&'static str>,
+    pub(crate) stuck: Option<&'static str>,
     /// Its trouble with a version, or the error of its last refresh.
-    pub last_error: Option<String>,
+    pub(crate) last_error: Option<String>,
+    /// Whether it checks signatures; none if its release does not report that.
+    pub(crate) checks_signatures: Option<bool>,
 }
 
-impl Fleet {
-    pub(in crate::read) fn of(survey: &Survey, limit: usize) -> Self {
+impl Readers {
+    pub(in crate::read) fn of(
+        (survey, checks): &(Survey, Vec<Option<bool>>),
+        entry: &LogEntry,
+        limit: usize,
+    ) -> Self {
         Self {
             total: survey.consumers.len(),
             stuck: survey.stuck(),
             versions: survey.versions().into_iter().map(|(version, count)| (version.0, count)).collect(),
-            consumers: survey.consumers.iter().take(limit).map(FleetMember::from).collect(),
+            consumers: survey
+                .consumers
+                .iter()
+                .zip(checks)
+                .take(limit)
+                .map(|(each, checks)| Reader::of(each, *checks))
+                .collect(),
+            is_signed: !entry.signatures.is_empty(),
             is_by_own_clock: survey.is_by_own_clock,
         }
     }
 }
 
-impl From<&Standing> for FleetMember {
-    fn from(standing @ Standing { report, .. }: &Standing) -> Self {
+impl Reader {
+    fn of(standing @ Standing { report, .. }: &Standing, checks_signatures: Option<bool>) -> Self {
         Self {
             name: report.name.clone(),
             host: report.host.clone(),
@@ -128,6 +147,7 @@ impl From<&Standing> for FleetMember {
             age_seconds: standing.age.as_secs(),
             stuck: standing.stuck.map(Stuck::name),
             last_error: standing.last_error(),
+            checks_signatures,
         }
     }
 }

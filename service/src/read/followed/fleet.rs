@@ -18,7 +18,7 @@ const PATIENCE: Duration = Duration::from_secs(8);
 /// Surveys a fleet on demand.
 pub(super) struct Surveys {
     fleet: Fleet,
-    last: Option<(Instant, Survey)>,
+    last: Option<(Instant, (Survey, Vec<Option<bool>>))>,
 }
 
 impl Surveys {
@@ -26,10 +26,10 @@ impl Surveys {
         Ok(Self { fleet: Fleet::open(dataset)?, last: None })
     }
 
-    async fn fresh(&mut self, entry: &LogEntry) -> hollowcast::Result<&Survey> {
+    async fn fresh(&mut self, entry: &LogEntry) -> hollowcast::Result<&(Survey, Vec<Option<bool>>)> {
         let last = match self.last.take().filter(|(at, _)| at.elapsed() < FRESH) {
             Some(last) => last,
-            None => self.fleet.survey(entry).await.map(|survey| (Instant::now(), survey))?,
+            None => self.fleet.survey_with_checks(entry).await.map(|survey| (Instant::now(), survey))?,
         };
         Ok(&self.last.insert(last).1)
     }
@@ -41,6 +41,11 @@ impl Followed {
     /// # Errors
     /// [`ReadError::NotLoaded`]; [`ReadError::Unavailable`] if the log or the reports cannot be read.
     pub async fn fleet(&self, limit: usize) -> Result<answers::Fleet, ReadError> {
+        self.readers(limit).await.map(Into::into)
+    }
+
+    /// As [`Followed::fleet`], with all that the API tells.
+    pub(crate) async fn readers(&self, limit: usize) -> Result<answers::Readers, ReadError> {
         self.current()?;
         let unavailable = |reason: &str| ReadError::Unavailable(reason.to_owned());
         let entry = self
@@ -49,7 +54,12 @@ impl Followed {
             .and_then(Consumer::entry)
             .ok_or_else(|| unavailable("the log has not been read yet"))?;
         let read = async {
-            self.surveys.lock().await.fresh(&entry).await.map(|survey| answers::Fleet::of(survey, limit))
+            self.surveys
+                .lock()
+                .await
+                .fresh(&entry)
+                .await
+                .map(|survey| answers::Readers::of(survey, &entry, limit))
         };
         let read =
             timeout(PATIENCE, read).await.map_err(|_| unavailable("not all reports were read in time"))?;
