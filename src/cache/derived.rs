@@ -8,7 +8,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use super::{CacheError, SectionName, SegmentStore, StateDirectory};
+use super::{CacheError, SectionName, SectionWriter, SegmentStore, StateDirectory};
 use crate::identifiers::ContentHash;
 use crate::segment::Segment;
 
@@ -27,6 +27,20 @@ impl SegmentStore {
     pub(crate) fn store_derived(&self, recipe: ContentHash, bytes: &[u8]) -> Result<Segment, CacheError> {
         let (name, segment) = self.store(bytes)?;
         self.note_derived(recipe, name);
+        Ok(segment)
+    }
+
+    /// As [`SegmentStore::store_derived`], for a section that was written piece by piece.
+    pub(crate) fn finish_derived(
+        &self,
+        recipe: ContentHash,
+        writer: SectionWriter,
+    ) -> Result<Segment, CacheError> {
+        let (segment, seal) = writer.finish(None)?.split();
+        if let Some(name) = seal.name() {
+            seal.seal_if_possible();
+            self.note_derived(recipe, name);
+        }
         Ok(segment)
     }
 

@@ -61,4 +61,4 @@ pub use store::{Memory, SegmentStore};
 pub use writer::{PendingSeal, SectionWriter, UnsealedSection};
 
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;

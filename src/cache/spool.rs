@@ -35,6 +35,7 @@ impl SpoolOffset {
 pub(crate) struct Spool {
     folder: PathBuf,
     directory: Option<StateDirectory>,
+    may_overflow: bool,
     files: RwLock<[SpoolFile; 2]>,
 }
 
@@ -50,7 +51,17 @@ impl Spool {
     /// If the disk is full and there is a `directory`, the spool evicts its unused sections, and then goes on in the system's folder.
     pub(crate) fn new(folder: Option<&Path>, directory: Option<&StateDirectory>) -> Self {
         let folder = folder.map_or_else(std::env::temp_dir, Path::to_owned);
-        Self { folder, directory: directory.cloned(), files: RwLock::default() }
+        Self {
+            folder,
+            directory: directory.cloned(),
+            may_overflow: directory.is_some(),
+            files: RwLock::default(),
+        }
+    }
+
+    /// Creates a spool that never leaves `directory`.
+    pub(crate) fn within(directory: &StateDirectory) -> Self {
+        Self { may_overflow: false, ..Self::new(Some(&directory.temporary_folder()), Some(directory)) }
     }
 
     /// Appends `parts` without a gap, and returns the position of the first. After an error, the spool has all earlier words.
@@ -64,7 +75,7 @@ impl Spool {
             return Ok(offset);
         }
         let appended = with_room(self.directory.as_ref(), || append(OWN, &self.folder));
-        let appended = appended.or_else(|error| match self.directory.is_some() && is_shortage(&error) {
+        let appended = appended.or_else(|error| match self.may_overflow && is_shortage(&error) {
             true => append(OVERFLOW, &std::env::temp_dir()).map_err(|_| error),
             false => Err(error),
         });

@@ -2,6 +2,7 @@
 
 use std::fs::Metadata;
 use std::io::{self, Write};
+use std::os::unix::fs::FileExt;
 
 use tempfile::NamedTempFile;
 
@@ -25,6 +26,14 @@ impl SectionWriter {
         let words = WordBuffer::zeroed(expected_length.div_ceil(8) as usize)
             .map_err(|source| CacheError::Memory { bytes: expected_length, source })?;
         Ok(Self(Sink::Heap { words, written: 0 }))
+    }
+
+    /// Replaces the first bytes, which have been written already.
+    pub(crate) fn overwrite_start(&mut self, bytes: &[u8]) -> io::Result<()> {
+        match &mut self.0 {
+            Sink::File(_, file) => file.as_file().write_all_at(bytes, 0),
+            Sink::Heap { words, .. } => bytemuck::cast_slice_mut::<u64, u8>(words).write_all(bytes),
+        }
     }
 
     /// Ends writing and maps the section. If another process has written the same section, its file is used instead.
@@ -107,6 +116,11 @@ impl PendingSeal {
 
     pub(super) fn none() -> Self {
         Self(None)
+    }
+
+    /// Returns the name of the section in the state directory.
+    pub(super) fn name(&self) -> Option<SectionName> {
+        self.0.as_ref().map(|(_, name, _)| *name)
     }
 
     /// As [`PendingSeal::seal`], but only logs a failure: a section without a seal is verified again.

@@ -8,7 +8,7 @@ mod seals;
 mod sections;
 #[cfg(target_os = "linux")]
 mod sharing;
-pub(super) mod small_disk;
+pub(crate) mod small_disk;
 
 use std::fs;
 use std::io::Write;

@@ -9,7 +9,7 @@ use std::sync::Mutex;
 static DISKS: Mutex<Vec<(PathBuf, u64)>> = Mutex::new(Vec::new());
 
 /// Makes `folder` a disk of `bytes` bytes.
-pub(super) fn limit(folder: &Path, bytes: u64) {
+pub(crate) fn limit(folder: &Path, bytes: u64) {
     DISKS.lock().unwrap().push((folder.to_owned(), bytes));
 }
 

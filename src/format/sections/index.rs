@@ -10,15 +10,17 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use super::message::{SectionBuilder, SectionError, SectionReader, inconsistent};
+use super::message::{SectionError, SectionReader, header_of_lists, inconsistent};
 use crate::identifiers::KeySeed;
-use crate::segment::{Segment, SegmentBytes, Words};
+use crate::segment::{Segment, SegmentBytes};
 use crate::wire::KeyPlan;
 
 const GROUPS: u16 = 0;
 const STARTS: u16 = 1;
 /// The average number of keys in a bucket.
 const BUCKET_KEYS: usize = 2;
+/// The length of the [`header`].
+pub(crate) const HEADER_BYTES: usize = 32;
 
 /// The order of the keys in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,6 +40,11 @@ impl KeyOrder {
             Self::Sorted => u64::from_be_bytes(std::array::from_fn(|at| key.get(at).copied().unwrap_or(0))),
         }
     }
+
+    /// Returns the number of buckets for so many distinct keys.
+    pub(crate) fn buckets(self, keys: usize) -> usize {
+        if self == Self::Sorted { keys } else { keys.div_ceil(BUCKET_KEYS) }
+    }
 }
 
 /// Returns the bucket of a hash.
@@ -55,21 +62,27 @@ pub(crate) struct Group<'a> {
 
 impl Group<'_> {
     /// Returns the size of the group if both of its lengths take five bytes.
-    fn most_bytes(&self) -> usize {
+    pub(crate) fn most_bytes(&self) -> usize {
         10 + self.key.len() + 4 * self.rows.len()
     }
 
     /// Passes the bytes of the group to `append`.
     #[inline(always)]
     pub(crate) fn write(&self, mut append: impl FnMut(&[u8])) {
-        for length in [self.key.len(), self.rows.len()] {
+        Self::write_key(self.key, self.rows.len(), &mut append);
+        self.rows.iter().for_each(|row| append(row));
+    }
+
+    /// Passes the bytes before the row numbers to `append`.
+    #[inline(always)]
+    pub(crate) fn write_key(key: &[u8], rows: usize, mut append: impl FnMut(&[u8])) {
+        for length in [key.len(), rows] {
             append(&[length.min(u8::MAX.into()) as u8]);
             if length >= u8::MAX.into() {
                 append(&(length as u32).to_le_bytes());
             }
         }
-        append(self.key);
-        self.rows.iter().for_each(|row| append(row));
+        append(key);
     }
 }
 
@@ -89,15 +102,6 @@ impl<'a> Iterator for Groups<'a> {
 }
 
 impl Groups<'_> {
-    /// Removes and returns the groups before the first one whose key is not `wanted`.
-    pub(crate) fn split_off_while(&mut self, wanted: impl Fn(&[u8]) -> bool) -> Self {
-        let (all, mut ahead) = (self.0, self.clone());
-        while ahead.next().is_some_and(|group| wanted(group.key)) {
-            self.0 = ahead.0;
-        }
-        Self(&all[..all.len() - self.0.len()])
-    }
-
     #[inline(always)]
     fn length(&mut self) -> Option<usize> {
         match *self.0.split_off_first()? {
@@ -107,73 +111,9 @@ impl Groups<'_> {
     }
 }
 
-/// Collects groups in the order of their keys.
-pub(crate) struct GroupWriter {
-    words: Words,
-    bytes: usize,
-    groups: usize,
-}
-
-impl GroupWriter {
-    /// Makes room for groups of `bytes` bytes in all.
-    pub(crate) fn with_capacity(bytes: usize) -> Self {
-        // `push` makes room for the longest form of both lengths.
-        Self { words: Words::with_capacity(bytes.div_ceil(8) + 1), bytes: 0, groups: 0 }
-    }
-
-    /// Returns the number of groups.
-    pub(crate) fn len(&self) -> usize {
-        self.groups
-    }
-
-    pub(crate) fn groups(&self) -> Groups<'_> {
-        Groups(&bytemuck::cast_slice(&self.words)[..self.bytes])
-    }
-
-    #[inline]
-    pub(crate) fn push(&mut self, group: Group<'_>) {
-        let words = (self.bytes + group.most_bytes()).div_ceil(8);
-        self.words.extend_zeros(words.saturating_sub(self.words.len()));
-        let (room, mut end) = (bytemuck::cast_slice_mut::<u64, u8>(&mut self.words), self.bytes);
-        group.write(|bytes| {
-            room[end..][..bytes.len()].copy_from_slice(bytes);
-            end += bytes.len();
-        });
-        self.bytes = end;
-        self.groups += 1;
-    }
-}
-
-/// Writes `IndexRun { groups @0 :List(UInt64); starts @1 :Data; }` with the groups of all `parts`, which follow each other.
-pub(crate) fn write_groups(parts: &[GroupWriter], order: KeyOrder) -> Result<Words, SectionError> {
-    let groups: usize = parts.iter().map(GroupWriter::len).sum();
-    let buckets = if order == KeyOrder::Sorted { groups } else { groups.div_ceil(BUCKET_KEYS) };
-    let parts: Vec<_> = parts.iter().map(|part| part.groups().0).collect();
-    let bytes: usize = parts.iter().map(|part| part.len()).sum();
-    let mut section = SectionBuilder::new(&[], 2, bytes.div_ceil(8) + (buckets + 1).div_ceil(2));
-    let (copied, starts) =
-        rayon::join(|| section.padded_u64_list(GROUPS, &parts), || starts(&parts, order, buckets));
-    copied?;
-    section.data(STARTS, bytemuck::cast_slice(&starts))?;
-    Ok(section.finish())
-}
-
-/// Returns the offset of each bucket, and the end of the last one.
-fn starts(parts: &[&[u8]], order: KeyOrder, buckets: usize) -> Vec<u32> {
-    let (mut starts, mut end) = (Vec::with_capacity(buckets + 1), 0);
-    for part in parts {
-        end += part.len();
-        let mut groups = Groups(part);
-        while let (left, Some(group)) = (groups.0.len(), groups.next()) {
-            let bucket = match order {
-                KeyOrder::Hashed(_) => bucket_of(order.rank(group.key), buckets as u32) as usize,
-                KeyOrder::Sorted => starts.len(),
-            };
-            starts.resize(bucket + 1, (end - left) as u32);
-        }
-    }
-    starts.resize(buckets + 1, end as u32);
-    starts
+/// Returns the frame and the root of `IndexRun { groups @0 :List(UInt64); starts @1 :Data; }`. Both lists follow, each padded to whole words.
+pub(crate) fn header(group_bytes: usize, buckets: usize) -> Result<[u64; HEADER_BYTES / 8], SectionError> {
+    header_of_lists(group_bytes.div_ceil(8) as u64, 4 * (buckets as u64 + 1))
 }
 
 /// The buckets of a stored run.
@@ -238,11 +178,22 @@ mod tests {
         Buckets::open(&Arc::new(Segment::heap(framed.to_vec(), 8 * framed.len() as u64).ok()?)).ok()
     }
 
-    fn sample() -> Words {
-        let mut parts = [0; 3].map(GroupWriter::with_capacity);
-        parts[0].push(Group { key: b"ab", rows: &[[7, 0, 0, 0], [0, 1, 0, 0]] });
-        parts[2].push(Group { key: &[b'c'; 255], rows: &[[9, 0, 0, 0]] });
-        write_groups(&parts, KeyOrder::Sorted).unwrap()
+    fn sample() -> Vec<u64> {
+        let (mut bytes, first) = (Vec::new(), Group { key: b"ab", rows: &[[7, 0, 0, 0], [0, 1, 0, 0]] });
+        for group in [first, Group { key: &[b'c'; 255], rows: &[[9, 0, 0, 0]] }] {
+            group.write(|piece| bytes.extend_from_slice(piece));
+        }
+        let (end, mut framed) = (bytes.len() as u64, header(bytes.len(), 2).unwrap().to_vec());
+        bytes.resize(bytes.len().next_multiple_of(8), 0);
+        framed.extend(bytes.as_chunks::<8>().0.iter().map(|word| u64::from_le_bytes(*word)));
+        framed.extend([12 << 32, end]);
+        framed
+    }
+
+    #[test]
+    fn a_run_ends_where_its_pointers_do() {
+        assert!(header(8 * ((1 << 29) - 4), 1).is_ok() && header(8 * ((1 << 29) - 3), 1).is_err());
+        assert!(header(0, (1 << 27) - 2).is_ok() && header(0, (1 << 27) - 1).is_err());
     }
 
     #[test]

@@ -144,28 +144,13 @@ impl SectionBuilder {
         self.point_list(field, at, LIST_EIGHT_BYTES, count)
     }
 
-    /// Adds the bytes of all `pieces`, padded with zeros, as a `List(UInt64)` in pointer field `field`.
-    pub(super) fn padded_u64_list(&mut self, field: u16, pieces: &[&[u8]]) -> Result<(), SectionError> {
-        let (at, bytes) = self.append_bytes(pieces)?;
-        self.point_list(field, at, LIST_EIGHT_BYTES, bytes.div_ceil(8))
-    }
-
     /// Adds `Data` as pointer field `field`.
     pub(super) fn data(&mut self, field: u16, bytes: &[u8]) -> Result<(), SectionError> {
-        let (at, bytes) = self.append_bytes(&[bytes])?;
-        self.point_list(field, at, LIST_BYTES, bytes)
-    }
-
-    /// Appends all `pieces` and pads them to whole words. Returns the index of the first word, and the number of bytes.
-    fn append_bytes(&mut self, pieces: &[&[u8]]) -> Result<(usize, u64), SectionError> {
-        let bytes: usize = pieces.iter().map(|piece| piece.len()).sum();
-        let at = self.reserve(bytes.div_ceil(8))?;
-        self.framed.extend_zeros(bytes.div_ceil(8));
-        let mut room: &mut [u8] = bytemuck::cast_slice_mut(&mut self.words_mut()[at..]);
-        for piece in pieces {
-            room.split_off_mut(..piece.len()).expect("there is room for all pieces").copy_from_slice(piece);
-        }
-        Ok((at, bytes as u64))
+        let at = self.reserve(bytes.len().div_ceil(8))?;
+        self.framed.extend_zeros(bytes.len().div_ceil(8));
+        bytemuck::cast_slice_mut::<u64, u8>(&mut self.words_mut()[at..])[..bytes.len()]
+            .copy_from_slice(bytes);
+        self.point_list(field, at, LIST_BYTES, bytes.len() as u64)
     }
 
     /// Returns the section with its frame.
@@ -198,6 +183,21 @@ impl SectionBuilder {
         }
         Ok(words)
     }
+}
+
+/// Returns the frame and the root of a section that continues with a `List(UInt64)` of `words` words and with `Data` of `bytes` bytes.
+pub(super) fn header_of_lists(words: u64, bytes: u64) -> Result<[u64; 4], SectionError> {
+    let all = 3 + words + bytes.div_ceil(8);
+    if all > SECTION_WORDS_MAX as u64 || bytes > LIST_COUNT_MAX {
+        return Err(SectionError::TooLarge { words: all });
+    }
+    let first = relocated_pointer(1 | LIST_EIGHT_BYTES << 32 | words << 35, 1, 3);
+    Ok([
+        all << 32,
+        2 << 48,
+        first,
+        relocated_pointer(1 | LIST_BYTES << 32 | bytes << 35, 2, 3 + words as u32),
+    ])
 }
 
 /// Reads the message of a section.

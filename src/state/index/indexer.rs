@@ -7,17 +7,20 @@ use std::sync::Arc;
 
 use rayon::prelude::*;
 
+use super::budget::{Budget, INDEXES_AT_ONCE};
 use super::error::Problem;
 use super::plan::Plan;
 use super::run::Run;
-use super::sort::write_run;
+use super::sort::RunBuilder;
 use super::span::Span;
 use super::{Index, IndexDefinition, IndexError, IndexKind};
 use crate::cache::{CacheError, SegmentStore};
 use crate::format::sections::index::Buckets;
 use crate::identifiers::ContentHash;
+use crate::segment::Segment;
+use crate::state::State;
 use crate::state::typed::table_index;
-use crate::state::{State, Table};
+use crate::workers::map_few_at_once;
 
 /// Results for fewer changed rows are not stored in the state directory, because computing them again takes about as long as writing their files.
 pub(super) const SHARED_ROWS: u64 = 1 << 12;
@@ -46,11 +49,12 @@ impl Indexer {
 
     /// Returns `state` with all indexes. Sorts only the rows that have no run in the `earlier` states of this indexer or in the state directory.
     pub(crate) fn index(&self, state: &State, earlier: &[Arc<State>]) -> Result<Arc<State>, IndexError> {
-        let indexes = self.definitions.par_iter().enumerate().map(|(at, definition)| {
-            let earlier: Vec<_> = earlier.iter().map(|state| &state.indexes[at]).collect();
+        let definitions: Vec<_> = self.definitions.iter().enumerate().collect();
+        let indexes = map_few_at_once(&definitions, INDEXES_AT_ONCE, |(at, definition)| {
+            let earlier: Vec<_> = earlier.iter().map(|state| &state.indexes[*at]).collect();
             self.build(state, definition, &earlier).map_err(|problem| problem.of(&definition.name))
         });
-        let indexes = indexes.collect::<Result<Vec<_>, _>>()?.into();
+        let indexes = indexes?.into();
         Ok(Arc::new(State { indexes, ..state.clone() }))
     }
 
@@ -65,16 +69,23 @@ impl Indexer {
             return Err(Problem::UniqueInPart(part));
         }
         let plan = Plan::new(state, definition)?;
-        let runs = Span::all(&table).into_par_iter().map(|span| {
+        let found = Span::all(&table).into_par_iter().map(|span| {
             let recipe = plan.recipe(&span.names());
-            let buckets = match earlier.iter().flat_map(|index| &index.runs).find(|run| run.recipe == recipe)
-            {
-                Some(run) => Arc::clone(&run.buckets),
-                None => Arc::new(self.buckets(recipe, &plan, &table, &span)?),
-            };
-            Ok(Run { recipe, buckets, span })
+            Ok((recipe, self.find(recipe, &span, earlier)?, span))
         });
-        let runs = runs.collect::<Result<_, Problem>>()?;
+        let budget = Budget::for_each_of(self.definitions.len().min(INDEXES_AT_ONCE));
+        let mut runs = Vec::new();
+        // Each run may take the whole budget.
+        for (recipe, found, span) in found.collect::<Result<Vec<_>, Problem>>()? {
+            let buckets = if let Some(buckets) = found {
+                buckets
+            } else {
+                let (segments, is_shared) = (&self.segments, is_shared(&span));
+                let builder = RunBuilder { order: plan.order, budget, segments, is_shared };
+                open(segments.finish_derived(recipe, builder.of_span(&plan, &table, &span)?)?)?
+            };
+            runs.push(Run { recipe, buckets, span });
+        }
         let index = Index { definition: definition.clone(), plan, table, runs };
         if definition.kind == IndexKind::Unique {
             index.check_unique(earlier, &self.segments)?;
@@ -82,21 +93,26 @@ impl Indexer {
         Ok(index)
     }
 
-    /// Maps a run from the state directory, after writing it if it is missing or damaged.
-    fn buckets(
+    /// Finds a run in an earlier state, or maps it from the state directory. Returns `None` if it is missing or damaged.
+    fn find(
         &self,
         recipe: ContentHash,
-        plan: &Plan,
-        table: &Table,
         span: &Span,
-    ) -> Result<Buckets, Problem> {
-        let is_shared = span.is_base || span.rows() >= SHARED_ROWS;
-        let segments = if is_shared { &self.segments } else { &SegmentStore::heap() };
-        let segment = match segments.find_derived(recipe)? {
-            Some(segment) => segment,
-            None => segments.store_derived(recipe, bytemuck::cast_slice(&write_run(plan, table, span)?))?,
-        };
-        segment.prefault().map_err(CacheError::from)?;
-        Ok(Buckets::open(&Arc::new(segment))?)
+        earlier: &[&Index],
+    ) -> Result<Option<Arc<Buckets>>, Problem> {
+        match earlier.iter().flat_map(|index| &index.runs).find(|run| run.recipe == recipe) {
+            Some(run) => Ok(Some(Arc::clone(&run.buckets))),
+            None if is_shared(span) => self.segments.find_derived(recipe)?.map(open).transpose(),
+            None => Ok(None),
+        }
     }
+}
+
+fn is_shared(span: &Span) -> bool {
+    span.is_base || span.rows() >= SHARED_ROWS
+}
+
+fn open(segment: Segment) -> Result<Arc<Buckets>, Problem> {
+    segment.prefault().map_err(CacheError::from)?;
+    Ok(Arc::new(Buckets::open(&Arc::new(segment))?))
 }

@@ -3,17 +3,24 @@
 //! An index is a list of runs: one over the base of its table, and a few over the changes sections. A run never changes, and the table's bits of
 //! dead rows filter it, so a delta costs only the run for its own rows.
 
+mod budget;
 mod definition;
 mod error;
 mod field;
 mod indexer;
 mod key;
+mod merge;
+mod order;
+mod output;
 mod plan;
 mod run;
 mod scan;
 mod search;
+mod shelf;
 mod sort;
 mod span;
+#[cfg(test)]
+mod tests;
 mod typed;
 mod typed_key;
 mod unique;

@@ -1,95 +1,170 @@
-//! Writes a run. Batches of rows are sorted, each within the processor's cache, and then merged range by range of keys. Both steps use all cores.
+//! Builds a run in bounded memory. A few threads sort batches of keys, which are then [merged](super::merge).
+
+use std::ops::Range;
 
 use rayon::prelude::*;
 
+use super::budget::Budget;
 use super::error::Problem;
+use super::merge::merge;
+use super::order::{Batches, GroupSink, Ranked, place};
+use super::output::{MARK_BYTES, Output};
 use super::plan::Plan;
+use super::shelf::{ByteList, Shelf, Shelved};
 use super::span::Span;
-use crate::format::sections::index::{Group, GroupWriter, Groups, KeyOrder, write_groups};
-use crate::segment::{Words, prefetch};
+use crate::cache::{CacheError, SectionWriter, SegmentStore};
+use crate::format::sections::index::{Group, KeyOrder};
+use crate::segment::Words;
+use crate::state::Table;
 use crate::state::rows_fingerprint::ROWS_AHEAD;
-use crate::state::{Row, Table};
 
-/// The number of rows in a batch.
-const BATCH: u32 = 1 << 13;
-/// The most ranges of keys. Each batch is cut into that many pieces.
-const RANGES: usize = 256;
+/// The number of rows that are located together, so that their values can be prefetched.
+const LOCATED_ROWS: u32 = 1 << 10;
 
-/// Returns the framed section with the keys of all rows in `span`.
-pub(super) fn write_run(plan: &Plan, table: &Table, span: &Span) -> Result<Words, Problem> {
-    let rows = u32::try_from(span.rows()).map_err(|_| Problem::TooLarge)?;
-    let batches = (0..rows.div_ceil(BATCH)).into_par_iter().map(|batch| {
-        let numbers = (batch * BATCH..rows).take(BATCH as usize);
-        let rows = numbers.filter_map(|number| Some((number, span.stored_row(table, number)?)));
-        sort(plan, &rows.collect::<Vec<_>>())
-    });
-    let ranges = merge(batches.collect::<Result<_, _>>()?, plan.order);
-    write_groups(&ranges, plan.order).map_err(|_| Problem::TooLarge)
+/// How and where a run is built.
+pub(super) struct RunBuilder<'a> {
+    pub(super) order: KeyOrder,
+    pub(super) budget: Budget,
+    pub(super) segments: &'a SegmentStore,
+    /// Whether even a small run goes to `segments`, and not to the heap.
+    pub(super) is_shared: bool,
 }
 
-/// Groups rows, whose numbers ascend, by their keys.
-fn sort(plan: &Plan, rows: &[(u32, Row<'_>)]) -> Result<GroupWriter, Problem> {
-    let (mut reader, mut groups) = (plan.key_reader(), Vec::new());
-    for (at, (number, row)) in rows.iter().enumerate() {
-        if let Some((_, ahead)) = rows.get(at + ROWS_AHEAD as usize) {
-            plan.prefetch(*ahead);
-        }
-        reader.visit(*row, |key, _| {
-            Group { key, rows: &[number.to_le_bytes()] }.write(|bytes| groups.extend_from_slice(bytes));
-        })?;
+impl RunBuilder<'_> {
+    /// Writes the section with the keys of all rows in `span`.
+    pub(super) fn of_span(&self, plan: &Plan, table: &Table, span: &Span) -> Result<SectionWriter, Problem> {
+        let rows = u32::try_from(span.rows()).map_err(|_| Problem::TooLarge)?;
+        self.of_keys(rows, |numbers, sorter| {
+            let (mut reader, mut rows) = (plan.key_reader(), Vec::new());
+            for first in numbers.clone().step_by(LOCATED_ROWS as usize) {
+                let located = (first..numbers.end).take(LOCATED_ROWS as usize);
+                rows.clear();
+                rows.extend(located.filter_map(|number| Some((number, span.stored_row(table, number)?))));
+                for (at, (number, row)) in rows.iter().enumerate() {
+                    if let Some((_, ahead)) = rows.get(at + ROWS_AHEAD as usize) {
+                        plan.prefetch(*ahead);
+                    }
+                    reader.visit(*row, |key, _| sorter.push(key, *number))?;
+                }
+                sorter.check()?;
+            }
+            Ok(())
+        })
     }
-    Ok(join(&groups, plan.order))
+
+    /// Writes the section for `rows` rows. `read` pushes the keys of a range of them, row by row.
+    pub(super) fn of_keys(
+        &self,
+        rows: u32,
+        read: impl Fn(Range<u32>, &mut Sorter<'_>) -> Result<(), Problem> + Sync,
+    ) -> Result<SectionWriter, Problem> {
+        let Self { order, budget, segments, is_shared } = *self;
+        let shelf = Shelf::new(segments, budget.resident_bytes);
+        let sorters = rows.div_ceil(budget.sorter_rows).clamp(1, budget.sorters as u32);
+        let share = rows.div_ceil(sorters);
+        let sorted = (0..sorters).into_par_iter().map(|at| {
+            let [start, end] = [at, at + 1].map(|at| at.saturating_mul(share).min(rows));
+            let mut sorter = Sorter::new(self, &shelf, share as usize);
+            read(start..end, &mut sorter)?;
+            sorter.end_batch();
+            sorter.check()?;
+            Ok((sorter.batches, sorter.joined.groups))
+        });
+        let sorted: Vec<_> = sorted.collect::<Result<_, Problem>>()?;
+        let (has_spilled, spilled) = (shelf.is_full(), shelf.close()?);
+        let batches = sorted.iter().flat_map(|(batches, _)| batches);
+        let batches: Vec<_> = batches.map(|batch| batch.bytes(&spilled)).collect();
+        let bytes = batches.iter().map(|batch| batch.len()).sum();
+        let groups = sorted.iter().map(|(_, groups)| groups).sum();
+
+        let target = if is_shared || has_spilled { segments } else { &SegmentStore::heap() };
+        let marks = Shelf::new(segments, if has_spilled { 0 } else { usize::MAX });
+        let mut output = Output::new(target, marks, bytes, groups)?;
+        merge(Batches(&batches), order, budget.keys, &mut output)?;
+        drop((sorted, spilled));
+        output.finish(order)
+    }
 }
 
-/// Merges batches into ascending ranges of keys.
-fn merge(batches: Vec<GroupWriter>, order: KeyOrder) -> Vec<GroupWriter> {
-    let [sample, _, ..] = &batches[..] else { return batches };
-    // Rows lie in the order of a hash, so the keys of any batch are a random sample.
-    let step = sample.len().div_ceil(batches.len().min(RANGES)).max(1);
-    let ends: Vec<_> =
-        sample.groups().step_by(step).skip(1).map(|group| (order.rank(group.key), group.key)).collect();
-    let pieces = batches.par_iter().map(|batch| {
-        let mut rest = batch.groups();
-        let mut pieces: Vec<_> =
-            ends.iter().map(|end| rest.split_off_while(|key| (order.rank(key), key) < *end)).collect();
-        pieces.push(rest);
-        pieces
-    });
-    let pieces: Vec<_> = pieces.collect();
-    let ranges = (0..=ends.len()).into_par_iter().map(|range| {
-        let groups: Vec<_> = pieces.iter().map(|of_batch| of_batch[range].0).collect();
-        join(&groups.concat(), order)
-    });
-    ranges.collect()
+/// Turns keys, whose rows ascend, into sorted batches. It uses the same buffers for each.
+pub(super) struct Sorter<'a> {
+    builder: &'a RunBuilder<'a>,
+    shelf: &'a Shelf,
+    /// A group for each key of the next batch.
+    unsorted: ByteList,
+    ranked: Words,
+    joined: Joined,
+    batches: Vec<Shelved>,
+    failure: Option<CacheError>,
 }
 
-/// Sorts the groups in `bytes`, and joins those with equal keys. The rows of these must ascend from each to the next.
-fn join(bytes: &[u8], order: KeyOrder) -> GroupWriter {
-    let (mut ranked, mut rest) = (Vec::new(), Groups(bytes));
-    while let (left, Some(group)) = (rest.0.len(), rest.next()) {
-        ranked.push((order.rank(group.key), bytes.len() - left));
-    }
-    // A sort by numbers alone needs no branches.
-    ranked.sort_by_key(|(rank, _)| *rank);
-    let group = |start: usize| Groups(&bytes[start..]).next().expect("a group begins here");
-    let (mut joined, mut groups, mut rows) =
-        (GroupWriter::with_capacity(bytes.len()), Vec::new(), Vec::new());
-    let mut ahead = ranked.iter().skip(ROWS_AHEAD as usize);
-    for tied in ranked.chunk_by(|left, right| left.0 == right.0) {
-        ahead.by_ref().take(tied.len()).for_each(|(_, start)| prefetch(&bytes[*start]));
-        if let [(_, only)] = tied {
-            joined.push(group(*only));
-            continue;
-        }
-        groups.clear();
-        groups.extend(tied.iter().map(|(_, start)| group(*start)));
-        groups.sort_by_key(|group| group.key);
-        for equal in groups.chunk_by(|left, right| left.key == right.key) {
-            rows.clear();
-            rows.extend(equal.iter().flat_map(|group| group.rows).copied());
-            rows.dedup();
-            joined.push(Group { key: equal[0].key, rows: &rows });
+#[derive(Default)]
+struct Joined {
+    bytes: ByteList,
+    /// The number of groups in all batches so far.
+    groups: usize,
+}
+
+impl<'a> Sorter<'a> {
+    fn new(builder: &'a RunBuilder<'a>, shelf: &'a Shelf, rows: usize) -> Self {
+        let mut unsorted = ByteList::default();
+        // A list doubles, and so never outgrows a batch.
+        unsorted.reset((32 * rows).next_power_of_two().min(builder.budget.batch_bytes));
+        let ranked = Words::with_capacity(2 * rows.next_power_of_two().min(builder.budget.keys));
+        Self {
+            builder,
+            shelf,
+            unsorted,
+            ranked,
+            joined: Joined::default(),
+            batches: Vec::new(),
+            failure: None,
         }
     }
-    joined
+
+    #[inline]
+    pub(super) fn push(&mut self, key: &[u8], row: u32) {
+        let (group, budget) = (Group { key, rows: &[row.to_le_bytes()] }, &self.builder.budget);
+        if self.unsorted.len() + group.most_bytes() > budget.batch_bytes
+            || self.ranked.len() == 2 * budget.keys
+        {
+            self.end_batch();
+        }
+        self.ranked.extend_from_slice(&[self.builder.order.rank(key), place(0, self.unsorted.len())]);
+        group.write(|bytes| self.unsorted.append(bytes));
+    }
+
+    /// Fails if a batch could not be stored.
+    fn check(&mut self) -> Result<(), CacheError> {
+        self.failure.take().map_or(Ok(()), Err)
+    }
+
+    #[inline(never)]
+    fn end_batch(&mut self) {
+        if self.failure.is_none() && !self.ranked.is_empty() {
+            let (unsorted, before) = ([self.unsorted.bytes()], self.joined.groups);
+            let ranked: &mut [Ranked] = bytemuck::cast_slice_mut(&mut self.ranked[..]);
+            Batches(&unsorted).sort(ranked);
+            self.joined.bytes.reset(self.unsorted.len());
+            Batches(&unsorted).join(ranked, &mut self.joined);
+            match self.shelf.put(&mut self.joined.bytes, MARK_BYTES * (self.joined.groups - before)) {
+                Ok(batch) => self.batches.push(batch),
+                Err(error) => self.failure = Some(error),
+            }
+        }
+        self.unsorted.reset(0);
+        self.ranked.clear();
+    }
+}
+
+impl GroupSink for Joined {
+    #[inline(always)]
+    fn begin(&mut self, _rank: u64) {
+        self.groups += 1;
+    }
+
+    #[inline(always)]
+    fn append(&mut self, bytes: &[u8]) {
+        self.bytes.append(bytes);
+    }
 }

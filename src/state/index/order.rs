@@ -1,0 +1,112 @@
+//! Sorts groups without moving their bytes, and joins those with equal keys.
+
+use std::cmp::Ordering;
+
+use crate::format::sections::index::{Group, Groups, KeyOrder};
+use crate::segment::prefetch;
+use crate::state::rows_fingerprint::ROWS_AHEAD;
+
+/// The bits of a place that hold the offset in a batch. The others hold the number of the batch.
+const OFFSET_BITS: u32 = 40;
+/// Fewer keys of equal rank are compared as a whole.
+const FEW_KEYS: usize = 8;
+/// How often keys of equal rank get a new one from the bytes after their common prefix.
+const NEW_RANKS: u32 = 4;
+
+/// The rank of a group, and its place.
+pub(super) type Ranked = [u64; 2];
+
+#[inline(always)]
+pub(super) fn place(batch: usize, offset: usize) -> u64 {
+    (batch as u64) << OFFSET_BITS | offset as u64
+}
+
+/// Receives groups in the order of their keys.
+pub(super) trait GroupSink {
+    /// Announces the next group.
+    fn begin(&mut self, rank: u64);
+
+    fn append(&mut self, bytes: &[u8]);
+}
+
+/// Lists of groups. The rows of a key never descend from one place to a later one.
+#[derive(Clone, Copy)]
+pub(super) struct Batches<'b>(pub(super) &'b [&'b [u8]]);
+
+impl<'b> Batches<'b> {
+    #[inline(always)]
+    fn bytes(self, [_, place]: Ranked) -> &'b [u8] {
+        &self.0[(place >> OFFSET_BITS) as usize][(place & ((1 << OFFSET_BITS) - 1)) as usize..]
+    }
+
+    #[inline(always)]
+    fn group(self, ranked: Ranked) -> Group<'b> {
+        Groups(self.bytes(ranked)).next().expect("a group begins here")
+    }
+
+    /// Compares the keys of two groups.
+    #[inline(always)]
+    pub(super) fn compare(self, left: Ranked, right: Ranked) -> Ordering {
+        left[0].cmp(&right[0]).then_with(|| self.group(left).key.cmp(self.group(right).key))
+    }
+
+    /// Sorts groups by their keys, and then by their places. Allocates nothing.
+    pub(super) fn sort(self, ranked: &mut [Ranked]) {
+        self.sort_with(ranked, NEW_RANKS);
+    }
+
+    fn sort_with(self, ranked: &mut [Ranked], new_ranks: u32) {
+        // A sort by numbers alone needs no branches.
+        ranked.sort_unstable_by_key(|[rank, _]| *rank);
+        for tied in ranked.chunk_by_mut(|left, right| left[0] == right[0]).filter(|tied| tied.len() > 1) {
+            if tied.len() < FEW_KEYS || new_ranks == 0 {
+                tied.sort_unstable_by_key(|ranked| (self.group(*ranked).key, ranked[1]));
+            } else if let Some(shared) = self.common_prefix(tied) {
+                let rank = tied[0][0];
+                for ranked in &mut *tied {
+                    ranked[0] = KeyOrder::Sorted.rank(&self.group(*ranked).key[shared..]);
+                }
+                self.sort_with(tied, new_ranks - 1);
+                for ranked in tied {
+                    ranked[0] = rank;
+                }
+            } else {
+                tied.sort_unstable_by_key(|[_, place]| *place);
+            }
+        }
+    }
+
+    /// Returns the number of bytes with which all keys begin, or `None` if the keys are equal.
+    fn common_prefix(self, tied: &[Ranked]) -> Option<usize> {
+        let (mut shared, mut longest) = (self.group(tied[0]).key, 0);
+        for key in tied.iter().map(|ranked| self.group(*ranked).key) {
+            longest = longest.max(key.len());
+            if !key.starts_with(shared) {
+                shared = &shared[..shared.iter().zip(key).take_while(|(left, right)| left == right).count()];
+            }
+        }
+        (longest > shared.len()).then_some(shared.len())
+    }
+
+    /// Passes one group for each key of the `sorted` ones to `sink`.
+    pub(super) fn join(self, sorted: &[Ranked], sink: &mut impl GroupSink) {
+        let mut ahead = sorted.iter().skip(ROWS_AHEAD as usize);
+        for equal in sorted.chunk_by(|left, right| self.compare(*left, *right).is_eq()) {
+            ahead.by_ref().take(equal.len()).for_each(|ranked| prefetch(&self.bytes(*ranked)[0]));
+            let first = self.group(equal[0]);
+            sink.begin(equal[0][0]);
+            if equal.len() == 1 {
+                first.write(|bytes| sink.append(bytes));
+                continue;
+            }
+            // A record can have the same key several times.
+            let pieces = equal.iter().scan(None, |last, ranked| {
+                let rows = self.group(*ranked).rows;
+                let is_repeated = std::mem::replace(last, rows.last()) == rows.first();
+                Some(&rows[usize::from(is_repeated)..])
+            });
+            Group::write_key(first.key, pieces.clone().map(<[_]>::len).sum(), |bytes| sink.append(bytes));
+            pieces.for_each(|rows| sink.append(rows.as_flattened()));
+        }
+    }
+}
