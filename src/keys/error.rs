@@ -121,7 +121,7 @@ pub enum TrustError {
     )]
     Held,
     /// There is no entry to repair from.
-    #[error("there is no log entry {entry}; choose one that the log still has")]
+    #[error("there is no log entry {entry}; choose one that `hollowcast log URL` still shows")]
     NoEntry {
         /// The number of the entry.
         entry: Sequence,

@@ -8,6 +8,7 @@
 mod change;
 mod error;
 mod reader;
+mod restore;
 mod revision;
 mod seal;
 
@@ -17,6 +18,7 @@ use futures::{FutureExt, StreamExt, TryStreamExt, stream};
 pub use change::{Change, change, is_change};
 pub(crate) use error::RulesError;
 pub(crate) use reader::RuleReader;
+pub(crate) use restore::restore;
 pub use revision::{Revision, Rule, UnverifiedRevision};
 pub(crate) use seal::Seal;
 pub use seal::{TAG, is_unchecked};

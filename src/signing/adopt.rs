@@ -45,7 +45,10 @@ impl Signer {
             };
             let unchecked = self.dataset.clone().with_keys(Keys::default());
             let mut tail = Tail::new(if is_listed { self.dataset.clone() } else { unchecked.clone() });
-            let tail = tail.find().await?;
+            let tail = match tail.find().await {
+                Ok(tail) => tail,
+                Err(error) => return Err(self.unless_never_signed(error, None).await),
+            };
             let random = || DatasetId(self.dataset.environment().random.next_bytes());
             let id = tail.map_or_else(random, |tail| tail.entry.dataset);
             let (own_keys, trusted) = keys.adopting(id)?;

@@ -24,7 +24,10 @@
 //! append, so keys change without a restart.
 
 mod adopt;
+mod publishers;
+mod repair;
 mod signer;
+mod survey;
 
 use futures::{StreamExt, TryStreamExt};
 
@@ -33,6 +36,9 @@ pub use crate::keys::{
 };
 pub use crate::log::Signed;
 pub use adopt::Adoption;
+#[doc(hidden)]
+pub use publishers::unlisted_publishers;
+pub use repair::RepairPlan;
 pub(crate) use signer::Renewal;
 pub use signer::Signer;
 

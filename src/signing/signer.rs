@@ -1,4 +1,4 @@
-//! Renews and repairs the log of a signed dataset, and turns signing off.
+//! Renews the signature of a dataset, and turns signing off.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -6,17 +6,13 @@ use std::time::Duration;
 use crate::announce::Bus;
 use crate::error::Result;
 use crate::format::ensure_storable;
-use crate::identifiers::{Nonce, Sequence};
+use crate::identifiers::Nonce;
 use crate::keys::{Keys, TrustError, Trusted};
 use crate::loader::Chain;
 use crate::log::liveness::HeartbeatTask;
-use crate::log::signature::verify;
-use crate::log::{Announcer, Claim, EntryKind, Log, LogEntry, LogError, Operation, StoredEntry, Tail};
+use crate::log::{Announcer, EntryKind, Log, LogEntry, LogError, Operation, StoredEntry, Tail};
 use crate::progress::Progress;
-use crate::store::{Dataset, ObjectKind, ObjectName};
-
-/// The most numbers that a repair skips. Entries that are further ahead could use up all numbers.
-const LONGEST_SKIP: u64 = 1 << 32;
+use crate::store::Dataset;
 
 /// Turns signing on and off, renews signatures and repairs the log. It needs no producer.
 pub struct Signer {
@@ -24,9 +20,10 @@ pub struct Signer {
     pub(super) by: String,
     pub(super) message: String,
     pub(super) progress: Arc<dyn Progress>,
+    pub(super) accepts_loss: bool,
     announcer: Announcer,
     /// Keeps the position between renewals.
-    tail: Tail,
+    pub(super) tail: Tail,
 }
 
 /// An entry that changes nothing. It has an existing kind, because older releases refuse new ones.
@@ -47,6 +44,7 @@ impl Signer {
             by: by.into(),
             message: String::new(),
             progress: Arc::new(()),
+            accepts_loss: false,
             announcer: Announcer::new(dataset),
             tail: Tail::new(dataset.clone()),
         }
@@ -97,40 +95,6 @@ impl Signer {
         self.append_renewal().await.map(Some)
     }
 
-    /// Reads entry `from`, which must be signed with a key of the trust file. A person should look at it before [`Signer::repair`].
-    ///
-    /// # Errors
-    /// `NotFound` if the log lacks the entry; otherwise as [`Signer::renew`].
-    pub async fn valid_entry(&self, from: Sequence) -> Result<LogEntry> {
-        Ok(self.read_valid(from).await?.entry)
-    }
-
-    /// Continues the log with the state of the valid entry `from`. All later entries become void, and the producer is fenced.
-    ///
-    /// The new entry is numbered above all stored ones and `above`, the highest entry that any host has accepted. Consumers with keys load a snapshot.
-    ///
-    /// # Errors
-    /// As [`Signer::valid_entry`]; `Invalid` if the log has an entry with an absurd number, which must be deleted first.
-    pub async fn repair(&mut self, from: Sequence, above: Option<Sequence>) -> Result<LogEntry> {
-        let base = self.read_valid(from).await?;
-        let listed = self.dataset.list(ObjectKind::Log, None).await?.into_iter();
-        let numbers = listed.filter_map(|object| match object.name {
-            ObjectName::LogEntry(sequence) => Some(sequence),
-            _ => None,
-        });
-        let below_min = Sequence(self.trusted()?.min_entry.0.saturating_sub(1));
-        let highest = numbers.chain(above).fold(from.max(below_min), Sequence::max);
-        if highest.0 - from.0 > LONGEST_SKIP {
-            return Err(TrustError::TooHigh { entry: highest }.into());
-        }
-        let claim = Claim { new_dataset: base.entry.dataset, fences: Some(base.entry.holder) };
-        let mut log = self.log(&self.dataset, &format!("repair from entry {from}"))?;
-        let entry = log.append_to(Some(&base), &claim, Some(Sequence(highest.0 + 1))).await?;
-        self.conclude(&mut log, &entry).await;
-        self.tail = log.tail().clone();
-        Ok(entry)
-    }
-
     /// Appends an unsigned entry, so that writers without keys can continue. Processes whose trust file has keys for the dataset refuse it.
     ///
     /// # Errors
@@ -152,7 +116,7 @@ impl Signer {
         Ok(tail)
     }
 
-    fn trusted(&self) -> Result<Arc<Trusted>> {
+    pub(super) fn trusted(&self) -> Result<Arc<Trusted>> {
         let (trusted, _) =
             self.dataset.keys.for_writer(self.dataset.name())?.ok_or(TrustError::NoTrustFile)?;
         Ok(trusted)
@@ -162,12 +126,6 @@ impl Signer {
         self.trusted()?;
         Chain::read(&mut self.tail).await?;
         Ok(self.tail.known().expect("the tail was found").clone())
-    }
-
-    async fn read_valid(&self, entry: Sequence) -> Result<StoredEntry> {
-        let trusted = self.trusted()?;
-        let bytes = self.dataset.find(&ObjectName::LogEntry(entry), LogEntry::LIMIT).await?;
-        Ok(verify(bytes.ok_or(TrustError::NoEntry { entry })?, entry, &trusted, &self.dataset.keys)?)
     }
 
     pub(super) fn log(&self, dataset: &Dataset, operation: &str) -> Result<Log> {

@@ -7,6 +7,7 @@ mod bus;
 mod intrusion;
 mod judge;
 mod process;
+mod recovery;
 mod roles;
 mod run;
 mod summary;
@@ -74,6 +75,21 @@ fn all_checks_hold_against_a_writer_without_the_key() {
     let untrusted: usize = (1..=seeds).map(intrusion::run).sum();
     println!("consumers refused {untrusted} refreshes in {seeds} intrusions");
     assert!(untrusted > 0);
+}
+
+#[test]
+fn every_recovery_of_a_signed_dataset_ends_well() {
+    let run = |seed| intrusion::on_simulated_time(seed, "a recovery", recovery::play);
+    if let Some(seed) = variable("HOLLOWCAST_SIMULATION_SEED") {
+        return println!("{:?}", run(seed));
+    }
+    let seeds = (variable("HOLLOWCAST_SIMULATION_REFRESHES").unwrap_or(REFRESHES) / 4000).max(20);
+    let taken: Vec<_> = (1..=seeds).flat_map(run).collect();
+    for way in recovery::WAYS {
+        let count = taken.iter().filter(|taken| **taken == way).count();
+        println!("{count} of {} recoveries: {way}", taken.len());
+        assert!(count > 0, "{way}");
+    }
 }
 
 #[test]

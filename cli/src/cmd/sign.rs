@@ -8,7 +8,7 @@ use hollowcast::Dataset;
 use hollowcast::identifiers::Sequence;
 use hollowcast::identity::user_and_host;
 use hollowcast::log::LogEntry;
-use hollowcast::signing::{Signer, signer_of};
+use hollowcast::signing::{RepairPlan, Signer, signer_of};
 use serde_json::{Value, json};
 
 use crate::arguments::{Common, DatasetUrl};
@@ -48,6 +48,9 @@ pub(crate) struct Sign {
     /// The highest entry that consumers have seen, if the log has lost it; see the metric `hollowcast_trust_entry`
     #[arg(long, requires = "from", conflicts_with_all = ["adopt", "off"], value_name = "ENTRY")]
     above: Option<u64>,
+    /// Repair although versions of the entry are gone; new hosts then cannot start until you publish all records
+    #[arg(long, requires = "from", conflicts_with_all = ["adopt", "off"])]
+    accept_loss: bool,
     /// Repair without asking
     #[arg(long, requires = "from", conflicts_with_all = ["adopt", "off"])]
     yes: bool,
@@ -64,6 +67,7 @@ impl Sign {
     pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
         let dataset = self.dataset.open(common)?;
         let mut signer = Signer::new(&dataset, user_and_host()).bus(&bus::open(common)?).progress(bars());
+        signer = signer.accept_loss(self.accept_loss);
         if let Some(why) = &self.message {
             signer = signer.message(why)?;
         }
@@ -84,7 +88,8 @@ impl Sign {
     async fn repair(&self, signer: &mut Signer, dataset: &Dataset, from: Sequence) -> Result<Report> {
         // Nobody should confirm what then fails for lack of a key.
         dataset.signs()?;
-        let valid = signer.valid_entry(from).await?;
+        let above = self.above.map(Sequence);
+        let RepairPlan { state: valid, lost, .. } = signer.plan_repair(from, above).await?;
         message(format_args!(
             "entry {from} of {}, written by {}, signed by {}: consumers get version {}",
             time(valid.at),
@@ -93,17 +98,38 @@ impl Sign {
             valid.target(DEFAULT_RING).version(),
         ));
         notes::of_holds(&valid).into_iter().for_each(message);
-        message("a repair undoes all that followed: versions, pins and steps of rollouts");
+        message(
+            "a repair undoes all that followed: versions, pins, steps of rollouts, and rules that another key has stored",
+        );
+        if let Some(version) = lost {
+            message(format_args!(
+                "version {version} is gone; after the repair, run {}",
+                steps_after_loss(&valid)
+            ));
+        }
         if !self.yes {
             confirm(from).await?;
         }
-        let entry = signer.repair(from, self.above.map(Sequence)).await?;
+        let entry = signer.repair(from, above).await?;
         let number = entry.sequence;
         let text = format!(
             "repaired: entry {number} has the state of entry {from}; set `min_entry = {number}` in the trust file\n"
         );
         Ok(Report::new(text, dataset, &entry))
     }
+}
+
+/// The commands that replace the versions of `entry`, and remove them from the log.
+fn steps_after_loss(entry: &LogEntry) -> String {
+    let unpins = entry.targets.iter().filter(|target| target.is_pinned()).map(|target| match &*target.ring {
+        "" => "`hollowcast unpin URL --now`, ".to_owned(),
+        ring => format!("`hollowcast unpin URL --ring {ring}`, "),
+    });
+    format!(
+        "`hollowcast publish URL FILE --accept-break --now` with all records, {}`hollowcast snapshot URL` and \
+         `hollowcast retain URL --keep 1 --max-age 0s`",
+        unpins.collect::<String>()
+    )
 }
 
 /// The result, in both forms.

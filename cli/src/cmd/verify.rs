@@ -18,7 +18,8 @@ use crate::progress::bars;
 /// Fetch and check all objects of a dataset
 ///
 /// Checks checksums and structure, the stored rules, and the fingerprint of each version along the deltas and reverse deltas. Names each object that is damaged or
-/// missing. With a trust file, it also checks signatures and digests, and tells how old the newest signature is.
+/// missing. With a trust file, it also checks signatures and digests, tells how old the newest signature is, and notes if a key
+/// that the file does not list published a current version.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast verify ./data/airports
@@ -40,6 +41,7 @@ impl Verify {
         let checked = hollowcast::tools::verify(&dataset, options).await?;
         hollowcast::rules::read(&dataset).await?;
         let signed = hollowcast::signing::newest(&dataset).await?;
+        let unlisted = hollowcast::signing::unlisted_publishers(&dataset).await?;
         if common.json {
             print_json(&json!({
                 "clean": true,
@@ -50,6 +52,7 @@ impl Verify {
                 "bytes": checked.bytes,
                 "signatures_checked": signed.is_some(),
                 "signature": signed.as_ref().map(signature_json),
+                "unlisted_publishers": unlisted.iter().map(publisher_json).collect::<Vec<_>>(),
             }))?;
         } else {
             let line = format!(
@@ -61,7 +64,7 @@ impl Verify {
                 bytes(checked.bytes),
                 signed.as_ref().map_or_else(|| "signatures not checked".to_owned(), signature_text),
             );
-            print(line.as_bytes())?;
+            print((line + &unlisted.iter().map(publisher_text).collect::<Vec<_>>().concat()).as_bytes())?;
         }
         Ok(exit::DONE)
     }
@@ -74,6 +77,20 @@ fn signature_text(signed: &Signed) -> String {
     };
     let key = key_text(signed);
     format!("signatures checked: {key} signed entry {} at {}, {age} ago", signed.entry, time(signed.at))
+}
+
+fn publisher_text((version, signed): &(Version, Signed)) -> String {
+    format!(
+        "note: version {version} was published with the key {}, which the trust file does not list (entry {}). That is normal after a rotation; \
+         if the key was stolen, repair the log with `hollowcast sign URL --from ENTRY`, from an entry before the theft\n",
+        signed.key, signed.entry
+    )
+}
+
+fn publisher_json((version, signed): &(Version, Signed)) -> Value {
+    let mut json = signature_json(signed);
+    json["version"] = version.0.into();
+    json
 }
 
 fn signature_json(signed: &Signed) -> Value {

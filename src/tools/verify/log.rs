@@ -14,7 +14,7 @@ use crate::error::Result;
 use crate::identifiers::{ContentHash, Sequence};
 use crate::loader::Chain;
 use crate::log::signature::Annex;
-use crate::log::{EntryKind, LogEntry, StoredEntry, idle, newest_first};
+use crate::log::{EntryKind, LogEntry, LogError, StoredEntry, idle, newest_first};
 use crate::store::{Dataset, ObjectName};
 
 /// Reads all entries from the newest back, and returns their number.
@@ -29,7 +29,13 @@ pub(super) async fn verify(
     }
     let mut entries = pin!(newest_first(dataset, usize::MAX).await?);
     let (mut checked, mut gaps, mut after) = (0, Vec::new(), None::<StoredEntry>);
+    let mut repaired = Sequence(0);
     while let Some(stored) = entries.next().await {
+        // The entries before a repair may be forged, and nothing depends on them. They can outlast the repair's own entry.
+        let number = stored.as_ref().map_or_else(LogError::oversized_entry, |(sequence, _)| Some(*sequence));
+        if number.is_some_and(|number| number < repaired) {
+            break;
+        }
         let Some((sequence, bytes)) = damage.note(stored)? else {
             after = None;
             continue;
@@ -44,7 +50,6 @@ pub(super) async fn verify(
         // An entry below a gap may be void: a delayed request created it again after retention had deleted it.
         let next = after.take_if(|after| sequence.0 + 1 == after.entry.sequence.0);
         gaps.extend(after.and_then(|after| gap_below(&after.entry, entry.as_ref(), tail)));
-        let is_repair = Annex::of(&bytes).is_some_and(|annex| annex.repaired == sequence);
         let is_linked = sequence == tail.sequence || next.is_some();
         let hash = announced
             .filter(|announced| announced.sequence == sequence)
@@ -56,12 +61,16 @@ pub(super) async fn verify(
         };
         after = damage.note(decoded)?;
         checked += 1;
-        // The entries before a repair may be forged, and nothing depends on them.
-        if is_repair && after.take().is_some() {
-            break;
+        if let Some(annex) = after.as_ref().and_then(|after| Annex::of(&after.bytes)) {
+            repaired = repaired.max(annex.repaired);
         }
     }
-    gaps.extend(after.and_then(|after| gap_below(&after.entry, None, tail)));
+    if let Some(oldest) = after.map(|after| after.entry).filter(|oldest| oldest.sequence != repaired) {
+        // A repair is a claim, and so may have been an idle one.
+        let may_be_idle = repaired.0 > 0 && oldest.kind == EntryKind::Claim;
+        let gap = gap_below(&oldest, None, tail);
+        gaps.extend(gap.map(|gap| Gap { is_of_idle_claims: gap.is_of_idle_claims || may_be_idle, ..gap }));
+    }
     if !gaps.is_empty() {
         // Retention may have deleted idle claims after a later tail.
         let newest = Chain::open(dataset).await?.entry().sequence;

@@ -22,8 +22,9 @@ use crate::model::choices::Choices;
 use crate::support::cities::cities;
 use crate::world::DATASET;
 use owner::Owner;
+pub(crate) use owner::log_of;
 
-const RINGS: [&str; 2] = ["", "canary"];
+pub(crate) const RINGS: [&str; 2] = ["", "canary"];
 /// The number of attacks and repairs in a run.
 const ROUNDS: usize = 4;
 
@@ -32,13 +33,22 @@ type Content = BTreeMap<u32, String>;
 
 /// Runs `seed`. Returns the number of refreshes that were refused as untrusted.
 pub(crate) fn run(seed: u64) -> usize {
+    on_simulated_time(seed, "an intrusion", play)
+}
+
+/// Plays `seed` on one thread. A failure names the seed and `what` was played.
+pub(crate) fn on_simulated_time<T: Send, F: Future<Output = T>>(
+    seed: u64,
+    what: &str,
+    play: fn(u64) -> F,
+) -> T {
     let outcome = hollowcast::on_one_thread(|| {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();
         runtime.expect("a runtime").block_on(AssertUnwindSafe(play(seed)).catch_unwind())
     });
     outcome.unwrap_or_else(|panic| {
         let failure = panic.downcast_ref::<String>().map_or("a panic", String::as_str);
-        panic!("seed {seed} failed: an intrusion\n{failure}")
+        panic!("seed {seed} failed: {what}\n{failure}")
     })
 }
 
@@ -78,7 +88,7 @@ async fn play(seed: u64) -> usize {
 }
 
 /// The dataset for a new process.
-fn connect(store: &FaultyStore, choices: &mut Choices) -> Dataset {
+pub(crate) fn connect(store: &FaultyStore, choices: &mut Choices) -> Dataset {
     let faults = Faults { latency: Duration::from_millis(50), request_fails: 3, ..Faults::none() };
     let client = Arc::new(store.another_client(choices.number(), faults));
     faulty::dataset(&client, DATASET, faulty::environment(choices.number()))

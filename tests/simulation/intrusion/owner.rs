@@ -93,7 +93,7 @@ impl Owner {
         }
         let (from, above) = (intact.map_or(*last, |(entry, _)| *entry), Some(*last));
         let before = log_of(&self.store).await;
-        Signer::new(&dataset, "owner").repair(from, above).await.unwrap();
+        Signer::new(&dataset, "owner").accept_loss(true).repair(from, above).await.unwrap();
         for ring in ["canary", ""] {
             let _ = Operator::new(&dataset, "owner").unpin_with(ring, Staging::Now).await;
         }
@@ -145,7 +145,7 @@ impl Owner {
 }
 
 /// Reads all entries, without faults and without a delay.
-pub(super) async fn log_of(store: &FaultyStore) -> BTreeMap<Sequence, Bytes> {
+pub(crate) async fn log_of(store: &FaultyStore) -> BTreeMap<Sequence, Bytes> {
     let dataset = faulty::dataset(&Arc::new(store.clone()), DATASET, faulty::environment(0));
     let mut entries = BTreeMap::new();
     for object in dataset.list(ObjectKind::Log, None).await.unwrap() {

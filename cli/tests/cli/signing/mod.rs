@@ -4,6 +4,7 @@ mod commands;
 mod page;
 #[cfg(feature = "services")]
 mod readiness;
+mod recovery;
 mod rules;
 #[cfg(feature = "services")]
 mod services;

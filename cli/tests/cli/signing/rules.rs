@@ -131,7 +131,6 @@ fn the_rules_of_a_revoked_key_do_not_count_after_the_repair() {
         .file("trust.toml", trust.replace(&site.key, &format!("{}\", second = \"{new_key}", site.key)));
     site.run(&OWNER, "sign", &["--from", &before_theft, "--yes"]).succeeds();
     site.sandbox.file("trust.toml", trust.replace(&site.key, &new_key));
-    break_rule(&site).fails(7, &["lacks the key"]);
-    fs::remove_file(revision(&site.sandbox, 2)).unwrap();
+    site.run(&READER, "verify", &[]).succeeds();
     break_rule(&site).fails(3, &[BROKEN]);
 }
