@@ -119,6 +119,13 @@ test-workbooks: ## Publish workbooks of openpyxl, XlsxWriter, pandas and LibreOf
 	$(if $(HOLLOWCAST_PROGRAM),,cargo build --locked -p hollowcast-cli)
 	PYTHONPATH=$(SERVERS)/workbooks python3 -B scripts/workbooks.py $(or $(HOLLOWCAST_PROGRAM),$(or $(CARGO_TARGET_DIR),target)/debug/hollowcast) $(or $(SEED),1)
 
+.PHONY: test-kubernetes test-compose
+test-kubernetes: ## Try the chart on a node of its own, under load and with bad versions; needs root; PARTS="page fleet kv" chooses parts; see docs/internals/cluster.md
+	integration/cluster/trial.sh kubernetes $(PARTS)
+
+test-compose: ## Try docker-compose.yml on a Docker engine of its own; needs root; see docs/internals/cluster.md
+	integration/cluster/trial.sh compose
+
 test-upgrade: ## Run producers, consumers and commands of an older commit beside today's
 	scripts/upgrade.sh
 

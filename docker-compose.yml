@@ -4,12 +4,16 @@
 #   http://localhost:3000    the dashboard
 #   http://localhost:9090    Prometheus and its alerts
 #
-# A new version comes every minute. `docker kill hollowcast-producer-1` lets the second producer take over.
+# A new version comes every minute. One of two producers is active. Kill it, and the other takes over:
+#
+#   docker kill $(docker compose logs producer | grep -m 1 'active in epoch' | sed 's/ .*//; s/^/hollowcast-/')
 #
 # `docker compose --profile postgres up` adds the dataset `shop`, which follows a database:
 #
 #   docker compose exec postgres psql -U postgres shop -c "UPDATE product SET price = 5 WHERE id = 1"
-#   curl localhost:8080/api/shop/Product/1
+#   curl --fail --retry 15 --retry-delay 3 --retry-all-errors localhost:8080/api/shop/Product/1
+#
+# Readers look for new datasets every 30 seconds, so the first answer may take that long.
 
 name: hollowcast
 

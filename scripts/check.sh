@@ -188,10 +188,10 @@ print(*(t["name"] for p in json.load(sys.stdin)["packages"] for t in p["targets"
 
 scripts_pass_their_linters() {
     "$tools/shellcheck/shellcheck" .ci/run scripts/{check,demo-languages,readers,rustc-for-tests,spark,version}.sh scripts/dist/*.sh \
-        tests/released/*.sh bindings/corpus/{.,accessors}/*.sh || return
+        tests/released/*.sh bindings/corpus/{.,accessors}/*.sh integration/cluster/*.sh helm/hollowcast/files/*.sh || return
     "$tools/actionlint/actionlint" -shellcheck "$tools/shellcheck/shellcheck" || return
     local python=(env "PYTHONPATH=$(realpath "$tools/pytest")" python3 -B -m)
-    "${python[@]}" ruff check --quiet --no-cache scripts tests/released helm bindings/corpus examples/languages benches/rivals integration/servers || return
+    "${python[@]}" ruff check --quiet --no-cache scripts tests/released helm bindings/corpus examples/languages benches/rivals integration/{cluster,servers} || return
     (cd tests/released && "${python[@]}" mypy --strict --cache-dir /dev/null ./*.py rust/*.py) || return
     MYPYPATH=bindings/python "${python[@]}" mypy --strict --follow-imports silent --cache-dir /dev/null examples/languages/follow.py || return
     "${python[@]}" mypy --strict --follow-imports silent --cache-dir /dev/null scripts/*.py scripts/dist/*.py benches/rivals/*.py integration/servers/releases/*.py || return

@@ -238,6 +238,11 @@ ingress:
   annotations: {}
   tlsSecret: ""
 
+# `helm test` looks a record up through the readers' Service.
+test:
+  # Existing Secrets with a token as HOLLOWCAST_HTTP_TOKEN. The default is reader.secrets; with reader.tokensSecret, name one here.
+  secrets: []
+
 # Metrics, alerts and a dashboard. Needs the Prometheus operator, for example from kube-prometheus-stack.
 monitoring:
   enabled: false

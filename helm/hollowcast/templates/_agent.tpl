@@ -69,6 +69,7 @@ envFrom:
 {{- end }}
 securityContext:
   runAsNonRoot: true
+  runAsGroup: {{ .pod.securityContext.runAsGroup | default 65532 | int64 }}
   {{- if eq (toString .pod.securityContext.runAsUser) "0" }}
   runAsUser: 65532
   {{- end }}

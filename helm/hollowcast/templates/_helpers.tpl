@@ -25,6 +25,13 @@ matchExpressions:
   - { key: app.kubernetes.io/name, operator: In, values: [hollowcast, hollowcast-canary] }
 {{- end -}}
 
+{{/* The labels of the pod of `helm test`, which is neither scraped nor a reader. */}}
+{{- define "hollowcast.testSelector" -}}
+app.kubernetes.io/name: hollowcast-test
+app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/component: test
+{{- end -}}
+
 {{- define "hollowcast.labels" -}}
 {{ include "hollowcast.selector" . }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}

@@ -120,6 +120,8 @@ containers:
         sleep: { seconds: 5 }
     {{- end }}
     securityContext:
+      # Some runtimes ignore the group of the image, and take 0. On the pod, they would refuse a group without a user.
+      runAsGroup: {{ dig "securityContext" "runAsGroup" 65532 (.settings.pod | default dict) | int64 }}
       allowPrivilegeEscalation: false
       readOnlyRootFilesystem: true
       capabilities: { drop: [ALL] }

@@ -21,6 +21,9 @@ spec:
       {{- with .from }}
       from:
         {{- toYaml . | nindent 8 }}
+        {{- if $.Values.reader.enabled }}
+        - podSelector: { matchLabels: {{ include "hollowcast.testSelector" $ | fromYaml | toJson }} }
+        {{- end }}
       {{- end }}
   {{- with .to }}
   egress:

@@ -133,6 +133,10 @@ class Pods(unittest.TestCase):
         order = list(variables("own-pods", "kv"))
         self.assertLess(order.index("POD_NAME"), order.index("HOLLOWCAST_KV_ADDRESS"))
 
+    def test_no_container_has_the_group_of_root(self):
+        for role in ROLES:
+            self.assertEqual(pod("own-pods", role)["spec"]["containers"][0]["securityContext"]["runAsGroup"], 65532)
+
     def test_only_a_volume_that_belongs_to_root_gets_a_group(self):
         for release, group in ("own-pods", 65532), ("minimal", None), ("node-reader", None):
             self.assertEqual(pod(release, "reader")["spec"]["securityContext"].get("fsGroup"), group)
