@@ -31,17 +31,26 @@ impl AvroSchema {
     pub(super) fn parse(texts: &[String], id: Option<u32>) -> Result<Self, String> {
         AnyName::install();
         let (mut types, mut kind, mut plain) = (AvroTypes::new(id), Kind::Unknown, Vec::new());
-        for text in texts {
-            let mut json: Value = serde_json::from_str(text).map_err(|error| error.to_string())?;
-            // The library panics if the name of a referenced schema is not that of its type.
-            if plain.len() + 1 < texts.len() && json["type"]["name"].is_string() {
-                return Err(
-                    "a referenced schema has a named type in place of record, enum or fixed".to_owned()
-                );
+        for (at, text) in texts.iter().enumerate() {
+            let is_referenced = at + 1 < texts.len();
+            let parts = match serde_json::from_str(text).map_err(|error| error.to_string())? {
+                // A file of shared types is a union of them, but the library refers only to schemas with a name.
+                Value::Array(all) if is_referenced => {
+                    all.into_iter().filter(|part| part["name"].is_string()).collect()
+                }
+                json => vec![json],
+            };
+            for mut json in parts {
+                // The library panics if the name of a referenced schema is not that of its type.
+                if is_referenced && json["type"]["name"].is_string() {
+                    return Err(
+                        "a referenced schema has a named type in place of record, enum or fixed".to_owned()
+                    );
+                }
+                kind = types.read(&json)?;
+                strip(&mut json);
+                plain.push(json.to_string());
             }
-            kind = types.read(&json)?;
-            strip(&mut json);
-            plain.push(json.to_string());
         }
         let own = plain.pop().unwrap_or_default();
         let (own, mut schemas) =
@@ -50,8 +59,8 @@ impl AvroSchema {
         Ok(Self { schemas, kind: Arc::new(kind), _named: types.finish() })
     }
 
-    /// Appends a value as JSON.
-    pub(super) fn decode(&self, mut bytes: &[u8], out: &mut Vec<u8>) -> Result<(), String> {
+    /// Appends a value as JSON. Only the unions in `kind` keep the index of their branch.
+    pub(super) fn decode(&self, mut bytes: &[u8], kind: &Kind, out: &mut Vec<u8>) -> Result<(), String> {
         let reader = GenericDatumReader::builder(self.schemas.last().expect("there is a schema"));
         let value = reader
             .writer_schemata(self.schemas.iter().collect())
@@ -60,7 +69,7 @@ impl AvroSchema {
         if !bytes.is_empty() {
             return Err(format!("invalid Avro: {} bytes follow the value", bytes.len()));
         }
-        push_json(&value, &self.kind, out);
+        push_json(&value, kind, out);
         Ok(())
     }
 }

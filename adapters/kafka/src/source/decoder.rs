@@ -195,7 +195,7 @@ impl<'s> Decoder<'s> {
 /// The defaults, aliases or unions of the schema change a value that was written with it.
 pub fn decode_avro(schemas: &[String], bytes: &[u8]) -> Result<(Vec<u8>, Result<Vec<u8>, String>), String> {
     let (schema, mut json) = (AvroSchema::parse(schemas, None)?, Vec::new());
-    schema.decode(bytes, &mut json)?;
+    schema.decode(bytes, &schema.kind, &mut json)?;
     let converted = parse(&mut JsonParser::default(), &Payload::new(&json, None).json).and_then(|document| {
         let mut converted = Vec::new();
         convert(&schema.kind, only(&document), &mut converted).map_err(|fault| fault.to_string())?;

@@ -22,7 +22,7 @@ use super::resolution::Resolution;
 use super::setup::Setup;
 
 /// Followed by a number. The values of these tags are the parts of one JSON text.
-const SCHEMAS_TAG: &str = "kafka.schemas.";
+pub(super) const SCHEMAS_TAG: &str = "kafka.schemas.";
 
 /// The newest schemas, by record type.
 #[derive(Default, Serialize, Deserialize)]

@@ -95,15 +95,19 @@ impl<'s> Formats<'s> {
         }
         match &self.registered[&(subject, id)] {
             Answer::Known(Encoding::Avro(schema)) => {
-                let mut json = Vec::new();
-                schema.decode(bytes, &mut json)?;
-                Ok(Some(Payload::new(&json, Some(Arc::clone(&schema.kind)))))
+                let (kind, mut json) = (self.setup.unconverted.kind(&schema.kind), Vec::new());
+                schema.decode(bytes, &kind, &mut json)?;
+                Ok(Some(Payload::new(&json, Some(kind))))
             }
             Answer::Known(Encoding::Json) if is_json(bytes) => Ok(Some(Payload::new(bytes, None))),
             Answer::Known(Encoding::Json) => {
                 Err(format!("schema {id} is for JSON, but no JSON follows").into())
             }
             Answer::Unusable(reason) => Err(reason.clone().into()),
+            // Small binary integers begin like this id, which no schema has.
+            Answer::Unknown { .. } if subject.is_key && id == SchemaId::Number(0) => {
+                Err(format!("{registry} has no schema 0: for an integer, set kafka.key_format").into())
+            }
             Answer::Unknown { .. } => Err(format!("{registry} has no schema {id}").into()),
         }
     }
@@ -158,7 +162,10 @@ impl<'s> Formats<'s> {
             }
             remember(&mut self.connect, schema.to_owned(), Arc::new(Kind::of_connect(&json)?));
         }
-        Ok(Some(Payload::new(payload, self.connect.get(schema).cloned())))
+        Ok(Some(Payload::new(
+            payload,
+            self.connect.get(schema).map(|kind| self.setup.unconverted.kind(kind)),
+        )))
     }
 }
 

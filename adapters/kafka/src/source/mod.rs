@@ -33,6 +33,7 @@ mod sample;
 mod setup;
 mod topics;
 mod trail;
+mod unconverted;
 mod union;
 
 use std::path::PathBuf;

@@ -2,11 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use hollowcast::schema::Logical;
 use hollowcast_records::ingest::json_lines::{JsonParser, MAX_LINE, Members, Value};
 use serde::{Deserialize, Serialize};
 
 use super::conversion::{Storage, convert_as, push_value};
 use super::formats::Payload;
+use super::key::cell;
 use super::kind::{Field, Kind, Link, Record};
 use super::message::{member, parse, push_comma, push_name};
 use super::union::Union;
@@ -278,7 +280,29 @@ fn converted_default(field: &Field, storage: Storage) -> Option<String> {
     let (mut parser, mut out) = (JsonParser::default(), Vec::new());
     let document = parse(&mut parser, &json).ok()?;
     convert_as(&field.kind, member(document.members(), "")?, storage, &mut out).ok()?;
-    String::from_utf8(out).ok()
+    let converted = Payload::new(&out, None).json;
+    let is_valid = storage == Storage::Json
+        || suits(&field.kind, member(parse(&mut parser, &converted).ok()?.members(), "")?);
+    String::from_utf8(out).ok().filter(|_| is_valid)
+}
+
+/// Returns whether the fields for a kind can take a converted default. Writers accept any text for a UUID, and any bytes for a decimal.
+fn suits(kind: &Kind, value: Value<'_>) -> bool {
+    match (kind, value) {
+        (Kind::Labelled(Logical::Json), _) => true,
+        (Kind::Labelled(label) | Kind::Decimal { label, .. }, _) => {
+            cell(value).is_none_or(|text| label.normalized(text).is_ok())
+        }
+        (Kind::List(kind), Value::List(elements)) => elements.into_iter().all(|it| suits(kind, it)),
+        (Kind::Map(kind), Value::List(entries)) => entries.into_iter().all(|entry| match entry {
+            Value::Object(entry) => member(entry, "value").is_none_or(|it| suits(kind, it)),
+            _ => true,
+        }),
+        (Kind::Struct(_), Value::Object(members)) => {
+            members.into_iter().all(|(name, it)| kind.member(0, name).is_none_or(|kind| suits(kind, it)))
+        }
+        _ => true,
+    }
 }
 
 fn resolved_kind(rule: Option<&Rule>, written: &Kind) -> Kind {

@@ -11,6 +11,7 @@ use super::configuration::{
     Envelope, InvalidMessages, KafkaConfiguration, KeyFormat, MessageFormat, TypedTopic,
 };
 use super::registry::Registry;
+use super::unconverted::Unconverted;
 use crate::KafkaError;
 use crate::settings::{DEFAULT_TOPIC, Settings};
 
@@ -23,6 +24,7 @@ pub(super) struct Setup {
     pub(super) envelope: Envelope,
     pub(super) allow_missing: bool,
     pub(super) skips: bool,
+    pub(super) unconverted: Unconverted,
     /// The folder for messages that do not fit the memory.
     pub(super) folder: PathBuf,
 }
@@ -86,6 +88,7 @@ impl Setup {
             envelope: kafka.envelope,
             allow_missing: context.allow_missing,
             skips: kafka.invalid == InvalidMessages::Skip,
+            unconverted: Unconverted::default(),
             folder,
         })
     }

@@ -82,6 +82,8 @@ impl TopicSource {
             ));
         }
         (self.cluster, self.retention) = (cluster, retention);
+        let continued = newest.filter(|newest| !self.context.replaces(newest));
+        self.setup.unconverted.continue_from(continued.map(State::tags));
         Ok(())
     }
 
@@ -161,6 +163,7 @@ impl ChangeSource for TopicSource {
     async fn copy(&mut self) -> Result<FullCopy<Self>> {
         tracing::info!("replaying the topics from their beginning");
         self.draft = None;
+        self.setup.unconverted.begin_replay();
         let (mut readings, mut backlog) = (self.read(None), Backlog::new(&self.setup));
         let (mut seen, mut tips) = (self.trails.clone(), vec![Tips::default(); self.trails.len()]);
         let position = loop {
@@ -188,6 +191,7 @@ impl ChangeSource for TopicSource {
             position.cluster,
             self.cluster
         );
+        self.setup.unconverted.end_replay();
         block_in_place(|| backlog.order_overtaken())?;
         let draft =
             self.draft.insert(block_in_place(|| Draft::new(&self.setup, backlog, position.clone(), true)));
@@ -252,6 +256,7 @@ impl ChangeSource for TopicSource {
             .filter(|stored| !draft.is_replay && stored.offsets == position.offsets && is_recent(stored));
         let mut tags = stored.as_ref().unwrap_or(position).tags(&self.setup.topics);
         tags.extend(draft.evolution.tags(&draft.schema));
+        self.setup.unconverted.state(&mut tags);
         draft.rejections.mark(&mut draft.trails);
         Trail::state_all(&draft.trails, &self.setup.topics, &mut tags);
         Ok(Description { schema: self.draft.insert(draft).schema.clone(), tags })

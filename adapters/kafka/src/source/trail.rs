@@ -15,7 +15,7 @@ use super::position::{caught_up_of, offsets_of};
 use super::setup::Topic;
 
 /// Followed by a number. These tags are the pieces of a JSON object, which has the trail of each type.
-const TRAIL_TAG: &str = "kafka.trail.";
+pub(super) const TRAIL_TAG: &str = "kafka.trail.";
 /// The tags that the feed adds.
 const RESERVED_TAGS: usize = 4;
 const MAX_LANDMARKS: usize = 8;

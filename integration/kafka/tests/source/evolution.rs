@@ -83,6 +83,29 @@ pub(crate) fn old_avro_gets_the_defaults_and_aliases_of_the_newest_schema(site: 
     service.reaches("Item", json!([resolved("a"), resolved("c")]))
 }
 
+pub(crate) fn unsuitable_defaults_are_ignored(site: &Site) -> Result<()> {
+    const UUID: &str = "00000000-0000-0000-0000-000000000005";
+    let uuid = json!({"type": "string", "logicalType": "uuid"});
+    let money = json!({"type": "bytes", "logicalType": "decimal", "precision": 4, "scale": 2});
+    let new = json!([
+        {"name": "owner", "type": uuid, "default": ""},
+        // These four bytes are a number of nine digits.
+        {"name": "fee", "type": money, "default": "0.00"},
+        {"name": "seen", "type": {"type": "array", "items": uuid}, "default": ["none"]},
+        {"name": "maker", "type": uuid, "default": UUID},
+    ]);
+    let registry = Registry::start(&[
+        ("/schemas/ids/1", registered(&record("Item", json!([])))),
+        ("/schemas/ids/2", registered(&record("Item", new))),
+    ])?;
+    let (topic, mut service) = site.open(1, &[])?;
+    topic.put("a", framed(1, &[]))?;
+    topic.put("b", framed(2, &[bytes(UUID), bytes([1]), long(0), bytes(UUID)]))?;
+    service.start(&format!("{}{KEY}", registry.settings()))?;
+    let b = json!({"id": "b", "owner": UUID, "fee": 0.01, "seen": [], "maker": UUID});
+    service.reaches("Item", json!([{"id": "a", "maker": UUID}, b]))
+}
+
 pub(crate) fn unions_and_recursive_types_are_resolved_too(site: &Site) -> Result<()> {
     let amount = |name: &str| record(name, json!([{"name": "amount", "type": "int"}]));
     let old = json!([

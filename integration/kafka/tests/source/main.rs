@@ -1,4 +1,4 @@
-//! Kafka as the source of `hollowcast produce`. `TRIALS=poison` runs only the trials whose names contain that word.
+//! Kafka as the source of `hollowcast produce`. `TRIALS=poison` runs only the trials whose names contain that word, or one of several with commas between them.
 
 mod debezium;
 mod deletions;
@@ -9,6 +9,7 @@ mod losses;
 mod moves;
 mod reading;
 mod registry;
+mod stored;
 mod values;
 
 use std::net::SocketAddr;
@@ -109,6 +110,10 @@ fn trials_on_one_broker() -> Result<()> {
         values::a_late_schema_brings_back_the_skipped_messages,
         values::schemas_are_found_in_contexts_and_after_a_soft_deletion,
         evolution::old_avro_gets_the_defaults_and_aliases_of_the_newest_schema,
+        values::a_reference_may_be_a_union_of_shared_types,
+        stored::stored_schemas_and_trails_are_obeyed,
+        stored::stored_counts_of_whole_unions_stay_until_they_are_replaced,
+        evolution::unsuitable_defaults_are_ignored,
         evolution::unions_and_recursive_types_are_resolved_too,
         evolution::old_rows_of_kafka_connect_get_defaults_but_keep_their_nulls,
         evolution::a_lost_column_is_refused_until_it_returns_or_is_accepted,
@@ -120,7 +125,8 @@ fn trials_on_one_broker() -> Result<()> {
     ];
     let (broker, program) = (start_broker()?, built_program("hollowcast", "hollowcast-cli")?);
     let (address, wanted) = (broker.address(), std::env::var("TRIALS").unwrap_or_default());
-    let waiting = Mutex::new(trials.into_iter().filter(|(name, _)| name.contains(&wanted)));
+    let waiting =
+        Mutex::new(trials.into_iter().filter(|(name, _)| wanted.split(',').any(|word| name.contains(word))));
     let (next, failed) = (|| waiting.lock().unwrap().next(), Mutex::new(Vec::new()));
     let work = || {
         while let Some((name, trial)) = next() {

@@ -241,3 +241,23 @@ pub(crate) fn schemas_are_found_in_contexts_and_after_a_soft_deletion(site: &Sit
     service.start(&format!("{}{KEY}", registry.settings()))?;
     service.reaches("Item", json!([{"id": "a", "size": {"unit": "MM"}}]))
 }
+
+pub(crate) fn a_reference_may_be_a_union_of_shared_types(site: &Site) -> Result<()> {
+    let shared = json!([
+        {"type": "enum", "name": "Unit", "namespace": "shop", "symbols": ["MM", "KG"]},
+        record("shop.Size", json!([{"name": "unit", "type": "Unit"}, {"name": "fee", "type": money()}])),
+    ]);
+    let item =
+        json!([{"name": "unit", "type": "shop.Unit"}, {"name": "size", "type": ["null", "shop.Size"]}]);
+    let mut item = registered(&record("Item", item));
+    item["references"] = json!([{"name": "shared.avsc", "subject": "shared", "version": 1}]);
+    let registry =
+        Registry::start(&[("/schemas/ids/1", item), ("/subjects/shared/versions/1", registered(&shared))])?;
+    let (topic, mut service) = site.open(1, &[])?;
+    topic.put("a", framed(1, &[long(1), long(1), long(0), bytes([7])]))?;
+    service.start(&format!("{}{KEY}", registry.settings()))?;
+    service.reaches("Item", json!([{"id": "a", "unit": "KG", "size": {"unit": "MM", "fee": 0.07}}]))?;
+    // A writer of binary integers joins.
+    topic.put(5_i64.to_be_bytes(), framed(1, &[long(1), long(0)]))?;
+    service.logs("has no schema 0: for an integer, set kafka.key_format")
+}
