@@ -63,6 +63,7 @@ reader:
 
   # The volume for downloaded data: any volume source but a network file system, by default an emptyDir. That survives restarts of the container, but not of the pod.
   # Old data stays up to half of its size: that of `sizeLimit` or of the volume, or else the request of ephemeral-storage. config.state.budget changes that.
+  # A version that does not fit into the `sizeLimit` of an emptyDir is refused. config.state.limit sets a limit for any volume.
   state: {}
 
   volumes: []
@@ -87,7 +88,7 @@ agent:
   manifests: ""
   # The datasets that your programs may open. The default is `url`.
   datasets: []
-  # The size of the volume: five times the datasets. Old data stays up to half of it.
+  # The size of the volume: five times the datasets. Old data stays up to half of it, and a version that does not fit is refused.
   size: 2Gi
   # Memory: twice the datasets, because files count for the container that writes them.
   resources:

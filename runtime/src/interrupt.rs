@@ -34,6 +34,7 @@ pub async fn unless_interrupted<T>(follows: bool, command: impl Future<Output = 
     // In a task, because a command can compute for long without a pause.
     tokio::spawn(async move {
         let status = next_signal().await;
+        hollowcast::fleet::expect_end();
         if !follows {
             message("interrupted");
         }

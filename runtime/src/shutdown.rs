@@ -15,6 +15,7 @@ pub fn on_signal() -> io::Result<CancellationToken> {
     let requested = shutdown.clone();
     tokio::spawn(async move {
         next(&mut signals).await;
+        hollowcast::fleet::expect_end();
         tracing::info!("shutting down");
         requested.cancel();
         next(&mut signals).await;

@@ -9,6 +9,8 @@ use tempfile::{NamedTempFile, PathPersistError};
 
 use super::error::if_usable;
 use super::eviction::{Amount, Budget};
+use super::limit::{Charge, Limit};
+use super::options::limit_of_process;
 use super::seal::{Seal, boot_name};
 use super::signed::SIGNED;
 use super::space::{file_system_bytes, with_room};
@@ -37,6 +39,8 @@ struct Inner {
     environment: Environment,
     boot: String,
     budget: Budget,
+    limit: Option<Arc<Limit>>,
+    /// The size of the file system, or the limit if that is less.
     file_system_bytes: Option<u64>,
     /// Whether sections are named by their digests.
     is_signed: bool,
@@ -66,12 +70,30 @@ impl StateDirectory {
         options: StateDirectoryOptions,
         environment: Environment,
     ) -> Result<Self, CacheError> {
-        Self::open_as(path.into(), options, environment, false)
+        Self::open_within(path.into(), options, environment, limit_of_process())
+    }
+
+    /// As [`StateDirectory::open`], with a hard `limit` in bytes.
+    pub(super) fn open_within(
+        path: PathBuf,
+        options: StateDirectoryOptions,
+        environment: Environment,
+        limit: Option<u64>,
+    ) -> Result<Self, CacheError> {
+        let limit = limit.map(|bytes| Limit::of(&path, bytes, &environment));
+        Self::new(path, options, environment, limit, false).opened()
     }
 
     /// Opens the directory for processes with keys, which lies within this one and has a budget of its own.
     pub(super) fn open_signed(&self) -> Result<Self, CacheError> {
-        Self::open_as(self.path().join(SIGNED), self.options().clone(), self.environment().clone(), true)
+        self.twin().opened()
+    }
+
+    /// Returns `signed/` for the directory around it, and the other way round. Both share the disk and the limit.
+    pub(super) fn twin(&self) -> Self {
+        let Inner { options, environment, limit, is_signed, .. } = &*self.0;
+        let path = if *is_signed { self.root().to_owned() } else { self.path().join(SIGNED) };
+        Self::new(path, options.clone(), environment.clone(), limit.clone(), !is_signed)
     }
 
     pub(crate) fn is_signed(&self) -> bool {
@@ -86,25 +108,38 @@ impl StateDirectory {
         }
     }
 
-    fn open_as(
+    fn new(
         path: PathBuf,
         options: StateDirectoryOptions,
         environment: Environment,
+        limit: Option<Arc<Limit>>,
         is_signed: bool,
-    ) -> Result<Self, CacheError> {
-        open_files::raise_limit();
+    ) -> Self {
         let boot = boot_name(environment.random.next_u64());
-        let file_system_bytes = file_system_bytes(&path);
+        let file_system_bytes =
+            file_system_bytes(&path).into_iter().chain(limit.as_deref().map(Limit::bytes)).min();
         let bytes = options.budget_on(file_system_bytes);
         let budget = Budget::new(Amount { bytes, sections: options.budget_sections });
-        let directory =
-            Self(Arc::new(Inner { path, options, environment, boot, budget, file_system_bytes, is_signed }));
-        directory.ensure_exists()?;
-        temporary::remove_stale(&directory.temporary_folder())?;
-        let file = directory.create_temporary()?;
-        temporary::test_locks(&file, directory.path())?;
-        directory.set_access(file.as_file(), directory.path(), directory.options().file_mode)?;
-        Ok(directory)
+        Self(Arc::new(Inner {
+            path,
+            options,
+            environment,
+            boot,
+            budget,
+            limit,
+            file_system_bytes,
+            is_signed,
+        }))
+    }
+
+    fn opened(self) -> Result<Self, CacheError> {
+        open_files::raise_limit();
+        self.ensure_exists()?;
+        temporary::remove_stale(&self.temporary_folder())?;
+        let file = self.create_temporary()?;
+        temporary::test_locks(&file, self.path())?;
+        self.set_access(file.as_file(), self.path(), self.options().file_mode)?;
+        Ok(self)
     }
 
     /// Tells whether the changes of a state, which take `bytes`, must be merged. That needs space itself, so it cannot wait until the disk is full.
@@ -267,6 +302,8 @@ impl StateDirectory {
             let failed = |source| CacheError::io("write", target, source);
             #[cfg(test)]
             super::tests::small_disk::admit(target, content.len()).map_err(failed)?;
+            let charge = Charge::to(self.limit());
+            charge.add_small_file(content.len() as u64).map_err(failed)?;
             locked.write_all(content).map_err(failed)?;
             self.set_access(&locked, &path, self.0.options.file_mode)?;
             temporary::replace(path, target)
@@ -283,6 +320,10 @@ impl StateDirectory {
 
     pub(super) fn budget(&self) -> &Budget {
         &self.0.budget
+    }
+
+    pub(super) fn limit(&self) -> Option<&Arc<Limit>> {
+        self.0.limit.as_ref()
     }
 
     pub(super) fn environment(&self) -> &Environment {

@@ -48,10 +48,10 @@ pub enum CacheError {
         /// Error of the operating system.
         source: io::Error,
     },
-    /// The disk is too small for a version, even without unused sections and kept states.
+    /// The disk or the limit is too small for a version, even without unused sections and kept states.
     #[error(
         "no space for version {version} in the state directory {path}: {source}; it needs about {needed_bytes} bytes \
-         beside the versions in use: free some space, or configure a state directory on a larger disk"
+         beside the versions in use: free some space, or configure a state directory on a larger disk or with a higher limit"
     )]
     TooSmall {
         /// The version.

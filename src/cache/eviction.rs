@@ -104,6 +104,14 @@ impl Budget {
 
     /// Frees space on a full disk, whatever the budget allows.
     pub(super) fn evict_unused(&self, directory: &StateDirectory, unused: Unused) {
+        self.evict_own(directory, unused);
+        // What was fetched before a dataset was signed would stay for ever.
+        if directory.limit().is_some() {
+            self.evict_own(&directory.twin(), unused);
+        }
+    }
+
+    fn evict_own(&self, directory: &StateDirectory, unused: Unused) {
         let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         *known = None;
         let _ = temporary::remove_stale(&directory.temporary_folder());

@@ -26,6 +26,10 @@ impl StateDirectory {
             }
             self.create_folder(folder)?;
         }
+        // The claims of `signed/` are in the directory around it.
+        if self.is_signed() && self.limit().is_some() && !is_usable(&self.root().join("tmp")) {
+            self.twin().ensure_exists()?;
+        }
         Ok(())
     }
 

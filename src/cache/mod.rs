@@ -22,7 +22,7 @@
 //!   origins/<hash of a URL>                 the id of the dataset at that URL
 //!   signed/                                 the same folders for processes with keys, with digests as the names of sections
 //!          positions/<hash of a URL>        the last log entry that the host has accepted
-//!   tmp/                                    files that a process is writing; each has a lock
+//!   tmp/                                    files that a process is writing, and its claim if there is a limit; each has a lock
 //! ```
 //!
 //! The directory is a cache: a file that is missing, unreadable or not replaceable costs a fetch, and a full disk an eviction.
@@ -34,6 +34,7 @@ mod directory;
 mod error;
 mod eviction;
 mod folders;
+mod limit;
 mod open_files;
 mod options;
 mod origin;
@@ -50,6 +51,7 @@ mod writer;
 
 pub use directory::StateDirectory;
 pub use error::CacheError;
+pub(crate) use limit::{BLOCK, Charge};
 pub use options::{StateDirectoryOptions, StateSetting};
 pub use seal::VERIFIER_VERSION;
 pub use section::SectionName;

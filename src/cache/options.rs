@@ -8,8 +8,11 @@ use crate::store::Store;
 /// The default budget on a large disk. That holds a few large datasets.
 const DEFAULT_BUDGET_BYTES: u64 = 20 << 30;
 
+/// A smaller limit is most likely a number without its unit, or a 0 that should mean none.
+const SMALLEST_LIMIT: u64 = 1_000_000;
+
 /// The settings of this process, in the order of [`Name`].
-static OF_PROCESS: [OnceLock<StateSetting>; 4] = [const { OnceLock::new() }; 4];
+static OF_PROCESS: [OnceLock<StateSetting>; 5] = [const { OnceLock::new() }; 5];
 
 /// Options of a [`StateDirectory`](super::StateDirectory).
 #[derive(Clone, Debug)]
@@ -57,6 +60,20 @@ impl Store {
         }
         Ok(options.with_settings_of_process())
     }
+
+    /// Returns the hard limit of the state directory for the datasets of this store. That of the process prevails over a configured one.
+    pub(crate) fn state_limit(&self) -> Result<Option<u64>, Error> {
+        let Some((_, text)) = self.settings.state().find(|(name, _)| *name == "limit") else {
+            return Ok(limit_of_process());
+        };
+        let wrong = |expected| Error::new(ErrorKind::Invalid, format!("state.limit = {text:?}: {expected}"));
+        Ok(limit_of_process().or(StateSetting::parse("limit", text).map_err(wrong)?.value))
+    }
+}
+
+/// Returns the hard limit that is a default of this process.
+pub(super) fn limit_of_process() -> Option<u64> {
+    OF_PROCESS[Name::Limit as usize].get()?.value
 }
 
 impl StateDirectoryOptions {
@@ -86,16 +103,22 @@ enum Name {
     DirectoryMode,
     FileMode,
     Group,
+    Limit,
 }
 
 impl StateSetting {
-    /// Reads `budget`, `directory_mode`, `file_mode` or `group`. An empty text sets nothing.
+    /// Reads `budget`, `limit`, `directory_mode`, `file_mode` or `group`. An empty text sets nothing.
     ///
     /// # Errors
     /// What was expected.
     pub fn parse(name: &str, text: &str) -> Result<Self, &'static str> {
         let (name, value, expected) = match name {
             "budget" => (Name::Budget, budget(text), "expected a size such as 500MB or 2GiB"),
+            "limit" => (
+                Name::Limit,
+                size(text).filter(|bytes| *bytes >= SMALLEST_LIMIT),
+                "expected a size of at least 1MB, such as 500MB or 2GiB",
+            ),
             "directory_mode" => (
                 Name::DirectoryMode,
                 mode(text, 0o700, 0o7777),
@@ -111,12 +134,12 @@ impl StateSetting {
                 text.parse().ok().filter(|id| *id < u64::from(u32::MAX)),
                 "expected the number of a group, which `getent group NAME` prints",
             ),
-            _ => return Err("expected the name budget, directory_mode, file_mode or group"),
+            _ => return Err("expected the name budget, limit, directory_mode, file_mode or group"),
         };
         if value.is_some() || text.is_empty() { Ok(Self { name, value }) } else { Err(expected) }
     }
 
-    /// Returns `options` with this setting.
+    /// Returns `options` with this setting. A limit is not among them: it applies by [`StateSetting::make_default`], or as an option of a store.
     #[must_use]
     pub fn applied(self, options: StateDirectoryOptions) -> StateDirectoryOptions {
         let Some(value) = self.value else { return options };
@@ -125,6 +148,7 @@ impl StateSetting {
             Name::DirectoryMode => StateDirectoryOptions { directory_mode: value as u32, ..options },
             Name::FileMode => StateDirectoryOptions { file_mode: value as u32, ..options },
             Name::Group => StateDirectoryOptions { group: Some(value as u32), ..options },
+            Name::Limit => options,
         }
     }
 
@@ -136,17 +160,20 @@ impl StateSetting {
     }
 }
 
-/// Reads bytes, with a decimal or binary unit as Kubernetes has them, and an optional `B`.
 fn budget(text: &str) -> Option<u64> {
+    // The default value itself would follow the file system.
+    size(text).map(|bytes| bytes + u64::from(bytes == DEFAULT_BUDGET_BYTES))
+}
+
+/// Reads bytes, with a decimal or binary unit as Kubernetes has them, and an optional `B`.
+fn size(text: &str) -> Option<u64> {
     let number = text.trim_end_matches(char::is_alphabetic);
     let unit = text[number.len()..].to_ascii_lowercase();
     let unit = unit.strip_suffix('b').unwrap_or(&unit);
     let (prefix, base) = unit.strip_suffix('i').map_or((unit, 1000_f64), |prefix| (prefix, 1024.0));
     let (power, _) = (0..).zip(["", "k", "m", "g", "t"]).find(|(_, known)| *known == prefix)?;
     let number = number.trim().parse::<f64>().ok().filter(|number| *number >= 0.0)?;
-    let bytes = (number * base.powi(power)) as u64;
-    // The default value itself would follow the file system.
-    Some(bytes + u64::from(bytes == DEFAULT_BUDGET_BYTES))
+    Some((number * base.powi(power)) as u64)
 }
 
 /// Reads an octal mode with all bits of `least`.

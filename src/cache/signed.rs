@@ -20,8 +20,18 @@ impl Memory {
     /// As [`Memory::open`] and [`Dataset::checks_signatures`].
     #[doc(hidden)]
     pub fn open_for(&self, dataset: &Dataset, options: StateDirectoryOptions) -> Result<SegmentStore> {
+        self.open_with_limit(dataset, options, dataset.store().state_limit()?)
+    }
+
+    /// As [`Memory::open_for`], with this hard `limit` instead of the dataset's.
+    pub(crate) fn open_with_limit(
+        &self,
+        dataset: &Dataset,
+        options: StateDirectoryOptions,
+        limit: Option<u64>,
+    ) -> Result<SegmentStore> {
         let is_signed = dataset.checks_signatures()?;
-        let segments = self.open(options, dataset.environment())?;
+        let segments = self.open_within(options, dataset.environment(), limit)?;
         match segments.state_directory().filter(|_| is_signed) {
             Some(directory) => Ok(SegmentStore::mapped(directory.open_signed()?)),
             None => Ok(segments),

@@ -6,24 +6,21 @@ use std::path::Path;
 
 use rustix::io::Errno;
 
-use super::eviction::Unused;
-use super::{CacheError, StateDirectory};
+use super::eviction::{Unused, sections};
+use super::temporary::is_unlocked;
+use super::{CacheError, Charge, StateDirectory};
 use crate::identifiers::Version;
 
-/// Tells whether a full disk or an exhausted quota is the cause of `error`.
+/// Tells whether a full disk, an exhausted quota or the limit is the cause of `error`.
 pub(crate) fn is_shortage(error: &(dyn Error + 'static)) -> bool {
     shortage_in(error).is_some()
 }
 
-/// Returns the shortage that is the cause of `error`, as the operating system reports it.
-fn shortage_in(error: &(dyn Error + 'static)) -> Option<Errno> {
+/// Returns the shortage that is the cause of `error`.
+fn shortage_in<'e>(error: &'e (dyn Error + 'static)) -> Option<&'e io::Error> {
     let causes = std::iter::successors(Some(error), |error| (*error).source());
-    let mut kinds = causes.filter_map(|cause| cause.downcast_ref::<io::Error>()).map(io::Error::kind);
-    kinds.find_map(|kind| match kind {
-        io::ErrorKind::StorageFull => Some(Errno::NOSPC),
-        io::ErrorKind::QuotaExceeded => Some(Errno::DQUOT),
-        _ => None,
-    })
+    let mut causes = causes.filter_map(|cause| cause.downcast_ref::<io::Error>());
+    causes.find(|cause| matches!(cause.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded))
 }
 
 impl StateDirectory {
@@ -34,8 +31,45 @@ impl StateDirectory {
         version: Version,
         needed_bytes: u64,
     ) -> Option<CacheError> {
-        let source = shortage_in(error)?.into();
+        let cause = shortage_in(error)?;
+        let source = match self.limit() {
+            _ if cause.kind() == io::ErrorKind::StorageFull => Errno::NOSPC.into(),
+            Some(limit) if cause.raw_os_error().is_none() => limit.reached(),
+            _ => Errno::DQUOT.into(),
+        };
         Some(CacheError::TooSmall { version, path: self.path().to_owned(), needed_bytes, source })
+    }
+
+    /// Fails unless `bytes` more fit within the limit. It evicts sections only if that can help.
+    pub(crate) fn expect_room(&self, bytes: u64) -> Result<(), CacheError> {
+        let Some(limit) = self.limit() else { return Ok(()) };
+        self.ensure_exists()?;
+        let fits = match bytes > limit.for_large_files() {
+            true => Err(limit.reached()),
+            false => with_room(Some(self), || Charge::to(Some(limit)).add(0, bytes)),
+        };
+        fits.map_err(|source| CacheError::io("store sections in", self.root(), source))
+    }
+
+    /// Evicts what nobody needs, such as the rest of a failed load. Returns the bytes that a load could have after evicting all unused sections.
+    pub(crate) fn room(&self) -> u64 {
+        self.evict_unneeded();
+        let unused = sections(self)
+            .unwrap_or_default()
+            .into_iter()
+            .filter(|name| is_unlocked(&self.segment_path(*name)));
+        unused.map(|name| name.length).fold(self.free_bytes(), u64::saturating_add)
+    }
+
+    /// Returns the bytes that the file system and the limit leave.
+    fn free_bytes(&self) -> u64 {
+        #[cfg(test)]
+        if let Some(bytes) = super::tests::small_disk::free(self.path()) {
+            return bytes;
+        }
+        let found = rustix::fs::statvfs(self.path());
+        let on_disk = found.map_or(u64::MAX, |found| found.f_bavail.saturating_mul(found.f_frsize));
+        self.limit().map_or(on_disk, |limit| limit.free_bytes().min(on_disk))
     }
 
     /// Evicts the unused sections that no restart needs.

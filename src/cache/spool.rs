@@ -9,7 +9,7 @@ use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::{PoisonError, RwLock};
 
-use super::{CacheError, StateDirectory, is_shortage, with_room};
+use super::{CacheError, Charge, StateDirectory, is_shortage, with_room};
 use crate::segment::MappedWords;
 
 /// The number of the file in the folder of the spool.
@@ -43,6 +43,8 @@ pub(crate) struct Spool {
 struct SpoolFile {
     file: Option<File>,
     words: usize,
+    /// No listing shows the file.
+    charge: Charge,
 }
 
 impl Spool {
@@ -95,7 +97,7 @@ impl Spool {
         let [own, overflow] =
             self.files.into_inner().unwrap_or_else(PoisonError::into_inner).map(|written| {
                 let file = written.file.filter(|_| written.words > 0);
-                let mapped = file.as_ref().map(MappedWords::of_file).transpose();
+                let mapped = file.map(|file| Ok((MappedWords::of_file(&file)?, written.charge))).transpose();
                 mapped.map_err(|source| CacheError::io("map a temporary file in", &self.folder, source))
             });
         Ok(MappedSpool([own?, overflow?]))
@@ -107,8 +109,12 @@ impl SpoolFile {
     fn append(&mut self, folder: &Path, parts: &[&[u64]]) -> io::Result<usize> {
         let file = match &mut self.file {
             Some(file) => file,
-            none => none.insert(tempfile::tempfile_in(folder)?),
+            none => {
+                self.charge = Charge::in_folder(folder);
+                none.insert(tempfile::tempfile_in(folder)?)
+            }
         };
+        self.charge.add(8 * self.words as u64, parts.iter().map(|part| size_of_val(*part) as u64).sum())?;
         let mut end = self.words;
         for part in parts {
             #[cfg(test)]
@@ -126,7 +132,7 @@ impl SpoolFile {
 
 /// A complete [`Spool`].
 #[derive(Debug, Default)]
-pub(crate) struct MappedSpool([Option<MappedWords>; 2]);
+pub(crate) struct MappedSpool([Option<(MappedWords, Charge)>; 2]);
 
 impl MappedSpool {
     /// Returns `length` words at `offset`.
@@ -140,7 +146,7 @@ impl MappedSpool {
     }
 
     fn file(&self, offset: SpoolOffset) -> &MappedWords {
-        self.0[offset.file].as_ref().expect("the offset belongs to this spool")
+        &self.0[offset.file].as_ref().expect("the offset belongs to this spool").0
     }
 }
 

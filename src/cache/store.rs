@@ -3,6 +3,7 @@
 use std::io::Write;
 use std::path::PathBuf;
 
+use super::options::limit_of_process;
 use super::{CacheError, SectionName, SectionWriter, StateDirectory, StateDirectoryOptions, UnsealedSection};
 use crate::environment::Environment;
 use crate::identifiers::ContentHash;
@@ -36,9 +37,18 @@ impl Memory {
         options: StateDirectoryOptions,
         environment: &Environment,
     ) -> Result<SegmentStore, CacheError> {
+        self.open_within(options, environment, limit_of_process())
+    }
+
+    pub(super) fn open_within(
+        &self,
+        options: StateDirectoryOptions,
+        environment: &Environment,
+        limit: Option<u64>,
+    ) -> Result<SegmentStore, CacheError> {
         let Self::Mapped(path) = self else { return Ok(SegmentStore::heap()) };
         let path = path.clone().map_or_else(StateDirectory::default_path, Ok)?;
-        Ok(SegmentStore::mapped(StateDirectory::open(path, options, environment.clone())?))
+        Ok(SegmentStore::mapped(StateDirectory::open_within(path, options, environment.clone(), limit)?))
     }
 }
 

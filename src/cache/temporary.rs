@@ -16,6 +16,18 @@ use super::CacheError;
 /// Creates an empty file in `folder`. It is removed when it is dropped.
 pub(super) fn create(folder: &Path) -> Result<NamedTempFile, CacheError> {
     let mut lacks_locks = false;
+    make(folder, "", &mut lacks_locks).map_err(|source| match lacks_locks {
+        true => CacheError::NoLocks { path: folder.to_owned(), source },
+        false => CacheError::io("create a file in", folder, source),
+    })
+}
+
+/// As [`create`], for a file that others recognise by its `extension`.
+pub(super) fn create_with_extension(folder: &Path, extension: &str) -> io::Result<NamedTempFile> {
+    make(folder, &format!(".{extension}"), &mut false)
+}
+
+fn make(folder: &Path, suffix: &str, lacks_locks: &mut bool) -> io::Result<NamedTempFile> {
     let create = |path: &Path| {
         let file = OpenOptions::new().read(true).write(true).create_new(true).mode(0o600).open(path)?;
         match lock_shared(&file) {
@@ -23,17 +35,13 @@ pub(super) fn create(folder: &Path) -> Result<NamedTempFile, CacheError> {
             // A process that opens the directory can remove the file before it is locked. Another name is tried then.
             Ok(false) => Err(io::ErrorKind::AlreadyExists.into()),
             Err(error) => {
-                lacks_locks = true;
+                *lacks_locks = true;
                 let _ = fs::remove_file(path);
                 Err(error)
             }
         }
     };
-    let created = tempfile::Builder::new().make_in(folder, create);
-    created.map_err(|source| match lacks_locks {
-        true => CacheError::NoLocks { path: folder.to_owned(), source },
-        false => CacheError::io("create a file in", folder, source),
-    })
+    tempfile::Builder::new().suffix(suffix).make_in(folder, create)
 }
 
 /// Tries the lock of [`remove_unlocked`] on a new `file` of `directory`. NFS refuses it, because the file is not open for writing.
@@ -89,6 +97,11 @@ pub(super) fn remove_unlocked(path: &Path) -> io::Result<bool> {
         Err(TryLockError::WouldBlock) => Ok(false),
         Err(TryLockError::Error(error)) => Err(error),
     }
+}
+
+/// Tells whether [`remove_unlocked`] would remove the file.
+pub(super) fn is_unlocked(path: &Path) -> bool {
+    File::open(path).is_ok_and(|file| file.try_lock().is_ok())
 }
 
 /// Removes `path` if it still names `file` and not a new file of another process. Returns whether it was removed.

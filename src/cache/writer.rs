@@ -1,12 +1,12 @@
 //! Writes a section to the state directory or to the heap.
 
 use std::fs::Metadata;
-use std::io::{self, Write};
+use std::io::{self, Seek, Write};
 use std::os::unix::fs::FileExt;
 
 use tempfile::NamedTempFile;
 
-use super::{CacheError, SectionName, StateDirectory, with_room};
+use super::{CacheError, Charge, SectionName, StateDirectory, with_room};
 use crate::segment::{Segment, WordBuffer};
 
 /// Writes the bytes of one section. Dropping it removes them.
@@ -61,6 +61,10 @@ impl Write for SectionWriter {
             Sink::File(directory, file) => with_room(Some(directory), || {
                 #[cfg(test)]
                 super::tests::small_disk::admit(file.path(), bytes.len())?;
+                let charge = Charge::to(directory.limit());
+                if directory.limit().is_some() {
+                    charge.add(file.stream_position()?, bytes.len() as u64)?;
+                }
                 file.write(bytes)
             }),
             Sink::Heap { words, written } => {

@@ -56,6 +56,7 @@ pub struct ConsumerBuilder {
     memory: Memory,
     /// `None` for the options that the dataset was opened with.
     state_directory: Option<StateDirectoryOptions>,
+    state_limit: Option<u64>,
     identity: Identity,
     report_interval: Duration,
     tests: Vec<Test>,
@@ -98,6 +99,7 @@ impl ConsumerBuilder {
             dataset,
             memory: Memory::default(),
             state_directory: None,
+            state_limit: None,
             identity: Identity { name: String::new(), host, ring, place, part: None },
             report_interval: REPORT_INTERVAL,
             tests: Vec::new(),
@@ -157,6 +159,15 @@ impl ConsumerBuilder {
         self
     }
 
+    /// Sets a hard limit for all files of the state directory, in bytes (keeps semantics 24). Default: none.
+    ///
+    /// A version that does not fit is refused, and the old one stays in use. Give all processes of the directory the same limit.
+    #[must_use]
+    pub fn state_limit(mut self, bytes: u64) -> Self {
+        self.state_limit = Some(bytes);
+        self
+    }
+
     /// Sets the part of the fleet that this consumer belongs to (keeps semantics 31). Default: the variable `HOLLOWCAST_RING`, or else "", no named ring.
     #[must_use]
     pub fn ring(mut self, ring: impl Into<String>) -> Self {
@@ -174,7 +185,7 @@ impl ConsumerBuilder {
 
     /// Joins the [fleet](crate::fleet) under the name of the program, which all its instances share. Default: "", no member.
     ///
-    /// A member reports its version and its trouble. If its process dies twice within a minute of showing a version, it starts with the version before
+    /// A member reports its version and its trouble. If its process dies twice while it loads a version or within a minute of showing it, it starts with the version before
     /// (keeps semantics 33); this needs a state directory. A panic is a death, and so is every end of the process before the consumer is dropped or has
     /// [left](Consumer::leave).
     #[must_use]
@@ -336,17 +347,18 @@ impl ConsumerBuilder {
         }
         let options =
             self.state_directory.clone().map_or_else(|| self.dataset.store().state_options(), Ok)?;
-        let segments = self.memory.open_for(&self.dataset, options)?;
+        let limit = self.state_limit.or(self.dataset.store().state_limit()?);
+        let segments = self.memory.open_with_limit(&self.dataset, options, limit)?;
         if self.identity.name.is_empty() {
             return self.follow(segments, None).await;
         }
         let fleet = Fleet::open(&self.dataset)?;
-        let membership = Arc::new(Membership::open(
+        let membership = Membership::open(
             &self.dataset,
             self.identity.clone(),
             segments.state_directory(),
             self.remote.clone().map(|remote| remote as _),
-        ));
+        );
         let reporter = Reporter::start(Arc::clone(&membership), &self.dataset, fleet, self.report_interval);
         // The program may die again as soon as it has a state.
         reporter.deliver_trouble(self.first_refresh).await;

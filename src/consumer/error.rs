@@ -2,6 +2,7 @@
 
 use std::any::Any;
 
+use crate::cache::CacheError;
 use crate::error::{Classify, Error, ErrorKind};
 use crate::identifiers::{Sequence, Version};
 use crate::listeners::panic_text;
@@ -51,9 +52,9 @@ pub enum ConsumerError {
         /// The error or the panic of the test.
         reason: String,
     },
-    /// The process died twice soon after it showed a version.
+    /// The process died twice while it loaded a version, or soon after it showed it.
     #[error(
-        "this program avoids version {version}, because it died twice within a minute of showing it; publish a corrected version, or update the program; if the version was not the cause, see docs/fleet.md"
+        "this program avoids version {version}, because it died twice while loading it or within a minute of showing it; publish a corrected version, or update the program; if the version was not the cause, see docs/fleet.md"
     )]
     Fatal {
         /// The version.
@@ -91,7 +92,7 @@ impl ConsumerError {
         matches!(
             error.downcast_ref(),
             Some(Self::Incompatible { .. } | Self::Refused { .. } | Self::Fatal { .. })
-        )
+        ) || matches!(error.downcast_ref(), Some(CacheError::TooSmall { .. }))
     }
 
     pub(super) fn panicked(panic: &(dyn Any + Send)) -> Self {

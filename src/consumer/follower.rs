@@ -31,6 +31,7 @@ use crate::log::{Hold, LogEntry, Signed, Tail};
 use crate::state::{Indexer, State};
 pub(super) use admission::Test;
 use history::History;
+use room::Misfit;
 use transfer::Transfer;
 
 /// Follows the log of one dataset.
@@ -61,6 +62,8 @@ pub(super) struct Follower {
     remote: Option<Arc<dyn Remote>>,
     /// The versions that this program cannot use, the latest first.
     refusals: Vec<(ManifestReference, ConsumerError)>,
+    /// The versions for which the state directory had no room, the latest first.
+    misfits: Vec<Misfit>,
 }
 
 /// Settings and state of a new follower.
@@ -116,6 +119,7 @@ impl Follower {
             tests,
             remote,
             refusals: Vec::new(),
+            misfits: Vec::new(),
         }
     }
 

@@ -2,6 +2,9 @@
 //!
 //! A version is *on probation* from just before it is shown until it has been served for a minute. A clean stop ends the probation too, so a start that
 //! finds a version on probation knows that the process before it died.
+//!
+//! A death during a load, or during the wait of a rollout, is written in advance and taken back afterwards. It thus counts also if the program has
+//! outlived its agent.
 
 use std::collections::BTreeMap;
 
@@ -16,6 +19,10 @@ use crate::store::ManifestReference;
 
 /// The number of deaths after which a version is avoided. A single death may be chance.
 const FATAL_DEATHS: usize = 2;
+/// The number of deaths during the wait of a rollout after which a consumer objects. Each begins the wait anew, so it might never end.
+const DEATHS_ON_TRIAL: usize = 3;
+/// Marks such a death among the others. No version has this bit, so older releases ignore it.
+const ON_TRIAL: u64 = 1 << 63;
 /// The number of deaths that are remembered.
 const REMEMBERED: usize = 64;
 
@@ -43,11 +50,7 @@ impl Journal {
             return Self::new(self.id, program);
         }
         let version = std::mem::take(&mut self.on_probation);
-        if !version.is_none() {
-            self.deaths.insert(0, version);
-            self.deaths.truncate(REMEMBERED);
-        }
-        if self.is_fatal(version) {
+        if !version.is_none() && self.add_death(version) >= FATAL_DEATHS {
             let message = "the process died twice within a minute of showing it".to_owned();
             self.note(Trouble { version, kind: TroubleKind::Died, message }, None);
         }
@@ -86,7 +89,7 @@ impl Journal {
     fn forget(&mut self, is_lost: impl Fn(Version) -> bool) {
         // It vouches for all numbers up to its own, which the lost ones may be among.
         self.proven = Version::NONE;
-        self.deaths.retain(|version| !is_lost(*version));
+        self.deaths.retain(|version| !is_lost(Version(version.0 & !ON_TRIAL)));
         self.trouble.take_if(|trouble| is_lost(trouble.version));
         if is_lost(self.on_probation) {
             self.on_probation = Version::NONE;
@@ -98,12 +101,15 @@ impl Journal {
         self.on_probation = if version > self.proven { version } else { Version::NONE };
     }
 
-    /// Acquits the version on probation. Only a complaint about it remains.
+    /// Acquits the version on probation. Only a complaint about it remains, and the trouble of later deaths on trial.
     pub(super) fn pass_probation(&mut self) {
         let version = std::mem::take(&mut self.on_probation);
         self.proven = self.proven.max(version);
         self.deaths.retain(|blamed| *blamed != version);
-        self.trouble.take_if(|trouble| trouble.version == version && trouble.kind != TroubleKind::Complained);
+        if self.deaths_of(Version(version.0 | ON_TRIAL)) < DEATHS_ON_TRIAL {
+            self.trouble
+                .take_if(|trouble| trouble.version == version && trouble.kind != TroubleKind::Complained);
+        }
     }
 
     /// Notes the first trouble with a version. It does not replace the trouble with a newer version that may be the `target`.
@@ -116,8 +122,46 @@ impl Journal {
         }
     }
 
+    /// Returns the journal of a process that stops cleanly.
+    pub(super) fn acquitted(&self) -> Self {
+        Self { on_probation: Version::NONE, ..self.clone() }
+    }
+
+    /// Blames `version`, and no other, for a death during its load.
+    pub(super) fn die_loading(&mut self, version: Version) {
+        self.on_probation = Version::NONE;
+        if version != self.proven && self.add_death(version) >= FATAL_DEATHS {
+            let message = "the process died twice while loading it".to_owned();
+            self.note(Trouble { version, kind: TroubleKind::Died, message }, Some(version));
+        }
+    }
+
+    /// Counts a death before `version` was served for the wait of its rollout.
+    pub(super) fn die_on_trial(&mut self, version: Version) {
+        if self.add_death(Version(version.0 | ON_TRIAL)) >= DEATHS_ON_TRIAL {
+            let message = format!("the process died {DEATHS_ON_TRIAL} times before the end of the wait");
+            self.note(Trouble { version, kind: TroubleKind::Died, message }, Some(version));
+        }
+    }
+
+    /// Forgets the deaths on trial, because a process has lived for a whole wait.
+    pub(super) fn pass_trial(&mut self) {
+        self.deaths.retain(|blamed| blamed.0 & ON_TRIAL == 0);
+    }
+
+    /// Returns the number of deaths of `version`, with this one.
+    fn add_death(&mut self, version: Version) -> usize {
+        self.deaths.insert(0, version);
+        self.deaths.truncate(REMEMBERED);
+        self.deaths_of(version)
+    }
+
+    fn deaths_of(&self, version: Version) -> usize {
+        self.deaths.iter().filter(|blamed| **blamed == version).count()
+    }
+
     pub(super) fn is_fatal(&self, version: Version) -> bool {
-        self.deaths.iter().filter(|blamed| **blamed == version).count() >= FATAL_DEATHS
+        self.deaths_of(version) >= FATAL_DEATHS
     }
 
     pub(super) fn is_suspect(&self, version: Version) -> bool {

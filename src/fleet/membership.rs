@@ -7,7 +7,8 @@ use tokio::sync::watch;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::journal::Journal;
-use super::{Place, Report, Trouble};
+use super::process::{self, Neighbours};
+use super::{Place, Report, Trouble, TroubleKind};
 use crate::cache::{Slot, StateDirectory};
 use crate::environment::{Environment, milliseconds};
 use crate::error::Error;
@@ -66,7 +67,15 @@ struct Facts {
     journal: Journal,
     /// The file of the journal; `None` without a state directory, and after the end.
     slot: Option<Slot>,
+    /// The bytes that the file has.
+    saved: Vec<u8>,
+    neighbours: Arc<Neighbours>,
     probation_ends: Duration,
+    /// The version that is being loaded.
+    loading: Option<Version>,
+    /// Since when this process serves its version, and when it will have served it for the wait of its rollout.
+    served_since: Duration,
+    trial_ends: Option<Duration>,
     version: Version,
     target: Option<Version>,
     last_error: Option<String>,
@@ -80,7 +89,7 @@ impl Membership {
         identity: Identity,
         directory: Option<&StateDirectory>,
         remote: Option<Arc<dyn RemoteProgram>>,
-    ) -> Self {
+    ) -> Arc<Self> {
         let environment = dataset.environment().clone();
         let mut key = format!("{}\n{}\n{}", dataset.identity(), identity.name, identity.ring);
         key.extend(identity.part.map(|part| format!("\n{part}")));
@@ -97,17 +106,20 @@ impl Membership {
             }
             None => Journal::new(environment.random.next_u64(), program),
         };
-        let facts = Facts { journal, slot, ..Facts::default() };
+        let neighbours = directory.map(|found| Neighbours::in_directory(found.root())).unwrap_or_default();
+        let mut facts = Facts { journal, slot, neighbours: Arc::clone(&neighbours), ..Facts::default() };
         facts.save();
         let started = environment.clock.monotonic();
-        Self {
+        let membership = Arc::new(Self {
             identity,
             environment,
             started,
             remote,
             facts: Mutex::new(facts),
             changes: watch::Sender::new(()),
-        }
+        });
+        neighbours.add(&membership);
+        membership
     }
 
     /// Tells whether this program died of a version too often.
@@ -134,6 +146,21 @@ impl Membership {
     /// Notes that the dataset was replaced by that of `entry`.
     pub(crate) fn change_history(&self, entry: &LogEntry) {
         self.update(|facts| facts.journal.keep_only(entry.named_versions()));
+    }
+
+    /// Blames `version` for a death until the result is dropped, whichever version is on probation.
+    pub(crate) fn begin_load(self: &Arc<Self>, version: Version) -> Loading {
+        self.update(|facts| facts.loading = Some(version));
+        let neighbours = Arc::clone(&self.facts().neighbours);
+        neighbours.begin_load();
+        Loading(Arc::clone(self), neighbours)
+    }
+
+    /// Notes that a version that was refused is served after all.
+    pub(crate) fn withdraw_refusal(&self, version: Version) {
+        let is_refusal =
+            |trouble: &mut Trouble| (trouble.version, trouble.kind) == (version, TroubleKind::Refused);
+        self.update(|facts| drop(facts.journal.trouble.take_if(is_refusal)));
     }
 
     /// Notes that the program is about to see a version.
@@ -164,6 +191,12 @@ impl Membership {
             }
             facts.journal.begin_probation(version);
             facts.journal.trouble.take_if(|trouble| trouble.version < version);
+            if facts.version != version {
+                facts.served_since = self.now();
+            }
+            let wait = facts.trial.filter(|_| facts.target == Some(version));
+            facts.trial_ends = wait.map(|wait| facts.served_since.saturating_add(wait));
+            facts.loading = None;
             facts.version = version;
             facts.last_error = error.map(Error::to_string);
         });
@@ -172,18 +205,25 @@ impl Membership {
     /// Leaves the journal to the next process. The end counts as a death only during a panic, or if the remote program has died.
     pub(super) fn close(&self) {
         let mut facts = self.facts();
-        if !std::thread::panicking() && !self.remote.as_ref().is_some_and(|remote| remote.has_died()) {
-            facts.journal.begin_probation(Version::NONE);
-            facts.save();
-        }
+        let journal = if self.is_dying() { facts.after_death() } else { facts.journal.acquitted() };
+        facts.write(&journal);
         facts.slot = None;
+    }
+
+    /// Writes the journal again, because of an event in the process.
+    pub(super) fn save(&self) {
+        self.facts().save();
+    }
+
+    fn is_dying(&self) -> bool {
+        std::thread::panicking() || self.remote.as_ref().is_some_and(|remote| remote.has_died())
     }
 
     /// Acquits each version that is served for long enough. Never returns.
     pub(super) async fn watch_probations(&self) {
         let mut changes = self.changes();
         loop {
-            let left = self.facts().probation_left(self.now());
+            let left = self.facts().next_acquittal(self.now());
             tokio::select! {
                 biased;
                 _ = changes.changed() => (),
@@ -240,14 +280,15 @@ impl Membership {
     /// Changes the facts. The journal is written before this returns, because the process may die next.
     fn update(&self, change: impl FnOnce(&mut Facts)) {
         let mut facts = self.facts();
-        let before = facts.journal.clone();
+        let (on_probation, now) = (facts.journal.on_probation, self.now());
         change(&mut facts);
-        if facts.journal.on_probation != before.on_probation {
-            facts.probation_ends = self.now() + PROBATION;
+        if facts.journal.on_probation != on_probation {
+            facts.probation_ends = now + PROBATION;
         }
-        if facts.journal != before {
-            facts.save();
+        if facts.trial_ends.take_if(|end| *end <= now).is_some() {
+            facts.journal.pass_trial();
         }
+        facts.save();
         self.changes.send_replace(());
     }
 
@@ -267,10 +308,50 @@ impl Facts {
         is_on_probation.then(|| self.probation_ends.saturating_sub(now))
     }
 
-    fn save(&self) {
-        if let Some(Err(error)) = self.slot.as_ref().map(|slot| slot.write(&self.journal.encode())) {
-            warn_of_journal(&error);
+    /// The time until the served version passes its probation or its trial.
+    fn next_acquittal(&self, now: Duration) -> Option<Duration> {
+        self.probation_left(now).into_iter().chain(self.trial_ends.map(|end| end.saturating_sub(now))).min()
+    }
+
+    /// Writes the journal that the next process should find if this one died now.
+    fn save(&mut self) {
+        if self.slot.is_none() {
+            return;
         }
+        let is_bystander = self.loading.is_none() && self.neighbours.is_loading();
+        let journal = if is_bystander { self.journal.acquitted() } else { self.after_death() };
+        self.write(&journal);
+    }
+
+    fn after_death(&self) -> Journal {
+        let mut journal = self.journal.clone();
+        match (self.loading, self.trial_ends) {
+            _ if process::is_ending() => return journal.acquitted(),
+            (Some(version), _) => journal.die_loading(version),
+            (None, Some(_)) => journal.die_on_trial(self.version),
+            (None, None) => (),
+        }
+        journal
+    }
+
+    fn write(&mut self, journal: &Journal) {
+        let bytes = journal.encode();
+        if let Some(slot) = self.slot.as_ref().filter(|_| bytes != self.saved) {
+            slot.write(&bytes).unwrap_or_else(|error| warn_of_journal(&error));
+            self.saved = bytes;
+        }
+    }
+}
+
+/// The load of a version. Dropping it ends the blame, unless the program is dying.
+pub(crate) struct Loading(Arc<Membership>, Arc<Neighbours>);
+
+impl Drop for Loading {
+    fn drop(&mut self) {
+        if !self.0.is_dying() {
+            self.0.update(|facts| facts.loading = None);
+        }
+        self.1.end_load();
     }
 }
 

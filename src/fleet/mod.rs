@@ -17,6 +17,7 @@
 mod journal;
 mod membership;
 mod parts;
+mod process;
 mod report;
 mod reporter;
 mod survey;
@@ -27,8 +28,10 @@ use std::time::{Duration, SystemTime};
 use futures::{StreamExt, TryStreamExt, stream};
 
 pub use crate::log::Place;
-pub(crate) use membership::{Identity, Membership, RemoteProgram};
+pub(crate) use membership::{Identity, Loading, Membership, RemoteProgram};
 pub use parts::missing_parts;
+#[doc(hidden)]
+pub use process::expect_end;
 pub use report::{Report, Trouble, TroubleKind};
 pub(crate) use reporter::Reporter;
 pub use survey::{Standing, Stuck, Survey};
@@ -108,6 +111,13 @@ impl Fleet {
             stored.map(|(report, checks)| (Member { report, written_at: object.modified }, checks))
         });
         Ok(members.collect())
+    }
+
+    /// As [`Fleet::members`], with the names of the reports, which tell the processes of one name and host apart.
+    pub(crate) async fn named_members(&mut self) -> Result<Vec<(ObjectName, Member)>> {
+        let members = self.members().await?;
+        let names = self.known.iter().filter(|(_, (_, report))| report.is_some()).map(|(name, _)| *name);
+        Ok(names.zip(members).collect())
     }
 
     /// Deletes the reports of consumers that are gone. The newest report tells the time, so a wrong clock deletes nothing.

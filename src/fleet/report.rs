@@ -54,9 +54,9 @@ pub struct Trouble {
 /// The kind of a [`Trouble`]. Prints as `refused`, `died of` or `complained about`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum TroubleKind {
-    /// The version failed the consumer's test, or does not fit its handles or indexes.
+    /// The version failed the consumer's test, or does not fit its handles, its indexes or its state directory.
     Refused,
-    /// The process died twice soon after it showed the version.
+    /// The process kept dying while it loaded the version, or after it showed it.
     Died,
     /// The program called [`Consumer::report_problem`](crate::Consumer::report_problem).
     Complained,

@@ -11,6 +11,9 @@ use crate::format::{SectionEntry, SectionKind};
 use crate::state::{ExpandError, Expansion, Section, State, Step, Table};
 use crate::workers;
 
+/// Larger patches are not read only to tell a size, because a host that lacks disk space often lacks memory too.
+const LARGEST_MEASURED: u64 = 2 << 20;
+
 /// A patches section, the table that it changes, and the position of that type in the step.
 type Pending = (Arc<Section>, Arc<Table>, usize);
 
@@ -96,6 +99,9 @@ fn apply(
 pub(super) async fn expanded_bytes(remote: &RemoteBlob, entry: SectionEntry) -> Option<u64> {
     if entry.id.kind != SectionKind::Patches {
         return Some(0);
+    }
+    if entry.plain_length > LARGEST_MEASURED {
+        return Some(entry.plain_length);
     }
     let section =
         fetch_sections(remote, vec![entry], &SegmentStore::heap()).await.ok()?.sections.remove(&entry.id)?;

@@ -75,7 +75,13 @@ pub(super) async fn fetch_sections(
     let directory = segments.clone();
     let search = move || {
         let found = wanted.into_iter().map(|entry| Ok((entry, find(&directory, name_of(&entry))?)));
-        found.collect::<Result<Vec<_>>>()
+        let found = found.collect::<Result<Vec<_>>>()?;
+        if let Some(directory) = directory.state_directory() {
+            let missing = found.iter().filter(|(_, segment)| segment.is_none());
+            directory
+                .expect_room(missing.map(|(entry, _)| entry.plain_length).fold(0, u64::saturating_add))?;
+        }
+        Result::<_>::Ok(found)
     };
     // Without a state directory there is no file to open, and handing the search to a worker would cost more than the search.
     let found = if segments.state_directory().is_some() { workers::run(search).await } else { search() };

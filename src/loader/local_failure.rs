@@ -24,6 +24,17 @@ pub(super) fn is_local(error: &Error) -> bool {
     !error.is_loss() && (is_of_writing || error.downcast_ref::<CacheError>().is_some())
 }
 
+/// Tells whether `route` may fit where `failed` did not: it leaves out some of its deltas, or needs no snapshot.
+pub(super) fn may_be_smaller(route: &Route, failed: &Route) -> bool {
+    match (route, failed) {
+        (
+            Route::Snapshot { deltas, .. },
+            Route::Snapshot { deltas: failed, .. } | Route::Forward(failed) | Route::Reverse(failed),
+        ) => deltas.len() < failed.len(),
+        _ => true,
+    }
+}
+
 impl VersionLoader {
     /// On a small disk, puts a snapshot before deltas that are half as large. Deltas stay beside the `current` state, and a snapshot replaces it.
     ///

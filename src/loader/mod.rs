@@ -36,14 +36,14 @@ pub(crate) use key_change::KeyChange;
 pub use plan::Route;
 
 use fetch::{fetch_blob, first_length};
-use local_failure::is_local;
+use local_failure::{is_local, may_be_smaller};
 use partial::sums_of;
 use plan::plan;
 use refused_blobs::RefusedBlobs;
 use transfer::{Requests, TransferOptions};
 
 use crate::announce::Announcement;
-use crate::cache::{CacheError, Memory, SegmentStore, StateDirectoryOptions};
+use crate::cache::{CacheError, Memory, SegmentStore, StateDirectoryOptions, is_shortage};
 use crate::error::{Error, ErrorKind, Result};
 use crate::format::{BlobReference, MAX_MANIFEST_LENGTH, Manifest, ManifestReference};
 use crate::identifiers::{DatasetId, Fingerprint, Version};
@@ -134,7 +134,10 @@ impl VersionLoader {
         let folder = folder.map_err(|source| CacheError::Io { action: "make a folder in", path, source })?;
         let memory = Memory::Mapped(Some(folder.path().to_owned()));
         let unused_sections = StateDirectoryOptions { budget_bytes: 0, ..dataset.store().state_options()? };
-        Ok((Self::new(dataset, memory.open_for(dataset, unused_sections)?.without_reuse()), folder))
+        Ok((
+            Self::new(dataset, memory.open_with_limit(dataset, unused_sections, None)?.without_reuse()),
+            folder,
+        ))
     }
 
     /// Loads versions of `dataset` into `segments`.
@@ -264,7 +267,8 @@ impl VersionLoader {
     ///
     /// # Errors
     /// The error of the last route if all fail. The error of a missing or damaged object is returned only if no route failed for another reason.
-    /// A failure of this host, such as a full disk, is returned at once, because no route is to blame.
+    /// A failure of this host, such as a full disk, is returned at once, because no route is to blame. But if a route that does not fit leads
+    /// through other versions, those that leave some of them out are tried first.
     pub async fn move_to(
         &self,
         current: Option<&Loaded>,
@@ -292,8 +296,12 @@ impl VersionLoader {
         let version = version.filter(|_| current.as_ref().is_some_and(is_related));
         let mut refused = Vec::new();
         let (mut failure, mut skipped) = (None, None);
+        let mut too_large: Option<(Error, Route)> = None;
         let routes = plan(version, newer.as_deref(), &manifest, &entry.snapshots, entry.floor);
         for route in self.for_the_disk(routes, current, &manifest) {
+            if too_large.as_ref().is_some_and(|(_, failed)| !may_be_smaller(&route, failed)) {
+                continue;
+            }
             if let Some(blob) = route.blobs().find(|blob| self.refused_blobs.contains(&blob.name)) {
                 let error = Error::from(LoadError::Refused { object: blob.name.clone() });
                 refused.push(RouteFailure::new(&route, &error));
@@ -302,6 +310,9 @@ impl VersionLoader {
             }
             match self.take(&route, current, &manifest, target).await {
                 Ok((loaded, fetched_bytes)) => return Ok(Moved { loaded, route, fetched_bytes, refused }),
+                Err(error) if is_local(&error) && is_shortage(&error) && route.blobs().count() > 1 => {
+                    too_large = Some((error, route));
+                }
                 Err(error) if is_local(&error) => {
                     return Err(self.with_needed_bytes(error, &route, target.version).await);
                 }
@@ -313,6 +324,9 @@ impl VersionLoader {
                         .or(Some(error));
                 }
             }
+        }
+        if let Some((error, route)) = too_large {
+            return Err(self.with_needed_bytes(error, &route, target.version).await);
         }
         let failure = failure.or(skipped);
         Err(failure.unwrap_or_else(|| LoadError::NoRoute { version: target.version }.into()))

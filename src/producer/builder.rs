@@ -26,6 +26,7 @@ pub struct ProducerBuilder {
     memory: Memory,
     /// `None` for the options that the dataset was opened with.
     state_directory: Option<StateDirectoryOptions>,
+    state_limit: Option<u64>,
     transfer: TransferOptions,
     writer: String,
     /// Why the stored rules are skipped.
@@ -91,6 +92,7 @@ impl ProducerBuilder {
             dataset,
             memory: Memory::default(),
             state_directory: None,
+            state_limit: None,
             transfer: TransferOptions::default(),
             writer: user_and_host(),
             skips_rules: None,
@@ -249,6 +251,13 @@ impl ProducerBuilder {
         self
     }
 
+    /// Sets a hard limit for all files of the state directory, in bytes. The producer treats it like a full disk. Default: none.
+    #[must_use]
+    pub fn state_limit(mut self, bytes: u64) -> Self {
+        self.state_limit = Some(bytes);
+        self
+    }
+
     /// Sets the folder for changed records and new blobs until they are uploaded. Default: in the state directory, or else the system's folder for
     /// temporary files.
     #[must_use]
@@ -284,7 +293,8 @@ impl ProducerBuilder {
         let Self { dataset, mut settings, .. } = self;
         dataset.remove_stale_files();
         let options = self.state_directory.map_or_else(|| dataset.store().state_options(), Ok)?;
-        let segments = self.memory.open_for(&dataset, options)?;
+        let limit = self.state_limit.or(dataset.store().state_limit()?);
+        let segments = self.memory.open_with_limit(&dataset, options, limit)?;
         settings.blobs.digests = dataset.digests().is_some();
         if let (None, Some(directory)) = (&settings.blobs.temporary_folder, segments.state_directory()) {
             settings.blobs.temporary_folder = Some(directory.temporary_folder());

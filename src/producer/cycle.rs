@@ -8,6 +8,7 @@ use futures::future::{BoxFuture, join};
 use super::newest::Baseline;
 use super::prepare::Preparation;
 use super::rollback::RestoredContent;
+use super::snapshot_policy::weight;
 use super::validate::{Validator, Verdict, judge, judge_unchanged};
 use super::writer::CycleWriter;
 use super::{ChangeWriter, CycleKind, CycleOutcome, CycleStep, Producer, ProducerError, Writer};
@@ -214,7 +215,8 @@ impl Producer {
             let expanded_length = prepared.blobs.expanded_length;
             let publication = join(spool_deleted, self.publish(prepared, options, restores)).await.1?;
             let bytes = publication.bytes;
-            let delta_bytes = expanded_length.or(bytes.delta).unwrap_or(0);
+            let delta_bytes =
+                weight(expanded_length.or(bytes.delta).unwrap_or(0), bytes.reverse.unwrap_or(0));
             if bytes.snapshot.is_none() && due_later.is_some_and(|due| due.is_due(delta_bytes)) {
                 self.begin_background_snapshot();
             }

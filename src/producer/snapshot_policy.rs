@@ -49,6 +49,12 @@ impl SnapshotDue {
     }
 }
 
+/// The bytes with which a delta counts: its own, or those by which it shrinks the dataset. Without a snapshot, a host that has room for the new
+/// version could reach it only through the large one.
+pub(super) fn weight(delta_bytes: u64, reverse_bytes: u64) -> u64 {
+    delta_bytes.max(reverse_bytes.saturating_sub(delta_bytes))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

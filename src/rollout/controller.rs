@@ -1,12 +1,13 @@
 //! A controller counts the waits of a rollout, asks its checks, and appends the decisions.
 
 use std::collections::BTreeMap;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::{BoxFuture, join_all};
 
 use super::reports::Reports;
+use super::servers::Servers;
 use super::{Assessment, Check, Trial, Verdict};
 use crate::announce::Bus;
 use crate::error::Result;
@@ -67,8 +68,7 @@ struct Watch {
     since: Duration,
     /// The monotonic time at which the wait began.
     waits_since: Option<Duration>,
-    /// The store's time of the report that began the wait.
-    first_served: Option<SystemTime>,
+    servers: Servers,
     stored: Option<Assessment>,
 }
 
@@ -160,23 +160,22 @@ impl Controller {
         let (ring, since) = ((rollout.version, rollout.number, rollout.reached), self.now());
         let waits_since = (!reads_reports(rollout)).then_some(since);
         let known = self.watch.take().filter(|watch| watch.ring == ring);
-        known.unwrap_or(Watch { ring, since, waits_since, first_served: None, stored: None })
+        known.unwrap_or(Watch { ring, since, waits_since, servers: Servers::default(), stored: None })
     }
 
     async fn assess(&mut self, entry: &LogEntry, rollout: &Rollout, watch: &mut Watch) -> Assessment {
         // The time is taken first, so that no verdict from before the end of the wait advances the rollout.
-        let waited = watch.waits_since.map_or(Duration::ZERO, |since| self.now().saturating_sub(since));
-        let remaining = rollout.stage().wait.saturating_sub(waited);
+        let asked = self.now();
         let mut verdicts = Vec::new();
         if reads_reports(rollout) {
             let verdict = match self.members().await {
-                Ok(members) => {
-                    watch.judge(&Reports { entry, rollout, members: &members }, remaining, self.now())
-                }
+                Ok(members) => watch.judge(&Reports { entry, rollout, members: &members }, asked, self.now()),
                 Err(error) => Verdict::Wait(format!("the reports cannot be read: {error}")),
             };
             verdicts.push((Plan::REPORTS.to_owned(), verdict));
         }
+        let waited = watch.waited(asked);
+        let remaining = rollout.stage().wait.saturating_sub(waited);
         // A slow check must not delay the way back.
         if !matches!(verdicts[..], [(_, Verdict::Back(_))]) {
             let trial = Trial { dataset: self.log.dataset(), rollout, waited };
@@ -194,9 +193,9 @@ impl Controller {
         }
     }
 
-    async fn members(&mut self) -> Result<Vec<Member>> {
+    async fn members(&mut self) -> Result<Vec<(ObjectName, Member)>> {
         let fleet = self.fleet.take().map_or_else(|| Fleet::open(self.log.dataset()), Ok)?;
-        self.fleet.insert(fleet).members().await
+        self.fleet.insert(fleet).named_members().await
     }
 
     async fn ask(&self, name: &str, trial: Trial<'_>) -> (String, Verdict) {
@@ -257,13 +256,17 @@ impl Controller {
 }
 
 impl Watch {
-    /// Judges the reports. The first one that names the version begins the wait.
-    fn judge(&mut self, reports: &Reports<'_>, remaining: Duration, now: Duration) -> Verdict {
-        if self.first_served.is_none() {
-            self.first_served = reports.last_served();
-            self.waits_since = self.first_served.map(|_| now);
-        }
-        reports.verdict(self.first_served.filter(|_| remaining.is_zero()))
+    /// Judges the reports that were read between `asked` and `now`. The wait is that of the process which has served the version longest.
+    fn judge(&mut self, reports: &Reports<'_>, asked: Duration, now: Duration) -> Verdict {
+        let stage = reports.rollout.stage();
+        self.servers.see(reports.serving(), now);
+        self.waits_since = self.servers.wait_began(stage.wait);
+        let is_over = self.waited(asked) >= stage.wait;
+        reports.hindrance().unwrap_or_else(|| self.servers.verdict(stage, asked, is_over))
+    }
+
+    fn waited(&self, now: Duration) -> Duration {
+        self.waits_since.map_or(Duration::ZERO, |since| now.saturating_sub(since))
     }
 }
 

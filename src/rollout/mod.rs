@@ -24,6 +24,7 @@ mod assessment;
 mod check;
 mod controller;
 mod reports;
+mod servers;
 
 pub use crate::log::{
     Decision, Place, Plan, Rollout, RolloutState, Stage, Staging, check_ring_name, parse_ring, ring_label,

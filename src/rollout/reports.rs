@@ -1,41 +1,35 @@
 //! The check `reports`: judges a version by the reports of the consumers.
 
-use std::time::SystemTime;
-
 use super::Verdict;
 use crate::fleet::{Member, Report};
 use crate::log::{LogEntry, Place, Rollout, ring_label};
+use crate::store::ObjectName;
 
 /// The reports about the rollout of an entry.
 pub(super) struct Reports<'a> {
     pub(super) entry: &'a LogEntry,
     pub(super) rollout: &'a Rollout,
-    pub(super) members: &'a [Member],
+    pub(super) members: &'a [(ObjectName, Member)],
 }
 
 impl Reports<'_> {
-    /// The store's time of the newest report in which a consumer of the current ring serves the version.
-    pub(super) fn last_served(&self) -> Option<SystemTime> {
-        let serving = self.of_ring().filter(|member| member.report.version == self.rollout.version.version);
-        serving.map(|member| member.written_at).max()
+    /// The consumers of the current ring that serve the version.
+    pub(super) fn serving(&self) -> impl Iterator<Item = (ObjectName, &Member)> {
+        let serves = |report: &Report| {
+            self.is_of_dataset(report)
+                && self.is_in_ring(report)
+                && report.version == self.rollout.version.version
+        };
+        self.members
+            .iter()
+            .filter(move |(_, member)| serves(&member.report))
+            .map(|(name, member)| (*name, member))
     }
 
-    /// Judges the version. `first_served` is the report that began the wait, if the wait is over.
-    ///
-    /// The last report of a consumer that hangs stays in the store, so only a report from the end of the wait counts then.
-    pub(super) fn verdict(&self, first_served: Option<SystemTime>) -> Verdict {
-        if let Some(trouble) = self.trouble() {
-            return Verdict::Back(trouble);
-        }
-        let Some(last) = self.last_served() else { return Verdict::Wait(self.silence()) };
-        let stage = self.rollout.stage();
-        match first_served.map(|first| last.duration_since(first).unwrap_or_default()) {
-            Some(served) if served < stage.wait => Verdict::Wait(format!(
-                "no consumer of ring {} has reported since the end of the wait",
-                ring_label(&stage.ring)
-            )),
-            _ => Verdict::Proceed,
-        }
+    /// Returns the verdict if a consumer objects, or if none serves the version.
+    pub(super) fn hindrance(&self) -> Option<Verdict> {
+        let silence = || self.serving().next().is_none().then(|| Verdict::Wait(self.silence()));
+        self.trouble().map(Verdict::Back).or_else(silence)
     }
 
     /// Describes trouble with the version in any ring that has it, because harm can show after a ring's wait.
@@ -77,7 +71,11 @@ impl Reports<'_> {
 
     /// The consumers, without those of an earlier dataset of the same name.
     fn fleet(&self) -> impl Iterator<Item = &Member> {
-        self.members.iter().filter(|member| member.report.dataset.is_none_or(|id| id == self.entry.dataset))
+        self.members.iter().map(|(_, member)| member).filter(|member| self.is_of_dataset(&member.report))
+    }
+
+    fn is_of_dataset(&self, report: &Report) -> bool {
+        report.dataset.is_none_or(|id| id == self.entry.dataset)
     }
 
     fn of_ring(&self) -> impl Iterator<Item = &Member> {

@@ -14,7 +14,7 @@ def names(given: Names) -> list[str]:
 
 
 def _state_options(given: StateOptions) -> dict[str, str]:
-    known = ("budget", "directory_mode", "file_mode", "group")
+    known = ("budget", "limit", "directory_mode", "file_mode", "group")
     options = {name: os.environ.get(f"HOLLOWCAST_STATE_{name.upper()}", "") for name in known}
     for name, value in (given or {}).items():
         options[name] = oct(value) if isinstance(value, int) and name.endswith("mode") else str(value)

@@ -61,7 +61,7 @@ def open(
             usual environment variables of each cloud.
         state_dir: The folder of the files that all processes of the host map. Default:
             `$HOLLOWCAST_STATE_DIR`, or else `~/.cache/hollowcast`.
-        state_options: Its `budget`, `directory_mode`, `file_mode` and `group`, such as
+        state_options: Its `budget`, `limit`, `directory_mode`, `file_mode` and `group`, such as
             `{"budget": "2GiB", "file_mode": 0o444}`. They prevail over `$HOLLOWCAST_STATE_BUDGET` and so on.
         trust: The file with the public keys of signed datasets; see `docs/security.md`. Default:
             `$HOLLOWCAST_TRUST`.

@@ -1,4 +1,4 @@
-//! The flags for budget, modes and group of the state directory.
+//! The flags for budget, limit, modes and group of the state directory.
 
 use clap::Args;
 use hollowcast::cache::StateSetting;
@@ -13,6 +13,10 @@ pub struct StateFlags {
     #[arg(long, env = "HOLLOWCAST_STATE_BUDGET", value_name = "SIZE", help_heading = HEADING, hide_short_help = true)]
     #[arg(value_parser = |text: &str| StateSetting::parse("budget", text))]
     state_budget: Option<StateSetting>,
+    /// Size that all files of the state directory never exceed, such as 4GiB; a version that does not fit is refused [default: none]
+    #[arg(long, env = "HOLLOWCAST_STATE_LIMIT", value_name = "SIZE", help_heading = HEADING, hide_short_help = true)]
+    #[arg(value_parser = |text: &str| StateSetting::parse("limit", text))]
+    state_limit: Option<StateSetting>,
     /// Permissions of new folders in the state directory; 2770 shares them with a group [default: 0750]
     #[arg(long, env = "HOLLOWCAST_STATE_DIRECTORY_MODE", value_name = "MODE", help_heading = HEADING, hide_short_help = true)]
     #[arg(value_parser = |text: &str| StateSetting::parse("directory_mode", text))]
@@ -30,7 +34,13 @@ pub struct StateFlags {
 impl StateFlags {
     /// Applies the flags to all state directories that this process opens.
     pub fn apply(self) {
-        let flags = [self.state_budget, self.state_directory_mode, self.state_file_mode, self.state_group];
+        let flags = [
+            self.state_budget,
+            self.state_limit,
+            self.state_directory_mode,
+            self.state_file_mode,
+            self.state_group,
+        ];
         flags.into_iter().flatten().for_each(StateSetting::make_default);
     }
 }

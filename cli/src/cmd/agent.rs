@@ -83,6 +83,7 @@ impl Agent {
             _ = interrupt.recv() => (),
             _ = terminate.recv() => (),
         }
+        hollowcast::fleet::expect_end();
         let _ = fs::remove_file(socket);
         Ok(exit::DONE)
     }

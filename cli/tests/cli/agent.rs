@@ -236,6 +236,35 @@ fn only_deaths_of_the_reader_make_it_avoid_a_version_semantics_33() {
 }
 
 #[test]
+fn an_agent_that_is_killed_twice_during_a_load_stays_at_the_version_of_its_reader_semantics_33() {
+    let sandbox = published();
+    let mut reader = Reader::of_child(&sandbox, "name shop");
+    let options = format!("name shop\nhave {}", reader.shows(1).content);
+    publish_next(&sandbox, "Rhein-Main");
+    reader.say("refresh");
+    for _ in 0..2 {
+        // A start can end before the next view, if the machine is slow.
+        let line = Some(reader.line()).filter(|line| line != "done").unwrap_or_else(|| reader.line());
+        assert!(line.starts_with("view 2 "), "{line}");
+        // Kills the agent while it waits for the answer.
+        drop(reader.agent.take());
+        reader = Reader::of_child(&sandbox, &options);
+        assert_eq!(reader.view().version, 1);
+        reader.say("ok");
+    }
+    assert_eq!(reader.line(), "done");
+    reader.say("refresh");
+    assert!(reader.line().contains("avoids%20version%202"));
+    until(|| {
+        let fleet = sandbox.run("fleet", &[]).stdout;
+        fleet
+            .contains("trouble  died of version 2: the process died twice while loading")
+            .then_some(())
+            .ok_or(fleet)
+    });
+}
+
+#[test]
 fn a_socket_offers_only_the_listed_datasets() {
     let sandbox = published();
     let check = || RunResult::from(sandbox.program().args(["agent", "--check"]).run_to_end());

@@ -30,6 +30,7 @@ mod inspection;
 mod json;
 mod killed;
 mod labels;
+mod loads;
 mod mistakes;
 mod names;
 mod operations;

@@ -94,6 +94,7 @@ fn wrong_settings_are_refused_with_an_example() {
     let sandbox = Sandbox::new();
     for (flag, value, example) in [
         ("--state-budget", "much", "2GiB"),
+        ("--state-limit", "400", "at least 1MB"),
         ("--state-directory-mode", "0640", "0770"),
         ("--state-file-mode", "rw", "0444"),
         ("--state-group", "staff", "getent group"),

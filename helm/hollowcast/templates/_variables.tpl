@@ -18,6 +18,13 @@
 - { name: HOLLOWCAST_STATE_BUDGET, value: "{{ div (include "hollowcast.bytes" .) 2 }}" }
 {{- end }}
 {{- end }}
+{{- if and (eq .role "reader" "producer" "feed" "agent") (not (.settings.config.state).limit) }}
+{{- $size := include "hollowcast.bytes" (((.settings.state).emptyDir).sizeLimit | default 0 | toString) }}
+{{- if ne $size "0" }}
+# An emptyDir never reports a full disk: the kubelet evicts the pod instead. Unlike a flag, a variable does not stop an older image.
+- { name: HOLLOWCAST_STATE_LIMIT, value: "{{ $size }}" }
+{{- end }}
+{{- end }}
 {{- if eq .role "reader" "agent" }}
 # The host decides which shares of a rollout contain a reader. Pods change their names with each deployment.
 - { name: HOLLOWCAST_HOST, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }

@@ -153,6 +153,16 @@ class Pods(unittest.TestCase):
         ]:
             self.assertEqual(variables(release, name).get("HOLLOWCAST_STATE_BUDGET"), budget, release)
 
+    def test_only_a_size_limit_becomes_a_limit(self):
+        for release, name, limit in [
+            ("own-state", "reader", "1610612736"),
+            ("own-state", "producer", None),
+            ("minimal", "reader", None),
+            ("many-datasets", "reader", None),
+            ("own-pods", "canary", None),
+        ]:
+            self.assertEqual(variables(release, name).get("HOLLOWCAST_STATE_LIMIT"), limit, release)
+
     def test_threads_follow_the_request_unless_they_are_set(self):
         for release, name, threads in ("amazon", "producer", "4"), ("own-pods", "producer", "7"), ("own-pods", "feed", "2"):
             self.assertEqual(variables(release, name)["RAYON_NUM_THREADS"], threads)
@@ -207,6 +217,7 @@ class Sidecars(unittest.TestCase):
             self.assertEqual(self.pods[name]["volumes"][-1]["emptyDir"], {"sizeLimit": size})
             self.assertEqual(self.agents[name]["resources"]["requests"]["ephemeral-storage"], size)
             self.assertIn({"name": "HOLLOWCAST_STATE_BUDGET", "value": budget}, self.agents[name]["env"])
+            self.assertIn({"name": "HOLLOWCAST_STATE_LIMIT", "value": str(2 * int(budget))}, self.agents[name]["env"])
 
     def test_the_agent_has_its_values(self):
         self.assertEqual(self.agents["included"]["args"], ["agent", "s3://acme-data/airports"])

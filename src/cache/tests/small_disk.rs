@@ -18,6 +18,11 @@ pub(in crate::cache) fn size(path: &Path) -> Option<u64> {
     disk_of(path).map(|(_, bytes)| bytes)
 }
 
+/// Returns the free bytes on the disk of `path`, if it is a small one.
+pub(in crate::cache) fn free(path: &Path) -> Option<u64> {
+    disk_of(path).map(|(folder, size)| size.saturating_sub(used(&folder)))
+}
+
 /// Fails if the disk of `path` has no room for `bytes` more.
 pub(in crate::cache) fn admit(path: &Path, bytes: usize) -> io::Result<()> {
     match disk_of(path) {

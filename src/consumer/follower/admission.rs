@@ -7,7 +7,7 @@ use super::super::builder::Objection;
 use super::super::error::ConsumerError;
 use super::Follower;
 use crate::error::{Error, Result};
-use crate::fleet::{Trouble, TroubleKind};
+use crate::fleet::{Loading, Trouble, TroubleKind};
 use crate::format::ManifestReference;
 use crate::identifiers::{DatasetId, Version};
 use crate::listeners::panic_text;
@@ -24,18 +24,31 @@ pub(in crate::consumer) type Test =
     Arc<dyn Fn(Option<&State>, &State) -> Result<(), Objection> + Send + Sync>;
 
 impl Follower {
-    /// Fails if `target` was refused before, or if the program died of it and has an older version to serve.
+    /// Fails if `target` was refused before, or if the program died of it and has another version to serve.
     pub(super) fn check_past(&self, entry: &LogEntry, target: &ManifestReference) -> Result<()> {
         self.meet(entry.dataset, target);
         if let Some((_, refusal)) = self.refusals.iter().find(|(refused, _)| refused == target) {
             return Err(refusal.clone().into());
         }
-        let has_older = self.older_than(entry.dataset, target.version).is_some()
-            || version_before(entry, target).is_some();
-        if has_older && self.is_fatal(entry.dataset, target.version) {
+        let Some(membership) = &self.membership else { return Ok(()) };
+        let is_good = |own: &Loaded| {
+            own.state.dataset() == entry.dataset && !membership.is_suspect(own.state.version())
+        };
+        let has_other = self.older_than(entry.dataset, target.version).is_some()
+            || version_before(entry, target).is_some()
+            || self.own().is_some_and(is_good);
+        if has_other && self.is_fatal(entry.dataset, target.version) {
+            // Trouble with another version may have replaced this one.
+            let (version, message) = (target.version, "the process died of it twice".to_owned());
+            membership.note(entry.dataset, Trouble { version, kind: TroubleKind::Died, message });
             return Err(ConsumerError::Fatal { version: target.version }.into());
         }
         Ok(())
+    }
+
+    /// Blames `version` for a death until the result is dropped.
+    pub(super) fn begin_load(&self, version: &ManifestReference) -> Option<Loading> {
+        self.membership.as_ref().map(|membership| membership.begin_load(version.version))
     }
 
     /// Tells the journal which content the number of `version` stands for.

@@ -1,14 +1,100 @@
-//! Gives up kept states when space is short (keeps semantics 24).
+//! Gives up kept states when space is short, and refuses versions that do not fit even then (keeps semantics 24).
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use super::Follower;
-use crate::cache::is_shortage;
-use crate::error::Error;
+use crate::cache::{CacheError, StateDirectory, is_shortage};
+use crate::error::{Error, Result};
+use crate::fleet::{Trouble, TroubleKind};
+use crate::format::ManifestReference;
+use crate::log::{LogEntry, SnapshotReference};
 use crate::state::{IndexError, State};
 use crate::workers;
 
+/// The number of versions that are remembered as too large: a target, and the version before its rollout.
+const MISFITS: usize = 2;
+/// A version that did not fit is tried again after this time at the latest, because nothing shows that a quota was raised.
+const RETRY: Duration = Duration::from_secs(3600);
+
+/// A version that did not fit. It is fetched again only if something has changed.
+pub(super) struct Misfit {
+    target: ManifestReference,
+    /// The error, and the size that it names.
+    cause: CacheError,
+    needed_bytes: u64,
+    /// The free bytes with which another try may succeed.
+    awaited_bytes: u64,
+    /// Another snapshot may be a smaller route.
+    snapshots: Vec<SnapshotReference>,
+    retry_at: Duration,
+}
+
 impl Follower {
+    /// Fails without a request if `target` did not fit, and there is neither more room nor another route.
+    pub(super) async fn check_room(&self, entry: &LogEntry, target: &ManifestReference) -> Result<()> {
+        let misfit = self.misfits.iter().find(|misfit| misfit.target == *target);
+        let Some((misfit, directory)) = misfit.zip(self.loader.segments().state_directory()) else {
+            return Ok(());
+        };
+        let is_new = |snapshot: &SnapshotReference| {
+            snapshot.version <= target.version && !misfit.snapshots.contains(snapshot)
+        };
+        if self.now() >= misfit.retry_at
+            || entry.snapshots.iter().any(is_new)
+            || free_bytes(directory).await >= misfit.awaited_bytes
+        {
+            return Ok(());
+        }
+        let Some(error) = directory.too_small(&misfit.cause, target.version, misfit.needed_bytes) else {
+            return Ok(());
+        };
+        self.object(entry, target, &error);
+        Err(error.into())
+    }
+
+    /// If `error` is a lack of space, remembers and reports that `target` does not fit. Returns the error for the caller.
+    pub(super) async fn note_misfit(
+        &mut self,
+        entry: &LogEntry,
+        target: &ManifestReference,
+        error: Error,
+    ) -> Error {
+        let Some(directory) = self.loader.segments().state_directory() else { return error };
+        let needed_bytes = match error.downcast_ref() {
+            Some(CacheError::TooSmall { needed_bytes, .. }) => *needed_bytes,
+            _ => self.loaded.as_ref().map_or(0, |loaded| loaded.state.memory_bytes()),
+        };
+        let too_small = || directory.too_small(&error, target.version, needed_bytes);
+        let Some((cause, error)) = too_small().zip(too_small()) else { return error };
+        let free = free_bytes(directory).await;
+        // The size is an estimate. If it was too low, the ups and downs of a shared disk must not cause a download each.
+        let awaited_bytes =
+            if free < needed_bytes { needed_bytes } else { free.saturating_add(needed_bytes / 4 + 1) };
+        self.object(entry, target, &cause);
+        let (snapshots, retry_at) = (entry.snapshots.clone(), self.now() + RETRY);
+        self.misfits.retain(|misfit| misfit.target != *target);
+        self.misfits
+            .insert(0, Misfit { target: *target, cause, needed_bytes, awaited_bytes, snapshots, retry_at });
+        self.misfits.truncate(MISFITS);
+        error.into()
+    }
+
+    /// Withdraws the objection to a version that fits after all.
+    pub(super) fn note_fit(&mut self, target: &ManifestReference) {
+        if let Some(at) = self.misfits.iter().position(|misfit| misfit.target == *target) {
+            self.misfits.remove(at);
+            self.membership.iter().for_each(|membership| membership.withdraw_refusal(target.version));
+        }
+    }
+
+    fn object(&self, entry: &LogEntry, target: &ManifestReference, error: &CacheError) {
+        if let Some(membership) = &self.membership {
+            let (version, message) = (target.version, error.to_string());
+            membership.note(entry.dataset, Trouble { version, kind: TroubleKind::Refused, message });
+        }
+    }
+
     /// Frees the kept states if `error` is that of a full disk, so that their sections can be evicted. Returns whether another try may succeed.
     pub(in crate::consumer) async fn make_room(&mut self, error: &Error) -> bool {
         let of_index = error.downcast_ref().and_then(IndexError::of_cache);
@@ -52,4 +138,9 @@ impl Follower {
     pub(in crate::consumer) fn keep_only_last(&mut self) {
         self.kept.take_older().into_iter().for_each(|older| self.reaper.retire(older.state));
     }
+}
+
+async fn free_bytes(directory: &StateDirectory) -> u64 {
+    let directory = directory.clone();
+    workers::run(move || directory.room()).await
 }

@@ -39,13 +39,14 @@ impl Transfer {
 impl Follower {
     /// Moves to `target`. If the disk is full, the kept states make room for it.
     pub(super) async fn go(&mut self, entry: &LogEntry, target: &ManifestReference) -> Result<Transfer> {
+        self.check_room(entry, target).await?;
         loop {
             let error = match self.try_to_go(entry, target).await {
                 Err(error) => error,
-                moved => return moved,
+                moved => return moved.inspect(|_| self.note_fit(target)),
             };
             if !self.make_room(&error).await {
-                return Err(error);
+                return Err(self.note_misfit(entry, target, error).await);
             }
         }
     }
@@ -57,6 +58,7 @@ impl Follower {
         }
         self.check_past(entry, target)?;
         if let Some(kept) = self.kept.take(target) {
+            let _loading = self.begin_load(target);
             self.tail.recorded().await;
             if let Err(error) = self.check_handles(&kept) {
                 // Its place is free, so no other state is evicted.
@@ -68,6 +70,7 @@ impl Follower {
             self.replace(kept);
             return Ok(Transfer::kept());
         }
+        let _loading = self.begin_load(target);
         let (mut new, transfer) = self.load(entry, target).await?;
         // From here on, the program can see the version (keeps semantics 36).
         self.tail.recorded().await;

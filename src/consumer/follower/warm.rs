@@ -38,6 +38,7 @@ impl Follower {
         if self.remote.as_ref().is_some_and(|remote| !remote.may_resume(&loaded)) {
             return Ok(false);
         }
+        let _loading = self.begin_load(&record.manifest);
         let loaded = match self.indexed(loaded.state).await {
             // A process with other indexes has recorded it.
             Err(error) if !error.is_of_host() => return Ok(false),

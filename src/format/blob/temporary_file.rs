@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
 
+use crate::cache::{BLOCK, Charge};
 use crate::format::FormatError;
 use crate::segment::map_range;
 
@@ -17,6 +18,8 @@ pub(super) struct TemporaryFile {
     file: File,
     folder: PathBuf,
     end: AtomicU64,
+    /// Its share of the limit, if it is in a state directory.
+    charge: Charge,
 }
 
 impl TemporaryFile {
@@ -24,7 +27,7 @@ impl TemporaryFile {
     pub(super) fn new(folder: Option<&Path>) -> Result<Self, FormatError> {
         let folder = folder.map_or_else(std::env::temp_dir, Path::to_owned);
         match tempfile::tempfile_in(&folder) {
-            Ok(file) => Ok(Self { file, folder, end: AtomicU64::new(0) }),
+            Ok(file) => Ok(Self { file, charge: Charge::in_folder(&folder), folder, end: AtomicU64::new(0) }),
             Err(source) => Err(FormatError::Temporary { folder, source }),
         }
     }
@@ -32,7 +35,7 @@ impl TemporaryFile {
     /// Reserves `length` bytes for a writer. Reserved bytes that are not written take no space on disk.
     pub(super) fn reserve(&self, length: u64) -> RangeWriter<'_> {
         let start = self.end.fetch_add(length, Ordering::Relaxed);
-        RangeWriter { file: &self.file, start, position: start, end: start + length }
+        RangeWriter { file: &self.file, charge: &self.charge, start, position: start, end: start + length }
     }
 
     pub(super) fn read_at(&self, position: u64, bytes: &mut [u8]) -> io::Result<()> {
@@ -52,6 +55,7 @@ impl TemporaryFile {
 /// Writes a reserved range of a [`TemporaryFile`].
 pub(super) struct RangeWriter<'a> {
     file: &'a File,
+    charge: &'a Charge,
     pub(super) start: u64,
     position: u64,
     end: u64,
@@ -67,6 +71,9 @@ impl RangeWriter<'_> {
 impl Write for RangeWriter<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         let length = (self.end - self.position).min(bytes.len() as u64) as usize;
+        // A range may begin in a block that nobody has written.
+        let from = if self.position == self.start { self.start - self.start % BLOCK } else { self.position };
+        self.charge.add(from, self.position - from + length as u64)?;
         let written = self.file.write_at(&bytes[..length], self.position)?;
         self.position += written as u64;
         Ok(written)

@@ -16,7 +16,7 @@ use rayon::prelude::*;
 use super::builder::Settings;
 use super::compare::{Changes, TypeChange};
 use super::newest::{Baseline, Newest};
-use super::snapshot_policy::SnapshotDue;
+use super::snapshot_policy::{SnapshotDue, weight};
 use super::staged_records::StagedRecords;
 use super::{CycleOptions, ProducerError, PublishedBytes};
 use crate::cache::{SegmentStore, StateDirectory};
@@ -234,7 +234,7 @@ impl Preparation {
             self.segments.state_directory().into_iter().for_each(StateDirectory::evict_unneeded);
             let (compacted, blob) = self.encode_snapshot(changes)?;
             (state, snapshot) = (compacted, Some(blob));
-        } else if self.snapshot.is_due(expanded_length.unwrap_or(delta.length())) {
+        } else if self.snapshot.is_due(weight(expanded_length.unwrap_or(delta.length()), reverse.length())) {
             let (compacted, blob) = snapshot_of(&state, &self.segments, &self.blobs)?;
             (state, snapshot) = (compacted, Some(blob));
         }

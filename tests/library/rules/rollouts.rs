@@ -94,6 +94,42 @@ async fn a_consumer_that_falls_silent_does_not_approve_the_version() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_canary_that_is_replaced_or_restarted_begins_its_wait_anew() {
+    let folder = tempfile::tempdir().unwrap();
+    let on_disk = Memory::Mapped(Some(folder.path().to_owned()));
+    for (memory, leaves) in [(Memory::Heap, true), (Memory::Heap, false), (on_disk, false)] {
+        let (dataset, _producer, mut controller) = begin("canary:1m,100%", &["reports"]).await;
+        let start = || Consumer::builder(&dataset).memory(memory.clone()).name("shop").ring("canary").start();
+        let first = start().await.unwrap();
+        assert_eq!(run(&mut controller, 50).await, None);
+        if leaves {
+            first.leave().await;
+        }
+        drop(first);
+        let _second = start().await.unwrap();
+        let decided = run(&mut controller, 600).await;
+        assert!(matches!(decided, Some((Decision::Advance, 60..=80))), "{memory:?}, {leaves}: {decided:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn canaries_that_vanish_one_after_the_other_take_the_version_back_unless_they_leave() {
+    for leaves in [true, false] {
+        let (dataset, _producer, mut controller) = begin("canary:1m,100%", &["reports"]).await;
+        for _ in 0..3 {
+            let canary = member(&dataset, "canary").await;
+            assert_eq!(run(&mut controller, 40).await, None);
+            if leaves {
+                canary.leave().await;
+            }
+        }
+        let _last = member(&dataset, "canary").await;
+        let expected = if leaves { Decision::Advance } else { Decision::Back };
+        assert_eq!(run(&mut controller, 600).await.unwrap().0, expected);
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_late_complaint_of_an_earlier_ring_takes_the_version_back() {
     let (dataset, _producer, mut controller) = begin("canary,100%:1h", &["reports"]).await;
     let (canary, other) = (member(&dataset, "canary").await, member(&dataset, "eu").await);

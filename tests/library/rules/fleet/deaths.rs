@@ -73,3 +73,56 @@ async fn the_only_version_is_tried_until_it_lives_for_a_minute_semantics_33() {
         assert_eq!((die(world.resident(), seconds).await, world.troubles().await.len()), (1, troubles));
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn three_late_deaths_within_the_wait_are_reported_and_clean_stops_are_not_semantics_33() {
+    let world = World::new().await;
+    world.roll_out("canary:10m,100%").await;
+    let canary = || world.resident().ring("canary");
+    // The third process lives for a whole wait, which ends the series.
+    for seconds in [90, 90, 601, 90, 90] {
+        assert_eq!(die(canary(), seconds).await, 2);
+        drop(start(canary()).await);
+        assert_eq!(world.troubles().await, []);
+    }
+    die(canary(), 90).await;
+    let _next = start(canary()).await;
+    assert_eq!(world.troubles().await, [(TroubleKind::Died, 2)]);
+}
+
+/// Returns a host with the journals that the process would leave if it were killed now.
+fn killed_now(folder: &std::path::Path) -> tempfile::TempDir {
+    let copy = tempfile::tempdir().unwrap();
+    let status = std::process::Command::new("cp").arg("-R").arg(folder.join(".")).arg(copy.path()).status();
+    assert!(status.unwrap().success());
+    copy
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_death_in_a_test_blames_the_new_version_and_no_other_consumer_of_the_process_semantics_33() {
+    let mut world = World::new().await;
+    start(world.resident()).await;
+    world.publish().await;
+    for _ in 0..2 {
+        let bystander = start(world.resident().name("other")).await;
+        let (folder, left) = (world.folder.path().to_owned(), Arc::new(std::sync::Mutex::new(None)));
+        let copy = Arc::clone(&left);
+        let dying = world.resident().accept(move |_, new| {
+            if new.version().0 == 2 {
+                *copy.lock().unwrap() = Some(killed_now(&folder));
+                return Err("killed".into());
+            }
+            Ok(())
+        });
+        // It does not find the state that the bystander has recorded.
+        let dying = start(dying.ring("late").pinned(hollowcast::Version(1))).await;
+        assert!(dying.unpin().await.is_err());
+        drop((dying, bystander));
+        world.folder = left.lock().unwrap().take().unwrap();
+    }
+    let blamed = start(world.resident().ring("late").pinned(hollowcast::Version(1))).await;
+    let error = blamed.unpin().await.unwrap_err();
+    assert!(error.to_string().contains("avoids version 2"), "{error}");
+    assert_eq!(version(&start(world.resident().name("other")).await), 2);
+    assert_eq!(world.troubles().await, [(TroubleKind::Died, 2)]);
+}

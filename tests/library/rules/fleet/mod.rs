@@ -2,6 +2,7 @@
 
 mod accept;
 mod deaths;
+mod limit;
 mod reports;
 mod rings;
 

@@ -1,0 +1,99 @@
+//! The processes that a controller has seen serving the version on trial. Each has a wait of its own.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, SystemTime};
+
+use super::Verdict;
+use crate::fleet::Member;
+use crate::log::{Stage, ring_label};
+use crate::store::ObjectName;
+
+/// A version is taken back if so many consumers in a row have vanished while they served it.
+const LOST: usize = 3;
+/// A consumer on trial reports four times in a wait. It has vanished if it is silent for half the wait, and this time.
+const SILENCE: Duration = Duration::from_secs(2);
+
+/// The consumers of one ring that serve the version, by the names of their reports.
+#[derive(Default)]
+pub(super) struct Servers(BTreeMap<ObjectName, Server>);
+
+struct Server {
+    /// The controller's monotonic time at which it first saw the process serve the version.
+    since: Duration,
+    /// The store's time of that report, and of the latest one.
+    first: SystemTime,
+    last: SystemTime,
+    uptime: Duration,
+    /// Whether the store still has its report. A report that someone has deleted comes back.
+    is_listed: bool,
+}
+
+impl Servers {
+    /// Notes the reports of those that serve the version now.
+    pub(super) fn see<'m>(&mut self, serving: impl Iterator<Item = (ObjectName, &'m Member)>, now: Duration) {
+        self.0.values_mut().for_each(|server| server.is_listed = false);
+        for (name, Member { report, written_at }) in serving {
+            // A restarted process continues the report of the one before.
+            let known = self.0.get(&name).filter(|known| known.uptime <= report.uptime);
+            let (since, first) = known.map_or((now, *written_at), |known| (known.since, known.first));
+            let server = Server { since, first, last: *written_at, uptime: report.uptime, is_listed: true };
+            self.0.insert(name, server);
+        }
+    }
+
+    /// The monotonic time at which the wait began: that of the consumer which has served longest, and has not been outlived by others.
+    pub(super) fn wait_began(&self, wait: Duration) -> Option<Duration> {
+        let newest = self.listed().map(|server| server.last).max()?;
+        self.listed().filter(|server| !server.has_vanished(newest, wait)).map(|server| server.since).min()
+    }
+
+    /// Judges the version by reports that were read after the monotonic time `asked`. `is_over` tells whether the wait had ended then.
+    ///
+    /// The last report of a consumer that hangs stays in the store, so only a report from the end of its wait counts.
+    pub(super) fn verdict(&self, stage: &Stage, asked: Duration, is_over: bool) -> Verdict {
+        let (wait, ring) = (stage.wait, ring_label(&stage.ring));
+        let has_waited = |server: &Server| {
+            let served = server.last.duration_since(server.first).unwrap_or_default();
+            served.min(server.uptime).min(asked.saturating_sub(server.since)) >= wait
+        };
+        if self.listed().any(has_waited) {
+            Verdict::Proceed
+        } else if self.lost_in_a_row(wait) >= LOST {
+            Verdict::Back(format!(
+                "the consumers of ring {ring} keep dying: {LOST} in a row have vanished before the end of the wait"
+            ))
+        } else if is_over {
+            Verdict::Wait(format!("no consumer of ring {ring} has reported since the end of the wait"))
+        } else {
+            Verdict::Proceed
+        }
+    }
+
+    /// Counts the consumers that vanished one after the other, before all living ones began. One that leaves has deleted its report.
+    fn lost_in_a_row(&self, wait: Duration) -> usize {
+        let Some(newest) = self.listed().map(|server| server.last).max() else { return 0 };
+        let (mut lost, living): (Vec<_>, Vec<_>) =
+            self.listed().partition(|server| server.has_vanished(newest, wait));
+        let oldest = living.iter().map(|server| server.first).min();
+        lost.retain(|server| Some(server.last) <= oldest);
+        lost.sort_by_key(|server| server.last);
+        let (mut count, mut end) = (0, None);
+        for server in lost {
+            if end < Some(server.first) {
+                (count, end) = (count + 1, Some(server.last));
+            }
+        }
+        count
+    }
+
+    fn listed(&self) -> impl Iterator<Item = &Server> {
+        self.0.values().filter(|server| server.is_listed)
+    }
+}
+
+impl Server {
+    /// `newest` is the time of the newest report of the ring, so nobody vanishes while the store is down.
+    fn has_vanished(&self, newest: SystemTime, wait: Duration) -> bool {
+        newest.duration_since(self.last).is_ok_and(|silence| silence > wait / 2 + SILENCE)
+    }
+}
