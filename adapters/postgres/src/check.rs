@@ -15,6 +15,7 @@ use crate::catalogue::Catalogue;
 use crate::connection::Connection;
 use crate::database::{Database, Purpose};
 use crate::hazards::{failing_writes, omissions};
+use crate::lock_table;
 use crate::mapping::Mapping;
 use crate::problems::{Problem, Server};
 use crate::slot::{Slot, mebibytes};
@@ -53,6 +54,7 @@ pub async fn check(database: &Database, context: &SourceContext) -> Result<Findi
                 Err(error) => return Err(error.into()),
             }
             problems = failing_writes(&catalogue.tables);
+            problems.extend(lock_table::problem(&connection, catalogue).await?);
         }
         // An excluded table without a key may well be one that is never updated.
         let of_excluded = failing_writes(&catalogue.excluded);

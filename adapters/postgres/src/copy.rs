@@ -13,10 +13,11 @@ use tokio::time::timeout;
 use crate::catalogue::Catalogue;
 use crate::client::PgResult;
 use crate::connection::Connection;
-use crate::cursors;
 use crate::marked::Marked;
 use crate::new_slot::NewSlot;
 use crate::position::Position;
+use crate::problems::refuse;
+use crate::{cursors, lock_table};
 
 /// The number of rows in the first page of a table, which shows how large they are.
 const FIRST_PAGE_ROWS: usize = 16;
@@ -58,6 +59,7 @@ impl Snapshot {
         catalogue: &Catalogue,
         end: Position,
     ) -> Result<(Self, Position)> {
+        refuse(lock_table::problem(control, catalogue).await?.as_slice())?;
         let process = replication.query("SELECT pg_backend_pid()".to_owned()).await?;
         let process = process.get_value(0, 0).unwrap_or_default().parse()?;
         let lsn = slot.create(&replication, process, control).await?;

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, anyhow, ensure};
 use serde::Deserialize;
 
 use crate::catalogue::{Catalogue, Table};
@@ -41,7 +41,9 @@ pub(crate) async fn declare(
     // The cursors read the rows of the snapshot by the newest catalogue. So a table that was rewritten in between would read as empty.
     let is_current = catalogue.is_current(control).await?;
     if is_current {
-        declared.context("the copy cannot lock or open the tables, so it gives way and begins again")?;
+        declared.map_err(|error| {
+            anyhow!("the copy cannot lock or open the tables, so it gives way and begins again: {error}")
+        })?;
         snapshot.query(END.to_owned()).await?;
     }
     ensure!(
@@ -84,6 +86,6 @@ async fn attempt(snapshot: &Connection, tables: &[Table]) -> Result<()> {
     snapshot.query(cursors.collect()).await.map(drop)
 }
 
-fn array(oids: impl Iterator<Item = u32>) -> String {
+pub(crate) fn array(oids: impl Iterator<Item = u32>) -> String {
     format!("'{{{}}}'::oid[]", oids.map(|oid| oid.to_string()).collect::<Vec<_>>().join(","))
 }

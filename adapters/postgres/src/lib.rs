@@ -27,6 +27,7 @@ mod exclusions;
 mod field_type;
 mod guard;
 mod hazards;
+mod lock_table;
 mod mailbox;
 mod mapping;
 mod marked;

@@ -1,9 +1,13 @@
 //! The users of the operating system, and their files.
 
+use std::io::ErrorKind;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
+
+/// The files of a Secret belong to root, so the mode 0600 would keep the producer out.
+const IN_KUBERNETES: &str = "in Kubernetes, give its volume defaultMode: 0440, and the pod an fsGroup";
 
 /// Returns the name of a user in `/etc/passwd`.
 pub(super) fn name_of(uid: u32) -> Option<String> {
@@ -24,13 +28,25 @@ pub(super) fn in_home(name: &str) -> Option<PathBuf> {
 
 /// Reads the file of a parameter.
 pub(super) fn read(parameter: &str, path: &Path) -> Result<Vec<u8>> {
-    std::fs::read(path).with_context(|| format!("cannot read the {parameter} {}", path.display()))
+    let shown = path.display();
+    match std::fs::read(path) {
+        Err(error) if error.kind() == ErrorKind::PermissionDenied => {
+            bail!(
+                "the user of the producer may not read the {parameter} {shown}; change its owner or group; {IN_KUBERNETES}"
+            )
+        }
+        read => read.with_context(|| format!("cannot read the {parameter} {shown}")),
+    }
 }
 
 /// Reads a file with a secret. Its group may read it, because Kubernetes hands secrets to a pod in that way.
 pub(super) fn read_private(parameter: &str, path: &Path) -> Result<Vec<u8>> {
     let content = read(parameter, path)?;
     let is_private = path.metadata()?.permissions().mode() & 0o027 == 0;
-    ensure!(is_private, "the {parameter} {} is open to other users; give it the mode 0600", path.display());
+    ensure!(
+        is_private,
+        "the {parameter} {} is open to other users; give it the mode 0600; {IN_KUBERNETES}",
+        path.display()
+    );
     Ok(content)
 }

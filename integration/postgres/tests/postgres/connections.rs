@@ -175,7 +175,10 @@ fn logins_follow_password_files_and_require_auth() {
         clients.write(".pgpass", lines, 0o600)?;
         clients.both_connect("PGPASSWORD=; URL")?;
         clients.write("open", lines, 0o644)?;
-        clients.both_refuse("PGPASSWORD=; PGPASSFILE=open; URL", "mode 0600")?;
+        clients.both_refuse(
+            "PGPASSWORD=; PGPASSFILE=open; URL",
+            "mode 0600; in Kubernetes, give its volume defaultMode: 0440",
+        )?;
         clients.write("other", "elsewhere:*:*:*:sesame", 0o600)?;
         clients.both_refuse("PGPASSWORD=; URL?passfile=other", "has no password for")
     });
@@ -190,10 +193,17 @@ fn a_password_file_is_read_at_each_connection() {
         // The empty password hides the variable.
         site.url = format!("{}?password=&passfile={}/token", site.url, site.folder().display());
         let clients = Clients { site: &site, port: server.port() };
-        clients.write("token", &format!("*:*:*:*:{PASSWORD}"), 0o640)?;
+        // Kubernetes replaces a link, and removes the file that it led to.
+        let mount = |name: &str, password: &str| -> Result<()> {
+            clients.write(name, &format!("*:*:*:*:{password}"), 0o440)?;
+            std::os::unix::fs::symlink(name, site.folder().join("link"))?;
+            Ok(std::fs::rename(site.folder().join("link"), site.folder().join("token"))?)
+        };
+        mount("first", PASSWORD)?;
         let _producer = site.follow(&[]).await?;
         site.sql(&format!("ALTER ROLE {} PASSWORD 'renewed'", site.name))?;
-        clients.write("token", "*:*:*:*:renewed", 0o640)?;
+        mount("second", "renewed")?;
+        std::fs::remove_file(site.folder().join("first"))?;
         server.stop().await?;
         server.restart().await?;
         site.sql("DELETE FROM items WHERE id = 1")?;

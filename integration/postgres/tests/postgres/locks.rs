@@ -4,7 +4,7 @@ use hollowcast_postgres_trials::{Server, Site};
 use hollowcast_processes::with_servers;
 
 use crate::snapshots::{blocks, writing};
-use crate::{ITEMS, success};
+use crate::{ITEMS, assert_has, failure, success};
 
 const SALES: &str = "
     CREATE TABLE sales (id int PRIMARY KEY, amount int) PARTITION BY RANGE (id);
@@ -63,5 +63,31 @@ fn a_copy_gives_way_to_a_migration() {
             site.agrees("Sales", "sales").await?;
         }
         Ok(())
+    });
+}
+
+#[test]
+fn a_copy_that_would_take_all_locks_of_the_server_is_refused_until_the_limit_is_raised() {
+    with_servers(async {
+        let mut server =
+            Server::start(&["max_connections=20", "max_wal_senders=5", "max_locks_per_transaction=10"])
+                .await?;
+        let indexes = "CREATE INDEX ON sales (amount);".repeat(8);
+        let site = Site::on(&server, &format!("{SALES} {indexes}"))?;
+        for id in 20..120 {
+            site.sql(&format!(
+                "CREATE TABLE sales{id} PARTITION OF sales FOR VALUES FROM ({id}) TO ({id} + 1)"
+            ))?;
+        }
+        // The table and its 102 partitions have nine indexes each.
+        let reason = "a copy locks 1030 tables, partitions and indexes";
+        assert_has(&failure(site.produce(&[])?.arg("--check"))?, reason);
+        let reasons = site.start(&[])?.is_unready(reason).await?;
+        assert_eq!(site.slot("count(*)")?, "0");
+        server.sql(reasons.split('`').nth(1).unwrap_or_default())?;
+        server.stop().await?;
+        server.restart().await?;
+        let _producer = site.follow(&[]).await?;
+        site.agrees("Sales", "sales").await
     });
 }

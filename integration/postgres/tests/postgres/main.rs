@@ -15,6 +15,7 @@ mod sessions;
 mod silent_changes;
 mod slots;
 mod snapshots;
+mod surroundings;
 mod synchronous;
 mod types;
 
