@@ -51,8 +51,10 @@ postgres-programs:
 demo-postgres: postgres-programs ## Start PostgreSQL, change rows, and show them in a consumer
 	target/examples/postgres-trials demo
 
-test-postgres: postgres-programs ## Move money in PostgreSQL for MINUTES=20 while producers, database and store fail, and check each version
-	scripts/servers.sh versitygw
+test-postgres: postgres-programs ## Take STEPS=64 migrations, restores and freezes of SEED=1 on PostgreSQL 15 and 18, then move money for MINUTES=20 while producers, database and store fail
+	scripts/servers.sh versitygw postgres-15 postgres-18
+	target/examples/postgres-trials migrations --server postgres-15 --steps $(or $(STEPS),64) --seed $(or $(SEED),1)
+	target/examples/postgres-trials migrations --server postgres-18 --steps $(or $(STEPS),64) --seed $(or $(SEED),1)
 	target/examples/postgres-trials transfers --minutes $(or $(MINUTES),20) $(OPTIONS)
 
 bench-postgres: postgres-programs ## Measure the delay of a commit in PostgreSQL, the first version, and a backlog; OPTIONS=--help lists the options

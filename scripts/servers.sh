@@ -136,21 +136,22 @@ redis_install() {
     micromamba create --yes --prefix "$1/conda" --channel conda-forge redis-server && ln -s conda/bin "$1/bin"
 }
 
-# Links the programs of the machine's newest PostgreSQL, or else those of conda-forge, which cannot be moved once they are installed.
+# postgres_install RELEASES PACKAGE FOLDER: links the programs of the machine's newest PostgreSQL whose release matches the pattern, or else those of
+# the package of conda-forge, which cannot be moved once they are installed.
 postgres_install() {
-    local programs prefix=$servers/postgres-conda
+    local programs prefix=${3%.new}-conda
     for programs in $(printf '%s\n' /usr/lib/postgresql/*/bin | sort -rV) "$(pg_config --bindir)"; do
-        if "$programs/postgres" --version | grep -E '\) (1[5-9]|[2-9][0-9])'; then ln -s "$programs" "$1/bin" && return; fi
+        if "$programs/postgres" --version | grep -E "PostgreSQL\) ($1)"; then ln -s "$programs" "$3/bin" && return; fi
     done
     if ! command -v micromamba; then
-        echo "PostgreSQL 15 or newer is missing; install it (Debian: apt-get install postgresql), or micromamba"
+        echo "$2 is missing; install it (Debian: apt-get install postgresql), or micromamba"
         return 1
     fi
     # PostgreSQL refuses to run as root, so the tests run it as nobody, who may be unable to enter the checkout.
     if [ "$(id -u)" -eq 0 ] && ! setpriv --reuid 65534 --regid 65534 --clear-groups test -x "$servers"; then
         prefix=$(mktemp -d -t hollowcast-postgres.XXXXXX)/conda && chmod 755 "${prefix%/conda}" || return 1
     fi
-    micromamba create --yes --prefix "$prefix" --channel conda-forge postgresql && ln -s "$prefix/bin" "$1/bin"
+    micromamba create --yes --prefix "$prefix" --channel conda-forge "$2" && ln -s "$prefix/bin" "$3/bin"
 }
 
 checker_install() {
@@ -199,7 +200,11 @@ fi
 if [[ "$wanted" = *" hatchling "* ]]; then install hatchling "hatchling==1.33.0 $(python3 -V 2>&1)" pip3 "install Python 3.10 or newer, and pip" pip_install hatchling==1.33.0 & installs+=($!); fi
 # One after the other, because apt-get locks its lists.
 { from_system prometheus prometheus "prometheus promtool" && from_system shellcheck shellcheck shellcheck; } & installs+=($!)
-install postgres "15 or newer" "" "" postgres_install & installs+=($!)
+install postgres "15 or newer" "" "" postgres_install '1[5-9]|[2-9][0-9]' 'postgresql>=15' & installs+=($!)
+# Only `make test-postgres` needs them.
+for release in 15 18; do
+    if [[ "$wanted" = *" postgres-$release "* ]]; then install "postgres-$release" "$release" "" "" postgres_install "$release" "postgresql=$release" & installs+=($!); fi
+done
 install mdbook 0.5.2 cargo "install Rust" mdbook_install 0.5.2 & installs+=($!)
 # For scripts/from_redis.py.
 install redis any "" "" redis_install & installs+=($!)

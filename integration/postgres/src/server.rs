@@ -33,12 +33,18 @@ const SETTINGS: [&str; 9] = [
 pub struct Server {
     process: Process,
     port: u16,
+    programs: PathBuf,
 }
 
 impl Server {
     /// Creates a cluster and starts it. `settings`, such as `wal_level=replica`, prevail over the usual ones.
     pub async fn start(settings: &[&str]) -> Result<Self> {
-        let programs = folder_of("postgres")?.join("bin").canonicalize()?;
+        Self::start_installed("postgres", settings).await
+    }
+
+    /// Runs [`Server::start`] with the server that has this name in `scripts/servers.sh`, such as `postgres-18`.
+    pub async fn start_installed(name: &'static str, settings: &[&str]) -> Result<Self> {
+        let programs = folder_of(name)?.join("bin").canonicalize()?;
         let (folder, port) = (tempfile::tempdir()?, free_address().port());
         hand_over(folder.path())?;
         let mut create = unprivileged(&programs.join("initdb"));
@@ -61,7 +67,7 @@ impl Server {
         let mut command = unprivileged(&programs.join("postgres"));
         command.args(["-D", "data", "-p", &port.to_string()]);
         let ready = Ready::Prints("ready to accept connections");
-        Ok(Self { process: Process::start("postgres", folder, command, ready).await?, port })
+        Ok(Self { process: Process::start("postgres", folder, command, ready).await?, port, programs })
     }
 
     /// Returns the server that the running tests share. It ends with the last of them.
@@ -103,7 +109,7 @@ impl Server {
 
     /// Prepares a run of a client such as `pg_dump`, as the superuser.
     pub fn client(&self, name: &str) -> Result<Command> {
-        let mut command = Command::new(folder_of("postgres")?.join("bin").join(name));
+        let mut command = Command::new(self.programs.join(name));
         command.args(["--host=127.0.0.1", "--username=postgres", &format!("--port={}", self.port)]);
         Ok(command)
     }

@@ -12,6 +12,7 @@ use hollowcast_postgres_trials::{PATIENCE, Producer, Server, Session, Site, unti
 use hollowcast_processes::{Process, Ready, Signal, folder_of, free_address};
 use tokio::time::{sleep, timeout};
 
+use crate::random::Random;
 use crate::{audit, hasty};
 
 /// Each tenth account has a note that is stored out of line. Each fifth transfer also changes a key.
@@ -52,7 +53,7 @@ pub(crate) async fn run(duration: Duration, rate: u32, seed: u64) -> Result<()> 
     let mut site = Site::on(&server, BANK)?;
     let store = start_store(&mut site).await?;
     let producers = [site.follow(&SETTINGS).await?, site.start(&SETTINGS)?];
-    let mut parts = Parts { server, store, producers, random: seed };
+    let mut parts = Parts { server, store, producers, random: Random(seed) };
     let (auditor, observer, checked) = (site.consumer().await?, site.consumer().await?, AtomicU64::new(0));
     let trial = async {
         let (teller, begun, mut faults) = (Teller::start(&site, rate), Instant::now(), BTreeMap::new());
@@ -61,10 +62,10 @@ pub(crate) async fn run(duration: Duration, rate: u32, seed: u64) -> Result<()> 
             let fault = parts.fail(&site).await?;
             *faults.entry(fault).or_insert(0) += 1;
             // Two of three faults strike while the one before is still being overcome.
-            if parts.below(3) == 0 {
+            if parts.random.below(3) == 0 {
                 site.published().await?;
             }
-            sleep(Duration::from_millis(parts.below(6000))).await;
+            sleep(Duration::from_millis(parts.random.below(6000))).await;
             println!("{:4} s, version {before}: {fault}", begun.elapsed().as_secs());
         }
         let transfers = teller.stop();
@@ -116,19 +117,13 @@ struct Parts {
     producers: [Producer; 2],
     server: Server,
     store: Process,
-    random: u64,
+    random: Random,
 }
 
 impl Parts {
-    fn below(&mut self, limit: u64) -> u64 {
-        self.random =
-            self.random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-        (self.random >> 33) % limit
-    }
-
     /// Causes a fault, ends it, and returns its name.
     async fn fail(&mut self, site: &Site) -> Result<&'static str> {
-        let (kind, outage) = (self.below(10), Duration::from_millis(self.below(4000)));
+        let (kind, outage) = (self.random.below(10), Duration::from_millis(self.random.below(4000)));
         for producer in &mut self.producers {
             ensure!(
                 producer.process.exit_status()?.is_none(),
