@@ -10,7 +10,7 @@ use crate::PostgresConfiguration;
 use crate::client::{Hosts, Session};
 use crate::exclusions::Exclusions;
 
-/// Settings of server, database or role must not change the text of a value, hide rows, make a query wait, or end a copy.
+/// Settings of server, database or role must not change the text of a value, hide rows, or end a copy.
 ///
 /// The server ends a session that is silent for 30 s, and on Linux also a query whose client is gone. A database without an encoding sends its bytes
 /// unchecked, so that our error can name the row.
@@ -18,7 +18,7 @@ const SETTINGS: &str = "
     SET statement_timeout = 0; SET lock_timeout = 0; SET idle_in_transaction_session_timeout = '30s'; SET idle_session_timeout = '30s';
     SET search_path = pg_catalog; SET wal_sender_timeout = '30s'; SET jit = off; SET row_security = off; SET quote_all_identifiers = off;
     SET TimeZone = 'UTC'; SET DateStyle = 'ISO'; SET IntervalStyle = 'iso_8601'; SET extra_float_digits = 3; SET bytea_output = 'hex';
-    SET application_name = 'hollowcast'; SET lc_monetary FROM CURRENT; SET default_transaction_isolation = 'read committed';
+    SET application_name = 'hollowcast'; SET lc_monetary FROM CURRENT;
     SELECT set_config('client_connection_check_interval', '1s', false) WHERE version() LIKE '%linux%';
     SELECT set_config('client_encoding', 'SQL_ASCII', false) WHERE current_setting('server_encoding') = 'SQL_ASCII';
     SELECT set_config('transaction_timeout', '0', false) WHERE current_setting('transaction_timeout', true) IS NOT NULL";

@@ -72,7 +72,9 @@ impl Login<'_> {
     /// Logs in. `channel` describes the TLS of the session.
     pub(super) async fn run(&self, mut session: Session, channel: Option<Channel>) -> Result<Session> {
         let Options { user, database, switches, demands, tls, .. } = self.options;
-        let fixed = [("user", &**user), ("database", database), ("client_encoding", "UTF8")];
+        // If the role's transactions are serializable and deferrable, even the first query would wait for others.
+        let isolation = ("default_transaction_isolation", "read committed");
+        let fixed = [("user", &**user), ("database", database), ("client_encoding", "UTF8"), isolation];
         let further = switches.as_deref().map(|switches| ("options", switches));
         let all = fixed
             .into_iter()

@@ -4,9 +4,8 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
-use hollowcast_postgres_trials::{PATIENCE, Producer, Server, Site, lsn_of, until};
+use hollowcast_postgres_trials::{PATIENCE, Producer, Server, Site, until};
 use hollowcast_processes::{Process, Ready, Signal, output_of};
-use pg_walstream::parse_lsn;
 use tokio::time::sleep;
 
 use crate::application::{Application, SHOP};
@@ -160,16 +159,21 @@ impl Trial {
         let signal = |trial: &Self, signal| {
             trial.producers.iter().try_for_each(|producer| producer.process.signal(signal))
         };
-        if self.random.below(3) > 0 {
+        let is_frozen = self.random.below(3) > 0;
+        if is_frozen {
             signal(self, Signal::STOP)?;
         }
+        self.application.stop()?;
+        // The server writes a little WAL of its own until it crashes.
+        let end = self.site.sql("SELECT pg_current_wal_insert_lsn() + 500000")?;
         self.while_down("rm -r data; mv saved data").await?;
-        let consumer = self.site.consumer().await?;
-        // Before that, a new position may be below that of an old version.
-        until("the WAL has passed the newest version", async || {
-            self.site.sql("SELECT pg_logical_emit_message(true, 'other', repeat('x', 20000))")?;
-            consumer.refresh().await?;
-            Ok(lsn_of(&consumer.state())? < parse_lsn(&self.site.sql("SELECT pg_current_wal_lsn()")?)?)
+        if !is_frozen {
+            sleep(Duration::from_secs(4)).await;
+        }
+        // Until then, a version with undone changes may seem to include a new position.
+        until("the WAL has passed its old end", async || {
+            let sql = format!("SELECT pg_logical_emit_message(true, 'other', repeat('x', 200000)) > '{end}'");
+            Ok(self.site.sql(&sql)? == "t")
         })
         .await?;
         signal(self, Signal::CONT)
