@@ -118,7 +118,7 @@ impl Signer {
         match rules::restore(&self.dataset, &self.by, &operation).await {
             Ok(false) => {}
             Ok(true) => {
-                tracing::warn!("the stored rules were changed later; they are those of entry {from} again")
+                tracing::warn!("the stored rules were changed later; they are those of entry {from} again");
             }
             Err(error) => tracing::warn!(%error, "the log is repaired, but its stored rules are not"),
         }

@@ -63,14 +63,14 @@ struct EditArgs {
 impl Set {
     /// Publishes the changed record.
     pub async fn run(&self, common: &Common) -> Result<u8> {
-        self.edit.run(&self.dataset, common, |edit| edit.set(&self.key, &self.values)).await
+        Box::pin(self.edit.run(&self.dataset, common, |edit| edit.set(&self.key, &self.values))).await
     }
 }
 
 impl Delete {
     /// Publishes a version without the records.
     pub async fn run(&self, common: &Common) -> Result<u8> {
-        self.edit.run(&self.dataset, common, |edit| edit.delete(&self.keys)).await
+        Box::pin(self.edit.run(&self.dataset, common, |edit| edit.delete(&self.keys))).await
     }
 }
 

@@ -229,10 +229,10 @@ async fn warn_if_broken(dataset: &Dataset, added: &[Rule], records: u64, common:
     match findings(dataset, added, common).await {
         Ok(found) if found.is_empty() => {}
         Ok(found) => {
-            message(format_args!("warning: the newest version breaks the rules\n  {}", found.join("\n  ")))
+            message(format_args!("warning: the newest version breaks the rules\n  {}", found.join("\n  ")));
         }
         Err(error) => {
-            message(format_args!("warning: the rules could not be tried on the newest version: {error}"))
+            message(format_args!("warning: the rules could not be tried on the newest version: {error}"));
         }
     }
 }

@@ -35,6 +35,7 @@ use crate::progress::bars;
   hollowcast sign ./data/prices
   hollowcast sign ./data/prices --from 41 --above 45
   hollowcast sign ./data/prices --off")]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub(crate) struct Sign {
     /// The dataset
     #[arg(value_name = "URL")]

@@ -75,7 +75,7 @@ impl Topic {
             self.flush()?;
             let mut left = 0;
             self.read(|message| {
-                left += usize::from(message.payload().is_none() && message.key() != Some(filler))
+                left += usize::from(message.payload().is_none() && message.key() != Some(filler));
             })?;
             ensure!(left == 0, "the topic {} still has {left} tombstones", self.name);
             Ok(())

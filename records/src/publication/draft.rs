@@ -56,7 +56,7 @@ impl Draft {
     /// # Errors
     /// As [`Standby::start`] and [`Records::publish`].
     pub async fn publish(self, options: CycleOptions) -> Result<Receipt> {
-        self.publish_until(options, pending()).await
+        Box::pin(self.publish_until(options, pending())).await
     }
 
     /// Runs [`Draft::publish`], but gives the cycle up as soon as `interrupt` returns an error, and fails with that.
@@ -67,7 +67,7 @@ impl Draft {
         options: CycleOptions,
         interrupt: impl Future<Output = Error>,
     ) -> Result<Receipt> {
-        let mut producer = self.standby.start().await?;
+        let mut producer = Box::pin(self.standby.start()).await?;
         let before = producer.entry().clone();
         let cycle = Box::pin(self.records.publish(&mut producer, options, &*self.progress));
         let outcome = match select(pin!(interrupt), cycle).await {

@@ -199,7 +199,7 @@ fn push_default(kind: &Kind, default: &Value, out: &mut Vec<u8>, steps: &mut usi
     let is_integer = |label: &Logical| !matches!(label, Logical::Uuid | Logical::Json | Logical::Bytes(_));
     match (kind, default) {
         (_, Value::Null) | (Kind::Plain(DeclaredType::Bool), Value::Bool(_)) => {
-            out.extend(default.to_string().bytes())
+            out.extend(default.to_string().bytes());
         }
         (Kind::Union(union), _) => {
             let start = out.len();
@@ -220,7 +220,7 @@ fn push_default(kind: &Kind, default: &Value, out: &mut Vec<u8>, steps: &mut usi
             out.extend(count.as_i64()?.to_string().bytes());
         }
         (Kind::Labelled(Logical::Uuid), Value::String(bytes)) if bytes.chars().count() == 16 => {
-            push_bytes(bytes, out)?
+            push_bytes(bytes, out)?;
         }
         (Kind::Labelled(Logical::Bytes(_)) | Kind::Decimal { scale: Some(_), .. }, Value::String(bytes)) => {
             push_bytes(bytes, out)?;
@@ -257,7 +257,7 @@ fn push_default(kind: &Kind, default: &Value, out: &mut Vec<u8>, steps: &mut usi
                 match members.get(&field.name) {
                     Some(value) => push_default(&field.kind, value, out, steps)?,
                     None => {
-                        out.extend(field.default.as_deref().or(field.is_nullable.then_some(&b"null"[..]))?)
+                        out.extend(field.default.as_deref().or(field.is_nullable.then_some(&b"null"[..]))?);
                     }
                 }
             }

@@ -44,7 +44,7 @@ pub(super) fn lacking(schema: &Schema, type_name: &str, row: &Kind) -> Vec<Lacki
 fn compare(schema: &Schema, stored: &Type, kind: &Kind, path: &str, found: &mut Vec<Lacking>) {
     match (stored, kind) {
         (Type::List(element), Kind::List(kind)) => {
-            compare(schema, element, kind, &format!("{path}[]"), found)
+            compare(schema, element, kind, &format!("{path}[]"), found);
         }
         (Type::List(entry), Kind::Map(kind)) => {
             let Type::Struct(entry) = **entry else { return };

@@ -250,7 +250,7 @@ impl Kind {
             }
             Self::Enum(_) => shape.declare(DeclaredType::Text, None, place),
             Self::Any | Self::Union(_) | Self::Again(_) => {
-                shape.declare(DeclaredType::Text, Some(Logical::Json), place)
+                shape.declare(DeclaredType::Text, Some(Logical::Json), place);
             }
             Self::List(element) => element.declare(shape.declare_list(None, place), place),
             Self::Map(values) => {

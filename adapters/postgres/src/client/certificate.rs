@@ -23,6 +23,8 @@ const POLICIES: &str = "2.5.29.32";
 const PURPOSES: &str = "2.5.29.37";
 const SERVER_PURPOSE: &str = "1.3.6.1.5.5.7.3.1";
 const RSA_PSS: &str = "1.2.840.113549.1.1.10";
+/// RSA with MD5 and SHA-1, and ECDSA with SHA-1.
+const WEAK_SIGNATURES: [&str; 3] = ["1.2.840.113549.1.1.4", "1.2.840.113549.1.1.5", "1.2.840.10045.4.1"];
 /// The bit `keyCertSign` of the key usage.
 const SIGNS_CERTIFICATES: u8 = 0x04;
 
@@ -144,7 +146,7 @@ impl<'d> Certificate<'d> {
         }
         // Each line has the signatures by RSA and by ECDSA, and the hash alone.
         let hash = match &*id {
-            "1.2.840.113549.1.1.4" | "1.2.840.113549.1.1.5" | "1.2.840.10045.4.1" => &digest::SHA256,
+            id if WEAK_SIGNATURES.contains(&id) => &digest::SHA256,
             "1.2.840.113549.1.1.14" | "1.2.840.10045.4.3.1" | "2.16.840.1.101.3.4.2.4" => &digest::SHA224,
             "1.2.840.113549.1.1.11" | "1.2.840.10045.4.3.2" | "2.16.840.1.101.3.4.2.1" => &digest::SHA256,
             "1.2.840.113549.1.1.12" | "1.2.840.10045.4.3.3" | "2.16.840.1.101.3.4.2.2" => &digest::SHA384,

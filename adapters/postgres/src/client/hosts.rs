@@ -85,10 +85,10 @@ impl Hosts {
 
     fn choose(&self, mut session: Session, server: Chosen) -> Session {
         let mut chosen = self.chosen();
-        if chosen.started_at != server.started_at {
-            std::mem::replace(&mut *chosen, server).superseded.cancel();
-        } else {
+        if chosen.started_at == server.started_at {
             (chosen.host, chosen.address) = (server.host, server.address);
+        } else {
+            std::mem::replace(&mut *chosen, server).superseded.cancel();
         }
         session.superseded = chosen.superseded.clone();
         session

@@ -26,7 +26,7 @@ pub(super) fn is_hidden(path: &Path) -> bool {
     name.starts_with('.') || name.starts_with('_') && !name.contains('=')
 }
 
-/// Whether Excel or LibreOffice keeps a file to tell others who has opened a table.
+/// Whether a spreadsheet program keeps a file to tell others who has opened a table.
 pub(super) fn is_owner_file(path: &Path, entry: &Entry) -> bool {
     /// Excel writes 165 bytes, and no workbook is so small.
     const MAX_BYTES: u64 = 512;

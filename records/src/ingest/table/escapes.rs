@@ -1,4 +1,4 @@
-//! The backslash escapes in the text files of PostgreSQL, MySQL and similar databases.
+//! The backslash escapes in the text files of PostgreSQL and similar databases.
 
 use super::rows::{Cell, Form};
 use super::survey::Sample;

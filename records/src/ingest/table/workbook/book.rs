@@ -85,7 +85,7 @@ impl Book {
                     let is_visible = part.attribute("state")?.is_none_or(|state| state == "visible");
                     match links.targets.get(&link) {
                         Some((kind, _)) if kind == "worksheet" => {
-                            self.tabs.push(Tab { name, is_visible, link })
+                            self.tabs.push(Tab { name, is_visible, link });
                         }
                         None if is_visible => return Err(part.damaged("a sheet is missing")),
                         _ => {}

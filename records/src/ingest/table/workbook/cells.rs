@@ -102,7 +102,7 @@ impl<'b, 'p> Cells<'b, 'p> {
                 }
                 (b"sheetData", None) => self.rows_depth = Some(self.part.depth),
                 (b"sheetCalcPr", None) => {
-                    self.is_uncalculated |= self.part.flag("fullCalcOnLoad")? == Some(true)
+                    self.is_uncalculated |= self.part.flag("fullCalcOnLoad")? == Some(true);
                 }
                 (b"mergeCell", None) if self.merged.len() == MAX_MERGED_RANGES => {
                     return Err(exceeded(self.part.source, "its merged ranges", MAX_MERGED_RANGES));

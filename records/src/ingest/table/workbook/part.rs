@@ -154,7 +154,7 @@ impl<'p> Part<'p> {
             (Event::Eof, _) if self.depth == 0 => return Ok(Step::EndOfPart),
             (Event::Eof, _) => return Err(damaged(source, "a part is not complete")),
             (event, Some(text)) => {
-                append(&event, text).ok_or_else(|| damaged(source, "a text is invalid"))?
+                append(&event, text).ok_or_else(|| damaged(source, "a text is invalid"))?;
             }
             _ => {}
         }
