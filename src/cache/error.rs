@@ -117,6 +117,19 @@ pub enum CacheError {
         /// The invalid part.
         source: capnp::Error,
     },
+    /// The process has reached its limit of memory or of address space.
+    #[error(
+        "cannot {action} {path}: {source}; this process has too little memory or address space: \
+         raise its limit (`ulimit -v`, `LimitAS=` in a systemd unit) or free some memory"
+    )]
+    AddressSpace {
+        /// The failed operation.
+        action: &'static str,
+        /// Path of the file.
+        path: PathBuf,
+        /// Error of the operating system.
+        source: io::Error,
+    },
 }
 
 impl CacheError {
@@ -134,6 +147,7 @@ impl CacheError {
             io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded | io::ErrorKind::FileTooLarge => {
                 Self::NoSpace { action, path, source }
             }
+            io::ErrorKind::OutOfMemory => Self::AddressSpace { action, path, source },
             _ => Self::Io { action, path, source },
         }
     }
@@ -176,7 +190,18 @@ impl Classify for CacheError {
             Self::NoSpace { .. } | Self::TooSmall { .. } => ErrorKind::Unavailable,
             Self::ServedState { .. } => ErrorKind::Corrupt,
             Self::Segment(source) => source.kind(),
-            Self::Memory { .. } | Self::Io { .. } => ErrorKind::Internal,
+            Self::Memory { .. } | Self::AddressSpace { .. } | Self::Io { .. } => ErrorKind::Internal,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_lack_of_address_space_is_not_blamed_on_the_disk() {
+        let message = CacheError::io("map", Path::new("a file"), Errno::NOMEM.into()).to_string();
+        assert!(message.contains("ulimit -v") && !message.contains("disk"), "{message}");
     }
 }

@@ -28,7 +28,9 @@ pub enum SegmentError {
         expected_words: u64,
     },
     /// The operating system cannot map the file of a section, or cannot read it.
-    #[error("cannot map a section: {source}; check the free memory and the disk of the state directory")]
+    #[error(
+        "cannot map a section: {source}; check the free memory, the limit of the address space (`ulimit -v`) and the disk of the state directory"
+    )]
     Mapping {
         /// Error of the operating system.
         source: io::Error,

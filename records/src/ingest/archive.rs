@@ -23,11 +23,7 @@ impl Member {
     pub(super) fn only(archive: &File) -> Result<(Self, String), String> {
         let damaged = |error| format!("this one is damaged or incomplete ({error})");
         let mut archive = ZipArchive::new(BufReader::new(archive)).map_err(damaged)?;
-        // macOS adds files of its own.
-        let is_data = |(_, name): &(usize, &str)| {
-            !name.ends_with('/') && !name.starts_with("__MACOSX/") && !name.ends_with(".DS_Store")
-        };
-        let files: Vec<_> = archive.file_names().enumerate().filter(is_data).collect();
+        let files: Vec<_> = archive.file_names().enumerate().filter(|(_, path)| is_data(path)).collect();
         let [(index, _)] = files[..] else {
             let names: Vec<_> = files.iter().take(5).map(|(_, name)| shown(name)).collect();
             return Err(format!("this one has {} files ({})", files.len(), names.join(", ")));
@@ -55,6 +51,13 @@ impl Member {
             if self.is_deflated { Box::new(DeflateDecoder::new(packed)) } else { Box::new(packed) };
         Ok(Box::new(Checked { content: CrcReader::new(content), checksum: self.checksum }))
     }
+}
+
+/// Whether an entry is neither a folder nor a file that macOS or Windows adds. PowerShell may write backslashes.
+fn is_data(path: &str) -> bool {
+    let name = path.rsplit(['/', '\\']).next().unwrap_or_default();
+    let is_added = path.starts_with("__MACOSX/") || name.starts_with("._");
+    !is_added && !matches!(name, "" | ".DS_Store" | "Thumbs.db" | "desktop.ini")
 }
 
 /// Fails at the end of a content that has another checksum.

@@ -38,6 +38,10 @@ impl DatePattern {
         {
             return Err("a pattern of parts such as %Y, %m, %B, %d, %H, %M, %S, .%f and %z");
         }
+        let halves = [Item::Fixed(Fixed::UpperAmPm), Item::Fixed(Fixed::LowerAmPm)];
+        if has(&[Numeric::Hour12]) && !items.iter().any(|it| halves.contains(it)) {
+            return Err("a pattern with %p for AM or PM beside %I, or with %H");
+        }
         let is_count = has(&[Numeric::Timestamp]);
         let has_year = is_count || has(&[Numeric::Year, Numeric::YearMod100, Numeric::IsoYear]);
         let has_zone = is_count || pattern.contains("%#z");
@@ -86,6 +90,10 @@ impl DatePattern {
         let local: NaiveDateTime = parts.to_naive_datetime_with_offset(parts.offset().unwrap_or(0)).ok()?;
         // `%Y` would read 26 as a year of the first century.
         if local.year() < 1000 && !text.contains(&format!("{:04}", local.year())) {
+            return None;
+        }
+        // `%s` would read milliseconds as a time in the far future.
+        if local.year() > 9999 {
             return None;
         }
         match &self.label {

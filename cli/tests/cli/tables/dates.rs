@@ -28,7 +28,10 @@ fn a_value_that_does_not_fit_its_pattern_is_refused() {
         refused.fails(3, &["1.csv:2: field day", "%d.%m.%Y", cell]);
     }
     first("1.csv", "id,day\n1,2026 1 7\n", &["--column=day=date(%Y %j %H)"]).1.fails(3, &["time of day"]);
-    for kind in ["date(%d.%m)", "date(%Y %Q)", "timestamp(%F %T %Z)", "time(%F %T)", "uuid(%Y)"] {
+    first("1.csv", "id,at\n1,1700000000000\n", &["--column=at=timestamp(%s)"]).1.fails(3, &["spelling %s"]);
+    for kind in
+        ["time(%I:%M)", "date(%d.%m)", "date(%Y %Q)", "timestamp(%F %T %Z)", "time(%F %T)", "uuid(%Y)"]
+    {
         first("1.csv", "", &[&format!("--column=day={kind}")]).1.fails(2, &["pattern", kind]);
     }
 }

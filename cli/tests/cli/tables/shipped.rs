@@ -129,6 +129,9 @@ fn a_zip_with_one_file_is_unpacked() {
         is_unchanged(sandbox.run_with_input("publish", &["-"], zip(&[("1.jsonl", json.as_bytes())], method)));
         publish(&sandbox, "2.zip", &of_macos[..of_macos.len() / 2], &[]).fails(3, &["incomplete"]);
     }
+    let of_windows: [(&str, &[u8]); 4] =
+        [("teas\\", b""), ("teas\\1.csv", csv), ("teas\\Thumbs.db", b"\0"), ("teas\\._1.csv", b"\0")];
+    is_unchanged(publish(&sandbox, "2.zip", zip(&of_windows, CompressionMethod::Stored), &[]));
     let two = zip(&[("a.csv", csv), ("README", b"")], CompressionMethod::Stored);
     publish(&sandbox, "2.zip", two, &[]).fails(3, &["unpack it", "2 files", "\"README\""]);
     let mut damaged = zip(&[("a.csv", csv)], CompressionMethod::Stored);

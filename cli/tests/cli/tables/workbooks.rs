@@ -3,6 +3,7 @@
 mod formats;
 mod limits;
 mod structure;
+mod writers;
 
 use std::io::{Cursor, Write};
 

@@ -85,6 +85,14 @@ fn a_code_tells_dates_from_numbers_with_units() {
 }
 
 #[test]
+fn a_word_in_place_of_a_code_is_no_era() {
+    reads(
+        &[("=Text", "7", "7"), ("=Percent", "7", "7"), ("=Geral", "7", "7"), ("=ggge", "7", "1900-01-07")],
+        &[],
+    );
+}
+
+#[test]
 fn both_date_systems_are_right_to_their_ends() {
     let days = [
         ("1", "1900-01-01"),

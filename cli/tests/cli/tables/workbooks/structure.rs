@@ -27,6 +27,15 @@ fn cells_that_are_merged_for_the_layout_add_nothing() {
 }
 
 #[test]
+fn a_merged_name_is_no_value() {
+    let (sandbox, _) = first("1.xlsx", merged(&["id|remark", "1", "2|new"], "B1:B2"), &[]);
+    assert_eq!(records(&sandbox), "{'id':1,'remark':null}{'id':2,'remark':'new'}");
+    // The second row of the header must not become a record with the key "id".
+    let content = merged(&["# Teas", "id|Price|Weight", "|net|gross", "a|2|3"], "A2:A3");
+    first("1.xlsx", content, &["--comment=#"]).1.fails(3, &["1.xlsx:3"]);
+}
+
+#[test]
 fn a_range_over_several_columns_gets_a_note() {
     let (sandbox, result) = first("1.xlsx", merged(&["id|small|large", "1|2|3", "2|4|", "3"], "B3:C4"), &[]);
     result.fails(0, &["1.xlsx:3: the merged cells B3:C4", "column small"]);

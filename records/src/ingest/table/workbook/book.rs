@@ -15,6 +15,8 @@ pub(super) struct Book {
     pub(super) tabs: Vec<Tab>,
     /// Whether days are counted from 1904-01-01.
     pub(super) is_1904: bool,
+    /// Whether Excel has saved it as "Strict Open XML".
+    pub(super) is_strict: bool,
     /// Whether the program that wrote the workbook leaves the calculation of formulas to the next one.
     pub(super) is_uncalculated: bool,
     /// All shared texts, one after another.
@@ -72,6 +74,9 @@ impl Book {
     fn read_main(&mut self, part: &mut Part<'_>, links: &Links) -> Result<(), InputError> {
         while part.next_within(0)? {
             match part.name() {
+                b"workbook" => {
+                    self.is_strict |= part.attribute("conformance")?.is_some_and(|it| it == "strict")
+                }
                 // An extension has an element of the same name.
                 b"workbookPr" => self.is_1904 |= part.flag("date1904")? == Some(true),
                 b"calcPr" => {

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 
 use super::area::Area;
 use super::book::Book;
-use super::exceeded;
 use super::format::NumberFormat;
 use super::part::{Part, unescaped};
+use super::{exceeded, strict};
 use crate::ingest::InputError;
 
 /// The largest number of merged ranges in a sheet.
@@ -57,8 +57,10 @@ enum Kind {
     Number,
     SharedText,
     InlineText,
-    /// The result of a formula, or a date as in ISO 8601.
+    /// The result of a formula.
     Text,
+    /// A date, a time or a duration as in ISO 8601.
+    Date,
     Error,
     Bool,
 }
@@ -121,7 +123,7 @@ impl<'b, 'p> Cells<'b, 'p> {
             Some(Err(())) => return Err(self.part.damaged("a cell is out of place")),
             None => (self.row.unwrap_or(0), self.column),
         };
-        self.column = column.saturating_add(1);
+        (self.row, self.column) = (Some(row), column.saturating_add(1));
         let (kind, style, depth) = (self.kind()?, self.part.parsed("s")?.unwrap_or(0), self.part.depth);
         let (mut value, mut has_formula) = (None, false);
         while self.part.next_within(depth)? {
@@ -157,7 +159,8 @@ impl<'b, 'p> Cells<'b, 'p> {
             None => Kind::Unstated,
             Some("n") => Kind::Number,
             Some("s") => Kind::SharedText,
-            Some("str" | "d") => Kind::Text,
+            Some("str") => Kind::Text,
+            Some("d") => Kind::Date,
             Some("e") => Kind::Error,
             Some("b") => Kind::Bool,
             Some("inlineStr" | "is") => Kind::InlineText,
@@ -167,8 +170,14 @@ impl<'b, 'p> Cells<'b, 'p> {
 
     fn value(&self, kind: Kind, style: usize, text: String) -> Result<Option<Value<'b>>, InputError> {
         let plain = text.trim_ascii();
+        if kind == Kind::Date
+            && self.book.is_strict
+            && let Some((days, format)) = strict::days(plain, self.book.is_1904)
+        {
+            return Ok(Some(Value::Number(days, format)));
+        }
         Ok(Some(match kind {
-            Kind::Text | Kind::InlineText => Value::Text(unescaped(&text).into_owned().into()),
+            Kind::Text | Kind::Date | Kind::InlineText => Value::Text(unescaped(&text).into_owned().into()),
             _ if plain.is_empty() => return Ok(None),
             Kind::Error => Value::Error(text),
             Kind::Bool => Value::Bool(!matches!(plain, "0" | "false")),

@@ -35,6 +35,8 @@ pub(super) struct Conversion<'c> {
     /// The number of rows with values, and the last of them.
     pub(super) rows: u64,
     last_row: u32,
+    /// Whether the header is written, or the sheet has none.
+    is_below_header: bool,
     /// The row after the last one with more than empty texts.
     pub(super) end: u32,
     /// The first row of the footer, which the reader of the CSV skips.
@@ -57,6 +59,7 @@ impl<'c> Conversion<'c> {
             bytes: 0,
             rows: 0,
             last_row: 0,
+            is_below_header: !source.table().options.names.is_empty(),
             end: 0,
             footer,
             times,
@@ -118,8 +121,13 @@ impl<'c> Conversion<'c> {
         self.source.error(u64::from(cell.top) + 1, Fault::value(format!("a result in {cell}"), found))
     }
 
-    fn is_below_header(&self) -> bool {
-        self.rows > 0 || !self.source.table().options.names.is_empty()
+    fn is_comment(&self, cell: &Cell<'_>) -> bool {
+        match (&cell.value, self.source.table().options.comment.as_deref()) {
+            (Value::Text(text), Some(prefix)) => {
+                cell.column == 0 && !prefix.is_empty() && text.starts_with(prefix)
+            }
+            _ => false,
+        }
     }
 
     fn check_row(&self, bytes: usize) -> Result<(), InputError> {
@@ -137,10 +145,12 @@ impl<'c> Conversion<'c> {
     ) -> Result<(), InputError> {
         let Some(row) = cells.first().map(|cell| cell.row) else { return Ok(()) };
         // A row without values of its own only makes the one above it higher.
-        if !cells.iter().all(|cell| cell.value.is_blank()) {
+        let has_values = !cells.iter().all(|cell| cell.value.is_blank());
+        if has_values {
             merges.fill(row, cells);
             self.end = row + 1;
         }
+        let is_header = !self.is_below_header && has_values && !self.is_comment(&cells[0]);
         let (line_ends, mut last_column) = ((row - self.last_row) as usize, 0);
         let mut text = vec![b'\n'; line_ends];
         for cell in cells.drain(..) {
@@ -151,11 +161,16 @@ impl<'c> Conversion<'c> {
             if !cell.value.is_blank()
                 && let Some(area) = merges.begin(&cell)
                 && area.right > area.left
-                && self.is_below_header()
+                && self.is_below_header
                 && row < self.footer
             {
                 self.findings.add(Oddity::MergedColumns, &cell, || area.to_string());
             }
+        }
+        if is_header {
+            // The name of a column is no value for the rows that it covers.
+            merges.close();
+            self.is_below_header = true;
         }
         (self.rows, self.last_row, self.bytes) = (self.rows + 1, row, self.bytes + text.len() as u64);
         if self.bytes > MAX_SHEET_BYTES {
@@ -196,7 +211,7 @@ impl<'c> Conversion<'c> {
         match format {
             NumberFormat::Number => plain(value),
             // A name must stay that of its field.
-            NumberFormat::Padded(_) if !self.is_below_header() => plain(value),
+            NumberFormat::Padded(_) if !self.is_below_header => plain(value),
             NumberFormat::Padded(_) => {
                 let mut text = plain(value);
                 let sign = usize::from(text.starts_with('-'));

@@ -152,8 +152,9 @@ impl Section {
         if has(&["general", "standard", "g/", "@"]) || (self.has_digits() && !is_clear) {
             return None;
         }
-        // Besides days and years: eras, Buddhist years, and weekdays in Japanese.
-        let has_day = has(&["d", "y", "mmm", "e", "g", "bb", "aaa", "ว", "ด", "ป"]);
+        // Eras, Buddhist years and weekdays in Japanese have letters that words such as `Text` have too.
+        let is_word = symbols.contains(|it: char| it.is_ascii_alphabetic() && !"abeghms".contains(it));
+        let has_day = has(&["d", "y", "mmm", "ว", "ด", "ป"]) || (!is_word && has(&["e", "g", "bb", "aaa"]));
         match (has_day, has(&["h", "s", "ช", "น", "ท"])) {
             (false, true) => Some(NumberFormat::Time),
             _ => (has_day || has(&["m"])).then_some(NumberFormat::Date),

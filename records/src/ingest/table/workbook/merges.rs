@@ -35,6 +35,12 @@ impl<'m, 'b> Merges<'m, 'b> {
         Some(area)
     }
 
+    /// Ends the ranges that have begun.
+    pub(super) fn close(&mut self) {
+        self.open.clear();
+        self.held_bytes = 0;
+    }
+
     /// Adds the values from above to the cells of a row. They replace those that the ranges hide.
     pub(super) fn fill(&mut self, row: u32, cells: &mut Vec<Cell<'b>>) {
         self.open.retain(|_, (bottom, value)| {

@@ -13,6 +13,7 @@ mod merges;
 mod notes;
 mod package;
 mod part;
+mod strict;
 mod times;
 
 use std::collections::HashSet;

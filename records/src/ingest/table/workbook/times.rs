@@ -10,7 +10,7 @@ const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 const END_OF_DAYS: u64 = 2_958_466;
 
 /// The number of 1904-01-01, which is day 0 of the other date system.
-const FIRST_OF_1904: u64 = 1462;
+pub(super) const FIRST_OF_1904: u64 = 1462;
 
 /// What is known about the dates of a sheet.
 #[derive(Default)]
