@@ -1,7 +1,9 @@
 //! Encodes structs, groups, unions and lists.
 
 use hollowcast::schema::{Field, FieldKind, Logical, StructDefinition, StructIndex, Type};
-use hollowcast::wire::{ElementSize, ListPosition, PointerPosition, StructPosition, element_size};
+use hollowcast::wire::{
+    ElementSize, ListPosition, MAX_RECORD_BYTES, PointerPosition, StructPosition, element_size,
+};
 
 use super::super::error::Fault;
 use super::super::json_lines::{Elements, Members, Value};
@@ -178,6 +180,12 @@ impl<'t> RecordEncoder<'t> {
         elements: Elements<'_>,
     ) -> Result<(), Fault> {
         let size = element_size(self.target.schema(), element.0);
+        // The builder would take four times the limit before the producer refuses the record.
+        let is_wide = matches!(size, ElementSize::EightBytes | ElementSize::Pointer);
+        if is_wide && u64::from(elements.count()) * 8 > MAX_RECORD_BYTES {
+            let expected = format!("a record of at most {MAX_RECORD_BYTES} bytes");
+            return Err(Fault::value(expected, format!("a list of {} values: split it", elements.count())));
+        }
         let list = self.builder.init_list(pointer, size, elements.count()).map_err(refused)?;
         for (index, value) in (0..).zip(elements) {
             self.element(list, size, element, index, value).map_err(|fault| fault.within(&index))?;
