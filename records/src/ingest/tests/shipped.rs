@@ -6,9 +6,11 @@ use serde_json::json;
 use super::*;
 use crate::ingest::{Duplicates, TextOptions};
 
-fn options() -> TextOptions {
-    let names = vec!["id".to_owned(), "text".to_owned()];
-    TextOptions { names, comment: Some("//".to_owned()), skip_footer: 2, ..TextOptions::default() }
+fn options(change: impl FnOnce(&mut TextOptions)) -> TextOptions {
+    let mut options = TextOptions::default();
+    (options.names, options.comment) = (vec!["id".to_owned(), "text".to_owned()], Some("//".to_owned()));
+    change(&mut options);
+    options
 }
 
 /// Returns the records of a table with the key `id`.
@@ -35,7 +37,7 @@ proptest! {
         };
         let content = rows.iter().enumerate().map(row).collect::<String>() + &format!("Total,\"{end}x{end},{end}{end}");
         let texts: Vec<_> = rows.into_iter().map(|(text, _)| text).collect();
-        prop_assert_eq!(read(&content, &options(), chunk).unwrap(), expected(&texts));
+        prop_assert_eq!(read(&content, &options(|it| it.skip_footer = 2), chunk).unwrap(), expected(&texts));
     }
 
     /// PostgreSQL writes a letter after the backslash, and MySQL the character itself.
@@ -48,7 +50,7 @@ proptest! {
             (text, false) => text.replace('\t', r"\t").replace('\n', r"\n").replace('\r', r"\r"),
         };
         let rows: Vec<_> = texts.iter().enumerate().map(|(id, text)| format!("{id}\t{}\n", escaped(text))).collect();
-        let (content, options) = (rows.concat(), TextOptions { escapes: true, skip_footer: 0, ..options() });
+        let (content, options) = (rows.concat(), options(|it| it.escapes = true));
         prop_assert_eq!(read(&content, &options, chunk).unwrap(), expected(&texts));
         let error = message(read(&format!("{content}x\ta\n"), &options, chunk));
         let line = content.matches('\n').count() + 1;
@@ -64,7 +66,7 @@ proptest! {
                 Duplicates::Last => ids.iter().rposition(|it| *it == id),
             };
             let record = |id| Some(json!({"id": id, "text": format!("t{}", place(id)?)}).to_string());
-            let options = TextOptions { duplicates: Some(kept), skip_footer: 0, ..options() };
+            let options = options(|it| it.duplicates = Some(kept));
             prop_assert_eq!(read(&content, &options, chunk).unwrap(), (0..9).filter_map(record).collect::<Vec<_>>());
         }
     }
