@@ -75,7 +75,7 @@ impl Site {
     pub(crate) async fn run(&self, step: Step) -> Result<()> {
         let newest = self.shape.versions + 1;
         match step {
-            Step::Publish => self.publish().await?,
+            Step::Publish => Box::pin(self.publish()).await?,
             Step::Start => self.read(self.shape.versions).await?,
             Step::Change => self.change(self.producer()?.start().await?, 1).await?,
             Step::Refresh => self.read(newest).await?,

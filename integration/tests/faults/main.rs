@@ -179,7 +179,7 @@ fn a_producer_is_paused_in_mid_commit_until_another_has_taken_over() {
             paused.pauses().await?;
             let error = site.release().await.expect_err("the other producer owns the dataset");
             assert_eq!(error.kind(), ErrorKind::Fenced, "{error}");
-            site = site.take_over().await?;
+            site = Box::pin(site.take_over()).await?;
             site.release().await?;
             site.recovers(&format!("a producer was paused in the phase {phase}")).await?;
             paused.wake()?;

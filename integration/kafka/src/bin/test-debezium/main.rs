@@ -128,10 +128,10 @@ fn main() -> Result<()> {
                 Migration::AddedColumn => shop.add_column()?,
                 Migration::LongerKey => shop.on_both("ALTER TABLE TABLE_NAME ALTER id TYPE bigint")?,
                 Migration::LargerScale => {
-                    shop.on_both("ALTER TABLE TABLE_NAME ALTER price TYPE numeric(12,4)")?
+                    shop.on_both("ALTER TABLE TABLE_NAME ALTER price TYPE numeric(12,4)")?;
                 }
                 Migration::MorePartitions => {
-                    topics.iter_mut().try_for_each(|topic| topic.grow(partitions + 2))?
+                    topics.iter_mut().try_for_each(|topic| topic.grow(partitions + 2))?;
                 }
             }
             shop.work(TRANSACTIONS)?;
