@@ -71,8 +71,11 @@ def publish(edition: str, size: tuple[int, int, int] = GOOD, options: str = "") 
     rows = f"""BEGIN {{
         for (text = "x"; length(text) < {title + description}; text = text text);
         print "id,edition,title,description"
-        for (n = 0; n < {count}; n++)
-            print "item-" n ",{edition}," substr(n * 7919 % {count} text, 1, {title}) ",a" substr(text, 1, {description})
+        for (n = 0; n < {count}; n++) {{
+            # Equal texts would be stored only once.
+            own = n * 7919 % {count} text
+            print "item-" n ",{edition}," substr(own, 1, {title}) ",a" substr(own, 1, {description})
+        }}
     }}"""
     operate(f"awk '{rows}' > items.csv")
     arguments = f"publish {URL} items.csv --type Item --key id --allow-shrink --json {options}"
