@@ -160,7 +160,10 @@ impl Membership {
     pub(crate) fn withdraw_refusal(&self, version: Version) {
         let is_refusal =
             |trouble: &mut Trouble| (trouble.version, trouble.kind) == (version, TroubleKind::Refused);
-        self.update(|facts| drop(facts.journal.trouble.take_if(is_refusal)));
+        let has_refused = self.facts().journal.trouble.as_mut().is_some_and(is_refusal);
+        if has_refused {
+            self.update(|facts| drop(facts.journal.trouble.take_if(is_refusal)));
+        }
     }
 
     /// Notes that the program is about to see a version.

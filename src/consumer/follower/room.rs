@@ -80,12 +80,10 @@ impl Follower {
         error.into()
     }
 
-    /// Withdraws the objection to a version that fits after all.
+    /// Withdraws the objection to a version that fits after all. An earlier process with a lower limit may have left it in the journal.
     pub(super) fn note_fit(&mut self, target: &ManifestReference) {
-        if let Some(at) = self.misfits.iter().position(|misfit| misfit.target == *target) {
-            self.misfits.remove(at);
-            self.membership.iter().for_each(|membership| membership.withdraw_refusal(target.version));
-        }
+        self.misfits.retain(|misfit| misfit.target != *target);
+        self.membership.iter().for_each(|membership| membership.withdraw_refusal(target.version));
     }
 
     fn object(&self, entry: &LogEntry, target: &ManifestReference, error: &CacheError) {

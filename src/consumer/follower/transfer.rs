@@ -40,9 +40,11 @@ impl Follower {
     /// Moves to `target`. If the disk is full, the kept states make room for it.
     pub(super) async fn go(&mut self, entry: &LogEntry, target: &ManifestReference) -> Result<Transfer> {
         self.check_room(entry, target).await?;
+        let stays = self.serves(target);
         loop {
             let error = match self.try_to_go(entry, target).await {
                 Err(error) => error,
+                same if stays => return same,
                 moved => return moved.inspect(|_| self.note_fit(target)),
             };
             if !self.make_room(&error).await {

@@ -76,6 +76,22 @@ async fn other_files_count_and_their_room_is_used_when_they_are_gone_semantics_2
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_restart_with_a_higher_limit_withdraws_the_objection_semantics_24() {
+    let world = World::new().await;
+    let consumer = start(limited(&world)).await;
+    publish(&world, 300).await;
+    assert!(consumer.refresh().await.is_err());
+    assert_eq!(world.troubles().await, [(TroubleKind::Refused, 2)]);
+    drop(consumer);
+
+    let consumer = start(world.resident().state_limit(10 * LIMIT)).await;
+    consumer.refresh().await.unwrap();
+    // The end of the probation, after a minute, would withdraw it too.
+    pass(5).await;
+    assert_eq!((version(&consumer), world.troubles().await), (2, vec![]));
+}
+
+#[tokio::test(start_paused = true)]
 async fn old_versions_make_room_within_the_limit_semantics_24() {
     let world = World::new().await;
     let consumer = start(limited(&world)).await;
