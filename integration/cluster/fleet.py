@@ -27,7 +27,8 @@ from namespace import (
 
 URL = "s3://acme-data/items"
 RECORDS = "/api/items/Item/"
-DISK, MEMORY = "400Mi", "32Mi"
+# Building a large index takes about 28 MiB. Just at that limit, a reader would become slow instead of being killed.
+DISK, MEMORY = "400Mi", "20Mi"
 # The number of records, and the bytes of their titles, which are indexed, and of their descriptions.
 GOOD = (2_000, 100, 100)
 TOO_LARGE = {"disk": (5_000, 100, 100_000), "memory": (200_000, 400, 0)}

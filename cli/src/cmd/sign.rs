@@ -127,8 +127,8 @@ fn steps_after_loss(entry: &LogEntry) -> String {
         ring => format!("`hollowcast unpin URL --ring {ring}`, "),
     });
     format!(
-        "`hollowcast publish URL FILE --accept-break --now` with all records, {}`hollowcast snapshot URL` and \
-         `hollowcast retain URL --keep 1 --max-age 0s`",
+        "`hollowcast publish URL FILE --accept-break --now` with all records (and with --type and --key if no version \
+         is readable), {}`hollowcast snapshot URL` and `hollowcast retain URL --keep 1 --max-age 0s`",
         unpins.collect::<String>()
     )
 }
