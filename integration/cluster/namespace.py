@@ -22,7 +22,7 @@ STORE = [
     {"name": "AWS_SECRET_ACCESS_KEY", "value": "only-for-this-trial"},
 ]
 # A cluster of one node has few processors to request.
-SMALL = {"requests": {"cpu": "10m", "memory": "24Mi"}}
+SMALL = {"requests": {"cpu": "10m", "memory": "16Mi"}}
 
 
 def image(tag: str) -> str:

@@ -142,7 +142,7 @@ impl Limit {
 
     /// Returns the error of a write that does not fit.
     pub(super) fn reached(&self) -> io::Error {
-        let text = format!("its limit of {} bytes (--state-limit) would be exceeded", self.bytes);
+        let text = format!("its limit of {} bytes would be exceeded", self.bytes);
         io::Error::new(io::ErrorKind::QuotaExceeded, text)
     }
 

@@ -5,6 +5,7 @@ use std::time::SystemTime;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 
+use super::Seal;
 use super::entry::{EntryKind, LogEntry, StoredEntry};
 use super::error::LogError;
 use super::operations::Operation;
@@ -14,7 +15,6 @@ use crate::environment::{milliseconds, time_of};
 use crate::format::ensure_storable;
 use crate::identifiers::{Nonce, Sequence};
 use crate::keys::TrustError;
-use crate::rules::Seal;
 use crate::store::{CreateOutcome, Dataset, Failure, ObjectName, StoreError};
 
 /// Maximum number of rounds that an append loses to other writers. One of them makes progress in each round.

@@ -55,6 +55,7 @@ mod plan;
 pub mod position;
 mod refusal;
 mod ring;
+mod seal;
 pub(crate) mod signature;
 mod tail;
 #[cfg(test)]
@@ -77,4 +78,5 @@ pub use ownership::Ownership;
 pub use plan::{Plan, Stage, Staging};
 pub use refusal::Refusal;
 pub use ring::{Place, check_ring_name, parse_ring, ring_label};
+pub(crate) use seal::Seal;
 pub use tail::Tail;

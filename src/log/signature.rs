@@ -5,12 +5,12 @@ use std::sync::Arc;
 use bytes::Bytes;
 use ed25519_dalek::{Signer, SigningKey};
 
+use super::Seal;
 use super::entry::{LogEntry, Signature, StoredEntry};
 use super::error::LogError;
 use crate::digest::{annex_of, with_annex};
 use crate::identifiers::{ContentHash, Sequence, Version};
 use crate::keys::{Keys, PublicKey, TrustError, Trusted};
-use crate::rules::Seal;
 
 /// Comes before the signed bytes, so that no signature of something else passes for that of an entry.
 const CONTEXT: &[u8] = b"hollowcast log entry 1\0";

@@ -15,12 +15,12 @@ mod seal;
 use futures::future::BoxFuture;
 use futures::{FutureExt, StreamExt, TryStreamExt, stream};
 
+pub(crate) use crate::log::Seal;
 pub use change::{Change, change, is_change};
 pub(crate) use error::RulesError;
 pub(crate) use reader::RuleReader;
 pub(crate) use restore::restore;
 pub use revision::{Revision, Rule, UnverifiedRevision};
-pub(crate) use seal::Seal;
 pub use seal::{TAG, is_unchecked};
 
 use crate::error::Result;

@@ -7,17 +7,10 @@ use crate::format::Tags;
 use crate::identifiers::Version;
 use crate::loader::Chain;
 use crate::log::signature::Annex;
-use crate::log::{LogEntry, Tail};
+use crate::log::{LogEntry, Seal, Tail};
 
 /// The tag of a manifest that has the seal. Blobs lack it, so that consumers and feeds see only the tags of their own.
 pub const TAG: &str = "hollowcast.rules";
-
-/// The number and the digest of a revision.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Seal {
-    pub(crate) revision: u64,
-    pub(crate) digest: Digest,
-}
 
 impl Seal {
     /// Returns the value of the tag for a version.
@@ -31,17 +24,6 @@ impl Seal {
         let revision = words.next()?.parse().ok()?;
         let digest = Digest(blake3::Hash::from_hex(words.next()?).ok()?.into());
         Some((Self { revision, digest }, words.next()? == "checked"))
-    }
-
-    /// Returns the seal as a pair of an annex. The number stands in place of a hash, and sorts before all hashes.
-    pub(crate) fn to_pair(self) -> Vec<u8> {
-        [&[0; 8][..], &self.revision.to_be_bytes(), &self.digest.0].concat()
-    }
-
-    /// Returns the seal among the pairs of an annex.
-    pub(crate) fn of_pairs(pairs: &[u8]) -> Option<Self> {
-        let (revision, rest) = pairs.strip_prefix(&[0_u8; 8])?.split_first_chunk()?;
-        Some(Self { revision: u64::from_be_bytes(*revision), digest: Digest(*rest.first_chunk()?) })
     }
 
     /// Returns the seal of the last known tail.

@@ -42,7 +42,7 @@ enum RepairError {
     NeverSigned { next: Sequence, above: Option<Sequence> },
     #[error(
         "log entry {entry} is signed with {key}, which the trust file does not list; if that key was yours at the time, \
-         add it to `publish` in a copy of the trust file, and use the copy for this repair only (--trust)"
+         add it to `publish` in a copy of the trust file, and use the copy for this repair only"
     )]
     RemovedKey { entry: Sequence, key: String },
 }

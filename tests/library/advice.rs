@@ -73,8 +73,8 @@ async fn a_refused_rollout_has_advice_that_each_front_end_words() {
 /// A flag in the text of an error would reach users who cannot pass it.
 #[test]
 fn only_the_wording_of_the_command_line_names_its_flags() {
-    // Flags of other programs, and a note about a flag that only the command line has.
-    let allowed = ["--features", "--format env", "--now"];
+    // Flags of other programs, a note about a flag that only the command line has, and the end of a whole command.
+    let allowed = ["--features", "--format env", "--now", "--above"];
     let mut found = Vec::new();
     for (path, text) in ["src", "records/src"].into_iter().flat_map(texts) {
         let name = path.display().to_string();
@@ -85,7 +85,9 @@ fn only_the_wording_of_the_command_line_names_its_flags() {
             continue;
         }
         let code = text.lines().take_while(|line| *line != "mod tests {");
-        for line in code.filter(|line| !line.trim_start().starts_with("//")) {
+        // Everyone can run a whole command.
+        for line in code.filter(|line| !line.trim_start().starts_with("//") && !line.contains("hollowcast "))
+        {
             let flags = line.match_indices("--").map(|(at, _)| &line[at..]);
             let mut flags = flags.filter(|flag| flag[2..].starts_with(char::is_lowercase));
             if flags.any(|flag| !allowed.iter().any(|allowed| flag.starts_with(allowed))) {

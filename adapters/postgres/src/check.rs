@@ -58,7 +58,9 @@ pub async fn check(database: &Database, context: &SourceContext) -> Result<Findi
         }
         // An excluded table without a key may well be one that is never updated.
         let of_excluded = failing_writes(&catalogue.excluded);
-        let lines = omissions(catalogue).into_iter().chain(of_excluded.iter().map(|problem| format!("warning: {problem}")));
+        let lines = omissions(catalogue)
+            .into_iter()
+            .chain(of_excluded.iter().map(|problem| format!("warning: {problem}")));
         notes.extend(lines.map(|line| line + "\n"));
     }
     for Slot { name, is_active, retained_bytes, .. } in Slot::all(&connection).await? {

@@ -72,7 +72,9 @@ impl Slot {
         Ok(match slot.confirmed.as_deref().map(parse_lsn).transpose()? {
             None => Err(CopyAgain(format!("the slot {name} has lost its WAL"))),
             Some(confirmed) if confirmed <= lsn => Ok(confirmed),
-            Some(_) => Err(CopyAgain(format!("the slot {name} is ahead of the newest version, as after a refused copy; the tables are copied again"))),
+            Some(_) => Err(CopyAgain(format!(
+                "the slot {name} is ahead of the newest version, as after a refused copy; the tables are copied again"
+            ))),
         })
     }
 

@@ -106,7 +106,7 @@ impl Options {
             return Outcome::of_dry_run(&interrupt.limit(Duration::ZERO, draft.dry_run(options)).await?);
         }
         let (content, staging) = (draft.records.content(), options.staging.clone());
-        let receipt = draft.publish_until(options, interrupt.arrives()).await;
+        let receipt = Box::pin(draft.publish_until(options, interrupt.arrives())).await;
         if receipt.is_err() {
             uploads_aborted().await;
         }

@@ -224,6 +224,7 @@ fn json_output_has_these_members() {
         "tags",
         "target",
         "time",
+        "unchecked",
         "version",
         "writer",
     ];

@@ -106,7 +106,7 @@ pub struct Publish {
     /// generated code for the old field stay at their version.
     #[arg(long, conflicts_with_all = ["schema", "upsert", "merge", "delete"], help_heading = TYPES)]
     widen: bool,
-    /// Declare that a field holds keys of a type, as in Product.brand=Brand; can be repeated
+    /// Declare a reference, such as Product.brand=Brand: the field holds keys of that type; can be repeated
     ///
     /// The dataset keeps the reference, and --no-dangling checks it. Without files, the version changes only the schema.
     #[arg(long, value_name = "TYPE.FIELD=TYPE", help_heading = TYPES)]

@@ -43,7 +43,7 @@ pub struct TextOptions {
     /// Decode the backslashes that databases write: \t, \n, a doubled backslash, and \N for null
     #[cfg_attr(feature = "clap", arg(long))]
     pub escapes: bool,
-    /// Keep the first or the last of the records that have the same key, and count the others
+    /// Keep one record of a repeated key: the first or the last; the others are counted
     #[cfg_attr(feature = "clap", arg(long, value_enum, value_name = "WHICH"))]
     pub duplicates: Option<Duplicates>,
     // It must precede `sheet`, which takes the values of the flag away.
@@ -52,7 +52,7 @@ pub struct TextOptions {
     /// Sheet of a workbook, instead of the first visible one that has cells; can be repeated for several types
     #[cfg_attr(feature = "clap", arg(long, value_name = "[TYPE=]NAME", action = clap::ArgAction::Append, help_heading = "Workbooks"))]
     pub sheet: Option<String>,
-    /// Accept 0 as the result of a formula, also in a workbook that no spreadsheet has calculated
+    /// Accept 0 as the result of a formula; this holds also if no spreadsheet has calculated the workbook
     #[cfg_attr(feature = "clap", arg(long, help_heading = "Workbooks"))]
     pub allow_zero_formulas: bool,
 }

@@ -45,7 +45,7 @@ impl Followed {
             return Ok(current);
         };
         let [lease] = self.older.lease(self.name(), [version])?;
-        lease.view(self.load(version, &current)).await
+        lease.view(Box::pin(self.load(version, &current))).await
     }
 
     /// Loads another version than the current one.
@@ -112,7 +112,7 @@ impl Followed {
         }
         // Two comparisons that each hold one version would both fail, so both versions are reserved together.
         let [older, newer] = self.older.lease(self.name(), [from, to])?;
-        let older = older.view(self.load(from, &current)).await?;
-        Ok([older, newer.view(self.load(to, &current)).await?])
+        let older = older.view(Box::pin(self.load(from, &current))).await?;
+        Ok([older, newer.view(Box::pin(self.load(to, &current))).await?])
     }
 }

@@ -75,7 +75,7 @@ impl Book {
         while part.next_within(0)? {
             match part.name() {
                 b"workbook" => {
-                    self.is_strict |= part.attribute("conformance")?.is_some_and(|it| it == "strict")
+                    self.is_strict |= part.attribute("conformance")?.is_some_and(|it| it == "strict");
                 }
                 // An extension has an element of the same name.
                 b"workbookPr" => self.is_1904 |= part.flag("date1904")? == Some(true),
