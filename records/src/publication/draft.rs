@@ -107,7 +107,8 @@ mod tests {
         assert_eq!(twice.unwrap_err().kind(), ErrorKind::Invalid);
 
         let interrupt = ready(Error::new(ErrorKind::Cancelled, "interrupted"));
-        let interrupted = draft(&dataset, "id,price\n1,5\n").await.publish_until(options(), interrupt).await;
+        let interrupted =
+            Box::pin(draft(&dataset, "id,price\n1,5\n").await.publish_until(options(), interrupt)).await;
         assert_eq!(interrupted.unwrap_err().kind(), ErrorKind::Cancelled);
 
         let receipt = draft(&dataset, "id,price\n2,7\n").await.publish(options()).await.unwrap();

@@ -27,9 +27,9 @@ pub(crate) struct Analyze {
     #[command(flatten)]
     files: Files,
     /// Write the plan to this file
-    #[arg(short, long, value_name = "FILE")]
+    #[arg(short, long, value_name = "FILE", help_heading = None)]
     output: Option<PathBuf>,
-    #[command(flatten)]
+    #[command(flatten, next_help_heading = None)]
     future: FutureCluster,
 }
 

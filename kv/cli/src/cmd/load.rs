@@ -28,10 +28,10 @@ pub(crate) struct Load {
     #[command(flatten)]
     files: Files,
     /// Overwrite keys that exist
-    #[arg(long)]
+    #[arg(long, help_heading = None)]
     replace: bool,
     /// First lay out the slots of an empty cluster by this plan of `analyze`
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help_heading = None)]
     plan: Option<PathBuf>,
 }
 
@@ -53,7 +53,7 @@ pub(super) struct Files {
     /// A cell of CSV that stands for null in all columns, such as NA; can be repeated
     #[arg(long, value_name = "CELL")]
     pub(super) null: Vec<String>,
-    #[command(flatten)]
+    #[command(flatten, next_help_heading = "Tables")]
     text: TextOptions,
 }
 

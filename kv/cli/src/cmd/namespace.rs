@@ -93,7 +93,7 @@ struct SchemaSource {
     /// Character between the cells of --like, or `tab` [default: a comma, semicolon, tab or | is detected]
     #[arg(long, value_name = "CHARACTER", requires = "like", conflicts_with = "schema")]
     delimiter: Option<Delimiter>,
-    #[command(flatten)]
+    #[command(flatten, next_help_heading = "Tables")]
     text: TextOptions,
 }
 
