@@ -54,6 +54,7 @@ mod ownership;
 mod plan;
 pub mod position;
 mod refusal;
+mod renewal;
 mod ring;
 mod seal;
 pub(crate) mod signature;
@@ -77,6 +78,7 @@ pub use operations::{
 pub use ownership::Ownership;
 pub use plan::{Plan, Stage, Staging};
 pub use refusal::Refusal;
+pub(crate) use renewal::Renewal;
 pub use ring::{Place, check_ring_name, parse_ring, ring_label};
 pub(crate) use seal::Seal;
 pub use tail::Tail;

@@ -8,8 +8,7 @@ use crate::environment::{milliseconds, time_of};
 use crate::error::{ErrorKind, Result};
 use crate::format::ensure_storable;
 use crate::keys::TrustError;
-use crate::log::{Announcer, EntryKind, Log, LogEntry, Tail};
-use crate::signing::Renewal;
+use crate::log::{Announcer, EntryKind, Log, LogEntry, Renewal, Tail};
 use crate::store::Dataset;
 
 /// Maximum number of rounds that a change loses to others. One of them makes progress in each round.

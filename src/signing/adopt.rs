@@ -4,13 +4,12 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 
 use super::Signer;
-use super::signer::Renewal;
 use crate::error::Result;
 use crate::identifiers::DatasetId;
 use crate::keys::{Keys, TrustError};
 use crate::loader::Chain;
 use crate::log::signature::{Annex, verify};
-use crate::log::{Claim, LogEntry, Operation, Tail};
+use crate::log::{Claim, LogEntry, Operation, Renewal, Tail};
 use crate::producer::republish;
 use crate::rules;
 use crate::store::{Writers, ensure_supported};

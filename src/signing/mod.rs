@@ -39,7 +39,6 @@ pub use adopt::Adoption;
 #[doc(hidden)]
 pub use publishers::unlisted_publishers;
 pub use repair::RepairPlan;
-pub(crate) use signer::Renewal;
 pub use signer::Signer;
 
 use crate::error::Result;

@@ -6,11 +6,10 @@ use std::time::Duration;
 use crate::announce::Bus;
 use crate::error::Result;
 use crate::format::ensure_storable;
-use crate::identifiers::Nonce;
 use crate::keys::{Keys, TrustError, Trusted};
 use crate::loader::Chain;
 use crate::log::liveness::HeartbeatTask;
-use crate::log::{Announcer, EntryKind, Log, LogEntry, LogError, Operation, StoredEntry, Tail};
+use crate::log::{Announcer, EntryKind, Log, LogEntry, Renewal, StoredEntry, Tail};
 use crate::progress::Progress;
 use crate::store::Dataset;
 
@@ -24,15 +23,6 @@ pub struct Signer {
     announcer: Announcer,
     /// Keeps the position between renewals.
     pub(super) tail: Tail,
-}
-
-/// An entry that changes nothing. It has an existing kind, because older releases refuse new ones.
-pub(crate) struct Renewal;
-
-impl Operation for Renewal {
-    fn apply(&self, tail: Option<&LogEntry>, _nonce: Nonce) -> Result<Option<LogEntry>, LogError> {
-        Ok(Some(LogEntry { kind: EntryKind::Floor, ..tail.ok_or(LogError::NoDataset)?.clone() }))
-    }
 }
 
 impl Signer {

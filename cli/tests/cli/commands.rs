@@ -275,6 +275,7 @@ fn json_output_has_these_members() {
             "signature",
             "signatures_checked",
             "snapshots",
+            "unlisted_publishers",
             "versions"
         ]
     );
