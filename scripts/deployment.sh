@@ -140,7 +140,7 @@ check_producer() {
     if [ -z "$table" ]; then
         "${check[@]}" >/dev/null
     else
-        [[ "$(env "HOLLOWCAST_$(tr '[:lower:]' '[:upper:]' <<<"$table")_URL=none" "${check[@]}" 2>&1)" == "error: $table.url: "* ]]
+        [[ "$(env "HOLLOWCAST_$(tr '[:lower:]' '[:upper:]' <<<"$table")_URL=no:where" "${check[@]}" 2>&1)" == "error: $table.url: "* ]]
     fi
 }
 
