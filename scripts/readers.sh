@@ -23,11 +23,10 @@ go_reader() {
 java_reader() {
     # Maven ends before optimised code would pay.
     export MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}"
-    mvn -B -q -f bindings/java verify -Dhollowcast.bin="$(dirname "$HOLLOWCAST_PROGRAM")"
+    mvn -B -q -f bindings verify -Dhollowcast.bin="$(dirname "$HOLLOWCAST_PROGRAM")"
     corpus java -XX:TieredStopAtLevel=1 -cp bindings/java/target/classes:bindings/java/target/test-classes hollowcast.Corpus
     bindings/corpus/accessors/run.sh java
     javac -Xlint:all -Werror -cp bindings/java/target/classes -d "$target/languages" examples/languages/Follow.java
-    mvn -B -q -f bindings/hollow-bridge verify
 }
 
 node_reader() {

@@ -16,7 +16,7 @@ each_copy() {
     "$1" Cargo.toml '^version = "'
     "$1" bindings/node/package.json '^  "version": "'
     "$1" bindings/java/pom.xml '^  <version>'
-    "$1" bindings/hollow-bridge/pom.xml '^  <version>'
+    "$1" bindings/hollow-bridge/bridge.xml '^  <version>'
     "$1" helm/hollowcast/Chart.yaml '^(version|appVersion): '
     for file in $(git ls-files '*Cargo.toml'); do
         "$1" "$file" '^hollowcast[a-z-]* = [{].*version = "'

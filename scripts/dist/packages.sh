@@ -107,26 +107,44 @@ END
     mv ./*.tgz "$dist/hollowcast-node-$VERSION-$platform.tgz"
 }
 
-# deploy FOLDER OPTION...: builds a Maven project, and adds its jars and sources to the repository in target/dist/maven.
-deploy() {
-    copy_sources "$1" pom.xml src/main
+# copy_project FOLDER POM: copies a Maven project, whose file becomes pom.xml.
+copy_project() {
+    copy_sources "$1" "$2" src/main
+    [ "$2" = pom.xml ] || mv "$2" pom.xml
     copy_licence src/main/resources/META-INF
     edit pom.xml '^  <groupId>.*' "  <groupId>$MAVEN_GROUP</groupId>"
     [ -z "$REPOSITORY" ] || edit pom.xml '^  <licenses>' "  <url>$REPOSITORY</url>\\"$'\n''&'
-    mvn -B -q -Dmaven.test.skip "${@:2}" package org.apache.maven.plugins:maven-source-plugin:3.3.1:jar-no-fork \
+}
+
+# deploy OPTION...: builds the copied project, and adds its jars and sources to the repository in target/dist/maven.
+deploy() {
+    mvn -B -q -Dmaven.test.skip "$@" package org.apache.maven.plugins:maven-source-plugin:3.3.1:jar-no-fork \
         org.apache.maven.plugins:maven-deploy-plugin:3.1.4:deploy "-DaltDeploymentRepository=dist::file://$work/maven"
     cp -R "$work/maven" "$dist"
+}
+
+# deploy_with_library FOLDER POM: deploys a project that depends on the library, which is built beside it but not deployed.
+deploy_with_library() {
+    local skip='<properties><maven.deploy.skip>true</maven.deploy.skip>'
+    copy_project "$1" "$2"
+    mkdir library
+    (cd library && copy_project bindings/java pom.xml && edit pom.xml '<properties>' "$skip")
+    grep -v '<module>' "$root/bindings/pom.xml" >both.xml
+    edit both.xml '<modules>' '&<module>library</module><module>pom.xml</module>'
+    edit both.xml '<properties>' "$skip"
+    deploy -f both.xml
 }
 
 pack_java() {
     mkdir bin && cp "$HOLLOWCAST_PROGRAM" bin/hollowcast
     # Only the jar with the program contains what this folder has.
     mkdir -p target/embedded/META-INF && cp "$work/THIRD-PARTY" target/embedded/META-INF
-    deploy bindings/java "-Dhollowcast.bin=$PWD/bin"
+    copy_project bindings/java pom.xml
+    deploy "-Dhollowcast.bin=$PWD/bin"
 }
 
 pack_bridge() {
-    deploy bindings/hollow-bridge
+    deploy_with_library bindings/hollow-bridge bridge.xml
     cp target/hollow-bridge.jar "$dist/hollow-bridge-$VERSION-all.jar"
 }
 
