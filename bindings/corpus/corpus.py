@@ -1,4 +1,4 @@
-"""Checks that a reader equals `hollowcast export` in each version of many histories.
+"""Checks that a reader equals `hollowcast export`, `diff` and `find` in each version of many histories.
 
     corpus.py [--seeds N] READER [ARGUMENT...]
 
@@ -11,7 +11,11 @@ and a further argument `NAME,KIND,TYPE,FIELD...` for each index. It answers each
     count, scan         type                the number of records; all records
     get                 type, keys          a record or null for each key, which is a list of values
     find, prefix        index, values       the records
-    range               index, values, to   the records from the values up to `to`
+    range               index, values, to   the records from the values up to `to`; either can be null, for no bound
+    changes             type                {"from": 1, "to": 2, "added": [], "removed": [], "changed": []}
+
+With `"backward": true`, `prefix` and `range` begin with the highest key. `changes` asks for the last change that the
+reader's listener got. Its lists have `[key, old record, new record]`, with null for a record that does not exist.
 """
 
 import argparse
@@ -116,10 +120,42 @@ def compactions(trial: Trial) -> None:
     for version in range(2, 71):
         changes: list[Record] = [{"id": version, "n": -0.5}, {"id": -version, "n": version}]
         trial.run("publish", *(f"--upsert={trial.file(name, changes)}" for name in sizes))
-        trial.ask("refresh")
-        if version in (8, 64, 66, 70):
+        if version in (8, 64, 65, 66, 70):
             trial.check(version, list(sizes))
+        else:
+            trial.skip(version, list(sizes) if version in (7, 63, 69) else [])
     trial.check(60, list(sizes), "pin")
+    trial.check(70, list(sizes), "unpin")
+
+
+def changes(trial: Trial) -> None:
+    """Rows that are written again, moved or widened have not changed."""
+    struct = Struct("Item", [Field("id", "Int64"), Field("n", "Float64"), Field("tags", "Text", 1)], ["id"])
+    trial.keys = {"Item": [("id", "Int64")]}
+    first: list[Record] = [{"id": n, "n": n or "NaN", "tags": ["a"] * (n % 3)} for n in range(300)]
+    second = [r | {"tags": ["b"]} if r["id"] % 50 == 1 else r for r in first if r["id"] % 50 != 2]
+    second.append({"id": -1, "n": 0, "tags": []})
+
+    def step(version: int, records: list[Record], *options: str) -> None:
+        trial.publish([struct], {"Item": records}, *options)
+        trial.check(version, ["Item"])
+
+    step(1, first)
+    step(2, second)
+    step(3, [*first, {"id": -2, "n": 0, "tags": []}], "--snapshot-every=1")
+    for version in (1, 3, 2):
+        trial.check(version, ["Item"], "pin")
+    struct.fields += [Field("more", "Int64", suffix="= 7"), Field("note", "Text")]
+    trial.publish([struct], {"Item": [r | {"more": 7 + (r["id"] == 9)} for r in first]}, "--snapshot-every=1")
+    trial.publish([struct], {"Item": [r | {"more": 7} for r in second[1:]]})
+    trial.check(5, ["Item"], "unpin")
+    trial.check(1, ["Item"], "pin")
+    trial.check(5, ["Item"], "unpin")
+    trial.run("rollback", "4")
+    trial.check(6, ["Item"])
+    struct.fields[1] = Field("n", "Text")
+    step(7, [r | {"n": "text"} for r in second], "--accept-break")
+    trial.check(6, ["Item"], "pin")
 
 
 def several_shards(trial: Trial) -> None:
@@ -127,7 +163,7 @@ def several_shards(trial: Trial) -> None:
     trial.keys = {"Page": [("id", "Int64")]}
     trial.publish([struct], {"Page": [{"id": n, "text": f"{n:06}" * 30_000} for n in range(260)]})
     assert json.loads(trial.run("stats", "--json"))["types"][0]["shards"] > 1
-    trial.ask("refresh")
+    trial.skip(1, ["Page"])
     trial.run("publish", f"--upsert={trial.file('Page', [{'id': n, 'text': 'new'} for n in range(9, 300)])}")
     trial.check(2, ["Page"])
 
@@ -177,6 +213,7 @@ def main() -> None:
     )
     parser.add_argument("--seeds", type=int, default=5, help="the number of random schemas")
     parser.add_argument("--only", default="", help="run only the histories with this in their name")
+    parser.add_argument("--basic", action="store_true", help="ask for no changes and no backward ranges")
     parser.add_argument("reader", nargs=argparse.REMAINDER)
     options = parser.parse_args()
     fixed = [
@@ -185,6 +222,7 @@ def main() -> None:
         every_length_of_key,
         indexes,
         compactions,
+        changes,
         several_shards,
         types_come_and_go,
     ]
@@ -194,6 +232,7 @@ def main() -> None:
         if options.only in name:
             with tempfile.TemporaryDirectory() as folder:
                 trial, begun = Trial(Path(folder), options.reader), time.monotonic()
+                trial.is_basic = options.basic
                 history(trial)
                 trial.close()
             print(f"{name}: {trial.answers} answers equal, {time.monotonic() - begun:.0f} s", flush=True)

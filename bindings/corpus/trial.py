@@ -1,4 +1,4 @@
-"""Publishes a dataset, and compares what a reader finds in it with `hollowcast export`."""
+"""Publishes a dataset, and compares what a reader finds in it with `hollowcast export`, `diff` and `find`."""
 
 import base64
 import json
@@ -62,6 +62,11 @@ class Trial:
         """The names and types of the key fields of each type."""
         self.seen: dict[str, dict[str, list[Any]]] = {}
         self.answers = 0
+        self.is_basic = False
+        self.shown: int | None = None
+        """The version that the reader has last answered with."""
+        self.checked: dict[str, dict[str, Record]] = {}
+        """The records of the last check, by type and key."""
 
     def run(self, verb: str, *arguments: str) -> str:
         command = [os.environ.get("HOLLOWCAST_PROGRAM", "hollowcast"), verb, self.url, *arguments]
@@ -70,6 +75,12 @@ class Trial:
         done = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE_SECONDS, check=False)
         assert done.returncode == 0, f"{command}: {done.stderr}"
         return done.stdout
+
+    def lines(self, verb: str, *arguments: str) -> list[Record]:
+        return [json.loads(line) for line in self.run(verb, *arguments).split("\n")[:-1]]
+
+    def export(self, name: str, version: int) -> list[Record]:
+        return self.lines("export", "--type", name, "--version", str(version))
 
     def file(self, name: str, records: list[Record]) -> str:
         path = self.folder / f"{name}.jsonl"
@@ -105,15 +116,19 @@ class Trial:
         if self.reader is not None:
             self.reader.communicate(timeout=DEADLINE_SECONDS)
             assert self.reader.returncode == 0
-        self.reader = None
+        self.reader, self.shown = None, None
 
     def check(self, version: int, types: list[str], do: str = "refresh") -> None:
         """Lets the reader refresh, pin or unpin, and compares all records."""
-        state = self.ask(do, version=version)
+        before, state = self.shown, self.ask(do, version=version)
         assert state == {"version": version, "types": sorted(types)}, f"{state} instead of version {version}"
-        for name in types:
-            lines = self.run("export", "--type", name, "--version", str(version)).split("\n")[:-1]
-            records = [json.loads(line) for line in lines]
+        exported = {name: self.export(name, version) for name in types}
+        current = {name: self.by_key(name, exported[name]) for name in types if name in self.keys}
+        if before is not None and not self.is_basic:
+            for name in sorted({*current, *self.checked}):
+                self.check_changes(name, before, version, current.get(name, {}))
+        self.shown, self.checked = version, current
+        for name, records in exported.items():
             self.same(f"scan of {name} in {version}", self.ask("scan", type=name), records)
             assert self.ask("count", type=name) == len(records)
             if name in self.keys:
@@ -121,6 +136,14 @@ class Trial:
             for index, (_, of, _) in self.indexes.items():
                 if of == name:
                     self.check_index(index, records)
+                    if self.indexes[index][0] == "sorted" and not self.is_basic:
+                        self.check_backward(index, version, records)
+
+    def skip(self, version: int, types: list[str]) -> None:
+        """Lets the reader refresh without a comparison. The next check needs the records of its `types`."""
+        self.ask("refresh")
+        self.shown = version
+        self.checked = {name: self.by_key(name, self.export(name, version)) for name in types}
 
     def same(self, what: str, found: list[Any], expected: list[Any]) -> None:
         if texts(found) != texts(expected):
@@ -131,6 +154,54 @@ class Trial:
                 f"{what}: found {min(extra, default=len(found))}\nnot {min(missing, default='')}"
             )
         self.answers += len(expected)
+
+    def by_key(self, name: str, records: list[Record]) -> dict[str, Record]:
+        return {json.dumps([at(record, path) for path, _ in self.keys[name]]): record for record in records}
+
+    def check_changes(self, name: str, before: int, version: int, new: dict[str, Record]) -> None:
+        """Takes the keys from `diff`, and their records from `export`."""
+        found, old = self.ask("changes", type=name), self.checked.get(name, {})
+        assert found["to"] == version, f"the listener got version {found['to']} instead of {version}"
+        if before == version:
+            # The dataset was restored, so `diff` does not know the older version. No key is left of it.
+            assert not old.keys() & new.keys()
+            if found["from"] != before:
+                old = self.by_key(name, self.export(name, found["from"]))
+            keys = {"added": list(new), "removed": list(old), "changed": []}
+        else:
+            assert found["from"] == before, f"the listener got a change from {found['from']}, not {before}"
+            lines = self.lines("diff", str(before), str(version), "--type", name, "--json")
+            keys = {"added": [], "removed": [], "changed": []}
+            for line in lines:
+                keys[line["change"]].append(json.dumps([line["key"][path] for path, _ in self.keys[name]]))
+        for kind, listed in keys.items():
+            expected = [[json.loads(key), old.get(key), new.get(key)] for key in listed]
+            self.same(f"{kind} in {name} from {before} to {version}", found[kind] or [], expected)
+
+    def check_backward(self, name: str, version: int, records: list[Record]) -> None:
+        """Takes the records and their order from `find`."""
+        _, of, fields = self.indexes[name]
+        path, shape = fields[0]
+
+        def check(do: str, filters: list[str], **request: Any) -> None:
+            downwards = ",".join(f"-{field}" for field, _ in fields)
+            expected = self.lines("find", "--type", of, f"--version={version}", "--sort", downwards, *filters)
+            found = self.ask(do, index=name, backward=True, **request)
+            self.same(f"{name} backward, {filters}", found, expected)
+            own, right = ([[at(r, field) for field, _ in fields] for r in rs] for rs in (found, expected))
+            assert own == right, f"{name} backward, {filters}: the order is {own}, not {right}"
+
+        values = sorted({at(record, path) for record in records} - {None}, key=lambda v: order(v, shape))
+        low, high = values[len(values) // 4], values[-1 - len(values) // 4]
+        above, below = f"{path}>={json.dumps(low)}", f"{path}<{json.dumps(high)}"
+        start, end = [argument(low, shape)], [argument(high, shape)]
+        check("range", [above, below], values=start, to=end)
+        if version % 2:
+            check("range", [above], values=start, to=None)
+        else:
+            check("range", [below], values=None, to=end)
+        if shape == "Text" and high:
+            check("prefix", [f"{path}^={json.dumps(high[0], ensure_ascii=False)}"], values=[high[0]])
 
     def check_keys(self, name: str, records: list[Record]) -> None:
         """Looks up each key that any version had."""
