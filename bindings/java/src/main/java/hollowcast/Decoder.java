@@ -1,13 +1,11 @@
 package hollowcast;
 
-import java.util.AbstractList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.RandomAccess;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -76,12 +74,13 @@ public final class Decoder<T> {
     /** Copies a list of such entries into a map. */
     public <K> Decoder<Map<K, T>> byKey(Decoder<K> key) {
         return new Decoder<>(List.class, (type, list) -> {
-            Slot slot = type.element().layout().at(type.mapKey());
+            // A version from before the label map(entries) does not name the key.
+            Slot slot = type.element().layout().at(type.mapKey() == null ? "0" : type.mapKey());
             var map = new LinkedHashMap<K, T>();
             for (Struct entry : Values.as(list, Struct.class)) {
                 map.put(key.read(entry, slot), decode(type.element(), entry));
             }
-            return Collections.unmodifiableMap(map);
+            return ValueMap.of(map);
         }, Map.of());
     }
 
@@ -113,9 +112,9 @@ public final class Decoder<T> {
         return value == null ? absent : convert.apply(type, value);
     }
 
-    private final class Decoded extends AbstractList<T> implements RandomAccess {
+    private final class Decoded extends ValueList<T> {
         private final ValueType element;
-        private final List<?> stored;
+        private final ValueList<?> stored;
 
         Decoded(ValueType type, Object list) {
             element = type.element();
@@ -130,6 +129,11 @@ public final class Decoder<T> {
         @Override
         public T get(int index) {
             return decode(element, stored.get(index));
+        }
+
+        @Override
+        Object exported(int index) {
+            return stored.exported(index);
         }
     }
 }

@@ -5,6 +5,7 @@ import java.io.ByteArrayOutputStream;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.Function;
 
 /**
  * Finds the records of one version by other fields than their key.
@@ -17,9 +18,11 @@ public final class Index {
     /** Only null lies below these bytes. */
     private static final byte[] AFTER_NULL = {1};
 
+    private final Line line;
+    private final Table table;
     private final String name;
     private final boolean isSorted;
-    private final long seed;
+    private final boolean isReversed;
     private final List<Column> columns;
     private final List<Run> runs;
 
@@ -29,10 +32,16 @@ public final class Index {
     /** Matches one key, or all keys that begin with its bytes. */
     private record Bound(byte[] bytes, boolean isPrefix) { }
 
-    Index(Line line, long seed, List<Column> columns, List<Run> runs) {
+    Index(Line line, Table table, List<Column> columns, List<Run> runs) {
+        this(line, table, columns, runs, false);
+    }
+
+    private Index(Line line, Table table, List<Column> columns, List<Run> runs, boolean isReversed) {
+        this.line = line;
+        this.table = table;
         name = line.text(1);
         isSorted = line.word(2).equals("sorted");
-        this.seed = seed;
+        this.isReversed = isReversed;
         this.columns = columns;
         this.runs = runs;
     }
@@ -46,7 +55,7 @@ public final class Index {
     /** Finds the records whose fields have these values. A sorted index needs only the leading ones. */
     public Records find(Object... values) {
         Bound key = bound(values == null ? new Object[1] : values, false);
-        return () -> isSorted ? new Between(key, key, true) : new Equal(key.bytes);
+        return () -> isSorted ? between(key, key, true) : new Equal(key.bytes);
     }
 
     /**
@@ -56,7 +65,7 @@ public final class Index {
     public Records startingWith(Object... values) {
         checkSorted();
         Bound prefix = bound(values == null ? new Object[1] : values, true);
-        return () -> new Between(prefix, prefix, true);
+        return () -> between(prefix, prefix, true);
     }
 
     /**
@@ -70,7 +79,28 @@ public final class Index {
         Bound lower = bound(from == null ? new Object[0] : Keys.spread(from), false);
         Bound upper = bound(to == null ? new Object[0] : Keys.spread(to), false);
         Bound first = lower.bytes.length == 0 ? new Bound(AFTER_NULL, false) : lower;
-        return () -> new Between(first, upper, upper.bytes.length == 0);
+        return () -> between(first, upper, upper.bytes.length == 0);
+    }
+
+    /**
+     * Returns a sorted index whose searches take the same arguments, and find the same records in exactly the reverse
+     * order. So {@code reversed().get()} is the record with the highest key.
+     */
+    public Index reversed() {
+        checkSorted();
+        return new Index(line, table, columns, runs, !isReversed);
+    }
+
+    /** Lets the searches return a generated class. It throws {@link IllegalArgumentException} for another type. */
+    public <T> TypedIndex<T> as(String type, Function<Struct, T> wrap) {
+        if (!type.equals(table.name())) {
+            throw new IllegalArgumentException("the index " + name + " is on " + table.name() + ", not on " + type);
+        }
+        return new TypedIndex<>(this, wrap);
+    }
+
+    private Cursor between(Bound from, Bound to, boolean includesTo) {
+        return isReversed ? new Backwards(from, to, includesTo) : new Between(from, to, includesTo);
     }
 
     private void checkSorted() {
@@ -128,7 +158,7 @@ public final class Index {
 
         Equal(byte[] key) {
             this.key = key;
-            hash = Xxh3.hash(key, seed);
+            hash = Xxh3.hash(key, table.seed);
         }
 
         @Override
@@ -148,7 +178,7 @@ public final class Index {
         private final boolean includesTo;
 
         Between(Bound from, Bound to, boolean includesTo) {
-            Arrays.setAll(buckets, at -> runs.get(at).firstFrom(from.bytes));
+            Arrays.setAll(buckets, at -> runs.get(at).firstFrom(from.bytes, false, true));
             this.to = to;
             this.includesTo = includesTo;
         }
@@ -171,6 +201,50 @@ public final class Index {
             }
             buckets[lowestRun]++;
             return lowest;
+        }
+    }
+
+    /** Like {@link Between}, from the end: also equal keys of several runs, and the rows of a group. */
+    private final class Backwards extends Cursor {
+        /** The first bucket of each run that has been read, or lies beyond the upper bound. */
+        private final int[] buckets = new int[runs.size()];
+        private final Bound from;
+        private Group group;
+        private int at;
+
+        Backwards(Bound from, Bound to, boolean includesTo) {
+            Arrays.setAll(buckets, run -> runs.get(run).firstFrom(to.bytes, to.isPrefix, !includesTo));
+            this.from = from;
+        }
+
+        @Override
+        Struct advance() {
+            Struct record = null;
+            while (record == null && (group != null && at > group.rows() || takesGroup())) {
+                at -= 4;
+                record = at < group.rows() ? null : group.run().recordAt(at);
+            }
+            return record;
+        }
+
+        private boolean takesGroup() {
+            Group highest = null;
+            int highestRun = 0;
+            for (int number = 0; number < buckets.length; number++) {
+                Run run = runs.get(number);
+                Group last = buckets[number] == 0 ? null : run.groupAt(run.startOf(buckets[number] - 1));
+                if (last != null && (highest == null || last.compare(highest.keyBytes(), false) >= 0)) {
+                    highest = last;
+                    highestRun = number;
+                }
+            }
+            if (highest == null || highest.compare(from.bytes, false) < 0) {
+                return false;
+            }
+            buckets[highestRun]--;
+            group = highest;
+            at = group.end();
+            return true;
         }
     }
 }

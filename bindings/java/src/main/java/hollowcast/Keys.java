@@ -53,6 +53,25 @@ final class Keys {
         return all < 0x80 ? key : withLength(utf8(text));
     }
 
+    /** Returns the bytes of the primary key of a record. */
+    static byte[] of(Struct record, Slot[] fields) {
+        var key = new ByteArrayOutputStream();
+        for (Slot field : fields) {
+            Struct holder = record.holder(field);
+            if (field.type().isPointer()) {
+                long target = holder == null ? Values.NULL : holder.targetOrDefault(field);
+                key.writeBytes(withLength(target == Values.NULL
+                        ? new byte[0] : Values.bytes(field.type(), holder.source(field), target)));
+            } else {
+                long bits = holder == null ? field.defaultBits() : holder.bits(field);
+                for (int bit = 0; bit < field.type().width(); bit += 8) {
+                    key.write((int) (bits >>> bit));
+                }
+            }
+        }
+        return key.toByteArray();
+    }
+
     /** Tells whether a record has the bytes of a primary key. */
     static boolean isOf(Struct record, Slot[] fields, byte[] key) {
         int at = 0;

@@ -1,6 +1,8 @@
 package hollowcast;
 
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -13,6 +15,8 @@ final class Layout {
     final List<Line> lines = new ArrayList<>();
     /** Also remembers the fields of nested structs that were asked for. */
     private final Map<String, Slot> byName = new ConcurrentHashMap<>();
+    private final Map<List<String>, Slot> bySteps = new HashMap<>();
+    private final Map<List<String>, int[]> unions = new ConcurrentHashMap<>();
 
     Layout(String name) {
         this.name = name;
@@ -22,6 +26,26 @@ final class Layout {
         lines.add(line);
         slots.add(slot);
         byName.put(slot.name(), slot);
+        bySteps.put(slot.steps(), slot);
+    }
+
+    /** Returns the field with the name that one has in another version, or null. */
+    Slot namesake(Slot other) {
+        return bySteps.get(other.steps());
+    }
+
+    /** Returns the conditions of a field, without that of an optional value: a union whose member 0 is no field. */
+    int[] unionsAround(Slot slot) {
+        return unions.computeIfAbsent(slot.steps(), steps -> {
+            if (slot.conditions() == null) {
+                return new int[0];
+            }
+            int[] first = slot.conditions().clone();
+            first[first.length - 1] = 0;
+            boolean isUnion = slots.stream().map(Slot::conditions).anyMatch(other -> other != null
+                    && other.length >= first.length && Arrays.equals(Arrays.copyOf(other, first.length), first));
+            return isUnion ? slot.conditions() : Arrays.copyOf(first, first.length - 2);
+        });
     }
 
     /** Returns the field at a path such as 3/0. */

@@ -32,6 +32,36 @@ record Part(ByteBuffer file, Layout layout, int first, int shape, int count, Byt
         return marks == null ? 0 : marks.get(position >>> 3) >> (position & 7) & (1 << markWidth) - 1;
     }
 
+    /**
+     * Returns the first row from one on that is not dead here, but is dead in a part with the same rows; or else
+     * {@code count} or more. Without such a twin, any row that is not dead will do.
+     */
+    int nextLive(int from, Part twin) {
+        if (twin != null && twin.marks == null) {
+            return count;
+        }
+        long deadBits = markWidth == 1 ? -1 : 0x5555555555555555L;
+        for (long bit = (long) from * markWidth; bit < (long) count * markWidth; bit = (bit | 63) + 1) {
+            int word = (int) (bit >>> 6);
+            long found = (twin == null ? -1 : twin.marksAt(word)) & ~marksAt(word) & deadBits & -1L << bit;
+            if (found != 0) {
+                return (int) ((64L * word + Long.numberOfTrailingZeros(found)) / markWidth);
+            }
+        }
+        return count;
+    }
+
+    private long marksAt(int word) {
+        if (marks == null || 8 * word + 8 <= marks.capacity()) {
+            return marks == null ? 0 : marks.getLong(8 * word);
+        }
+        long bits = 0;
+        for (int at = 8 * word; at < marks.capacity(); at++) {
+            bits |= (marks.get(at) & 0xFFL) << 8 * at;
+        }
+        return bits;
+    }
+
     boolean isCopy(int row) {
         return populated != null && (populated.get(row >>> 3) >> (row & 7) & 1) == 0;
     }

@@ -55,12 +55,12 @@ record Run(ByteBuffer groups, ByteBuffer starts, int buckets, Part[] parts) {
         return null;
     }
 
-    /** Returns the first bucket of a sorted run whose key is not below some bytes. */
-    int firstFrom(byte[] bytes) {
+    /** Returns the first bucket of a sorted run whose key is above some bytes, or equal to them if that is allowed. */
+    int firstFrom(byte[] bytes, boolean isPrefix, boolean mayBeEqual) {
         int low = 0;
         for (int high = buckets; low < high;) {
             int middle = low + high >>> 1;
-            if (groupAt(startOf(middle)).compare(bytes, false) < 0) {
+            if (groupAt(startOf(middle)).compare(bytes, isPrefix) < (mayBeEqual ? 0 : 1)) {
                 low = middle + 1;
             } else {
                 high = middle;

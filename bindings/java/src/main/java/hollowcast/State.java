@@ -69,6 +69,20 @@ public final class State {
         return index;
     }
 
+    /**
+     * Returns the keys of a type that were added, removed or changed since another state, as {@code hollowcast diff}
+     * finds them. A type that only one state has is empty in the other. Of a partial type, the parts are compared.
+     *
+     * <p>After deltas, this takes time proportional to the changes. If the consumer has loaded a snapshot or rewritten
+     * the table between the two states, all records are compared.
+     *
+     * @param old any other state, or null, which a listener gets at first; all records are then added
+     * @throws IllegalArgumentException if the type has no key, or neither state has it
+     */
+    public Changes<Struct> changesSince(State old, String type) {
+        return new Changes<>(new Difference(old, this, type));
+    }
+
     /** Returns the record to which a field refers, or null. The schema must declare the reference. */
     public Struct follow(Struct record, String field) {
         Slot slot = reference(record, field, false);

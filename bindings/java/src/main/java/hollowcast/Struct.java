@@ -29,7 +29,8 @@ import java.util.NoSuchElementException;
  * <tr><td>decimal; uuid; bytes<td>BigDecimal, or Double if it is not finite; UUID; byte[]
  * </table>
  *
- * <p>A logical type also has the classes of the type that stores it.
+ * <p>A logical type also has the classes of the type that stores it. Structs and their lists and maps are equal if
+ * their content is, also that of byte arrays. {@link Json} writes all of them.
  */
 public final class Struct {
     final ByteBuffer file;
@@ -138,12 +139,28 @@ public final class Struct {
         return fields;
     }
 
+    /**
+     * Tells whether another struct has the same name and values, in whichever version. A field that only one of them
+     * has must be null or have its default. Floats are compared by their bits, so NaN is equal to itself.
+     */
     @Override
-    public String toString() {
-        return layout.name + toMap();
+    public boolean equals(Object other) {
+        // A break can change a default or a type, and with it the hash of a value that stays the same.
+        return other instanceof Struct that && layout.name.equals(that.layout.name) && Content.same(this, that)
+                && (layout == that.layout || hashCode() == that.hashCode());
     }
 
-    private static Map<String, Object> group(Map<List<String>, Map<String, Object>> groups, List<String> steps) {
+    @Override
+    public int hashCode() {
+        return Content.hash(this);
+    }
+
+    @Override
+    public String toString() {
+        return layout.name + Content.text(toMap());
+    }
+
+    static Map<String, Object> group(Map<List<String>, Map<String, Object>> groups, List<String> steps) {
         if (!groups.containsKey(steps)) {
             groups.put(steps, new LinkedHashMap<>());
             int last = steps.size() - 1;
@@ -229,12 +246,17 @@ public final class Struct {
     Struct holder(Slot slot) {
         Struct holder = slot.outer() == null ? this : get(slot.outer(), Struct.class);
         int[] conditions = slot.conditions();
-        for (int pair = 0; conditions != null && holder != null && pair < conditions.length; pair += 2) {
-            if ((char) word(holder.file, holder.at, holder.shape, 8 * conditions[pair]) != conditions[pair + 1]) {
-                return null;
+        return conditions == null || holder != null && holder.meets(conditions) ? holder : null;
+    }
+
+    /** Tests conditions in the form of {@link Slot#conditions}. */
+    boolean meets(int[] conditions) {
+        for (int pair = 0; pair < conditions.length; pair += 2) {
+            if ((char) word(file, at, shape, 8 * conditions[pair]) != conditions[pair + 1]) {
+                return false;
             }
         }
-        return holder;
+        return true;
     }
 
     long bits(Slot slot) {
@@ -250,7 +272,7 @@ public final class Struct {
         return bit >>> 6 < (char) shape ? file.getLong(at + 8 * (bit >>> 6)) >>> bit : 0;
     }
 
-    private long target(Slot slot) {
+    long target(Slot slot) {
         int pointer = slot.offset();
         return pointer < shape >>> 16 ? Values.target(file, at + 8 * ((char) shape + pointer)) : Values.NULL;
     }

@@ -21,13 +21,13 @@ public final class Table implements Records {
     final Layout layout;
     final long seed;
     final Slot[] key;
+    /** The shards, followed by the changes. */
+    final Part[] parts;
     private final String name;
     private final long size;
     /** The key if it is one integer of the record itself, and else null. */
     private final Slot integerKey;
     private final boolean hasTextKey;
-    /** The shards, followed by the changes. */
-    private final Part[] parts;
     private final int shards;
     private final Level[] levels;
     /** The table holds this one of {@code rangeCount} ranges of the key hashes. */
@@ -156,6 +156,12 @@ public final class Table implements Records {
                 return null;
             }
         };
+    }
+
+    /** Returns the record with the bytes of a key. It is null also for a key of another part. */
+    Struct held(byte[] bytes) {
+        long hash = Xxh3.hash(bytes, seed);
+        return Part.scale(hash, rangeCount) == rangeIndex ? find(hash, 0, bytes) : null;
     }
 
     private List<Struct> inBatches(long[] hashes, IntFunction<Struct> lookup) {

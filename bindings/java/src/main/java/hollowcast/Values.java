@@ -6,13 +6,10 @@ import hollowcast.ValueType.Kind;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
-import java.util.AbstractList;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.RandomAccess;
 
 /**
  * Turns stored values into objects.
@@ -127,20 +124,36 @@ final class Values {
         return type.width() == 32 ? Float.toString((float) type.toDouble(bits)) : Double.toString(type.toDouble(bits));
     }
 
-    private static byte[] bytes(ValueType type, ByteBuffer file, long target) {
+    static byte[] bytes(ValueType type, ByteBuffer file, long target) {
         byte[] bytes = new byte[length(type, target)];
         file.get((int) target, bytes);
         return bytes;
     }
 
     static <T> List<T> list(Slot slot, ValueType type, ByteBuffer file, long target, Class<T> wanted) {
+        return new Elements<>(slot, type.element(), file, (int) target, size(file, target), wanted);
+    }
+
+    /** Returns the number of elements in a list. */
+    static int size(ByteBuffer file, long target) {
         boolean isComposite = (target >>> 32 & 7) == COMPOSITE_LIST;
-        int size = isComposite ? file.getInt((int) target) >>> 2 : (int) (target >>> 35);
-        return new Elements<>(slot, type.element(), file, (int) target, size, wanted);
+        return isComposite ? file.getInt((int) target) >>> 2 : (int) (target >>> 35);
+    }
+
+    /** Returns a stored element of the list at a position. */
+    static long element(ValueType type, ByteBuffer file, int at, int index) {
+        if (type.kind() == Kind.STRUCT) {
+            int shape = file.getInt(at + 4);
+            return (long) shape << 32 | at + 8 + index * Struct.bytesOf(shape);
+        } else if (type.isPointer()) {
+            return target(file, at + 8 * index);
+        }
+        long position = (long) index * type.width();
+        return type.width() == 0 ? 0 : type.truncate(file.getLong(at + 8 * (int) (position >>> 6)) >>> position);
     }
 
     /** Returns the elements of a list from {@link #read} as another class, which must fit them. */
-    static <T> List<T> as(Object list, Class<T> wanted) {
+    static <T> ValueList<T> as(Object list, Class<T> wanted) {
         Elements<?> old = (Elements<?>) list;
         check(old.slot, old.type, wanted);
         return new Elements<>(old.slot, old.type, old.file, old.at, old.size, wanted);
@@ -157,11 +170,11 @@ final class Values {
             }
             map.put(element.get(key, Object.class), value);
         }
-        return Collections.unmodifiableMap(map);
+        return ValueMap.of(map);
     }
 
     /** A list that reads its elements from the file when they are asked for. */
-    private static final class Elements<T> extends AbstractList<T> implements RandomAccess {
+    private static final class Elements<T> extends ValueList<T> {
         private final Slot slot;
         private final ValueType type;
         private final ByteBuffer file;
@@ -186,17 +199,13 @@ final class Values {
         @Override
         public T get(int index) {
             Objects.checkIndex(index, size);
-            long stored = 0;
-            if (type.kind() == Kind.STRUCT) {
-                int shape = file.getInt(at + 4);
-                stored = (long) shape << 32 | at + 8 + index * Struct.bytesOf(shape);
-            } else if (type.isPointer()) {
-                stored = target(file, at + 8 * index);
-            } else if (type.width() > 0) {
-                long position = (long) index * type.width();
-                stored = type.truncate(file.getLong(at + 8 * (int) (position >>> 6)) >>> position);
-            }
+            long stored = element(type, file, at, index);
             return type.isPointer() && stored == NULL ? null : wanted.cast(read(slot, type, file, stored, wanted));
+        }
+
+        @Override
+        Object exported(int index) {
+            return new JsonTree.Labelled(Stored.of(type, file, element(type, file, at, index)), slot.label());
         }
     }
 }

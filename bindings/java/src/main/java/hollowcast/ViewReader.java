@@ -114,7 +114,7 @@ final class ViewReader {
                 runs.add(new Run(groups, starts, line.count(3), chosen(parts, line.from(4))));
             }
         }
-        indexes.put(lines.get(0).text(1), new Index(lines.get(0), table.seed, columns, runs));
+        indexes.put(lines.get(0).text(1), new Index(lines.get(0), table, columns, runs));
     }
 
     private Part part(Line line, Layout layout) {

@@ -5,16 +5,27 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.PrintStream;
+import java.math.BigDecimal;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Base64;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /** Answers the questions of bindings/corpus/corpus.py. */
 final class Corpus {
+    /** The old and the new state that the listener has got last. */
+    private static volatile State[] move;
+
     private Corpus() { }
 
     public static void main(String[] arguments) throws IOException {
-        ConsumerBuilder builder = Consumer.builder(arguments[0]);
+        ConsumerBuilder builder = Consumer.builder(arguments[0])
+                .onChange((old, next) -> move = new State[] {old, next});
         for (String declaration : Arrays.copyOfRange(arguments, 1, arguments.length)) {
             String[] words = declaration.split(",");
             String[] fields = Arrays.copyOfRange(words, 3, words.length);
@@ -24,10 +35,23 @@ final class Corpus {
                 default -> builder.sortedIndex(words[0], words[2], fields);
             }
         }
+        var out = new PrintStream(System.out, true, UTF_8);
         try (Consumer consumer = builder.start()) {
             new BufferedReader(new InputStreamReader(System.in, UTF_8)).lines()
-                    .forEach(line -> System.out.println(Json.format(answer(consumer, (Map<?, ?>) Json.parse(line)))));
+                    .forEach(line -> out.println(Json.of(answer(consumer, (Map<?, ?>) argument(Json.parse(line))))));
         }
+    }
+
+    /** Gives the values in a question the classes that a program would pass. */
+    private static Object argument(Object parsed) {
+        if (parsed instanceof List<?> elements) {
+            return elements.stream().map(Corpus::argument).toList();
+        } else if (parsed instanceof Map<?, ?> members) {
+            var converted = new HashMap<Object, Object>();
+            members.forEach((name, member) -> converted.put(name, argument(member)));
+            return members.get("base64") instanceof String bytes ? Base64.getDecoder().decode(bytes) : converted;
+        }
+        return parsed instanceof BigDecimal number ? (Object) number.doubleValue() : parsed;
     }
 
     private static Object answer(Consumer consumer, Map<?, ?> asked) {
@@ -35,19 +59,31 @@ final class Corpus {
             case "refresh" -> consumer.refresh();
             case "pin" -> consumer.pin((Long) asked.get("version"));
             case "unpin" -> consumer.unpin();
+            case "changes" -> {
+                return changes(move[0], move[1], (String) asked.get("type"));
+            }
             default -> {
                 return asked.get("type") instanceof String type
                         ? ofTable(consumer.state().table(type), asked)
-                        : ofIndex(consumer.state().index((String) asked.get("index")), asked).stream().toList();
+                        : ofIndex(consumer.state().index((String) asked.get("index")), asked);
             }
         }
         return Map.of("version", consumer.state().version(), "types", consumer.state().types());
     }
 
+    private static Object changes(State old, State next, String type) {
+        Changes<Struct> changes = next.changesSince(old, type);
+        var answer = new HashMap<String, Object>(Map.of("from", old.version(), "to", next.version()));
+        Map.of("added", changes.added(), "removed", changes.removed(), "changed", changes.changed())
+                .forEach((name, some) -> answer.put(name,
+                        some.stream().map(one -> Arrays.asList(one.key(), one.before(), one.after())).toList()));
+        return answer;
+    }
+
     private static Object ofTable(Table table, Map<?, ?> asked) {
         return switch ((String) asked.get("do")) {
             case "count" -> table.size();
-            case "scan" -> table.stream().toList();
+            case "scan" -> table.stream().map(Struct::toMap).toList();
             default -> get(table, (List<?>) asked.get("keys"));
         };
     }
@@ -69,12 +105,25 @@ final class Corpus {
     }
 
     private static void same(Struct one, Struct other) {
-        if (!Json.format(one).equals(Json.format(other))) {
+        if (!Objects.equals(one, other) || !Json.of(one).equals(Json.of(other))) {
             throw new AssertionError("one lookup finds " + one + ", and another one " + other);
         }
     }
 
-    private static Records ofIndex(Index index, Map<?, ?> asked) {
+    private static List<Struct> ofIndex(Index index, Map<?, ?> asked) {
+        var found = new ArrayList<>(search(index, asked).stream().toList());
+        if (Boolean.TRUE.equals(asked.get("backward"))) {
+            Collections.reverse(found);
+            List<Struct> backward = search(index.reversed(), asked).stream().toList();
+            if (!backward.equals(found)) {
+                throw new AssertionError(backward + " is not in the reverse order, " + found);
+            }
+            return backward;
+        }
+        return found;
+    }
+
+    private static Records search(Index index, Map<?, ?> asked) {
         List<?> values = (List<?>) asked.get("values");
         return switch ((String) asked.get("do")) {
             case "find" -> index.find(values.toArray());

@@ -1,0 +1,48 @@
+package hollowcast;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import hollowcast.ValueType.Kind;
+import java.nio.ByteBuffer;
+
+/**
+ * A value as it lies in a file, whatever its label says.
+ *
+ * @param bits as in {@link Values}
+ */
+record Stored(ValueType type, ByteBuffer file, long bits) {
+    /** Returns null for a field without a value. The default of a pointer does not count as one. */
+    static Stored of(Struct struct, Slot slot) {
+        if (struct.holder(slot) == null) {
+            return null;
+        }
+        return of(slot.type(), struct.file, slot.type().isPointer() ? struct.target(slot) : struct.bits(slot));
+    }
+
+    static Stored of(ValueType type, ByteBuffer file, long bits) {
+        boolean isNull = type.isPointer() ? bits == Values.NULL : type.width() == 0;
+        return isNull ? null : new Stored(type, file, bits);
+    }
+
+    int size() {
+        return Values.size(file, bits);
+    }
+
+    Stored element(int index) {
+        return of(type.element(), file, Values.element(type.element(), file, (int) bits, index));
+    }
+
+    Struct struct() {
+        return new Struct(file, type.layout(), (int) bits, (int) (bits >>> 32));
+    }
+
+    String text() {
+        return Values.text(type, file, bits);
+    }
+
+    /** Returns the bytes of a Text, of Data, or of the name of an enumerant. */
+    ByteBuffer bytes() {
+        return type.kind() == Kind.ENUM
+                ? ByteBuffer.wrap(text().getBytes(UTF_8)) : file.slice((int) bits, Values.length(type, bits));
+    }
+}

@@ -1,0 +1,48 @@
+package hollowcast;
+
+import java.util.function.Function;
+
+/**
+ * An {@link Index} that returns the classes of generated code.
+ *
+ * @param <T> the class of the records
+ */
+public final class TypedIndex<T> {
+    private final Index index;
+    private final Function<Struct, T> wrap;
+
+    TypedIndex(Index index, Function<Struct, T> wrap) {
+        this.index = index;
+        this.wrap = wrap;
+    }
+
+    /** Like {@link Index#get}. */
+    public T get(Object... values) {
+        Struct found = index.get(values);
+        return found == null ? null : wrap.apply(found);
+    }
+
+    /** Like {@link Index#find}. */
+    public Results<T> find(Object... values) {
+        return typed(index.find(values));
+    }
+
+    /** Like {@link Index#startingWith}. */
+    public Results<T> startingWith(Object... values) {
+        return typed(index.startingWith(values));
+    }
+
+    /** Like {@link Index#range}. */
+    public Results<T> range(Object from, Object to) {
+        return typed(index.range(from, to));
+    }
+
+    /** Like {@link Index#reversed}. */
+    public TypedIndex<T> reversed() {
+        return new TypedIndex<>(index.reversed(), wrap);
+    }
+
+    private Results<T> typed(Records records) {
+        return () -> records.stream().map(wrap).iterator();
+    }
+}
