@@ -1,10 +1,14 @@
+import com.example.shop.FilmTables;
 import com.example.shop.Tables;
 import com.example.shop.Tables.Item;
 import com.example.shop.Tables.ItemTable;
 import com.example.shop.Tables.Kind;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import hollowcast.Change;
 import hollowcast.Consumer;
 import hollowcast.ForeignKeyException;
 import hollowcast.HollowcastException;
+import hollowcast.Json;
 import hollowcast.State;
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -38,8 +42,11 @@ public final class Accessors {
             nullsAndDefaults(state, ItemTable.of(state).get(2));
             collectionsAndReferences(state, ItemTable.of(state).get(1));
             keys(state);
+            json(state);
+            changesAndIndexes(consumer);
             otherVersions(consumer);
         }
+        maps();
         equal(Set.of(titleInPart(0), titleInPart(1)), Set.of("K\u00f6ln", "in the other part"));
         refused("Item.blob", () -> shop(7).close());
         try (Consumer consumer = Consumer.builder("wild").accept(tables.Tables.SCHEMA_CHECK).start(LIMIT)) {
@@ -51,7 +58,7 @@ public final class Accessors {
 
     private static Consumer shop(long version) {
         return Consumer.builder("shop").accept(Tables.SCHEMA_CHECK).pinned(version).onFailure(failure -> { })
-                .start(LIMIT);
+                .sortedIndex("tiny", "Item", "tiny").start(LIMIT);
     }
 
     private static String titleInPart(int index) {
@@ -115,6 +122,50 @@ public final class Accessors {
         equal(Tables.StringTable.of(state).get(Kind.CLASS, true, ID, MOMENT, new BigDecimal("19.9"),
                 LocalTime.of(9, 30), Duration.ofMinutes(1), new BigDecimal(-12), new byte[] {1, 2, 3}, -1,
                 new byte[] {0, -1}).type(), Kind.CLASS);
+    }
+
+    private static void json(State state) throws IOException {
+        var mapper = new ObjectMapper();
+        List<String> exported = Files.readAllLines(Path.of("exported"));
+        var items = ItemTable.of(state);
+        equal(Set.of(Json.of(items.get(1)), Json.of(items.get(2))), Set.copyOf(exported));
+        equal(mapper.readTree(mapper.writeValueAsString(items)), mapper.readTree(exported.toString()));
+        equal(mapper.convertValue(items.get(1), Map.class).get("extra"), Map.of("a", List.of(1L)));
+        equal(mapper.writeValueAsString(Map.of("nodes", items.get(1).nodes().values())),
+                "{\"nodes\":[{\"name\":\"m\",\"next\":{\"name\":\"n\",\"next\":null}},{\"name\":\"z\",\"next\":null}]}");
+        equal(Json.of(List.of(items.get(1).kind(), items.get(1).grid())), "[\"shortFilm\",[[1,-2],[]]]");
+        equal(Tables.StateTable.of(state).get("NRW").toString(), "State{code=NRW}");
+    }
+
+    private static void changesAndIndexes(Consumer consumer) {
+        State next = consumer.state();
+        consumer.pin(1);
+        State old = consumer.state();
+        consumer.pin(2);
+        equal(ItemTable.of(old).get(2), ItemTable.of(next).get(2));
+        equal(ItemTable.changes(old, next).stream().toList(),
+                List.of(new Change<>(List.of(1L), ItemTable.of(old).get(1), ItemTable.of(next).get(1))));
+        equal(ItemTable.changes(null, next).added().stream().mapToLong(change -> change.after().id()).sum(), 3L);
+
+        var byTiny = ItemTable.index(next, "tiny");
+        equal(byTiny.get(-128).title(), "K\u00f6ln");
+        equal(byTiny.get(0), null);
+        equal(byTiny.range(null, 0).stream().map(Item::id).toList(), List.of(1L, 2L));
+        equal(byTiny.reversed().startingWith().stream().map(Item::id).toList(), List.of(2L, 1L));
+        equal(byTiny.reversed().find(-5).iterator().next().id(), 2L);
+    }
+
+    /** The code for a second dataset is in the same package. */
+    private static void maps() {
+        try (Consumer consumer = Consumer.builder("films").accept(FilmTables.SCHEMA_CHECK).start(LIMIT)) {
+            FilmTables.Item film = FilmTables.ItemTable.of(consumer.state()).get(1);
+            equal(film.titles().get("de").value(), "Eins");
+            equal(film.titlesAsMap(), Map.of("de", "Eins", "en", "One"));
+            equal(film.byYearAsMap(), Map.of(1972, Map.of("fr", "Un"), -1, Map.of()));
+            equal(film.postersAsMap().get(film.posters().get(0).key()), new byte[] {0, -1});
+            equal(film.postersAsMap(), film.postersAsMap());
+            equal(FilmTables.ItemTable.of(consumer.state()).get(2).titlesAsMap(), Map.of());
+        }
     }
 
     private static void otherVersions(Consumer consumer) throws IOException {

@@ -30,11 +30,17 @@ case $1 in
         go test .
         ;;
     java)
-        hollowcast generate java shop --version 2 --out code --package com.example.shop
-        hollowcast generate java wild --out code
-        javac -Xlint:all -Xdoclint:all,-missing -Werror -encoding ascii -cp "$bindings/java/target/classes" -d classes \
-            code/com/example/shop/Tables.java code/tables/Tables.java "$here/Accessors.java"
-        java -cp "$bindings/java/target/classes:classes" Accessors
+        hollowcast generate java shop --version 2 --out code --package com.example.shop --jackson
+        hollowcast generate java wild --out code --jackson
+        hollowcast publish films "Item=$here/Film.jsonl" --schema "$here/films.capnp" --allow-missing
+        hollowcast generate java films --out code --package com.example.shop --prefix Film
+        "$HOLLOWCAST_PROGRAM" export shop --version 2 --type Item >exported
+        mvn -B -q org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies -f "$here/jackson.xml" \
+            -DoutputDirectory="$work/lib" -DmarkersDirectory="$work/markers"
+        libraries="$bindings/java/target/classes:lib/*"
+        javac -Xlint:all -Xdoclint:all,-missing -Werror -encoding ascii -cp "$libraries" -d classes \
+            code/com/example/shop/{,Film}Tables.java code/tables/Tables.java "$here/Accessors.java"
+        java -cp "$libraries:classes" Accessors
         ;;
     ts)
         hollowcast generate ts shop --version 2 --out code/shop

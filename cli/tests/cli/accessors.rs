@@ -98,6 +98,51 @@ fn only_chosen_types_are_written_and_followed() {
 }
 
 #[test]
+fn the_code_of_another_dataset_is_kept() {
+    let (items, shops) = (published(r#"{"id":1,"name":"a"}"#, &[]), Sandbox::new());
+    shops.publish("1.jsonl", r#"{"id":1}"#, &["--type", "Shop", "--key", "id"]).succeeds();
+    let first = code(&items, &[]);
+    let read = |file: &str| fs::read_to_string(shops.folder().join(file)).unwrap();
+    fs::rename(items.folder().join("shop"), shops.folder().join("shop")).unwrap();
+    for (language, _) in FILES {
+        generate(&shops, language, &[]).fails(2, &["another dataset, with Item:", "--prefix"]);
+        generate(&shops, language, &["--prefix", "ourShops"]).succeeds();
+    }
+    assert_eq!(FILES.map(|(_, file)| read(file)), first);
+    let go = read("shop/our_shops_tables.go");
+    has(&go, &["func OurShopsRequire(", "var OurShopsExpected =", "func NewOurShopsShopTable("]);
+    assert!(!go.contains(" Expected.") && !go.contains("(Expected."));
+    has(&read("shop/tables/OurShopsTables.java"), &["class OurShopsTables {", "record ShopTable("]);
+    has(&read("shop/our_shops_tables.ts"), &["export interface Shop "]);
+}
+
+#[test]
+fn what_new_code_loses_is_named() {
+    let old = published(r#"{"id":1,"name":"a","price":1,"table":1}"#, &[]);
+    let new = published(r#"{"id":1,"price":"high","table":1,"year":1}"#, &[]);
+    code(&old, &[]);
+    fs::rename(old.folder().join("shop"), new.folder().join("shop")).unwrap();
+    for (language, _) in FILES {
+        generate(&new, language, &[]).fails(0, &["drops or changes Item.name, Item.price. If"]);
+    }
+    new.publish("2.jsonl", r#"{"id":1}"#, &["--type", "Shop", "--key", "id", "--new-type"]).succeeds();
+    for (language, _) in FILES {
+        assert!(!generate(&new, language, &[]).stderr.contains("warning"));
+        generate(&new, language, &["--type", "Item"]).fails(0, &["drops or changes Shop. If"]);
+        generate(&new, language, &["--type", "Shop"]).fails(0, &["drops or changes Item. If"]);
+    }
+}
+
+#[test]
+fn only_the_option_makes_java_depend_on_jackson() {
+    let sandbox = published(r#"{"id":1,"json_value":1}"#, &[]);
+    assert!(!code(&sandbox, &[])[1].contains("jackson"));
+    generate(&sandbox, "java", &["--jackson"]).succeeds();
+    let java = fs::read_to_string(sandbox.folder().join(FILES[1].1)).unwrap();
+    has(&java, &["Long jsonValue()", "JsonValue\n        public java.lang.Object jsonValue_()"]);
+}
+
+#[test]
 fn mistakes_write_nothing() {
     let sandbox = published(r#"{"id":1}"#, &[]);
     for (language, package) in
@@ -106,6 +151,10 @@ fn mistakes_write_nothing() {
         generate(&sandbox, language, &["--package", package]).fails(2, &["cannot name a package"]);
     }
     generate(&sandbox, "ts", &["--package", "shop"]).fails(2, &["omit --package"]);
+    generate(&sandbox, "go", &["--jackson"]).fails(2, &["omit --jackson"]);
+    for prefix in ["", "../a", "1a", "a_b"] {
+        generate(&sandbox, "go", &["--prefix", prefix]).fails(2, &["letters and digits"]);
+    }
     generate(&Sandbox::new(), "go", &[]).fails(4, &[]);
     assert!(!sandbox.folder().join("shop").exists());
 

@@ -41,6 +41,7 @@ pub(super) fn code(model: &Model<'_>, package: &str) -> String {
     let (expected, code) = (expectation::lines(model).join("\n"), file.code);
     // `make dist` sets it if the module has another path.
     let module = option_env!("HOLLOWCAST_GO_MODULE").unwrap_or("hollowcast");
+    let prefix = &model.prefix;
     format!(
         "package {package}
 
@@ -49,13 +50,13 @@ import (
 \t\"{module}\"
 )
 
-// Require refuses versions that this code cannot read, and names the field. Pass it to [hollowcast.Open].
-func Require() hollowcast.Option {{
-\treturn hollowcast.Accept(Expected.Check)
+// {prefix}Require refuses versions that this code cannot read, and names the field. Pass it to [hollowcast.Open].
+func {prefix}Require() hollowcast.Option {{
+\treturn hollowcast.Accept({prefix}Expected.Check)
 }}
 {code}
-// Expected describes the fields that this code reads. A test passes it to Like of hollowcasttest.
-var Expected = hollowcast.Expect(`
+// {prefix}Expected describes the fields that this code reads. A test passes it to Like of hollowcasttest.
+var {prefix}Expected = hollowcast.Expect(`
 {expected}
 `)
 "
@@ -117,7 +118,8 @@ impl GoFile<'_> {
         self.code += &format!(
             "\n// {name} reads the struct {declared}. It converts to and from [hollowcast.Record].\ntype {name} hollowcast.Record\n"
         );
-        self.code += &format!("\nvar fieldsOf{name} = Expected.Fields(\"{declared}\")\n");
+        self.code +=
+            &format!("\nvar fieldsOf{name} = {}Expected.Fields(\"{declared}\")\n", self.model.prefix);
         let mut names = Names::new(KNOWN_METHODS);
         let methods: Vec<_> = class.leaves.iter().map(|leaf| names.claim(&exported(&leaf.name))).collect();
         for (at, (leaf, method)) in class.leaves.iter().zip(methods).enumerate() {

@@ -6,13 +6,14 @@ use super::expectation;
 use super::model::{Class, Member, Model, Shape, Table};
 use super::names::{Names, capitalised, is_identifier, quoted, words};
 
-pub(super) const OWN_NAMES: &str = "Tables";
 const KEYWORDS: &str = "abstract assert boolean break byte case catch char class const continue default do double else enum
     extends false final finally float for goto if implements import instanceof int interface long native new null package
     private protected public return short static strictfp super switch synchronized this throw throws transient true try
     void volatile while";
 const KNOWN_METHODS: &str =
     "clone equals finalize getClass hashCode notify notifyAll struct toString wait yield";
+/// Jackson 2 and 3 share it.
+const JSON_VALUE: &str = "@com.fasterxml.jackson.annotation.JsonValue";
 /// A string constant has at most 65,535 bytes.
 const LONGEST_CONSTANT: usize = 60_000;
 
@@ -21,9 +22,10 @@ pub(super) fn is_package(name: &str) -> bool {
     !is_taken && name.split('.').all(|part| is_identifier(part, KEYWORDS))
 }
 
-pub(super) fn code(model: &Model<'_>, package: &str) -> String {
-    let tables = model.tables.iter().map(|one| table(model, one));
-    let classes = model.structs.iter().map(|(index, one)| class(model, *index, one));
+/// Writes the class `outer`. With `jackson`, the classes in it tell that library what to write.
+pub(super) fn code(model: &Model<'_>, package: &str, outer: &str, jackson: bool) -> String {
+    let tables = model.tables.iter().map(|one| table(model, one, jackson));
+    let classes = model.structs.iter().map(|(index, one)| class(model, *index, one, jackson));
     let enums = model
         .enums
         .iter()
@@ -42,12 +44,12 @@ pub(super) fn code(model: &Model<'_>, package: &str) -> String {
         r#"package {package};
 
 /** The types of a dataset. A method returns null for a field without a value, or an empty collection. */
-public final class Tables {{
+public final class {outer} {{
     /** Refuses versions that this code cannot read, and names the field. Pass it to {{@code accept}} of the builder. */
     public static final hollowcast.Expectation SCHEMA_CHECK = hollowcast.Expectation.of("""
 {expected}        """);
 
-    private Tables() {{ }}
+    private {outer}() {{ }}
 {code}}}
 "#
     )
@@ -61,7 +63,14 @@ fn method(comment: &str, signature: &str, body: &str) -> String {
     format!("\n/** {comment} */\npublic {signature} {{\n{}}}\n", indented(body))
 }
 
-fn table(model: &Model<'_>, table: &Table<'_>) -> String {
+fn json_value(name: &str, value: &str) -> String {
+    format!(
+        "\n/** Returns what Jackson writes, which is spelled as by {{@code hollowcast export}}. */\n{JSON_VALUE}\n\
+         public java.lang.Object {name}() {{\n    return hollowcast.Json.tree({value});\n}}\n"
+    )
+}
+
+fn table(model: &Model<'_>, table: &Table<'_>, jackson: bool) -> String {
     let (type_name, class) = (&table.record_type.name, model.class(table.record_type.structure));
     let name = &table.identifier;
     let mut methods = method(
@@ -90,7 +99,21 @@ fn table(model: &Model<'_>, table: &Table<'_>) -> String {
                 values.join(", ")
             ),
         );
+        methods += &method(
+            "Returns the keys that were added, removed or changed between two states. The old one may be null.",
+            &format!(
+                "static hollowcast.Changes<{class}> changes(hollowcast.State old, hollowcast.State next)"
+            ),
+            &format!("return next.changesSince(old, \"{type_name}\").map({class}::new);"),
+        );
     }
+    methods += &method(
+        "Returns an index on this type, which the builder has declared.",
+        &format!(
+            "static hollowcast.TypedIndex<{class}> index(hollowcast.State state, java.lang.String name)"
+        ),
+        &format!("return state.index(name).as(\"{type_name}\", {class}::new);"),
+    );
     methods += &method("Returns the number of records.", "long size()", "return table.size();");
     methods += &method(
         "Returns all records, in no particular order.",
@@ -100,6 +123,9 @@ fn table(model: &Model<'_>, table: &Table<'_>) -> String {
     methods += &format!(
         "\n@java.lang.Override\npublic java.util.Iterator<{class}> iterator() {{\n    return stream().iterator();\n}}\n"
     );
+    if jackson {
+        methods += &json_value("jsonValue", "table");
+    }
     format!(
         "\n/** The records of the type {type_name} in one version. */\n\
          public record {name}(hollowcast.Table table) implements java.lang.Iterable<{class}> {{{}}}\n",
@@ -107,7 +133,7 @@ fn table(model: &Model<'_>, table: &Table<'_>) -> String {
     )
 }
 
-fn class(model: &Model<'_>, index: StructIndex, class: &Class) -> String {
+fn class(model: &Model<'_>, index: StructIndex, class: &Class, jackson: bool) -> String {
     let declared = &model.schema.structure(index).name;
     let mut code = format!(
         "private static final hollowcast.Field[] ALL_FIELDS = SCHEMA_CHECK.fields(\"{declared}\");\n"
@@ -117,9 +143,24 @@ fn class(model: &Model<'_>, index: StructIndex, class: &Class) -> String {
     for (at, (leaf, getter)) in class.leaves.iter().zip(getters).enumerate() {
         code += &accessors(model, leaf, &format!("ALL_FIELDS[{at}]"), &getter, &mut names);
     }
+    // These are the last to get their names, so that the methods above keep theirs.
+    for (at, leaf) in class.leaves.iter().enumerate() {
+        if let Some((result, decoder)) = leaf.as_map.as_ref().map(|shape| decoder(model, shape)) {
+            code += &method(
+                &format!("Copies the keys and values in the field {}.", quoted(&leaf.shown)),
+                &format!("{result} {}()", names.claim(&format!("{}AsMap", leaf.name))),
+                &format!("return {decoder}.read(struct, ALL_FIELDS[{at}]);"),
+            );
+        }
+    }
+    if jackson {
+        code += &json_value(&names.claim("jsonValue"), "struct");
+    }
+    code += "\n@java.lang.Override\npublic java.lang.String toString() {\n    return java.lang.String.valueOf(struct);\n}\n";
     let name = &class.identifier;
     format!(
-        "\n/** Reads the struct {declared}. */\npublic record {name}(hollowcast.Struct struct) {{\n{}}}\n",
+        "\n/** Reads the struct {declared}. */\n\
+         public record {name}(hollowcast.Struct struct) implements hollowcast.TypedStruct {{\n{}}}\n",
         indented(&code)
     )
 }

@@ -19,6 +19,8 @@ pub(super) struct Model<'s> {
     pub(super) enums: BTreeMap<EnumIndex, String>,
     /// The identifiers of the file so far.
     pub(super) names: Names,
+    /// What the identifiers of the file begin with.
+    pub(super) prefix: String,
 }
 
 pub(super) struct Table<'s> {
@@ -43,6 +45,8 @@ pub(super) struct Member {
     /// The name in files. Those of a path are dotted: `address.city`.
     pub(super) shown: String,
     pub(super) shape: Shape,
+    /// For the label `map(entries)`, the shape with keys and values. The keys can have any type, and need not be sorted.
+    pub(super) as_map: Option<Shape>,
     /// How the value is stored; `Void` for a group.
     pub(super) stored: Type,
     /// The label, if the shape depends on it.
@@ -86,19 +90,22 @@ pub(super) enum Shape {
 }
 
 impl<'s> Model<'s> {
-    /// Describes the types called `chosen`, or all types. No struct or enum gets a name of `reserved`.
-    pub(super) fn new(schema: &'s Schema, chosen: &[String], reserved: &str) -> Result<Self> {
+    /// Describes the types called `chosen`, or all types. No struct or enum gets a name of `reserved` after the prefix.
+    pub(super) fn new(schema: &'s Schema, chosen: &[String], reserved: &str, prefix: &str) -> Result<Self> {
         let types = schema.types().iter().filter(|known| chosen.is_empty() || chosen.contains(&known.name));
         let reader = SchemaReader { schema, types: types.collect(), entered: RefCell::default() };
         if reader.types.is_empty() {
             bail!("the dataset has no types: publish one first");
         }
-        let (mut structs, mut enums, mut names) = (BTreeMap::new(), BTreeMap::new(), Names::new(reserved));
+        let reserved: Vec<_> = reserved.split_whitespace().map(|name| format!("{prefix}{name}")).collect();
+        let (mut structs, mut enums, mut names) =
+            (BTreeMap::new(), BTreeMap::new(), Names::new(&reserved.join(" ")));
+        let mut claim = |name: &str| names.claim(&format!("{prefix}{name}"));
         // The types and their tables are the first to get their names.
         let mut open: VecDeque<_> =
-            reader.types.iter().map(|known| (known.structure, names.claim(&known.name))).collect();
+            reader.types.iter().map(|known| (known.structure, claim(&known.name))).collect();
         let tables = reader.types.iter().map(|&record_type| Table {
-            identifier: names.claim(&format!("{}Table", record_type.name)),
+            identifier: claim(&format!("{}Table", record_type.name)),
             record_type,
             key: record_type.key.iter().map(|path| reader.key_field(record_type.structure, path)).collect(),
         });
@@ -107,16 +114,16 @@ impl<'s> Model<'s> {
         while let Some((index, identifier)) = open.pop_front() {
             let class = reader.class(index, identifier)?;
             for stored in class.leaves.iter().map(|leaf| leaf.stored.innermost()) {
-                let mut claim = || names.claim(&schema.type_name(stored).replace('.', ""));
+                let mut name = || claim(&schema.type_name(stored).replace('.', ""));
                 match *stored {
-                    Type::Struct(inner) if seen.insert(inner) => open.push_back((inner, claim())),
-                    Type::Enum(inner) => _ = enums.entry(inner).or_insert_with(claim),
+                    Type::Struct(inner) if seen.insert(inner) => open.push_back((inner, name())),
+                    Type::Enum(inner) => _ = enums.entry(inner).or_insert_with(name),
                     _ => {}
                 }
             }
             structs.insert(index, class);
         }
-        Ok(Self { schema, tables, structs, enums, names })
+        Ok(Self { schema, tables, structs, enums, names, prefix: prefix.to_owned() })
     }
 
     /// Returns the identifier of a struct.
@@ -161,7 +168,9 @@ impl SchemaReader<'_> {
         };
         let value = optional.unwrap_or(field);
         let stored = value.value_type().cloned().unwrap_or(Type::Void);
-        let label = self.schema.logical(parent, field).filter(|label| changes_shape(label, &stored));
+        let label = self.schema.logical(parent, field);
+        let as_map = label.filter(|label| **label == Logical::MapEntries).and_then(|_| self.as_map(&stored));
+        let label = label.filter(|label| changes_shape(label, &stored));
         let shape = match value.kind {
             FieldKind::Group(group) => Shape::Group(self.members(group)),
             FieldKind::Slot { .. } => self.shape(&stored, label, value.collection.as_ref()),
@@ -173,6 +182,7 @@ impl SchemaReader<'_> {
             name: field.name.clone(),
             shown: field.shown_name().to_owned(),
             shape,
+            as_map,
             stored,
             label: label.cloned(),
             is_nullable: is_pointer || optional.is_some(),
@@ -201,7 +211,7 @@ impl SchemaReader<'_> {
         };
         match (&**element, label, collection) {
             (&Type::Struct(entry), Some(Logical::Map), _) => {
-                map(entry, &FieldPath(vec![0]), self.value_in(entry).map(Box::new))
+                map(entry, &FieldPath(vec![0]), self.value_in(entry).map(|value| value.shape.into()))
             }
             (&Type::Struct(entry), _, Some(Collection::Map { key })) => map(entry, key, None),
             (_, _, Some(Collection::Set)) => Shape::Set(scalar(element, label).into()),
@@ -209,15 +219,28 @@ impl SchemaReader<'_> {
         }
     }
 
-    /// Returns the shape of the value of an entry, unless that is a group or is being described already.
-    fn value_in(&self, entry: StructIndex) -> Option<Shape> {
+    /// Describes lists of entries as maps, also those in their values.
+    fn as_map(&self, stored: &Type) -> Option<Shape> {
+        let Type::List(element) = stored else { return None };
+        let &Type::Struct(entry) = &**element else { return Some(Shape::List(self.as_map(element)?.into())) };
+        let value = self.value_in(entry)?;
+        // The key may hold such a map too.
+        self.entered.borrow_mut().insert(entry);
+        let key = self.key_field(entry, &FieldPath(vec![0]));
+        self.entered.borrow_mut().remove(&entry);
+        let value = Some(value.as_map.unwrap_or(value.shape).into());
+        (!matches!(key.shape, Shape::Group(_))).then(|| Shape::Map { entry, key: key.into(), value })
+    }
+
+    /// Returns the value of an entry, unless there is none, or it is a group or is being described already.
+    fn value_in(&self, entry: StructIndex) -> Option<Member> {
         if !self.entered.borrow_mut().insert(entry) {
             return None;
         }
         let parent = self.schema.structure(entry);
-        let shape = self.member(parent, &parent.fields[1]).shape;
+        let value = parent.fields.get(1).map(|field| self.member(parent, field));
         self.entered.borrow_mut().remove(&entry);
-        Some(shape).filter(|shape| !matches!(shape, Shape::Group(_)))
+        value.filter(|value| !matches!(value.shape, Shape::Group(_)))
     }
 }
 
