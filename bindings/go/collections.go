@@ -3,6 +3,7 @@ package hollowcast
 import (
 	"bytes"
 	"cmp"
+	"fmt"
 	"iter"
 	"runtime"
 	"slices"
@@ -47,6 +48,15 @@ func (l List[T]) Slice() []T { return slices.AppendSeq(make([]T, 0, l.Len()), l.
 // Value returns the list without its type, which also tells the elements that are null.
 func (l List[T]) Value() Value { return l.value }
 
+// Equal tells whether two lists have equal elements, by [Value.Equal].
+func (l List[T]) Equal(other List[T]) bool { return l.value.hasElementsOf(other.value) }
+
+// String formats the list as fmt does a slice.
+func (l List[T]) String() string { return fmt.Sprint(l.Slice()) }
+
+// MarshalJSON writes the list as its record does.
+func (l List[T]) MarshalJSON() ([]byte, error) { return l.value.MarshalJSON() }
+
 // Set is a list with the annotation $set.
 type Set[T any] struct{ List[T] }
 
@@ -58,6 +68,9 @@ func (s Set[T]) Contains(element T) bool {
 	_, ok := s.value.search(element, nil)
 	return ok
 }
+
+// Equal tells whether two sets have the same elements.
+func (s Set[T]) Equal(other Set[T]) bool { return s.List.Equal(other.List) }
 
 // Map is a list with the annotation $map or the logical type map.
 type Map[K, V any] struct {
@@ -97,6 +110,32 @@ func (m Map[K, V]) All() iter.Seq2[K, V] {
 
 // Value returns the list of entries without its type.
 func (m Map[K, V]) Value() Value { return m.entries.value }
+
+// Equal tells whether two maps have equal entries, by [Value.Equal].
+func (m Map[K, V]) Equal(other Map[K, V]) bool { return m.entries.Equal(other.entries) }
+
+// String formats the entries as fmt does a map.
+func (m Map[K, V]) String() string {
+	var entries []string
+	for key, value := range m.All() {
+		entries = append(entries, fmt.Sprintf("%v:%v", key, value))
+	}
+	return "map[" + strings.Join(entries, " ") + "]"
+}
+
+// MarshalJSON writes the map as its record does: as an object for the logical type map, and else as a list.
+func (m Map[K, V]) MarshalJSON() ([]byte, error) { return m.entries.MarshalJSON() }
+
+// MapOf copies a list of entries, whose first two fields are a key and a value. The last of equal keys counts.
+func MapOf[K comparable, V any](entries Value, readKey func(Value) K, read func(Value) V) map[K]V {
+	copied := make(map[K]V, entries.Len())
+	for element := range entries.All() {
+		if entry := element.Record(); entry.layout != nil && len(entry.layout.slots) >= 2 {
+			copied[readKey(entry.read(entry.layout.slots[0]))] = read(entry.read(entry.layout.slots[1]))
+		}
+	}
+	return copied
+}
 
 // keyOfEntries returns the path from an entry of a map to its key, or nil for any other type.
 func (t *valueType) keyOfEntries() []*slot {

@@ -1,74 +1,57 @@
 package hollowcast
 
 import (
-	"bufio"
-	"fmt"
-	"io"
-	"net"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"sync"
+	"sync/atomic"
+	"time"
+
+	"hollowcast/internal/lines"
+)
+
+const (
+	// Silence is counted in ticks, so that a pause of this process counts as only one.
+	ticksBetweenPings = 5
+	ticksOfSilence    = 20
+	// leavePatience is longer than an agent waits for the store when its reader leaves.
+	leavePatience = 6 * time.Second
+	// pongPatience is how long a consumer that leaves waits for a sign of life.
+	pongPatience = 2 * time.Second
+	// mostFailures is the number of failures that wait for a slow listener.
+	mostFailures = 100
+)
+
+var (
+	errAgentLost  = &failure{ErrUnavailable, "the agent has ended"}
+	errAgentHangs = &failure{ErrUnavailable, "the agent has not answered for 20 s"}
 )
 
 // connection is one conversation with an agent.
 type connection struct {
-	input *bufio.Reader
-	// folder is the state directory of an agent on a socket; "" for a child.
-	folder string
-	// end closes the socket, or ends the child. It can be called again.
-	end func()
+	link *link
+	// prefix begins each line if the link is shared.
+	prefix string
+	// note gets each message at once, and tells whether that is all. It must not wait.
+	note func(message []lines.Line) bool
+	// block has the lines of a view or of metrics before their end.
+	block []lines.Line
 	// waits has the requests whose results come in any order.
 	waits waits
+	// silence counts the ticks since the last line.
+	silence          atomic.Int32
+	hasLine, hasPong atomic.Bool
+	// arrived wakes the follower, and ended is closed when the agent is no longer needed.
+	arrived, ended chan struct{}
 
-	mutex  sync.Mutex
-	output io.Writer
+	mutex sync.Mutex
+	// messages wait for the follower, and reason tells why no others will come.
+	messages [][]lines.Line
+	reason   error
 	// waiting has a channel for each request without a result, the oldest first.
 	waiting []chan<- error
 	isOver  bool
 }
 
-var errAgentLost = &failure{ErrUnavailable, "the agent has ended"}
-
-func connect(all *options) (*connection, error) {
-	if all.socket == "" {
-		return startChild(all)
-	}
-	socket, err := net.Dial("unix", all.socket)
-	if err != nil {
-		return nil, &failure{ErrUnavailable, fmt.Sprintf("the agent in HOLLOWCAST_AGENT does not answer: %v", err)}
-	}
-	end := func() { _ = socket.Close() }
-	return &connection{input: bufio.NewReader(socket), output: socket, folder: filepath.Dir(all.socket), end: end}, nil
-}
-
-func startChild(all *options) (*connection, error) {
-	child := exec.Command(all.program, append([]string{"agent", "--stdio"}, all.arguments...)...)
-	child.Stderr = os.Stderr
-	output, err := child.StdinPipe()
-	if err != nil {
-		return nil, err
-	}
-	input, err := child.StdoutPipe()
-	if err != nil {
-		return nil, err
-	}
-	if err := child.Start(); err != nil {
-		return nil, fmt.Errorf("cannot start the agent: %w; install hollowcast, or set HOLLOWCAST_PROGRAM to its path", err)
-	}
-	end := sync.OnceFunc(func() {
-		_ = child.Process.Kill()
-		_ = child.Wait()
-	})
-	return &connection{input: bufio.NewReader(input), output: output, end: end}, nil
-}
-
-// send writes lines. If the agent is gone, the next read tells.
-func (c *connection) send(text string) {
-	c.mutex.Lock()
-	defer c.mutex.Unlock()
-	_, _ = io.WriteString(c.output, text)
-}
+func (c *connection) send(text string) { c.link.send(prefixed(c.prefix, text)) }
 
 // request sends lines that have a result.
 func (c *connection) request(text string) <-chan error {
@@ -80,7 +63,7 @@ func (c *connection) request(text string) <-chan error {
 		return result
 	}
 	c.waiting = append(c.waiting, result)
-	_, _ = io.WriteString(c.output, text)
+	c.send(text)
 	return result
 }
 
@@ -94,9 +77,121 @@ func (c *connection) finish(err error) {
 	}
 }
 
+// receive takes a line from the link.
+func (c *connection) receive(line lines.Line) {
+	c.silence.Store(0)
+	c.hasLine.Store(true)
+	switch verb := line[0]; {
+	case verb == "pong":
+		c.hasPong.Store(true)
+	case verb == "close" && c.link.isShared:
+		// The last conversation waits for the end of the lines.
+		go c.end(errAgentLost)
+	case verb == "view" || verb == "metrics" || c.block != nil && verb != "end":
+		c.block = append(c.block, line)
+	default:
+		message := c.block
+		if c.block = nil; message == nil {
+			message = []lines.Line{line}
+		}
+		if !c.note(message) {
+			c.mutex.Lock()
+			defer c.mutex.Unlock()
+			if verb != "failure" || len(c.messages) < mostFailures {
+				c.messages = append(c.messages, message)
+			}
+			wake(c.arrived)
+		}
+	}
+}
+
+// next waits for a line or a view. After the last one, it returns why the conversation has ended.
+func (c *connection) next() ([]lines.Line, error) {
+	for ; ; <-c.arrived {
+		c.mutex.Lock()
+		messages, reason := c.messages, c.reason
+		if len(messages) > 0 {
+			c.messages = append([][]lines.Line(nil), messages[1:]...)
+		}
+		c.mutex.Unlock()
+		if len(messages) > 0 {
+			return messages[0], nil
+		} else if reason != nil {
+			return nil, reason
+		}
+	}
+}
+
+// watch ends the conversation when the agent hangs or the consumer closes. An agent that has never answered a ping has
+// no deadline, unless it is silent from the start and takes the place of one that hung.
+func (c *connection) watch(closing <-chan struct{}, tick time.Duration, isSuspect bool) {
+	ticker := time.NewTicker(tick)
+	defer ticker.Stop()
+	for ticks := 1; ; ticks++ {
+		select {
+		case <-c.ended:
+			return
+		case <-closing:
+			c.leave()
+			return
+		case <-ticker.C:
+		}
+		if ticks%ticksBetweenPings == 0 {
+			c.ping()
+		}
+		if c.silence.Add(1) <= ticksOfSilence || !c.answersPings() && (!isSuspect || c.hasLine.Load()) {
+			continue
+		}
+		if c.link.folder == "" {
+			c.link.fail(errAgentHangs)
+		} else {
+			c.send("detach\n")
+			c.end(errAgentHangs)
+		}
+	}
+}
+
+func (c *connection) answersPings() bool { return c.hasPong.Load() || c.link.isMultiplexed.Load() }
+
+// ping spares an agent of release 0.1, which would keep the lines among its requests, and end after too many.
+func (c *connection) ping() {
+	if now := time.Now(); c.answersPings() {
+		c.link.askedAt.CompareAndSwap(nil, &now)
+		c.send("ping\n")
+	}
+}
+
+// leave waits until the agent has left the fleet. The patience for one that hangs is shared by all its consumers.
+func (c *connection) leave() {
+	c.ping()
+	c.send("leave\n")
+	for begun := time.Now(); !await(c.ended, 50*time.Millisecond); {
+		askedAt := c.link.askedAt.Load()
+		if time.Since(begun) > leavePatience || c.answersPings() && askedAt != nil && time.Since(*askedAt) > pongPatience {
+			c.end(errAgentHangs)
+		}
+	}
+}
+
+// end ends the conversation. The follower still gets the messages that have arrived.
+func (c *connection) end(reason error) {
+	c.mutex.Lock()
+	isFirst := c.reason == nil
+	if isFirst {
+		c.reason = reason
+	}
+	c.mutex.Unlock()
+	if isFirst {
+		wake(c.arrived)
+		c.link.remove(c)
+		close(c.ended)
+	}
+}
+
 // close ends the conversation, and fails all requests.
 func (c *connection) close() {
-	c.end()
+	c.end(errAgentLost)
+	<-c.ended
 	c.waits.close()
 	c.mutex.Lock()
 	defer c.mutex.Unlock()

@@ -12,12 +12,12 @@ import (
 	"hollowcast/internal/lines"
 )
 
-// leavePatience is longer than an agent waits for the store when its reader leaves.
-const leavePatience = 6 * time.Second
+// complaintLife is how long a complaint is not sent again, except to a new agent, since the old one may have hung.
+const complaintLife = time.Minute
 
 // Consumer keeps the current version of a dataset in memory. It is safe for concurrent use.
 //
-// If its agent ends, it keeps its state and starts or finds a new agent.
+// If its agent ends or hangs, it keeps its state and starts or finds a new agent.
 type Consumer struct {
 	options *options
 	state   atomic.Pointer[State]
@@ -32,6 +32,18 @@ type Consumer struct {
 	mutex      sync.Mutex
 	connection *connection
 	status     Status
+	metrics    []lines.Line
+	complaint  complaint
+}
+
+// complaint is the last line "problem", about the state with some content.
+type complaint struct {
+	content, line string
+	at            time.Time
+}
+
+func (c complaint) isRecent(state *State) bool {
+	return state != nil && c.content == state.content && time.Since(c.at) < complaintLife
 }
 
 // Status tells how current the state of a consumer is.
@@ -62,11 +74,19 @@ func Open(ctx context.Context, url string, options ...Option) (*Consumer, error)
 		requests: make(chan struct{}, 1), closing: make(chan struct{}), closed: make(chan struct{}),
 	}
 	consumer.pinned.Store(consumer.options.pinned)
+	if consumer.options.leavesOnSignal {
+		leavers.add(consumer)
+	}
 	started := make(chan error, 1)
 	go (&follower{Consumer: consumer, started: started}).run()
 	var err error
 	select {
 	case err = <-started:
+	case <-consumer.closing:
+		// A signal is about to end the process, and the program should not report an error before that.
+		await(consumer.closed, leavePatience)
+		time.Sleep(endPatience)
+		err = ErrClosed
 	case <-ctx.Done():
 		err = errors.Join(ctx.Err(), consumer.Status().Err)
 	}
@@ -113,22 +133,27 @@ func (c *Consumer) Unpin(ctx context.Context) error {
 }
 
 // ReportProblem complains about the current version, so that its rollout is taken back. That needs a [Name].
+// Only the first complaint about a version counts. It never waits for the agent.
 func (c *Consumer) ReportProblem(message string) {
-	if connection := c.current(); connection != nil {
-		connection.send(lines.Format("problem", strconv.FormatUint(c.State().version, 10), shortened(message)))
-	}
+	c.update(func() {
+		if state := c.State(); !c.complaint.isRecent(state) {
+			line := lines.Format("problem", strconv.FormatUint(state.version, 10), shortened(message))
+			c.complaint = complaint{state.content, line, time.Now()}
+			c.connection.send(line)
+		}
+	})
 }
 
 // Close leaves the fleet and stops following. States and records stay valid. The error is always nil.
 func (c *Consumer) Close() error {
-	c.closeOnce.Do(func() { close(c.closing) })
-	select {
-	case <-c.closed:
-	case <-time.After(leavePatience + time.Second):
-		// A listener or a test of the program has not returned.
-	}
+	c.beginClosing()
+	// A listener or a test of the program may never return.
+	await(c.closed, leavePatience+2*endPatience)
+	leavers.remove(c)
 	return nil
 }
+
+func (c *Consumer) beginClosing() { c.closeOnce.Do(func() { close(c.closing) }) }
 
 // request sends a line to the agent. then gets the result, also after ctx has ended.
 func (c *Consumer) request(ctx context.Context, line string, then func(error)) error {

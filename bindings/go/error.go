@@ -34,3 +34,6 @@ type failure struct {
 
 func (f *failure) Error() string { return f.text }
 func (f *failure) Unwrap() error { return f.kind }
+
+// MarshalText lets encoding/json write the error of a [Status].
+func (f *failure) MarshalText() ([]byte, error) { return []byte(f.text), nil }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"runtime"
 	"strconv"
 	"strings"
 	"time"
@@ -15,37 +14,33 @@ import (
 const (
 	firstRetry   = 50 * time.Millisecond
 	longestRetry = 10 * time.Second
-	// Old mappings cause no garbage collection, however large they are. Beyond these limits, one is forced.
-	mostRetiredBytes = 64 << 20
-	mostRetiredFiles = 2000
-	collectionPause  = time.Second
 )
 
 // follower is the goroutine of a consumer that talks to one agent after the other.
 type follower struct {
 	*Consumer
 	// started gets the result of the first start, and is nil afterwards.
-	started     chan<- error
-	retry       time.Duration
-	collectedAt time.Time
+	started chan<- error
+	retry   time.Duration
 }
 
 func (f *follower) run() {
 	defer close(f.closed)
+	defer func() { process.show(f.State(), nil) }()
+	var err error
 	for {
-		connection, err := connect(f.options)
-		// A sidecar may not listen yet.
-		mayComeLater := errors.Is(err, ErrUnavailable)
-		if err == nil {
-			err = f.converse(connection)
+		isSuspect := err == errAgentHangs
+		if err = f.converse(true, isSuspect); err == errCannotShare && !f.isClosing() {
+			err = f.converse(false, false)
 		}
 		if f.isClosing() {
 			return
 		}
-		if f.started != nil && !mayComeLater {
-			f.started <- err
+		if f.started != nil && err != errAgentHangs && !errors.Is(err, errNoSocket) {
+			f.started <- advised(err)
 			return
 		}
+		f.update(func() { f.status.Err = &failure{err, err.Error()} })
 		f.fail(err)
 		f.retry = min(max(2*f.retry, firstRetry), longestRetry)
 		select {
@@ -57,10 +52,7 @@ func (f *follower) run() {
 }
 
 // converse talks to one agent, and returns why that has ended.
-func (f *follower) converse(connection *connection) error {
-	over := make(chan struct{})
-	defer close(over)
-	defer connection.close()
+func (f *follower) converse(mayShare, isSuspect bool) error {
 	hello := f.options.hello
 	if state := f.State(); state != nil {
 		hello += lines.Format("have", state.content)
@@ -68,14 +60,24 @@ func (f *follower) converse(connection *connection) error {
 	if version := f.pinned.Load(); version != 0 {
 		hello += lines.Format("pinned", strconv.FormatUint(version, 10))
 	}
-	start := connection.request(hello + "start\n")
-	f.update(func() { f.connection = connection })
-	go f.leaveWhenClosing(connection, over)
-	for {
-		line, err := lines.Read(connection.input)
-		if err != nil || f.handle(connection, line) != nil {
-			return errAgentLost
+	connection := &connection{note: f.note, arrived: make(chan struct{}, 1), ended: make(chan struct{})}
+	start, err := connect(f.options, mayShare, connection, hello+"ping\nstart\n")
+	if err != nil {
+		return err
+	}
+	defer connection.close()
+	f.update(func() {
+		if f.connection = connection; f.complaint.isRecent(f.State()) {
+			connection.send(f.complaint.line)
 		}
+	})
+	go connection.watch(f.closing, f.options.tick, isSuspect)
+	for {
+		message, err := connection.next()
+		if err != nil {
+			return err
+		}
+		f.handle(connection, message)
 		select {
 		case err := <-start:
 			if err != nil {
@@ -90,29 +92,38 @@ func (f *follower) converse(connection *connection) error {
 	}
 }
 
-func (f *follower) leaveWhenClosing(connection *connection, over <-chan struct{}) {
-	select {
-	case <-over:
-	case <-f.closing:
-		deadline := time.AfterFunc(leavePatience, connection.end)
-		defer deadline.Stop()
-		connection.send("leave\n")
-		<-over
+// advised adds the remedy in Go to an error of the agent.
+func advised(err error) error {
+	if strings.Contains(err.Error(), "no default state directory") {
+		return fmt.Errorf("%w; in Go, pass the option StateDirectory, or set HOLLOWCAST_STATE_DIR", err)
 	}
+	return err
 }
 
-func (f *follower) handle(connection *connection, line lines.Line) error {
-	switch line[0] {
+// note keeps the status current, also while a listener runs. It tells whether nothing is left for handle.
+func (c *Consumer) note(message []lines.Line) bool {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	switch line := message[0]; line[0] {
+	case "view", "done", "error", "awaited", "release":
+		return false
+	case "failure":
+		c.status.Err = &failure{kinds[line.Word(1)], line.Text(2)}
+		return false
+	case "refreshed":
+		c.status.Err = nil
+	case "status":
+		c.status = Status{time.UnixMilli(int64(line.Number(1))), line.Number(2), line.Number(3), line.Text(4), c.status.Err, 0}
+	case "metrics":
+		c.metrics = message
+	}
+	return true
+}
+
+func (f *follower) handle(connection *connection, message []lines.Line) {
+	switch line := message[0]; line[0] {
 	case "view":
-		var view []lines.Line
-		for line[0] != "end" {
-			view = append(view, line)
-			var err error
-			if line, err = lines.Read(connection.input); err != nil {
-				return err
-			}
-		}
-		f.answer(connection, view)
+		f.answer(connection, message)
 	case "done":
 		connection.finish(nil)
 	case "error":
@@ -121,15 +132,10 @@ func (f *follower) handle(connection *connection, line lines.Line) error {
 		connection.waits.finish(line)
 	case "failure":
 		f.fail(&failure{kinds[line.Word(1)], line.Text(2)})
-	case "refreshed":
-		f.update(func() { f.status.Err = nil })
-	case "status":
-		confirmedAt := time.UnixMilli(int64(line.Number(1)))
-		f.update(func() {
-			f.status = Status{confirmedAt, line.Number(2), line.Number(3), line.Text(4), f.status.Err, 0}
-		})
+	case "release":
+		process.release()
+		connection.send("released\n")
 	}
-	return nil
 }
 
 // answer shows a view, or tells the agent why not.
@@ -145,7 +151,7 @@ func (f *follower) answer(connection *connection, view []lines.Line) {
 		}
 	}
 	old := f.State()
-	next, err := (&viewReader{before: old, folder: connection.folder, used: f.used}).read(view)
+	next, err := (&viewReader{before: old, folder: connection.link.folder, used: f.used, misuses: f.options.misuses}).read(view)
 	if err != nil {
 		connection.send(lines.Format("failed", err.Error()))
 		return
@@ -154,6 +160,7 @@ func (f *follower) answer(connection *connection, view []lines.Line) {
 	if !isSame && view[0].Word(4) != "known" {
 		if err := f.test(old, next); err != nil {
 			connection.send(lines.Format("refuse", shortened(err.Error())))
+			process.show(nil, nil)
 			return
 		}
 	}
@@ -164,7 +171,7 @@ func (f *follower) answer(connection *connection, view []lines.Line) {
 			tell(func() { listener(old, next) })
 		}
 	}
-	f.collectIfDue(next)
+	process.show(old, next)
 }
 
 func (f *follower) test(old, next *State) (err error) {
@@ -185,7 +192,6 @@ func (f *follower) test(old, next *State) (err error) {
 }
 
 func (f *follower) fail(err error) {
-	f.update(func() { f.status.Err = err })
 	for _, listener := range f.options.onFailure {
 		tell(func() { listener(err) })
 	}
@@ -201,18 +207,4 @@ func tell(listener func()) {
 		}
 	}()
 	listener()
-}
-
-// collectIfDue unmaps the files of old states if they are many, or half as large as the current state.
-func (f *follower) collectIfDue(current *State) {
-	var bytes int64
-	for _, file := range current.files {
-		bytes += int64(len(file.bytes))
-	}
-	retiredBytes, retiredFiles := f.used.bytes.Load()-bytes, f.used.files.Load()-int64(len(current.files))
-	isDue := retiredBytes > max(bytes/2, mostRetiredBytes) || retiredFiles > mostRetiredFiles
-	if isDue && time.Since(f.collectedAt) > collectionPause {
-		f.collectedAt = time.Now()
-		go runtime.GC()
-	}
 }

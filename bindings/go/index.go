@@ -3,9 +3,12 @@ package hollowcast
 import (
 	"bytes"
 	"encoding/binary"
+	"fmt"
 	"iter"
+	"reflect"
 	"runtime"
 	"sort"
+	"strings"
 
 	"hollowcast/internal/xxh3"
 )
@@ -13,12 +16,15 @@ import (
 // Index finds the records of one version by other fields than their key. A nil Index finds nothing.
 //
 // The values of a search have the forms of [Table.Get], or are floats, or nil for null. Values that do not fit the
-// fields find nothing. A record has a key for each element of an indexed list, and is found once for each that matches.
+// fields are a misuse, see [Strict]. A record has a key for each element of an indexed list, and is found once for each
+// that matches.
 type Index struct {
-	table    *Table
-	isSorted bool
-	fields   []*valueType
-	runs     []run
+	name       string
+	isBackward bool
+	table      *Table
+	isSorted   bool
+	fields     []*valueType
+	runs       []run
 }
 
 // run has the keys of some parts of the table, each with the numbers of its rows.
@@ -50,11 +56,25 @@ func (x *Index) Find(values ...any) iter.Seq[Record] {
 	return func(yield func(Record) bool) { x.find(values, yield) }
 }
 
+// All iterates over all records of a sorted index in ascending order, nulls first.
+func (x *Index) All() iter.Seq[Record] { return x.StartingWith() }
+
+// Backward returns a sorted index whose searches find the same records in exactly the reverse order.
+// The bounds of [Index.Range] keep their meaning.
+func (x *Index) Backward() *Index {
+	if !x.hasOrder() {
+		return nil
+	}
+	reversed := *x
+	reversed.isBackward = !x.isBackward
+	return &reversed
+}
+
 // StartingWith iterates over the records of a sorted index whose leading fields have these values, in ascending order.
 // A text in the last value is a prefix. Without values, it iterates over all records, nulls first.
 func (x *Index) StartingWith(values ...any) iter.Seq[Record] {
 	return func(yield func(Record) bool) {
-		if from, ok := x.pattern(nil, values, false); ok && x.isSorted {
+		if from, ok := x.pattern(nil, values, false); ok && x.hasOrder() {
 			to, _ := x.pattern(nil, values, true)
 			x.scan(from, to, true, yield)
 		}
@@ -70,20 +90,44 @@ func (x *Index) Range(from, to []any) iter.Seq[Record] {
 		if len(from) == 0 {
 			lower.bytes = []byte{1}
 		}
-		if isLowerValid && isUpperValid && x.isSorted {
+		if isLowerValid && isUpperValid && x.hasOrder() {
 			x.scan(lower, upper, len(to) == 0, yield)
 		}
 	}
 }
 
+// hasOrder tells whether the index is sorted, and reports a misuse otherwise.
+func (x *Index) hasOrder() bool {
+	if x != nil && !x.isSorted {
+		x.table.misuses.report(x.name, "is asked for an order, but is not declared with SortedIndex")
+	}
+	return x != nil && x.isSorted
+}
+
+func (x *Index) reportCount(values int) {
+	x.table.misuses.report(x.name, fmt.Sprintf("has %d fields, but got %d values", len(x.fields), values))
+}
+
+func (x *Index) reportMisfit(at int, given reflect.Type) {
+	// An enum may get the enumerant later.
+	if field := x.fields[at]; field.kind != kindEnum || given.Kind() != reflect.String {
+		expected := strings.TrimSpace(field.name + " " + field.label)
+		x.table.misuses.report(x.name, fmt.Sprintf("has %s in field %d, but got a %v that does not fit", expected, at+1, given))
+	}
+}
+
 func (x *Index) pattern(key []byte, values []any, isOpen bool) (pattern, bool) {
-	if x == nil || len(values) > len(x.fields) {
+	if x == nil {
+		return pattern{}, false
+	} else if len(values) > len(x.fields) {
+		x.reportCount(len(values))
 		return pattern{}, false
 	}
 	for at, value := range values {
 		var ok bool
 		key, ok = appendIndexField(key, value, x.fields[at], at == len(x.fields)-1, isOpen && at == len(values)-1)
 		if !ok {
+			x.reportMisfit(at, reflect.TypeOf(value))
 			return pattern{}, false
 		}
 	}
@@ -106,6 +150,8 @@ func (x *Index) find(values []any, yield func(Record) bool) {
 		x.scan(wanted, wanted, true, yield)
 	case ok && !wanted.isPrefix:
 		x.findHashed(wanted.bytes, yield)
+	case ok:
+		x.reportCount(len(values))
 	}
 }
 
@@ -129,6 +175,10 @@ func (x *Index) findHashed(wanted []byte, yield func(Record) bool) {
 // scan merges the groups between two bounds from all runs, of which there are few.
 func (x *Index) scan(from, to pattern, includesTo bool, yield func(Record) bool) {
 	defer runtime.KeepAlive(x)
+	if x.isBackward {
+		x.scanBackward(from, to, includesTo, yield)
+		return
+	}
 	next := make([]int, 0, 16)
 	for _, run := range x.runs {
 		next = append(next, sort.Search(run.buckets, func(bucket int) bool {
@@ -151,6 +201,37 @@ func (x *Index) scan(from, to pattern, includesTo bool, yield func(Record) bool)
 		}
 		if next[lowest]++; !x.runs[lowest].visit(lowestRows, yield) {
 			return
+		}
+	}
+}
+
+// scanBackward mirrors scan: of equal keys, the last row of the last run comes first.
+func (x *Index) scanBackward(from, to pattern, includesTo bool, yield func(Record) bool) {
+	ends := make([]int, 0, 16)
+	for _, run := range x.runs {
+		ends = append(ends, sort.Search(run.buckets, func(bucket int) bool {
+			key, _, _ := cutGroup(run.bucket(bucket))
+			order := to.compare(key)
+			return order > 0 || order == 0 && !includesTo
+		}))
+	}
+	for {
+		highest, highestKey, rows := -1, []byte(nil), []byte(nil)
+		for at := range x.runs {
+			if ends[at] == 0 {
+				continue
+			}
+			if key, own, _ := cutGroup(x.runs[at].bucket(ends[at] - 1)); bytes.Compare(key, highestKey) >= 0 {
+				highest, highestKey, rows = at, key, own
+			}
+		}
+		if highest < 0 || from.compare(highestKey) < 0 {
+			return
+		}
+		for ends[highest]--; len(rows) > 0; rows = rows[:len(rows)-4] {
+			if !x.runs[highest].visit(rows[len(rows)-4:], yield) {
+				return
+			}
 		}
 	}
 }

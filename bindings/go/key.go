@@ -74,6 +74,8 @@ func toFloat(given any, typ *valueType) (number float64, ok bool) {
 		number, ok = value.Float(), true
 	case value.CanInt():
 		number, ok = float64(value.Int()), true
+	case value.CanUint():
+		number, ok = float64(value.Uint()), true
 	case value.Kind() == reflect.String:
 		decimal, _ := given.(Decimal)
 		number, ok = decimal.Float(), decimal != ""

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"runtime"
-	"sync/atomic"
 	"syscall"
 )
 
@@ -13,35 +12,34 @@ import (
 // must therefore keep the mapping alive, and must not hand them out.
 type mapping struct {
 	bytes []byte
+	// name is that in the view, and info describes the file that had it.
+	name string
+	info os.FileInfo
 }
 
-// usage counts the files of a consumer that are mapped.
-type usage struct {
-	files, bytes atomic.Int64
+// isAt tells whether a path still leads to the mapped file, and that is whole.
+func (m *mapping) isAt(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && os.SameFile(info, m.info) && info.Size() == int64(len(m.bytes))
 }
 
-func mapFile(path string, length int, used *usage) (*mapping, error) {
+func mapFile(path, name string, length int, used *usage) (*mapping, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = file.Close() }()
 	// Reading beyond the end of a mapped file would end the process.
-	if info, err := file.Stat(); err != nil || info.Size() != int64(length) {
+	info, err := file.Stat()
+	if err != nil || info.Size() != int64(length) {
 		return nil, fmt.Errorf("%s does not have %d bytes", path, length)
 	}
 	bytes, err := syscall.Mmap(int(file.Fd()), 0, length, syscall.PROT_READ, syscall.MAP_SHARED)
 	if err != nil {
 		return nil, fmt.Errorf("cannot map %s: %w", path, err)
 	}
-	mapped := &mapping{bytes}
-	used.files.Add(1)
-	used.bytes.Add(int64(length))
-	runtime.AddCleanup(mapped, func(bytes []byte) {
-		_ = syscall.Munmap(bytes)
-		used.files.Add(-1)
-		used.bytes.Add(-int64(len(bytes)))
-	}, bytes)
+	mapped := &mapping{bytes, name, info}
+	process.adopt(mapped, used)
 	// Lookups should not pay for page faults.
 	for at := 0; at < length; at += os.Getpagesize() {
 		mapped.touch(at)

@@ -27,13 +27,21 @@ type options struct {
 	tests     []func(old, next *State) error
 	onChange  []func(old, next *State)
 	onFailure []func(error)
+
+	stateDirectory, metricsName string
+	leavesOnSignal              bool
+	misuses                     *misuses
+	// tick is a second, except in tests.
+	tick time.Duration
 }
 
 func newOptions(url string, given []Option) *options {
 	all := &options{
-		hello:   "hello 1\n" + lines.Format("dataset", url) + lines.Format("program", build()),
+		hello:   "hello 1\nreleases\n" + lines.Format("dataset", url) + lines.Format("program", build()),
 		socket:  os.Getenv("HOLLOWCAST_AGENT"),
 		program: cmp.Or(os.Getenv("HOLLOWCAST_PROGRAM"), "hollowcast"),
+		misuses: &misuses{logged: map[string]bool{}},
+		tick:    time.Second,
 	}
 	// A sidecar has other variables than this program.
 	for verb, name := range map[string]string{"ring": "HOLLOWCAST_RING", "host": "HOLLOWCAST_HOST"} {
@@ -43,6 +51,11 @@ func newOptions(url string, given []Option) *options {
 	}
 	for _, option := range given {
 		option(all)
+	}
+	if all.metricsName == "" {
+		all.hello += "metrics\n"
+	} else {
+		all.hello += lines.Format("metrics", all.metricsName)
 	}
 	return all
 }
@@ -64,7 +77,8 @@ func say(verb string, texts ...string) Option {
 // Name joins the fleet under the name of the program, which all its instances share.
 //
 // A member reports its version and its trouble, and rollouts count it. If its process dies twice within a minute of
-// showing a version, it starts with the version before. Every end without [Consumer.Close] is a death.
+// showing a version, it starts with the version before. Every end without [Consumer.Close] is a death;
+// see [LeaveOnSignal].
 func Name(name string) Option { return say("name", name) }
 
 // Ring sets the part of the fleet that the consumer belongs to. The default is the variable HOLLOWCAST_RING.
@@ -134,6 +148,7 @@ func Require(typeName string, fields map[string]string) Option {
 }
 
 // OnChange calls a function after the consumer has moved to another version. old is nil at the start.
+// [Table.ChangesSince] tells which records differ.
 //
 // The function delays the next version, so it must not wait for Refresh, Pin or Unpin. A panic is logged.
 func OnChange(listener func(old, next *State)) Option {
@@ -146,8 +161,12 @@ func OnFailure(listener func(error)) Option {
 	return func(all *options) { all.onFailure = append(all.onFailure, listener) }
 }
 
-// Agent makes the consumer start an agent of its own even if HOLLOWCAST_AGENT is set, with further arguments such as
-// "--state-dir". If program is "", it is HOLLOWCAST_PROGRAM, or else hollowcast in the PATH.
+// StateDirectory sets the folder in which a child agent keeps its files. The default is HOLLOWCAST_STATE_DIR, or else a
+// folder in the user's cache. An agent on a socket has its own.
+func StateDirectory(path string) Option { return func(all *options) { all.stateDirectory = path } }
+
+// Agent makes the consumer use a child even if HOLLOWCAST_AGENT is set, with further arguments such as "--bus".
+// If program is "", it is HOLLOWCAST_PROGRAM, or else hollowcast in the PATH.
 func Agent(program string, arguments ...string) Option {
 	return func(all *options) {
 		all.socket, all.program, all.arguments = "", cmp.Or(program, all.program), arguments

@@ -8,7 +8,9 @@ import (
 
 // Record is a record, or a struct within one. It reads its fields from the mapped file when they are asked for.
 // The zero Record has no fields.
-type Record struct {
+type Record recordFields
+
+type recordFields = struct {
 	// The compiler keeps a struct in registers only if it has at most four fields and four words.
 	file   *mapping
 	layout *layout
@@ -37,7 +39,10 @@ func (r Record) Field(name string) Value {
 }
 
 // Map copies all fields that are not null, in the forms of [Value.Any].
-func (r Record) Map() map[string]any {
+func (r Record) Map() map[string]any { return r.copy(Value.Any) }
+
+// copy returns the converted fields that are not null, with a map for each group.
+func (r Record) copy(convert func(Value) any) map[string]any {
 	if r.layout == nil {
 		return nil
 	}
@@ -56,7 +61,7 @@ func (r Record) Map() map[string]any {
 			}
 			group = inner
 		}
-		group[field.steps[last]] = value.Any()
+		group[field.steps[last]] = convert(value)
 	}
 	return fields
 }
@@ -73,15 +78,6 @@ func (r Record) String() string {
 		return fmt.Sprint(r.Map())
 	}
 	return string(text)
-}
-
-// Decode copies the record into a struct, by the rules of [json.Unmarshal]. That takes microseconds.
-func (r Record) Decode(target any) error {
-	text, err := r.MarshalJSON()
-	if err != nil {
-		return err
-	}
-	return json.Unmarshal(text, target)
 }
 
 func (r Record) read(field *slot) Value {

@@ -89,6 +89,8 @@ type slot struct {
 	// defaultMessage has the value of a null pointer at its root.
 	defaultMessage *mapping
 	conditions     []condition
+	// name is the steps, joined by points.
+	name string
 }
 
 // condition is the value that a discriminant has if a member of a union is present.
@@ -120,7 +122,8 @@ func parseSchema(hash string, view []lines.Line) (*schema, error) {
 				return nil, fmt.Errorf("cannot read the line %q: %w", line, err)
 			}
 			current.slots = append(current.slots, field)
-			current.byName[strings.Join(field.steps, ".")] = field
+			field.name = strings.Join(field.steps, ".")
+			current.byName[field.name] = field
 		}
 	}
 	return parsed, nil
@@ -149,7 +152,7 @@ func (s *schema) slot(owner *layout, line lines.Line) (*slot, error) {
 		if err != nil {
 			return nil, err
 		}
-		field.defaultMessage = &mapping{message}
+		field.defaultMessage = &mapping{bytes: message}
 	}
 	for text := range strings.FieldsFuncSeq(line.Text(5), func(letter rune) bool { return letter == ',' }) {
 		var needed condition

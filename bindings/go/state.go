@@ -16,6 +16,7 @@ type State struct {
 	tables  map[string]*Table
 	indexes map[string]*Index
 	files   map[string]*mapping
+	misuses *misuses
 }
 
 // Version returns the number of the version.
@@ -28,10 +29,22 @@ func (s *State) Tag(name string) string { return s.tags[name] }
 func (s *State) Types() []string { return slices.Sorted(maps.Keys(s.tables)) }
 
 // Table returns the records of a type, or nil if the version has no such type or it is not loaded.
-func (s *State) Table(name string) *Table { return s.tables[name] }
+// A nil State, which a listener gets at the start, has no types.
+func (s *State) Table(name string) *Table {
+	if s == nil {
+		return nil
+	}
+	return s.tables[name]
+}
 
-// Index returns an index that an [Option] has declared, or else nil.
-func (s *State) Index(name string) *Index { return s.indexes[name] }
+// Index returns an index that an [Option] has declared. Any other name is a misuse (see [Strict]), and returns nil.
+func (s *State) Index(name string) *Index {
+	index := s.indexes[name]
+	if index == nil {
+		s.misuses.report(name, "is not declared")
+	}
+	return index
+}
 
 // Follow finds the record that a value refers to. The schema must declare the reference.
 // It panics as [Table.Get] does.

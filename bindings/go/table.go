@@ -28,7 +28,9 @@ type Table struct {
 	// The table holds one of rangeCount ranges of the key hashes.
 	rangeIndex, rangeCount int
 	// files keeps all slices of the table mapped.
-	files map[string]*mapping
+	files   map[string]*mapping
+	indexes map[string]*Index
+	misuses *misuses
 }
 
 // part is a shard, or a section with changes.
@@ -60,6 +62,11 @@ func (p *part) marksOf(row int) byte {
 	}
 	position := row * p.markWidth
 	return p.marks[position>>3] >> (position & 7) & (1<<p.markWidth - 1)
+}
+
+// isAlive tells whether a row is neither dead nor a copy.
+func (p *part) isAlive(row int) bool {
+	return (p.populated == nil || p.populated[row>>3]>>(row&7)&1 != 0) && p.marksOf(row)&dead == 0
 }
 
 // rowOf returns the row of a hash in a shard, which may have another key. The caller keeps the table alive.
@@ -167,8 +174,7 @@ func (t *Table) All() iter.Seq[Record] {
 		for at := range t.parts {
 			part := &t.parts[at]
 			for row := range part.count {
-				isCopy := part.populated != nil && part.populated[row>>3]>>(row&7)&1 == 0
-				if !isCopy && part.marksOf(row)&dead == 0 && !yield(part.first.next(row)) {
+				if part.isAlive(row) && !yield(part.first.next(row)) {
 					return
 				}
 			}

@@ -225,7 +225,7 @@ func (v Value) anyFloat() any {
 }
 
 func (v Value) anyList() any {
-	if v.typ.label == "map" && v.typ.element.kind == kindStruct {
+	if v.isMap("map") {
 		entries := make(map[string]any, v.Len())
 		for entry := range v.All() {
 			entries[entry.Record().Field("key").Text()] = entry.Record().Field("value").Any()
@@ -238,6 +238,14 @@ func (v Value) anyList() any {
 	}
 	return elements
 }
+
+// isMap tells whether the value is a list of entries with a label.
+func (v Value) isMap(label string) bool {
+	return v.kind() == kindList && v.typ.label == label && v.typ.element.kind == kindStruct
+}
+
+// MarshalJSON writes [Value.Any] as JSON.
+func (v Value) MarshalJSON() ([]byte, error) { return json.Marshal(v.Any()) }
 
 // String formats the value for people.
 func (v Value) String() string {

@@ -15,11 +15,12 @@ type viewReader struct {
 	// before is the state whose mappings and schema are used again; nil at the start.
 	before *State
 	// folder is the state directory, if the reader sees it at another path than the agent.
-	folder string
-	used   *usage
-	files  []*mapping
-	table  *Table
-	index  *Index
+	folder  string
+	used    *usage
+	misuses *misuses
+	files   []*mapping
+	table   *Table
+	index   *Index
 }
 
 // read reads a view without its last line.
@@ -34,6 +35,7 @@ func (v *viewReader) read(view []lines.Line) (state *State, err error) {
 	v.state = &State{
 		version: first.Number(1), dataset: first.Word(2), content: first.Word(3),
 		tags: map[string]string{}, tables: map[string]*Table{}, indexes: map[string]*Index{}, files: map[string]*mapping{},
+		misuses: v.misuses,
 	}
 	for _, line := range view[1:] {
 		switch line[0] {
@@ -62,12 +64,12 @@ func (v *viewReader) read(view []lines.Line) (state *State, err error) {
 }
 
 func (v *viewReader) file(name string, length int) (err error) {
-	var file *mapping
-	if v.before != nil {
+	path, file := filepath.Join(v.folder, name), v.state.files[name]
+	if file == nil && v.before != nil {
 		file = v.before.files[name]
 	}
-	if file == nil {
-		file, err = mapFile(filepath.Join(v.folder, name), length, v.used)
+	if file == nil || !file.isAt(path) {
+		file, err = mapFile(path, name, length, v.used)
 	}
 	v.files, v.state.files[name] = append(v.files, file), file
 	return err
@@ -90,8 +92,8 @@ func (v *viewReader) tableLine(line lines.Line) {
 	case "level":
 		v.table.levels = append(v.table.levels, level{v.bytes(line.Word(1))[:8*line.Number(2)], v.parts(line.From(3))})
 	case "index":
-		v.index = &Index{table: v.table, isSorted: line.Word(2) == "sorted"}
-		v.state.indexes[line.Text(1)] = v.index
+		v.index = &Index{name: line.Text(1), table: v.table, isSorted: line.Word(2) == "sorted"}
+		v.state.indexes[v.index.name], v.table.indexes[v.index.name] = v.index, v.index
 	case "on":
 		v.index.fields = append(v.index.fields, v.state.schema.valueType(line.Word(2), line.Text(3), ""))
 	case "run":
@@ -109,6 +111,7 @@ func (v *viewReader) beginTable(line lines.Line) {
 	table := &Table{
 		name: line.Text(1), layout: v.state.schema.layouts[line.Text(2)],
 		count: int(line.Number(3)), seed: line.Number(4), rangeCount: 1, files: v.state.files,
+		indexes: map[string]*Index{}, misuses: v.misuses,
 	}
 	for _, word := range line.From(5) {
 		table.key = append(table.key, table.layout.path(word))

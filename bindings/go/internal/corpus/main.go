@@ -20,13 +20,17 @@ type request struct {
 	Version         uint64
 	Keys            [][]any
 	Values, To      []any
+	Backward        bool
 }
+
+// last has the states that the listener got. It has returned before a request does.
+var last struct{ old, next *hollowcast.State }
 
 func main() {
 	kinds := map[string]func(string, string, ...string) hollowcast.Option{
 		"hash": hollowcast.HashIndex, "unique": hollowcast.UniqueIndex, "sorted": hollowcast.SortedIndex,
 	}
-	var options []hollowcast.Option
+	options := []hollowcast.Option{hollowcast.OnChange(func(old, next *hollowcast.State) { last.old, last.next = old, next })}
 	for _, declaration := range os.Args[2:] {
 		words := strings.Split(declaration, ",")
 		options = append(options, kinds[words[1]](words[0], words[2], words[3:]...))
@@ -44,7 +48,14 @@ func main() {
 }
 
 func answer(consumer *hollowcast.Consumer, asked request) any {
-	table, index := consumer.State().Table(asked.Type), consumer.State().Index(asked.Index)
+	table := consumer.State().Table(asked.Type)
+	var index *hollowcast.Index
+	if asked.Index != "" {
+		index = consumer.State().Index(asked.Index)
+	}
+	if asked.Backward {
+		index = index.Backward()
+	}
 	switch ctx := context.Background(); asked.Do {
 	case "refresh":
 		must(consumer.Refresh(ctx))
@@ -62,6 +73,8 @@ func answer(consumer *hollowcast.Consumer, asked request) any {
 			found[at], _ = table.Get(native(key)...)
 		}
 		return found
+	case "changes":
+		return changes(asked.Type)
 	case "find":
 		return list(index.Find(native(asked.Values)...))
 	case "prefix":
@@ -70,6 +83,17 @@ func answer(consumer *hollowcast.Consumer, asked request) any {
 		return list(index.Range(native(asked.Values), native(asked.To)))
 	}
 	return map[string]any{"version": consumer.State().Version(), "types": consumer.State().Types()}
+}
+
+func changes(typeName string) any {
+	found := map[hollowcast.ChangeKind][][]any{}
+	for change := range last.next.Table(typeName).ChangesSince(last.old.Table(typeName)) {
+		found[change.Kind] = append(found[change.Kind], []any{change.Key, change.Old, change.New})
+	}
+	return map[string]any{
+		"from": last.old.Version(), "to": last.next.Version(),
+		"added": found[hollowcast.Added], "removed": found[hollowcast.Removed], "changed": found[hollowcast.Changed],
+	}
 }
 
 func list(records iter.Seq[hollowcast.Record]) []hollowcast.Record {

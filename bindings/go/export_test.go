@@ -1,0 +1,17 @@
+package hollowcast
+
+import "time"
+
+// Tick shortens the second in which the silence of an agent is counted.
+func Tick(tick time.Duration) Option { return func(all *options) { all.tick = tick } }
+
+// Unshared counts the records that ChangesSince looks up.
+func Unshared(old, next *Table) (count int) {
+	for range old.unshared(next) {
+		count++
+	}
+	for range next.unshared(old) {
+		count++
+	}
+	return count
+}

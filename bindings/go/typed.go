@@ -1,0 +1,54 @@
+package hollowcast
+
+import "iter"
+
+// AnyRecord is [Record], or the type of a record in generated code.
+type AnyRecord interface{ ~recordFields }
+
+// TypedIndex is an [Index] that returns the records of generated code.
+type TypedIndex[R AnyRecord] struct{ index *Index }
+
+// IndexOf returns an index of a table for generated code. An index of another type is a misuse, see [Strict].
+func IndexOf[R AnyRecord](table *Table, name string) TypedIndex[R] {
+	if table == nil {
+		return TypedIndex[R]{}
+	}
+	index := table.indexes[name]
+	if index == nil {
+		table.misuses.report(name, "is not declared for the type "+table.name)
+	}
+	return TypedIndex[R]{index}
+}
+
+// Get is like [Index.Get].
+func (x TypedIndex[R]) Get(values ...any) (R, bool) {
+	record, ok := x.index.Get(values...)
+	return R(record), ok
+}
+
+// Find is like [Index.Find].
+func (x TypedIndex[R]) Find(values ...any) iter.Seq[R] {
+	return func(yield func(R) bool) {
+		x.index.find(values, func(record Record) bool { return yield(R(record)) })
+	}
+}
+
+// All is like [Index.All].
+func (x TypedIndex[R]) All() iter.Seq[R] { return typed[R](x.index.All()) }
+
+// StartingWith is like [Index.StartingWith].
+func (x TypedIndex[R]) StartingWith(values ...any) iter.Seq[R] {
+	return typed[R](x.index.StartingWith(values...))
+}
+
+// Range is like [Index.Range].
+func (x TypedIndex[R]) Range(from, to []any) iter.Seq[R] { return typed[R](x.index.Range(from, to)) }
+
+// Backward is like [Index.Backward].
+func (x TypedIndex[R]) Backward() TypedIndex[R] { return TypedIndex[R]{x.index.Backward()} }
+
+func typed[R AnyRecord](records iter.Seq[Record]) iter.Seq[R] {
+	return func(yield func(R) bool) {
+		records(func(record Record) bool { return yield(R(record)) })
+	}
+}
