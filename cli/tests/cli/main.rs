@@ -10,6 +10,7 @@ mod checks;
 mod clouds;
 mod collections;
 mod commands;
+mod declarations;
 mod deltas;
 mod demo;
 mod distributed;

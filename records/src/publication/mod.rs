@@ -8,6 +8,7 @@
 
 mod checks;
 mod column;
+mod declarations;
 mod declared;
 mod deletes;
 mod draft;
@@ -52,6 +53,8 @@ use types::TypeInput;
 
 pub use checks::{Checks, CountLimit, OfType};
 pub use column::ColumnType;
+#[doc(hidden)]
+pub use declarations::Declarations;
 #[doc(hidden)]
 pub use declared::Declared;
 pub use draft::{Draft, Receipt};
@@ -168,9 +171,56 @@ impl Input {
         progress: &dyn Progress,
         notice: &dyn Fn(Message),
     ) -> Result<Records> {
-        let known = known_schema(stored, options)?;
+        self.prepare_known(options, known_schema(stored, options)?, (stored, newest), progress, notice)
+    }
+
+    /// Runs [`Input::prepare_after`] with declared types. Unless options ask for inference, the files are not inspected.
+    fn prepare_declared(
+        self,
+        declarations: &Declarations,
+        options: &InputOptions,
+        (stored, newest): (Option<&Schema>, Option<&State>),
+        progress: &dyn Progress,
+        notice: &dyn Fn(Message),
+    ) -> Result<Records> {
+        let schema =
+            declarations.continuing(known_schema(stored, options)?.as_ref(), options.accept_break)?;
+        let mut options = InputOptions { new_type: true, allow_missing: true, ..options.clone() };
+        let infers =
+            options.new_column || options.widen || !options.keys.is_empty() || !options.columns.is_empty();
+        let files = Self { sources: self.sources, deletes: Vec::new() };
+        let mut records = if infers {
+            files.prepare_known(&options, Some(schema), (stored, newest), progress, notice)?
+        } else {
+            options.schema = Some(schema.clone());
+            let mut types = TypeInput::group(files, &options, Some(&schema))?;
+            for input in &mut types {
+                input.index_in(&schema)?;
+                input.expect(&options, Some(&schema), stored);
+                input.choose_partitions(&options, Some(&schema), notice);
+            }
+            refuse_references(&schema, &options.drop_types)?;
+            Records { types, schema, options }
+        };
+        let is_empty = |source: &Source| source.size().is_ok_and(|size| size == 0);
+        if stored.is_none() && records.types.iter().flat_map(|input| &input.sources).all(is_empty) {
+            records.types.iter_mut().for_each(|input| input.has_only_schema = true);
+        }
+        self.deletes.iter().try_for_each(|file| records.delete_objects(file))?;
+        Ok(records)
+    }
+
+    /// Extends the `known` schema by the types and columns of the files.
+    fn prepare_known(
+        self,
+        options: &InputOptions,
+        known: Option<Schema>,
+        (stored, newest): (Option<&Schema>, Option<&State>),
+        progress: &dyn Progress,
+        notice: &dyn Fn(Message),
+    ) -> Result<Records> {
         // A file without a type may replace a type that is dropped.
-        let all_types = if options.schema.is_some() { known.as_ref() } else { stored };
+        let all_types = if options.schema.is_some() { known.as_ref() } else { stored.or(known.as_ref()) };
         let mut types = TypeInput::group(self, options, all_types)?;
         if let Some(stored) = stored.filter(|_| !options.new_type) {
             let in_files = types.iter().filter(|input| !input.sources.is_empty()).map(|input| &input.name);

@@ -11,8 +11,8 @@ use hollowcast::{Error, Result, State};
 use super::row_count::Notice;
 use super::summary::describes_schema;
 use super::{
-    Checks, Content, Draft, Input, InputOptions, OptionsError, Records, Reference, Rules, obey_stored_rules,
-    refuse_fed,
+    Checks, Content, Declarations, Draft, Input, InputOptions, OptionsError, Records, Reference, Rules,
+    obey_stored_rules, refuse_fed,
 };
 
 /// Publishes files with the same steps and checks in every program.
@@ -43,6 +43,7 @@ pub struct Publisher {
     /// Why the stored rules are skipped.
     skips_rules: Option<String>,
     references: Vec<Reference>,
+    declarations: Option<Declarations>,
     takeover: TakeoverPolicy,
     progress: Arc<dyn Progress>,
     notice: Arc<dyn Fn(&str) + Send + Sync>,
@@ -61,6 +62,7 @@ impl Publisher {
             rules: Rules::default(),
             skips_rules: None,
             references: Vec::new(),
+            declarations: None,
             takeover: TakeoverPolicy::default(),
             progress: Arc::new(()),
             notice: Arc::new(|_| ()),
@@ -92,6 +94,13 @@ impl Publisher {
     #[must_use]
     pub fn references(self, references: Vec<Reference>) -> Self {
         Self { references, ..self }
+    }
+
+    /// Takes types and fields from `declarations`. The files of keys to remove are then JSON lines. Default: none.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn declarations(self, declarations: Option<Declarations>) -> Self {
+        Self { declarations, ..self }
     }
 
     /// Sets what happens if another producer is live. Default: an error. [`TakeoverPolicy::TakeOver`] also takes the dataset from a feed.
@@ -219,12 +228,18 @@ impl Publisher {
                 (self.notice)(&notice.worded(self.wording).to_string());
             }
         };
-        let mut records = input.prepare_after(&self.options, (stored, newest), &*self.progress, &tell)?;
+        let mut records = match &self.declarations {
+            Some(all) => {
+                input.prepare_declared(all, &self.options, (stored, newest), &*self.progress, &tell)?
+            }
+            None => input.prepare_after(&self.options, (stored, newest), &*self.progress, &tell)?,
+        };
         records.types.iter_mut().for_each(|input| input.notice = Notice(Arc::clone(&self.notice)));
         records.schema =
             self.references.iter().try_fold(records.schema, |schema, reference| reference.add_to(schema))?;
         self.fit_checks(records.schema())?;
-        for absent in newest.iter().flat_map(|newest| records.absent_keys(newest)) {
+        let with_plain_keys = newest.filter(|_| self.declarations.is_none());
+        for absent in with_plain_keys.iter().flat_map(|newest| records.absent_keys(newest)) {
             tell(
                 Message::new(format!("warning: {absent}; "))
                     + Term::DeleteOption

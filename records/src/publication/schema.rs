@@ -266,7 +266,7 @@ impl SchemaSearch<'_> {
 
     fn refuse_forgotten_key(&self, input: &TypeInput, schema: &Schema) -> Result<()> {
         let is_stored = self.stored.is_some_and(|stored| stored.find_type(&input.name).is_some());
-        if is_stored || self.options.no_key || !input.key.is_empty() {
+        if is_stored || self.options.no_key || !input.key_or_known(Some(schema)).is_empty() {
             return Ok(());
         }
         let problem = Message::new(format!("{} needs a key: name its columns with ", input.name))

@@ -173,7 +173,7 @@ fn of_type<'t>(
 }
 
 /// Returns the type of files without `TYPE=`.
-fn default_type(options: &InputOptions, known: Option<&Schema>) -> Result<String> {
+pub(super) fn default_type(options: &InputOptions, known: Option<&Schema>) -> Result<String> {
     match (&options.type_name, known.map(Schema::types)) {
         (Some(name), _) => Ok(name.clone()),
         (None, Some([only])) => Ok(only.name.clone()),

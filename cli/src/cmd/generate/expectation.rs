@@ -13,14 +13,32 @@ pub(super) fn lines(model: &Model<'_>) -> Vec<String> {
         let structure = &model.schema.structure(table.record_type.structure).name;
         lines.push(format!("table {} {structure}{key}", table.record_type.name));
     }
+    for definition in model.enums.keys().map(|index| model.schema.enumeration(*index)) {
+        // A constant of Java has at most 64 KiB, and ends only between lines.
+        let chunks = definition.enumerants.chunks(16);
+        lines.extend(chunks.map(|names| format!("enum {} {}", definition.name, names.join(" "))));
+    }
     for (index, class) in &model.structs {
         lines.push(format!("struct {}", model.schema.structure(*index).name));
-        lines.extend(class.leaves.iter().map(|leaf| field(model.schema, leaf)));
+        let leaves = class.leaves.iter().zip(dotted_names(&class.members));
+        lines.extend(leaves.map(|(leaf, name)| field(model.schema, leaf, &name)));
     }
     lines
 }
 
-fn field(schema: &Schema, leaf: &Member) -> String {
+/// Returns the names of the leaves as words, in which only the points after groups are not encoded.
+fn dotted_names(members: &[Member]) -> Vec<String> {
+    let of_member = |member: &Member| {
+        let own = word(&member.shown).replace('.', "%2E");
+        let Shape::Group(inner) = &member.shape else { return vec![own] };
+        // The word for the empty text cannot be a part of a longer one.
+        let within = |name: String| format!("{}.{}", own.trim_end_matches('%'), name.trim_end_matches('%'));
+        dotted_names(inner).into_iter().map(within).collect()
+    };
+    members.iter().flat_map(of_member).collect()
+}
+
+fn field(schema: &Schema, leaf: &Member, name: &str) -> String {
     let presence = if leaf.is_nullable { "optional" } else { "required" };
     let label = leaf.label.as_ref().map(|label| word(&label.to_string()));
     let collection = match &leaf.shape {
@@ -30,7 +48,7 @@ fn field(schema: &Schema, leaf: &Member) -> String {
     };
     let references = leaf.references.as_ref().map(|target| target.name.clone());
     let rest = [label, collection, references].map(|word| word.unwrap_or_else(|| "-".to_owned())).join(" ");
-    let line = format!("field {} {} {presence} {rest}", word(&leaf.shown), type_word(schema, &leaf.stored));
+    let line = format!("field {name} {} {presence} {rest}", type_word(schema, &leaf.stored));
     line.trim_end_matches(" -").to_owned()
 }
 

@@ -4,15 +4,16 @@ mod report;
 mod version;
 
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use clap::builder::{OsStringValueParser, TypedValueParser};
 use clap::{ArgGroup, Args};
 use hollowcast::producer::CycleOptions;
 use hollowcast::{Dataset, Schema};
 use hollowcast_records::ingest::{Delimiter, FileSearch, Format, Source, TextOptions};
 use hollowcast_records::publication::{
-    ColumnType, Content, Draft, Input, InputOptions, Reference, Typed, TypedKey, TypedPath,
+    ColumnType, Content, Declarations, Draft, Input, InputOptions, Reference, Typed, TypedKey, TypedPath,
 };
 
 use crate::arguments::{Common, DatasetUrl};
@@ -126,6 +127,9 @@ pub struct Publish {
     /// An existing dataset accepts new fields and types, and refuses an incompatible schema.
     #[arg(long, value_name = "FILE", help_heading = TYPES)]
     schema: Option<PathBuf>,
+    /// Take types and fields from the lines that producers in other languages write (docs/internals/agent.md)
+    #[arg(long, value_name = "FILE", conflicts_with = "schema", hide = true)]
+    declare: Option<PathBuf>,
     /// Records to add or replace by key; all other records stay
     ///
     /// A record is replaced as a whole, so it needs all top-level fields, unless --allow-missing is passed.
@@ -176,6 +180,13 @@ fn typed_path() -> impl TypedValueParser<Value = TypedPath> {
     OsStringValueParser::new().map(TypedPath::from)
 }
 
+fn read_declarations(path: &Path) -> Result<Declarations> {
+    let text =
+        if path == Path::new("-") { io::read_to_string(io::stdin()) } else { fs::read_to_string(path) };
+    let name = path.display().to_string();
+    Ok(Declarations::parse(&name, &text.with_context(|| format!("cannot read {name}"))?)?)
+}
+
 impl Publish {
     /// Infers or extends the schema and publishes the files.
     pub async fn run(&self, common: &Common) -> Result<u8> {
@@ -195,6 +206,7 @@ impl Publish {
             search.open_dataset()?,
             self.version.publisher(self.input_options(given)).references(self.reference.clone()),
         );
+        let publisher = publisher.declarations(self.declare.as_deref().map(read_declarations).transpose()?);
         let draft =
             publisher.draft(self.version.producer(&dataset, common)?, |_| self.input(&search)).await?;
         Ok((dataset, draft))
@@ -208,7 +220,7 @@ impl Publish {
 
     fn refuse_second_reader_of_standard_input(&self) -> Result<()> {
         let files = self.record_files().chain(&self.delete).map(|file| &file.value);
-        let readers = files.chain(&self.schema).filter(|path| **path == Path::new("-"));
+        let readers = files.chain(&self.schema).chain(&self.declare).filter(|path| **path == Path::new("-"));
         if readers.count() > 1 {
             return Err(
                 Usage("standard input can be read only once: pass `-` for one file".to_owned()).into()

@@ -5,7 +5,7 @@ use std::time::Duration;
 use anyhow::Result;
 use hollowcast::advice::escaped;
 use hollowcast::log::LogEntry;
-use hollowcast::producer::{CycleOutcome, DryRun};
+use hollowcast::producer::{CycleOutcome, DryRun, ProducerError};
 use hollowcast::tools::Difference;
 use serde_json::json;
 
@@ -78,6 +78,22 @@ pub(in crate::cmd) fn report(
             }))
         }
     }
+}
+
+/// Prints the findings as JSON if checks have refused the version.
+pub(super) fn report_refusal(error: &hollowcast::Error) -> Result<()> {
+    let finding = |check: &str, message: String| json!({"check": check, "message": message});
+    let findings: Vec<_> = match error.downcast_ref() {
+        Some(ProducerError::Refused(verdicts)) => verdicts
+            .iter()
+            .flat_map(|verdict| verdict.findings.iter().map(|it| finding(&verdict.validator, it.to_string())))
+            .collect(),
+        Some(empty @ (ProducerError::Emptied { .. } | ProducerError::NothingStated)) => {
+            vec![finding("empty", empty.to_string())]
+        }
+        _ => return Ok(()),
+    };
+    print_json(&json!({"outcome": "refused", "findings": findings}))
 }
 
 /// Prints the result of a dry run. Returns the exit status that the publication would have.

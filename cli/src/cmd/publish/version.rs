@@ -11,7 +11,7 @@ use hollowcast::producer::{CycleOptions, DEFAULT_SNAPSHOT_EVERY, Deltas, Produce
 use hollowcast::{Dataset, Schema};
 use hollowcast_records::publication::{Checks, Draft, InputOptions, Publisher, Rules};
 
-use super::report::{report, report_dry_run};
+use super::report::{report, report_dry_run, report_refusal};
 use crate::arguments::{Common, TakeoverArgs, number_of_parts};
 use crate::cmd::rollout::StagingArgs;
 use crate::describe::notes;
@@ -124,7 +124,12 @@ impl VersionArgs {
         let (content, staging) = (draft.records.content(), options.staging.clone());
         let receipt = match Box::pin(draft.publish(options)).await {
             Ok(receipt) => receipt,
-            Err(error) => return Err(with_holder(error, &dataset).await),
+            Err(error) => {
+                if common.json {
+                    report_refusal(&error)?;
+                }
+                return Err(with_holder(error, &dataset).await);
+            }
         };
         report(&receipt.outcome, &receipt.after, started.elapsed(), common.json)?;
         notes::of_publication(&receipt, content, &staging).into_iter().for_each(message);

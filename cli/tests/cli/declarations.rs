@@ -1,0 +1,221 @@
+//! `publish --declare`, and refusals as JSON.
+
+use std::fs;
+
+use serde_json::{Value, json};
+
+use crate::support::waiting::WithDeadline;
+use crate::support::{RunResult, Sandbox, compiled_schema};
+
+const ITEM: &str = "table Item Item id\nstruct Item\nfield id Int32 required\nfield name Text optional\n";
+
+/// Publishes files, each given as its flag (or nothing), its type and its lines.
+fn publish(sandbox: &Sandbox, lines: &str, files: &[(&str, &str, &str)], rest: &[&str]) -> RunResult {
+    let files = files.iter().enumerate().map(|(at, (flag, name, records))| {
+        format!("{flag}{name}={}", sandbox.file(&format!("{at}.jsonl"), records).display())
+    });
+    let mut command = sandbox.command("publish");
+    command.arg("--declare").arg(sandbox.file("lines", lines)).args(files).args(rest).run_to_end().into()
+}
+
+fn items(sandbox: &Sandbox, lines: &str, records: &str, rest: &[&str]) -> RunResult {
+    publish(sandbox, lines, &[("", "Item", records)], rest)
+}
+
+fn exported(sandbox: &Sandbox, type_name: &str) -> Vec<Value> {
+    sandbox.run("export", &["--type", type_name, "--sorted"]).succeeds().lines()
+}
+
+#[test]
+fn fields_keep_their_places_whatever_the_order_of_the_lines() {
+    let sandbox = Sandbox::new();
+    items(&sandbox, ITEM, r#"{"id":1,"name":"Lamp"}"#, &[]).succeeds();
+    let later = "table Item Item id\nstruct Item\nfield in%20EUR Float64 optional\nfield ID Bool required\n\
+        field size.cm UInt8 required\nfield size%2Emm UInt16 optional\nfield id Int32 optional\n";
+    let record = r#"{"id":1,"in EUR":2.5,"ID":true,"size":{"cm":3},"size.mm":30}"#;
+    let published = items(&sandbox, later, record, &["--json"]).succeeds().json();
+    assert!(published["bytes"]["delta"].is_u64(), "{published}");
+    assert_eq!(
+        sandbox.run("get", &["1"]).stdout.trim(),
+        r#"{"id":1,"name":null,"in EUR":2.5,"ID":true,"size":{"cm":3},"size.mm":30}"#
+    );
+    assert_eq!(items(&sandbox, later, record, &["--json"]).json()["outcome"], "unchanged");
+    items(&sandbox, ITEM, r#"{"id":1,"colour":"red"}"#, &[]).fails(3, &["0.jsonl:1", "colour"]);
+}
+
+#[test]
+fn other_differences_are_breaks() {
+    let stored = format!("{ITEM}field n Int32 required\nfield tags List(Text) optional - set\n");
+    let stored = stored + "field wait Int64 required duration(ms)\nfield user_id Text optional\n";
+    for (from, to, reason) in [
+        ("n Int32", "n Int64", "type changed from Int32 to Int64"),
+        ("n Int32 required", "n Int32 optional", "from required to optional"),
+        (" - set", "", "collection changed"),
+        ("(ms)", "(ns)", "logical type changed"),
+        ("Item id", "Item id name", "key changed"),
+        ("user_id", "userId", "`userId` twice"),
+    ] {
+        let (sandbox, record) = (Sandbox::new(), r#"{"id":1,"name":"Lamp"}"#);
+        items(&sandbox, &stored, record, &[]).succeeds();
+        let changed = stored.replace(from, to);
+        items(&sandbox, &changed, record, &[]).fails(3, &[reason, "--accept-break"]);
+        let broken = items(&sandbox, &changed, record, &["--accept-break", "--json"]).succeeds().json();
+        assert_eq!((&broken["version"], &broken["bytes"]["delta"]), (&json!(2), &Value::Null), "{to}");
+    }
+}
+
+#[test]
+fn an_inferred_dataset_is_continued() {
+    let (sandbox, record) = (Sandbox::new(), r#"{"id":1,"n":2,"a.b":"x","at":{"city":"Bonn"}}"#);
+    sandbox.publish("1.jsonl", record, &["--type", "Item", "--key", "id"]).succeeds();
+    let lines = "table Item Item id\nstruct Item\nfield at Struct(Place) optional\nfield a.b Text optional\n\
+        field n Int64 required\nfield id Int64 required\nstruct Place\nfield city Text optional\n";
+    assert_eq!(items(&sandbox, lines, record, &["--json", "--accept-break"]).json()["outcome"], "unchanged");
+}
+
+#[test]
+fn changes_name_their_keys_as_json() {
+    let lines = "table Sale Sale shop at\nstruct Sale\nfield shop Text optional\n\
+        field at Text optional timestamp(ns,utc)\nfield n Int64 required\n";
+    let shops = ["", " a,b ", "\"", "two\nlines\r", "\u{feff}\0"];
+    let sale = |shop: &str, at: &str| json!({"shop": shop, "at": at}).to_string() + "\n";
+    let sandbox = Sandbox::new();
+    let all: String = shops.iter().map(|shop| sale(shop, "2026-03-04T05:00:00Z")).collect();
+    publish(&sandbox, lines, &[("", "Sale", &all)], &[]).succeeds();
+    let gone: String =
+        shops.iter().chain(&["absent"]).map(|it| sale(it, "2026-03-04T06:00:00+01:00")).collect();
+    let new = sale("new", "2026-03-05T00:00:00Z");
+    let changes = [("--upsert=", "Sale", new.as_str()), ("--delete=", "Sale", &gone)];
+    assert_eq!(publish(&sandbox, lines, &changes, &["--dry-run", "--json"]).json()["version"], 2);
+    assert_eq!(exported(&sandbox, "Sale").len(), 5);
+    assert_eq!(publish(&sandbox, lines, &changes, &[]).succeeds().stderr, "");
+    assert_eq!(exported(&sandbox, "Sale"), [json!({"shop": "new", "at": "2026-03-05T00:00:00Z", "n": 0})]);
+    publish(&sandbox, lines, &[("--delete=", "Sale", r#"{"shop":"new"}"#)], &[]).fails(3, &[":1", "at"]);
+}
+
+#[test]
+fn a_refusal_has_its_findings_as_json() {
+    let sandbox = Sandbox::new();
+    items(&sandbox, ITEM, r#"{"id":1}"#, &[]).succeeds();
+    for (records, rest, checks) in
+        [(r#"{"id":2}"#, &["--json", "--min-count=2", "--require=id<2"][..], 2), ("", &["--json"], 1)]
+    {
+        let refused = items(&sandbox, ITEM, records, rest);
+        refused.fails(3, &[]);
+        let (all, text) = (refused.json(), |it: &Value| it.as_str().unwrap().to_owned());
+        let findings = all["findings"].as_array().unwrap();
+        assert_eq!((text(&all["outcome"]), findings.len()), ("refused".into(), checks));
+        assert!(findings.iter().all(|it| refused.stderr.contains(&text(&it["message"]))), "{refused:?}");
+        assert!(findings.iter().any(|it| it["check"] == "minimum count" || it["check"] == "empty"));
+    }
+    assert_eq!(sandbox.versions(), [1]);
+}
+
+#[test]
+fn a_bad_line_is_named() {
+    let sandbox = Sandbox::new();
+    for (line, problem) in [
+        ("feild x Text optional", "found `feild"),
+        ("field x Text", "PRESENCE"),
+        ("field x String optional", "`String`"),
+        ("field x List(Text optional", "`List(Text`"),
+        ("field x Text maybe", "`maybe`"),
+        ("field %FF Text optional", "UTF-8"),
+        ("field name Text optional", "twice"),
+        ("field x Struct(Gone) optional", "struct Gone"),
+        ("field x Text optional datum", "datum"),
+        ("field x_y Bool optional date", "logical type"),
+        ("field x List(Float32) optional - set", "cannot be a set"),
+        ("field x List(Text) optional - bag", "`bag`"),
+        ("field x Text optional - - Item", "references"),
+        ("table Item Item name", "twice"),
+        ("table Other Gone", "no struct"),
+        ("struct Item", "twice"),
+    ] {
+        items(&sandbox, &format!("{ITEM}{line}\n"), "", &[]).fails(3, &["lines:5: ", problem]);
+    }
+    items(&sandbox, &ITEM.replace("Item id", "Item sku"), "", &[]).fails(3, &["lines:1: ", "sku"]);
+    assert!(!sandbox.dataset().exists());
+}
+
+/// Returns the lines of the generated code.
+fn expectation(sandbox: &Sandbox) -> String {
+    let mut command = sandbox.command("generate go");
+    RunResult::from(command.args(["--out", "shop"]).current_dir(sandbox.folder()).run_to_end()).succeeds();
+    let code = fs::read_to_string(sandbox.folder().join("shop/tables.go")).unwrap();
+    code.split_once("Expect(`").unwrap().1.split_once('`').unwrap().0.to_owned()
+}
+
+#[test]
+fn the_lines_of_generated_code_continue_their_dataset_and_make_a_new_one() {
+    let (first, second) = (Sandbox::new(), Sandbox::new());
+    let record = r#"{"id":1,"the sandbox":{"row":"a"},"kind":"endless","third":{"a":5}}"#;
+    first
+        .publish(
+            "1.jsonl",
+            record,
+            &["--type=All", "--allow-missing", "--schema", &compiled_schema("everything")],
+        )
+        .succeeds();
+    let lines = expectation(&first);
+    assert_eq!(publish(&first, &lines, &[("", "All", record)], &["--json"]).json()["outcome"], "unchanged");
+    publish(&second, &lines, &[("", "All", "")], &[]).fails(3, &["--allow-empty"]);
+    publish(&second, &lines, &[("", "All", "")], &["--allow-empty"]).succeeds();
+    // A Void needs no union.
+    let sorted = |lines: &str| {
+        let mut all: Vec<_> =
+            lines.lines().map(|line| line.replace("Void optional", "Void required")).collect();
+        all.sort();
+        all
+    };
+    assert_eq!(sorted(&expectation(&second)), sorted(&lines));
+    publish(&second, &lines, &[("", "All", record)], &[]).succeeds();
+    assert_eq!(exported(&second, "All")[0]["third"]["a"], 5);
+}
+
+#[test]
+fn further_columns_are_inferred_on_request() {
+    let sandbox = Sandbox::new();
+    items(&sandbox, ITEM, r#"{"id":1,"a.b":2}"#, &["--new-column"]).succeeds();
+    assert_eq!(exported(&sandbox, "Item"), [json!({"id": 1, "name": null, "a.b": 2})]);
+    assert!(expectation(&sandbox).contains("field a%2Eb Int64 optional"));
+}
+
+/// The first bridge wrote its schema as text, with identifiers of its own.
+#[test]
+fn a_dataset_of_the_first_bridge_is_continued() {
+    let imports = ["key", "name", "references", "set", "map", "logical"]
+        .map(|name| format!("using import \"/hollowcast.capnp\".{name};\n"));
+    let schema = format!("@0xe3b6c07a91d45f28;\n{}", imports.concat())
+        + r#"struct Item $key(["iD", "part"]) {
+  iD @0 :Int32 $name("ID"); part @1 :Text;
+  year :group $name("$year") { union { none @2 :Void; value @3 :Int32; } }
+  tags @4 :List(Text) $set; titles @5 :List(EntryOfTitles) $logical("map(entries)") $map("key");
+  tree @6 :Node;
+}
+struct EntryOfTitles { key @0 :Int64; value @1 :Text; }
+struct Node { children @0 :List(Node); mark @1 :Mark; }
+struct Mark $key([]) { noFields @0 :Void; }
+"#;
+    let lines = "table Item Item ID part\ntable Mark Mark\nstruct Mark\n\
+        struct Node\nfield mark Struct(Mark) optional\nfield children List(Struct(Node)) optional\n\
+        struct EntryOfTitles\nfield key Int64 required\nfield value Text optional\n\
+        struct Item\nfield tree Struct(Node) optional\nfield %24year Int32 optional\nfield part Text optional\n\
+        field titles List(Struct(EntryOfTitles)) optional map(entries) map=key\n\
+        field tags List(Text) optional - set\nfield ID Int32 required\n";
+    let record = r#"{"ID":1,"part":"a","$year":7,"tags":["b","a"],"titles":[{"key":2,"value":"x"}],"tree":{"children":[{"mark":{}}]}}"#;
+    let sandbox = Sandbox::new();
+    let schema = sandbox.file("hollow.capnp", schema).display().to_string();
+    sandbox.publish("1.jsonl", record, &["--type", "Item", "--schema", &schema]).succeeds();
+    assert_eq!(items(&sandbox, lines, record, &["--json"]).json()["outcome"], "unchanged");
+
+    let lines = format!(
+        "{lines}field next Struct(ReferenceToItem) optional - - Item\n\
+         struct ReferenceToItem\nfield ID Int32 required\nfield part Text optional\n"
+    );
+    let next = |id: u8| format!(r#"{{"ID":1,"part":"a","next":{{"ID":{id},"part":"a"}}}}"#);
+    items(&sandbox, &lines, &next(2), &["--no-dangling"]).fails(3, &["dangling"]);
+    assert!(
+        items(&sandbox, &lines, &next(1), &["--no-dangling", "--json"]).json()["bytes"]["delta"].is_u64()
+    );
+}
