@@ -13,13 +13,14 @@ import (
 
 // Expectation has the types that the code of `hollowcast generate` reads.
 type Expectation struct {
+	text    string
 	tables  []lines.Line
 	structs map[string][]lines.Line
 }
 
 // Expect reads the text that the generator has written.
 func Expect(text string) *Expectation {
-	expected, current := &Expectation{structs: map[string][]lines.Line{}}, ""
+	expected, current := &Expectation{text: text, structs: map[string][]lines.Line{}}, ""
 	for text := range strings.Lines(text) {
 		switch line := lines.Line(strings.Fields(text)); line.Word(0) {
 		case "table":
@@ -32,6 +33,9 @@ func Expect(text string) *Expectation {
 	}
 	return expected
 }
+
+// String returns the text that [Expect] has read.
+func (e *Expectation) String() string { return e.text }
 
 // Fields returns a handle for each field of a struct.
 func (e *Expectation) Fields(structName string) []*Field {

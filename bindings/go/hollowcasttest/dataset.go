@@ -3,14 +3,17 @@ package hollowcasttest
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
 	"hollowcast"
+	"hollowcast/producer"
 )
 
 // Dataset is a dataset in a temporary folder, which is removed when the test ends.
@@ -36,7 +39,7 @@ func New(test testing.TB) *Dataset {
 	}
 }
 
-// Like gives the columns of later versions the types that generated code expects.
+// Like gives later versions all types and fields that generated code expects, also those that no record has.
 func (d *Dataset) Like(expected *hollowcast.Expectation) *Dataset {
 	d.expected = expected
 	return d
@@ -78,17 +81,73 @@ func (d *Dataset) Publish(typeName, key string, records ...any) *Dataset {
 			d.test.Fatal(err)
 		}
 	}
+	arguments := []string{"--type", typeName, "--key=" + key}
+	if key == "" {
+		arguments[2] = "--no-key"
+	}
+	for column, kind := range input.kinds {
+		arguments = append(arguments, "--column="+typeName+"="+column+"="+kind)
+	}
+	// A test may depart from the expected schema on purpose, with another key or a second Like.
+	if !d.isAsExpected() || d.run(input, append(arguments, "--declare", d.declarations())) != nil {
+		if err := d.run(input, arguments); err != nil {
+			d.test.Fatal(err)
+		}
+	}
+	return d.refresh()
+}
+
+// Produce publishes structs or changes as [producer.Publish] does, such as producer.All(items). Types may shrink or
+// become empty. When Produce returns, all consumers of [Dataset.Open] have seen the new version.
+func (d *Dataset) Produce(options ...producer.Option) *Dataset {
+	d.test.Helper()
+	own := []producer.Option{
+		producer.StateDirectory(d.stateDirectory), producer.Like(d.expected), producer.AllowShrink(), producer.AllowEmpty(),
+	}
+	if _, err := producer.Publish(d.test.Context(), d.URL, append(own, options...)...); err != nil {
+		d.test.Fatalf("cannot publish: %v", err)
+	}
+	return d.refresh()
+}
+
+// isAsExpected tells whether [Dataset.Like] has given a schema that [Dataset.Columns] does not contradict.
+func (d *Dataset) isAsExpected() bool {
+	for typeName, stated := range d.stated {
+		for column, kind := range d.expected.Columns(typeName) {
+			if cmp.Or(stated[column], kind) != kind {
+				return false
+			}
+		}
+	}
+	return d.expected.String() != ""
+}
+
+// declarations writes the expected schema to a file, and returns its path.
+func (d *Dataset) declarations() string {
+	d.test.Helper()
+	path, text := d.URL+".declarations", d.expected.String()
+	// Code of earlier generators lacks the enumerants, and would refuse a text in their place.
+	if !strings.Contains(text, "\nenum ") {
+		text = regexp.MustCompile(`(?m)^field \S+ \S*Enum\(.*`).ReplaceAllString(text, "")
+	}
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		d.test.Fatal(err)
+	}
+	return path
+}
+
+func (d *Dataset) run(input *input, arguments []string) error {
 	program := cmp.Or(os.Getenv("HOLLOWCAST_PROGRAM"), "hollowcast")
 	publish := exec.CommandContext(d.test.Context(), program, "publish", d.URL, "-", "--format", "jsonl",
-		"--type", typeName, "--key", key, "--state-dir", d.stateDirectory,
-		"--allow-shrink", "--allow-empty", "--allow-missing", "--new-type", "--widen")
-	for column, kind := range input.kinds {
-		publish.Args = append(publish.Args, "--column="+typeName+"="+column+"="+kind)
-	}
-	publish.Stdin = &input.lines
+		"--state-dir", d.stateDirectory, "--allow-shrink", "--allow-empty", "--allow-missing", "--new-type", "--widen")
+	publish.Args, publish.Stdin = append(publish.Args, arguments...), strings.NewReader(input.lines.String())
 	if output, err := publish.CombinedOutput(); err != nil {
-		d.test.Fatalf("cannot publish: %v\n%s", err, output)
+		return fmt.Errorf("cannot publish: %w\n%s", err, output)
 	}
+	return nil
+}
+
+func (d *Dataset) refresh() *Dataset {
 	for _, consumer := range d.consumers {
 		// A refusal may be what the test is about. It is in the status of the consumer.
 		_ = consumer.Refresh(d.test.Context())

@@ -1,0 +1,74 @@
+package producer
+
+import (
+	"fmt"
+	"slices"
+
+	"hollowcast"
+)
+
+// Option gives [Publish] records or a setting. Most settings are flags of `hollowcast publish`, whose help has more.
+type Option func(*cycle)
+
+// Arguments passes further arguments to `hollowcast publish`, such as "--max-change=20%" or "--wait".
+func Arguments(arguments ...string) Option {
+	return func(c *cycle) { c.arguments = append(c.arguments, arguments...) }
+}
+
+func flag(text string) Option {
+	return func(c *cycle) {
+		if !slices.Contains(c.arguments, text) {
+			c.arguments = append(c.arguments, text)
+		}
+	}
+}
+
+// Program sets the path of the program. The default is HOLLOWCAST_PROGRAM, or else hollowcast in the PATH.
+func Program(path string) Option { return func(c *cycle) { c.program = path } }
+
+// StateDirectory sets the folder that keeps the newest version between cycles. The default is HOLLOWCAST_STATE_DIR.
+func StateDirectory(path string) Option { return func(c *cycle) { c.stateDirectory = path } }
+
+// Like takes the schema of the types that generated code reads from that code, and not from the structs.
+func Like(expected *hollowcast.Expectation) Option { return func(c *cycle) { c.expected = expected } }
+
+// Message says why the version is published.
+func Message(why string) Option { return flag("--message=" + why) }
+
+// Tag stores a tag with the version.
+func Tag(name, value string) Option { return flag("--tag=" + name + "=" + value) }
+
+// MinCount refuses a version in which a type has fewer records.
+func MinCount(typeName string, records uint64) Option {
+	return flag(fmt.Sprintf("--min-count=%s=%d", typeName, records))
+}
+
+// MaxShrink refuses a version that loses more records than a limit such as "10%", "1000" or "Item=10%".
+func MaxShrink(limit string) Option { return flag("--max-shrink=" + limit) }
+
+// Require refuses a version with records that fail a filter, such as "price>0" or "Item:price>0".
+func Require(filter string) Option { return flag("--require=" + filter) }
+
+// Unique refuses a version with duplicates in fields such as "title" or "Item:brand,title".
+func Unique(fields string) Option { return flag("--unique=" + fields) }
+
+// NoDangling refuses references to records that do not exist.
+func NoDangling() Option { return flag("--no-dangling") }
+
+// AllowShrink allows [All] to remove more than half of the keys of a type.
+func AllowShrink() Option { return flag("--allow-shrink") }
+
+// AllowEmpty allows [All] to remove all records of a type, and a first version without records.
+func AllowEmpty() Option { return flag("--allow-empty") }
+
+// AcceptBreak allows structs that do not fit the stored schema. Such a version keeps no records, so it needs all types.
+func AcceptBreak() Option { return flag("--accept-break") }
+
+// DryRun runs the checks and publishes nothing.
+func DryRun() Option { return flag("--dry-run") }
+
+// HoldBack publishes the version, but keeps consumers at theirs until an operator releases them.
+func HoldBack(why string) Option { return flag("--hold-back=" + why) }
+
+// Plan rolls the version out by rings and waits such as "canary:10m,10%:20m,100%".
+func Plan(rings string) Option { return flag("--plan=" + rings) }
