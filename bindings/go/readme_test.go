@@ -18,6 +18,11 @@ func TestTheReadmeEndsWithAMistypedPath(t *testing.T) {
 	contains(t, runReadme(t, mistype.Replace(codeIn(t, "README.md", "go")[0])), "deadline exceeded")
 }
 
+func TestTheProducerInTheReadme(t *testing.T) {
+	blocks := codeIn(t, "README.md", "go")
+	contains(t, runReadme(t, blocks[len(blocks)-1]), "\nversion 1\nversion 2\nrefused by minimum count\n")
+}
+
 func TestTheLookupInTheMainReadme(t *testing.T) {
 	head := `package main; import ("context"; "fmt"; "log"; "time"; "hollowcast"); func main() { `
 	contains(t, runReadme(t, head+codeIn(t, "../../README.md", "go")[0]+"}"), "\nTeapot\n")

@@ -126,10 +126,10 @@ impl<'d> Extension<'d> {
     /// Returns a free name in the schema for a field that files call `shown`.
     fn identifier(&self, members: &[Member], shown: &str, declared: &[Field]) -> String {
         // A struct that references a type must repeat the names that the schema has for its key.
-        let keys = self.stored.types().iter().flat_map(|known| {
+        let mut keys = self.stored.types().iter().flat_map(|known| {
             known.key.iter().flat_map(|path| self.stored.fields_along(known.structure, path))
         });
-        let of_key = keys.into_iter().find(|field| field.shown_name() == shown);
+        let of_key = keys.find(|field| field.shown_name() == shown);
         let wanted = of_key.map_or_else(|| field_name(shown), |field| field.name.clone());
         let is_taken = |name: &String| {
             members.iter().flat_map(names).any(|known| known == name)
