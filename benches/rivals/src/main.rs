@@ -24,6 +24,7 @@ use clap::{Parser, ValueEnum};
 use hollowcast_measure::machine;
 
 use contest::Contest;
+use figure::Figure;
 use programs::Tools;
 use releases::Releases;
 use table::Table;
@@ -37,7 +38,7 @@ struct Arguments {
     /// Number of records
     #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u32).range(1000..))]
     records: u32,
-    /// Number of measured versions of movies and languages
+    /// Number of measured versions of movies, languages and producers
     #[arg(long, default_value_t = 7, value_parser = clap::value_parser!(u32).range(1..))]
     rounds: u32,
     /// How often files and first versions are published, and readers are started
@@ -60,6 +61,8 @@ enum Part {
     Movies,
     /// Read them in Go, Java and Node
     Languages,
+    /// Publish them from Java objects, beside Hollow
+    Producers,
     /// Publish and follow them with both forms of deltas
     Deltas,
     /// Publish CSV and Parquet
@@ -73,6 +76,9 @@ fn main() -> Result<()> {
     let Arguments { records, repeats, tools, .. } = &arguments;
     if arguments.has(Part::Movies) || arguments.has(Part::Languages) {
         arguments.run_contest()?;
+    }
+    if arguments.has(Part::Producers) {
+        arguments.report("producers", arguments.compare_producers()?)?;
     }
     if arguments.has(Part::Deltas) {
         arguments.report("deltas", deltas::measure(tools, *records, *repeats)?)?;
@@ -118,6 +124,18 @@ impl Arguments {
             println!("\n{}", table::without_links(text));
             self.replace(name, text)
         })
+    }
+
+    /// Measures the producers for Java. Their readers only check the answers.
+    fn compare_producers(&self) -> Result<Table> {
+        let Self { records, rounds, repeats, .. } = *self;
+        let contest = Contest::new(self.tools.producers()?)?;
+        let mut columns = contest.run(&mut Workload::new(records), repeats, rounds)?;
+        for column in &mut columns {
+            column.figures.retain(|figure, _| matches!(figure, Figure::Build | Figure::Publish));
+        }
+        let setting = format!("{records} records, medians of {repeats} first and {rounds} later versions");
+        Ok(Table { setting, own_columns: 1, columns })
     }
 
     /// Prints a table, and writes it to the page without the column of the baseline.

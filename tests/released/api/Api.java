@@ -41,6 +41,10 @@ public final class Api {
 
     private static void print(Element element) {
         var modifiers = element.getModifiers();
+        // It is public only for the bridge, and promises nothing.
+        if (element.toString().equals("hollowcast.Internal")) {
+            return;
+        }
         if (!modifiers.contains(Modifier.PUBLIC) && !modifiers.contains(Modifier.PROTECTED)) {
             return;
         }

@@ -19,6 +19,8 @@ const SPARKEY_FILES: [&str; 4] = ["movies.spl", "movies.spi", "titles.spl", "tit
 pub(super) enum Library {
     Hollow,
     Sparkey,
+    /// Hollowcast's producer and reader for Java, with the classes that Hollow gets.
+    Hollowcast,
 }
 
 pub(super) struct Java {
@@ -28,19 +30,21 @@ pub(super) struct Java {
 }
 
 impl Java {
-    pub(super) fn start(library: Library, jar: &Path) -> Result<Self> {
+    pub(super) fn start(library: Library, jar: &Path, arguments: &[&str]) -> Result<Self> {
         let class = match library {
             Library::Hollow => "HollowMovies",
             Library::Sparkey => "SparkeyMovies",
+            Library::Hollowcast => "HollowcastMovies",
         };
-        Ok(Self { library, jvm: Jvm::start(jar, class, &[])?, folder: PathBuf::new() })
+        Ok(Self { library, jvm: Jvm::start(jar, class, arguments)?, folder: PathBuf::new() })
     }
 
-    /// Returns the files that a reader downloads: Hollow's `blob`, or all of Sparkey's.
+    /// Returns the files that a reader downloads: Hollow's `blob`, or all of Sparkey's. Hollowcast's are measured in Rust.
     fn download(&self, blob: &str) -> Vec<PathBuf> {
         match self.library {
             Library::Hollow => vec![self.folder.join(blob)],
             Library::Sparkey => SPARKEY_FILES.map(|name| self.folder.join(name)).into(),
+            Library::Hollowcast => Vec::new(),
         }
     }
 
@@ -55,6 +59,7 @@ impl Program for Java {
         match self.library {
             Library::Hollow => HOLLOW,
             Library::Sparkey => "Sparkey",
+            Library::Hollowcast => "Hollowcast",
         }
     }
 

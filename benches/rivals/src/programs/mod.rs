@@ -60,18 +60,25 @@ impl Tools {
             programs.push(Box::new(Hollowcast::new(Order::Sorted)?));
         }
         if let Some(jar) = &self.hollow {
-            programs.push(Box::new(Java::start(Library::Hollow, jar)?));
+            programs.push(Box::new(Java::start(Library::Hollow, jar, &[])?));
         }
         if all {
             programs.push(Box::new(FileInBucket::<sqlite::Sqlite>::new()));
             programs.push(Box::new(FileInBucket::<lmdb::Lmdb>::new()));
             if let Some(folder) = &self.sparkey {
-                programs.push(Box::new(Java::start(Library::Sparkey, &folder.join("*"))?));
+                programs.push(Box::new(Java::start(Library::Sparkey, &folder.join("*"), &[])?));
             }
             programs.push(Box::new(FileInBucket::<rkyv::Rkyv>::new()));
             programs.push(Box::new(hash_map::Maps::default()));
         }
         Ok(programs)
+    }
+
+    /// Returns the producers for Java: Hollowcast's, and Hollow's.
+    pub(crate) fn producers(&self) -> Result<Vec<Box<dyn Program>>> {
+        let jar = self.hollow.as_deref().context("producers need --hollow")?;
+        let own = Java::start(Library::Hollowcast, jar, &[&self.program()?.to_string_lossy()])?;
+        Ok(vec![Box::new(own), Box::new(Java::start(Library::Hollow, jar, &[])?)])
     }
 
     /// Returns the readers in other languages. They must take their turns after the first of the rivals.

@@ -1,4 +1,4 @@
-/** Reads a Hollowcast dataset from local memory, and keeps it up to date. Begin at {@link hollowcast.Consumer}. */
+/** Reads and publishes Hollowcast datasets. Begin at {@link hollowcast.Consumer} or {@link hollowcast.Producer}. */
 module hollowcast {
     exports hollowcast;
 }

@@ -14,14 +14,17 @@ import java.util.TreeMap;
 public final class Expectation implements Consumer.Check {
     private final List<Line> tables = new ArrayList<>();
     private final Map<String, List<Line>> structs = new HashMap<>();
+    private final String text;
 
-    private Expectation() { }
+    private Expectation(String text) {
+        this.text = text;
+    }
 
     /** Reads the text that the generator has written, in pieces of whole lines. */
     public static Expectation of(String... pieces) {
-        var expected = new Expectation();
+        var expected = new Expectation(String.join("", pieces));
         List<Line> fields = null;
-        for (Line line : String.join("", pieces).lines().map(Line::parse).toList()) {
+        for (Line line : expected.text.lines().map(Line::parse).toList()) {
             switch (line.verb()) {
                 case "table" -> expected.tables.add(line);
                 case "struct" -> fields = expected.structs.computeIfAbsent(line.word(1), name -> new ArrayList<>());
@@ -35,6 +38,17 @@ public final class Expectation implements Consumer.Check {
     /** Returns a handle for each field of a struct. */
     public Field[] fields(String struct) {
         return structs.get(struct).stream().map(line -> Field.of(line.text(1))).toArray(Field[]::new);
+    }
+
+    /** Returns the lines, which {@code publish --declare} also reads. */
+    String text() {
+        return text;
+    }
+
+    /** Returns the fields of the key of a type, or null if the type is not expected. */
+    List<String> key(String type) {
+        return tables.stream().filter(line -> line.word(1).equals(type))
+                .map(line -> line.from(3).stream().map(Line::decode).toList()).findAny().orElse(null);
     }
 
     /** Returns the columns of a type with their kinds, as {@code --column} spells both. */

@@ -1,7 +1,7 @@
 package hollowcast;
 
 /** A failure of the store, of the agent or of a version. A consumer that has started keeps its state. */
-public final class HollowcastException extends RuntimeException {
+public class HollowcastException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
     /** What kind of failure it is. Later releases may add kinds. */

@@ -6,7 +6,9 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -16,7 +18,7 @@ import java.util.function.UnaryOperator;
  * Publishes records in the tests of a program that reads a dataset.
  *
  * <pre>{@code
- * try (var dataset = TestDataset.in(folder).publish("Item", "sku", "{\"sku\": \"T-1\", \"price\": 19.5}")) {
+ * try (var dataset = TestDataset.in(folder).publish(Item.class, "sku", List.of(new Item("T-1", 19.5)))) {
  *     assertEquals(19.5, new Shop(dataset.open()).priceOf("T-1"));
  * }
  * }</pre>
@@ -28,7 +30,11 @@ public final class TestDataset implements AutoCloseable {
     private final Map<String, Map<String, String>> stated = new HashMap<>();
     /** The stated columns of each type that no version has yet. */
     private final Map<String, List<String>> unused = new HashMap<>();
+    private final Set<String> published = new HashSet<>();
     private Expectation expected = Expectation.of();
+    private boolean hasDeclared;
+    /** Whether the test has published a type in another form than it is expected. */
+    private boolean hasDeparted;
 
     private TestDataset(Path folder) {
         this.folder = folder.toAbsolutePath();
@@ -44,13 +50,16 @@ public final class TestDataset implements AutoCloseable {
         return folder.resolve("dataset").toString();
     }
 
-    /** Gives the columns of later versions the types that generated code expects: {@code Tables.SCHEMA_CHECK}. */
+    /** Gives later versions all types and fields that generated code expects: {@code Tables.SCHEMA_CHECK}. */
     public TestDataset like(Expectation generated) {
         expected = generated;
         return this;
     }
 
-    /** States types as {@code --column} does, such as {@code price=decimal(9,2)}. They prevail over {@link #like}. */
+    /**
+     * States types for JSON as {@code --column} does, such as {@code price=decimal(9,2)}. If they contradict
+     * {@link #like}, they prevail, and the dataset gets only the fields that its records have.
+     */
     public TestDataset columns(String type, String... columns) {
         for (String column : columns) {
             int at = column.lastIndexOf('=');
@@ -78,13 +87,21 @@ public final class TestDataset implements AutoCloseable {
             var command = new ArrayList<>(List.of(Programs.hollowcast(), "publish", url(), input.toString(), "--type",
                     type, "--key", key, "--state-dir", stateDirectory(),
                     "--allow-shrink", "--allow-empty", "--allow-missing", "--new-type", "--widen"));
-            command.addAll(columnOptions(type, records));
+            boolean isDeclared = fitsExpectation(type, key);
+            if (isDeclared) {
+                command.add("--declare=" + Files.writeString(folder.resolve("declarations"), expected.text()));
+            } else if (hasDeclared && expected.key(type) != null && !published.contains(type)) {
+                command.add("--drop-type=" + type);
+            }
+            command.addAll(columnOptions(type, isDeclared, records));
             Process publish = new ProcessBuilder(command)
                     .redirectErrorStream(true).redirectOutput(output.toFile()).start();
             try {
                 if (publish.waitFor() != 0) {
                     throw new HollowcastException(Kind.INVALID, "cannot publish: " + Files.readString(output), null);
                 }
+                published.add(type);
+                hasDeclared |= isDeclared;
             } finally {
                 publish.destroyForcibly();
             }
@@ -93,6 +110,31 @@ public final class TestDataset implements AutoCloseable {
         } catch (InterruptedException interrupt) {
             throw HollowcastException.interrupted(interrupt);
         }
+        return refreshed();
+    }
+
+    /**
+     * Replaces the records of the types of some objects, and of those that they refer to, as a {@link Producer} does.
+     * Their classes need an annotation for the key. When it returns, all consumers have seen the new version.
+     */
+    public TestDataset publish(Collection<?> objects) {
+        return publish(Producer.builder(url()), objects);
+    }
+
+    /** Like {@link #publish(Collection)}, for a class whose key is given: its fields, separated by commas. */
+    public <T> TestDataset publish(Class<T> type, String key, Collection<? extends T> objects) {
+        return publish(Producer.builder(url()).types(type).key(type, key.split(",")), objects);
+    }
+
+    private TestDataset publish(ProducerBuilder producer, Collection<?> objects) {
+        producer.like = hasDeparted ? null : expected;
+        objects.forEach(object -> producer.types(object.getClass()));
+        producer.stateDirectory(Path.of(stateDirectory())).allowShrink().build()
+                .runCycle(cycle -> objects.forEach(cycle::add));
+        return refreshed();
+    }
+
+    private TestDataset refreshed() {
         for (Consumer consumer : consumers) {
             try {
                 consumer.refresh();
@@ -124,13 +166,26 @@ public final class TestDataset implements AutoCloseable {
         consumers.forEach(Consumer::close);
     }
 
+    /** A test of a refusal contradicts the expectation on purpose, with another key or with {@link #columns}. */
+    private boolean fitsExpectation(String type, String key) {
+        Map<String, String> kinds = expected.columns(type);
+        hasDeparted |= expected.key(type) != null && !expected.key(type).equals(List.of(key.split(",")))
+                || stated.getOrDefault(type, Map.of()).entrySet().stream()
+                        .anyMatch(column -> !kinds.getOrDefault(column.getKey(), column.getValue())
+                                .equals(column.getValue()));
+        return !hasDeparted && !expected.text().isEmpty();
+    }
+
     /** The program refuses columns that the records lack. That is wanted only once, to report misspelled ones. */
-    private List<String> columnOptions(String type, String... records) {
+    private List<String> columnOptions(String type, boolean isDeclared, String... records) {
         Map<String, String> kinds = expected.columns(type);
         kinds.putAll(stated.getOrDefault(type, Map.of()));
         Set<String> columns = JsonColumns.of(String.join("\n", records), kinds);
         columns.addAll(unused.getOrDefault(type, List.of()));
         unused.remove(type);
+        if (isDeclared) {
+            columns.removeAll(expected.columns(type).keySet());
+        }
         return columns.stream().filter(kinds::containsKey)
                 .map(column -> "--column=" + type + "=" + column + "=" + kinds.get(column)).toList();
     }

@@ -34,6 +34,14 @@ class ReadmeIT extends Fixture {
                 "java -cp \"$JARS.jar\" Shop.java"));
     }
 
+    @Test
+    void theProducerWorksWithoutATemporaryFolder() throws Exception {
+        String program = codeIn("README.md", "java").stream().filter(code -> code.contains("class Catalogue")).findAny()
+                .orElseThrow();
+        contains("\nversion 2\nrefused by minimum count\n",
+                outputOf(program, "TMPDIR=absent java -Djava.io.tmpdir=absent -cp \"$JARS.jar\" Shop.java 2>errors"));
+    }
+
     private static List<String> codeIn(String page, String language) throws Exception {
         return Pattern.compile("(?s)```" + language + "\n(.*?)```").matcher(Files.readString(Path.of(page)))
                 .results().map(block -> block.group(1)).toList();

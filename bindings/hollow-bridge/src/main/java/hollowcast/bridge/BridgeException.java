@@ -9,6 +9,7 @@ public class BridgeException extends RuntimeException {
     }
 
     BridgeException(String message, Throwable cause) {
-        super(message + ": " + (cause instanceof BridgeException ? cause.getMessage() : cause), cause);
+        super(message + ": " + (cause instanceof BridgeException || cause instanceof IllegalArgumentException
+                ? cause.getMessage() : cause), cause);
     }
 }

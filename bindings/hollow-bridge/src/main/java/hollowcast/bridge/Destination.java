@@ -1,19 +1,20 @@
 package hollowcast.bridge;
 
 import com.netflix.hollow.core.read.engine.HollowReadStateEngine;
+import hollowcast.Internal;
+import hollowcast.Internal.Outcome;
 import java.io.IOException;
-import java.io.Writer;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** The dataset of Hollowcast, which is read and written by the program {@code hollowcast}. */
 final class Destination {
     private static final String TAG = "hollow.version";
     private static final Pattern TAG_IN_JSON = Pattern.compile("\"" + Pattern.quote(TAG) + "\":\"(-?\\d+)\"");
+    private static final Pattern RECORD_TYPE = Pattern.compile("(?m)^struct (\\w+) @\\w+ \\$key\\(");
     private static final String ACCEPT_BREAK = "--accept-break";
     /** Hollow's producer has decided what a version contains. */
     private static final List<String> ALLOWANCES =
@@ -24,15 +25,6 @@ final class Destination {
     private final boolean acceptsBreak;
     private final List<String> publishOptions;
     private final List<String> storeOptions = new ArrayList<>();
-
-    private record Outcome(int status, String output, String errors) {
-        String checkedOutput() {
-            if (status != 0) {
-                throw new BridgeException("hollowcast ended with status " + status + ": " + errors.strip());
-            }
-            return output;
-        }
-    }
 
     Destination(String url, List<String> options) {
         this.url = url;
@@ -49,13 +41,13 @@ final class Destination {
 
     /** Returns the versions of Hollow that were published, the last one first. */
     List<Long> hollowVersions() throws InterruptedException {
-        Outcome versions = run(List.of("versions", url, "--json"), storeOptions);
-        if (versions.status == NOT_FOUND || versions.checkedOutput().strip().equals("[]")) {
+        Outcome versions = run("versions", url, "--json");
+        if (versions.status() == NOT_FOUND || checkedOutput(versions).strip().equals("[]")) {
             return List.of();
         }
         var found = new ArrayList<Long>();
         // A rollback copies old tags. If they counted, a restart would publish the bad version again.
-        for (String version : versions.output.split("\"restores\":")) {
+        for (String version : versions.output().split("\"restores\":")) {
             Matcher tag = TAG_IN_JSON.matcher(version);
             if (version.startsWith("null") && tag.find()) {
                 found.add(Long.valueOf(tag.group(1)));
@@ -70,77 +62,35 @@ final class Destination {
 
     /** Publishes all records, and returns what the program says about it. */
     String publish(HollowReadStateEngine state, long version) throws IOException, InterruptedException {
-        var command = new ArrayList<>(List.of("publish", url, "--tag", TAG + "=" + version));
-        command.addAll(ALLOWANCES);
-        Outcome stored = run(List.of("schema", url), storeOptions);
-        Declarations schema = Declarations.parse(stored.status == NOT_FOUND ? "" : stored.checkedOutput());
-        Mapping mapping;
+        var arguments = new ArrayList<>(List.of(url, "--tag", TAG + "=" + version));
+        arguments.addAll(ALLOWANCES);
+        arguments.addAll(publishOptions);
+        Outcome schema = run("schema", url);
+        // A type that Hollow has dropped loses its records.
+        List<String> stored = RECORD_TYPE.matcher(schema.status() == NOT_FOUND ? "" : checkedOutput(schema)).results()
+                .map(type -> type.group(1)).toList();
+        var records = Types.records(state);
+        Outcome outcome = Internal.publish(records, state.getAllTypes(), stored, arguments);
+        // The option would cost a version without a break its delta.
+        if (acceptsBreak && outcome.status() != 0 && outcome.errors().contains(ACCEPT_BREAK)) {
+            arguments.add(ACCEPT_BREAK);
+            outcome = Internal.publish(records, state.getAllTypes(), List.of(), arguments);
+        }
+        return (checkedOutput(outcome) + outcome.errors()).strip();
+    }
+
+    private Outcome run(String... arguments) throws InterruptedException {
         try {
-            mapping = new Mapping(state, schema);
-        } catch (Declarations.Conflict conflict) {
-            if (!acceptsBreak) {
-                throw new BridgeException(conflict.getMessage() + "; if the consumers are ready for that, pass the"
-                        + " option " + ACCEPT_BREAK + " of publish");
-            }
-            schema = new Declarations();
-            mapping = new Mapping(state, schema);
-            command.add(ACCEPT_BREAK);
-        }
-        try (var folder = new TemporaryFolder()) {
-            command.addAll(List.of("--schema", Files.writeString(folder.file("hollow.capnp"), schema.text()) + ""));
-            for (String type : schema.recordTypes()) {
-                Path file = folder.file(type + ".jsonl");
-                try (Writer out = Files.newBufferedWriter(file)) {
-                    mapping.write(type, out);
-                }
-                command.add(type + "=" + file);
-            }
-            Outcome outcome = run(command, publishOptions);
-            return (outcome.checkedOutput() + outcome.errors).strip();
-        }
-    }
-
-    private static Outcome run(List<String> arguments, List<String> options) throws InterruptedException {
-        String given = System.getenv("HOLLOWCAST_PROGRAM");
-        var command = new ArrayList<>(List.of(given == null || given.isEmpty() ? "hollowcast" : given));
-        command.addAll(arguments);
-        command.addAll(options);
-        try (var folder = new TemporaryFolder()) {
-            Path output = folder.file("output");
-            Path errors = folder.file("errors");
-            Process process = new ProcessBuilder(command).redirectOutput(output.toFile())
-                    .redirectError(errors.toFile()).start();
-            try {
-                process.getOutputStream().close();
-                return new Outcome(process.waitFor(), Files.readString(output), Files.readString(errors));
-            } finally {
-                process.destroy();
-            }
+            return Internal.run(Stream.concat(Stream.of(arguments), storeOptions.stream()).toList());
         } catch (IOException failure) {
-            throw new BridgeException("hollowcast cannot be run; put it on the PATH, or set HOLLOWCAST_PROGRAM",
-                    failure);
+            throw new BridgeException("hollowcast cannot be run", failure);
         }
     }
 
-    private static final class TemporaryFolder implements AutoCloseable {
-        private final Path path;
-        private final List<Path> files = new ArrayList<>();
-
-        TemporaryFolder() throws IOException {
-            path = Files.createTempDirectory("hollow-bridge");
+    private static String checkedOutput(Outcome outcome) {
+        if (outcome.status() != 0) {
+            throw new BridgeException("hollowcast ended with status " + outcome.status() + ": " + outcome.errors());
         }
-
-        Path file(String name) {
-            files.add(path.resolve(name));
-            return path.resolve(name);
-        }
-
-        @Override
-        public void close() throws IOException {
-            for (Path file : files) {
-                Files.deleteIfExists(file);
-            }
-            Files.delete(path);
-        }
+        return outcome.output();
     }
 }

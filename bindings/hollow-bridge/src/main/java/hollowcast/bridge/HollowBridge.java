@@ -15,7 +15,7 @@ import java.util.Objects;
  * new HollowBridge(blobRetriever, announcementWatcher, "s3://bucket/movies").follow();
  * }</pre>
  *
- * <p>It runs the program HOLLOWCAST_PROGRAM, or else {@code hollowcast} from the PATH, and writes to the
+ * <p>It runs the program {@code hollowcast}, which it finds as a consumer does, and writes to the
  * {@link System.Logger} {@code hollowcast.bridge}. Run one bridge for a dataset, in one thread.
  */
 public final class HollowBridge {

@@ -38,7 +38,7 @@ final class Roots {
         return found;
     }
 
-    static boolean hasKey(HollowTypeReadState type) {
+    private static boolean hasKey(HollowTypeReadState type) {
         return type.getSchema() instanceof HollowObjectSchema schema && schema.getPrimaryKey() != null;
     }
 

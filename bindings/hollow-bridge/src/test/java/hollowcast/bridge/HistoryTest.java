@@ -161,7 +161,7 @@ class HistoryTest extends Fixture {
         assertEquals(0, newest().table("Shop").size());
 
         produce(producer(), new ItemWithText());
-        refuses(bridge, "Item.stock has changed from Int64? to Text", "--accept-break");
+        refuses(bridge, "Item.stock", "from Int64 to Text", "--accept-break");
         bridge("--accept-break").catchUp();
         assertEquals(Map.of("id", 1L, "stock", "plenty"), newest().table("Item").get(1).toMap());
     }

@@ -146,7 +146,7 @@ class MappingTest extends Fixture {
         produce(producer(), new Balance());
         refuses(bridge(), "field account", "key of Balance");
         produce(producer(), "half of a pair: \uD83C");
-        refuses(bridge(), "String.jsonl", "surrogate");
+        refuses(bridge(), "String.value", "surrogate");
 
         HollowObjectSchema node = recursive("Node");
         write(engine -> chain(engine, node, 10_000), node);

@@ -188,7 +188,7 @@ class SameAnswersTest extends Fixture {
         return record.getString("country") + " " + record.getInt("zone");
     }
 
-    private Actor actor(int number) {
+    Actor actor(int number) {
         var actor = new Actor();
         actor.id = number == 0 ? Long.MAX_VALUE : random.nextLong();
         actor.name = orNull(text());
@@ -202,7 +202,7 @@ class SameAnswersTest extends Fixture {
         return place;
     }
 
-    private Movie movie(int id, List<Actor> actors) {
+    Movie movie(int id, List<Actor> actors) {
         var movie = new Movie();
         movie.id = id;
         movie.title = orNull(text());

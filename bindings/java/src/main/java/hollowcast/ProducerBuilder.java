@@ -1,0 +1,128 @@
+package hollowcast;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+
+/** The options of a {@link Producer}. Checks and rollouts take the values of {@code hollowcast publish}. */
+public final class ProducerBuilder {
+    final String url;
+    final Set<Class<?>> types = new LinkedHashSet<>();
+    final Map<Class<?>, List<String>> keys = new HashMap<>();
+    final Map<Class<?>, String> typeNames = new HashMap<>();
+    final List<String> arguments = new ArrayList<>();
+    Boolean likeHollow;
+    Path stateDirectory;
+    Path program;
+    /** The schema of generated code, which {@link TestDataset} prefers to that of the classes. */
+    Expectation like;
+
+    ProducerBuilder(String url) {
+        this.url = Objects.requireNonNull(url);
+    }
+
+    /** Names classes of records, so that their types exist without objects, and {@link #build} checks them. */
+    public ProducerBuilder types(Class<?>... classes) {
+        types.addAll(List.of(classes));
+        return this;
+    }
+
+    /** Sets the key of a class, instead of an annotation. Without fields, the class has no key. */
+    public ProducerBuilder key(Class<?> type, String... fields) {
+        keys.put(type, List.of(fields));
+        return this;
+    }
+
+    /** Sets the name of the type for a class. By default, it is the simple name of the class. */
+    public ProducerBuilder typeName(Class<?> type, String name) {
+        typeNames.put(type, Objects.requireNonNull(name));
+        return this;
+    }
+
+    /**
+     * Sets whether objects are stored as Netflix Hollow and the bridge store them, which continues a bridged dataset.
+     * By default they are if one of the classes has an annotation of Hollow.
+     */
+    public ProducerBuilder likeHollow(boolean isLikeHollow) {
+        likeHollow = isLikeHollow;
+        return this;
+    }
+
+    /** Refuses a version in which a type has fewer records. */
+    public ProducerBuilder minCount(String type, long records) {
+        return arguments("--min-count=" + type + "=" + records);
+    }
+
+    /** Refuses a version that loses more records: {@code 10%}, {@code 1000} or {@code Movie=10%}. */
+    public ProducerBuilder maxShrink(String limit) {
+        return arguments("--max-shrink=" + limit);
+    }
+
+    /** Refuses records that fail a filter: {@code price>0} or {@code Item:name!=null}. */
+    public ProducerBuilder require(String filter) {
+        return arguments("--require=" + filter);
+    }
+
+    /** Refuses records of a type that have the same values in these fields. */
+    public ProducerBuilder unique(String type, String... fields) {
+        return arguments("--unique=" + type + ":" + String.join(",", fields));
+    }
+
+    /** Refuses references to records that do not exist. */
+    public ProducerBuilder noDangling() {
+        return arguments("--no-dangling");
+    }
+
+    /** Allows a complete cycle to remove more than half of the keys of a type, or all of them. */
+    public ProducerBuilder allowShrink() {
+        return arguments("--allow-shrink", "--allow-empty");
+    }
+
+    /** Releases each version in a rollout, such as {@code canary:10m,10%:20m,100%}. */
+    public ProducerBuilder plan(String plan) {
+        return arguments("--plan=" + plan);
+    }
+
+    /** Publishes versions, but keeps consumers at theirs until an operator releases them. */
+    public ProducerBuilder holdBack(String reason) {
+        return arguments("--hold-back=" + reason);
+    }
+
+    /** Sets the state directory, where the program keeps the last version. The default is HOLLOWCAST_STATE_DIR. */
+    public ProducerBuilder stateDirectory(Path folder) {
+        stateDirectory = folder;
+        return this;
+    }
+
+    /** Sets the program {@code hollowcast}. By default, it is found as for a consumer. */
+    public ProducerBuilder program(Path path) {
+        program = path;
+        return this;
+    }
+
+    /** Adds any other arguments of {@code hollowcast publish}, such as {@code "--deltas", "fields"}. */
+    public ProducerBuilder arguments(String... further) {
+        arguments.addAll(List.of(further));
+        return this;
+    }
+
+    /**
+     * Returns a producer, without reading or writing the dataset.
+     *
+     * @throws IllegalArgumentException if a class of {@link #types} cannot be stored
+     */
+    public Producer build() {
+        var copy = new ProducerBuilder(url).stateDirectory(stateDirectory).program(program);
+        copy.keys.putAll(keys);
+        copy.typeNames.putAll(typeNames);
+        copy.arguments.addAll(arguments);
+        copy.likeHollow = likeHollow;
+        copy.like = like;
+        return new Producer(copy, Classes.of(types, copy));
+    }
+}
