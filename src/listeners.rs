@@ -30,6 +30,11 @@ impl<L: ?Sized> Listeners<L> {
         }
     }
 
+    /// Tells whether `holds` for a listener.
+    pub(crate) fn any(&self, holds: impl Fn(&L) -> bool) -> bool {
+        self.listeners.iter().any(|listener| holds(listener))
+    }
+
     /// Tells whether there are no listeners.
     pub(crate) fn is_empty(&self) -> bool {
         self.listeners.is_empty()

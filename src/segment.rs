@@ -1,4 +1,4 @@
-//! Sections in memory. The only module with unsafe code.
+//! Sections in memory. The only module with unsafe code, so it also has one system call of the agent.
 //!
 //! A **section** is one Cap'n Proto message with a single segment, in stream framing: a frame word `{u32 0, u32 words}`, then the message. A
 //! [`Segment`] keeps a section on the heap or maps it from a file. It never changes, so that threads share it without a lock.
@@ -19,9 +19,11 @@
 #![allow(unsafe_code)]
 #![deny(unsafe_op_in_unsafe_fn, clippy::undocumented_unsafe_blocks)]
 
-use std::fs::File;
+use std::fs::{File, Metadata};
 use std::io;
 use std::mem::MaybeUninit;
+use std::os::fd::OwnedFd;
+use std::os::unix::fs::MetadataExt;
 use std::ptr::NonNull;
 use std::sync::Arc;
 
@@ -58,14 +60,24 @@ const NESTING_LIMIT: i32 = 64;
 enum Memory {
     Heap(WordBuffer),
     /// The file stays open because closing it would release its shared lock.
-    File(Mmap, #[expect(dead_code, reason = "held for its lock")] File),
+    File(Mmap, File, Stamp),
+}
+
+/// The inode, length and time of modification of a file.
+#[derive(PartialEq, Eq)]
+struct Stamp(u64, u64, i64, i64);
+
+impl Stamp {
+    fn of(file: &Metadata) -> Self {
+        Self(file.ino(), file.len(), file.mtime(), file.mtime_nsec())
+    }
 }
 
 impl Memory {
     fn words(&self) -> &[u64] {
         match self {
             Self::Heap(words) => words,
-            Self::File(map, _) => bytemuck::cast_slice(map),
+            Self::File(map, ..) => bytemuck::cast_slice(map),
         }
     }
 }
@@ -102,9 +114,11 @@ impl Segment {
     /// # Errors
     /// [`SegmentError::Length`] and [`SegmentError::Frame`] if the file is not a section, [`SegmentError::Mapping`] if it cannot be mapped.
     pub(crate) fn mapped(file: File) -> Result<Self, SegmentError> {
-        let map = map_file(&file).map_err(|source| SegmentError::Mapping { source })?;
+        let failed = |source| SegmentError::Mapping { source };
+        let stamp = Stamp::of(&file.metadata().map_err(failed)?);
+        let map = map_file(&file).map_err(failed)?;
         let bytes = map.len() as u64;
-        Self::new(Memory::File(map, file), bytes)
+        Self::new(Memory::File(map, file, stamp), bytes)
     }
 
     fn new(memory: Memory, bytes: u64) -> Result<Self, SegmentError> {
@@ -142,12 +156,23 @@ impl Segment {
         matches!(self.memory, Memory::File(..))
     }
 
+    /// Tells whether nobody has truncated or written its file, against the rules of the state directory. Reads no byte of it.
+    pub(crate) fn is_intact(&self) -> bool {
+        let Memory::File(_, file, _) = &self.memory else { return true };
+        file.metadata().is_ok_and(|found| self.is_mapped_from(&found))
+    }
+
+    /// Tells whether `file` is the mapped one, and unchanged.
+    pub(crate) fn is_mapped_from(&self, file: &Metadata) -> bool {
+        matches!(&self.memory, Memory::File(_, _, stamp) if *stamp == Stamp::of(file))
+    }
+
     /// Reads a mapped section into memory, so that lookups do not wait for the disk. Takes about 10 ms a gigabyte if the page cache has it already.
     ///
     /// # Errors
     /// [`SegmentError::Mapping`] if the file cannot be read.
     pub fn prefault(&self) -> Result<(), SegmentError> {
-        let Memory::File(map, _) = &self.memory else { return Ok(()) };
+        let Memory::File(map, ..) = &self.memory else { return Ok(()) };
         match populate(map) {
             // The system cannot populate a mapping: Linux can since 5.14.
             Err(error) if error.kind() == io::ErrorKind::InvalidInput => {
@@ -410,6 +435,26 @@ fn populate(map: &Mmap) -> io::Result<()> {
 #[cfg(not(target_os = "linux"))]
 fn populate(_: &Mmap) -> io::Result<()> {
     Err(io::ErrorKind::InvalidInput.into())
+}
+
+/// Returns the status that `wait` has given for the process of `pidfd`. Linux tells it since 6.15.
+#[cfg(target_os = "linux")]
+pub(crate) fn exit_status(pidfd: &OwnedFd) -> Option<i32> {
+    use rustix::ioctl::{Opcode, Updater, ioctl, opcode};
+
+    /// The first edition of `struct pidfd_info`. It begins with a mask, and ends with the status.
+    type Info = [u64; 8];
+    const PIDFD_GET_INFO: Opcode = opcode::read_write::<Info>(0xFF, 11);
+    const PIDFD_INFO_EXIT: u64 = 1 << 3;
+    let mut info: Info = [PIDFD_INFO_EXIT, 0, 0, 0, 0, 0, 0, 0];
+    // SAFETY: the opcode contains the size of `Info`, and the kernel reads and writes no more than that. Any bytes are a valid `Info`.
+    unsafe { ioctl(pidfd, Updater::<PIDFD_GET_INFO, Info>::new(&mut info)) }.ok()?;
+    (info[0] & PIDFD_INFO_EXIT != 0).then_some((info[7] >> 32) as i32)
+}
+
+#[cfg(not(target_os = "linux"))]
+pub(crate) fn exit_status(_: &OwnedFd) -> Option<i32> {
+    None
 }
 
 /// Begins to load the cache line of `word`. Unlike a read, this does not hold up the instructions after it.

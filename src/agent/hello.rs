@@ -1,11 +1,10 @@
 //! The first lines of a reader: its format, and the options of its consumer.
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::io::AsyncRead;
-
-use super::Input;
-use crate::consumer::{ConsumerBuilder, PollOptions, Wait};
+use super::lines::{Input, Output, next};
+use crate::consumer::{ConsumerBuilder, Meter, PollOptions, Wait};
 use crate::error::{Error, ErrorKind, Result};
 use crate::identifiers::Version;
 use crate::state::{IndexDefinition, PARTIAL_TYPES};
@@ -23,14 +22,18 @@ pub(super) struct Hello {
     /// The content that the reader shows, if it had an agent before.
     pub(super) have: Option<String>,
     pub(super) pinned: Option<Version>,
+    /// Whether the reader answers `release`.
+    pub(super) releases: bool,
+    /// `None` unless the reader asks for metrics.
+    pub(super) meter: Option<Arc<Meter>>,
     /// All other lines.
     options: Vec<Vec<String>>,
 }
 
 impl Hello {
     /// Reads up to the line `start`. Returns `None` if the reader ends before.
-    pub(super) async fn read(input: &mut Input<impl AsyncRead + Unpin>) -> Result<Option<Self>> {
-        let Some(first) = input.next().await else { return Ok(None) };
+    pub(super) async fn read(input: &mut Input<'_>, output: &Output) -> Result<Option<Self>> {
+        let Some(first) = next(input, output).await else { return Ok(None) };
         if !first.starts_with(&["hello".to_owned(), FORMAT.to_owned()]) {
             return Err(invalid(format!(
                 "this agent expects `hello {FORMAT}`, but the reader began with `{}`; use the program hollowcast of the reader's release",
@@ -38,7 +41,7 @@ impl Hello {
             )));
         }
         let mut hello = Self::default();
-        while let Some(line) = input.next().await {
+        while let Some(line) = next(input, output).await {
             match (line[0].as_str(), &line[1..]) {
                 ("start", _) if hello.dataset.is_empty() => {
                     return Err(invalid("the reader named no dataset".to_owned()));
@@ -47,6 +50,9 @@ impl Hello {
                 ("dataset", [url, ..]) => hello.dataset = url.clone(),
                 ("program", [build, ..]) => hello.program = build.clone(),
                 ("have", [content, ..]) => hello.have = Some(content.clone()),
+                ("releases", _) => hello.releases = true,
+                ("metrics", label) => hello.meter = Some(Meter::new(label.first().map(String::as_str))),
+                ("leave" | "detach", _) => return Ok(None),
                 ("pinned", _) => hello.pinned = Some(Version(number(&line)?)),
                 _ if hello.options.len() == MOST_LINES => {
                     return Err(invalid(format!("the reader has more than {MOST_LINES} options")));

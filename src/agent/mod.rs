@@ -3,6 +3,9 @@
 //! One conversation is one [`Consumer`], so rings, vetoes, reports and crash loops mean the same as in Rust.
 
 mod hello;
+mod lines;
+mod multiplex;
+mod program;
 mod reader;
 mod waits;
 
@@ -10,22 +13,24 @@ use std::pin::pin;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use futures::FutureExt;
 use futures::future::BoxFuture;
-use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, BufReader};
+use futures::{FutureExt, StreamExt, stream};
+use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::{Notify, mpsc};
 
-use crate::consumer::{Consumer, ConsumerBuilder, HoldReason, Refresh, RefreshListener};
+pub use program::Program;
+
+use crate::cache::is_shortage;
+use crate::consumer::{Consumer, ConsumerBuilder, Family, HoldReason, Meter, Refresh, RefreshListener};
 use crate::environment::milliseconds;
 use crate::error::{Error, ErrorKind, Result};
 use crate::identifiers::Version;
-use crate::lines::{ABSENT, word, words};
+use crate::lines::{ABSENT, word};
 use hello::{Hello, number};
-use reader::{Answer, Output, QUEUE, Reader};
+use lines::{Input, Output, QUEUE};
+use reader::{Answer, Reader};
 use waits::Waits;
 
-/// The longest line of a reader. Its texts are reasons and URLs.
-const LONGEST_LINE: u64 = 1 << 20;
 /// How long the last lines wait for a reader that does not read.
 const FAREWELL: Duration = Duration::from_secs(5);
 
@@ -37,76 +42,138 @@ pub fn converse<'a>(
     output: impl AsyncWrite + Send + Unpin + 'a,
     open: impl FnOnce(&str) -> Result<ConsumerBuilder> + Send + 'a,
 ) -> BoxFuture<'a, ()> {
+    converse_with(Arc::default(), input, output, open)
+}
+
+/// As [`converse`], with a reader in `program`.
+#[doc(hidden)]
+pub fn converse_with<'a>(
+    program: Arc<Program>,
+    input: impl AsyncRead + Send + Unpin + 'a,
+    output: impl AsyncWrite + Send + Unpin + 'a,
+    open: impl FnOnce(&str) -> Result<ConsumerBuilder> + Send + 'a,
+) -> BoxFuture<'a, ()> {
     async move {
-        let (lines, writing) = Output::to(output);
-        let mut writing = pin!(writing);
-        let talked = tokio::select! {
-            talked = talk(Input(BufReader::new(input)), &lines, open) => talked,
-            () = &mut writing => unreachable!("the output is not closed yet"),
-        };
-        let closing = async {
-            if let Err(error) = talked {
-                lines.send(failure_line("error", &error)).await;
-            }
-            lines.close().await;
-        };
-        let _ = tokio::time::timeout(FAREWELL, futures::future::join(closing, writing)).await;
+        let (output, writing) = Output::to(output);
+        conduct(talk(lines::input(input), &output, program, open), &output, writing).await;
     }
     .boxed()
 }
 
-async fn talk(
-    mut input: Input<impl AsyncRead + Unpin>,
-    output: &Output,
-    open: impl FnOnce(&str) -> Result<ConsumerBuilder>,
-) -> Result<()> {
-    let Some(hello) = Hello::read(&mut input).await? else { return Ok(()) };
-    let builder = hello.apply(open(&hello.dataset)?)?;
-    let (answer, answers) = mpsc::channel(1);
-    let (request, requests) = mpsc::channel(QUEUE);
-    let (waits, queued) = Waits::new(output.clone());
-    let reader = Arc::new(Reader::new(&hello, output.clone(), answers));
-    let events = Arc::new(Events { output: output.clone(), refreshed: Notify::new() });
-    let builder = builder.remote(Arc::clone(&reader) as _).listener(Arc::clone(&events) as _);
-
-    let consumer = OnceLock::new();
-    let serving = async {
-        let started = builder.start().await?;
-        let consumer = consumer.get_or_init(|| started);
-        futures::join!(serve(consumer, &events, requests), waits::answer(consumer, output, queued));
-        Ok::<_, Error>(())
-    };
-    let listening = async {
-        while let Some(line) = input.next().await {
-            match Answer::of(&line) {
-                Some(found) => drop(answer.try_send(found)),
-                None if line[0] == "leave" => return true,
-                None if line[0] == "await" => waits.begin(&line),
-                // A reader may complain about each of its own requests. Only the first complaint counts.
-                None if line[0] == "problem" && request.capacity() < QUEUE / 2 => (),
-                // To wait for room would hold up the answer that the running request needs.
-                None if request.capacity() == 0 => return true,
-                None => drop(request.try_send(line)),
+/// As [`converse_with`], but `program` may ask for several conversations.
+#[doc(hidden)]
+pub fn converse_with_parent<'a>(
+    program: Arc<Program>,
+    input: impl AsyncRead + Send + Unpin + 'a,
+    output: impl AsyncWrite + Send + Unpin + 'a,
+    open: impl Fn(&str) -> Result<ConsumerBuilder> + Send + Sync + 'static,
+) -> BoxFuture<'a, ()> {
+    async move {
+        let (mut input, (output, writing)) = (lines::input(input), Output::to(output));
+        let talking = async {
+            let first = lines::next(&mut input, &output).await;
+            if matches!(first.as_deref(), Some([verb, format, ..]) if verb == "multiplex" && format == "1") {
+                multiplex::route(input, &output, &program, Arc::new(open)).await;
+                return Ok(());
             }
-        }
-        // Before the start is dropped, which would close the journal.
-        reader.note_death();
-        false
-    };
-    let has_left = tokio::select! {
-        served = serving => return served,
-        has_left = listening => has_left,
-    };
-    if let Some(consumer) = consumer.get().filter(|_| has_left) {
-        consumer.leave().await;
+            talk(stream::iter(first).chain(input).boxed(), &output, program, open).await
+        };
+        conduct(talking, &output, writing).await;
     }
-    Ok(())
+    .boxed()
+}
+
+/// Writes the lines of a conversation, and the error with which it may end.
+async fn conduct(
+    talking: impl Future<Output = Result<()>>,
+    output: &Output,
+    writing: impl Future<Output = ()>,
+) {
+    let mut writing = pin!(writing);
+    let talked = tokio::select! {
+        talked = talking => talked,
+        () = &mut writing => unreachable!("the output is not closed yet"),
+    };
+    let closing = async {
+        if let Err(error) = talked {
+            output.send(failure_line("error", &error)).await;
+        }
+        output.close().await;
+    };
+    let _ = tokio::time::timeout(FAREWELL, futures::future::join(closing, writing)).await;
+}
+
+/// Runs a consumer until its start fails or the reader ends the conversation.
+fn talk<'a, 'i: 'a>(
+    mut input: Input<'i>,
+    output: &'a Output,
+    program: Arc<Program>,
+    open: impl FnOnce(&str) -> Result<ConsumerBuilder> + Send + 'a,
+) -> BoxFuture<'a, Result<()>> {
+    async move {
+        let Some(hello) = Hello::read(&mut input, output).await? else { return Ok(()) };
+        let mut builder = hello.apply(open(&hello.dataset)?)?;
+        let (answer, answers) = mpsc::channel(1);
+        let (request, requests) = mpsc::channel(QUEUE);
+        let (waits, queued) = Waits::new(output.clone());
+        let reader = Reader::new(&hello, program, output.clone(), answers);
+        // The meter must have counted a refresh before the reader is told of it.
+        if let Some(meter) = &hello.meter {
+            builder = builder.listener(Arc::clone(meter) as _);
+        }
+        let events =
+            Arc::new(Events { output: output.clone(), refreshed: Notify::new(), meter: hello.meter });
+        let builder = builder.remote(Arc::clone(&reader) as _).listener(Arc::clone(&events) as _);
+
+        let consumer = OnceLock::new();
+        let serving = async {
+            let started = builder.start().await?;
+            let consumer = consumer.get_or_init(|| started);
+            futures::join!(serve(consumer, &events, requests), waits::answer(consumer, output, queued));
+            Ok::<_, Error>(())
+        };
+        let listening = async {
+            while let Some(line) = lines::next(&mut input, output).await {
+                match Answer::of(&line) {
+                    Some(found) => drop(answer.try_send(found)),
+                    None if line[0] == "leave" => return true,
+                    None if line[0] == "detach" => return false,
+                    None if line[0] == "released" => reader.note_release(),
+                    None if line[0] == "await" => waits.begin(&line),
+                    // A reader may complain about each of its own requests. Only the first complaint counts.
+                    None if line[0] == "problem" && request.capacity() < QUEUE / 2 => (),
+                    // To wait for room would hold up the answer that the running request needs.
+                    None if request.capacity() == 0 => return true,
+                    None => drop(request.try_send(line)),
+                }
+            }
+            // Before the start is dropped, which would close the journal.
+            reader.note_end().await;
+            false
+        };
+        let has_left = tokio::select! {
+            served = serving => return served,
+            has_left = listening => has_left,
+        };
+        // Unread lines would hold up the conversations that share the input.
+        drop(input);
+        if let Some(consumer) = consumer.get().filter(|_| has_left) {
+            consumer.leave().await;
+        }
+        Ok(())
+    }
+    .boxed()
 }
 
 /// Answers the start and all requests in their order, and sends the status after each refresh.
 async fn serve(consumer: &Consumer, events: &Events, mut requests: mpsc::Receiver<Vec<String>>) {
-    let mut result = Some(Ok(()));
+    let (mut result, mut measured) = (Some(Ok(())), Vec::new());
     loop {
+        let families = events.meter.as_ref().map(|meter| meter.families(consumer)).unwrap_or_default();
+        if families != measured {
+            events.output.send(metrics_lines(&families)).await;
+            measured = families;
+        }
         events.output.send(status_line(consumer)).await;
         match result {
             Some(Ok(())) => events.output.send("done\n".to_owned()).await,
@@ -157,6 +224,19 @@ fn status_line(consumer: &Consumer) -> String {
     format!("status {confirmed_at} {} {} {hold}\n", consumer.newest(), consumer.target())
 }
 
+fn metrics_lines(families: &[Family]) -> String {
+    let mut lines = "metrics\n".to_owned();
+    for Family { name, kind, help, samples } in families {
+        lines += &format!("family {name} {kind} {}\n", word(help));
+        for sample in samples {
+            let labels: String =
+                sample.labels.iter().map(|(label, text)| format!(" {label} {}", word(text))).collect();
+            lines += &format!("sample {} {}{labels}\n", sample.name, sample.value);
+        }
+    }
+    lines + "end\n"
+}
+
 fn failure_line(verb: &str, error: &Error) -> String {
     let kind = match error.kind() {
         ErrorKind::NotFound => "not-found",
@@ -166,13 +246,16 @@ fn failure_line(verb: &str, error: &Error) -> String {
         ErrorKind::Corrupt | ErrorKind::Untrusted => "corrupt",
         ErrorKind::Cancelled | ErrorKind::Internal => "internal",
     };
-    format!("{verb} {kind} {}\n", word(&error.to_string()))
+    let hint =
+        if is_shortage(error) { "; the reader's mappings of old versions may hold the space" } else { "" };
+    format!("{verb} {kind} {}\n", word(&format!("{error}{hint}")))
 }
 
 /// Tells the reader of refreshes.
 struct Events {
     output: Output,
     refreshed: Notify,
+    meter: Option<Arc<Meter>>,
 }
 
 impl RefreshListener for Events {
@@ -184,22 +267,5 @@ impl RefreshListener for Events {
     fn failed(&self, error: &Error) {
         self.output.tell(failure_line("failure", error));
         self.refreshed.notify_one();
-    }
-}
-
-/// The lines of a reader.
-struct Input<R>(BufReader<R>);
-
-impl<R: AsyncRead + Unpin> Input<R> {
-    /// Returns the words of the next line that has some; `None` at the end, and after a line that is too long.
-    async fn next(&mut self) -> Option<Vec<String>> {
-        loop {
-            let mut line = Vec::new();
-            (&mut self.0).take(LONGEST_LINE).read_until(b'\n', &mut line).await.ok()?;
-            let found = words(&String::from_utf8_lossy(line.strip_suffix(b"\n")?));
-            if !found.is_empty() {
-                return Some(found);
-            }
-        }
     }
 }

@@ -1,19 +1,20 @@
 //! The reader as its consumer sees it: it gets a view, and answers.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
 use futures::FutureExt;
-use futures::future::BoxFuture;
-use tokio::io::{AsyncWrite, AsyncWriteExt};
-use tokio::sync::{Mutex, mpsc};
+use futures::future::{self, BoxFuture};
+use tokio::sync::{Mutex, Notify, mpsc};
 use xxhash_rust::xxh3::xxh3_64;
 
+use super::Program;
 use super::hello::Hello;
+use super::lines::Output;
 use crate::cache::SegmentStore;
 use crate::consumer::Remote;
 use crate::error::{Error, ErrorKind, Result};
-use crate::fleet::RemoteProgram;
+use crate::fleet::{Death, RemoteProgram};
 use crate::identifiers::Version;
 use crate::lines::word;
 use crate::loader::Loaded;
@@ -40,46 +41,17 @@ impl Answer {
     }
 }
 
-/// The most messages that wait for a reader, and the most requests that wait for its consumer.
-pub(super) const QUEUE: usize = 256;
-
-/// Sends lines to a reader. `None` ends the queue.
-#[derive(Clone)]
-pub(super) struct Output(mpsc::Sender<Option<String>>);
-
-impl Output {
-    /// Also returns the future that writes the lines, until [`Output::close`].
-    pub(super) fn to(mut stream: impl AsyncWrite + Unpin) -> (Self, impl Future<Output = ()>) {
-        let (sender, mut queue) = mpsc::channel::<Option<String>>(QUEUE);
-        let writing = async move {
-            while let Some(Some(lines)) = queue.recv().await {
-                // The input of a reader that is gone ends too, and tells whether it has left.
-                let _ = stream.write_all(lines.as_bytes()).await;
-                let _ = stream.flush().await;
-            }
-        };
-        (Self(sender), writing)
-    }
-
-    pub(super) async fn send(&self, lines: String) {
-        let _ = self.0.send(Some(lines)).await;
-    }
-
-    /// Sends news, unless the reader is far behind.
-    pub(super) fn tell(&self, line: String) {
-        let _ = self.0.try_send(Some(line));
-    }
-
-    pub(super) async fn close(&self) {
-        let _ = self.0.send(None).await;
-    }
-}
+/// The longest wait for the line `released`.
+const RELEASE: Duration = Duration::from_secs(10);
 
 pub(super) struct Reader {
     build: u64,
     have: Option<String>,
     pinned: Option<Version>,
-    has_died: AtomicBool,
+    program: Arc<Program>,
+    death: OnceLock<Death>,
+    /// `None` for a reader that does not answer `release`.
+    released: Option<Notify>,
     output: Output,
     exchange: Mutex<Exchange>,
 }
@@ -90,19 +62,45 @@ struct Exchange {
 }
 
 impl Reader {
-    pub(super) fn new(hello: &Hello, output: Output, answers: mpsc::Receiver<Answer>) -> Self {
-        Self {
+    pub(super) fn new(
+        hello: &Hello,
+        program: Arc<Program>,
+        output: Output,
+        answers: mpsc::Receiver<Answer>,
+    ) -> Arc<Self> {
+        let reader = Arc::new(Self {
             build: xxh3_64(hello.program.as_bytes()),
             have: hello.have.clone(),
             pinned: hello.pinned,
-            has_died: AtomicBool::new(false),
+            program,
+            death: OnceLock::new(),
+            released: hello.releases.then(Notify::new),
             output,
             exchange: Mutex::new(Exchange { answers, written: Written::default() }),
+        });
+        if hello.releases {
+            reader.program.add(&reader);
+        }
+        reader
+    }
+
+    /// Notes that the conversation has ended without a farewell.
+    pub(super) async fn note_end(&self) {
+        if let Some(death) = self.program.death().await {
+            let _ = self.death.set(death);
         }
     }
 
-    pub(super) fn note_death(&self) {
-        self.has_died.store(true, Ordering::Relaxed);
+    pub(super) fn note_release(&self) {
+        self.released.iter().for_each(Notify::notify_waiters);
+    }
+
+    /// Returns whether the reader can be asked.
+    async fn ask_to_release(&self) -> bool {
+        let Some(released) = self.released.as_ref().map(Notify::notified) else { return false };
+        let asked = future::join(self.output.send("release\n".to_owned()), released);
+        let _ = tokio::time::timeout(RELEASE, asked).await;
+        true
     }
 
     async fn show(
@@ -145,8 +143,8 @@ impl RemoteProgram for Reader {
         self.have.is_some()
     }
 
-    fn has_died(&self) -> bool {
-        self.has_died.load(Ordering::Relaxed)
+    fn death(&self) -> Option<Death> {
+        self.death.get().copied()
     }
 }
 
@@ -155,6 +153,21 @@ impl Remote for Reader {
     fn may_resume(&self, recorded: &Loaded) -> bool {
         self.have.as_ref().is_none_or(|have| *have == content(recorded))
             && self.pinned.is_none_or(|version| version == recorded.state.version())
+    }
+
+    fn begin_load(&self) -> Arc<()> {
+        Arc::clone(&self.program.loads)
+    }
+
+    /// The other readers of an agent on a socket share the disk, so they are asked too.
+    fn release(&self) -> BoxFuture<'_, bool> {
+        async move {
+            let neighbours = self.program.neighbours();
+            let readers = neighbours.iter().map(Arc::as_ref).chain([self]);
+            let asks: Vec<_> = readers.map(Self::ask_to_release).collect();
+            future::join_all(asks).await.contains(&true)
+        }
+        .boxed()
     }
 
     fn offer<'a>(

@@ -6,7 +6,7 @@ use futures::{StreamExt, stream};
 use tokio::sync::mpsc;
 
 use super::failure_line;
-use super::reader::Output;
+use super::lines::Output;
 use crate::consumer::Consumer;
 use crate::error::{Error, ErrorKind, Result};
 

@@ -45,6 +45,11 @@ impl StateDirectory {
         self.path().parent().filter(|_| self.is_signed()).unwrap_or(self.path())
     }
 
+    /// Returns the directory at [`StateDirectory::root`].
+    pub(crate) fn whole(&self) -> Self {
+        if self.is_signed() { self.twin() } else { self.clone() }
+    }
+
     /// Returns what a path in this directory needs before it to be one in [`StateDirectory::root`].
     pub(crate) fn within_root(&self) -> &'static str {
         if self.is_signed() { "signed/" } else { "" }

@@ -434,6 +434,7 @@ impl Shared {
         let loaded = follower.loaded().expect("there is a first state");
         Self {
             state: ArcSwap::new(Arc::clone(&loaded.state)),
+            manifest: ArcSwapOption::new(loaded.manifest.clone()),
             confirmed_at: ArcSwap::new(Arc::new(follower.confirmed_at())),
             pinned: ArcSwapOption::new(follower.pinned().map(Arc::new)),
             hold: ArcSwapOption::new(follower.hold().cloned().map(Arc::new)),

@@ -63,14 +63,17 @@ impl Shared {
         let compactor = &self.compactor;
         let is_due = move |state: &State| state.is_compaction_due(&compactor.thresholds_for(state));
         async move {
-            while is_due(&self.state.load()) {
+            let mut has_asked = false;
+            // The next version replaces a damaged state.
+            while is_due(&self.state.load()) && self.state.load().is_intact() {
                 match catch_panic(self.compact(compactor)).await {
                     Ok(Some(compacted)) => {
+                        has_asked = false;
                         compactor.listeners.tell(|listener| listener.compacted(&compacted));
                     }
                     Ok(None) => (),
                     Err(error) => {
-                        if self.follower.lock().await.make_room(&error).await {
+                        if self.follower.lock().await.make_room(&error, &mut has_asked).await {
                             continue;
                         }
                         tracing::warn!(%error, "the compaction failed; the state stays in use as it is");

@@ -195,7 +195,21 @@ impl Follower {
     pub(super) async fn refresh(&mut self) -> Result<Refresh> {
         let refreshed = self.read_and_move(self.pinned).await;
         self.loader.dataset().read_ahead([]);
+        if refreshed.is_ok() {
+            self.find_manifest().await;
+        }
         refreshed
+    }
+
+    /// Fetches the manifest of a state that a restart has found, if a listener needs it.
+    async fn find_manifest(&mut self) {
+        let Some(own) = self.own().filter(|own| own.manifest.is_none()) else { return };
+        if self.listeners.any(<dyn RefreshListener>::needs_manifest) {
+            let manifest = self.loader.manifest(own.state.dataset(), &own.reference).boxed().await;
+            if let Some(loaded) = &mut self.loaded {
+                loaded.manifest = manifest.ok().map(Arc::new);
+            }
+        }
     }
 
     /// Replaces the current state by its compacted form.

@@ -166,4 +166,10 @@ pub trait RefreshListener: Send + Sync {
     fn compaction_failed(&self, error: &Error) {
         let _ = error;
     }
+
+    /// Whether the consumer should fetch the manifest of its version also after a restart, which does without it.
+    #[doc(hidden)]
+    fn needs_manifest(&self) -> bool {
+        false
+    }
 }

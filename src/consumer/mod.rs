@@ -29,6 +29,7 @@ mod following;
 mod handles;
 mod kept;
 mod listener;
+mod meter;
 mod reaper;
 mod remote;
 mod source_position;
@@ -56,6 +57,8 @@ pub use builder::{ConsumerBuilder, Objection, Wait};
 pub use change::{ChangedKeys, StateChange};
 pub use error::ConsumerError;
 pub use listener::{Compacted, Refresh, RefreshListener, RefreshRoute, Replacement};
+#[doc(hidden)]
+pub use meter::{Family, Meter, Sample};
 pub use reaper::RetiredStates;
 pub(crate) use remote::Remote;
 
@@ -63,6 +66,7 @@ use crate::announce::Announcement;
 use crate::environment::Environment;
 use crate::error::Result;
 use crate::fleet::{Identity, Place, Reporter, Trouble, TroubleKind};
+use crate::format::Manifest;
 use crate::identifiers::Version;
 use crate::listeners::Listeners;
 use crate::log::Signed;
@@ -87,6 +91,8 @@ pub struct Consumer {
 
 struct Shared {
     state: ArcSwap<State>,
+    /// `None` after a restart, unless a listener needs it.
+    manifest: ArcSwapOption<Manifest>,
     confirmed_at: ArcSwap<SystemTime>,
     pinned: ArcSwapOption<Version>,
     hold: ArcSwapOption<Hold>,
@@ -431,6 +437,7 @@ impl Shared {
         {
             self.state.store(Arc::clone(&loaded.state));
         }
+        self.manifest.store(follower.loaded().and_then(|loaded| loaded.manifest.clone()));
         self.confirmed_at.store(Arc::new(follower.confirmed_at()));
         self.pinned.store(follower.pinned().map(Arc::new));
         self.hold.store(follower.hold().cloned().map(Arc::new));

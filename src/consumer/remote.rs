@@ -1,5 +1,7 @@
 //! A program in another process, for which an [agent](crate::agent) runs a consumer.
 
+use std::sync::Arc;
+
 use futures::future::BoxFuture;
 
 use crate::cache::SegmentStore;
@@ -11,6 +13,12 @@ use crate::loader::Loaded;
 pub(crate) trait Remote: RemoteProgram {
     /// Tells whether the program may start with a state that the host has recorded.
     fn may_resume(&self, recorded: &Loaded) -> bool;
+
+    /// Notes that a version is being loaded for the program, until the result is dropped.
+    fn begin_load(&self) -> Arc<()>;
+
+    /// Asks the program to unmap old versions, which hold their space even if they are evicted. Returns whether it can be asked.
+    fn release(&self) -> BoxFuture<'_, bool>;
 
     /// Asks the program to show a state, and returns its objection if it has one. An error blames no version.
     fn offer<'a>(

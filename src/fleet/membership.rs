@@ -47,8 +47,16 @@ pub(crate) trait RemoteProgram: Send + Sync {
     /// Tells whether the program has outlived an earlier agent, whose end is therefore no death.
     fn has_outlived(&self) -> bool;
 
-    /// Tells whether the program has ended without leaving.
-    fn has_died(&self) -> bool;
+    /// Tells whether the program has died.
+    fn death(&self) -> Option<Death>;
+}
+
+/// The circumstances of the death of a remote program.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Death {
+    /// Some of its consumers were loading a version. The others are not to blame.
+    InLoad,
+    Other,
 }
 
 /// Collects the events of a named consumer.
@@ -208,7 +216,11 @@ impl Membership {
     /// Leaves the journal to the next process. The end counts as a death only during a panic, or if the remote program has died.
     pub(super) fn close(&self) {
         let mut facts = self.facts();
-        let journal = if self.is_dying() { facts.after_death() } else { facts.journal.acquitted() };
+        let journal = if self.is_dying(facts.loading.is_some()) {
+            facts.after_death()
+        } else {
+            facts.journal.acquitted()
+        };
         facts.write(&journal);
         facts.slot = None;
     }
@@ -218,8 +230,9 @@ impl Membership {
         self.facts().save();
     }
 
-    fn is_dying(&self) -> bool {
-        std::thread::panicking() || self.remote.as_ref().is_some_and(|remote| remote.has_died())
+    fn is_dying(&self, is_loading: bool) -> bool {
+        let death = self.remote.as_ref().and_then(|remote| remote.death());
+        std::thread::panicking() || death.is_some_and(|death| is_loading || death == Death::Other)
     }
 
     /// Acquits each version that is served for long enough. Never returns.
@@ -351,7 +364,7 @@ pub(crate) struct Loading(Arc<Membership>, Arc<Neighbours>);
 
 impl Drop for Loading {
     fn drop(&mut self) {
-        if !self.0.is_dying() {
+        if !self.0.is_dying(true) {
             self.0.update(|facts| facts.loading = None);
         }
         self.1.end_load();

@@ -28,10 +28,10 @@ use std::time::{Duration, SystemTime};
 use futures::{StreamExt, TryStreamExt, stream};
 
 pub use crate::log::Place;
-pub(crate) use membership::{Identity, Loading, Membership, RemoteProgram};
+pub(crate) use membership::{Death, Identity, Loading, Membership, RemoteProgram};
 pub use parts::missing_parts;
 #[doc(hidden)]
-pub use process::expect_end;
+pub use process::{expect_end, expect_no_end};
 pub use report::{Report, Trouble, TroubleKind};
 pub(crate) use reporter::Reporter;
 pub use survey::{Standing, Stuck, Survey};

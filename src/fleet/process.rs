@@ -13,7 +13,17 @@ static GROUPS: Mutex<Vec<Weak<Neighbours>>> = Mutex::new(Vec::new());
 /// Notes that this process was told to end. This also covers consumers that are still starting, and so cannot [leave](crate::Consumer::leave).
 #[doc(hidden)]
 pub fn expect_end() {
-    IS_ENDING.store(true, Ordering::SeqCst);
+    set_ending(true);
+}
+
+/// Takes [`expect_end`] back, because the process lives on.
+#[doc(hidden)]
+pub fn expect_no_end() {
+    set_ending(false);
+}
+
+fn set_ending(is_ending: bool) {
+    IS_ENDING.store(is_ending, Ordering::SeqCst);
     locked(&GROUPS).iter().filter_map(Weak::upgrade).for_each(|neighbours| neighbours.save());
 }
 

@@ -247,6 +247,12 @@ impl State {
         tables.chain(self.indexes.iter().map(Index::memory_bytes)).sum()
     }
 
+    /// Tells whether no file of the state was truncated or written. Costs a system call for each.
+    pub(crate) fn is_intact(&self) -> bool {
+        let mut sections = self.tables.iter().flat_map(|table| table.mapped_sections());
+        sections.all(|section| section.segment().is_intact()) && self.indexes.iter().all(Index::is_intact)
+    }
+
     /// Tells whether all tables are empty.
     #[must_use]
     pub fn is_empty(&self) -> bool {

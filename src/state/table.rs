@@ -114,6 +114,12 @@ impl Table {
         Self::without_records(record_type.name.as_str().into(), keys, seed, width)
     }
 
+    /// Iterates over the sections of the base and of the steps that are files.
+    pub(super) fn mapped_sections(&self) -> impl Iterator<Item = &Arc<Section>> {
+        let base = self.base.shards().iter().flat_map(|shard| [shard.records.section(), &shard.keys_section]);
+        base.chain(self.applied.iter().flat_map(|step| step.held.iter().chain(&step.slots)))
+    }
+
     /// Returns an empty table of the same type.
     pub(crate) fn emptied(&self) -> Self {
         let (name, keys) = (Arc::clone(&self.name), Arc::clone(&self.keys));

@@ -1,34 +1,32 @@
 //! `agent` follows datasets for readers in other languages.
 
-use std::fs;
-use std::os::unix::fs::PermissionsExt;
-use std::path::Path;
-use std::sync::Arc;
+mod socket;
+
+use std::ffi::OsString;
+use std::os::unix::process::parent_id;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use clap::Args;
-use hollowcast::agent::converse;
+use hollowcast::agent::{Program, converse_with, converse_with_parent};
 use hollowcast::announce::Bus;
-use hollowcast::cache::StateDirectoryOptions;
+use hollowcast::cache::StateDirectory;
 use hollowcast::consumer::{Consumer, ConsumerBuilder};
-use hollowcast::environment::Environment;
 use hollowcast::error::without_secrets;
-use hollowcast::{Dataset, Error, ErrorKind};
-use tokio::net::{UnixListener, UnixStream};
-use tokio::signal::unix::{SignalKind, signal};
+use hollowcast::{Dataset, Error, ErrorKind, Store, fleet};
+use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::task::JoinSet;
 
 use crate::arguments::{Common, DatasetUrl};
-use crate::bus;
-use crate::exit::{self, Usage};
-use crate::output::message;
 use crate::session::memory;
+use crate::{bus, exit};
+use socket::Socket;
 
 /// The name of the socket in the state directory.
 const SOCKET: &str = "agent.sock";
-/// The pause after a connection could not be accepted, mostly for lack of file descriptors.
-const ACCEPT_RETRY: Duration = Duration::from_millis(100);
+/// A parent that lives this long after a signal was not meant to end. systemd waits 90 s.
+const LONGEST_STOP: Duration = Duration::from_secs(120);
 
 /// Follow datasets for programs in other languages, which map them from the state directory
 ///
@@ -45,7 +43,7 @@ pub(crate) struct Agent {
     /// Serve the parent process over standard input and output; it may ask for any dataset, and the agent ends with it
     #[arg(long, conflicts_with = "datasets")]
     stdio: bool,
-    /// Only tell by the exit status whether an agent listens in the state directory
+    /// Only tell by the exit status whether an agent answers in the state directory
     #[arg(long, conflicts_with_all = ["datasets", "stdio"])]
     check: bool,
 }
@@ -53,39 +51,69 @@ pub(crate) struct Agent {
 impl Agent {
     /// Serves readers until the process is told to end, or with `--stdio` until its parent ends.
     pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
+        let socket = || {
+            common
+                .state_dir
+                .clone()
+                .map_or_else(StateDirectory::default_path, Ok)
+                .map(|folder| folder.join(SOCKET))
+        };
+        if self.check {
+            return socket::check(&socket()?).await.map(|()| exit::DONE);
+        }
         let bus = common.bus.as_deref().map(bus::open_url).transpose()?;
-        let consumers = Consumers { common: common.clone(), bus };
-        // A signal for the parent reaches its children too, and the parent needs its agent to leave the fleet.
-        let (mut interrupt, mut terminate) =
-            (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
+        let consumers = Consumers { common: common.clone(), bus, stores: Mutex::default() };
+        let mut signals = Signals([signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?]);
         if self.stdio {
-            let open =
-                |url: &str| Ok(consumers.of(&DatasetUrl::from(std::ffi::OsString::from(url)).open(common)?));
-            converse(tokio::io::stdin(), tokio::io::stdout(), open).await;
+            let parent = Program::with_id(i32::try_from(parent_id()).ok());
+            let open = move |url: &str| Ok(consumers.of(&consumers.open(&OsString::from(url).into())?));
+            tokio::spawn(signals.expect_end_of_parent());
+            converse_with_parent(parent, tokio::io::stdin(), tokio::io::stdout(), open).await;
             // The runtime would wait for the thread that reads standard input.
             std::process::exit(exit::DONE.into());
         }
 
-        let segments = memory(common).open(StateDirectoryOptions::default(), &Environment::default())?;
-        let socket = segments.state_directory().expect("the memory is mapped").path().join(SOCKET);
-        if self.check {
-            UnixStream::connect(&socket)
-                .await
-                .with_context(|| format!("no agent listens on {}", socket.display()))?;
-            return Ok(exit::DONE);
+        let datasets = self.datasets.iter().map(|url| Ok((url.to_string(), consumers.open(url)?)));
+        let datasets = datasets.collect::<Result<Vec<_>>>()?;
+        let offer = Arc::new((consumers, datasets));
+        let (mut socket, mut conversations) =
+            (Socket::bind(socket()?, memory(common)).await?, JoinSet::new());
+        loop {
+            let stream = tokio::select! {
+                stream = socket.accept() => stream,
+                () = signals.next() => break,
+            };
+            while conversations.try_join_next().is_some() {}
+            let program = Program::with_id(stream.peer_cred().ok().and_then(|peer| peer.pid()));
+            let ((input, output), offer) = (stream.into_split(), Arc::clone(&offer));
+            conversations
+                .spawn(converse_with(program, input, output, move |url| offer.0.of_listed(&offer.1, url)));
         }
-        let datasets = self.datasets.iter().map(|url| Ok((url.to_string(), url.open(common)?)));
-        let datasets = datasets.collect::<Result<_>>()?;
-        let listener = listen(&socket).await?;
-        message(format_args!("listening on {}", socket.display()));
+        fleet::expect_end();
+        Ok(exit::DONE)
+    }
+}
+
+/// The signals that ask a process to end.
+struct Signals([Signal; 2]);
+
+impl Signals {
+    async fn next(&mut self) {
+        let [interrupt, terminate] = &mut self.0;
         tokio::select! {
-            () = accept(listener, Arc::new((consumers, datasets))) => (),
             _ = interrupt.recv() => (),
             _ = terminate.recv() => (),
         }
-        hollowcast::fleet::expect_end();
-        let _ = fs::remove_file(socket);
-        Ok(exit::DONE)
+    }
+
+    /// A signal for the parent often reaches its children too. The agent lives on, because the parent needs it to leave the fleet.
+    async fn expect_end_of_parent(mut self) {
+        loop {
+            self.next().await;
+            fleet::expect_end();
+            while tokio::time::timeout(LONGEST_STOP, self.next()).await.is_ok() {}
+            fleet::expect_no_end();
+        }
     }
 }
 
@@ -93,9 +121,21 @@ impl Agent {
 struct Consumers {
     common: Common,
     bus: Option<Arc<dyn Bus>>,
+    stores: Mutex<Vec<Store>>,
 }
 
 impl Consumers {
+    /// The datasets of one folder share a client, with its certificates, credentials and connections.
+    fn open(&self, url: &DatasetUrl) -> hollowcast::Result<Dataset> {
+        let dataset = url.open(&self.common)?;
+        let mut stores = self.stores.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(store) = stores.iter().find(|store| store.url() == dataset.store().url()) {
+            return store.dataset(dataset.name());
+        }
+        stores.push(dataset.store().clone());
+        Ok(dataset)
+    }
+
     fn of(&self, dataset: &Dataset) -> ConsumerBuilder {
         let builder = Consumer::builder(dataset).memory(memory(&self.common));
         self.bus.iter().fold(builder, |builder, bus| builder.bus(&**bus))
@@ -112,31 +152,5 @@ impl Consumers {
                 format!("the agent does not offer {url}, only {known}; add it to the arguments of the agent");
             Error::new(ErrorKind::Invalid, text)
         })
-    }
-}
-
-async fn listen(socket: &Path) -> Result<UnixListener> {
-    let shown = socket.display();
-    if UnixStream::connect(socket).await.is_ok() {
-        return Err(
-            Usage(format!("another agent listens on {shown}: end it, or pass another --state-dir")).into()
-        );
-    }
-    let _ = fs::remove_file(socket);
-    let listener = UnixListener::bind(socket).with_context(|| format!("cannot listen on {shown}"))?;
-    fs::set_permissions(socket, fs::Permissions::from_mode(0o660))?;
-    Ok(listener)
-}
-
-async fn accept(listener: UnixListener, offer: Arc<(Consumers, Vec<(String, Dataset)>)>) {
-    let mut conversations = JoinSet::new();
-    loop {
-        while conversations.try_join_next().is_some() {}
-        let Ok((stream, _)) = listener.accept().await else {
-            tokio::time::sleep(ACCEPT_RETRY).await;
-            continue;
-        };
-        let ((input, output), offer) = (stream.into_split(), Arc::clone(&offer));
-        conversations.spawn(converse(input, output, move |url| offer.0.of_listed(&offer.1, url)));
     }
 }

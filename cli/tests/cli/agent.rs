@@ -1,5 +1,14 @@
 //! The conversation with `hollowcast agent`. The readers in `bindings` test what its views say.
 
+mod damage;
+#[cfg(target_os = "linux")]
+mod ends;
+#[cfg(feature = "services")]
+mod metrics;
+mod multiplex;
+mod room;
+mod socket;
+
 use std::fs;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::os::unix::net::UnixStream;
@@ -58,6 +67,11 @@ impl Reader {
         writeln!(self.output, "{lines}").unwrap();
     }
 
+    /// Returns the next line; an empty one at the end.
+    fn any_line(&mut self) -> String {
+        self.input.by_ref().lines().next().map(Result::unwrap).unwrap_or_default()
+    }
+
     /// Returns the next line that is not about the status.
     pub(crate) fn line(&mut self) -> String {
         let mut lines = self.input.by_ref().lines().map(Result::unwrap);
@@ -69,6 +83,11 @@ impl Reader {
     #[track_caller]
     fn view(&mut self) -> View {
         let first = self.line();
+        self.view_from(&first)
+    }
+
+    #[track_caller]
+    fn view_from(&mut self, first: &str) -> View {
         let ["view", version, _, content, history] = first.split(' ').collect::<Vec<_>>()[..] else {
             panic!("expected a view, found {first:?}");
         };
@@ -194,11 +213,11 @@ fn files_that_a_reader_misses_are_written_again() {
     reader.say("refresh");
     reader.shows(2);
     publish_next(&sandbox, "Fraport");
-    fs::remove_dir_all(sandbox.state_directory().join("segments")).unwrap();
     let are_there = |view: &View| view.files.iter().all(|file| sandbox.state_directory().join(file).exists());
 
     reader.say("refresh");
-    assert!(!are_there(&reader.view()));
+    assert!(are_there(&reader.view()));
+    fs::remove_dir_all(sandbox.state_directory().join("segments")).unwrap();
     reader.say("failed no%20such%20file");
     assert!(reader.line().starts_with("error unavailable the%20reader%20cannot%20map%20version%203"));
     reader.say("refresh");

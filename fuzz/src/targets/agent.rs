@@ -1,17 +1,30 @@
 //! The lines that a reader sends to its agent.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use hollowcast::Consumer;
-use hollowcast::agent::converse;
+use hollowcast::agent::converse_with_parent;
 use hollowcast::consumer::Memory;
 use tokio::io::AsyncWriteExt;
 
 use crate::sample::SAMPLE;
 
-/// The first words of the agent's lines outside of views.
-const VERBS: [&str; 7] = ["awaited", "done", "error", "failure", "refreshed", "status", "view"];
+/// The first words of the agent's lines outside of views and metrics.
+const VERBS: [&str; 11] = [
+    "awaited",
+    "close",
+    "done",
+    "error",
+    "failure",
+    "metrics",
+    "pong",
+    "refreshed",
+    "release",
+    "status",
+    "view",
+];
 
 /// Sends the input line by line, and lets the agent do its work after each. Any URL stands for the sample.
 pub(super) fn conversation(input: &[u8]) -> Result<()> {
@@ -24,9 +37,9 @@ pub(super) fn conversation(input: &[u8]) -> Result<()> {
                 tokio::time::sleep(Duration::from_millis(10)).await;
             }
         };
-        let memory = Memory::Mapped(Some(directory.path().into()));
-        let open = move |_: &str| Ok(Consumer::builder(dataset).memory(memory));
-        tokio::join!(reader, converse(received, &mut output, open));
+        let (memory, dataset) = (Memory::Mapped(Some(directory.path().into())), dataset.clone());
+        let open = move |_: &str| Ok(Consumer::builder(&dataset).memory(memory.clone()));
+        tokio::join!(reader, converse_with_parent(Arc::default(), received, &mut output, open));
         Ok(())
     })?;
     let output = String::from_utf8(output).expect("the agent writes text");
@@ -39,12 +52,21 @@ pub(super) fn conversation(input: &[u8]) -> Result<()> {
 fn verbs_of(output: &str) -> Vec<&str> {
     assert!(output.bytes().all(|byte| matches!(byte, b' '..=b'~' | b'\n')), "all text is printable ASCII");
     assert!(output.is_empty() || output.ends_with('\n'), "the last line is complete");
-    let (mut lines, mut verbs) = (output.lines(), Vec::new());
+    let (first, numbered) = output
+        .split_once("multiplexed\n")
+        .filter(|(first, _)| first.lines().all(|line| line == "pong"))
+        .unwrap_or((output, ""));
+    let numbered = numbered.lines().map(|line| {
+        let (number, line) = line.split_once(' ').expect("a line has the number of its conversation");
+        assert!(number.parse::<u64>().is_ok(), "{number:?} is a number");
+        line
+    });
+    let (mut lines, mut verbs) = (first.lines().chain(numbered), Vec::new());
     while let Some(line) = lines.next() {
         let words: Vec<_> = line.split(' ').collect();
         assert!(VERBS.contains(&words[0]) && !words.contains(&""), "the protocol has the line {line:?}");
         match words[0] {
-            "view" => assert!(lines.any(|line| line == "end"), "a view has an end"),
+            "view" | "metrics" => assert!(lines.any(|line| line == "end"), "a block has an end"),
             "error" | "failure" => assert_eq!(words.len(), 3, "the text of an error is one word"),
             _ => {}
         }

@@ -58,6 +58,13 @@ startupProbe:
   periodSeconds: 1
   timeoutSeconds: 5
   failureThreshold: 60
+# Readers cannot replace a sidecar that hangs.
+livenessProbe:
+  exec: { command: [hollowcast, agent, --check] }
+  periodSeconds: 8
+  timeoutSeconds: 5
+  failureThreshold: 3
+  terminationGracePeriodSeconds: 1
 env:
   {{- $settings := dict "env" $agent.env "config" dict "state" (dict "emptyDir" (dict "sizeLimit" $agent.size)) }}
   {{- include "hollowcast.variables" (dict "role" "agent" "settings" $settings "Values" .Values) | nindent 2 }}

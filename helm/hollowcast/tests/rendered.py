@@ -194,7 +194,8 @@ class Sidecars(unittest.TestCase):
         for spec in self.pods.values():
             agent, *others = spec["initContainers"] + spec["containers"]
             self.assertEqual(agent["restartPolicy"], "Always")
-            self.assertEqual(agent["startupProbe"]["exec"]["command"], ["hollowcast", "agent", "--check"])
+            for probe in ["startupProbe", "livenessProbe"]:
+                self.assertEqual(agent[probe]["exec"]["command"], ["hollowcast", "agent", "--check"])
             [state] = agent["volumeMounts"]
             self.assertIn({"name": "HOLLOWCAST_STATE_DIR", "value": state["mountPath"]}, agent["env"])
             for container in others:

@@ -47,8 +47,9 @@ impl Follower {
     }
 
     /// Blames `version` for a death until the result is dropped.
-    pub(super) fn begin_load(&self, version: &ManifestReference) -> Option<Loading> {
-        self.membership.as_ref().map(|membership| membership.begin_load(version.version))
+    pub(super) fn begin_load(&self, version: &ManifestReference) -> (Option<Loading>, Option<Arc<()>>) {
+        let loading = self.membership.as_ref().map(|membership| membership.begin_load(version.version));
+        (loading, self.remote.as_ref().map(|remote| remote.begin_load()))
     }
 
     /// Tells the journal which content the number of `version` stands for.

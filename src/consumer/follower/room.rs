@@ -43,6 +43,7 @@ impl Follower {
         if self.now() >= misfit.retry_at
             || entry.snapshots.iter().any(is_new)
             || free_bytes(directory).await >= misfit.awaited_bytes
+            || self.ask_to_release().await && free_bytes(directory).await >= misfit.awaited_bytes
         {
             return Ok(());
         }
@@ -69,8 +70,13 @@ impl Follower {
         let Some((cause, error)) = too_small().zip(too_small()) else { return error };
         let free = free_bytes(directory).await;
         // The size is an estimate. If it was too low, the ups and downs of a shared disk must not cause a download each.
-        let awaited_bytes =
-            if free < needed_bytes { needed_bytes } else { free.saturating_add(needed_bytes / 4 + 1) };
+        // A remote program may have unmapped files only just now, which is worth one more try.
+        let is_late = self.remote.is_some() && self.misfits.iter().all(|misfit| misfit.target != *target);
+        let awaited_bytes = if free < needed_bytes || is_late {
+            needed_bytes
+        } else {
+            free.saturating_add(needed_bytes / 4 + 1)
+        };
         self.object(entry, target, &cause);
         let (snapshots, retry_at) = (entry.snapshots.clone(), self.now() + RETRY);
         self.misfits.retain(|misfit| misfit.target != *target);
@@ -94,7 +100,9 @@ impl Follower {
     }
 
     /// Frees the kept states if `error` is that of a full disk, so that their sections can be evicted. Returns whether another try may succeed.
-    pub(in crate::consumer) async fn make_room(&mut self, error: &Error) -> bool {
+    ///
+    /// A remote program is asked to do the same, unless the caller `has_asked` it after an earlier try.
+    pub(in crate::consumer) async fn make_room(&mut self, error: &Error, has_asked: &mut bool) -> bool {
         let of_index = error.downcast_ref().and_then(IndexError::of_cache);
         if !is_shortage(error) && !of_index.is_some_and(|error| is_shortage(error)) {
             return false;
@@ -115,7 +123,13 @@ impl Follower {
             held.collect::<Vec<_>>()
         });
         held.await.into_iter().for_each(|state| self.reaper.retire(state));
-        self.reaper.free().await || has_kept
+        let has_freed = self.reaper.free().await || has_kept;
+        !std::mem::replace(has_asked, true) && self.ask_to_release().await || has_freed
+    }
+
+    async fn ask_to_release(&self) -> bool {
+        let Some(remote) = &self.remote else { return false };
+        remote.release().await
     }
 
     /// Replaces the `error` of indexing `state` on a full disk by one with a size. Indexes are rarely larger than their records.

@@ -40,14 +40,14 @@ impl Follower {
     /// Moves to `target`. If the disk is full, the kept states make room for it.
     pub(super) async fn go(&mut self, entry: &LogEntry, target: &ManifestReference) -> Result<Transfer> {
         self.check_room(entry, target).await?;
-        let stays = self.serves(target);
+        let (stays, mut has_asked) = (self.serves(target), false);
         loop {
             let error = match self.try_to_go(entry, target).await {
                 Err(error) => error,
                 same if stays => return same,
                 moved => return moved.inspect(|_| self.note_fit(target)),
             };
-            if !self.make_room(&error).await {
+            if !self.make_room(&error, &mut has_asked).await {
                 return Err(self.note_misfit(entry, target, error).await);
             }
         }
@@ -59,7 +59,7 @@ impl Follower {
             return Ok(Transfer::default());
         }
         self.check_past(entry, target)?;
-        if let Some(kept) = self.kept.take(target) {
+        if let Some(kept) = self.kept.take(target).filter(|kept| kept.state.is_intact()) {
             let _loading = self.begin_load(target);
             self.tail.recorded().await;
             if let Err(error) = self.check_handles(&kept) {
@@ -73,14 +73,21 @@ impl Follower {
             return Ok(Transfer::kept());
         }
         let _loading = self.begin_load(target);
-        let (mut new, transfer) = self.load(entry, target).await?;
+        // Reading a file that was truncated would end the process.
+        let is_intact = self.loaded.as_ref().is_none_or(|loaded| loaded.state.is_intact());
+        if !is_intact {
+            tracing::warn!(
+                "files in use were changed in the state directory; loading the next version without them"
+            );
+        }
+        let (mut new, transfer) = self.load(entry, target, is_intact).await?;
         // From here on, the program can see the version (keeps semantics 36).
         self.tail.recorded().await;
         if self.own().is_none() {
             self.check_types(entry, self.loader.filter().unknown_to(new.state.schema())).await?;
         }
         let has_choice = self.loaded.is_some() || self.substitute(entry, target).is_some();
-        new.state = match self.indexed(Arc::clone(&new.state)).await {
+        new.state = match self.indexed(Arc::clone(&new.state), is_intact).await {
             Err(error) if has_choice && !error.is_of_host() => {
                 self.record_fallback(&new).await;
                 return Err(self.refuse_as_incompatible(&new, &error));
@@ -94,7 +101,12 @@ impl Follower {
     }
 
     /// Loads `target`. After a restart during a rollout, no state is kept for the way back, but the host may have recorded one.
-    async fn load(&self, entry: &LogEntry, target: &ManifestReference) -> Result<(Loaded, Transfer)> {
+    async fn load(
+        &self,
+        entry: &LogEntry,
+        target: &ManifestReference,
+        is_intact: bool,
+    ) -> Result<(Loaded, Transfer)> {
         if entry.rollout.as_ref().is_some_and(|rollout| rollout.before == *target)
             && let Some(recorded) = self.loader.recorded(entry.dataset, target).await
         {
@@ -103,17 +115,18 @@ impl Follower {
         if self.own().is_none() && self.loader.filter().part().is_some() {
             Box::pin(self.check_partial_types(entry, target)).await?;
         }
-        let moved = self.loader.move_to(self.own(), entry, target).await?;
+        let moved = self.loader.move_to(self.own().filter(|_| is_intact), entry, target).await?;
         let transfer = Transfer::of(&moved);
         Ok((moved.loaded, transfer))
     }
 
-    /// Adds the indexes to a state that follows the current one.
-    pub(super) async fn indexed(&self, state: Arc<State>) -> Result<Arc<State>, IndexError> {
+    /// Adds the indexes to a state that follows the current one, whose runs are used if it `is_intact`.
+    pub(super) async fn indexed(&self, state: Arc<State>, is_intact: bool) -> Result<Arc<State>, IndexError> {
         if self.indexer.is_empty() {
             return Ok(state);
         }
-        let (indexer, current) = (self.indexer.clone(), self.loaded.clone().map(|loaded| loaded.state));
+        let (indexer, current) =
+            (self.indexer.clone(), self.loaded.clone().filter(|_| is_intact).map(|loaded| loaded.state));
         workers::run(move || indexer.index(&state, current.as_slice())).await
     }
 

@@ -39,7 +39,7 @@ impl Follower {
             return Ok(false);
         }
         let _loading = self.begin_load(&record.manifest);
-        let loaded = match self.indexed(loaded.state).await {
+        let loaded = match self.indexed(loaded.state, true).await {
             // A process with other indexes has recorded it.
             Err(error) if !error.is_of_host() => return Ok(false),
             indexed => Loaded { state: indexed?, ..loaded },

@@ -7,6 +7,10 @@ use crate::schema::Logical;
 use crate::state::view::{Files, Parts, label_word, type_word};
 
 impl Index {
+    pub(in crate::state) fn is_intact(&self) -> bool {
+        self.runs.iter().all(|run| run.buckets.places().0.is_intact())
+    }
+
     pub(in crate::state) fn view(&self, parts: &Parts, files: &mut Files<'_>) -> Result<String, CacheError> {
         let mut lines = format!("index {} {}\n", word(&self.definition.name), self.definition.kind);
         for field in self.fields() {

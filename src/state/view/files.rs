@@ -20,7 +20,7 @@ const FRAME: usize = 8;
 pub(crate) struct Written {
     /// The file of each piece or run, and the offset in its message.
     pieces: HashMap<ContentHash, (Arc<Section>, usize)>,
-    /// Files may have been deleted, so the next view writes all that are missing.
+    /// The reader could not map a file, so the next view opens each one again, and writes those that cannot be used.
     is_in_doubt: bool,
 }
 
@@ -52,7 +52,7 @@ impl<'a> Files<'a> {
 
     /// Returns the place of the byte `at` of a section's message.
     pub(super) fn in_section(&mut self, section: &Section, at: usize) -> Result<String, CacheError> {
-        if self.before.is_in_doubt || !section.segment().is_mapped_file() {
+        if self.before.is_in_doubt || !self.is_in_place(section) {
             return self.in_segment(section.name().hash, section.segment(), at);
         }
         Ok(self.place(Some(section.name()), at))
@@ -104,7 +104,16 @@ impl<'a> Files<'a> {
     }
 
     fn known(&self, identity: ContentHash) -> Option<(Arc<Section>, usize)> {
-        self.now.pieces.get(&identity).or_else(|| self.before.pieces.get(&identity)).cloned()
+        let before = || self.before.pieces.get(&identity).filter(|(file, _)| self.is_in_place(file));
+        self.now.pieces.get(&identity).or_else(before).cloned()
+    }
+
+    /// Tells whether a reader finds the section under its name. Readers check no hash, so they cannot notice a file that was replaced.
+    fn is_in_place(&self, section: &Section) -> bool {
+        let Some(directory) = self.segments.state_directory() else { return false };
+        let found = || directory.path().join(section.name().relative_path()).metadata();
+        self.numbers.contains_key(&Some(section.name()))
+            || found().is_ok_and(|file| section.segment().is_mapped_from(&file))
     }
 
     fn store(&self, bytes: &[u8]) -> Result<Arc<Section>, CacheError> {

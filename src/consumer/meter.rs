@@ -1,0 +1,201 @@
+//! The metrics of a consumer, for the readers in other languages (docs/metrics.md).
+
+mod definitions;
+mod family;
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, SystemTime};
+
+pub use family::{Family, Sample};
+
+use super::{Consumer, HoldReason, Refresh, RefreshListener, Replacement, Signed};
+use crate::cache::CacheError;
+use crate::environment::milliseconds;
+use crate::error::Error;
+use definitions::{BUCKETS, METRICS};
+
+/// The state directory is listed at most this often, because it can have thousands of files.
+const LISTING_PAUSE: Duration = Duration::from_secs(5);
+
+/// Gives the metrics that `hollowcast serve` has for a dataset. Add it to one consumer as a listener.
+#[doc(hidden)]
+#[derive(Default)]
+pub struct Meter {
+    label: Option<String>,
+    counts: Mutex<Counts>,
+    /// The monotonic time of the last listing, and the size that it has found.
+    listed: Mutex<Option<(Duration, u64)>>,
+}
+
+#[derive(Clone, Default)]
+struct Counts {
+    routes: BTreeMap<&'static str, u64>,
+    failures: BTreeMap<String, u64>,
+    is_failing: bool,
+    /// The refreshes that took at most the time of each bucket.
+    buckets: [u64; BUCKETS.len()],
+    seconds: f64,
+    fetched_bytes: u64,
+    replacements: u64,
+    needed_bytes: u64,
+}
+
+/// Collects the samples of one dataset.
+struct Samples<'a> {
+    dataset: &'a str,
+    all: Vec<Sample>,
+}
+
+impl Samples<'_> {
+    fn add(&mut self, name: &str, labels: &[(&'static str, &str)], value: f64) {
+        let labels = std::iter::once(("dataset", self.dataset)).chain(labels.iter().copied());
+        let labels = labels.map(|(label, text)| (label, text.to_owned())).collect();
+        self.all.push(Sample { name: format!("hollowcast_{name}"), labels, value });
+    }
+}
+
+impl Meter {
+    /// Creates a meter. Without `dataset_label`, the label `dataset` is the name of the dataset.
+    #[must_use]
+    pub fn new(dataset_label: Option<&str>) -> Arc<Self> {
+        Arc::new(Self { label: dataset_label.map(str::to_owned), ..Self::default() })
+    }
+
+    /// Returns the metrics that have samples. It waits neither for the store nor for a refresh, and needs no runtime.
+    #[must_use]
+    pub fn families(&self, consumer: &Consumer) -> Vec<Family> {
+        let dataset = self.label.as_deref().unwrap_or(consumer.shared.compactor.loader.dataset().name());
+        let labels = vec![("version", env!("CARGO_PKG_VERSION").to_owned())];
+        let mut all = vec![Sample { name: "hollowcast_build_info".to_owned(), labels, value: 1.0 }];
+        all.extend(self.directory_bytes(consumer).map(|bytes| Sample {
+            name: "hollowcast_state_directory_bytes".to_owned(),
+            labels: Vec::new(),
+            value: bytes as f64,
+        }));
+        let (mut samples, counts) = (Samples { dataset, all }, locked(&self.counts).clone());
+        add_gauges(consumer, &mut samples);
+        counts.add_to(&mut samples);
+        let families = METRICS.into_iter().map(|(name, kind, help)| {
+            let is_own = |sample: &mut Sample| {
+                sample.name == name || kind == "histogram" && sample.name.starts_with(name)
+            };
+            Family { name, kind, help, samples: samples.all.extract_if(.., is_own).collect() }
+        });
+        families.filter(|family| !family.samples.is_empty()).collect()
+    }
+
+    /// Returns the text format of Prometheus. Families of the same name are merged, and only the first sample of a series counts.
+    #[must_use]
+    pub fn text(families: impl IntoIterator<Item = Family>) -> String {
+        family::text(families)
+    }
+
+    fn directory_bytes(&self, consumer: &Consumer) -> Option<u64> {
+        let directory = consumer.shared.compactor.loader.segments().state_directory()?;
+        let (now, mut listed) = (consumer.shared.environment.clock.monotonic(), locked(&self.listed));
+        if listed.is_none_or(|(at, _)| now >= at + LISTING_PAUSE) {
+            *listed = directory.whole().used_bytes().ok().map(|bytes| (now, bytes));
+        }
+        listed.map(|(_, bytes)| bytes)
+    }
+}
+
+fn add_gauges(consumer: &Consumer, samples: &mut Samples<'_>) {
+    let seconds = |at: SystemTime| milliseconds(at) as f64 / 1000.0;
+    let state = consumer.read();
+    samples.add("dataset_version", &[], state.version().0 as f64);
+    samples.add("dataset_newest_version", &[], consumer.newest().0 as f64);
+    samples.add("dataset_target_version", &[], consumer.target().0 as f64);
+    if let Some(manifest) = &*consumer.shared.manifest.load() {
+        samples.add("dataset_created_timestamp_seconds", &[], manifest.created_at_ms as f64 / 1000.0);
+    }
+    samples.add("dataset_confirmed_timestamp_seconds", &[], seconds(consumer.confirmed_at()));
+    if let Some(hold) = consumer.hold() {
+        let reason = match hold.reason {
+            HoldReason::Pinned => "pinned",
+            HoldReason::HeldBack => "held_back",
+            HoldReason::RollingOut => "rolling_out",
+            HoldReason::Halted => "halted",
+            HoldReason::TakenBack => "taken_back",
+        };
+        samples.add("dataset_hold_info", &[("reason", reason), ("by", &hold.by)], 1.0);
+    }
+    if let Some(part) = state.filter().part() {
+        samples.add("dataset_part_info", &[("part", &part.to_string())], 1.0);
+    }
+    for table in state.tables() {
+        samples.add("dataset_records", &[("type", table.name())], table.len() as f64);
+    }
+    samples.add("dataset_memory_bytes", &[], state.memory_bytes() as f64);
+    samples.add("dataset_retired_states", &[], consumer.retired().count as f64);
+    if let Some(Signed { entry, at, key, key_name }) = consumer.signed() {
+        samples.add("trust_entry", &[("key", &key_name.unwrap_or(key))], entry.0 as f64);
+        samples.add("trust_signed_timestamp_seconds", &[], seconds(at));
+    }
+    samples.add(
+        "trust_unchecked",
+        &[],
+        consumer.shared.compactor.loader.dataset().ignores_signatures().into(),
+    );
+}
+
+impl Counts {
+    fn add_to(&self, samples: &mut Samples<'_>) {
+        for (route, count) in &self.routes {
+            samples.add("refreshes_total", &[("route", &route.replace(' ', "_"))], *count as f64);
+        }
+        for (kind, count) in &self.failures {
+            samples.add("refresh_failures_total", &[("kind", kind)], *count as f64);
+        }
+        samples.add("refresh_failing", &[], self.is_failing.into());
+        let moves = self.routes.values().sum::<u64>() as f64;
+        for (limit, count) in BUCKETS.iter().zip(self.buckets) {
+            samples.add("refresh_duration_seconds_bucket", &[("le", &limit.to_string())], count as f64);
+        }
+        samples.add("refresh_duration_seconds_bucket", &[("le", "+Inf")], moves);
+        samples.add("refresh_duration_seconds_sum", &[], self.seconds);
+        samples.add("refresh_duration_seconds_count", &[], moves);
+        samples.add("refresh_fetched_bytes_total", &[], self.fetched_bytes as f64);
+        samples.add("dataset_replaced_total", &[], self.replacements as f64);
+        samples.add("state_directory_needed_bytes", &[], self.needed_bytes as f64);
+    }
+}
+
+impl RefreshListener for Meter {
+    fn refreshed(&self, refresh: &Refresh) {
+        let mut counts = locked(&self.counts);
+        (counts.is_failing, counts.needed_bytes) = (false, 0);
+        counts.fetched_bytes += refresh.fetched_bytes;
+        if let Some(route) = refresh.route {
+            let seconds = refresh.elapsed.as_secs_f64();
+            *counts.routes.entry(route.name()).or_default() += 1;
+            counts.seconds += seconds;
+            for (count, limit) in counts.buckets.iter_mut().zip(BUCKETS) {
+                *count += u64::from(seconds <= limit);
+            }
+        }
+    }
+
+    fn replaced(&self, _: &Replacement) {
+        locked(&self.counts).replacements += 1;
+    }
+
+    fn failed(&self, error: &Error) {
+        let mut counts = locked(&self.counts);
+        counts.is_failing = true;
+        *counts.failures.entry(format!("{:?}", error.kind()).to_lowercase()).or_default() += 1;
+        counts.needed_bytes = match error.downcast_ref() {
+            Some(CacheError::TooSmall { needed_bytes, .. }) => *needed_bytes,
+            _ => 0,
+        };
+    }
+
+    fn needs_manifest(&self) -> bool {
+        true
+    }
+}
+
+fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

@@ -1,0 +1,32 @@
+//! The metrics of a reader. A test compares them with those of the read service, so that the same alerts and dashboard apply.
+
+/// Upper limits of the buckets of durations, in seconds.
+pub(super) const BUCKETS: [f64; 15] =
+    [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0, 60.0, 300.0];
+
+/// Name, kind and help.
+#[rustfmt::skip]
+pub(super) const METRICS: [(&str, &str, &str); 22] = [
+    ("hollowcast_build_info", "gauge", "Always 1; the label is the release that runs."),
+    ("hollowcast_dataset_version", "gauge", "The version that requests are answered from."),
+    ("hollowcast_dataset_newest_version", "gauge", "The newest published version."),
+    ("hollowcast_dataset_target_version", "gauge", "The version that this service should have. If it stays at another one, it is stuck: see `hollowcast_refresh_failing` and the log."),
+    ("hollowcast_dataset_created_timestamp_seconds", "gauge", "When the served version was created. `time()` minus this is the age of the data."),
+    ("hollowcast_dataset_confirmed_timestamp_seconds", "gauge", "When the store last confirmed the served version. If this is long ago, newer data can exist."),
+    ("hollowcast_dataset_hold_info", "gauge", "1 while a hold decides the version of this service: `pinned`, `held_back`, `rolling_out`, `halted` or `taken_back`."),
+    ("hollowcast_dataset_part_info", "gauge", "1 while this service answers for a part, such as `3/16`. Absent if all types are whole."),
+    ("hollowcast_dataset_records", "gauge", "Records in the served version."),
+    ("hollowcast_dataset_memory_bytes", "gauge", "Memory of the served version, mapped or on the heap."),
+    ("hollowcast_dataset_retired_states", "gauge", "Old versions that requests still read. If it grows, memory does too."),
+    ("hollowcast_state_directory_bytes", "gauge", "Files in the state directory, which all processes of the host share. Old ones are removed when it is full."),
+    ("hollowcast_trust_entry", "gauge", "The last log entry whose signature was accepted, and the name of its key. Absent if signatures are not checked."),
+    ("hollowcast_trust_signed_timestamp_seconds", "gauge", "When that entry was signed. If this is long ago, newer entries may be withheld."),
+    ("hollowcast_trust_unchecked", "gauge", "1 while the dataset is signed, and this service does not check its signatures."),
+    ("hollowcast_refreshes_total", "counter", "Refreshes that led to another version, by route. Many by `snapshot` mean that this service is often far behind."),
+    ("hollowcast_refresh_failures_total", "counter", "Failed refreshes by kind of error. The old version stays in use."),
+    ("hollowcast_refresh_failing", "gauge", "1 while the last refresh failed. The log has the reason."),
+    ("hollowcast_refresh_duration_seconds", "histogram", "Time from the request of the log until requests were answered from the new version."),
+    ("hollowcast_refresh_fetched_bytes_total", "counter", "Bytes fetched from the store."),
+    ("hollowcast_dataset_replaced_total", "counter", "How often the dataset was found restored from a backup, or deleted and created again."),
+    ("hollowcast_state_directory_needed_bytes", "gauge", "Space that the next version needs beside those in use, while the disk lacks it. Otherwise 0."),
+];
