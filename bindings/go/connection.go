@@ -123,7 +123,7 @@ func (c *connection) next() ([]lines.Line, error) {
 }
 
 // watch ends the conversation when the agent hangs or the consumer closes. An agent that has never answered a ping has
-// no deadline, unless it is silent from the start and takes the place of one that hung.
+// no deadline, unless it is silent from the start and takes the place of one that has failed.
 func (c *connection) watch(closing <-chan struct{}, tick time.Duration, isSuspect bool) {
 	ticker := time.NewTicker(tick)
 	defer ticker.Stop()

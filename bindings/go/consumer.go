@@ -32,8 +32,9 @@ type Consumer struct {
 	mutex      sync.Mutex
 	connection *connection
 	status     Status
-	metrics    []lines.Line
-	complaint  complaint
+	// metrics is a pointer, so that the struct stays comparable.
+	metrics   *[]lines.Line
+	complaint complaint
 }
 
 // complaint is the last line "problem", about the state with some content.
@@ -70,7 +71,7 @@ func (s Status) Age() time.Duration { return time.Since(s.ConfirmedAt) }
 // not answer soon. It waits for a first version until ctx ends. Afterwards, ctx has no effect.
 func Open(ctx context.Context, url string, options ...Option) (*Consumer, error) {
 	consumer := &Consumer{
-		options: newOptions(url, options), used: &usage{},
+		options: newOptions(url, options), used: &usage{}, metrics: new([]lines.Line),
 		requests: make(chan struct{}, 1), closing: make(chan struct{}), closed: make(chan struct{}),
 	}
 	consumer.pinned.Store(consumer.options.pinned)

@@ -29,7 +29,8 @@ func (f *follower) run() {
 	defer func() { process.show(f.State(), nil) }()
 	var err error
 	for {
-		isSuspect := err == errAgentHangs
+		// A child of any release answers its first line at once.
+		isSuspect := err == errAgentHangs || err != nil && f.options.socket == ""
 		if err = f.converse(true, isSuspect); err == errCannotShare && !f.isClosing() {
 			err = f.converse(false, false)
 		}
@@ -115,7 +116,7 @@ func (c *Consumer) note(message []lines.Line) bool {
 	case "status":
 		c.status = Status{time.UnixMilli(int64(line.Number(1))), line.Number(2), line.Number(3), line.Text(4), c.status.Err, 0}
 	case "metrics":
-		c.metrics = message
+		c.metrics = &message
 	}
 	return true
 }

@@ -17,10 +17,10 @@ type mapping struct {
 	info os.FileInfo
 }
 
-// isAt tells whether a path still leads to the mapped file, and that is whole.
+// isAt tells whether a path still leads to the mapped file, and that is whole. Deleting it does no harm.
 func (m *mapping) isAt(path string) bool {
 	info, err := os.Stat(path)
-	return err == nil && os.SameFile(info, m.info) && info.Size() == int64(len(m.bytes))
+	return os.IsNotExist(err) || err == nil && os.SameFile(info, m.info) && info.Size() == int64(len(m.bytes))
 }
 
 func mapFile(path, name string, length int, used *usage) (*mapping, error) {

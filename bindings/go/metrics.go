@@ -37,7 +37,7 @@ func Metrics(consumers ...*Consumer) (metrics []Metric) {
 	for _, consumer := range consumers {
 		var block []lines.Line
 		var isFailing bool
-		consumer.update(func() { block, isFailing = consumer.metrics, consumer.status.Err != nil })
+		consumer.update(func() { block, isFailing = *consumer.metrics, consumer.status.Err != nil })
 		at := -1
 		for _, line := range block {
 			if line[0] == "family" {

@@ -196,3 +196,49 @@ func TestOtherVersions(t *testing.T) {
 	_, err := hollowcast.Open(limited(t), "shop", shop.Require(), hollowcast.Pinned(7))
 	equal(t, strings.Contains(fmt.Sprint(err), "Item.blob"), true)
 }
+
+func TestRecordsAreValues(t *testing.T) {
+	item, again := found(shop.NewItemTable(openShop(t).State()).Get(1)), found(shop.NewItemTable(openShop(t).State()).Get(1))
+	equal(t, []bool{item == again, item.Equal(again), item.Node().Equal(again.Node().Next())}, []bool{false, true, false})
+	equal(t, []bool{item.Kinds().Equal(again.Kinds()), item.Stock().Equal(again.Stock())}, []bool{true, true})
+	equal(t, item.Grid().At(0).Equal(again.Grid().At(1)), false)
+	equal(t, fmt.Sprintf("%v %+v %v %v", item.Node().Next(), item.Grid(), item.Kinds(), item.Nodes()),
+		`{"name":"b"} [[1 -2] []] [film class] map[m:{"name":"m","next":{"name":"n"}} z:{"name":"z"}]`)
+	text, err := json.Marshal([]any{item.Node().Next(), item.Grid(), item.Kinds(), item.Stock(), item.Price()})
+	equal(t, err, nil)
+	equal(t, string(text), `[{"name":"b"},[[1,-2],[]],["film","class"],{"bonn":1,"köln":2,"ulm":3},"19.90"]`)
+}
+
+func TestIndexesAndChanges(t *testing.T) {
+	var changes []string
+	consumer := open(t, "shop", shop.Require(), hollowcast.Pinned(2), hollowcast.SortedIndex("by_tiny", "Item", "tiny"),
+		hollowcast.Strict(), hollowcast.OnChange(func(old, next *hollowcast.State) {
+			for change := range shop.NewItemTable(next).ChangesSince(shop.NewItemTable(old)) {
+				changes = append(changes, fmt.Sprintln(change.Kind, change.Key, change.Old.Later(), change.New.Later()))
+			}
+		}))
+	equal(t, consumer.Pin(limited(t), 1), nil)
+	equal(t, slices.Sorted(slices.Values(changes)), []string{"added [1]  soon\n", "added [2]  \n", "changed [1] soon \n"})
+
+	index := shop.NewItemTable(consumer.State()).Index("by_tiny")
+	equal(t, found(index.Get(-128)).Title(), "Köln")
+	var tiny []int8
+	for item := range index.Backward().Range(nil, []any{0}) {
+		tiny = append(tiny, item.Tiny())
+	}
+	equal(t, tiny, []int8{-5, -128})
+	defer func() {
+		equal(t, fmt.Sprint(recover()), `hollowcast: the index "by_tiny" is not declared for the type Sale`)
+	}()
+	shop.NewSaleTable(consumer.State()).Index("by_tiny")
+}
+
+func TestEntriesAsMapsInTheSamePackage(t *testing.T) {
+	films := shop.NewFilmItemTable(open(t, "films", shop.FilmRequire()).State())
+	film := found(films.Get(1))
+	equal(t, found(film.Titles().Get("de")).Value(), "Eins")
+	equal(t, film.TitlesAsMap(), map[string]string{"de": "Eins", "en": "One"})
+	equal(t, film.ByYearAsMap(), map[int32]map[string]string{1972: {"fr": "Un"}, -1: {}})
+	equal(t, found(films.Get(2)).TitlesAsMap(), map[string]string{})
+	equal(t, []bool{film.Equal(), film.Equal_(film)}, []bool{false, true})
+}

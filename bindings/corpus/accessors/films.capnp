@@ -11,9 +11,12 @@ struct Item $H.key(["id"]) {
   trees @4 :List(List(Tree)) $H.logical("map(entries)");
   keys @5 :List(Size) $H.logical("map(entries)");
   treesAsMap @6 :Bool;
+  equal @7 :Bool;
+  days @8 :List(List(Days)) $H.logical("map(entries)");
 }
 struct Title { key @0 :Text; value @1 :Text; }
 struct Year { key @0 :Int32; value @1 :List(Title) $H.logical("map(entries)"); }
 struct Poster { key @0 :Size; value @1 :Data; }
 struct Size { width @0 :UInt16; }
 struct Tree { key @0 :List(Tree) $H.logical("map(entries)"); value @1 :List(Tree) $H.logical("map(entries)"); }
+struct Days { key @0 :Data; value @1 :List(Text) $H.logical("date"); }

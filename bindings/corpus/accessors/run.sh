@@ -21,6 +21,8 @@ case $1 in
     go)
         hollowcast generate go shop --version 2 --out code/shop
         hollowcast generate go wild --out code/wild
+        hollowcast publish films "Item=$here/Film.jsonl" --schema "$here/films.capnp" --allow-missing
+        hollowcast generate go films --out code/shop --prefix Film
         cp "$here/accessors_test.go" .
         printf 'module trial\ngo 1.24\nrequire hollowcast v0.0.0\nreplace hollowcast => "%s"\n' "$bindings/go" >go.mod
         gofmt -d code ./*.go | (! grep .)

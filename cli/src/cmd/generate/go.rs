@@ -111,6 +111,16 @@ impl GoFile<'_> {
             &format!("(t {name}) All() iter.Seq[{class}]"),
             &sequence(class, "record := range t.Table.All()", ""),
         );
+        self.function(
+            "Index returns an index of this type that an option of the consumer has declared.",
+            &format!("(t {name}) Index(name string) hollowcast.TypedIndex[{class}]"),
+            &format!("return hollowcast.IndexOf[{class}](t.Table, name)"),
+        );
+        self.function(
+            "ChangesSince iterates over the keys whose records differ from those in another version.",
+            &format!("(t {name}) ChangesSince(old {name}) iter.Seq[hollowcast.Change[{class}]]"),
+            &format!("return hollowcast.ChangesOf[{class}](old.Table, t.Table)"),
+        );
     }
 
     fn class(&mut self, index: StructIndex, class: &Class) {
@@ -122,9 +132,9 @@ impl GoFile<'_> {
             &format!("\nvar fieldsOf{name} = {}Expected.Fields(\"{declared}\")\n", self.model.prefix);
         let mut names = Names::new(KNOWN_METHODS);
         let methods: Vec<_> = class.leaves.iter().map(|leaf| names.claim(&exported(&leaf.name))).collect();
+        let value = |at: usize| format!("fieldsOf{name}[{at}].Of(hollowcast.Record(r))");
         for (at, (leaf, method)) in class.leaves.iter().zip(methods).enumerate() {
-            let value = format!("fieldsOf{name}[{at}].Of(hollowcast.Record(r))");
-            for (form, comment, signature, body) in self.accessors(leaf, &value) {
+            for (form, comment, signature, body) in self.accessors(leaf, &value(at)) {
                 let method = if form == "*" {
                     method.clone()
                 } else {
@@ -137,6 +147,29 @@ impl GoFile<'_> {
                 self.function(&comment, &format!("(r {name}) {method}{signature}"), &body);
             }
         }
+        // These get their names last, so that no accessor of committed code is renamed.
+        for (at, leaf) in class.leaves.iter().enumerate() {
+            if let Some((type_name, result)) = leaf.as_map.as_ref().and_then(|map| self.copy(map, &value(at)))
+            {
+                let method = names.claim(&format!("{}AsMap", exported(&leaf.name)));
+                self.function(
+                    &format!("{method} copies the keys and values of the field {}.", quoted(&leaf.shown)),
+                    &format!("(r {name}) {method}() {type_name}"),
+                    &format!("return {result}"),
+                );
+            }
+        }
+        let equal = names.claim("Equal");
+        self.function(
+            &format!("{equal} compares the content of all fields, also across versions."),
+            &format!("(r {name}) {equal}(other {name}) bool"),
+            "return hollowcast.Record(r).Equal(hollowcast.Record(other))",
+        );
+        self.function(
+            "String returns the record as JSON.",
+            &format!("(r {name}) String() string"),
+            "return hollowcast.Record(r).String()",
+        );
         self.function(
             "MarshalJSON writes all fields, also those that this code does not know.",
             &format!("(r {name}) MarshalJSON() ([]byte, error)"),
@@ -242,10 +275,38 @@ impl GoFile<'_> {
 
     /// Like [`Self::read`], with a function of `v`.
     fn reader(&mut self, shape: &Shape, value: &str) -> (String, String) {
-        let (type_name, result) = self.read(shape, value);
-        let function =
-            format!("func(v hollowcast.Value) {type_name} {{\n\treturn {}\n}}", result.replace('\n', "\n\t"));
-        (type_name, function)
+        function_of(self.read(shape, value))
+    }
+
+    /// Like [`Self::read`], with maps of Go. Returns `None` if their keys could not be compared by content.
+    fn copy(&mut self, shape: &Shape, value: &str) -> Option<(String, String)> {
+        match shape {
+            Shape::List(element) => {
+                let (element, reader) = function_of(self.copy(element, "v")?);
+                Some((
+                    format!("hollowcast.List[{element}]"),
+                    format!("hollowcast.NewList({value}, {reader})"),
+                ))
+            }
+            Shape::Map { key, value: Some(inner), .. } => {
+                if matches!(key.shape, Shape::Struct(_) | Shape::List(_) | Shape::Set(_) | Shape::Map { .. })
+                {
+                    return None;
+                }
+                let (inner, reader) = function_of(self.copy(inner, "v")?);
+                let (key, key_reader) = match key.shape {
+                    Shape::Bytes | Shape::Json => {
+                        function_of(("string".to_owned(), "string(v.Bytes())".to_owned()))
+                    }
+                    _ => self.reader(&key.shape, "v"),
+                };
+                Some((
+                    format!("map[{key}]{inner}"),
+                    format!("hollowcast.MapOf({value}, {key_reader}, {reader})"),
+                ))
+            }
+            _ => Some(self.read(shape, value)),
+        }
     }
 
     fn enums(&mut self) {
@@ -261,6 +322,13 @@ impl GoFile<'_> {
             }
         }
     }
+}
+
+/// Turns an expression of `v` with its type into a function with the type of its result.
+fn function_of((type_name, result): (String, String)) -> (String, String) {
+    let function =
+        format!("func(v hollowcast.Value) {type_name} {{\n\treturn {}\n}}", result.replace('\n', "\n\t"));
+    (type_name, function)
 }
 
 /// Returns the body of a function that yields each `record` of a loop.
