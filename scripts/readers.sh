@@ -8,7 +8,7 @@ tools=$(realpath "${HOLLOWCAST_SERVERS:-target/servers}")
 export HOLLOWCAST_PROGRAM=${HOLLOWCAST_PROGRAM:-$target/debug/hollowcast}
 
 corpus() {
-    python3 -B bindings/corpus/corpus.py --basic --seeds "${SEEDS:-5}" --only "${HISTORIES:-}" "$@"
+    python3 -B bindings/corpus/corpus.py --seeds "${SEEDS:-5}" --only "${HISTORIES:-}" "$@"
 }
 
 go_reader() {

@@ -35,6 +35,11 @@ impl<L: ?Sized> Listeners<L> {
         self.listeners.iter().any(|listener| holds(listener))
     }
 
+    /// Returns the first result that a listener has.
+    pub(crate) fn find_map<T>(&self, ask: impl Fn(&L) -> Option<T>) -> Option<T> {
+        self.listeners.iter().find_map(|listener| ask(listener))
+    }
+
     /// Tells whether there are no listeners.
     pub(crate) fn is_empty(&self) -> bool {
         self.listeners.is_empty()

@@ -213,7 +213,6 @@ def main() -> None:
     )
     parser.add_argument("--seeds", type=int, default=5, help="the number of random schemas")
     parser.add_argument("--only", default="", help="run only the histories with this in their name")
-    parser.add_argument("--basic", action="store_true", help="ask for no changes and no backward ranges")
     parser.add_argument("reader", nargs=argparse.REMAINDER)
     options = parser.parse_args()
     fixed = [
@@ -232,7 +231,6 @@ def main() -> None:
         if options.only in name:
             with tempfile.TemporaryDirectory() as folder:
                 trial, begun = Trial(Path(folder), options.reader), time.monotonic()
-                trial.is_basic = options.basic
                 history(trial)
                 trial.close()
             print(f"{name}: {trial.answers} answers equal, {time.monotonic() - begun:.0f} s", flush=True)

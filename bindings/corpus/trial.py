@@ -62,7 +62,6 @@ class Trial:
         """The names and types of the key fields of each type."""
         self.seen: dict[str, dict[str, list[Any]]] = {}
         self.answers = 0
-        self.is_basic = False
         self.shown: int | None = None
         """The version that the reader has last answered with."""
         self.checked: dict[str, dict[str, Record]] = {}
@@ -124,7 +123,7 @@ class Trial:
         assert state == {"version": version, "types": sorted(types)}, f"{state} instead of version {version}"
         exported = {name: self.export(name, version) for name in types}
         current = {name: self.by_key(name, exported[name]) for name in types if name in self.keys}
-        if before is not None and not self.is_basic:
+        if before is not None:
             for name in sorted({*current, *self.checked}):
                 self.check_changes(name, before, version, current.get(name, {}))
         self.shown, self.checked = version, current
@@ -136,7 +135,7 @@ class Trial:
             for index, (_, of, _) in self.indexes.items():
                 if of == name:
                     self.check_index(index, records)
-                    if self.indexes[index][0] == "sorted" and not self.is_basic:
+                    if self.indexes[index][0] == "sorted":
                         self.check_backward(index, version, records)
 
     def skip(self, version: int, types: list[str]) -> None:

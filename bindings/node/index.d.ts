@@ -22,9 +22,9 @@ export type Timestamp = Date & { readonly exact?: string };
  * | `Void`, an empty optional value, a null pointer | null |
  * | union | only the member that is set is a property |
  * | `timestamp`, `date` | {@link Timestamp} |
- * | `duration` | number of milliseconds, which may have a fraction |
+ * | `duration` | number of milliseconds, which may have a fraction; it has 15 exact digits |
  * | `bytes` | `Buffer` |
- * | `json` | the parsed value |
+ * | `json` | the parsed value, in which an integer beyond the safe ones is a bigint |
  * | `map` | object |
  * | `decimal`, `time`, `uuid` and other labels | as stored |
  */
@@ -84,9 +84,18 @@ export interface Options {
   /**
    * Joins the fleet under the name of the program, which all its instances share. A member reports its version and its
    * trouble, and rollouts count it. If its process dies twice within a minute of showing a version, it starts with the
-   * version before. An exit with code 0 is no death.
+   * version before. An exit with code 0, 130 or 143 is no death, but a signal is; see {@link leaveOnSignal}.
    */
   name?: string;
+  /**
+   * Listens for `SIGTERM` and `SIGINT`, so that they count as no death of any consumer of the process. Unless the program
+   * has a listener too, the consumers then leave the fleet, and the signal ends the process as it would have.
+   *
+   * Only the main thread gets signals. If it opens no consumer, let it call `process.exit(0)` at a signal.
+   */
+  leaveOnSignal?: boolean;
+  /** The label `dataset` of the {@link Consumer.metrics}. Default: the last part of the URL. */
+  metricsName?: string;
   /** The part of the fleet that the consumer belongs to. Default: the variable `HOLLOWCAST_RING`. */
   ring?: string;
   /** Loads only these types. */
@@ -132,8 +141,26 @@ export interface Options {
  */
 export function open(url: string | URL, options?: Options): Promise<Consumer>;
 
+/**
+ * As `JSON.stringify`, but spells values as `hollowcast export` does: a bigint as a number with all its digits, bytes in
+ * base64, a date without a time, and `NaN` and the infinities as texts. It also takes tables, iterators, sets and maps, and
+ * gives an error its message. A duration stays a number of milliseconds, and a `Float32` has the digits of a number.
+ */
+export function stringify(value: unknown): string;
+
+/** Returns the {@link Consumer.metrics} of some consumers in the text format of Prometheus. */
+export function metricsText(consumers: Consumer | Iterable<Consumer>): string;
+
+export interface MetricFamily {
+  name: string;
+  kind: "gauge" | "counter" | "histogram";
+  help: string;
+  /** Those of a histogram have the endings `_bucket`, `_sum` and `_count`. */
+  samples: { name: string; labels: Record<string, string>; value: number }[];
+}
+
 export interface ConsumerEvents {
-  /** The consumer has moved to another version. */
+  /** The consumer has moved to another version. {@link State.changesSince} tells what has changed. */
   change: [state: State, previous: State];
   /** A refresh has failed. The consumer keeps its state and tries again. Without a listener, this is a process warning. */
   failure: [error: HollowcastError];
@@ -146,6 +173,8 @@ export class Consumer extends EventEmitter<ConsumerEvents> {
   readonly state: State;
   /** Tells how current the state is. */
   status(): Status;
+  /** The metrics that `hollowcast serve` has for a dataset, under the same names. A closed consumer has none. */
+  metrics(): MetricFamily[];
   /** Prepares a field as {@link Table.field} does, but the result always reads the current version. */
   field<R, K, F extends keyof R & string>(type: Shape<R, K>, name: F): Field<R[F], K>;
   field<V = Fields[string]>(type: string, name: string): Field<V>;
@@ -207,7 +236,23 @@ export class State {
   table<R = Fields, K = Key>(type: string | Shape<R, K>): Table<R, K>;
   /** Returns an index of {@link Options.indexes}. */
   index<R = Fields>(index: string | IndexDefinition<R>): Index<R>;
+  /** Returns an index with the records of a shape. Throws if it is on another type. */
+  index<R>(name: string, type: Shape<R, unknown>): Index<R>;
+  /**
+   * Iterates over the records of a type that differ from those of another state, in no particular order. The states may be
+   * any number of versions apart, in either direction. A type that only one of them has is empty in the other.
+   *
+   * After deltas, this reads only the records that have changed since the last compaction. After a snapshot, it reads all.
+   * Throws `"CORRUPT"` if a file of either state was truncated.
+   */
+  changesSince<R = Fields, K = Key>(previous: State, type: string | Shape<R, K>): IterableIterator<Change<R, K>>;
 }
+
+/** A record that differs between two states. In a type without a key, `key` is undefined, and nothing is `"changed"`. */
+export type Change<R = Fields, K = Key> =
+  | { kind: "added"; key: K; before: undefined; after: R }
+  | { kind: "removed"; key: K; before: R; after: undefined }
+  | { kind: "changed"; key: K; before: R; after: R };
 
 /** The records of one type in one version. A key of the wrong type throws a `TypeError`. */
 export class Table<R = Fields, K = Key> implements Iterable<R> {
@@ -262,17 +307,24 @@ export class Field<V = Fields[string], K = Key> {
 /** Finds the records of one version by other fields than their key. A record is found once for each key that matches. */
 export class Index<R = Fields> {
   private constructor();
+  /** The name of the type of the records. */
+  readonly type: string;
   /** Returns the first record that {@link find} would return. */
   get(key: IndexKey): R | undefined;
   /** Iterates over the records whose fields have these values. A sorted index needs only the leading ones. */
   find(key: IndexKey): IterableIterator<R>;
   /** As {@link find} on a sorted index, but a text in the last value is a prefix. Without values, it finds all records. */
-  startingWith(key?: IndexKey): IterableIterator<R>;
+  startingWith(key?: IndexKey, options?: ScanOptions): IterableIterator<R>;
   /**
    * Iterates over a sorted index in ascending order, from one key up to another one, which is left out. A bound needs only
    * the leading values, and undefined is no bound. Without a lower bound, nulls are skipped.
    */
-  range(from?: IndexKey, to?: IndexKey): IterableIterator<R>;
+  range(from?: IndexKey, to?: IndexKey, options?: ScanOptions): IterableIterator<R>;
+}
+
+export interface ScanOptions {
+  /** Returns the same records, but begins with the highest key. */
+  reverse?: boolean;
 }
 
 export class HollowcastError extends Error {

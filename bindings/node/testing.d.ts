@@ -9,7 +9,10 @@ export class TestDataset {
   constructor(test?: { after(hook: () => unknown): unknown });
   /** The folder of the dataset. */
   readonly url: string;
-  /** Gives the columns of later versions the types that generated code expects: pass its `shapes`. */
+  /**
+   * Gives the columns of later versions the types that generated code expects: pass its `shapes`. The first version then
+   * has all their types and columns, also those that its records lack.
+   */
   like(shapes: readonly Shape<unknown, unknown>[]): this;
   /** States types as `--column` does, such as `"price=decimal(9,2)"`. They prevail over those of {@link like}. */
   columns(type: string, ...columns: string[]): this;

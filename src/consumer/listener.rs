@@ -3,6 +3,8 @@
 use std::fmt;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
+
 use super::StateChange;
 use crate::error::Error;
 use crate::identifiers::{Sequence, Version};
@@ -165,6 +167,12 @@ pub trait RefreshListener: Send + Sync {
     /// A compaction failed. The current state stays in use, and the compaction is repeated after some minutes.
     fn compaction_failed(&self, error: &Error) {
         let _ = error;
+    }
+
+    /// Returns a garbage collection, if the program needs one to free states. The consumer awaits it when the disk is full.
+    #[doc(hidden)]
+    fn release(&self) -> Option<BoxFuture<'static, ()>> {
+        None
     }
 
     /// Whether the consumer should fetch the manifest of its version also after a restart, which does without it.

@@ -248,7 +248,9 @@ impl State {
     }
 
     /// Tells whether no file of the state was truncated or written. Costs a system call for each.
-    pub(crate) fn is_intact(&self) -> bool {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_intact(&self) -> bool {
         let mut sections = self.tables.iter().flat_map(|table| table.mapped_sections());
         sections.all(|section| section.segment().is_intact()) && self.indexes.iter().all(Index::is_intact)
     }

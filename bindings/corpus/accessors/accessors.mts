@@ -2,6 +2,8 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { open } from "hollowcast";
+import { TestDataset } from "hollowcast/testing";
+import * as films from "./code/shop/film_tables.js";
 import * as shop from "./code/shop/tables.js";
 import * as wild from "./code/wild/tables.js";
 
@@ -73,3 +75,22 @@ const other = await open("wild", { require: wild.shapes });
 const w = other.state.table(wild.Wild).get("x")!;
 equal([w[2024], w.größe, w.東京, w[""], w["a.b"], w.a?.b, w.__proto__, w.class], [3, 4, 5, 6, 8, 9, 10, 11]);
 await other.close();
+
+const indexes = [{ name: "ids", type: "Item", kind: "sorted", fields: ["id"] }] as const;
+const cinema = await open("films", { require: films.shapes, indexes });
+const [bare, film] = cinema.state.index("ids", films.Item).startingWith([], { reverse: true });
+equal(films.itemTitlesAsMap(film), new Map(Object.entries({ de: "Eins", en: "One" })));
+equal(films.itemByYearAsMap(film).get(1972), [{ key: "fr", value: "Un" }]);
+equal(films.itemTitlesAsMap(bare).size, 0);
+await cinema.close();
+
+// The helper declares all that a shape tells, which leaves out enums.
+for (const [shapes, type, require] of [
+  [wild.shapes, "Wild", [wild.Wild]],
+  [films.shapes, "Item", films.shapes],
+  [shop.shapes, "Item", [shop.Sale]],
+] as const) {
+  const dataset = await new TestDataset().like(shapes).publish(type, "id", []);
+  equal((await dataset.open({ require })).state.table(type).size, 0);
+  await dataset.close();
+}

@@ -47,6 +47,8 @@ case $1 in
     ts)
         hollowcast generate ts shop --version 2 --out code/shop
         hollowcast generate ts wild --out code/wild
+        hollowcast publish films "Item=$here/Film.jsonl" --schema "$here/films.capnp" --allow-missing
+        hollowcast generate ts films --out code/shop --prefix Film
         cp "$here/accessors.mts" .
         mkdir node_modules && ln -s "$bindings/node" node_modules/hollowcast
         modules=$tools/eslint/node_modules

@@ -20,6 +20,7 @@ const { errorOf } = require("./error.js");
  * @typedef {{consumer: number} & (
  *   | {kind: "done", request: number, failure: Failure | null}
  *   | {kind: "moved"}
+ *   | {kind: "shortage"}
  *   | {kind: "refreshed", failure: Failure | null}
  *   | {kind: "test", next: StateDescription, previous: StateDescription | null}
  * )} Event
@@ -36,8 +37,11 @@ const { errorOf } = require("./error.js");
  * @property {(consumer: number, objection?: string) => void} answer ends the wait after the event `test`
  * @property {(consumer: number, known?: number) => string | undefined} current the state, unless it is the known one
  * @property {(consumer: number) => string} status
+ * @property {(consumer: number) => string} metrics
+ * @property {(consumers: number[]) => string} metricsText
  * @property {(consumer: number, state: number, message: string) => void} reportProblem
  * @property {(isKept: boolean) => void} keepAlive
+ * @property {(isExpected: boolean) => void} expectEnd an expected end of the process is no death
  * @property {(isDeath: boolean) => void} exit
  * @property {(state: number, table: number, steps: number[]) => number} prepare a field, or without steps the record
  * @property {(state: number, prepared: number, key: unknown, makers: Makers) => any} read
@@ -45,10 +49,12 @@ const { errorOf } = require("./error.js");
  * @property {(state: number, table: number, key: unknown, count: number) => number} partOf
  * @property {(state: number, index: number, key: unknown, makers: Makers) => any} first
  * @property {(state: number) => void} release
+ * @property {() => void} collected ends the wait after the event `shortage`
  * @property {(bytes: number) => void} adjustMemory
  * @property {(state: number, table: number) => number} scan returns a cursor
  * @property {(state: number, index: number, how: string, keys: unknown[]) => number} search returns a cursor
- * @property {(cursor: number, count: number, makers: Makers) => any[]} next null follows the last record
+ * @property {(older: number, newer: number, type: string) => number} changes returns a cursor
+ * @property {(cursor: number, count: number, makers: unknown[]) => any[]} next null follows the last record
  * @property {(cursor: number) => void} end
  */
 

@@ -1,10 +1,10 @@
 "use strict";
 
 const { EventEmitter } = require("node:events");
-const { isMainThread } = require("node:worker_threads");
 const { addon, onEvent } = require("./addon.js");
+const { leaveOnSignal } = require("./ending.js");
 const { HollowcastError, errorOf, textOf } = require("./error.js");
-const { Held } = require("./held.js");
+const { Held, collect } = require("./held.js");
 const { pinRequest, positionRequest, settingsOf } = require("./options.js");
 const { Requests, keepAlive } = require("./requests.js");
 const { checkShape, nameOf } = require("./shape.js");
@@ -36,12 +36,11 @@ class Consumer extends EventEmitter {
 
   static {
     onEvent((event) => {
+      if (event.kind === "shortage") return void collect().finally(addon.collected);
       const consumer = consumers.get(event.consumer);
       if (consumer !== undefined) consumer.#receive(event);
       else if (event.kind === "test") void answer(event, () => true);
     });
-    // The end of a worker thread is never a death, and runs the cleanup of the addon.
-    if (isMainThread) process.on("exit", (code) => addon.exit(Number(code) !== 0));
   }
 
   /**
@@ -55,6 +54,7 @@ class Consumer extends EventEmitter {
     consumer.#accept = options.accept;
     const hasTests = consumer.#shapes.length > 0 || options.accept !== undefined;
     consumers.set(consumer.#handle, consumer);
+    if (options.leaveOnSignal) leaveOnSignal();
     try {
       await consumer.#requests.send({ do: "open", ...settings, hasTests }, options.signal);
     } catch (error) {
@@ -75,6 +75,17 @@ class Consumer extends EventEmitter {
     const { confirmedAt, newest, target, hold } = JSON.parse(this.#closed?.status ?? addon.status(this.#handle));
     const age = Math.max(Date.now() - confirmedAt, 0);
     return { confirmedAt: new Date(confirmedAt), age, newest, target, hold: hold ?? undefined, error: this.#error };
+  }
+
+  metrics() {
+    return JSON.parse(addon.metrics(this.#handle));
+  }
+
+  /** @param {Consumer | Iterable<Consumer>} some */
+  static metricsText(some) {
+    const all = some instanceof Consumer ? [some] : [...some];
+    if (!all.every((one) => one instanceof Consumer)) throw new TypeError("metricsText needs consumers");
+    return addon.metricsText(all.map((consumer) => consumer.#handle));
   }
 
   /**
@@ -257,4 +268,4 @@ function fieldOrError(state, type, name) {
   }
 }
 
-module.exports = { Consumer, open: Consumer.open };
+module.exports = { Consumer, open: Consumer.open, metricsText: Consumer.metricsText };

@@ -2,6 +2,8 @@
 "use strict";
 
 const { clearTimeout, setTimeout } = require("node:timers");
+const { setTimeout: sleep } = require("node:timers/promises");
+const { getHeapStatistics } = require("node:v8");
 const { addon } = require("./addon.js");
 const { Schema } = require("./schema.js");
 
@@ -15,10 +17,17 @@ const LAST_REMINDER_MS = 600_000;
 const LEAST_BYTES = 1 << 20;
 /** Told of much more, V8 stops the program for the whole collection. */
 const MOST_BYTES = 128 << 20;
+/** Later releases of V8 take more than 32 GiB for a bug. */
+const MOST_FORCING_BYTES = 31 * 2 ** 30;
+/** Unless another state has retired, a further collection is unlikely to help sooner. */
+const COLLECTION_PAUSE_MS = 5000;
+/** V8 calls one registry of finalizers in each turn of the event loop. */
+const FINALIZER_TURNS = 10;
 
 /** @type {Map<number, number>} the size of each retired state, by its handle */
 const retired = new Map();
 let toldBytes = 0;
+let nextCollection = 0;
 /** @type {{timer: NodeJS.Timeout, delay: number} | undefined} */
 let reminder;
 
@@ -52,6 +61,16 @@ function remindAfter(delay) {
   reminder = { timer: setTimeout(remind, delay).unref(), delay };
 }
 
+/** Frees the old states that the program no longer uses, because the disk is full. This stops the thread for a moment. */
+async function collect() {
+  if (retired.size === 0 || performance.now() < nextCollection) return;
+  // V8 collects at once when it is told of more than half the size of its heap. That needs no flag.
+  tell(Math.min(getHeapStatistics().heap_size_limit, MOST_FORCING_BYTES));
+  tell(0);
+  nextCollection = performance.now() + COLLECTION_PAUSE_MS;
+  for (let turn = 0; turn < FINALIZER_TURNS; turn++) await sleep(1);
+}
+
 /** All objects that read from a state refer to this one. */
 class Held {
   /** @param {import("./addon.js").StateDescription} description */
@@ -60,13 +79,15 @@ class Held {
     this.handle = description.handle;
     unreachable.register(this, this.handle);
     this.schema = Schema.of(description.schema);
+    this.makers = this.schema.makers;
   }
 
   /** Notes that only the program still uses the state. */
   retire() {
     retired.set(this.handle, Math.max(this.description.bytes, LEAST_BYTES));
+    nextCollection = 0;
     if (reminder?.delay !== FIRST_REMINDER_MS) remindAfter(FIRST_REMINDER_MS);
   }
 }
 
-module.exports = { Held };
+module.exports = { Held, collect };

@@ -1,10 +1,11 @@
 // The package. index.d.ts documents it.
 "use strict";
 
-const { Consumer, open } = require("./consumer.js");
+const { Consumer, metricsText, open } = require("./consumer.js");
 const { HollowcastError } = require("./error.js");
+const { stringify } = require("./json.js");
 const { Index } = require("./search.js");
 const { State } = require("./state.js");
 const { Field, Table } = require("./table.js");
 
-module.exports = { open, Consumer, State, Table, Field, Index, HollowcastError };
+module.exports = { open, metricsText, stringify, Consumer, State, Table, Field, Index, HollowcastError };

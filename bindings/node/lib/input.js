@@ -2,6 +2,7 @@
 "use strict";
 
 const { isDate, isUint8Array } = require("node:util").types;
+const { stringify } = require("./json.js");
 const { formOf } = require("./logical.js");
 
 class Input {
@@ -27,10 +28,12 @@ class Input {
     const holder = kind && kind !== "map" ? undefined : column;
     if (isDate(value) && kind) return JSON.stringify(textOf(value, kind));
     if (kind?.startsWith("duration") && typeof value === "number") value = formOf("Int64", kind)?.store(value);
-    if (typeof value === "bigint") return String(value);
-    if (isUint8Array(value)) return `"${Buffer.from(value).toString("base64")}"`;
+    // JavaScript prints 2 ** 60 with other last digits.
+    if (Number.isInteger(value) && Math.abs(value) < 2 ** 64) return String(BigInt(value));
+    if (typeof value === "bigint" || isUint8Array(value)) return stringify(value);
+    if (typeof value?.toJSON === "function") return this.jsonOf(value.toJSON(), undefined);
     if (Array.isArray(value)) return `[${value.map((element) => this.jsonOf(element, holder && `${holder}[]`)).join()}]`;
-    if (typeof value !== "object" || value === null || "toJSON" in value) return JSON.stringify(value) ?? "null";
+    if (typeof value !== "object" || value === null) return JSON.stringify(value) ?? "null";
     const members = Object.entries(value).map(([name, member]) => {
       const inner = holder === "" ? name : holder && (kind === "map" ? `${holder}[].value` : `${holder}.${name}`);
       return `${JSON.stringify(name)}:${this.jsonOf(member, inner)}`;
@@ -58,9 +61,10 @@ function textOf(date, kind) {
 function columnsOf(shape) {
   /** @type {Map<string, string>[]} */
   const [kinds, columns] = [new Map(), new Map()];
+  const listed = { ...shape?.optional, ...shape?.fields };
   // A field comes after the one that holds it.
-  for (const name of Object.keys({ ...shape?.optional, ...shape?.fields }).sort()) {
-    const [type, label] = (shape?.fields?.[name] ?? shape?.optional?.[name] ?? "").replaceAll("?", "").split(" ");
+  for (const name of Object.keys(listed).sort()) {
+    const [type, label] = listed[name].replaceAll("?", "").split(" ");
     const holder = [...columns.keys()].findLast((outer) => name.startsWith(`${outer}.`)) ?? "";
     const lists = type.split("List(").length - 1;
     const column = (columns.get(holder) ?? "") + name.slice(holder.length) + "[]".repeat(lists);

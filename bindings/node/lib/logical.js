@@ -1,10 +1,9 @@
 // Converts values with logical types between their stored form and that of JavaScript.
 "use strict";
 
-const { isDate, isUint8Array } = require("node:util").types;
-
-/** The milliseconds of the last `Date`. */
-const LAST_TIME = 8.64e15;
+const { isUint8Array } = require("node:util").types;
+const { DATE } = require("./dates.js");
+const { parse, stringify } = require("./json.js");
 
 /**
  * @typedef {object} Form
@@ -12,32 +11,6 @@ const LAST_TIME = 8.64e15;
  * @property {(stored: any) => unknown} read
  * @property {(value: any) => unknown} store leaves values of other forms as they are
  */
-
-/** @type {Form} */
-const DATE = {
-  name: "timestamp",
-  read(/** @type {string} */ text) {
-    const date = new Date(timeOf(text));
-    const isExact = !Number.isNaN(date.getTime()) && !/\.\d{4}/.test(text);
-    return isExact ? date : Object.defineProperty(date, "exact", { value: text });
-  },
-  store(value) {
-    if (!isDate(value)) return value;
-    const [time, { exact }] = [value.getTime(), /** @type {{exact?: string}} */ (value)];
-    // The date may have been changed since it was read.
-    if (exact !== undefined && Object.is(timeOf(exact), time)) return exact;
-    if (Number.isNaN(time)) throw new TypeError("an invalid Date is no key");
-    return Math.abs(time) === LAST_TIME ? `${time < 0 ? "-" : ""}infinity` : value.toISOString();
-  },
-};
-
-/** @param {string} text */
-function timeOf(text) {
-  if (text.endsWith("infinity")) return text.startsWith("-") ? -LAST_TIME : LAST_TIME;
-  const zoned = text.endsWith("Z") ? text : text + (text.includes("T") ? "Z" : "T00:00:00Z");
-  // JavaScript needs six digits in a year with a sign.
-  return Date.parse(zoned.replace(/^([+-])(\d+)/, (_, sign, year) => sign + year.padStart(6, "0")));
-}
 
 /** @type {Form} */
 const BYTES = {
@@ -51,13 +24,13 @@ const JSON_VALUE = {
   name: "json",
   read(text) {
     try {
-      return JSON.parse(text);
+      return parse(text);
     } catch {
       // A writer that does not know the label may have stored any text.
       return text;
     }
   },
-  store: (value) => (value === null ? value : JSON.stringify(value)),
+  store: (value) => (value === null ? value : stringify(value)),
 };
 
 /** @type {Form} */

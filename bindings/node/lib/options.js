@@ -16,12 +16,16 @@ const each = (test) => (value) => Array.isArray(value) && value.every(test);
 /** @type {Rule} */
 const STRING = ["a string", isString];
 /** @type {Rule} */
+const BOOLEAN = ["true or false", (value) => typeof value === "boolean"];
+/** @type {Rule} */
 const MILLISECONDS = ["a number of milliseconds", (value) => typeof value === "number" && value >= 0];
 
 /** @type {Record<string, Rule>} */
 const RULES = {
   name: STRING,
+  leaveOnSignal: BOOLEAN,
   ring: STRING,
+  metricsName: STRING,
   types: ["an array of names", each(isString)],
   part: [
     'an object such as { index: 3, count: 16, types: ["Item"] }',
@@ -74,6 +78,13 @@ function finite(time) {
   return Math.min(time, Number.MAX_SAFE_INTEGER);
 }
 
+/** @param {import("../index.js").ScanOptions | undefined} options */
+function isReverse(options) {
+  if (typeof options === "boolean") throw new TypeError("the options must be an object such as { reverse: true }");
+  if (options) check(options, { reverse: BOOLEAN });
+  return options?.reverse === true;
+}
+
 /** @param {number} version */
 function pinRequest(version) {
   check({ version: version ?? null }, RULES);
@@ -105,6 +116,7 @@ function settingsOf(url, options) {
     name,
     types,
     part: options.part,
+    metricsName: options.metricsName,
     version,
     storageOptions,
     ring: options.ring ?? HOLLOWCAST_RING,
@@ -117,4 +129,4 @@ function settingsOf(url, options) {
   };
 }
 
-module.exports = { pinRequest, positionRequest, settingsOf };
+module.exports = { isReverse, pinRequest, positionRequest, settingsOf };

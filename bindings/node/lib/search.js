@@ -3,6 +3,7 @@
 const { addon } = require("./addon.js");
 const { iterate } = require("./cursor.js");
 const { storerOf } = require("./logical.js");
+const { isReverse } = require("./options.js");
 
 class Index {
   #held;
@@ -17,6 +18,7 @@ class Index {
     const { indexes, tables } = held.description;
     const { type, fields } = indexes[position];
     const [{ struct }] = tables.filter((table) => table.name === type);
+    this.type = type;
     this.#held = held;
     this.#position = position;
     this.#store = storerOf(fields.map((name) => held.schema.path(struct, name)?.at(-1)?.form)) ?? ((key) => key);
@@ -29,28 +31,34 @@ class Index {
 
   /** @param {unknown} key */
   find(key) {
-    return this.#search("find", key);
+    return this.#search("find", false, key);
   }
 
-  /** @param {unknown} key */
-  startingWith(key = []) {
-    return this.#search("startingWith", key);
+  /**
+   * @param {unknown} key
+   * @param {import("../index.js").ScanOptions} [options]
+   */
+  startingWith(key = [], options = undefined) {
+    return this.#search("startingWith", isReverse(options), key);
   }
 
   /**
    * @param {unknown} from
    * @param {unknown} to
+   * @param {import("../index.js").ScanOptions} [options]
    */
-  range(from = [], to = []) {
-    return this.#search("range", from, to);
+  range(from = [], to = [], options = undefined) {
+    return this.#search("range", isReverse(options), from, to);
   }
 
   /**
    * @param {string} how
+   * @param {boolean} reverse
    * @param {unknown[]} keys
    */
-  #search(how, ...keys) {
-    return iterate(addon.search(this.#held.handle, this.#position, how, keys.map(this.#store)), this.#held);
+  #search(how, reverse, ...keys) {
+    const search = reverse ? `${how} reverse` : how;
+    return iterate(addon.search(this.#held.handle, this.#position, search, keys.map(this.#store)), this.#held);
   }
 }
 

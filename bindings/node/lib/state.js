@@ -1,5 +1,7 @@
 "use strict";
 
+const { addon } = require("./addon.js");
+const { iterate } = require("./cursor.js");
 const { HollowcastError } = require("./error.js");
 const { Index } = require("./search.js");
 const { checkShape, nameOf } = require("./shape.js");
@@ -41,16 +43,42 @@ class State {
     return table;
   }
 
-  /** @param {string | import("../index.js").IndexDefinition<unknown>} declared */
-  index(declared) {
+  /**
+   * @param {string | import("../index.js").IndexDefinition<unknown>} declared
+   * @param {string | import("./shape.js").Shape} [type]
+   */
+  index(declared, type = typeof declared === "string" ? undefined : declared?.type) {
     const name = nameOf(declared);
-    if (typeof declared !== "string" && declared.type) this.table(declared.type);
+    if (type) this.table(type);
     let index = this.#indexes.get(name);
     if (index === undefined) {
       index = new Index(this.#held, this.#position("index", this.#held.description.indexes, name));
       this.#indexes.set(name, index);
     }
+    if (type && index.type !== nameOf(type)) {
+      throw new HollowcastError("INVALID", `the index ${name} is on ${index.type}, not on ${nameOf(type)}`);
+    }
     return index;
+  }
+
+  /**
+   * @param {State} previous
+   * @param {string | import("./shape.js").Shape} type
+   */
+  changesSince(previous, type) {
+    if (!(previous instanceof State)) throw new TypeError("changesSince needs another state, and then a type");
+    const [name, states] = [nameOf(type), [previous, this]];
+    if (!previous.types.includes(name)) this.table(type);
+    const [oldKey, newKey] = states.map((state) => (state.types.includes(name) ? Table.keyMaker(state.table(type)) : null));
+    /** @type {(before?: object, after?: object) => object} */
+    const change = (before, after) => ({
+      kind: before === undefined ? "added" : after === undefined ? "removed" : "changed",
+      key: after ? newKey?.(after) : before && oldKey?.(before),
+      before,
+      after,
+    });
+    const source = { states, makers: [previous.#held.makers, this.#held.makers, change] };
+    return iterate(addon.changes(previous.#held.handle, this.#held.handle, name), source);
   }
 
   /**

@@ -172,6 +172,19 @@ class Table {
   }
 
   /**
+   * Returns the function that gives the key of a record, in the form that `get` takes.
+   * @param {Table} table
+   * @returns {(record: object) => unknown}
+   */
+  static keyMaker(table) {
+    const paths = table.key.map((field) => table.#path(field));
+    return (record) => {
+      const values = paths.map((path) => path.reduce((/** @type {any} */ value, { name }) => value?.[name], record));
+      return values.length > 1 ? values : values[0];
+    };
+  }
+
+  /**
    * Returns the dotted names of the fields in the record, or in one of its fields; undefined if that holds no struct.
    * @param {Table} table
    * @param {string} [holder]

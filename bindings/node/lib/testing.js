@@ -2,12 +2,13 @@
 "use strict";
 
 const { execFile } = require("node:child_process");
-const { mkdtempSync } = require("node:fs");
+const { existsSync, mkdtempSync } = require("node:fs");
 const { rm, writeFile } = require("node:fs/promises");
 const { tmpdir } = require("node:os");
 const { join } = require("node:path");
 const { promisify } = require("node:util");
 const { open } = require("./consumer.js");
+const { declarationOf } = require("./declaration.js");
 const { HollowcastError } = require("./error.js");
 const { Input, columnsOf } = require("./input.js");
 
@@ -64,6 +65,7 @@ class TestDataset {
     const options = ["--type", type, "--key", String(key), "--state-dir", this.#stateDirectory];
     const allowed = ["--allow-shrink", "--allow-empty", "--allow-missing", "--new-type", "--widen"];
     const columns = [...input.kinds].map(([column, kind]) => `--column=${type}=${column}=${kind}`);
+    options.push(...(await this.#declare(type, key)));
     const program = process.env.HOLLOWCAST_PROGRAM || "hollowcast";
     await promisify(execFile)(program, ["publish", this.url, file, ...options, ...allowed, ...columns]).catch((error) => {
       if (!error.syscall?.startsWith("spawn")) throw error;
@@ -73,6 +75,22 @@ class TestDataset {
     // A refusal may be what the test is about. It is in the status of the consumer.
     await Promise.allSettled(this.#consumers.map((consumer) => consumer.refresh()));
     return this;
+  }
+
+  /**
+   * Returns the options that give a new dataset the types of `like`, whatever the records lack.
+   * @param {string} type
+   * @param {string | readonly string[]} key
+   */
+  async #declare(type, key) {
+    const shapes = this.#shapes.map((shape) => (shape.name === type ? { ...shape, key: String(key).split(",") } : shape));
+    const lines = declarationOf(shapes, (type, field) =>
+      this.#stated.some((stated) => stated.type === type && stated.column.replaceAll("[]", "") === field),
+    );
+    if (lines === "" || existsSync(join(this.url, "log"))) return [];
+    const file = join(this.#folder, "declaration.txt");
+    await writeFile(file, lines);
+    return ["--declare", file];
   }
 
   /** @param {import("../index.js").Options} [options] */

@@ -2,10 +2,11 @@
 
 use std::collections::HashMap;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::SyncSender;
 use std::time::{Duration, UNIX_EPOCH};
 
-use hollowcast::consumer::HoldReason;
+use hollowcast::consumer::{Family, HoldReason, Meter};
 use hollowcast::{Consumer, State, Version};
 use serde::Deserialize;
 use serde_json::json;
@@ -21,10 +22,12 @@ use crate::threads::{RUNTIME, drop_in_background};
 /// How long the exit of the process waits for the store, while consumers leave the fleet.
 const EXIT_PATIENCE: Duration = Duration::from_secs(1);
 
+static IS_DYING: AtomicBool = AtomicBool::new(false);
+
 /// JavaScript chooses the handles of consumers and requests.
 #[derive(Default)]
 pub(crate) struct Consumers {
-    open: HashMap<usize, Arc<Consumer>>,
+    open: HashMap<usize, (Arc<Consumer>, Arc<Meter>)>,
     requests: HashMap<usize, AbortHandle>,
     /// By consumer, which tests one version at a time.
     answers: HashMap<usize, SyncSender<Option<String>>>,
@@ -33,7 +36,11 @@ pub(crate) struct Consumers {
 
 impl Consumers {
     fn get(&self, handle: usize) -> Result<&Arc<Consumer>> {
-        self.open.get(&handle).ok_or_else(closed)
+        self.open.get(&handle).map(|(consumer, _)| consumer).ok_or_else(closed)
+    }
+
+    pub(crate) fn families(&self, handle: usize) -> Vec<Family> {
+        self.open.get(&handle).map(|(consumer, meter)| meter.families(consumer)).unwrap_or_default()
     }
 }
 
@@ -41,12 +48,15 @@ fn closed() -> Failure {
     Failure::new("CLOSED", "the consumer is closed")
 }
 
-/// The end of a worker thread is no death of the program.
+/// The end of a worker thread is no death, unless the main thread has crashed.
 impl Drop for Consumers {
     fn drop(&mut self) {
         self.requests.values().for_each(AbortHandle::abort);
-        if !self.has_exited {
-            leave(self.open.drain().map(|(_, consumer)| consumer).collect());
+        let all = self.open.drain().map(|(_, (consumer, _))| consumer).collect();
+        if IS_DYING.load(Ordering::SeqCst) {
+            std::mem::forget(all);
+        } else if !self.has_exited {
+            leave(all);
         }
     }
 }
@@ -75,7 +85,7 @@ enum Request {
 impl Request {
     async fn run(self, consumer: Option<Arc<Consumer>>, sender: Sender) -> Result<Outcome> {
         match (self, consumer) {
-            (Self::Open(options), _) => return Ok(Outcome::Opened(options.open(sender).await?)),
+            (Self::Open(options), _) => return options.open(sender).await,
             (_, None) => return Err(closed()),
             (Self::Refresh, Some(consumer)) => drop(Box::pin(consumer.refresh()).await?),
             (Self::Pin { version }, Some(consumer)) => drop(Box::pin(consumer.pin(Version(version))).await?),
@@ -101,7 +111,7 @@ pub(crate) fn request<'c>(
     let asked: Request =
         serde_json::from_str(&env.as_string(json).unwrap_or_default()).map_err(Failure::wrong_type)?;
     let (mut consumers, sender) = (addon.consumers.borrow_mut(), Sender::new(&addon.mailbox, handle));
-    let task = RUNTIME.spawn(asked.run(consumers.open.get(&handle).cloned(), sender.clone()));
+    let task = RUNTIME.spawn(asked.run(consumers.get(handle).ok().cloned(), sender.clone()));
     consumers.requests.insert(request, task.abort_handle());
     RUNTIME.spawn(async move {
         let result = task.await.unwrap_or_else(|error| Err(Failure::internal(error)));
@@ -132,13 +142,19 @@ pub(crate) fn events<'c>(addon: &Addon, env: Env<'c>, _: Arguments<'c>) -> Resul
                     (states.add(next.into()), previous.map(|state| states.add(state.into())));
                 json!({"consumer": consumer, "kind": "test", "next": next, "previous": previous})
             }
+            Event::Shortage(wait) => {
+                addon.shortages.borrow_mut().push_back(wait);
+                json!({"consumer": consumer, "kind": "shortage"})
+            }
             Event::Done { request, result } => {
                 if consumers.requests.remove(&request).is_none() {
                     drop_in_background(result);
                     continue;
                 }
                 let failure = result.map(|outcome| match outcome {
-                    Outcome::Opened(opened) => drop(consumers.open.insert(consumer, opened.into())),
+                    Outcome::Opened(opened, meter) => {
+                        drop(consumers.open.insert(consumer, (opened.into(), meter)))
+                    }
                     Outcome::Closed => drop_in_background(consumers.open.remove(&consumer)),
                     Outcome::Other => (),
                 });
@@ -220,14 +236,24 @@ pub(crate) fn keep_alive<'c>(addon: &Addon, env: Env<'c>, [is_kept, ..]: Argumen
     env.undefined()
 }
 
+pub(crate) fn expect_end<'c>(_: &Addon, env: Env<'c>, [is_expected, ..]: Arguments<'c>) -> Result<Value<'c>> {
+    if env.as_boolean(is_expected) == Some(true) {
+        hollowcast::fleet::expect_end();
+    } else {
+        hollowcast::fleet::expect_no_end();
+    }
+    env.undefined()
+}
+
 /// Ends all consumers as the process exits. `process.exit` runs no cleanup hook, and a failure may run them.
 pub(crate) fn exit<'c>(addon: &Addon, env: Env<'c>, [is_death, ..]: Arguments<'c>) -> Result<Value<'c>> {
     let mut consumers = addon.consumers.borrow_mut();
-    let all: Vec<_> = consumers.open.values().cloned().collect();
     if env.as_boolean(is_death) == Some(true) {
-        std::mem::forget(all);
+        IS_DYING.store(true, Ordering::SeqCst);
     } else {
-        leave(all);
+        // This also covers the consumers that are still starting.
+        hollowcast::fleet::expect_end();
+        leave(consumers.open.values().map(|(consumer, _)| Arc::clone(consumer)).collect());
     }
     consumers.has_exited = true;
     env.undefined()

@@ -1,4 +1,4 @@
-//! Scans and searches, whose records JavaScript takes in batches.
+//! Scans, searches and changes, whose records JavaScript takes in batches.
 
 use std::collections::HashMap;
 use std::ops::Bound;
@@ -10,6 +10,7 @@ use hollowcast::schema::StructIndex;
 use hollowcast::state::{Index, IndexError, Row};
 
 use crate::Addon;
+use crate::changes::Changes;
 use crate::failure::{Failure, Result};
 use crate::keys::Searched;
 use crate::node_api::{Arguments, Env, Value};
@@ -18,7 +19,7 @@ use crate::states::structure_of;
 use crate::threads::drop_in_background;
 
 /// A batch ends after this size, so that large records do not fill the heap.
-const BATCH_BYTES: usize = 1 << 20;
+pub(crate) const BATCH_BYTES: usize = 1 << 20;
 
 type Rows<'s> = Box<dyn Iterator<Item = Row<'s>> + 's>;
 
@@ -30,28 +31,49 @@ self_cell::self_cell!(
     }
 );
 
+enum Open {
+    Rows(Cursor, StructIndex),
+    Changes(Changes),
+}
+
 /// A handle is never used again, so a cursor can be ended twice.
 #[derive(Default)]
 pub(crate) struct Cursors {
-    open: HashMap<usize, (Cursor, StructIndex)>,
+    open: HashMap<usize, Open>,
     last: usize,
 }
 
 impl Cursors {
     fn add<'c>(&mut self, env: Env<'c>, cursor: Cursor, type_name: &str) -> Result<Value<'c>> {
         let structure = structure_of(cursor.borrow_owner(), type_name);
+        self.insert(env, Open::Rows(cursor, structure))
+    }
+
+    fn insert<'c>(&mut self, env: Env<'c>, open: Open) -> Result<Value<'c>> {
         self.last += 1;
-        self.open.insert(self.last, (cursor, structure));
+        self.open.insert(self.last, open);
         env.unsigned(self.last as u64)
     }
 
     fn end(&mut self, handle: usize) {
-        if let Some(last) =
-            self.open.remove(&handle).and_then(|(cursor, _)| Arc::into_inner(cursor.into_owner()))
-        {
-            drop_in_background(last);
+        let release = |state| Arc::into_inner(state).into_iter().for_each(drop_in_background::<State>);
+        match self.open.remove(&handle) {
+            Some(Open::Rows(cursor, _)) => release(cursor.into_owner()),
+            Some(Open::Changes(changes)) => changes.into_states().into_iter().for_each(release),
+            None => (),
         }
     }
+}
+
+pub(crate) fn changes<'c>(
+    addon: &Addon,
+    env: Env<'c>,
+    [older, newer, type_name, _]: Arguments<'c>,
+) -> Result<Value<'c>> {
+    let state = |handle| addon.states.borrow().state(env.handle(handle)?).cloned();
+    let changes =
+        Changes::find([state(older)?, state(newer)?], env.as_string(type_name).unwrap_or_default())?;
+    addon.cursors.borrow_mut().insert(env, Open::Changes(changes))
 }
 
 pub(crate) fn scan<'c>(addon: &Addon, env: Env<'c>, [state, table, ..]: Arguments<'c>) -> Result<Value<'c>> {
@@ -67,14 +89,16 @@ pub(crate) fn search<'c>(
     [state, index, how, keys]: Arguments<'c>,
 ) -> Result<Value<'c>> {
     let key = |at| Searched::new(env, env.element(keys, at)?);
-    let search = match env.as_string(how).as_deref() {
-        Some("find") => Search::Equal(key(0)?),
-        Some("startingWith") => Search::StartingWith(key(0)?),
+    let how = env.as_string(how).unwrap_or_default();
+    let search = match how.trim_end_matches(" reverse") {
+        "find" => Search::Equal(key(0)?),
+        "startingWith" => Search::StartingWith(key(0)?),
         _ => Search::Range(key(0)?, key(1)?),
     };
+    let is_reverse = how.ends_with(" reverse");
     let (states, index) = (addon.states.borrow(), env.handle(index)?);
     let state = states.state(env.handle(state)?)?;
-    let cursor = Cursor::try_new(Arc::clone(state), |state| search.rows(&state.indexes()[index]));
+    let cursor = Cursor::try_new(Arc::clone(state), |state| search.rows(&state.indexes()[index], is_reverse));
     let type_name = &state.indexes()[index].definition().type_name;
     addon.cursors.borrow_mut().add(env, cursor.map_err(Failure::of)?, type_name)
 }
@@ -87,18 +111,22 @@ enum Search {
 }
 
 impl Search {
-    fn rows<'s>(&self, index: &'s Index) -> std::result::Result<Rows<'s>, IndexError> {
+    fn rows<'s>(&self, index: &'s Index, is_reverse: bool) -> std::result::Result<Rows<'s>, IndexError> {
         Ok(match self {
             Self::Equal(key) => Box::new(index.find(&key.values())?),
-            Self::StartingWith(key) => Box::new(index.starting_with(&key.values())?),
+            Self::StartingWith(key) => directed(index.starting_with(&key.values())?, is_reverse),
             Self::Range(from, to) => {
                 let (from, to) = (from.values(), to.values());
                 let from = if from.is_empty() { Bound::Unbounded } else { Bound::Included(&from[..]) };
                 let to = if to.is_empty() { Bound::Unbounded } else { Bound::Excluded(&to[..]) };
-                Box::new(index.range(from, to)?)
+                directed(index.range(from, to)?, is_reverse)
             }
         })
     }
+}
+
+fn directed<'s>(rows: impl DoubleEndedIterator<Item = Row<'s>> + 's, is_reverse: bool) -> Rows<'s> {
+    if is_reverse { Box::new(rows.rev()) } else { Box::new(rows) }
 }
 
 /// Returns up to `count` records. Null follows the last one, and the cursor has then ended.
@@ -108,9 +136,25 @@ pub(crate) fn next<'c>(
     [cursor, count, makers, _]: Arguments<'c>,
 ) -> Result<Value<'c>> {
     let (handle, count, mut cursors) = (env.handle(cursor)?, env.handle(count)?, addon.cursors.borrow_mut());
-    let (cursor, structure) =
-        cursors.open.get_mut(&handle).ok_or_else(|| Failure::internal("the cursor has ended"))?;
-    let batch = cursor.with_dependent_mut(|state, rows| {
+    let batch =
+        match cursors.open.get_mut(&handle).ok_or_else(|| Failure::internal("the cursor has ended"))? {
+            Open::Rows(cursor, structure) => next_rows(env, cursor, *structure, count, makers),
+            Open::Changes(changes) => changes.next(env, count, makers),
+        };
+    if !matches!(batch, Ok((_, true))) {
+        cursors.end(handle);
+    }
+    batch.map(|(records, _)| records)
+}
+
+fn next_rows<'c>(
+    env: Env<'c>,
+    cursor: &mut Cursor,
+    structure: StructIndex,
+    count: usize,
+    makers: Value<'c>,
+) -> Result<(Value<'c>, bool)> {
+    cursor.with_dependent_mut(|state, rows| {
         let (mut copier, mut records) = (Copier::new(env, state.schema(), makers), Vec::with_capacity(count));
         while records.len() < count && copier.bytes < BATCH_BYTES {
             let Some(row) = rows.next() else {
@@ -118,17 +162,13 @@ pub(crate) fn next<'c>(
                 return Ok((copier.array(&records)?, false));
             };
             records.push(copier.at(
-                DynamicStruct::new(state.schema(), *structure, row.reader()),
-                *structure,
+                DynamicStruct::new(state.schema(), structure, row.reader()),
+                structure,
                 &[],
             )?);
         }
         Ok((copier.array(&records)?, true))
-    });
-    if !matches!(batch, Ok((_, true))) {
-        cursors.end(handle);
-    }
-    batch.map(|(records, _)| records)
+    })
 }
 
 pub(crate) fn end<'c>(addon: &Addon, env: Env<'c>, [cursor, ..]: Arguments<'c>) -> Result<Value<'c>> {

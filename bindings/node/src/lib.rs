@@ -5,20 +5,24 @@
 
 #![deny(unsafe_code)]
 
+mod changes;
 mod consumers;
 mod cursors;
 mod description;
 mod failure;
 mod keys;
 mod mailbox;
+mod metrics;
 #[allow(unsafe_code)]
 mod node_api;
 mod options;
 mod records;
+mod shortage;
 mod states;
 mod threads;
 
 use std::cell::RefCell;
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use mailbox::Mailbox;
@@ -31,12 +35,17 @@ struct Addon {
     mailbox: Arc<Mailbox>,
     states: RefCell<states::States>,
     cursors: RefCell<cursors::Cursors>,
+    /// The consumers that wait for a garbage collection, the earliest first.
+    shortages: RefCell<VecDeque<shortage::Wait>>,
 }
 
 impl Addon {
     fn new(doorbell: Doorbell) -> Self {
+        let mailbox = Arc::new(Mailbox::new(doorbell));
+        shortage::add_thread(&mailbox);
         Self {
-            mailbox: Arc::new(Mailbox::new(doorbell)),
+            mailbox,
+            shortages: RefCell::default(),
             consumers: RefCell::default(),
             states: RefCell::default(),
             cursors: RefCell::default(),
@@ -53,7 +62,11 @@ const FUNCTIONS: &[(&str, Function)] = &[
     ("status", consumers::status),
     ("reportProblem", consumers::report_problem),
     ("keepAlive", consumers::keep_alive),
+    ("expectEnd", consumers::expect_end),
     ("exit", consumers::exit),
+    ("metrics", metrics::metrics),
+    ("metricsText", metrics::text),
+    ("collected", shortage::collected),
     ("prepare", states::prepare),
     ("read", states::read),
     ("has", states::has),
@@ -63,6 +76,7 @@ const FUNCTIONS: &[(&str, Function)] = &[
     ("adjustMemory", states::adjust_memory),
     ("scan", cursors::scan),
     ("search", cursors::search),
+    ("changes", cursors::changes),
     ("next", cursors::next),
     ("end", cursors::end),
 ];

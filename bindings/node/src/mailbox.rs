@@ -4,11 +4,12 @@ use std::sync::mpsc::{self, RecvTimeoutError, SyncSender};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
-use hollowcast::consumer::{Compacted, Objection, Refresh, RefreshListener, StateChange};
+use hollowcast::consumer::{Compacted, Meter, Objection, Refresh, RefreshListener, StateChange};
 use hollowcast::{Consumer, Error, State};
 
 use crate::failure::{Failure, Result};
 use crate::node_api::Doorbell;
+use crate::shortage::Wait;
 
 /// How often a thread that waits for `accept` looks for other work of its pool.
 const LOOK_FOR_WORK: Duration = Duration::from_millis(5);
@@ -22,15 +23,17 @@ pub(crate) enum Event {
     Refreshed { failure: Option<Failure> },
     /// A consumer waits for an objection to a version, or for `None`.
     Test { next: State, previous: Option<State>, answer: SyncSender<Option<String>> },
+    /// A consumer of any thread needs the space of old states.
+    Shortage(Wait),
 }
 
 pub(crate) enum Outcome {
-    Opened(Consumer),
+    Opened(Consumer, Arc<Meter>),
     Closed,
     Other,
 }
 
-/// Has at most one event for each request, and four for each consumer.
+/// Has at most one event for each request, and four for each consumer, besides shortages that a consumer still waits for.
 pub(crate) struct Mailbox {
     /// Each with the handle of its consumer.
     events: Mutex<Vec<(usize, Event)>>,
@@ -66,6 +69,7 @@ impl Sender {
             (Event::Refreshed { failure: old }, Event::Refreshed { failure }) => {
                 old.is_some() == failure.is_some()
             }
+            (Event::Shortage(wait), _) => wait.is_closed(),
             _ => false,
         };
         let mut events = mailbox.events.lock().unwrap_or_else(PoisonError::into_inner);

@@ -5,14 +5,15 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use hollowcast::consumer::{Memory, PollOptions, Wait};
+use hollowcast::consumer::{Memory, Meter, PollOptions, Wait};
 use hollowcast::state::{IndexDefinition, IndexKind};
 use hollowcast::{Consumer, Dataset, Version};
 use hollowcast_nats::NatsBus;
 use serde::Deserialize;
 
 use crate::failure::{Failure, Result};
-use crate::mailbox::Sender;
+use crate::mailbox::{Outcome, Sender};
+use crate::shortage::collector;
 
 /// A shorter time between two polls would only load the store.
 const SHORTEST_POLL: Duration = Duration::from_millis(10);
@@ -23,6 +24,7 @@ pub(crate) struct Options {
     url: String,
     name: Option<String>,
     ring: Option<String>,
+    metrics_name: Option<String>,
     types: Option<Vec<String>>,
     part: Option<Part>,
     indexes: Vec<Index>,
@@ -52,7 +54,8 @@ struct Index {
 }
 
 impl Options {
-    pub(crate) async fn open(self, sender: Sender) -> Result<Consumer> {
+    pub(crate) async fn open(self, sender: Sender) -> Result<Outcome> {
+        let meter = Meter::new(self.metrics_name.as_deref());
         let storage: Vec<_> =
             self.storage_options.iter().map(|(name, value)| (&name[..], &value[..])).collect();
         let dataset = self.trust.iter().fold(Dataset::open_with(&self.url, &storage)?, Dataset::with_trust);
@@ -60,6 +63,8 @@ impl Options {
             .name(self.name.unwrap_or_default())
             .memory(Memory::Mapped(self.state_directory))
             .wait(Wait::AtMost(milliseconds(self.wait)))
+            .listener(meter.clone())
+            .listener(collector())
             .listener(Arc::new(sender.clone()));
         if let Some(ring) = self.ring {
             builder = builder.ring(ring);
@@ -95,7 +100,7 @@ impl Options {
                 ..IndexDefinition::hash(&index.name, &index.r#type, index.fields)
             });
         }
-        Ok(Box::pin(builder.start()).await?)
+        Ok(Outcome::Opened(Box::pin(builder.start()).await?, meter))
     }
 }
 

@@ -1,6 +1,6 @@
 // Answers the questions of bindings/corpus/corpus.py.
 import { createInterface } from "node:readline";
-import { open } from "hollowcast";
+import { open, stringify } from "hollowcast";
 
 const [url, ...declarations] = process.argv.slice(2);
 const indexes = declarations.map((declaration) => {
@@ -8,16 +8,19 @@ const indexes = declarations.map((declaration) => {
   return { name, kind, type, fields };
 });
 const consumer = await open(url, { indexes });
+let change;
+consumer.on("change", (state, previous) => (change = { state, previous }));
 for await (const line of createInterface({ input: process.stdin })) {
   console.log(await answer(parse(line)));
 }
 await consumer.close();
 
-async function answer({ do: verb, type, index, version, keys, values, to }) {
+async function answer({ do: verb, type, index, version, keys, values, to, backward }) {
   if (["refresh", "pin", "unpin"].includes(verb)) {
     const state = await consumer[verb](version);
     return JSON.stringify({ version: state.version, types: state.types });
   }
+  if (verb === "changes") return changesOf(type, change);
   const { state } = consumer;
   const table = state.table(type ?? indexes.find(({ name }) => name === index).type);
   const found = {
@@ -25,11 +28,21 @@ async function answer({ do: verb, type, index, version, keys, values, to }) {
     scan: () => [...table],
     get: () => table.getMany(keys.map((key) => (key.length === 1 ? key[0] : key))),
     find: () => [...state.index(index).find(values)],
-    prefix: () => [...state.index(index).startingWith(values)],
-    range: () => [...state.index(index).range(values, to)],
+    prefix: () => [...state.index(index).startingWith(values, { reverse: backward })],
+    range: () => [...state.index(index).range(values ?? undefined, to ?? undefined, { reverse: backward })],
   }[verb]();
   if (verb === "get") keys.forEach((key, at) => compareFields(table, key, found[at]));
   return print(found, table, "");
+}
+
+function changesOf(type, { state, previous }) {
+  const lists = { added: [], removed: [], changed: [] };
+  const record = (found, holder) => (found === undefined ? "null" : print(found, holder.table(type), ""));
+  for (const { kind, key, before, after } of state.changesSince(previous, type)) {
+    lists[kind].push(`[${stringify(Array.isArray(key) ? key : [key])},${record(before, previous)},${record(after, state)}]`);
+  }
+  const members = Object.entries(lists).map(([kind, changes]) => `"${kind}":[${changes}]`);
+  return `{"from":${previous.version},"to":${state.version},${members}}`;
 }
 
 /** The other ways to read by key must agree with the whole record. */

@@ -50,9 +50,15 @@ export class Dataset extends TestDataset {
 
   /** Runs a script in a process of its own, in which `open(options)` opens this dataset. */
   script(source, ...flags) {
+    return this.scriptBehind([], source, ...flags);
+  }
+
+  /** As `script`, with a command that starts Node.js. */
+  scriptBehind(command, source, ...flags) {
     const open = `const open = (options) => require("hollowcast").open(${JSON.stringify(this.url)}, options);`;
     const env = { ...process.env, HOLLOWCAST_STATE_DIR: this.stateDirectory };
-    return run(process.execPath, [...flags, "-e", `${open} (async () => { ${source} })()`], { cwd: PACKAGE, env });
+    const [program, ...words] = [...command, process.execPath, ...flags];
+    return run(program, [...words, "-e", `${open} (async () => { ${source} })()`], { cwd: PACKAGE, env });
   }
 
   /** The number of bytes that this process has mapped from the state directory. Only Linux tells. */

@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { cpSync, readFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { test } from "node:test";
@@ -7,7 +9,7 @@ import { DEADLINE_MS, Dataset, PACKAGE, PROGRAM, run } from "./fixture.mjs";
 test("the README works outside the checkout", async (t) => {
   const project = new Dataset(t);
   const readme = readFileSync(join(PACKAGE, "README.md"), "utf8");
-  const [install, publish, program] = [...readme.matchAll(/```\w+\n(.*?)```/gs)].map((block) => block[1]);
+  const [install, publish, program, publishOrders, service] = [...readme.matchAll(/```\w+\n(.*?)```/gs)].map((block) => block[1]);
   // Packing leaves the addon in the folder, and an unoptimised one must not stay in the checkout.
   const clone = join(project.folder, "clone");
   for (const path of ["bindings/node", "LICENSE", "NOTICE"])
@@ -33,4 +35,20 @@ test("the README works outside the checkout", async (t) => {
     await shell(`node -p 'require("hollowcast").open.name + require("hollowcast/testing").TestDataset.name'`),
     "openTestDataset\n",
   );
+
+  await shell(publishOrders);
+  const child = spawn(process.execPath, [project.file("service.mjs", service)], {
+    ...options,
+    env: { ...env, PORT: "0" },
+    stdio: ["ignore", "pipe", "inherit"],
+  });
+  t.after(() => child.kill("SIGKILL"));
+  const port = /\d+/.exec(await once(child.stdout, "data"))[0];
+  const get = async (path) => (await fetch(`http://127.0.0.1:${port}${path}`)).text();
+  assert.equal(`${await get("/orders/9007199254740993")}\n`, readFileSync(join(project.folder, "orders.jsonl"), "utf8"));
+  assert.equal(await get("/orders/9007199254740992"), "null");
+  assert.match(await get("/metrics"), /^hollowcast_dataset_version{dataset="orders"} 1$/m);
+  child.kill();
+  assert.deepEqual(await once(child, "exit"), [null, "SIGTERM"]);
+  assert.doesNotMatch(await shell("hollowcast fleet ./data/orders"), /checkout/);
 });

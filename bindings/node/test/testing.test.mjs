@@ -58,3 +58,36 @@ test("a missing program has a remedy", async (t) => {
     await dataset.close();`;
   assert.match(await new Dataset(t).script(source), /cannot start .\/missing .*set HOLLOWCAST_PROGRAM/);
 });
+
+const stock = {
+  name: "Stock",
+  key: ["place.shop", "day"],
+  complete: true,
+  fields: { place: "group", "place.shop": "Text", day: "Text date", count: "UInt16" },
+  optional: { "a.b c": "Int8", boxes: "List(Stock.Box)", spare: "Stock.Box", "boxes.weight": "Float32" },
+};
+
+test("like states the types and columns that the records lack", async (t) => {
+  const item = { name: "Item", key: ["id"], complete: true, fields: { id: "Int32" }, optional: { room: "Text" } };
+  const dataset = await new Dataset(t).like([item, stock]).publish("Item", "id", [{ id: 1, further: true }]);
+  const indexes = [
+    { name: "rooms", type: item, fields: ["room"] },
+    { name: "weights", type: stock, fields: ["boxes.weight"] },
+  ];
+  const consumer = await dataset.open({ indexes });
+  assert.deepEqual([...consumer.state.index("rooms").find(null)], [{ id: 1, room: null, further: true }]);
+  assert.deepEqual([consumer.state.version, consumer.state.table(stock).size], [1, 0]);
+  const day = new Date("2026-03-04");
+  const record = { place: { shop: "Ulm" }, day, count: 2, "a.b c": 3, boxes: [{ weight: 1.5 }], spare: { weight: 2 } };
+  await dataset.publish("Stock", stock.key, [record]);
+  assert.deepEqual(consumer.state.index("weights").get(1.5), record);
+});
+
+test("like allows a first version without records, and yields to columns", async (t) => {
+  const item = { name: "Item", fields: { id: "Int64", title: "Text", price: "Float64" } };
+  const empty = await new Dataset(t).like([item]).publish("Item", "id", []);
+  assert.equal((await empty.open({ require: [item] })).state.table("Item").size, 0);
+  const other = await new Dataset(t).like([item]).columns("Item", "price=Int8").publish("Item", "id", [{ id: 1, price: 2 }]);
+  const table = (await other.open()).state.table("Item");
+  assert.deepEqual([table.describe("price").type, table.describe("title").type], ["Int8", "Text"]);
+});

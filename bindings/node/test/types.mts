@@ -1,5 +1,5 @@
 // tsc checks that the declarations accept and refuse these uses.
-import { open, type IndexDefinition, type Int64, type Shape } from "hollowcast";
+import { metricsText, open, stringify, type IndexDefinition, type Int64, type Shape } from "hollowcast";
 import { TestDataset } from "hollowcast/testing";
 
 interface Movie {
@@ -23,6 +23,18 @@ export const titles: (string | undefined)[] = [
   consumer.state.table("Movie").get(1)?.title,
   consumer.state.table("Movie").field("title").get(1),
 ];
+consumer.on("change", (state, previous) => {
+  for (const change of state.changesSince(previous, Movie)) {
+    titles.push(change.kind === "removed" ? change.before.title : change.after.title, stringify(change.key satisfies Int64));
+    // @ts-expect-error An added record has no old one.
+    titles.push(change.before.title);
+  }
+});
+for (const movie of consumer.state.index("by_title", Movie).range("A", undefined, { reverse: true })) {
+  titles.push(movie.title, metricsText([consumer]), consumer.metrics()[0].samples[0].labels.dataset);
+  // @ts-expect-error There is no such field.
+  titles.push(movie.year);
+}
 // @ts-expect-error The key is a number.
 movies.get("1");
 // @ts-expect-error There is no such field.

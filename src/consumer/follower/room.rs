@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::Follower;
 use crate::cache::{CacheError, StateDirectory, is_shortage};
+use crate::consumer::RefreshListener;
 use crate::error::{Error, Result};
 use crate::fleet::{Trouble, TroubleKind};
 use crate::format::ManifestReference;
@@ -70,8 +71,10 @@ impl Follower {
         let Some((cause, error)) = too_small().zip(too_small()) else { return error };
         let free = free_bytes(directory).await;
         // The size is an estimate. If it was too low, the ups and downs of a shared disk must not cause a download each.
-        // A remote program may have unmapped files only just now, which is worth one more try.
-        let is_late = self.remote.is_some() && self.misfits.iter().all(|misfit| misfit.target != *target);
+        // A garbage collector may have unmapped files only just now, which is worth one more try.
+        let is_collected =
+            self.remote.is_some() || self.listeners.any(|listener| listener.release().is_some());
+        let is_late = is_collected && self.misfits.iter().all(|misfit| misfit.target != *target);
         let awaited_bytes = if free < needed_bytes || is_late {
             needed_bytes
         } else {
@@ -101,7 +104,7 @@ impl Follower {
 
     /// Frees the kept states if `error` is that of a full disk, so that their sections can be evicted. Returns whether another try may succeed.
     ///
-    /// A remote program is asked to do the same, unless the caller `has_asked` it after an earlier try.
+    /// A program with a garbage collector is asked to do the same, unless the caller `has_asked` it after an earlier try.
     pub(in crate::consumer) async fn make_room(&mut self, error: &Error, has_asked: &mut bool) -> bool {
         let of_index = error.downcast_ref().and_then(IndexError::of_cache);
         if !is_shortage(error) && !of_index.is_some_and(|error| is_shortage(error)) {
@@ -128,6 +131,11 @@ impl Follower {
     }
 
     async fn ask_to_release(&self) -> bool {
+        if let Some(collection) = self.listeners.find_map(<dyn RefreshListener>::release) {
+            collection.await;
+            self.reaper.free().await;
+            return true;
+        }
         let Some(remote) = &self.remote else { return false };
         remote.release().await
     }

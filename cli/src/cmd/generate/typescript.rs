@@ -4,7 +4,7 @@ use std::collections::{HashSet, VecDeque};
 
 use hollowcast::schema::{Logical, StructIndex, Type};
 
-use super::model::{Member, Model, Shape, Table};
+use super::model::{Class, Member, Model, Shape, Table};
 use super::names::{Names, capitalised, is_identifier, quoted};
 
 pub(super) const OWN_NAMES: &str = "Buffer Object";
@@ -28,6 +28,9 @@ pub(super) fn code(model: &Model<'_>) -> String {
     for table in &model.tables {
         code += &shape(model, table);
         code += &references(model, table, &mut functions);
+    }
+    for class in model.structs.values() {
+        code.extend(class.members.iter().filter_map(|member| as_map(model, class, member, &mut functions)));
     }
     let all: Vec<_> = model.tables.iter().map(|table| model.class(table.record_type.structure)).collect();
     code + &format!(
@@ -159,6 +162,22 @@ fn references(model: &Model<'_>, table: &Table<'_>, functions: &mut Names) -> St
         ))
     };
     class.leaves.iter().filter_map(function).collect()
+}
+
+/// Writes the function that turns a list of entries into a `Map`. A struct may have that name too.
+fn as_map(model: &Model<'_>, class: &Class, member: &Member, functions: &mut Names) -> Option<String> {
+    let Some(Shape::Map { entry, .. }) = &member.as_map else { return None };
+    let [key, value] = &model.structs[entry].members[..] else { return None };
+    let (class, entry) = (&class.identifier, model.class(*entry));
+    let name = format!("{}{}{}AsMap", class[..1].to_lowercase(), &class[1..], capitalised(&member.name));
+    let (name, key, value) = (functions.claim(&name), literal(&key.shown), literal(&value.shown));
+    Some(format!(
+        "\n/** Returns the field {} as a map. */\n\
+         export function {name}(record: {class}): globalThis.Map<{entry}[{key}], {entry}[{value}]> {{\n  \
+         return new globalThis.Map(record[{}]?.map((entry) => [entry[{key}], entry[{value}]]));\n}}\n",
+        quoted(&member.shown),
+        literal(&member.shown)
+    ))
 }
 
 /// Writes a string in ASCII.

@@ -1,0 +1,80 @@
+// Integers of any size, and records as JSON.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { inspect } from "node:util";
+import { stringify } from "hollowcast";
+import { Dataset, movies } from "./fixture.mjs";
+
+async function tableOf(t, fields, lines) {
+  const dataset = new Dataset(t);
+  await dataset.declare(`struct Row $H.key(["id"]) { ${fields} }`, { Row: lines });
+  return { dataset, rows: (await dataset.open()).state.table("Row") };
+}
+
+test("JSON columns keep their integers", async (t) => {
+  const cases = [
+    ["9007199254740991", 9007199254740991],
+    ["9007199254740992", 9007199254740992n],
+    ["[-9007199254740993,0.5,-1,1e300]", [-9007199254740993n, 0.5, -1, 1e300]],
+    ['{"a":{"b":[123456789012345678901234567890]}}', { a: { b: [123456789012345678901234567890n] } }],
+    ['{"9007199254740993":"\\"9007199254740993\\\\","n":3}', { "9007199254740993": '"9007199254740993\\', n: 3 }],
+    ["[0.12345678901234568,true,null]", [0.12345678901234568, true, null]],
+  ];
+  const lines = cases.map(([json], id) => `{"id":${id},"any":${json},"all":[${json}]}`);
+  const fields = 'id @0 :Int8; any @1 :Text $H.logical("json"); all @2 :List(Text) $H.logical("json");';
+  const { rows } = await tableOf(t, fields, lines);
+  cases.forEach(([, value], id) => {
+    assert.deepEqual(rows.get(id), { id, any: value, all: [value] });
+    assert.deepEqual(rows.field("any").get(id), value);
+  });
+});
+
+test("the helper, keys and indexes keep integers", async (t) => {
+  const [one, other] = [2n ** 53n + 1n, 2n ** 53n];
+  const records = [one, other].map((n) => ({ id: n, n: 2 ** 60, extra: { toJSON: () => ({ n }) } }));
+  const dataset = await new Dataset(t).columns("Row", "extra=json").publish("Row", "id", records);
+  const indexes = ["id", "extra"].map((name) => ({ name, type: "Row", fields: [name] }));
+  const { state } = await dataset.open({ indexes });
+  const expected = { id: one, n: 1152921504606846976n, extra: { n: one } };
+  assert.deepEqual([...state.index("extra").find({ n: one })], [expected]);
+  assert.deepEqual(state.index("id").get(one), expected);
+  assert.throws(() => state.index("id").get(Number(one)), /Int64/);
+});
+
+test("stringify writes a record as export does", async (t) => {
+  const labelled = ["timestamp(ns,utc)", "timestamp(us)", "date", "json", "bytes"].map(
+    (label, at) => `f${at} @${at + 3} :List(Text) $H.logical("${label}");`,
+  );
+  const times = ["05:06:07", "05:06:07.5", "05:06:07.000001"].map((time) => `2026-03-04T${time}`);
+  const members = JSON.stringify({
+    data: "AP8=",
+    floats: ["NaN", "-Infinity", 0.25],
+    f0: [...times.map((time) => `${time}Z`), "infinity", "+12026-03-04T05:06:07Z"],
+    f1: times,
+    f2: ["2026-03-04", "-infinity"],
+    f4: ["AQID"],
+  });
+  const line = `{"id":18446744073709551615,"f3":[{"n":-9007199254740993,"é\\n":null}],${members.slice(1)}`;
+  const { dataset, rows } = await tableOf(t, `id @0 :UInt64; data @1 :Data; floats @2 :List(Float64); ${labelled.join("")}`, [line]);
+  const exported = (await dataset.command("export")).trim();
+  const [record] = rows;
+  assert.equal(stringify(record), exported);
+  assert.equal(stringify({ rows, nothing: undefined }), `{"rows":[${exported}]}`);
+  assert.deepEqual(record, rows.get(record.id));
+  assert.deepEqual(record.f2[0], new Date("2026-03-04"));
+  assert.match(inspect(record), /id: 18446744073709551615n,/);
+  record.f2[0].setUTCHours(5);
+  assert.equal(stringify(record.f2[0]), '"2026-03-04T05:00:00Z"');
+});
+
+test("stringify takes other values, and the status", async (t) => {
+  const values = [undefined, new Map([[2n ** 64n, new Set([1])]]), new Date(NaN), new URL("file:///a")];
+  assert.equal(stringify(values), '[null,{"18446744073709551616":[1]},null,"file:///a"]');
+  const dataset = await movies(new Dataset(t), "one");
+  const consumer = (await dataset.open({ accept: (next) => next.version === 1 })).on("failure", () => {});
+  await movies(dataset, "two");
+  const { error, newest, confirmedAt } = JSON.parse(stringify(consumer.status()));
+  assert.deepEqual([error.code, newest, new Date(confirmedAt)], ["INVALID", 2, consumer.status().confirmedAt]);
+  assert.match(error.message, /accept returned false/);
+  assert.deepEqual(JSON.parse(JSON.stringify(consumer.status())).error, { code: "INVALID" });
+});
