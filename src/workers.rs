@@ -4,6 +4,7 @@
 // and the allocator keeps memory for each thread, so this work gets few threads of its own.
 
 mod budget;
+mod of_process;
 mod spares;
 
 use std::cell::Cell;
@@ -14,6 +15,7 @@ use arc_swap::ArcSwapOption;
 use rayon::{ThreadPool, ThreadPoolBuilder};
 
 pub(crate) use budget::{map_few_at_once, threads_for};
+pub(crate) use of_process::OfProcess;
 pub(crate) use spares::Spares;
 
 /// Threads that start at their first use in each process. The child of a fork, such as a worker of a Python server, has none of its parent's.

@@ -18,6 +18,7 @@ use tempfile::NamedTempFile;
 
 use super::temporary;
 use crate::environment::{Environment, milliseconds};
+use crate::workers::OfProcess;
 
 /// The usual size of a block. A listing corrects the charges on a file system with another one.
 pub(crate) const BLOCK: u64 = 4096;
@@ -35,7 +36,7 @@ const ALLOWANCE_RESPECTED: Duration = Duration::from_secs(3);
 const CLAIM: &str = "claim";
 
 /// The limits of this process, so that a temporary file finds that of its folder.
-static LIMITS: Mutex<Vec<Weak<Limit>>> = Mutex::new(Vec::new());
+static LIMITS: OfProcess<Limit> = OfProcess::new();
 
 /// The limit of one state directory, with `signed/`.
 #[derive(Debug)]
@@ -70,7 +71,7 @@ impl Charge {
 
     /// Returns an empty charge for a file in `folder`, which may be in a state directory.
     pub(crate) fn in_folder(folder: &Path) -> Self {
-        let limits = locked(&LIMITS);
+        let limits = LIMITS.list();
         let limits = limits.iter().filter_map(Weak::upgrade).filter(|limit| folder.starts_with(&limit.root));
         Self::to(limits.min_by_key(|limit| limit.bytes).as_ref())
     }
@@ -109,8 +110,7 @@ impl Drop for Charge {
 impl Limit {
     /// Returns the limit of `bytes` for the directory `root`. All its users in this process share one claim.
     pub(super) fn of(root: &Path, bytes: u64, environment: &Environment) -> Arc<Self> {
-        let mut limits = locked(&LIMITS);
-        limits.retain(|limit| limit.strong_count() > 0);
+        let mut limits = LIMITS.list();
         let known =
             limits.iter().filter_map(Weak::upgrade).find(|limit| limit.root == root && limit.bytes == bytes);
         known.unwrap_or_else(|| {

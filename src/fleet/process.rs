@@ -6,9 +6,10 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
 use super::Membership;
+use crate::workers::OfProcess;
 
 static IS_ENDING: AtomicBool = AtomicBool::new(false);
-static GROUPS: Mutex<Vec<Weak<Neighbours>>> = Mutex::new(Vec::new());
+static GROUPS: OfProcess<Neighbours> = OfProcess::new();
 
 /// Notes that this process was told to end. This also covers consumers that are still starting, and so cannot [leave](crate::Consumer::leave).
 #[doc(hidden)]
@@ -24,7 +25,7 @@ pub fn expect_no_end() {
 
 fn set_ending(is_ending: bool) {
     IS_ENDING.store(is_ending, Ordering::SeqCst);
-    locked(&GROUPS).iter().filter_map(Weak::upgrade).for_each(|neighbours| neighbours.save());
+    GROUPS.list().iter().filter_map(Weak::upgrade).for_each(|neighbours| neighbours.save());
 }
 
 pub(super) fn is_ending() -> bool {
@@ -41,8 +42,7 @@ pub(super) struct Neighbours {
 
 impl Neighbours {
     pub(super) fn in_directory(directory: &Path) -> Arc<Self> {
-        let mut groups = locked(&GROUPS);
-        groups.retain(|group| group.strong_count() > 0);
+        let mut groups = GROUPS.list();
         let known = groups.iter().filter_map(Weak::upgrade).find(|group| group.directory == directory);
         known.unwrap_or_else(|| {
             let group = Arc::new(Self { directory: directory.to_owned(), ..Self::default() });

@@ -45,6 +45,7 @@ mod typed_part;
 mod typed_reference;
 mod view;
 
+use std::ops::Range;
 use std::sync::Arc;
 
 pub use apply::ApplyError;
@@ -88,6 +89,7 @@ pub(crate) use view::{PARTIAL_TYPES, Written};
 use crate::format::Tags;
 use crate::identifiers::{ContentHash, DatasetId, Fingerprint, KeySeed, Version};
 use crate::schema::{Schema, TypeFilter, TypeIndex};
+use crate::segment::Segment;
 pub use crate::wire::KeyBytes;
 
 /// A version of a dataset in memory (keeps semantics 15).
@@ -251,8 +253,21 @@ impl State {
     #[doc(hidden)]
     #[must_use]
     pub fn is_intact(&self) -> bool {
-        let mut sections = self.tables.iter().flat_map(|table| table.mapped_sections());
-        sections.all(|section| section.segment().is_intact()) && self.indexes.iter().all(Index::is_intact)
+        self.segments().all(Segment::is_intact)
+    }
+
+    /// Returns the addresses of all mapped memory that the state reads.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn addresses(&self) -> Vec<Range<usize>> {
+        let words = self.segments().map(|segment| segment.words().as_ptr_range());
+        words.map(|words| words.start.addr()..words.end.addr()).collect()
+    }
+
+    /// Iterates over the segments of the tables and indexes. Some that are on the heap are left out.
+    fn segments(&self) -> impl Iterator<Item = &Segment> {
+        let sections = self.tables.iter().flat_map(|table| table.mapped_sections());
+        sections.map(|section| &**section.segment()).chain(self.indexes.iter().flat_map(Index::segments))
     }
 
     /// Tells whether all tables are empty.

@@ -4,11 +4,12 @@ use super::Index;
 use crate::cache::CacheError;
 use crate::lines::word;
 use crate::schema::Logical;
+use crate::segment::Segment;
 use crate::state::view::{Files, Parts, label_word, type_word};
 
 impl Index {
-    pub(in crate::state) fn is_intact(&self) -> bool {
-        self.runs.iter().all(|run| run.buckets.places().0.is_intact())
+    pub(in crate::state) fn segments(&self) -> impl Iterator<Item = &Segment> {
+        self.runs.iter().map(|run| run.buckets.places().0)
     }
 
     pub(in crate::state) fn view(&self, parts: &Parts, files: &mut Files<'_>) -> Result<String, CacheError> {
