@@ -18,12 +18,14 @@ from ._errors import (
     UntrustedError,
 )
 from ._history import Version, diff, versions
+from ._metrics import Metrics
 from ._native import VERSION as __version__
 from ._notes import NoteWarning
 from ._operator import pin, rollback, unpin
 from ._publish import Counts, Publication, publish
 from ._state import Change, ChangedKeys, State
 from ._table import Key, Record, Table
+from ._values import to_json
 
 __all__ = [
     "Change",
@@ -36,6 +38,7 @@ __all__ = [
     "ForeignKeyError",
     "InvalidError",
     "Key",
+    "Metrics",
     "NotFoundError",
     "NoteWarning",
     "Publication",
@@ -51,6 +54,7 @@ __all__ = [
     "pin",
     "publish",
     "rollback",
+    "to_json",
     "unpin",
     "versions",
 ]

@@ -2,11 +2,8 @@
 
 from __future__ import annotations
 
-import atexit
 import math
-import multiprocessing
 import os
-import sys
 import threading
 import warnings
 import weakref
@@ -15,7 +12,7 @@ from datetime import datetime
 from numbers import Integral
 from typing import TYPE_CHECKING, Any
 
-from . import _native
+from . import _native, _process
 from ._arguments import Names, Path, StateOptions, location, names
 from ._errors import InvalidError
 from ._state import Change, State, Tables
@@ -34,6 +31,8 @@ def open(
     indexes: Names = (),
     name: str = "",
     ring: str | None = None,
+    leave_on_sigterm: bool = False,
+    metrics_name: str | None = None,
     wait: float = 0,
     poll: float = 10,
     storage_options: Mapping[str, str] | None = None,
@@ -55,6 +54,9 @@ def open(
         indexes: Fields such as `"Airport.city"`, which `Table.find` then searches without a scan.
         name: Joins the fleet under the name of the program, and reports to rollouts and `hollowcast fleet`.
         ring: The part of the fleet, such as `"canary"`. Default: `$HOLLOWCAST_RING`.
+        leave_on_sigterm: Installs a handler of SIGTERM, so that the signal does not count as a crash. The process
+            leaves the fleet, and then the signal does what it did before. Only the main thread can pass it.
+        metrics_name: The label `dataset` in `Metrics`. Default: the name of the dataset.
         wait: Seconds to wait for a first version; `math.inf` for no limit.
         poll: Seconds between two checks for a new version.
         storage_options: Options of the store, such as `{"aws_region": "eu-west-1"}`. They prevail over the
@@ -88,9 +90,13 @@ def open(
         "indexes": names(indexes),
         "name": name,
         "ring": ring,
+        "leave_on_sigterm": leave_on_sigterm,
+        "metrics_name": metrics_name,
         "wait": wait,
         "poll": poll,
     }
+    if leave_on_sigterm:
+        _process.handle_sigterm()
     return Consumer(location(url, storage_options, state_dir, state_options, trust=trust), options)
 
 
@@ -107,16 +113,25 @@ class Consumer(Tables):
     """
 
     def __init__(self, location: dict[str, Any], options: dict[str, Any]) -> None:
-        started = _native.Consumer(location, options)
+        self._location, self._options = location, options
+        started = self._start(is_inherited=False)
         self._started: _native.Consumer | None = started
         # This URL is absolute, because a child may have another working directory.
         self._location = {**location, "url": started.url}
-        self._options = options
         self._lock = threading.RLock()
-        _open_consumers.add(self)
+        self._is_open = True
+        _consumers.add(self)
+
+    def _start(self, is_inherited: bool) -> _native.Consumer:
+        # Without a handler, the normal end of such a process would count as a crash.
+        if not self._options["leave_on_sigterm"] and _process.may_be_terminated(is_inherited):
+            self._options["name"] = ""
+        started = _native.Consumer(self._location, self._options)
+        _process.add(started)
+        return started
 
     def __repr__(self) -> str:
-        return super().__repr__() if self in _open_consumers else "<hollowcast.Consumer, closed>"
+        return super().__repr__() if self._is_open else "<hollowcast.Consumer, closed>"
 
     def __enter__(self) -> Self:
         return self
@@ -129,13 +144,10 @@ class Consumer(Tables):
 
     def _consumer(self) -> _native.Consumer:
         with self._lock:
-            if self not in _open_consumers:
+            if not self._is_open:
                 raise InvalidError("the consumer is closed: open the dataset again")
             if not self._started:
-                # The children of multiprocessing end without `atexit`, which would count as a death.
-                if multiprocessing.parent_process():
-                    self._options["name"] = ""
-                self._started = _native.Consumer(self._location, self._options)
+                self._started = self._start(is_inherited=True)
             return self._started
 
     def state(self) -> State:
@@ -173,7 +185,7 @@ class Consumer(Tables):
         return self._changes(since or self.state(), timeout)
 
     def _changes(self, previous: State, timeout: float) -> Iterator[Change]:
-        while self in _open_consumers and (state := self._consumer().state_after(previous._read(), timeout)):
+        while self._is_open and (state := self._consumer().state_after(previous._read(), timeout)):
             yield Change(previous, State(state))
             previous = State(state)
 
@@ -196,29 +208,20 @@ class Consumer(Tables):
     def close(self) -> None:
         """Stops following, leaves the fleet, and ends `changes` in all threads. Each `State` stays valid."""
         with self._lock:
-            _open_consumers.discard(self)
+            self._is_open = False
             started, self._started = self._started, None
         if started:
             started.close()
 
 
-_open_consumers: weakref.WeakSet[Consumer] = weakref.WeakSet()
+_consumers: weakref.WeakSet[Consumer] = weakref.WeakSet()
 
 
 def _leave_parent() -> None:
     # Nothing starts here, because many children never read the dataset.
-    for consumer in _open_consumers:
+    for consumer in _consumers:
         consumer._started, consumer._lock = None, threading.RLock()
-
-
-def _leave_fleet() -> None:
-    has_crashed = isinstance(getattr(sys, "last_value", None), Exception) and not hasattr(sys, "ps1")
-    for started in filter(None, [consumer._started for consumer in _open_consumers]):
-        if has_crashed:
-            started.abandon()
-        else:
-            started.close()
+    _process.leave_parent()
 
 
 os.register_at_fork(after_in_child=_leave_parent)
-atexit.register(_leave_fleet)

@@ -1,13 +1,13 @@
 """Converts keys to remove to the text that a file has."""
 
-import base64
 import operator
 from collections.abc import Iterable
 from typing import Any, TypeAlias
 
-from ._table import Key
+from ._table import GivenKey
+from ._values import exact, spelled
 
-Keys: TypeAlias = Key | Iterable[Key]
+Keys: TypeAlias = GivenKey | Iterable[GivenKey]
 
 
 def cells_of(keys: Any) -> list[list[str]]:
@@ -24,11 +24,12 @@ def cells_of(keys: Any) -> list[list[str]]:
 def _cell(value: Any) -> str:
     if isinstance(value, str):
         return value
-    if isinstance(value, bytes):
-        return base64.b64encode(value).decode()
+    value = exact(value)
+    if not isinstance(value, float) and (found := spelled(value)):
+        return found[0]
     if isinstance(value, bool):
         return str(value).lower()
     try:
         return str(operator.index(value))
     except TypeError:
-        raise TypeError(f"delete: expected str, int or bytes in a key, found {value!r}") from None
+        raise TypeError(f"delete: no key can contain {value!r}") from None

@@ -1,15 +1,15 @@
 """Reads the rows of data frames."""
 
-import json
 import sys
 from collections.abc import Iterable, Iterator
-from itertools import count, islice
+from itertools import count, islice, repeat
 from typing import Any, Protocol, TypeAlias
 
+from ._pandas import from_pandas
 from ._table import Record
+from ._values import TypedValues, json_of
 
 _RECORDS_PER_WRITE = 1024
-_ENCODER = json.JSONEncoder(allow_nan=False)
 
 
 class ArrowStream(Protocol):
@@ -19,17 +19,15 @@ class ArrowStream(Protocol):
 Frame: TypeAlias = ArrowStream | Iterable[Record]
 
 
-def rows_of(frame: Any) -> object:
-    """Returns a stream of Arrow, or JSON lines."""
+def rows_of(frame: Any, typed: TypedValues) -> object:
+    """Returns a stream of Arrow, or JSON lines. Reading these adds the values that JSON lacks to `typed`."""
     if hasattr(type(frame), "reset_index"):
-        # The index of pandas is data only if it has a name.
-        levels = [name for name in frame.index.names if name is not None and name not in frame]
-        frame = frame.reset_index(levels).reset_index(drop=True)
+        frame = from_pandas(frame)
     if (polars := sys.modules.get("polars")) and isinstance(frame, polars.DataFrame):
         frame = frame.cast({name: _without_null(polars, kind) for name, kind in frame.schema.items()})
     if hasattr(frame, "__arrow_c_stream__"):
         return frame.__arrow_c_stream__()
-    return _json_lines(iter(frame if isinstance(frame, Iterable) else [frame]))
+    return _json_lines(iter(frame if isinstance(frame, Iterable) else [frame]), typed)
 
 
 def _without_null(polars: Any, kind: Any) -> Any:
@@ -41,16 +39,16 @@ def _without_null(polars: Any, kind: Any) -> Any:
     return polars.Struct([]) if kind == polars.Null else kind
 
 
-def _json_lines(records: Iterator[object]) -> Iterator[bytes]:
-    lines = map(_json_line, count(1), records)
+def _json_lines(records: Iterator[object], typed: TypedValues) -> Iterator[bytes]:
+    lines = map(_json_line, count(1), records, repeat(typed))
     while some := "".join(islice(lines, _RECORDS_PER_WRITE)):
         yield some.encode()
 
 
-def _json_line(number: int, record: object) -> str:
+def _json_line(number: int, record: object, typed: TypedValues) -> str:
     if not isinstance(record, dict):
         raise TypeError(f"expected a data frame or a dict for each record, found {type(record).__name__}")
     try:
-        return f"{_ENCODER.encode(record)}\n"
+        return f"{json_of(record, typed)}\n"
     except (TypeError, ValueError) as error:
-        raise type(error)(f"frame:{number}: {error}; pass a data frame for dates, decimals and NaN") from None
+        raise type(error)(f"frame:{number}: {error}; convert the value, or pass a data frame") from None

@@ -13,6 +13,7 @@ from ._deletes import Keys, cells_of
 from ._errors import InvalidError
 from ._frames import Frame, rows_of
 from ._notes import warning_of_notes
+from ._values import TypedValues
 
 Limit: TypeAlias = int | str | Mapping[str, int | str] | None
 
@@ -93,7 +94,8 @@ def publish(
     Args:
         url: As for `open`, like `storage_options`, `state_dir`, `state_options` and `trust`.
         frame: A table of pandas, Polars, DuckDB, pyarrow or any other library with the Arrow C interface, or
-            dicts of JSON values. `{"Item": items, "Sale": sales}` publishes several types in one version.
+            dicts of JSON values, bytes, dates, UUIDs and decimals. `{"Item": items, "Sale": sales}` publishes
+            several types in one version.
         key: The key columns of a new type; `{"Item": "id", "Sale": ["shop", "day"]}` for several types.
         type: The name of the type. Default: the only type of the dataset. That of a new dataset is named
             after it: `airports` gets `Airport`.
@@ -149,13 +151,18 @@ def publish(
         frame, options["mode"] = {}, "upsert"
     if delete is not None and options["mode"] == "replace":
         raise InvalidError('a frame with all records needs no `delete`: pass mode="upsert" or mode="merge"')
-    frames = [(name or type, partial(rows_of, rows)) for name, rows in by_type(frame)]
+    typed: dict[str | None, TypedValues] = {name or type: {} for name, _ in by_type(frame)}
+    frames = [(name or type, partial(rows_of, rows, typed[name or type])) for name, rows in by_type(frame)]
+
+    def typed_values() -> list[tuple[str | None, tuple[tuple[str, ...], str]]]:
+        return [(name, each) for name, values in typed.items() for each in values.items()]
+
     options["deletes"] = [
         (name or type, cells_of(keys)) for name, keys in by_type(delete) if keys is not None
     ]
     place = location(url, storage_options, state_dir, state_options, trust=trust, signing_key=signing_key)
     with warning_of_notes() as notes:
-        return publication(_native.publish(place, frames, options, notes))
+        return publication(_native.publish(place, frames, typed_values, options, notes))
 
 
 def native_options(arguments: Mapping[str, Any]) -> dict[str, Any]:

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from . import _native
-from ._table import Key, Table, describe_size
+from ._table import GivenKey, Key, Table, describe_size
 
 
 class Tables(ABC):
@@ -38,7 +38,7 @@ class Tables(ABC):
             raise KeyError(f"no type {name} is loaded, only {', '.join(self)}")
         return Table(name, self._read)
 
-    def part_of(self, type_name: str, key: Key, count: int) -> tuple[int, int]:
+    def part_of(self, type_name: str, key: GivenKey, count: int) -> tuple[int, int]:
         """Returns the one of `count` parts that has a key in this version. The type need not be loaded."""
         return Table(type_name, self._read).part_of(key, count)
 

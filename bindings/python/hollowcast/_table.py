@@ -3,97 +3,34 @@
 import itertools
 import warnings
 from collections.abc import Callable, Iterable, Iterator
+from datetime import date, time
+from decimal import Decimal
 from typing import TYPE_CHECKING, Any, TypeAlias, TypeVar, overload
+from uuid import UUID
 
 from . import _native
 from ._arguments import Names, names
 from ._errors import InvalidError
 from ._notes import NoteWarning
+from ._pandas import HiddenFromPandas, key_in_column, to_pandas
 
 if TYPE_CHECKING:
     import pandas
     import pyarrow
 
 Key: TypeAlias = str | int | bytes | tuple[str | int | bytes, ...]
+_Field: TypeAlias = str | int | bytes | date | time | UUID | Decimal
+GivenKey: TypeAlias = _Field | tuple[_Field, ...]
 Record: TypeAlias = dict[str, Any]
 T = TypeVar("T")
 
-# The types of pandas that can hold null, by those of Arrow.
-_NULLABLE = {"bool": "boolean"} | {
-    f"{kind.lower()}{bits}": f"{kind}{bits}" for kind in ("Int", "UInt") for bits in (8, 16, 32, 64)
-}
 
-
-class Table:
-    """The records of one type, read like a dict from keys to records.
-
-    A key of several fields is a tuple. Each record is a new dict, which the caller may change.
-
-    The table of a `Consumer` follows the dataset, and that of a `State` stays at its version. Each call and
-    each iteration reads a single version.
-
-    If the consumer holds a `part` of the type, then `len`, iterations, searches and copies cover that part, and
-    each lookup raises `ForeignKeyError` for a key of another one.
-    """
+class _Rows:
+    """The iterations of a `Table`."""
 
     def __init__(self, name: str, read: Callable[[], _native.State]) -> None:
         self.name = name
         self._read = read
-
-    def __repr__(self) -> str:
-        size = describe_size(self._read(), self.name)
-        return f"<hollowcast.Table {self.name}: {size}, key {', '.join(self.key) or 'none'}>"
-
-    @property
-    def key(self) -> list[str]:
-        """The names of the key fields."""
-        return self._read().key(self.name)
-
-    @property
-    def part(self) -> tuple[int, int] | None:
-        """The part that the table holds, such as `(3, 16)`; `None` if it is whole."""
-        return self._read().part(self.name)
-
-    def part_of(self, key: Key, count: int | None = None) -> tuple[int, int]:
-        """Returns the part to which a key belongs in this version, whether or not it has a record.
-
-        Args:
-            key: A key of several fields is a tuple.
-            count: The number of parts. Default: that of `part`; a whole table needs it.
-        """
-        if count is None:
-            if self.part is None:
-                raise InvalidError(f"{self.name} is whole: pass the number of parts, as in part_of(key, 16)")
-            count = self.part[1]
-        if not 0 <= count < 2**32:
-            raise InvalidError(f"the number of parts must be a power of two up to 64, found {count}")
-        return self._read().part_of(self.name, key, count), count
-
-    def __len__(self) -> int:
-        return self.count()
-
-    def __contains__(self, key: object) -> bool:
-        return self._read().contains(self.name, key)
-
-    def __getitem__(self, key: Key) -> Record:
-        record = self._read().get(self.name, key)
-        if record is None:
-            raise KeyError(key)
-        return record
-
-    @overload
-    def get(self, key: Key) -> Record | None: ...
-    @overload
-    def get(self, key: Key, default: T) -> Record | T: ...
-    def get(self, key: Key, default: object = None) -> object:
-        """Returns the record with this key, or `default`. A key of another type is a `TypeError`."""
-        return self._read().get(self.name, key) or default
-
-    def get_many(self, keys: Iterable[Key]) -> list[Record | None]:
-        """Returns the record or `None` for each key, all from the same version."""
-        if isinstance(keys, str | bytes):
-            raise TypeError(f"expected several keys, found {keys!r}: pass a list, or call `get`")
-        return self._read().get_many(self.name, list(keys))
 
     def __iter__(self) -> Iterator[Key]:
         return self.keys()
@@ -115,6 +52,82 @@ class Table:
         numbers = itertools.count()
         while (part := read(self.name, next(numbers))) is not None:
             yield from part
+
+
+class Table(_Rows):
+    """The records of one type, read like a dict from keys to records.
+
+    A key of several fields is a tuple. A lookup also takes dates, times, UUIDs, decimals and the scalars of numpy.
+    Each record is a new dict, which the caller may change.
+
+    The table of a `Consumer` follows the dataset, and that of a `State` stays at its version. Each call and
+    each iteration reads a single version.
+
+    If the consumer holds a `part` of the type, then `len`, iterations, searches and copies cover that part, and
+    each lookup raises `ForeignKeyError` for a key of another one.
+    """
+
+    keys = HiddenFromPandas(_Rows.keys)
+
+    def __repr__(self) -> str:
+        size = describe_size(self._read(), self.name)
+        return f"<hollowcast.Table {self.name}: {size}, key {', '.join(self.key) or 'none'}>"
+
+    @property
+    def key(self) -> list[str]:
+        """The names of the key fields."""
+        return self._read().key(self.name)
+
+    @property
+    def part(self) -> tuple[int, int] | None:
+        """The part that the table holds, such as `(3, 16)`; `None` if it is whole."""
+        return self._read().part(self.name)
+
+    def part_of(self, key: GivenKey, count: int | None = None) -> tuple[int, int]:
+        """Returns the part to which a key belongs in this version, whether or not it has a record.
+
+        Args:
+            key: A key of several fields is a tuple.
+            count: The number of parts. Default: that of `part`; a whole table needs it.
+        """
+        if count is None:
+            if self.part is None:
+                raise InvalidError(f"{self.name} is whole: pass the number of parts, as in part_of(key, 16)")
+            count = self.part[1]
+        if not 0 <= count < 2**32:
+            raise InvalidError(f"the number of parts must be a power of two up to 64, found {count}")
+        return self._read().part_of(self.name, key, count), count
+
+    def __len__(self) -> int:
+        return self.count()
+
+    def __contains__(self, key: object) -> bool:
+        return self._read().contains(self.name, key)
+
+    def __getitem__(self, key: GivenKey) -> Record:
+        record = self._read().get(self.name, key)
+        if record is None:
+            raise KeyError(key)
+        return record
+
+    @overload
+    def get(self, key: GivenKey) -> Record | None: ...
+    @overload
+    def get(self, key: GivenKey, default: T) -> Record | T: ...
+    def get(self, key: GivenKey, default: object = None) -> object:
+        """Returns the record with this key, or `default`. A key of another type is a `TypeError`."""
+        return self._read().get(self.name, key) or default
+
+    def __call__(self, key: Any) -> Record | None:
+        """Does the same as `get` for `Series.map(table)`. A gap in the column has no record."""
+        key = key_in_column(key)
+        return None if key is None else self.get(key)
+
+    def get_many(self, keys: Iterable[GivenKey]) -> list[Record | None]:
+        """Returns the record or `None` for each key, all from the same version."""
+        if isinstance(keys, str | bytes):
+            raise TypeError(f"expected several keys, found {keys!r}: pass a list, or call `get`")
+        return self._read().get_many(self.name, list(keys))
 
     def find(
         self, *filters: str, select: Names = (), sort: Names = (), limit: int | None = None
@@ -151,11 +164,9 @@ class Table:
         """Copies the records into a `pandas.DataFrame`, by way of `to_arrow`.
 
         A column of integers or bools that has a null gets a nullable type such as `Int64`, so no digit is lost.
+        Floats with NaN, and times in other units than microseconds, get an `ArrowDtype`.
         """
-        table = _arrow(self._read_for(filters), self.name, _search(filters, select, sort, limit))
-        with_null = {field.name: str(field.type) for field in table.schema if table[field.name].null_count}
-        nullable = {name: _NULLABLE[kind] for name, kind in with_null.items() if kind in _NULLABLE}
-        return table.to_pandas(integer_object_nulls=True).astype(nullable)
+        return to_pandas(_arrow(self._read_for(filters), self.name, _search(filters, select, sort, limit)))
 
     def __arrow_c_stream__(self, requested_schema: object = None) -> object:
         """Copies all records for any library that reads the Arrow C interface."""

@@ -1,9 +1,11 @@
 //! A consumer that follows its dataset on the threads of one process.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, SystemTime};
 
-use hollowcast::consumer::{ConsumerBuilder, PollOptions, Refresh, RefreshListener, Wait};
+use hollowcast::cache::CacheError;
+use hollowcast::consumer::{ConsumerBuilder, Meter, PollOptions, Refresh, RefreshListener, Wait};
 use hollowcast::state::IndexDefinition;
 use hollowcast::{Dataset, Error, Version};
 use pyo3::prelude::*;
@@ -12,6 +14,7 @@ use tokio::time::timeout;
 
 use crate::dicts::Dicts;
 use crate::error::{Failure, Result};
+use crate::fork::{Reading, note_directory};
 use crate::location::Location;
 use crate::state::State;
 use crate::threads::{Threads, wait};
@@ -29,6 +32,7 @@ struct Options {
     ring: Option<String>,
     wait: f64,
     poll: f64,
+    metrics_name: Option<String>,
 }
 
 impl Options {
@@ -64,29 +68,36 @@ fn seconds(seconds: f64) -> Duration {
     Duration::try_from_secs_f64(seconds.min(u32::MAX.into())).unwrap_or_default()
 }
 
-/// The error of the last refresh. Each refresh wakes the receivers.
 #[derive(Default)]
-struct LastRefresh(watch::Sender<Option<String>>);
+struct LastRefresh {
+    /// Each refresh wakes the receivers.
+    error: watch::Sender<Option<String>>,
+    lacks_room: AtomicBool,
+}
 
 impl RefreshListener for LastRefresh {
     fn refreshed(&self, _: &Refresh) {
-        self.0.send_replace(None);
+        self.lacks_room.store(false, Ordering::Relaxed);
+        self.error.send_replace(None);
     }
 
     fn failed(&self, error: &Error) {
-        self.0.send_replace(Some(error.to_string()));
+        let lacks_room = matches!(error.downcast_ref(), Some(CacheError::TooSmall { .. }));
+        self.lacks_room.store(lacks_room, Ordering::Relaxed);
+        self.error.send_replace(Some(error.to_string()));
     }
 }
 
-#[pyclass(frozen, module = "hollowcast._native")]
+#[pyclass(frozen, weakref, module = "hollowcast._native")]
 pub(crate) struct Consumer {
     #[pyo3(get)]
     url: String,
     consumer: Arc<hollowcast::Consumer>,
     last_refresh: Arc<LastRefresh>,
+    meter: Arc<Meter>,
     is_closed: watch::Sender<bool>,
     /// Of the state that was read last.
-    dicts: Mutex<Arc<Dicts>>,
+    reading: Mutex<Option<Arc<Reading>>>,
     threads: &'static Threads,
 }
 
@@ -94,22 +105,29 @@ pub(crate) struct Consumer {
 impl Consumer {
     #[new]
     fn new(py: Python<'_>, location: Location, options: Options) -> Result<Self> {
+        note_directory(py, location.state_directory());
         let (dataset, last_refresh) = (py.detach(|| location.dataset())?, Arc::<LastRefresh>::default());
-        let builder = options.builder(&dataset)?.memory(location.memory()).listener(last_refresh.clone());
-        let builder = builder.state_directory(location.state_options()?);
+        let meter = Meter::new(options.metrics_name.as_deref());
+        let builder = options.builder(&dataset)?.memory(location.memory()).listener(meter.clone());
+        let builder = builder.listener(last_refresh.clone()).state_directory(location.state_options()?);
         let consumer = Arc::new(wait(py, Box::pin(builder.start()))??);
-        let dicts = Mutex::new(Dicts::new(py, consumer.read().schema()));
-        let (is_closed, threads) = (watch::Sender::new(false), Threads::get(py));
-        Ok(Self { url: dataset.url(), consumer, last_refresh, is_closed, dicts, threads })
+        let (is_closed, reading, threads) = (watch::Sender::new(false), Mutex::default(), Threads::get(py)?);
+        Ok(Self { url: dataset.url(), consumer, last_refresh, meter, is_closed, reading, threads })
     }
 
     fn state(&self, py: Python<'_>) -> State {
         let state = self.consumer.state();
-        let mut dicts = self.dicts.lock().unwrap_or_else(PoisonError::into_inner);
-        if !dicts.is_for(state.schema()) {
-            *dicts = Dicts::new(py, state.schema());
-        }
-        State::new(state, Arc::clone(&dicts))
+        let mut last = self.reading.lock().unwrap_or_else(PoisonError::into_inner);
+        let reading = match &*last {
+            Some(reading) if reading.is_of(&state) => reading,
+            _ => {
+                let dicts =
+                    last.as_ref().map(|last| &last.dicts).filter(|dicts| dicts.is_for(state.schema()));
+                let dicts = dicts.map_or_else(|| Dicts::new(py, state.schema()), Arc::clone);
+                &*last.insert(Reading::new(py, &state, dicts))
+            }
+        };
+        State::new(state, Arc::clone(reading))
     }
 
     fn refresh(&self, py: Python<'_>) -> Result<u64> {
@@ -133,7 +151,8 @@ impl Consumer {
 
     /// Waits for another version than `previous`. Returns `None` after `limit` seconds, or when the consumer is closed.
     fn state_after(&self, py: Python<'_>, previous: &State, limit: f64) -> PyResult<Option<State>> {
-        let (mut refreshes, mut is_closed) = (self.last_refresh.0.subscribe(), self.is_closed.subscribe());
+        let (mut refreshes, mut is_closed) =
+            (self.last_refresh.error.subscribe(), self.is_closed.subscribe());
         // After a restore from a backup, another version can have the same number.
         let identity =
             |state: &hollowcast::State| (state.version(), state.content_hash(), state.tags().clone());
@@ -153,23 +172,46 @@ impl Consumer {
     }
 
     fn last_error(&self) -> Option<String> {
-        self.last_refresh.0.borrow().clone()
+        self.last_refresh.error.borrow().clone()
+    }
+
+    /// Whether the last refresh has failed because the state directory is full.
+    fn lacks_room(&self) -> bool {
+        self.last_refresh.lacks_room.load(Ordering::Relaxed)
     }
 
     fn report_problem(&self, py: Python<'_>, message: String) {
         py.detach(|| self.consumer.report_problem(message));
     }
 
+    fn leave(&self, py: Python<'_>) -> PyResult<()> {
+        wait(py, self.consumer.leave())
+    }
+
     /// Leaves the fleet, and ends the waits of other threads, which keep the consumer alive.
     fn close(&self, py: Python<'_>) -> PyResult<()> {
         self.is_closed.send_replace(true);
-        wait(py, self.consumer.leave())
+        self.leave(py)
     }
 
     /// Keeps the consumer from being dropped, so that the end of its process counts as a death.
     fn abandon(&self) {
         std::mem::forget((Arc::clone(&self.consumer), self.is_closed.clone()));
+        self.reading.lock().unwrap_or_else(PoisonError::into_inner).take();
     }
+}
+
+/// Notes that the end of this process is no death, also for consumers that are still starting.
+#[pyfunction]
+pub(crate) fn expect_end(py: Python<'_>) {
+    py.detach(hollowcast::fleet::expect_end);
+}
+
+/// Returns the metrics of some consumers in the text format of Prometheus.
+#[pyfunction]
+pub(crate) fn metrics(py: Python<'_>, consumers: Vec<Py<Consumer>>) -> String {
+    let consumers = consumers.iter().map(Py::get);
+    py.detach(|| Meter::text(consumers.flat_map(|each| each.meter.families(&each.consumer))))
 }
 
 impl Drop for Consumer {

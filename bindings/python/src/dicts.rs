@@ -11,12 +11,15 @@ use pyo3::prelude::*;
 use pyo3::types::{PyDict, PyList, PyString};
 
 use crate::error::{Failure, Result};
+use crate::key;
 
 /// Converts the records of a schema. All dicts share the strings of their keys.
 pub(crate) struct Dicts {
     schema: Arc<Schema>,
     /// The members of each struct and group, in the order of its fields.
     structs: Vec<Vec<Member>>,
+    /// Whether a key has a text with a logical type, which has several spellings.
+    pub(crate) has_spelled_keys: bool,
 }
 
 struct Member {
@@ -40,7 +43,9 @@ impl Dicts {
             .structs()
             .iter()
             .map(|known| known.fields.iter().map(|field| member(known, field)).collect());
-        Arc::new(Self { schema: Arc::clone(schema), structs: structs.collect() })
+        let mut keys = schema.types().iter().flat_map(|record| key::stored_fields(schema, record));
+        let has_spelled_keys = keys.any(|(stored, label)| stored == Type::Text && label.is_some());
+        Arc::new(Self { schema: Arc::clone(schema), structs: structs.collect(), has_spelled_keys })
     }
 
     pub(crate) fn is_for(&self, schema: &Arc<Schema>) -> bool {

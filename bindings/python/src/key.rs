@@ -1,9 +1,14 @@
 //! Converts keys from and to Python. A key of several fields is a tuple.
 
+use std::borrow::Cow;
+
 use hollowcast::dynamic::{KeyValue, KeyValues};
+use hollowcast::schema::{Logical, RecordType, Schema, Type};
 use pyo3::IntoPyObjectExt;
 use pyo3::prelude::*;
 use pyo3::types::{PyBool, PyBytes, PyString, PyTuple};
+
+use crate::dicts::value_type;
 
 /// Returns the value of a key field, or `None` if no key can contain such an object.
 pub(crate) fn value_from_python<'k>(value: &'k Bound<'_, PyAny>) -> Option<KeyValue<'k>> {
@@ -27,6 +32,40 @@ pub(crate) fn fields<'py>(key: &Bound<'py, PyAny>) -> Vec<Bound<'py, PyAny>> {
 /// Runs [`value_from_python`] on all fields of a key.
 pub(crate) fn values_from_python<'k>(fields: &'k [Bound<'_, PyAny>]) -> Option<KeyValues<'k>> {
     fields.iter().map(value_from_python).collect::<Option<_>>().map(KeyValues)
+}
+
+/// Iterates over the types and labels of the key fields.
+pub(crate) fn stored_fields<'s>(
+    schema: &'s Schema,
+    record: &'s RecordType,
+) -> impl ExactSizeIterator<Item = (Type, Option<&'s Logical>)> {
+    record.key.iter().map(|path| {
+        let (parent, field) = schema.holder(record.structure, path);
+        (value_type(schema, field), schema.logical(parent, field))
+    })
+}
+
+/// Returns the fields of a key as they are stored: a date as its text, and a text in the one spelling of its logical type.
+pub(crate) fn as_stored<'py>(
+    key: &Bound<'py, PyAny>,
+    schema: &Schema,
+    record: &RecordType,
+) -> PyResult<Vec<Bound<'py, PyAny>>> {
+    let (py, mut fields) = (key.py(), fields(key));
+    for (value, (stored, label)) in fields.iter_mut().zip(stored_fields(schema, record)) {
+        if !value.is_instance_of::<PyString>() && (stored == Type::Text || value_from_python(value).is_none())
+        {
+            let arguments =
+                (&*value, schema.type_name(&stored), label.map(Logical::to_string).unwrap_or_default());
+            *value = py.import("hollowcast._values")?.call_method1("key_field", arguments)?;
+        }
+        if let (Some(label), Some(KeyValue::Text(text))) = (label, value_from_python(value))
+            && let Ok(Cow::Owned(spelling)) = label.searched(text)
+        {
+            *value = spelling.into_bound_py_any(py)?;
+        }
+    }
+    Ok(fields)
 }
 
 pub(crate) fn to_python<'py>(py: Python<'py>, key: &KeyValues<'_>) -> PyResult<Bound<'py, PyAny>> {

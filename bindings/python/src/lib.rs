@@ -3,10 +3,12 @@
 #![deny(unsafe_code)]
 
 mod consumer;
+mod descriptors;
 mod dicts;
 mod driver;
 mod error;
 mod executor;
+mod fork;
 mod frame;
 mod history;
 mod key;
@@ -18,15 +20,17 @@ mod publish;
 mod state;
 mod stream;
 mod threads;
+mod typed_values;
 mod wording;
 
 #[pyo3::pymodule(gil_used = true)]
 mod _native {
     #[pymodule_export]
     use crate::{
-        consumer::Consumer,
+        consumer::{Consumer, expect_end, metrics},
         driver::Driver,
         executor::{Encoder, Task},
+        fork::release_inherited,
         history::{diff, versions},
         notes::Notes,
         operator::{pin, rollback, unpin},

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use hollowcast::cache::StateSetting;
+use hollowcast::cache::{StateDirectory, StateSetting};
 use hollowcast::consumer::{Memory, StateDirectoryOptions};
 use hollowcast::{Dataset, Error, ErrorKind, Result};
 use pyo3::prelude::*;
@@ -37,6 +37,10 @@ impl Location {
                 |why| Error::new(ErrorKind::Invalid, format!("state_options: {name} = {text:?}: {why}"));
             Ok(StateSetting::parse(name, text).map_err(wrong)?.applied(options))
         })
+    }
+
+    pub(crate) fn state_directory(&self) -> Option<PathBuf> {
+        self.state_dir.clone().or_else(|| StateDirectory::default_path().ok())
     }
 
     pub(crate) fn memory(&self) -> Memory {

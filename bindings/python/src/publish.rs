@@ -11,16 +11,18 @@ use hollowcast::store::uploads_aborted;
 use hollowcast::{Dataset, Producer, Result, Schema, State};
 use hollowcast_records::describe::notes::{of_holds, of_publication, of_published_parts};
 use hollowcast_records::publication::{
-    Checks, Content, Input, InputOptions, OptionsError, Publisher, Receipt, Rules, Typed,
+    Checks, ColumnType, Content, Input, InputOptions, OptionsError, Publisher, Receipt, Rules, Typed,
 };
 use pyo3::prelude::*;
 
 use crate::error::Failure;
+use crate::fork::note_directory;
 use crate::frame::Frame;
 use crate::location::Location;
 use crate::notes::Notes;
 use crate::outcome::Outcome;
 use crate::threads::{Interrupt, run};
+use crate::typed_values::{TypedValue, new_column};
 use crate::wording::keywords;
 
 /// The longest time after Ctrl-C in which the dataset is released, so that the next producer need not wait.
@@ -30,7 +32,7 @@ pub(crate) const RELEASE: Duration = Duration::from_secs(5);
 pub(crate) type ByType<V> = Vec<(Option<String>, V)>;
 
 /// The options of `hollowcast.publish`.
-#[derive(FromPyObject)]
+#[derive(Clone, FromPyObject)]
 #[pyo3(from_item_all)]
 #[expect(clippy::struct_excessive_bools, reason = "independent switches")]
 pub(crate) struct Options {
@@ -74,13 +76,19 @@ pub(crate) fn publish(
     py: Python<'_>,
     location: Location,
     frames: ByType<Bound<'_, PyAny>>,
+    typed_values: &Bound<'_, PyAny>,
     options: Options,
     notes: &Notes,
 ) -> Result<Outcome, Failure> {
+    note_directory(py, location.state_directory());
     // A connection of DuckDB has one open stream at most, so each is requested just before it is read.
     let frames = frames.into_iter().map(|(name, rows)| Ok((name, Frame::read(&rows.call0()?)?)));
     let frames = frames.collect::<Result<_, Failure>>()?;
-    run(py, RELEASE, async |interrupt| Box::pin(options.publish(&location, frames, notes, interrupt)).await)
+    // They are known only after the frames were read.
+    let typed: ByType<TypedValue> = typed_values.call0()?.extract()?;
+    run(py, RELEASE, async |interrupt| {
+        Box::pin(options.publish(&location, frames, &typed, notes, interrupt)).await
+    })
 }
 
 impl Options {
@@ -88,13 +96,15 @@ impl Options {
         &self,
         location: &Location,
         frames: ByType<Frame>,
+        typed: &ByType<TypedValue>,
         notes: &Notes,
         interrupt: &Interrupt,
     ) -> Result<Outcome> {
         let (publisher, options) = (self.publisher(notes)?, self.cycle_options()?);
         let producer = self.producer(location)?;
         let draft = publisher.draft_records(producer, |newest| {
-            let mut records = publisher.prepare(self.input(frames, newest, interrupt)?, newest)?;
+            let with_columns = self.with_columns_for(typed, newest)?.publisher(notes)?;
+            let mut records = with_columns.prepare(self.input(frames, newest, interrupt)?, newest)?;
             for (type_name, value) in self.deletes.iter().cloned() {
                 records.delete(&Typed { type_name, value })?;
             }
@@ -115,6 +125,25 @@ impl Options {
             notes.add(of_published_parts(&dataset, &receipt).await);
         }
         Ok(conclude(&receipt, content, &staging, notes))
+    }
+
+    /// Adds the `columns` that give new fields the types of their values, unless the caller has chosen others.
+    fn with_columns_for(&self, typed: &ByType<TypedValue>, newest: Option<&State>) -> Result<Self> {
+        let (mut options, schema) = (self.clone(), newest.map(|newest| &**newest.schema()));
+        let given: Vec<ColumnType> = parse("columns", &self.columns)?;
+        for (name, value) in typed {
+            let only = schema.and_then(|schema| schema.types().first()).map(|only| &only.name);
+            let name = name.as_ref().or(only).unwrap_or(&self.first_type);
+            let stored = schema.filter(|_| !self.drop_types.contains(name));
+            let stored = stored.and_then(|schema| Some((schema, schema.find_type(name)?)));
+            let is_given = |column: &str| {
+                let mut given = given.iter().filter_map(|given| column.strip_prefix(given.within(name)?.0));
+                given.any(|rest| rest.starts_with(['=', '.', '[']))
+            };
+            let column = new_column(stored, value).map_err(OptionsError)?.filter(|column| !is_given(column));
+            options.columns.extend(column.map(|column| format!("{name}={column}")));
+        }
+        Ok(options)
     }
 
     /// Returns the dataset if these options can change its number of parts.

@@ -6,7 +6,7 @@ use hollowcast::Part;
 use hollowcast::consumer::StateChange;
 use hollowcast::dynamic::DynamicStruct;
 use hollowcast::format::Tags;
-use hollowcast::schema::{StructIndex, TypeIndex};
+use hollowcast::schema::{StructIndex, Type, TypeIndex};
 use hollowcast::state::{ForeignKey, Row, Table};
 use hollowcast_records::export::Exporter;
 use hollowcast_records::filter::{Condition, Query, warning};
@@ -15,8 +15,8 @@ use pyo3::prelude::*;
 use pyo3::types::{PyDict, PyTuple};
 use rayon::prelude::*;
 
-use crate::dicts::{Dicts, value_type};
 use crate::error::{Failure, Result};
+use crate::fork::Reading;
 use crate::key;
 use crate::stream::Batches;
 use crate::threads::compute;
@@ -40,7 +40,7 @@ struct Search {
 #[pyclass(frozen, module = "hollowcast._native")]
 pub(crate) struct State {
     pub(crate) state: Arc<hollowcast::State>,
-    dicts: Arc<Dicts>,
+    reading: Arc<Reading>,
 }
 
 #[pymethods]
@@ -67,7 +67,7 @@ impl State {
 
     fn part_of(&self, name: &str, key: &Bound<'_, PyAny>, count: u32) -> Result<u32> {
         Part::new(0, count)?;
-        let fields = key::fields(key);
+        let fields = self.stored_key(name, key)?;
         match key::values_from_python(&fields).map(|values| self.state.part_of(name, &values, count)) {
             Some(Ok(part)) => Ok(part.index()),
             _ => self.refuse_key(name, key),
@@ -87,9 +87,15 @@ impl State {
         let (records, structure) = (self.state.held_records(name)?, self.structure(name)?);
         let fields: Vec<_> = keys.iter().map(key::fields).collect();
         let values: Option<Vec<_>> = fields.iter().map(|fields| key::values_from_python(fields)).collect();
-        let found = match values.map(|values| records.get_many(&values)) {
+        let found: Vec<_> = match values.map(|values| records.get_many(&values)) {
+            Some(Ok(found)) if self.reading.dicts.has_spelled_keys => {
+                let again = |(found, key): (Option<_>, _)| {
+                    found.map_or_else(|| self.record(name, key), |it| Ok(Some(it)))
+                };
+                found.into_iter().zip(&keys).map(again).collect::<Result<_>>()?
+            }
             Some(Ok(found)) => found,
-            // Single lookups name the wrong key.
+            // Single lookups convert keys, and name the wrong one.
             _ => keys.iter().map(|key| self.record(name, key)).collect::<Result<_>>()?,
         };
         let dict = |record: Option<_>| {
@@ -135,7 +141,7 @@ impl State {
         let positions = self.positions(name, &search.select)?;
         let dict = |row| {
             py.check_signals()?;
-            self.dicts.dict(py, (structure, records.record(row)), positions.iter().copied(), 0)
+            self.reading.dicts.dict(py, (structure, records.record(row)), positions.iter().copied(), 0)
         };
         compute(py, |_| self.matches(name, &search))?.into_iter().map(dict).collect()
     }
@@ -167,8 +173,8 @@ impl State {
 }
 
 impl State {
-    pub(crate) fn new(state: Arc<hollowcast::State>, dicts: Arc<Dicts>) -> Self {
-        Self { state, dicts }
+    pub(crate) fn new(state: Arc<hollowcast::State>, reading: Arc<Reading>) -> Self {
+        Self { state, reading }
     }
 
     fn table(&self, name: &str) -> Result<&Table> {
@@ -195,11 +201,22 @@ impl State {
             }
             Err(_) => key::value_from_python(key).map(|value| records.get(value)),
         };
-        match found {
+        if let Some(Ok(record)) = found
+            && (record.is_some() || !self.reading.dicts.has_spelled_keys)
+        {
+            return Ok(record);
+        }
+        let fields = self.stored_key(name, key)?;
+        match key::values_from_python(&fields).map(|values| records.get(&values)) {
             Some(Ok(record)) => Ok(record),
             Some(Err(error)) if error.downcast_ref::<ForeignKey>().is_some() => Err(error.into()),
             _ => self.refuse_key(name, key),
         }
+    }
+
+    fn stored_key<'py>(&self, name: &str, key: &Bound<'py, PyAny>) -> Result<Objects<'py>> {
+        let schema = self.state.schema();
+        Ok(key::as_stored(key, schema, schema.record_type(self.index(name)?))?)
     }
 
     fn refuse_key<T>(&self, name: &str, key: &Bound<'_, PyAny>) -> Result<T> {
@@ -208,11 +225,13 @@ impl State {
 
     fn key_advice(&self, name: &str) -> Result<String> {
         let schema = self.state.schema();
-        let record = schema.record_type(self.index(name)?);
-        let types = record.key.iter().map(|path| value_type(schema, schema.field(record.structure, path)));
+        let types = key::stored_fields(schema, schema.record_type(self.index(name)?));
+        let types = types.map(|(stored, label)| match label {
+            Some(label) if stored == Type::Text => label.to_string(),
+            _ => schema.type_name(&stored),
+        });
         let fields = self.key(name)?.into_iter().zip(types);
-        let fields: Vec<_> =
-            fields.map(|(field, kind)| format!("{field}: {}", schema.type_name(&kind))).collect();
+        let fields: Vec<_> = fields.map(|(field, kind)| format!("{field}: {kind}")).collect();
         Ok(match fields.is_empty() {
             true => "which has none: use find() or values()".to_owned(),
             false => format!("whose key is ({})", fields.join(", ")),
@@ -225,7 +244,7 @@ impl State {
         structure: StructIndex,
         record: DynamicStruct<'_>,
     ) -> Result<Bound<'py, PyDict>> {
-        self.dicts.dict(py, (structure, record), 0..record.definition().fields.len(), 0)
+        self.reading.dicts.dict(py, (structure, record), 0..record.definition().fields.len(), 0)
     }
 
     fn query(&self, name: &str, filters: &[String]) -> Result<Query<'_>> {

@@ -14,6 +14,7 @@ use rayon::{ThreadPool, ThreadPoolBuilder};
 use tokio::runtime::{Builder, Runtime};
 use tokio::time::{sleep, timeout};
 
+use crate::descriptors::prepare_signal_socket;
 use crate::error::Result;
 
 /// The time between two checks for signals.
@@ -29,16 +30,19 @@ pub(crate) struct Threads {
 
 impl Threads {
     /// Starts the threads at the first call of each process.
-    pub(crate) fn get(_: Python<'_>) -> &'static Self {
+    pub(crate) fn get(_: Python<'_>) -> PyResult<&'static Self> {
         // Locked only under the global interpreter lock, and therefore never during a fork.
         static THREADS: Mutex<Option<&Threads>> = Mutex::new(None);
         let mut threads = THREADS.lock().unwrap_or_else(PoisonError::into_inner);
         threads.take_if(|threads| threads.are_of_parent());
-        threads.get_or_insert_with(|| {
+        if threads.is_none() {
+            prepare_signal_socket()?;
+        }
+        Ok(*threads.get_or_insert_with(|| {
             let runtime = Builder::new_multi_thread().worker_threads(2).enable_all().build();
             let runtime = runtime.expect("a process can start two more threads");
             Box::leak(Box::new(Self { process: std::process::id(), runtime, pool: new_pool() }))
-        })
+        }))
     }
 
     /// Whether a fork has left the threads behind.
@@ -54,7 +58,7 @@ fn new_pool() -> ThreadPool {
 
 /// Waits for `future`. It is dropped if a signal handler raises an exception.
 pub(crate) fn wait<T: Send>(py: Python<'_>, future: impl Future<Output = T> + Send) -> PyResult<T> {
-    let (runtime, mut future) = (&Threads::get(py).runtime, pin!(future));
+    let (runtime, mut future) = (&Threads::get(py)?.runtime, pin!(future));
     loop {
         match py.detach(|| runtime.block_on(async { timeout(SIGNAL_INTERVAL, &mut future).await })) {
             Ok(output) => return Ok(output),
@@ -68,7 +72,7 @@ pub(crate) fn compute<T: Send>(
     py: Python<'_>,
     work: impl FnOnce(&Interrupt) -> Result<T> + Send,
 ) -> Result<T> {
-    compute_in(py, &Threads::get(py).pool, work)
+    compute_in(py, &Threads::get(py)?.pool, work)
 }
 
 /// Runs `work` in `pool`. An exception of a signal handler interrupts the work, and is returned when the work has ended.
@@ -102,7 +106,7 @@ pub(crate) fn run<T: Send>(
     grace: Duration,
     work: impl AsyncFnOnce(&Interrupt) -> hollowcast::Result<T> + Send,
 ) -> Result<T> {
-    let runtime = &Threads::get(py).runtime;
+    let runtime = &Threads::get(py)?.runtime;
     // A thread waits for the store, which must not delay the searches in the pool of the process.
     compute_in(py, &new_pool(), |interrupt| {
         Ok(runtime.block_on(interrupt.limit(grace, Box::pin(work(interrupt))))?)

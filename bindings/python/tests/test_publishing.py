@@ -233,7 +233,7 @@ def test_bad_frames_publish_nothing():
     with refused("frame:2"):
         publish("items", pa.table({"id": [1, None]}), key="id")
     with pytest.raises(Exception, match=r"frame:2: .* pass a data frame"):
-        publish("items", [{"id": 1}, {"id": dt.date(2026, 3, 4)}], key="id")
+        publish("items", [{"id": 1}, {"id": dt.timedelta(1)}], key="id")
     with refused("column wait has the type Interval"):
         publish("items", duckdb.sql("SELECT 1 AS id, INTERVAL 1 MONTH AS wait"), key="id")
     with refused("division"):

@@ -1,0 +1,84 @@
+"""Spells the values that JSON lacks, for keys, for records that are published, and for `to_json`."""
+
+import base64
+import datetime
+import json
+import math
+from decimal import Decimal
+from typing import Any, TypeAlias
+from uuid import UUID
+
+TypedValues: TypeAlias = dict[tuple[str, ...], str]
+"""The types that `columns` would give to such values, by their paths in a record."""
+
+_ENCODER = json.JSONEncoder(allow_nan=False, separators=(",", ":"))
+_TIMES: dict[Any, str] = {datetime.datetime: "timestamp", datetime.date: "date", datetime.time: "time"}
+# The logical types of the keys that a value can find. Without one, a timestamp could be stored in any spelling.
+_LABELS = {
+    "date": ("date", "timestamp", ""),
+    "timestamp": ("timestamp", "date"),
+    "uuid": ("uuid", ""),
+    "Data": ("bytes",),
+}
+
+
+def to_json(value: object) -> str:
+    """Returns a record, or lists and dicts with records, as JSON with the values of `hollowcast export`.
+
+    Bytes become base64, NaN and infinities become strings, and integers keep all their digits.
+    """
+    return json_of(value, {})
+
+
+def json_of(value: object, typed: TypedValues) -> str:
+    try:
+        return _ENCODER.encode(value)
+    except (TypeError, ValueError):
+        return _ENCODER.encode(_plain(value, (), typed))
+
+
+def _plain(value: object, path: tuple[str, ...], typed: TypedValues) -> object:
+    if isinstance(value, dict):
+        return {name: _plain(member, (*path, str(name)), typed) for name, member in value.items()}
+    if isinstance(value, list | tuple):
+        return [_plain(element, (*path, "[]"), typed) for element in value]
+    if not isinstance(value, str | int | None) and (found := spelled(value)):
+        value, typed[path] = found
+    return value
+
+
+def spelled(value: Any) -> tuple[str, str] | None:
+    """Returns the text of a value that JSON lacks, and its type."""
+    if isinstance(value, bytes | bytearray | memoryview):
+        return base64.b64encode(value).decode(), "Data"
+    if isinstance(value, float):
+        return None if math.isfinite(value) else (json.dumps(value), "Float64")
+    if isinstance(value, Decimal | UUID):
+        return str(value), "uuid" if isinstance(value, UUID) else "decimal"
+    if _is_numpy(value, "M"):
+        return str(value), "timestamp"
+    return next(((value.isoformat(), name) for kind, name in _TIMES.items() if isinstance(value, kind)), None)
+
+
+def key_field(value: Any, stored: str, label: str) -> object:
+    """Converts a value for a key field of the type `stored`. One that does not suit the field stays as it is."""
+    text, kind = spelled(value) or ("", "")
+    label = label.partition("(")[0]
+    if stored == "Data":
+        return value.bytes if kind == "uuid" else bytes(value) if kind == "Data" else value
+    if stored == "Text":
+        if kind and label in _LABELS.get(kind, (kind,)):
+            return text
+        return str(value) if label == "decimal" and hasattr(value, "__index__") else value
+    return exact(value)
+
+
+def exact(value: Any) -> Any:
+    """Returns a whole decimal as an `int`, and a bool of numpy as a `bool`."""
+    if isinstance(value, Decimal) and value.is_finite() and value.adjusted() < 20 and value == int(value):
+        return int(value)
+    return bool(value) if _is_numpy(value, "b") else value
+
+
+def _is_numpy(value: Any, kind: str) -> bool:
+    return type(value).__module__ == "numpy" and getattr(value, "shape", 1) == () and value.dtype.kind == kind
