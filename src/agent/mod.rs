@@ -133,11 +133,19 @@ fn talk<'a, 'i: 'a>(
             Ok::<_, Error>(())
         };
         let listening = async {
+            let mut is_ending = false;
             while let Some(line) = lines::next(&mut input, output).await {
                 match Answer::of(&line) {
                     Some(found) => drop(answer.try_send(found)),
                     None if line[0] == "leave" => return true,
                     None if line[0] == "detach" => return false,
+                    None if line[0] == "ending" => {
+                        is_ending = true;
+                        // The next `pong` thus tells the reader that its agent may be killed too.
+                        if let Some(consumer) = consumer.get() {
+                            consumer.leave().await;
+                        }
+                    }
                     None if line[0] == "released" => reader.note_release(),
                     None if line[0] == "await" => waits.begin(&line),
                     // A reader may complain about each of its own requests. Only the first complaint counts.
@@ -147,9 +155,11 @@ fn talk<'a, 'i: 'a>(
                     None => drop(request.try_send(line)),
                 }
             }
-            // Before the start is dropped, which would close the journal.
-            reader.note_end().await;
-            false
+            if !is_ending {
+                // Before the start is dropped, which would close the journal.
+                reader.note_end().await;
+            }
+            is_ending
         };
         let has_left = tokio::select! {
             served = serving => return served,

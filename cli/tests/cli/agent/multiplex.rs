@@ -136,7 +136,7 @@ fn a_death_during_a_load_counts_against_no_other_conversation_semantics_33() {
 
 #[test]
 fn close_is_a_death_but_detach_is_none_semantics_33() {
-    for (farewell, expected) in [("close", 1), ("detach", 2)] {
+    for (farewell, expected) in [("close", 1), ("detach", 2), ("ending close", 2)] {
         let sandbox = published();
         let mut readers = Readers::of(&sandbox);
         readers.start(1, "name shop");
@@ -145,7 +145,9 @@ fn close_is_a_death_but_detach_is_none_semantics_33() {
         readers.say(1, "refresh");
         for number in 1..=2 {
             readers.shows(number, 2);
-            readers.say(number, farewell);
+            for line in farewell.split(' ') {
+                readers.say(number, line);
+            }
             readers.next(number, "close");
             readers.start(number + 1, "name shop");
         }
