@@ -111,9 +111,11 @@ test-rollouts: ## Try rollouts on 200 consumers with bad data, kills and outages
 	scripts/servers.sh nats-server
 	cargo run --profile examples --locked -p hollowcast-rollout-trials -- $(OPTIONS)
 
-test-small-disk: ## Follow VERSIONS=500 versions that each replace all RECORDS=1000 records, with DELTAS=rows, on disks of five times a version; needs Linux and `unshare -rm`
+test-small-disk: ## Follow VERSIONS=500 versions that each replace all RECORDS=1000 records, with DELTAS=rows, on disks of five times a version, in Rust, Go and Java; needs Linux and `unshare -rm`
 	HOLLOWCAST_VERSIONS=$(or $(VERSIONS),500) HOLLOWCAST_RECORDS=$(or $(RECORDS),1000) HOLLOWCAST_DELTAS=$(or $(DELTAS),rows) \
 		cargo test --locked --test library small_disk:: -- --ignored --nocapture
+	$(if $(HOLLOWCAST_PROGRAM),,cargo build --locked -p hollowcast-cli)
+	VERSIONS=$(VERSIONS) RECORDS=$(RECORDS) scripts/small-disk.sh
 
 .PHONY: test-workbooks
 test-workbooks: ## Publish workbooks of openpyxl, XlsxWriter, pandas and LibreOffice with random values from SEED=1; HOLLOWCAST_PROGRAM may name a built program

@@ -187,7 +187,7 @@ print(*(t["name"] for p in json.load(sys.stdin)["packages"] for t in p["targets"
 }
 
 scripts_pass_their_linters() {
-    "$tools/shellcheck/shellcheck" .ci/run scripts/{check,demo-languages,readers,rustc-for-tests,spark,version}.sh scripts/dist/*.sh \
+    "$tools/shellcheck/shellcheck" .ci/run scripts/{check,demo-languages,readers,rustc-for-tests,small-disk,spark,version}.sh scripts/dist/*.sh \
         tests/released/*.sh bindings/corpus/{.,accessors}/*.sh integration/cluster/*.sh helm/hollowcast/files/*.sh || return
     "$tools/actionlint/actionlint" -shellcheck "$tools/shellcheck/shellcheck" || return
     local python=(env "PYTHONPATH=$(realpath "$tools/pytest")" python3 -B -m)

@@ -1,103 +1,139 @@
 package hollowcast;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
-
 import hollowcast.HollowcastException.Kind;
-import java.io.BufferedReader;
-import java.io.Closeable;
-import java.io.EOFException;
-import java.io.IOException;
-import java.io.Reader;
-import java.io.Writer;
-import java.net.UnixDomainSocketAddress;
-import java.nio.channels.Channels;
-import java.nio.channels.SocketChannel;
-import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 
-/**
- * One conversation with an agent.
- *
- * <p>It writes on a thread of its own. An interrupted thread of the user would close a socket by writing to it, and an
- * agent that does not read would block that thread.
- */
+/** One conversation with an agent. It notices if the agent hangs. */
 final class Connection {
-    /** Further complaints are dropped while the agent does not read. All other lines wait for an answer. */
-    private static final int MOST_UNSENT = 100;
+    private static final int PING_SECONDS = 5;
+    private static final int MOST_SILENT_SECONDS = 20;
+    /** How long a program that stops waits for a sign of life, and how long if it has just done so in vain. */
+    private static final Duration PATIENCE = Duration.ofSeconds(2);
+    private static final Duration SHORT_PATIENCE = Duration.ofMillis(250);
+    private static final Duration IMPATIENT_FOR = Duration.ofSeconds(5);
+    /** Further messages are dropped while a listener blocks, unless somebody waits for them. */
+    private static final int MOST_UNREAD = 1000;
+    private static final Set<String> AWAITED = Set.of("view", "done", "error", "awaited", "release");
+    private static final List<Line> END = List.of();
 
-    /** The folder of the socket; null for a child. */
-    final Path folder;
+    /** Tests shorten it. */
+    static volatile long secondMillis = 1000;
+    private static volatile long impatientUntilNanos = System.nanoTime();
+
+    final Link link;
     final Waits waits = new Waits();
-    private final BufferedReader input;
-    private final Closeable agent;
-    private final BlockingQueue<String> unsent = new LinkedBlockingQueue<>();
-    private final Thread writer;
+    /** Gets the result of the line {@code start}. */
+    final CompletableFuture<Line> start = new CompletableFuture<>();
+    private final String prefix;
+    /** A message is one line, or the lines of a view or of metrics. */
+    private final BlockingQueue<List<Line>> unread = new LinkedBlockingQueue<>();
     /** The requests without a result, the oldest first. */
     private final Queue<CompletableFuture<Line>> waiting = new ArrayDeque<>();
+    private final Semaphore pongs = new Semaphore(0);
+    /** Counts waits instead of reading the clock, so that a listener or a pause of the JVM adds a second at most. */
+    private final AtomicInteger silentSeconds = new AtomicInteger();
+    private volatile boolean answersPings;
+    private volatile HollowcastException ending;
+    private volatile String complaint;
+    private long pingedAtNanos = System.nanoTime();
+    private List<Line> block;
     private boolean isOver;
 
-    private Connection(Path folder, Reader input, Writer output, Closeable agent) {
-        this.folder = folder;
-        this.input = new BufferedReader(input);
-        this.agent = agent;
-        writer = Follower.daemon("hollowcast-writer", () -> write(output));
-        writer.start();
-    }
-
-    static Connection toSocket(Path path) {
-        try {
-            SocketChannel socket = SocketChannel.open(UnixDomainSocketAddress.of(path));
-            // The streams of a channel would share a lock, so that a read blocks all writes.
-            return new Connection(path.toAbsolutePath().getParent(), Channels.newReader(socket, US_ASCII),
-                    Channels.newWriter(socket, US_ASCII), socket);
-        } catch (IOException cause) {
-            throw new HollowcastException(
-                    Kind.UNAVAILABLE, "the agent at " + path + " does not answer: " + cause.getMessage(), cause);
-        }
-    }
-
-    /** Starts an agent. If the program is null, {@link Programs} finds it. */
-    static Connection toChild(Path program, List<String> arguments) {
-        try {
-            var command = new ArrayList<>(
-                    List.of(program == null ? Programs.hollowcast() : program.toString(), "agent", "--stdio"));
-            command.addAll(arguments);
-            Process child = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
-            return new Connection(null, child.inputReader(US_ASCII), child.outputWriter(US_ASCII),
-                    () -> child.destroyForcibly().onExit().join());
-        } catch (IOException cause) {
-            throw new HollowcastException(Kind.INVALID, "cannot start the agent: " + cause.getMessage()
-                    + "; install hollowcast, or set HOLLOWCAST_PROGRAM to its path", cause);
-        }
+    Connection(Link link, String prefix, String hello) {
+        this.link = link;
+        this.prefix = prefix;
+        // An older agent refuses at once to be shared.
+        answersPings = link.isShared;
+        request(hello + "start\nping\n", start);
     }
 
     static HollowcastException lost(Throwable cause) {
         return new HollowcastException(Kind.UNAVAILABLE, "the agent has ended", cause);
     }
 
-    Line read() throws IOException {
-        String text = input.readLine();
-        if (text == null) {
-            throw new EOFException();
+    /** Takes a line from the thread of the link. It never waits. */
+    void receive(Line line) {
+        silentSeconds.set(0);
+        switch (line.verb()) {
+            case "close" -> end(lost(null));
+            case "view", "metrics" -> block = new ArrayList<>();
+            case "pong" -> {
+                answersPings = true;
+                pongs.release();
+            }
+            default -> { }
         }
-        return Line.parse(text);
+        if (block == null) {
+            deliver(List.of(line));
+        } else if (line.verb().equals("end")) {
+            deliver(block);
+            block = null;
+        } else {
+            block.add(line);
+        }
+    }
+
+    /** Returns the next message. After the last one, it throws the reason why the conversation has ended. */
+    List<Line> read() {
+        while (true) {
+            if (answersPings && (System.nanoTime() - pingedAtNanos) / 1_000_000 >= PING_SECONDS * secondMillis) {
+                pingedAtNanos = System.nanoTime();
+                send("ping\n");
+            }
+            try {
+                List<Line> message = unread.poll(secondMillis, TimeUnit.MILLISECONDS);
+                if (message == END) {
+                    throw ending;
+                } else if (message != null) {
+                    return message;
+                } else if (answersPings && silentSeconds.incrementAndGet() >= MOST_SILENT_SECONDS) {
+                    link.hangs = true;
+                    send("detach\n");
+                    link.end(new HollowcastException(Kind.UNAVAILABLE,
+                            "the agent hangs: it has not answered for " + MOST_SILENT_SECONDS + " s", null));
+                }
+            } catch (InterruptedException stray) {
+                // Only close ends a consumer.
+            }
+        }
     }
 
     /** Sends lines. If the agent is gone, the next read tells. */
     void send(String lines) {
-        unsent.add(lines);
+        if (ending == null) {
+            link.send(lines.replaceAll("(?m)^", prefix));
+        }
     }
 
-    void sendUnlessBusy(String lines) {
-        if (unsent.size() < MOST_UNSENT) {
-            send(lines);
+    /** Sends a line {@code problem}, unless the agent has not read the last one yet. */
+    void complain(String line) {
+        if (complaint == null || !link.isUnsent(prefix + complaint)) {
+            complaint = line;
+            send(line);
         }
+    }
+
+    /** Sends lines among which is a ping. Returns false if the agent should have answered it, but seems to hang. */
+    boolean confirm(String lines) throws InterruptedException {
+        pongs.drainPermits();
+        send(lines);
+        Duration patience = System.nanoTime() - impatientUntilNanos < 0 ? SHORT_PATIENCE : PATIENCE;
+        if (!answersPings || ending != null || pongs.tryAcquire(patience.toMillis(), TimeUnit.MILLISECONDS)) {
+            return true;
+        }
+        impatientUntilNanos = System.nanoTime() + IMPATIENT_FOR.toNanos();
+        return false;
     }
 
     /** Sends lines that have a result: the line {@code done} or {@code error}, or null if the agent ends before. */
@@ -117,14 +153,24 @@ final class Connection {
         }
     }
 
+    /** Notes that no more lines will come. */
+    synchronized void end(HollowcastException reason) {
+        if (ending == null) {
+            ending = reason;
+            unread.add(END);
+            pongs.release();
+        }
+    }
+
+    /** Returns why the conversation has ended, for a request that has got no result. */
+    HollowcastException loss() {
+        return new HollowcastException(ending.kind(), ending.getMessage(), ending);
+    }
+
     /** Ends the conversation and all requests. Any thread can call it, also again. */
     void close() {
-        try {
-            agent.close();
-        } catch (IOException alreadyGone) {
-            // There is nothing left to end.
-        }
-        writer.interrupt();
+        end(lost(null));
+        link.remove(prefix);
         waits.close();
         synchronized (this) {
             isOver = true;
@@ -134,14 +180,9 @@ final class Connection {
         }
     }
 
-    private void write(Writer output) {
-        try {
-            while (true) {
-                output.write(unsent.take());
-                output.flush();
-            }
-        } catch (IOException | InterruptedException over) {
-            // The thread that reads learns of the end too, after the last words of the agent.
+    private void deliver(List<Line> message) {
+        if (unread.size() < MOST_UNREAD || AWAITED.contains(message.get(0).verb())) {
+            unread.add(message);
         }
     }
 }

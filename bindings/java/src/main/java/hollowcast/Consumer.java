@@ -2,6 +2,7 @@ package hollowcast;
 
 import hollowcast.HollowcastException.Kind;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
@@ -17,8 +18,8 @@ import java.util.concurrent.TimeoutException;
  * }
  * }</pre>
  *
- * <p>An agent fetches and verifies the versions. If it ends, the consumer keeps its state and starts or finds a new
- * one. Methods that wait can be interrupted, and throw {@link HollowcastException} if they fail.
+ * <p>An agent fetches and verifies the versions. If it ends or hangs, the consumer keeps its state and starts or finds
+ * a new one. Methods that wait can be interrupted, and throw {@link HollowcastException} if they fail.
  */
 public final class Consumer implements AutoCloseable {
     private final Follower follower;
@@ -67,6 +68,14 @@ public final class Consumer implements AutoCloseable {
         return follower.status();
     }
 
+    /**
+     * Returns the metrics that {@code hollowcast serve} has for a dataset, as of the last refresh. It never waits. An
+     * agent of release 0.1 has none. {@link Metrics#text} formats them for Prometheus.
+     */
+    public List<Metrics.Sample> metrics() {
+        return follower.metrics;
+    }
+
     /** Looks for a new version now, and returns when the consumer has it. After a failure, the state stays in use. */
     public void refresh() {
         request("refresh\n", result -> { });
@@ -83,7 +92,7 @@ public final class Consumer implements AutoCloseable {
     public State waitForPosition(String position, Duration limit) {
         refuseOwnThread();
         Connection agent = follower.connection;
-        throwUnlessDone(agent.waits.await(agent, position, limit));
+        throwUnlessDone(agent, agent.waits.await(agent, position, limit));
         return state();
     }
 
@@ -109,7 +118,7 @@ public final class Consumer implements AutoCloseable {
     /** Complains about the current version, so that its rollout is taken back. That needs a name. It does not wait. */
     public void reportProblem(String message) {
         String version = Long.toString(state().version());
-        follower.connection.sendUnlessBusy(Line.format("problem", version, Line.shortened(message)));
+        follower.complain(Line.format("problem", version, Line.shortened(message)));
     }
 
     /** Leaves the fleet and stops following, within a few seconds. States and records stay valid. */
@@ -129,6 +138,7 @@ public final class Consumer implements AutoCloseable {
     private void request(String line, java.util.function.Consumer<Line> then) {
         refuseOwnThread();
         Line result = null;
+        Connection agent = null;
         try {
             if (!follower.isClosing()) {
                 turn.acquire();
@@ -139,7 +149,8 @@ public final class Consumer implements AutoCloseable {
                     }
                     turn.release();
                 });
-                follower.connection.request(line, answered);
+                agent = follower.connection;
+                agent.request(line, answered);
                 result = handled.get();
             }
         } catch (InterruptedException interrupt) {
@@ -147,7 +158,7 @@ public final class Consumer implements AutoCloseable {
         } catch (ExecutionException unexpected) {
             throw new HollowcastException(Kind.INTERNAL, "the request has failed", unexpected);
         }
-        throwUnlessDone(result);
+        throwUnlessDone(agent, result);
     }
 
     private void refuseOwnThread() {
@@ -156,9 +167,9 @@ public final class Consumer implements AutoCloseable {
         }
     }
 
-    private void throwUnlessDone(Line result) {
+    private void throwUnlessDone(Connection agent, Line result) {
         if (result == null) {
-            throw follower.isClosing() ? new IllegalStateException("the consumer is closed") : Connection.lost(null);
+            throw follower.isClosing() ? new IllegalStateException("the consumer is closed") : agent.loss();
         } else if (result.verb().equals("error")) {
             throw HollowcastException.of(result);
         }

@@ -18,14 +18,17 @@ public final class ConsumerBuilder {
     private final List<BiConsumer<State, State>> changeListeners = new ArrayList<>();
     private final List<java.util.function.Consumer<HollowcastException>> failureListeners = new ArrayList<>();
     private long pinned;
+    private boolean hasName;
     private boolean hasPart;
+    private String metricsLine = "metrics\n";
+    private String stateDirectory;
     private Path socket;
     private Path program;
     private List<String> arguments = List.of();
     private boolean forcesCollections = true;
 
     ConsumerBuilder(String url) {
-        say("dataset", url).say("program", Programs.build());
+        say("dataset", url).say("program", Programs.build()).say("releases");
         // A sidecar has other variables than this program.
         Map.of("ring", "HOLLOWCAST_RING", "host", "HOLLOWCAST_HOST").forEach((verb, name) -> {
             if (Programs.variable(name) != null) {
@@ -33,22 +36,39 @@ public final class ConsumerBuilder {
             }
         });
         String path = Programs.variable("HOLLOWCAST_AGENT");
-        socket = path == null ? null : Path.of(path);
+        socket = path == null ? null : Programs.path(path);
     }
 
     /**
      * Joins the fleet under the name of the program, which all its instances share.
      *
      * <p>A member reports its version and its trouble, and rollouts count it. If its process dies twice within a minute
-     * of showing a version, it starts with the version before. Every end without {@link Consumer#close} is a death.
+     * of showing a version, it starts with the version before. An end is a death unless {@link Consumer#close} comes
+     * before it, or SIGTERM, SIGINT or SIGHUP asks for it.
      */
     public ConsumerBuilder name(String name) {
+        hasName = true;
         return say("name", name);
     }
 
     /** Sets the part of the fleet that the consumer belongs to. The default is the variable HOLLOWCAST_RING. */
     public ConsumerBuilder ring(String ring) {
         return say("ring", ring);
+    }
+
+    /** Sets the label {@code dataset} of {@link Consumer#metrics}. The default is the last part of the URL. */
+    public ConsumerBuilder metricsName(String name) {
+        metricsLine = Line.format("metrics", name);
+        return this;
+    }
+
+    /**
+     * Sets the folder in which a child agent keeps the data. The default is the variable HOLLOWCAST_STATE_DIR, or else
+     * {@code ~/.cache/hollowcast}. An agent on a socket has its own.
+     */
+    public ConsumerBuilder stateDirectory(Path path) {
+        stateDirectory = Programs.path(path.toString()).toString();
+        return this;
     }
 
     /** Loads only these types, and fetches nothing of the others. */
@@ -152,7 +172,8 @@ public final class ConsumerBuilder {
     }
 
     /**
-     * Starts an agent as a child process even if HOLLOWCAST_AGENT is set.
+     * Starts an agent as a child process even if HOLLOWCAST_AGENT is set. All consumers of the process with the same
+     * program, arguments and state directory share one child.
      *
      * @param path the program; null for HOLLOWCAST_PROGRAM, or else the one on the class path, or else in the PATH
      * @param further arguments of {@code hollowcast agent}, such as {@code --state-dir}
@@ -166,7 +187,11 @@ public final class ConsumerBuilder {
 
     /**
      * Sets whether the consumer calls {@link System#gc} to unmap old versions, which it does by default. That happens
-     * at most once a minute, if they exceed 10,000 files, or both 64 MiB and half of the current version.
+     * when the disk is full, and at most once a minute in the process if the old versions of all consumers exceed
+     * 10,000 files, or both 64 MiB and half of the current versions.
+     *
+     * <p>With false, neither the old versions nor the disk of this consumer cause a collection. Those of other
+     * consumers still do, so set it for all of them.
      */
     public ConsumerBuilder forceCollections(boolean isAllowed) {
         forcesCollections = isAllowed;
@@ -184,7 +209,14 @@ public final class ConsumerBuilder {
     /** Like {@link #start()}, but throws {@link HollowcastException} with the last failure after a time. */
     public Consumer start(Duration timeout) {
         Objects.requireNonNull(timeout);
-        return new Consumer(new Follower.Options(hello.toString(), pinned, hasPart, socket, program, arguments,
+        var all = new ArrayList<>(arguments);
+        if (stateDirectory != null) {
+            if (Programs.stateDirectoryIn(arguments) != null) {
+                throw new IllegalArgumentException("stateDirectory and agent both set the state directory; keep one");
+            }
+            all.addAll(List.of(Programs.STATE_DIR, stateDirectory));
+        }
+        return new Consumer(new Follower.Options(hello + metricsLine, pinned, hasName, hasPart, socket, program, all,
                 List.copyOf(checks), List.copyOf(changeListeners), List.copyOf(failureListeners), forcesCollections),
                 timeout);
     }

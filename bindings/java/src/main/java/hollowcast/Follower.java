@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -27,22 +26,27 @@ final class Follower {
     volatile Connection connection;
     /** The pinned version, or 0. */
     volatile long pinned;
+    volatile List<Metrics.Sample> metrics = List.of();
 
     private final Options options;
-    private final Mappings mappings = new Mappings();
+    private final Mappings mappings;
     private final CountDownLatch closing = new CountDownLatch(1);
     private volatile Line status = Line.parse("status");
     private volatile HollowcastException failure;
+    /** The last complaint about the state, which the next agent gets too. */
+    private volatile String problem;
     private long retryMillis;
+    private boolean isDiskFull;
 
     /** What a builder has collected. {@code hello} has the lines that each agent gets. */
-    record Options(String hello, long pinned, boolean hasPart, Path socket, Path program, List<String> arguments,
-            List<Consumer.Check> checks, List<BiConsumer<State, State>> changeListeners,
+    record Options(String hello, long pinned, boolean hasName, boolean hasPart, Path socket, Path program,
+            List<String> arguments, List<Consumer.Check> checks, List<BiConsumer<State, State>> changeListeners,
             List<java.util.function.Consumer<HollowcastException>> failureListeners, boolean forcesCollections) { }
 
     Follower(Options options) {
         this.options = options;
         pinned = options.pinned;
+        mappings = new Mappings(options.forcesCollections ? Collector.OF_PROCESS : new Collector());
     }
 
     static Thread daemon(String name, Runnable work) {
@@ -59,6 +63,11 @@ final class Follower {
         return closing.getCount() == 0;
     }
 
+    void complain(String line) {
+        problem = line;
+        connection.complain(line);
+    }
+
     /** Tells the agent to leave. It waits for that unless a listener calls it, and an interrupt does not shorten it. */
     void close() {
         closing.countDown();
@@ -66,11 +75,12 @@ final class Follower {
         if (last == null) {
             return;
         }
-        last.send("leave\n");
         var left = new CompletableFuture<Void>();
         daemon("hollowcast-close", () -> {
             try {
-                thread.join(LEAVE_PATIENCE.toMillis());
+                if (last.confirm("ping\nleave\n")) {
+                    thread.join(LEAVE_PATIENCE.toMillis());
+                }
             } catch (InterruptedException impatient) {
                 Thread.currentThread().interrupt();
             } finally {
@@ -84,15 +94,58 @@ final class Follower {
     }
 
     private void run() {
+        Thread hook = daemon("hollowcast-shutdown", this::announceEnd);
+        changeHooks(runtime -> runtime.addShutdownHook(hook));
+        try {
+            follow();
+        } finally {
+            mappings.close();
+            changeHooks(runtime -> runtime.removeShutdownHook(hook));
+        }
+    }
+
+    private void changeHooks(java.util.function.Consumer<Runtime> change) {
+        try {
+            if (options.hasName) {
+                change.accept(Runtime.getRuntime());
+            }
+        } catch (IllegalStateException alreadyEnding) {
+            // The hooks have been started.
+        }
+    }
+
+    /**
+     * Tells the agent that the end is no death, if a signal has asked for it. Hooks also run after an uncaught
+     * exception and after {@code System.exit(1)}; only the JVM's thread for the signal shows the difference. The
+     * consumer goes on, since other hooks may still serve requests.
+     */
+    private void announceEnd() {
+        try {
+            if (connection != null && Thread.getAllStackTraces().keySet().stream()
+                    .anyMatch(other -> other.getName().matches("SIG(TERM|INT|HUP) handler"))) {
+                connection.confirm("ending\nping\n");
+            }
+        } catch (InterruptedException impatient) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void follow() {
+        boolean isShared = true;
         while (!isClosing()) {
             // A sidecar may not listen yet.
             boolean mayComeLater = options.socket != null;
             HollowcastException reason;
             try {
-                Connection next = options.socket != null
-                        ? Connection.toSocket(options.socket) : Connection.toChild(options.program, options.arguments);
+                Connection next = options.socket != null ? Link.toSocket(options.socket, hello())
+                        : Link.toChild(options.program, options.arguments, isShared, hello());
                 mayComeLater = false;
                 reason = converse(next);
+                mayComeLater = next.link.hangs;
+                isShared = !next.link.refusesSharing;
+                if (!isShared) {
+                    continue;
+                }
             } catch (HollowcastException unreachable) {
                 reason = unreachable;
             } catch (RuntimeException | Error unexpected) {
@@ -101,6 +154,7 @@ final class Follower {
             if (isClosing() || !mayComeLater && started.completeExceptionally(reason)) {
                 return;
             }
+            metrics = Metrics.failing(metrics);
             fail(reason);
             retryMillis = Math.min(Math.max(2 * retryMillis, FIRST_RETRY_MILLIS), LONGEST_RETRY_MILLIS);
             try {
@@ -111,53 +165,78 @@ final class Follower {
         }
     }
 
+    private String hello() {
+        return options.hello + (state == null ? "" : Line.format("have", state.content))
+                + (pinned == 0 ? "" : Line.format("pinned", Long.toString(pinned)));
+    }
+
     /** Talks to one agent, and returns why that has ended. */
     private HollowcastException converse(Connection agent) {
         try {
-            var start = new CompletableFuture<Line>();
-            agent.request(options.hello + (state == null ? "" : Line.format("have", state.content))
-                    + (pinned == 0 ? "" : Line.format("pinned", Long.toString(pinned))) + "start\n", start);
             connection = agent;
+            if (problem != null) {
+                agent.complain(problem);
+            }
             // If close came in between, it has not seen this connection.
             if (isClosing()) {
                 close();
             }
             while (true) {
                 handle(agent, agent.read());
-                Line result = start.getNow(null);
+                Line result = agent.start.getNow(null);
                 if (result != null && result.verb().equals("error")) {
                     return HollowcastException.of(result);
                 } else if (result != null) {
                     retryMillis = 0;
                     started.complete(result);
                 }
-                if (mappings.claimCollection(System.nanoTime()) && options.forcesCollections) {
-                    System.gc();
+                if (options.forcesCollections) {
+                    Collector.OF_PROCESS.collectIfMuch(System.nanoTime());
                 }
             }
-        } catch (IOException cause) {
-            return Connection.lost(cause);
+        } catch (HollowcastException ended) {
+            return ended;
         } finally {
             agent.close();
         }
     }
 
-    private void handle(Connection agent, Line first) throws IOException {
+    private void handle(Connection agent, List<Line> message) {
+        Line first = message.get(0);
         switch (first.verb()) {
-            case "view" -> {
-                var view = new ArrayList<Line>();
-                for (Line line = first; !line.verb().equals("end"); line = agent.read()) {
-                    view.add(line);
-                }
-                answer(agent, view);
-            }
-            case "done", "error" -> agent.finish(first);
+            case "view" -> answer(agent, message);
+            case "metrics" -> metrics = Metrics.read(message);
+            case "done" -> agent.finish(first);
+            case "error" -> agent.finish(withAdvice(first));
             case "awaited" -> agent.waits.finish(first);
-            case "failure" -> fail(HollowcastException.of(first));
-            case "refreshed" -> failure = null;
+            case "failure" -> fail(HollowcastException.of(withAdvice(first)));
+            case "refreshed" -> {
+                failure = null;
+                isDiskFull = false;
+            }
             case "status" -> status = first;
+            case "release" -> {
+                isDiskFull = true;
+                if (options.forcesCollections) {
+                    Collector.OF_PROCESS.release(System.nanoTime());
+                }
+                agent.send("released\n");
+            }
             default -> { }
         }
+    }
+
+    /** Adds to an error or failure what only a Java program can do about it. */
+    private Line withAdvice(Line line) {
+        String text = line.text(2);
+        long retired = mappings.usage().retiredBytes();
+        if (text.contains("no default state directory")) {
+            text += "; in Java, call stateDirectory on the builder, or set HOLLOWCAST_STATE_DIR";
+        } else if (isDiskFull && retired > 0) {
+            text += "; old versions still take " + retired + " bytes, because " + (options.forcesCollections
+                    ? Collector.OF_PROCESS.obstacle() : "forceCollections(false) leaves them to the JVM's collections");
+        }
+        return Line.parse(Line.format(line.verb(), line.text(1), text));
     }
 
     /** Shows a view, or tells the agent why not. */
@@ -168,7 +247,7 @@ final class Follower {
         try {
             refusal = ViewReader.obstacle(view, options.hasPart);
             if (refusal == null) {
-                next = ViewReader.read(view, old, agent.folder, mappings);
+                next = ViewReader.read(view, old, agent.link.folder, mappings);
             }
         } catch (IOException | RuntimeException cause) {
             String what = cause instanceof IOException ? "cannot map a file: " : "the view is malformed: ";
@@ -182,6 +261,9 @@ final class Follower {
         if (refusal != null) {
             agent.send(Line.format("refuse", Line.shortened(refusal)));
             return;
+        }
+        if (!isSame) {
+            problem = null;
         }
         state = next;
         mappings.show(next);

@@ -59,10 +59,7 @@ record JsonTree(boolean keepsText) {
         } else if (value instanceof Change<?> change) {
             return members("key", change.key(), "before", change.before(), "after", change.after());
         } else if (value instanceof Status status) {
-            return members("confirmedAt", status.confirmedAt(), "newest", status.newest(), "target", status.target(),
-                    "hold", status.hold(), "failure", status.failure().map(Throwable::getMessage),
-                    "mappedBytes", status.mappedBytes(), "retiredBytes", status.retiredBytes(),
-                    "retiredFiles", status.retiredFiles());
+            return status.toMap();
         } else if (value instanceof Enum || value instanceof UUID || value instanceof Duration) {
             return value.toString();
         }

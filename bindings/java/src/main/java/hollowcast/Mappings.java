@@ -1,83 +1,100 @@
 package hollowcast;
 
 import java.io.IOException;
-import java.lang.ref.Reference;
 import java.lang.ref.ReferenceQueue;
 import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.HashMap;
 import java.util.Map;
 
-/**
- * Maps the files of a consumer, and counts those that are still mapped.
- *
- * <p>Only the garbage collector unmaps, since doing so by hand would crash a thread that still reads. But a mapping
- * takes no room on the heap, so it can outlive its state for days. If old mappings pile up, a collection is forced.
- */
+/** Maps the files of a consumer, and counts those that are still mapped. */
 final class Mappings {
-    private static final long MOST_RETIRED_BYTES = 64 << 20;
-    /** Well below the 65,530 mappings that Linux allows a process by default. */
-    private static final int MOST_RETIRED_FILES = 10_000;
-    private static final Duration COLLECTION_PAUSE = Duration.ofMinutes(1);
-    /** Requests may still use the old state at the first collection. What survives the second is kept on purpose. */
-    private static final int COLLECTIONS_PER_VIEW = 2;
-
+    private final Collector collector;
     private final ReferenceQueue<ByteBuffer> collected = new ReferenceQueue<>();
-    private final Map<Reference<?>, Integer> lengths = new HashMap<>();
+    private final Map<Identity, Mapping> mapped = new HashMap<>();
     private long bytes;
     private long currentBytes;
     private int currentFiles;
-    private int collectionsLeft;
-    private long collectedAtNanos = System.nanoTime() - COLLECTION_PAUSE.toNanos();
+    private boolean isClosed;
 
     /** The files of all states, and those that only old states need. */
     record Usage(long bytes, long retiredBytes, int retiredFiles) { }
 
-    ByteBuffer map(Path path, int length) throws IOException {
-        try (FileChannel file = FileChannel.open(path)) {
-            if (file.size() != length) {
-                throw new IOException(path + " does not have " + length + " bytes");
-            }
-            // Lookups should not pay for page faults.
-            ByteBuffer mapped = file.map(FileChannel.MapMode.READ_ONLY, 0, length).load();
-            add(mapped);
-            return mapped.order(ByteOrder.LITTLE_ENDIAN);
+    /** A damaged file is replaced under its name, so the name alone does not tell that a mapping is still good. */
+    private record Identity(Path path, Object inode, int length) { }
+
+    private final class Mapping extends WeakReference<ByteBuffer> {
+        private final Identity file;
+
+        Mapping(ByteBuffer buffer, Identity file) {
+            super(buffer, collected);
+            this.file = file;
         }
     }
 
-    private synchronized void add(ByteBuffer mapped) {
-        lengths.put(new WeakReference<>(mapped, collected), mapped.capacity());
-        bytes += mapped.capacity();
-        collectionsLeft = COLLECTIONS_PER_VIEW;
+    Mappings(Collector collector) {
+        this.collector = collector;
+        collector.add(this);
+    }
+
+    /** Maps a file, unless that very file is still mapped. It fails if the file is not whole. */
+    ByteBuffer map(Path path, int length) throws IOException {
+        BasicFileAttributes found = Files.readAttributes(path, BasicFileAttributes.class);
+        if (found.size() != length) {
+            throw new IOException(path + " does not have " + length + " bytes");
+        }
+        var identity = new Identity(path, found.fileKey(), length);
+        ByteBuffer buffer = find(identity);
+        if (buffer == null) {
+            try (FileChannel file = FileChannel.open(path)) {
+                // Lookups should not pay for page faults.
+                buffer = file.map(FileChannel.MapMode.READ_ONLY, 0, length).load().order(ByteOrder.LITTLE_ENDIAN);
+                add(new Mapping(buffer, identity));
+            }
+        }
+        return buffer;
+    }
+
+    private synchronized ByteBuffer find(Identity file) {
+        return mapped.containsKey(file) ? mapped.get(file).get() : null;
+    }
+
+    private synchronized void add(Mapping mapping) {
+        if (mapped.put(mapping.file, mapping) == null) {
+            bytes += mapping.file.length;
+        }
+        collector.noteRetirement();
     }
 
     synchronized void show(State state) {
         currentBytes = state.files.values().stream().mapToLong(ByteBuffer::capacity).sum();
         currentFiles = state.files.size();
-        collectionsLeft = COLLECTIONS_PER_VIEW;
+        collector.noteRetirement();
+    }
+
+    /** Notes that the consumer has ended, so that its last state is old too. */
+    synchronized void close() {
+        isClosed = true;
+        collector.noteRetirement();
     }
 
     synchronized Usage usage() {
-        for (Reference<?> gone = collected.poll(); gone != null; gone = collected.poll()) {
-            bytes -= lengths.remove(gone);
+        for (var gone = (Mapping) collected.poll(); gone != null; gone = (Mapping) collected.poll()) {
+            if (mapped.remove(gone.file, gone)) {
+                bytes -= gone.file.length;
+            }
         }
-        return new Usage(bytes, bytes - currentBytes, lengths.size() - currentFiles);
+        return new Usage(bytes, bytes - currentBytes, mapped.size() - currentFiles);
     }
 
-    /** Tells whether a collection should be forced now, and if so, counts it as done. */
-    synchronized boolean claimCollection(long nowNanos) {
+    /** Returns what a collection might free, or null if there will never be anything. */
+    synchronized Usage collectable() {
         Usage usage = usage();
-        boolean isMuch = usage.retiredBytes > Math.max(currentBytes / 2, MOST_RETIRED_BYTES)
-                || usage.retiredFiles > MOST_RETIRED_FILES;
-        if (!isMuch || collectionsLeft == 0 || nowNanos - collectedAtNanos < COLLECTION_PAUSE.toNanos()) {
-            return false;
-        }
-        collectionsLeft--;
-        collectedAtNanos = nowNanos;
-        return true;
+        return !isClosed ? usage : mapped.isEmpty() ? null : new Usage(bytes, bytes, mapped.size());
     }
 }

@@ -2,24 +2,19 @@ package hollowcast;
 
 import java.io.File;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.stream.Stream;
 
 /** Finds the program {@code hollowcast}, and tells the builds of the user's program apart. */
 final class Programs {
-    private static final String NAME = "hollowcast";
-    /** The profile {@code embedded} of the pom puts the program here. */
-    private static final String RESOURCE = "META-INF/hollowcast/" + System.getProperty("os.name") + "-"
-            + System.getProperty("os.arch") + "/" + NAME;
+    static final String STATE_DIR = "--state-dir";
     /** An entry of the class path can be any folder, such as the home directory. */
     private static final int MOST_FILES_OF_A_FOLDER = 10_000;
 
-    private static Path unpacked;
     private static String build;
 
     private Programs() { }
@@ -30,26 +25,36 @@ final class Programs {
         return value == null || value.isEmpty() ? null : value;
     }
 
-    /** Returns HOLLOWCAST_PROGRAM, or a copy of the program on the class path, or the name to look for in the PATH. */
-    static synchronized String hollowcast() throws IOException {
+    /** Returns the path that a text names, or tells how to make the JVM understand it. */
+    static Path path(String text) {
+        try {
+            return Path.of(text);
+        } catch (InvalidPathException cause) {
+            throw new IllegalArgumentException("the JVM cannot spell the path " + text
+                    + " in its locale; start it with LC_ALL=C.UTF-8, or choose a path in ASCII", cause);
+        }
+    }
+
+    /** Returns the state directory that the arguments of a command name, or null. */
+    static String stateDirectoryIn(List<String> arguments) {
+        int at = arguments.indexOf(STATE_DIR);
+        return at >= 0 && at + 1 < arguments.size() ? arguments.get(at + 1) : arguments.stream()
+                .filter(argument -> argument.startsWith(STATE_DIR + "="))
+                .map(argument -> argument.substring(STATE_DIR.length() + 1)).findFirst().orElse(null);
+    }
+
+    static String hollowcast() throws IOException {
+        return hollowcast(List.of());
+    }
+
+    /**
+     * Returns HOLLOWCAST_PROGRAM, or a copy of the program on the class path, or the name to look for in the PATH.
+     *
+     * @param arguments those that the program will get; the copy may go to their state directory
+     */
+    static String hollowcast(List<String> arguments) throws IOException {
         String given = variable("HOLLOWCAST_PROGRAM");
-        if (given != null) {
-            return given;
-        }
-        // Some systems delete old temporary files.
-        if (unpacked == null || !Files.exists(unpacked)) {
-            try (InputStream packed = Programs.class.getClassLoader().getResourceAsStream(RESOURCE)) {
-                if (packed == null) {
-                    return NAME;
-                }
-                Path copy = Files.createTempDirectory(NAME).resolve(NAME);
-                copy.getParent().toFile().deleteOnExit();
-                copy.toFile().deleteOnExit();
-                Files.copy(packed, copy);
-                unpacked = Files.setPosixFilePermissions(copy, PosixFilePermissions.fromString("r-x------"));
-            }
-        }
-        return unpacked.toString();
+        return given != null ? given : Embedded.program(stateDirectoryIn(arguments));
     }
 
     /** Returns a text that changes when a jar or class of this process is replaced. */

@@ -2,9 +2,14 @@ package hollowcast;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Optional;
 
-/** Tells how current the state of a consumer was at one moment. */
+/**
+ * Tells how current the state of a consumer was at one moment. The methods that begin with {@code get} are for
+ * libraries such as Jackson, and return the entries of {@link #toMap}.
+ */
 public final class Status {
     private final Line line;
     private final HollowcastException failure;
@@ -61,9 +66,72 @@ public final class Status {
         return usage.retiredFiles();
     }
 
+    /** Returns {@link #confirmedAt} in ISO 8601. */
+    public String getConfirmedAt() {
+        return confirmedAt().toString();
+    }
+
+    /** Returns {@link #newest}. */
+    public long getNewest() {
+        return newest();
+    }
+
+    /** Returns {@link #target}. */
+    public long getTarget() {
+        return target();
+    }
+
+    /** Returns {@link #hold}, or null. */
+    public String getHold() {
+        return hold().orElse(null);
+    }
+
+    /** Returns the message of {@link #failure}, or null. */
+    public String getFailure() {
+        return failure == null ? null : failure.getMessage();
+    }
+
+    /** Returns {@link #mappedBytes}. */
+    public long getMappedBytes() {
+        return mappedBytes();
+    }
+
+    /** Returns {@link #retiredBytes}. */
+    public long getRetiredBytes() {
+        return retiredBytes();
+    }
+
+    /** Returns {@link #retiredFiles}. */
+    public int getRetiredFiles() {
+        return retiredFiles();
+    }
+
+    /** Returns all fields as texts, numbers and nulls. */
+    public Map<String, Object> toMap() {
+        var fields = new LinkedHashMap<String, Object>();
+        fields.put("confirmedAt", getConfirmedAt());
+        fields.put("newest", getNewest());
+        fields.put("target", getTarget());
+        fields.put("hold", getHold());
+        fields.put("failure", getFailure());
+        fields.put("mappedBytes", getMappedBytes());
+        fields.put("retiredBytes", getRetiredBytes());
+        fields.put("retiredFiles", getRetiredFiles());
+        return fields;
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof Status status && toMap().equals(status.toMap());
+    }
+
+    @Override
+    public int hashCode() {
+        return toMap().hashCode();
+    }
+
     @Override
     public String toString() {
-        return "target " + target() + " of " + newest() + hold().map(hold -> " (" + hold + ")").orElse("")
-                + ", confirmed at " + confirmedAt() + (failure == null ? "" : ", failing: " + failure.getMessage());
+        return "Status" + toMap();
     }
 }

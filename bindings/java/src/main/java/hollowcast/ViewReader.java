@@ -1,11 +1,14 @@
 package hollowcast;
 
 import java.io.IOException;
+import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 
@@ -41,7 +44,7 @@ final class ViewReader {
     /**
      * Reads a view. One that breaks the specification causes a RuntimeException.
      *
-     * @param before the state whose mappings and schema are used again; null at the start
+     * @param before the state whose schema is used again; null at the start
      * @param socketFolder replaces the folder that the view names, unless it is null
      */
     static State read(List<Line> view, State before, Path socketFolder, Mappings mappings) throws IOException {
@@ -51,10 +54,9 @@ final class ViewReader {
         Path folder = socketFolder;
         for (Line line : view) {
             switch (line.verb()) {
-                case "folder" -> folder = folder == null ? Path.of(line.text(1)) : folder;
+                case "folder" -> folder = folder == null ? folderOf(line.text(1)) : folder;
                 case "file" -> {
-                    ByteBuffer file = before == null ? null : before.files.get(line.text(1));
-                    file = file == null ? mappings.map(folder.resolve(line.text(1)), line.count(2)) : file;
+                    ByteBuffer file = mappings.map(folder.resolve(line.text(1)), line.count(2));
                     reader.files.add(file);
                     byName.put(line.text(1), file);
                 }
@@ -66,6 +68,12 @@ final class ViewReader {
         }
         sections(view, "table").forEach(reader::table);
         return new State(view.get(0), reader.schema, byName, tags, reader.tables, reader.indexes);
+    }
+
+    /** A URI gives the path its bytes. A text would be encoded by the locale, which may know only ASCII. */
+    private static Path folderOf(String absolute) {
+        String escaped = HexFormat.of().withPrefix("%").formatHex(absolute.getBytes(StandardCharsets.UTF_8));
+        return Path.of(URI.create("file://" + escaped.replace("%2f", "/").replaceAll("/+", "/")));
     }
 
     /** Returns each line with a verb, followed by the lines up to the next such line. */

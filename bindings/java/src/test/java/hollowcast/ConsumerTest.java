@@ -7,8 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import hollowcast.HollowcastException.Kind;
 import java.io.IOException;
-import java.io.RandomAccessFile;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -18,7 +16,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ConsumerTest extends Fixture {
@@ -137,27 +134,5 @@ class ConsumerTest extends Fixture {
         } finally {
             agent.destroyForcibly().waitFor();
         }
-    }
-
-    @Test
-    void oldMappingsForceACollectionOnceAMinute() throws Exception {
-        Path path = folder.resolve("large");
-        int length = 33 << 20;
-        try (var file = new RandomAccessFile(path.toFile(), "rw")) {
-            file.setLength(length);
-        }
-        var mappings = new Mappings();
-        long now = System.nanoTime();
-        var kept = new CopyOnWriteArrayList<>(List.of(mappings.map(path, length)));
-        assertFalse(mappings.claimCollection(now));
-        kept.add(mappings.map(path, length));
-        assertEquals(List.of(true, false, true, false), IntStream.of(0, 59, 60, 200)
-                .mapToObj(seconds -> mappings.claimCollection(now + seconds * 1_000_000_000L)).toList());
-        kept.clear();
-        Path maps = Path.of("/proc/self/maps");
-        until(() -> {
-            System.gc();
-            return mappings.usage().bytes() == 0 && !(Files.exists(maps) && Files.readString(maps).contains("" + path));
-        });
     }
 }

@@ -72,16 +72,32 @@ abstract class Fixture {
         }
     }
 
-    /** Returns the children of this process that use the folder of this test. */
+    /** Returns the agents of this process that use the folder of this test. */
     List<ProcessHandle> agents() {
         return ProcessHandle.current().children()
-                .filter(child -> child.info().commandLine().orElse("").contains(folder.toString())).toList();
+                .filter(child -> child.info().commandLine().orElse("").contains(folder.toString()))
+                .filter(child -> child.info().commandLine().orElse("").contains(" agent ")).toList();
     }
 
     void killAgent() throws Exception {
         ProcessHandle agent = agents().get(0);
         agent.destroyForcibly();
         agent.onExit().get();
+    }
+
+    /** Prepares a JVM with the classes of the tests. The arguments begin with its options or its main class. */
+    static ProcessBuilder java(String... arguments) {
+        var command = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java", "-XX:TieredStopAtLevel=1",
+                "-XX:+UseSerialGC", "-cp", System.getProperty("java.class.path")));
+        command.addAll(List.of(arguments));
+        return new ProcessBuilder(command);
+    }
+
+    /** Writes a shell script into the folder. */
+    Path script(String name, String text) throws IOException {
+        Path path = Files.writeString(folder.resolve(name), "#!/bin/sh\n" + text + "\n");
+        assertTrue(path.toFile().setExecutable(true));
+        return path;
     }
 
     /** Runs a command of hollowcast on the dataset. */

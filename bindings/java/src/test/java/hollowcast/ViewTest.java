@@ -98,7 +98,7 @@ class ViewTest extends Fixture {
             var input = new BufferedReader(Channels.newReader(reader, US_ASCII));
             input.lines().filter("start"::equals).findFirst().orElseThrow();
             reader.write(US_ASCII.encode(view));
-            answer.complete(input.readLine());
+            answer.complete(input.lines().filter(line -> !line.equals("ping")).findFirst().orElseThrow());
             if ("ok".equals(answer.join())) {
                 reader.write(US_ASCII.encode("done\n"));
                 input.readLine();

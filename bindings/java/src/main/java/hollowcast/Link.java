@@ -1,0 +1,191 @@
+package hollowcast;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import hollowcast.HollowcastException.Kind;
+import java.io.BufferedReader;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.Reader;
+import java.io.Writer;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.Channels;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * A socket or a child, which carries the conversations with one agent and ends with the last of them.
+ *
+ * <p>It reads and writes on threads of its own. An interrupted thread of the user would close a socket by writing to
+ * it, an agent that does not read would block that thread, and a slow listener would hold up other conversations.
+ */
+final class Link {
+    /** The children that take further conversations, by their commands. It also guards {@link #lastNumber}. */
+    private static final Map<List<String>, Link> SHARED = new HashMap<>();
+    private static final String END = "";
+
+    /** The folder of the socket; null for a child. */
+    final Path folder;
+    /** Whether each line begins with the number of its conversation. */
+    final boolean isShared;
+    /** Whether the agent is too old to be shared. */
+    volatile boolean refusesSharing;
+    /** Whether the link was ended because the agent hangs. */
+    volatile boolean hangs;
+
+    private final Reader input;
+    private final Writer output;
+    private final Closeable agent;
+    /** The conversations by the beginning of their lines. */
+    private final Map<String, Connection> conversations = new ConcurrentHashMap<>();
+    private final BlockingQueue<String> unsent = new LinkedBlockingQueue<>();
+    private final CompletableFuture<Void> written = new CompletableFuture<>();
+    private long lastNumber;
+
+    private Link(Path folder, boolean isShared, Reader input, Writer output, Closeable agent) {
+        this.folder = folder;
+        this.isShared = isShared;
+        this.input = input;
+        this.output = output;
+        this.agent = agent;
+        if (isShared) {
+            send("multiplex 1\n");
+        }
+    }
+
+    static Connection toSocket(Path path, String hello) {
+        try {
+            SocketChannel socket = SocketChannel.open(UnixDomainSocketAddress.of(path));
+            // The streams of a channel would share a lock, so that a read blocks all writes.
+            return new Link(path.toAbsolutePath().getParent(), false, Channels.newReader(socket, US_ASCII),
+                    Channels.newWriter(socket, US_ASCII), socket).begin(hello);
+        } catch (IOException cause) {
+            throw new HollowcastException(
+                    Kind.UNAVAILABLE, "the agent at " + path + " does not answer: " + cause.getMessage(), cause);
+        }
+    }
+
+    /** Begins a conversation with a child. If the program is null, {@link Programs} finds it. */
+    static Connection toChild(Path program, List<String> arguments, boolean isShared, String hello) {
+        try {
+            var command = new ArrayList<>(
+                    List.of(program == null ? Programs.hollowcast(arguments) : program.toString(), "agent", "--stdio"));
+            command.addAll(arguments);
+            synchronized (SHARED) {
+                Link link = isShared ? SHARED.get(command) : null;
+                if (link == null) {
+                    Process child = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+                    link = new Link(null, isShared, child.inputReader(US_ASCII), child.outputWriter(US_ASCII),
+                            () -> kill(child.toHandle()));
+                }
+                if (isShared) {
+                    SHARED.put(command, link);
+                }
+                return link.begin(hello);
+            }
+        } catch (IOException cause) {
+            throw new HollowcastException(Kind.INVALID, "cannot start the agent: " + cause.getMessage()
+                    + "; install hollowcast, or set HOLLOWCAST_PROGRAM to its path", cause);
+        }
+    }
+
+    /** Sends lines. If the agent is gone, its conversations learn of that when they read. */
+    void send(String lines) {
+        unsent.add(lines);
+    }
+
+    boolean isUnsent(String lines) {
+        return unsent.contains(lines);
+    }
+
+    /** Ends our side of a conversation, and the link if there is no other. */
+    void remove(String prefix) {
+        synchronized (SHARED) {
+            if (conversations.remove(prefix) != null) {
+                // The program lives on, so this is no death.
+                send(prefix + "detach\n" + (isShared ? prefix + "close\n" : ""));
+            }
+            if (!conversations.isEmpty()) {
+                return;
+            }
+            SHARED.values().remove(this);
+        }
+        end(Connection.lost(null));
+    }
+
+    /** Ends all conversations, and kills a child. Any thread can call it, also again. */
+    void end(HollowcastException reason) {
+        synchronized (SHARED) {
+            SHARED.values().remove(this);
+            conversations.values().forEach(conversation -> conversation.end(reason));
+        }
+        send(END);
+        if (folder != null) {
+            // An agent on a socket lives on, and needs the last lines.
+            written.completeOnTimeout(null, 1, TimeUnit.SECONDS).join();
+        }
+        try {
+            agent.close();
+        } catch (IOException alreadyGone) {
+            // There is nothing left to end.
+        }
+    }
+
+    private Connection begin(String hello) {
+        String prefix = isShared ? (lastNumber + 1) + " " : "";
+        var conversation = new Connection(this, prefix, hello);
+        conversations.put(prefix, conversation);
+        if (lastNumber++ == 0) {
+            Follower.daemon("hollowcast-reader", this::read).start();
+            Follower.daemon("hollowcast-writer", this::write).start();
+        }
+        return conversation;
+    }
+
+    private void read() {
+        Throwable cause = null;
+        try (var lines = new BufferedReader(input)) {
+            for (String text = lines.readLine(); text != null; text = lines.readLine()) {
+                String prefix = isShared ? text.substring(0, text.indexOf(' ') + 1) : "";
+                Connection conversation = conversations.get(prefix);
+                if (conversation != null) {
+                    conversation.receive(Line.parse(text.substring(prefix.length())));
+                }
+                refusesSharing |= prefix.equals("error ");
+            }
+        } catch (IOException | RuntimeException | Error broken) {
+            cause = broken;
+        }
+        end(Connection.lost(cause));
+    }
+
+    private void write() {
+        try {
+            for (String lines = unsent.take(); !lines.equals(END); lines = unsent.take()) {
+                output.write(lines);
+                output.flush();
+            }
+            output.close();
+        } catch (IOException | InterruptedException over) {
+            // The thread that reads learns of the end too, after the last words of the agent.
+        }
+        written.complete(null);
+    }
+
+    /** The child may be a script around the agent. One that waits for a dead disk does not even end when killed. */
+    private static void kill(ProcessHandle child) {
+        List<ProcessHandle> descendants = child.isAlive() ? child.descendants().toList() : List.of();
+        child.destroyForcibly();
+        descendants.forEach(ProcessHandle::destroyForcibly);
+        child.onExit().completeOnTimeout(child, 2, TimeUnit.SECONDS).join();
+    }
+}
