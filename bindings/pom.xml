@@ -11,6 +11,7 @@
   <modules>
     <module>java</module>
     <module>hollow-bridge/bridge.xml</module>
+    <module>spring-boot-starter</module>
   </modules>
 
   <properties>

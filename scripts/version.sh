@@ -17,13 +17,15 @@ each_copy() {
     "$1" bindings/node/package.json '^  "version": "'
     "$1" bindings/java/pom.xml '^  <version>'
     "$1" bindings/hollow-bridge/bridge.xml '^  <version>'
+    "$1" bindings/spring-boot-starter/pom.xml '^  <version>'
+    "$1" bindings/spring-boot-starter/README.md '^  <version>'
     "$1" helm/hollowcast/Chart.yaml '^(version|appVersion): '
     for file in $(git ls-files '*Cargo.toml'); do
         "$1" "$file" '^hollowcast[a-z-]* = [{].*version = "'
     done
     # The names of packages and images. Sentences about an older release do not match.
     for file in $(git ls-files '*.md' ':!CHANGELOG.md' ':!docs/upgrading.md' ':!tests'); do
-        "$1" "$file" '(hollowcast|hollowcast-node|hollowcast-chart|hollow-bridge)(-|:|/|@v|/@v/v)'
+        "$1" "$file" '(hollowcast|hollowcast-node|hollowcast-chart|hollow-bridge|spring-boot-starter)(-|:|/|@v|/@v/v)'
     done
 }
 

@@ -141,6 +141,8 @@ pack_java() {
     mkdir -p target/embedded/META-INF && cp "$work/THIRD-PARTY" target/embedded/META-INF
     copy_project bindings/java pom.xml
     deploy "-Dhollowcast.bin=$PWD/bin"
+    mkdir "$work/starter" && cd "$work/starter" || exit
+    deploy_with_library bindings/spring-boot-starter pom.xml
 }
 
 pack_bridge() {

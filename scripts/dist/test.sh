@@ -133,6 +133,9 @@ test_java() {
     prints Teapot java -cp "local/$jar.jar:target/classes" Shop "$items"
     contains META-INF/THIRD-PARTY jar --list --file "maven/$jar-embedded.jar"
     prints Teapot env "PATH=${PATH%:*}" "$java" -cp "maven/$jar-embedded.jar:target/classes" Shop "$items"
+    local starter=maven/${MAVEN_GROUP//.//}/hollowcast-spring-boot-starter/$VERSION/hollowcast-spring-boot-starter-$VERSION
+    has_files "$starter.pom"
+    contains AutoConfiguration.imports jar --list --file "$starter.jar"
 }
 
 test_bridge() {

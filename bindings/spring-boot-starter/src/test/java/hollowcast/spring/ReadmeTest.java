@@ -1,0 +1,96 @@
+package hollowcast.spring;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the service of the README in a JVM of its own. */
+@Timeout(240)
+class ReadmeTest {
+    @TempDir
+    Path folder;
+    private String port;
+
+    @Test
+    void theServiceHasJsonHealthAndMetrics() throws Exception {
+        String all = code("xml") + code("properties") + code("java");
+        assertTrue(all.toLowerCase(Locale.ROOT).lines().filter(line -> line.contains("hollowcast")).count() <= 10);
+        String classes = System.getProperty("java.class.path");
+        Files.writeString(folder.resolve("application.properties"), code("properties"));
+        assertEquals(0, ToolProvider.getSystemJavaCompiler().run(null, null, null, "-proc:none", "-cp", classes, "-d",
+                folder + "/classes", Files.writeString(folder.resolve("Shop.java"), code("java")).toString()));
+        assertEquals(0, start("sh", "-ec", code("sh")).waitFor());
+
+        Process service = start(System.getProperty("java.home") + "/bin/java", "-XX:TieredStopAtLevel=1", "-cp",
+                "classes:" + classes, "com.example.shop.Shop", "--server.address=127.0.0.1", "--server.port=0",
+                "--hollowcast.datasets.items.poll=100ms", "--management.endpoint.health.probes.enabled=true",
+                "--management.endpoint.health.show-details=always");
+        try {
+            while (!log().contains("Started Shop")) {
+                assertTrue(service.isAlive(), log());
+                Thread.sleep(50);
+            }
+            port = found("started on port (\\d+)", log());
+            String teapot = "200 {\"sku\":\"T-1\",\"title\":\"Teapot\",\"price\":19.5}";
+            assertEquals(teapot, get("/items/T-1"));
+            assertEquals("404 ", get("/items/T-9"));
+            found("(\"status\":\"UP\",\"details\":.\"items\":.\"version\":1,)", get("/actuator/health"));
+            assertEquals(1, Double.parseDouble(
+                    found("\nhollowcast_dataset_version.dataset=\"items\". (.*)", get("/actuator/prometheus"))));
+
+            Files.move(folder.resolve("data"), folder.resolve("away"));
+            while (!get("/actuator/health").contains("\"hollowcast\":{\"status\":\"DEGRADED\"")) {
+                Thread.sleep(50);
+            }
+            for (String group : new String[] {"", "/liveness", "/readiness"}) {
+                found("^(200 .\"status\":\"UP\")", get("/actuator/health" + group));
+            }
+            assertEquals(teapot, get("/items/T-1"));
+        } finally {
+            service.destroyForcibly().waitFor();
+        }
+    }
+
+    private static String code(String language) throws IOException {
+        return found("(?s)```" + language + "\n(.*?)```", Files.readString(Path.of("README.md")));
+    }
+
+    private static String found(String pattern, String text) {
+        Matcher match = Pattern.compile(pattern).matcher(text);
+        assertTrue(match.find(), () -> pattern + " is missing in " + text);
+        return match.group(1);
+    }
+
+    private String log() throws IOException {
+        return Files.readString(folder.resolve("log"));
+    }
+
+    private Process start(String... command) throws IOException {
+        var builder = new ProcessBuilder(command).directory(folder.toFile()).redirectErrorStream(true)
+                .redirectOutput(folder.resolve("log").toFile());
+        Path program = Path.of(builder.environment().remove("HOLLOWCAST_PROGRAM"));
+        builder.environment().put("PATH", program.getParent() + ":" + System.getenv("PATH"));
+        builder.environment().put("HOLLOWCAST_STATE_DIR", folder.resolve("state").toString());
+        return builder.start();
+    }
+
+    private String get(String path) throws Exception {
+        HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path)).build();
+        HttpResponse<String> answer = HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString());
+        return answer.statusCode() + " " + answer.body();
+    }
+}
