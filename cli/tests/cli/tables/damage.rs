@@ -21,6 +21,21 @@ fn rows_that_are_no_records_are_shown() {
 }
 
 #[test]
+fn skipped_lines_that_look_like_records_are_shown() {
+    let read = |content, option| first("1.csv", content, &[option]).1;
+    read("id,n\na,1\n\"c,d\",3\nSource: the shop,\n", "--skip-footer=2").fails(0, &["1.csv:3", "skip fewer"]);
+    read("# colours\nid,n\n#fff,white\nred,red\n", "--comment=#").fails(0, &["1.csv:3", "\"#fff,white\""]);
+    for (content, option) in [
+        ("id,n\na,1\nTotal of all,1\n", "--skip-footer=1"),
+        ("id,n\na,1\nprovisional figures,\n", "--skip-footer=1"),
+        ("#id,n\nid,n\na,1\n# sold out, sorry\n#more\n", "--comment=#"),
+    ] {
+        let result = read(content, option);
+        assert!(!result.stderr.contains("is skipped"), "{result:?}");
+    }
+}
+
+#[test]
 fn the_traces_of_spreadsheets_are_shown() {
     let sandbox = dataset("id,name,code,n\n1,Assam,x,5\n");
     let later = |row: &str| publish(&sandbox, "2.csv", format!("id,name,code,n\n{row}\n"), &["--dry-run"]);

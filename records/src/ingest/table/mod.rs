@@ -23,6 +23,7 @@ mod rows;
 mod sample;
 mod short_number;
 mod sieve;
+mod skipped_rows;
 mod spelling;
 mod stray_rows;
 mod survey;

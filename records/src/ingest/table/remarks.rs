@@ -113,6 +113,9 @@ impl Remarks {
         {
             self.note(topic, "", note);
         }
+        for (topic, note) in super::skipped_rows::notes(source, header)? {
+            self.note(topic, "", Message::new(note));
+        }
         if let Some(Sample { line, text }) = survey.backslashes.escaped() {
             let facts = format!("{file}:{line}: the backslashes in cells such as {} stay; ", shown(text));
             self.note(

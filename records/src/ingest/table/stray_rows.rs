@@ -146,6 +146,15 @@ impl StrayRows {
     }
 }
 
+/// Tells whether a cell begins with a word of sums or footnotes.
+pub(super) fn is_sum_or_source(cell: &str) -> bool {
+    let first = cell.split(' ').next().unwrap_or_default();
+    TOTALS
+        .iter()
+        .chain(&FOOTNOTES)
+        .any(|word| word.eq_ignore_ascii_case(first) || word.eq_ignore_ascii_case(cell))
+}
+
 /// Returns the mark with which a line begins, if comments usually do.
 pub(super) fn comment_prefix(line: &str) -> Option<&'static str> {
     let line = line.trim_start_matches(' ');
