@@ -17,6 +17,8 @@ type field struct {
 	rank int
 	// mayLack is set behind an embedded pointer, and isQuoted by the option string of encoding/json.
 	mayLack, isQuoted bool
+	// isSkipped marks a part of the key that encoding/json leaves out, and isOpaque an embedded value without access.
+	isSkipped, isOpaque bool
 	tag
 	encode encoder
 }
@@ -53,12 +55,34 @@ func tagOf(field reflect.StructField) (found tag) {
 
 // fieldsOf returns the fields that encoding/json reads and writes, in their order.
 func fieldsOf(typ reflect.Type) []field {
-	all := candidates(typ, field{}, nil)
+	all := slices.DeleteFunc(candidates(typ, field{}, nil), func(own field) bool { return own.isSkipped })
 	return slices.DeleteFunc(slices.Clone(all), func(own field) bool {
 		return slices.ContainsFunc(all, func(other field) bool {
 			return other.name == own.name && other.rank <= own.rank && !slices.Equal(other.index, own.index)
 		})
 	})
+}
+
+// lost returns an error if the stored fields of a struct lack one that its author cannot have meant to leave out.
+func lost(typ reflect.Type, stored []field, name string, isRecord bool) error {
+	for _, own := range candidates(typ, field{}, nil) {
+		at := slices.IndexFunc(stored, func(other field) bool { return other.name == own.name })
+		switch {
+		case own.isKey && isRecord && (at < 0 || !stored[at].isKey):
+			return invalid("%s.%s is a part of the key, but is unexported, hidden or has the tag json:\"-\"", name, own.name)
+		case own.isSkipped:
+		case at < 0:
+			return invalid("%s.%s is the name of several fields; give them different tags json", name, own.name)
+		case own.isOpaque && own.rank == stored[at].rank:
+			return invalid("%s.%s is embedded, so its value would be lost; make it a field with a name", name, own.name)
+		}
+	}
+	return nil
+}
+
+// hidesAll tells whether a struct has content, but no field that could be stored.
+func hidesAll(typ reflect.Type) bool {
+	return typ.Size() > 0 && !slices.ContainsFunc(reflect.VisibleFields(typ), reflect.StructField.IsExported)
 }
 
 // candidates returns the fields of a struct that lies at parent, within the outer structs.
@@ -75,11 +99,18 @@ func candidates(typ reflect.Type, parent field, outer []reflect.Type) (all []fie
 			isQuoted: slices.Contains(words[1:], "string"), tag: tagOf(declared),
 		}
 		switch isEmbedded := declared.Anonymous && pointee(own.typ).Kind() == reflect.Struct; {
-		case declared.Tag.Get("json") == "-":
+		case declared.Tag.Get("json") == "-" || !isEmbedded && !declared.IsExported():
+			if own.name, own.isSkipped = declared.Name, true; own.isKey {
+				all = append(all, own)
+			}
+		case isEmbedded && isMarshaler(pointee(own.typ)) &&
+			(words[0] == "" && hidesAll(pointee(own.typ)) || words[0] != "" && !declared.IsExported()):
+			own.isOpaque = true
+			all = append(all, own)
 		case isEmbedded && words[0] == "":
 			own.mayLack = own.mayLack || own.typ.Kind() == reflect.Pointer
 			all = append(all, candidates(pointee(own.typ), own, append(outer, typ))...)
-		case isEmbedded || declared.IsExported():
+		default:
 			all = append(all, own)
 		}
 	}

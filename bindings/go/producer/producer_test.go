@@ -281,6 +281,50 @@ func TestMistakesAreNamed(t *testing.T) {
 	}
 }
 
+func TestNoFieldIsLostInSilence(t *testing.T) {
+	type dated struct {
+		brand
+		time.Time
+	}
+	type moment time.Time
+	type opaque struct {
+		brand
+		At []moment
+	}
+	type other struct{ Revision int }
+	type twice struct {
+		brand
+		Audit
+		other
+	}
+	type skipped struct {
+		brand
+		Tenant int `json:"-" hollowcast:"key"`
+	}
+	type hidden struct {
+		brand
+		ID   int    `hollowcast:"key"`
+		Name string `json:"name"`
+	}
+	type private struct {
+		brand
+		dated `json:"dated"`
+	}
+	for part, option := range map[string]producer.Option{
+		"Dated.Time is embedded":           producer.All([]dated{{}}),
+		"Opaque.At[] has the type":         producer.All([]opaque{{}}),
+		"Twice.Revision is the name of":    producer.All([]twice{{}}),
+		"Skipped.Tenant is a part of the":  producer.All([]skipped{{}}),
+		"Hidden.name is a part of the key": producer.All([]hidden{{}}),
+		"Private.dated is embedded":        producer.All([]private{{}}),
+	} {
+		t.Run(part, func(t *testing.T) {
+			_, err := publish(t, filepath.Join(t.TempDir(), "dataset"), option)
+			fails(t, err, hollowcast.ErrInvalid, part)
+		})
+	}
+}
+
 func TestNothingIsHalfDone(t *testing.T) {
 	url, temporary := filepath.Join(t.TempDir(), "dataset"), t.TempDir()
 	t.Setenv("TMPDIR", temporary)

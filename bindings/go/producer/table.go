@@ -127,6 +127,9 @@ func (t *table) nested(wanted string) string {
 
 func (t *table) structure(typ reflect.Type, name string, at place) (shape, error) {
 	fields := fieldsOf(typ)
+	if err := lost(typ, fields, name, at.column == ""); err != nil {
+		return shape{}, err
+	}
 	// A field may lead back to this struct.
 	t.structs[typ] = &shape{stored: "Struct(" + name + ")", encode: object(fields)}
 	lines, err := t.declare(fields, at)
@@ -212,7 +215,7 @@ func (t *table) shape(typ reflect.Type, at place) (shape, error) {
 		return shape{stored: "List(Struct(" + name + "))", label: "map", encode: nullable(entries(typ, value.encode))}, err
 	case t.structs[typ] != nil:
 		return *t.structs[typ], nil
-	case kind == reflect.Struct:
+	case kind == reflect.Struct && !hidesAll(typ):
 		return t.structure(typ, t.nested(typ.Name()), at)
 	case plain[kind].encode != nil:
 		return shape{stored: plain[kind].stored, label: at.label, encode: plain[kind].encode}, nil
