@@ -50,12 +50,11 @@ final class Connection {
     private List<Line> block;
     private boolean isOver;
 
-    Connection(Link link, String prefix, String hello) {
+    Connection(Link link, String prefix) {
         this.link = link;
         this.prefix = prefix;
         // An older agent refuses at once to be shared.
         answersPings = link.isShared;
-        request(hello + "start\nping\n", start);
     }
 
     static HollowcastException lost(Throwable cause) {

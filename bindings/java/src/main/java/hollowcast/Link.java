@@ -142,8 +142,10 @@ final class Link {
 
     private Connection begin(String hello) {
         String prefix = isShared ? (lastNumber + 1) + " " : "";
-        var conversation = new Connection(this, prefix, hello);
+        var conversation = new Connection(this, prefix);
+        // A running agent may answer at once, and lines for an unknown conversation are dropped.
         conversations.put(prefix, conversation);
+        conversation.request(hello + "start\nping\n", conversation.start);
         if (lastNumber++ == 0) {
             Follower.daemon("hollowcast-reader", this::read).start();
             Follower.daemon("hollowcast-writer", this::write).start();
