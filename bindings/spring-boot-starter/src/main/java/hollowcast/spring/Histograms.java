@@ -17,8 +17,12 @@ import java.util.List;
 
 /** Gives histograms straight to Prometheus, since Micrometer has no meter for buckets that are counted elsewhere. */
 record Histograms(List<Consumer> consumers) implements MultiCollector {
-    static void register(MeterRegistry prometheus, List<Consumer> consumers) {
-        ((PrometheusMeterRegistry) prometheus).getPrometheusRegistry().register(new Histograms(consumers));
+    /** Returns what removes them again. */
+    static Runnable register(MeterRegistry prometheus, List<Consumer> consumers) {
+        var registry = ((PrometheusMeterRegistry) prometheus).getPrometheusRegistry();
+        var histograms = new Histograms(consumers);
+        registry.register(histograms);
+        return () -> registry.unregister(histograms);
     }
 
     @Override

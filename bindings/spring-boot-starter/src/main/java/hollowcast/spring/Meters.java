@@ -9,6 +9,7 @@ import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tag;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +17,7 @@ import java.util.Timer;
 import java.util.TimerTask;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -26,6 +28,7 @@ final class Meters implements SmartInitializingSingleton, DisposableBean {
 
     private final ListableBeanFactory beans;
     private final Timer timer = new Timer("hollowcast-meters", true);
+    private final List<Runnable> removals = new ArrayList<>();
     private List<Consumer> consumers;
 
     private record Series(String name, Map<String, String> labels) { }
@@ -37,15 +40,14 @@ final class Meters implements SmartInitializingSingleton, DisposableBean {
     @Override
     public void afterSingletonsInstantiated() {
         consumers = List.copyOf(beans.getBeansOfType(Consumer.class).values());
-        for (MeterRegistry registry : beans.getBeansOfType(MeterRegistry.class).values()) {
-            if (registry instanceof CompositeMeterRegistry) {
-                continue; // Its members are beans too.
-            }
+        for (MeterRegistry registry : beans.getBeanProvider(MeterRegistry.class).stream().flatMap(Meters::members)
+                .distinct().toList()) {
             boolean hasBuckets = registry.getClass().getName().equals(PROMETHEUS);
             if (hasBuckets) {
-                Histograms.register(registry, consumers);
+                removals.add(Histograms.register(registry, consumers));
             }
             var meters = new HashMap<Series, Meter>();
+            removals.add(() -> meters.values().forEach(registry::remove));
             update(registry, meters, hasBuckets);
             timer.schedule(new TimerTask() {
                 @Override
@@ -56,12 +58,20 @@ final class Meters implements SmartInitializingSingleton, DisposableBean {
         }
     }
 
+    /** A registry may outlive the context, and would keep these meters in place of those of the next one. */
     @Override
-    public void destroy() {
+    public synchronized void destroy() {
         timer.cancel();
+        consumers = List.of();
+        removals.forEach(Runnable::run);
     }
 
-    private void update(MeterRegistry registry, Map<Series, Meter> meters, boolean hasBuckets) {
+    private static Stream<MeterRegistry> members(MeterRegistry registry) {
+        return registry instanceof CompositeMeterRegistry composite
+                ? composite.getRegistries().stream().flatMap(Meters::members) : Stream.of(registry);
+    }
+
+    private synchronized void update(MeterRegistry registry, Map<Series, Meter> meters, boolean hasBuckets) {
         var gone = new HashMap<>(meters);
         for (Consumer consumer : consumers) {
             for (Sample sample : consumer.metrics()) {

@@ -14,6 +14,7 @@ import hollowcast.Struct;
 import hollowcast.TestDataset;
 import hollowcast.TypedStruct;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
@@ -148,6 +149,27 @@ class StarterTest {
         }
         assertEquals(2, other.get("hollowcast.dataset.version").tag("dataset", "items").gauge().value());
         assertTrue(other.get("hollowcast.refresh.duration").functionTimer().count() >= 1);
+    }
+
+    @Test
+    void aRegistryThatOutlivesTheContextShowsTheNextOne() {
+        var prometheus = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+        var composite = new CompositeMeterRegistry().add(prometheus);
+        try (var parent = new AnnotationConfigApplicationContext()) {
+            parent.registerBean(MeterRegistry.class, () -> composite);
+            parent.refresh();
+            for (int version = 1; version <= 2; version++) {
+                try (var child = new AnnotationConfigApplicationContext()) {
+                    child.setParent(parent);
+                    child.getEnvironment().getPropertySources().addFirst(new MapPropertySource("test", properties));
+                    child.register(HollowcastAutoConfiguration.class);
+                    child.refresh();
+                    assertEquals(version, prometheus.get("hollowcast.dataset.version").gauge().value());
+                }
+                assertEquals(Map.of(), series(prometheus.scrape()));
+                items.publish("Shop", "id", "{\"id\": 1}");
+            }
+        }
     }
 
     @Test
