@@ -132,6 +132,7 @@ final class Classes {
             throw new IllegalArgumentException(place + ": " + raw.getName() + " and " + owners.get(name).getName()
                     + " would both be called " + name + "; rename one with the builder's typeName");
         }
+        refuseProxy(raw);
         List<String> key = key(raw);
         type = new Type(name, Form.OBJECT, key == null ? List.of() : key, null);
         objects.put(List.of(raw, name), type);
@@ -211,7 +212,25 @@ final class Classes {
             return reference(name, argument(generic, 0, place), typeName, field,
                     getter.andThen(value -> value == null ? null : ((Optional<?>) value).orElse(null)), place);
         }
-        return Member.reference(name, type(generic, typeName, field, place), getter);
+        Class<?> raw = raw(generic, place);
+        Type type = type(generic, typeName, field, place);
+        boolean mayBeProxy = type.form == Form.OBJECT && !Modifier.isFinal(raw.getModifiers());
+        return Member.reference(name, type, !mayBeProxy ? getter : getter.andThen(value -> {
+            if (value != null && value.getClass() != raw) {
+                refuseProxy(value.getClass());
+            }
+            return value;
+        }));
+    }
+
+    /** A proxy passes calls on to another object. Its own fields are null or 0. */
+    private static void refuseProxy(Class<?> actual) {
+        for (Class<?> marker : actual.getInterfaces()) {
+            if (marker.getName().endsWith("HibernateProxy") || marker.getName().endsWith("SpringProxy")) {
+                throw new IllegalArgumentException(actual.getName() + " is a proxy, whose fields are empty; use the"
+                        + " object behind it, such as that from Hibernate.unproxy");
+            }
+        }
     }
 
     /** Tells whether Hollow stores the fields of a class that is otherwise one value. */

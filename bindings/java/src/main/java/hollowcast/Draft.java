@@ -74,6 +74,7 @@ final class Draft {
     void delete(Class<?> type, Object[] key) {
         guarded(() -> {
             Target target = target(type);
+            Type root = classes.roots.get(type);
             changes.put(place(target, (none, out) -> {
                 if (key.length != target.key().size()) {
                     throw new IllegalArgumentException("the key of " + target.name() + " has the fields " + target.key()
@@ -81,8 +82,10 @@ final class Draft {
                 }
                 for (int at = 0; at < key.length; at++) {
                     String field = target.key().get(at);
-                    classes.printKey(Objects.requireNonNull(key[at], () -> target.name() + "." + field + " is null"),
-                            out.raw((at == 0 ? "{\"" : ",\"") + field + "\":"));
+                    String name = target.name() + "." + field;
+                    Object value = Scalars.asKey(Scalar.ofKey(root, root.key.get(at)).last(), name,
+                            Objects.requireNonNull(key[at], () -> name + " is null"));
+                    classes.printKey(value, out.raw((at == 0 ? "{\"" : ",\"") + field + "\":"));
                 }
                 out.raw("}");
             }, null), new Change(null, false));

@@ -102,6 +102,29 @@ final class Scalars {
                 field != null && type.isPrimitive() ? new Primitive(field, boxed) : boxed);
     }
 
+    /** Converts a text or number to the class of a key's field, so that two changes of one key are spelled alike. */
+    static Object asKey(Member field, String name, Object value) {
+        boolean isInteger = field.stored().startsWith("Int");
+        boolean isPrimitive = value instanceof Character || value instanceof Byte || value instanceof Short
+                || value instanceof Integer || value instanceof Long;
+        if (isPrimitive ? isInteger : !(value instanceof String || value instanceof Number)) {
+            return value;
+        }
+        String text = value.toString();
+        try {
+            if (isInteger) {
+                return new BigDecimal(text).longValueExact();
+            } else if (field.label() == null) {
+                return field.stored().equals("Bool") && text.matches("true|false") ? Boolean.valueOf(text) : text;
+            }
+            Logical logical = Logical.of(field.label());
+            return logical.javaClass() == Instant.class && text.contains(":") ? OffsetDateTime.parse(text)
+                    : logical.parse(text);
+        } catch (RuntimeException misfit) {
+            throw new IllegalArgumentException(name + " cannot be " + text + "; pass a value of its class", misfit);
+        }
+    }
+
     private static Object plain(Object value) {
         if (value instanceof Character letter) {
             return (int) letter;

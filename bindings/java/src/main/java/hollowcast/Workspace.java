@@ -12,15 +12,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /** A temporary folder with the input and output of one run of the program {@code hollowcast}. */
 final class Workspace implements Closeable {
-    private static final String PREFIX = "hollowcast-cycle";
-
     private final Path folder;
+    private final Closeable claim;
     private final Map<String, RecordFile> files = new ConcurrentHashMap<>();
     private final List<String> inputs = new ArrayList<>();
 
@@ -28,17 +26,18 @@ final class Workspace implements Closeable {
     Workspace(Path stateDirectory) throws IOException {
         Path made;
         try {
-            made = Files.createTempDirectory(PREFIX);
+            made = Files.createTempDirectory(Leftovers.PREFIX);
         } catch (IOException readOnly) {
             Path parent = stateDirectory == null ? defaultStateDirectory() : stateDirectory;
             try {
-                made = Files.createTempDirectory(Files.createDirectories(parent), PREFIX);
+                made = Files.createTempDirectory(Files.createDirectories(parent), Leftovers.PREFIX);
             } catch (IOException failure) {
                 throw new IOException("neither java.io.tmpdir nor " + parent + " is writable; set HOLLOWCAST_STATE_DIR"
                         + " to a folder that is", failure);
             }
         }
         folder = made.toAbsolutePath();
+        claim = Leftovers.claim(folder);
     }
 
     /** Returns the file of a type for an option such as {@code upsert}, or without one that of all its records. */
@@ -108,16 +107,14 @@ final class Workspace implements Closeable {
     /** Never fails, because the version may be published already. */
     @Override
     public void close() {
-        for (RecordFile file : files.values()) {
+        for (Closeable file : Stream.concat(files.values().stream(), Stream.of(claim)).toList()) {
             try {
                 file.close();
             } catch (IOException full) {
                 // The file is deleted anyway.
             }
         }
-        Stream.of(Objects.requireNonNullElse(folder.toFile().list(), new String[0]))
-                .forEach(name -> folder.resolve(name).toFile().delete());
-        folder.toFile().delete();
+        Leftovers.delete(folder);
     }
 
     private static Path defaultStateDirectory() {

@@ -9,6 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import hollowcast.HollowcastException.Kind;
 import java.io.IOException;
 import java.math.BigDecimal;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -89,6 +91,34 @@ class ProducerTest extends Fixture {
 
     record Zoned(int id, ZoneId zone) { }
 
+    @PrimaryKey({"number", "price", "id", "at", "name"})
+    record Keyed(long number, BigDecimal price, UUID id, Instant at, String name) { }
+
+    interface HibernateProxy { }
+
+    static class Maker {
+        int founded;
+    }
+
+    static final class LazyMaker extends Maker implements HibernateProxy { }
+
+    @PrimaryKey("id")
+    record Made(int id, Maker maker, List<Maker> others) { }
+
+    /** Ends in the middle of a cycle, or waits there for the end of its input. */
+    static final class Unfinished {
+        private Unfinished() { }
+
+        public static void main(String[] arguments) {
+            Producer.builder(arguments[0]).build().runCycle(cycle -> {
+                cycle.add(new Made(1, null, null));
+                System.out.println();
+                System.in.read();
+                Runtime.getRuntime().halt(0);
+            });
+        }
+    }
+
     @Test
     void seededObjectsReturnEqual() {
         List<Sample> samples = IntStream.range(0, 500).mapToObj(number -> sample()).toList();
@@ -148,6 +178,50 @@ class ProducerTest extends Fixture {
         assertEquals(List.of("back", "kept"), column(state.table("Sale"), "shop"));
         assertEquals(List.of("implied", "new"), column(state.table("Person"), "name"));
         rejects("[shop, day]", () -> producer.runIncrementalCycle(changes -> changes.deleteByKey(Sale.class, "a")));
+    }
+
+    @Test
+    void aKeyIsTheSameInEachSpelling() {
+        var id = new UUID(-1, -1);
+        var back = new Keyed(1, BigDecimal.TEN, id, Instant.EPOCH, "a");
+        Producer producer = builder().build();
+        producer.runCycle(cycle -> List.of("a", "b", "c")
+                .forEach(name -> cycle.add(new Keyed(1, BigDecimal.TEN, id, Instant.EPOCH, name))));
+        producer.runIncrementalCycle(changes -> {
+            changes.deleteByKey(Keyed.class, "1", 10, id.toString().toUpperCase(Locale.ROOT),
+                    "1970-01-01T01:00:00+01:00", "a");
+            changes.add(back);
+            changes.deleteByKey(Keyed.class, BigDecimal.ONE, "10.0", id, new Date(0), 'b');
+        });
+        assertEquals(List.of("a", "c"), column(dataset.open().state().table("Keyed"), "name"));
+        rejects("Keyed.number cannot be 1.5", () -> producer.runIncrementalCycle(
+                changes -> changes.deleteByKey(Keyed.class, 1.5, 10, id, Instant.EPOCH, "a")));
+    }
+
+    @Test
+    void aProxyIsNotStoredAsAnEmptyObject() {
+        rejects("Hibernate.unproxy", () -> dataset.publish(List.of(new Made(1, new LazyMaker(), null))));
+        rejects("Made.others", () -> dataset.publish(List.of(new Made(1, null, List.of(new LazyMaker())))));
+        rejects("is a proxy", () -> builder().key(LazyMaker.class, "founded").types(LazyMaker.class).build());
+        assertEquals(1, dataset.publish(List.of(new Made(1, new Maker() { }, null))).open().state().version());
+    }
+
+    @Test
+    void theFilesOfAnEndedProcessAreDeletedButNotThoseOfARunningOne() throws Exception {
+        Path temporary = Files.createDirectory(folder.resolve("temporary"));
+        var processes = new ArrayList<Process>();
+        try {
+            for (int expected : List.of(1, 2, 2)) {
+                processes.add(java("-Djava.io.tmpdir=" + temporary, Unfinished.class.getName(), dataset.url()).start());
+                assertEquals('\n', processes.get(processes.size() - 1).getInputStream().read());
+                assertEquals(expected, temporary.toFile().list().length);
+                if (processes.size() == 2) {
+                    processes.get(0).destroyForcibly().waitFor();
+                }
+            }
+        } finally {
+            processes.forEach(Process::destroyForcibly);
+        }
     }
 
     @Test
