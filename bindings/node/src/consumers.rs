@@ -153,7 +153,7 @@ pub(crate) fn events<'c>(addon: &Addon, env: Env<'c>, _: Arguments<'c>) -> Resul
                 }
                 let failure = result.map(|outcome| match outcome {
                     Outcome::Opened(opened, meter) => {
-                        drop(consumers.open.insert(consumer, (opened.into(), meter)))
+                        drop(consumers.open.insert(consumer, (opened.into(), meter)));
                     }
                     Outcome::Closed => drop_in_background(consumers.open.remove(&consumer)),
                     Outcome::Other => (),

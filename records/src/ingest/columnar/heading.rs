@@ -163,7 +163,7 @@ impl Heading {
             (_, _, Some(Logical::Json)) => self.embed_json(),
             (Kind::Bytes(_), Type::Text, Some(Logical::Utf8)) => self.kind = Kind::Text,
             (Kind::Bytes(Some(16)), Type::Text, Some(Logical::Uuid)) => {
-                self.kind = Kind::Spelled(Logical::Uuid)
+                self.kind = Kind::Spelled(Logical::Uuid);
             }
             (Kind::Text, Type::Text, Some(Logical::Bytes(_))) => self.kind = Kind::Bytes(None),
             _ => {}
