@@ -32,13 +32,12 @@ class ReadmeTest {
         String classes = System.getProperty("java.class.path");
         Files.writeString(folder.resolve("application.properties"), code("properties"));
         assertEquals(0, ToolProvider.getSystemJavaCompiler().run(null, null, null, "-proc:none", "-cp", classes, "-d",
-                folder + "/classes", Files.writeString(folder.resolve("Shop.java"), code("java")).toString()));
+                folder + "/classes", Files.writeString(folder.resolve("Shop.java"), shop()).toString()));
         assertEquals(0, start("sh", "-ec", code("sh")).waitFor());
 
         Process service = start(System.getProperty("java.home") + "/bin/java", "-XX:TieredStopAtLevel=1", "-cp",
                 "classes:" + classes, "com.example.shop.Shop", "--server.address=127.0.0.1", "--server.port=0",
-                "--hollowcast.datasets.items.poll=100ms", "--management.endpoint.health.probes.enabled=true",
-                "--management.endpoint.health.show-details=always");
+                "--hollowcast.datasets.items.poll=100ms", "--management.endpoint.health.probes.enabled=true");
         try {
             while (!log().contains("Started Shop")) {
                 assertTrue(service.isAlive(), log());
@@ -63,6 +62,14 @@ class ReadmeTest {
         } finally {
             service.destroyForcibly().waitFor();
         }
+    }
+
+    /** Returns the class of the service, with the customizer in it. */
+    private static String shop() throws IOException {
+        String readme = Files.readString(Path.of("README.md"));
+        return code("java").replace("@SpringBootApplication", found("(?s)```java\n(import .*?)@Bean", readme)
+                + "@SpringBootApplication")
+                .replace("class Shop {", "class Shop {" + found("(?s)(@Bean.*?)```", readme));
     }
 
     private static String code(String language) throws IOException {
