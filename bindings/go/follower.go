@@ -142,7 +142,7 @@ func (f *follower) handle(connection *connection, message []lines.Line) {
 // answer shows a view, or tells the agent why not.
 func (f *follower) answer(connection *connection, view []lines.Line) {
 	for _, line := range view {
-		if line[0] == "needs" && (line.Word(1) != partialTypes || !f.options.hasPart) {
+		if line[0] == "needs" && line.Word(1) != indexOnLongDecimal && (line.Word(1) != partialTypes || !f.options.hasPart) {
 			reason := "it needs the feature " + strings.Join(line.From(1), " ") + ", which this release of the Go reader lacks"
 			if line.Word(1) == partialTypes {
 				reason = "it has only a part of a type, but the program has not asked for one"

@@ -131,7 +131,8 @@ func (x *Index) pattern(key []byte, values []any, isOpen bool) (pattern, bool) {
 			return pattern{}, false
 		}
 	}
-	return pattern{key, isOpen || len(values) < len(x.fields)}, true
+	// A decimal is no prefix of those with more places.
+	return pattern{key, len(values) < len(x.fields) || isOpen && !x.fields[len(values)-1].isLongDecimal()}, true
 }
 
 // compare tells whether a key lies before, among or after those that match.

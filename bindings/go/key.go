@@ -158,6 +158,11 @@ func appendIndexField(key []byte, given any, typ *valueType, isLast, isOpen bool
 	switch typ.kind {
 	case kindText, kindData:
 		var buffer [keyOnStack]byte
+		if typ.isLongDecimal() {
+			var digits [keyOnStack]byte
+			text, ok := appendSortableDecimal(buffer[:0], appendDigits(digits[:0], given))
+			return appendIndexText(key, text, isLast, false), ok
+		}
 		text, ok := appendBytes(buffer[:0], given, typ)
 		if strings.HasPrefix(typ.label, "timestamp") {
 			text = bytes.TrimSuffix(text, []byte("Z"))

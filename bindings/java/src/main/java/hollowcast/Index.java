@@ -120,7 +120,9 @@ public final class Index {
             Keys.appendIndexed(key, column.name, column.type, values[at], at == columns.size() - 1,
                     isOpen && at == values.length - 1);
         }
-        return new Bound(key.toByteArray(), isOpen || values.length < columns.size());
+        // A decimal is no prefix of those with more places.
+        return new Bound(key.toByteArray(),
+                values.length < columns.size() || isOpen && !Keys.isLongDecimal(columns.get(values.length - 1).type));
     }
 
     /** Iterates over the rows of groups that are not dead. */

@@ -114,6 +114,8 @@ final class Keys {
             boolean isOpen) {
         if (value == null) {
             key.write(0);
+        } else if (isLongDecimal(type)) {
+            appendText(key, utf8(sortableDecimal(field, type, value)), isLast, false);
         } else if (type.isPointer()) {
             byte[] text = bytes(field, type, value);
             boolean hasDate = type.logical() != null && type.logical().hasDate();
@@ -164,6 +166,38 @@ final class Keys {
                     + ", which is outside the years 0 to 9999; pass null for a range without a bound");
         }
         return stored.endsWith("Z") ? stored.substring(0, stored.length() - 1) : stored;
+    }
+
+    /** Tells whether a type is a decimal that is stored as a text. */
+    static boolean isLongDecimal(ValueType type) {
+        return type.isPointer() && type.logical() != null && type.logical().javaClass() == BigDecimal.class;
+    }
+
+    /** Returns the text that a number, or its digits, has in an index on a long decimal. */
+    private static String sortableDecimal(String field, ValueType type, Object value) {
+        String text = value instanceof Number || value instanceof CharSequence ? value.toString() : "";
+        if (text.equals("-Infinity") || text.equals("Infinity") || text.equals("NaN")) {
+            return (text.startsWith("-") ? "A" : "D") + text;
+        }
+        BigDecimal number;
+        try {
+            number = new BigDecimal(text).stripTrailingZeros();
+        } catch (NumberFormatException | ArithmeticException noNumber) {
+            throw misfit(field, type, value);
+        }
+        long whole = number.signum() == 0 ? 0 : Math.max((long) number.precision() - number.scale(), 0);
+        if (Math.max(whole, number.scale()) > Logical.MOST_DIGITS) {
+            throw new IllegalArgumentException(field + " cannot be searched for " + text + ", which has more than "
+                    + Logical.MOST_DIGITS + " digits before or after its point");
+        }
+        String digits = Long.toString(10_000 + whole).substring(1)
+                + number.abs().toPlainString().substring(whole == 0 ? 1 : 0).replace(".", "");
+        if (number.signum() >= 0) {
+            return "C" + digits;
+        }
+        var inverted = new StringBuilder("B");
+        digits.chars().forEach(digit -> inverted.append('9' - digit));
+        return inverted.append('~').toString();
     }
 
     private static byte[] bytes(Object field, ValueType type, Object value) {

@@ -22,11 +22,11 @@ import java.util.UUID;
  * @param scale the places of a decimal; -1 for any number of them
  */
 record Logical(String label, Class<?> javaClass, ChronoUnit unit, int scale) {
+    /** No stored decimal has more digits before or after its point. */
+    static final int MOST_DIGITS = 1000;
     private static final String LATEST = "infinity";
     private static final String EARLIEST = "-infinity";
     private static final String END_OF_DAY = "24:00:00";
-    /** No stored decimal has more digits before or after its point. */
-    private static final int MOST_DIGITS = 1000;
 
     /** Returns null for a label whose values stay as they are stored. */
     static Logical of(String label) {

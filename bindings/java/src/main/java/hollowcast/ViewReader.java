@@ -32,7 +32,7 @@ final class ViewReader {
                 if (!hasPart) {
                     return "it has only a part of a type, but the program has not asked for one";
                 }
-            } else if (line.verb().equals("needs")) {
+            } else if (line.verb().equals("needs") && !line.text(1).equals("index-on-long-decimal")) {
                 return "it needs the feature " + line.text(1) + ", which this release of the Java reader lacks";
             } else if (line.verb().equals("file") && line.number(2) > Integer.MAX_VALUE) {
                 return "the file " + line.text(1) + " exceeds the 2 GiB that Java can map; declare a smaller index";
