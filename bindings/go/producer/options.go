@@ -11,6 +11,7 @@ import (
 type Option func(*cycle)
 
 // Arguments passes further arguments to `hollowcast publish`, such as "--max-change=20%" or "--wait".
+// [Publish] refuses --column, because the structs decide the types of their fields.
 func Arguments(arguments ...string) Option {
 	return func(c *cycle) { c.arguments = append(c.arguments, arguments...) }
 }

@@ -418,3 +418,42 @@ func TestLikeGivesTheWholeSchema(t *testing.T) {
 		equal(t, expected.Check(nil, dataset.Open().State()) != nil, true)
 	}
 }
+
+func TestAColumnIsNotIgnored(t *testing.T) {
+	for _, arguments := range [][]string{{"--column", "price=decimal(9,2)"}, {"--column=price=Text"}} {
+		_, err := publish(t, filepath.Join(t.TempDir(), "data"), producer.All([]item{teapot}), producer.Arguments(arguments...))
+		fails(t, err, hollowcast.ErrInvalid, "--column has no effect")
+	}
+}
+
+func TestBothKindsOfMapsFromJavaAreContinued(t *testing.T) {
+	type title struct {
+		Key   string `json:"key"`
+		Value string `json:"value"`
+	}
+	type film struct {
+		ID     int32            `json:"id" hollowcast:"key"`
+		Titles []title          `json:"titles"`
+		Counts map[string]int32 `json:"counts"`
+	}
+	url := filepath.Join(t.TempDir(), "data")
+	equal(t, os.WriteFile(url+".jsonl", []byte(`{"id":1}`), 0o600), nil)
+	declared := `table Film Film id
+struct Film
+field id Int32 required
+field titles List(Struct(Title)) optional map(entries) map=key
+field counts List(Struct(Count)) optional map
+struct Title
+field key Text required
+field value Text optional
+struct Count
+field key Text required
+field value Int32 optional
+`
+	equal(t, os.WriteFile(url+".lines", []byte(declared), 0o600), nil)
+	run(t, "publish", url, "Film="+url+".jsonl", "--declare="+url+".lines")
+	tea := film{1, []title{{"en", "Tea"}, {"de", "Tee"}}, map[string]int32{"a": 1}}
+	_, err := publish(t, url, producer.All([]film{tea}), producer.Like(hollowcast.Expect(declared)))
+	equal(t, err, nil)
+	equal(t, run(t, "export", url), `{"id":1,"titles":[{"key":"de","value":"Tee"},{"key":"en","value":"Tea"}],"counts":{"a":1}}`+"\n")
+}

@@ -86,6 +86,12 @@ func Publish(ctx context.Context, url string, options ...Option) (Result, error)
 	for _, option := range options {
 		option(c)
 	}
+	for _, argument := range c.arguments {
+		if name, _, _ := strings.Cut(argument, "="); name == "--column" {
+			return Result{}, invalid("--column has no effect on a producer, whose structs decide the types of their fields; " +
+				"give the field a tag such as hollowcast:\"decimal(9,2)\"")
+		}
+	}
 	defer func() {
 		for _, file := range c.files {
 			_ = file.Close()

@@ -84,7 +84,7 @@ final class Classes {
         }
         var tables = new LinkedHashSet<>(classes.roots.values());
         classes.objects.values().stream().filter(type -> !type.key.isEmpty()).forEach(tables::add);
-        classes.mapping = new RecordMapping(tables, classes.owners.keySet());
+        classes.mapping = new RecordMapping(tables, classes.owners.keySet(), classes.likeHollow);
         return classes;
     }
 

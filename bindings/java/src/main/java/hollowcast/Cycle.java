@@ -1,7 +1,5 @@
 package hollowcast;
 
-import java.util.List;
-
 /** Takes all records of a version; see {@link Producer#runCycle}. Several threads can use it at once. */
 public sealed class Cycle permits IncrementalCycle {
     final Draft draft;
@@ -33,6 +31,6 @@ public sealed class Cycle permits IncrementalCycle {
 
     /** Adds arguments of {@code hollowcast publish} for this cycle, such as {@code "--accept-break"}. */
     public void arguments(String... further) {
-        draft.arguments.addAll(List.of(further));
+        draft.arguments.addAll(ProducerBuilder.checked(further));
     }
 }

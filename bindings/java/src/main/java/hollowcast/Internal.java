@@ -92,7 +92,7 @@ public final class Internal {
      */
     public static Outcome publish(Map<Type, Iterable<?>> records, Collection<String> names, Collection<String> stored,
             List<String> arguments) throws IOException, InterruptedException {
-        var mapping = new RecordMapping(records.keySet(), names);
+        var mapping = new RecordMapping(records.keySet(), names, true);
         try (var workspace = new Workspace(null)) {
             for (var entry : records.entrySet()) {
                 RecordMapping.Target target = mapping.target(entry.getKey());

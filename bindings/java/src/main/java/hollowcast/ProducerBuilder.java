@@ -105,10 +105,24 @@ public final class ProducerBuilder {
         return this;
     }
 
-    /** Adds any other arguments of {@code hollowcast publish}, such as {@code "--deltas", "fields"}. */
+    /**
+     * Adds any other arguments of {@code hollowcast publish}, such as {@code "--deltas", "fields"}.
+     *
+     * @throws IllegalArgumentException for {@code --column}, because the classes decide the types of their fields
+     */
     public ProducerBuilder arguments(String... further) {
-        arguments.addAll(List.of(further));
+        arguments.addAll(checked(further));
         return this;
+    }
+
+    static List<String> checked(String... arguments) {
+        for (String argument : arguments) {
+            if (argument.equals("--column") || argument.startsWith("--column=")) {
+                throw new IllegalArgumentException("--column has no effect on a producer, whose classes decide the"
+                        + " types of their fields; leave it out, and change the class of the field if need be");
+            }
+        }
+        return List.of(arguments);
     }
 
     /**

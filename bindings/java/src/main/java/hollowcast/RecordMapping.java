@@ -17,6 +17,7 @@ final class RecordMapping {
     private static final int DEEPEST_COLLECTION = 32;
 
     private final StructNames names;
+    private final boolean likeHollow;
     private final Map<Type, Target> targets = new LinkedHashMap<>();
     private final Map<Type, Shape> shapes = new HashMap<>();
     private final Map<String, Map<String, Declared>> structs = new LinkedHashMap<>();
@@ -53,7 +54,8 @@ final class RecordMapping {
     }
 
     /** Maps the types that have records. {@code all} also names those that are only nested. */
-    RecordMapping(Collection<Type> roots, Collection<String> all) {
+    RecordMapping(Collection<Type> roots, Collection<String> all, boolean likeHollow) {
+        this.likeHollow = likeHollow;
         names = new StructNames(all);
         for (Type type : roots) {
             String name = names.struct(type.name);
@@ -172,8 +174,8 @@ final class RecordMapping {
         Shape element = member(type.members.get(0), false, nesting + 1);
         Declared inner = element.declared;
         boolean isSet = type.form == Form.SET && hasOrder(type.members.get(0));
-        // The label of a map is not passed on, as its collection is not.
-        String label = inner.type.contains("Struct(") ? null : inner.label;
+        // The label map(entries) is not passed on, as its collection is not.
+        String label = "map(entries)".equals(inner.label) ? null : inner.label;
         return new Shape(new Declared("List(" + inner.type + ")", true, label, isSet ? "set" : null, inner.references),
                 elements(type, element.printer, type.form == Form.SET));
     }
@@ -185,13 +187,17 @@ final class RecordMapping {
         String list = "List(" + declare(names.entry(type.name), fields).type + ")";
         Printer key = fields.get("key").printer;
         Printer value = fields.get("value").printer;
-        boolean isMap = hasOrder(type.members.get(0));
-        return new Shape(isMap ? new Declared(list, true, "map(entries)", "map=key", null) : new Declared(list),
-                elements(type, (entry, out) -> {
-                    key.print(entry, out.raw("{\"key\":"));
-                    value.print(entry, out.raw(",\"value\":"));
-                    out.raw("}");
-                }, true));
+        Declared keys = fields.get("key").declared;
+        boolean isObject = !likeHollow && keys.type.equals("Text") && keys.label == null && keys.references == null;
+        Declared declared = isObject ? new Declared(list, true, "map", null, null)
+                : hasOrder(type.members.get(0)) ? new Declared(list, true, "map(entries)", "map=key", null)
+                : new Declared(list);
+        // The program also takes a list of entries for the label map.
+        return new Shape(declared, elements(type, (entry, out) -> {
+            key.print(entry, out.raw("{\"key\":"));
+            value.print(entry, out.raw(",\"value\":"));
+            out.raw("}");
+        }, true));
     }
 
     /** The order of a set or map can change while its content stays. Equal records must get equal lines. */

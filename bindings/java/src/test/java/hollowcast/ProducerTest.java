@@ -94,6 +94,13 @@ class ProducerTest extends Fixture {
     @PrimaryKey({"number", "price", "id", "at", "name"})
     record Keyed(long number, BigDecimal price, UUID id, Instant at, String name) { }
 
+    @PrimaryKey("id")
+    record Mapped(int id, Map<String, Integer> counts, Map<Size, Map<String, Point>> places,
+            List<Map<String, String>> rows, Map<Integer, String> years) { }
+
+    @PrimaryKey("id")
+    record Titled(int id, Map<String, String> titles) { }
+
     interface HibernateProxy { }
 
     static class Maker {
@@ -274,6 +281,46 @@ class ProducerTest extends Fixture {
         changed.arguments("--accept-break").build().runCycle(records);
         assertEquals(5, dataset.open().state().table("Item").get(1).getLong("title"));
         assertNull(dataset.publish(Changed.class, "id", List.of()).open().state().table("Changed").get(1));
+    }
+
+    @Test
+    void mapsWithTextKeysAreObjects() throws Exception {
+        var counts = new HashMap<>(Map.of("b\"", 1, "", 2));
+        counts.put("a", null);
+        Struct found = dataset.publish(List.of(new Mapped(1, counts, Map.of(Size.LARGE, Map.of("x", new Point(1.5, 2))),
+                List.of(Map.of("k", "v"), Map.of()), Map.of(7, "c")))).open().state().table("Mapped").get(1);
+        assertEquals("""
+                {"id":1,"counts":{"":2,"a":null,"b\\"":1},"places":{"LARGE":{"x":{"x":1.5,"floor":2}}},\
+                "rows":[{"k":"v"},{}],"years":[{"key":7,"value":"c"}]}""", Json.of(found));
+        assertEquals(Json.of(found) + "\n", run("export"));
+    }
+
+    @Test
+    void aMapContinuesThatOfGoUnlessItIsLikeHollow() throws Exception {
+        Files.writeString(folder.resolve("declared"), """
+                table Titled Titled id
+                struct Titled.TitlesEntry
+                field key Text optional
+                field value Text required - - -
+                struct Titled
+                field id Int32 required - - -
+                field titles List(Struct(Titled.TitlesEntry)) required map - -
+                """);
+        Files.writeString(folder.resolve("go.jsonl"), "{\"id\":1,\"titles\":{\"de\":\"Tee\"}}");
+        run("publish", "Titled=go.jsonl", "--declare=declared");
+        var tea = new Titled(1, Map.of("en", "Tea"));
+        assertEquals(2, builder().build().runIncrementalCycle(changes -> changes.add(tea)));
+        assertEquals(tea.titles, dataset.open().state().table("Titled").get(1).get("titles", Object.class));
+
+        builder().likeHollow(true).typeName(Titled.class, "Bridged").build().runCycle(cycle -> cycle.add(tea));
+        contains("\"titles\":[{\"key\":\"en\",\"value\":\"Tea\"}]", run("export", "--type=Bridged"));
+    }
+
+    @Test
+    void aColumnIsNotIgnored() {
+        rejects("--column has no effect", () -> builder().arguments("--column", "price=decimal(9,2)"));
+        rejects("--column has no effect",
+                () -> builder().build().runCycle(cycle -> cycle.arguments("--column=a=Text")));
     }
 
     @Test
