@@ -69,17 +69,19 @@ impl Servers {
         }
     }
 
-    /// Counts the consumers that vanished one after the other, before all living ones began. One that leaves has deleted its report.
+    /// Counts the processes that each started after the one before had vanished, and vanished before all living ones started.
+    ///
+    /// Old processes that fall silent together, as in an outage, thus count as one at most. One that leaves has deleted its report.
     fn lost_in_a_row(&self, wait: Duration) -> usize {
         let Some(newest) = self.listed().map(|server| server.last).max() else { return 0 };
         let (mut lost, living): (Vec<_>, Vec<_>) =
             self.listed().partition(|server| server.has_vanished(newest, wait));
-        let oldest = living.iter().map(|server| server.first).min();
+        let oldest = living.iter().map(|server| server.started()).min();
         lost.retain(|server| Some(server.last) <= oldest);
         lost.sort_by_key(|server| server.last);
         let (mut count, mut end) = (0, None);
         for server in lost {
-            if end < Some(server.first) {
+            if end < Some(server.started()) {
                 (count, end) = (count + 1, Some(server.last));
             }
         }
@@ -92,8 +94,37 @@ impl Servers {
 }
 
 impl Server {
+    /// The store's time at which the process started.
+    fn started(&self) -> SystemTime {
+        self.last.checked_sub(self.uptime).unwrap_or(SystemTime::UNIX_EPOCH)
+    }
+
     /// `newest` is the time of the newest report of the ring, so nobody vanishes while the store is down.
     fn has_vanished(&self, newest: SystemTime, wait: Duration) -> bool {
         newest.duration_since(self.last).is_ok_and(|silence| silence > wait / 2 + SILENCE)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::identifiers::Sequence;
+
+    /// Counts the lost ones among processes with a single report each, given as its second and their uptime.
+    fn lost(reports: [(u64, u64); 4]) -> usize {
+        let servers = reports.map(|(second, uptime)| {
+            let last = SystemTime::UNIX_EPOCH + Duration::from_secs(10_000 + second);
+            let uptime = Duration::from_secs(uptime);
+            let server = Server { since: Duration::ZERO, first: last, last, uptime, is_listed: true };
+            (ObjectName::LogEntry(Sequence(second)), server)
+        });
+        Servers(servers.into()).lost_in_a_row(Duration::from_secs(120))
+    }
+
+    #[test]
+    fn old_processes_that_fall_silent_have_not_replaced_each_other() {
+        assert_eq!(lost([(0, 1), (5, 1), (9, 1), (100, 1)]), 3);
+        assert_eq!(lost([(0, 900), (5, 900), (9, 900), (100, 900)]), 0);
+        assert_eq!(lost([(0, 900), (5, 900), (9, 900), (100, 1)]), 1);
     }
 }

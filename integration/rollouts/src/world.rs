@@ -137,7 +137,9 @@ impl World {
 
     pub(crate) async fn wait_for_all(&self, version: Version) -> Result<()> {
         let is_shown = within(30 * MINUTE, || self.hosts.iter().all(|host| host.shows(version))).await;
-        ensure!(is_shown, "some consumers do not show version {version} after half an hour");
+        let why =
+            self.tail().0.rollout.map(|rollout| format!("; {rollout}; {}", rollout.why)).unwrap_or_default();
+        ensure!(is_shown, "some consumers do not show version {version} after half an hour{why}");
         Ok(())
     }
 

@@ -56,13 +56,13 @@ async fn one(seed: u64, consumers: u32, versions: u32, life: Duration) -> Result
         biased;
         () = run.kill(world.hosts.clone(), life / consumers, world.random.fork()) => (),
         () = run.disturb(world.clients(), world.random.fork()) => (),
-        published = run.publish(&mut world, versions) => published?,
+        published = run.publish(&mut world, versions, life) => published?,
     }
     Ok(run)
 }
 
 impl Run {
-    async fn publish(&self, world: &mut World, versions: u32) -> Result<()> {
+    async fn publish(&self, world: &mut World, versions: u32, life: Duration) -> Result<()> {
         for _ in 0..versions {
             world.catalogue.change_prices();
             let version = loop {
@@ -74,6 +74,9 @@ impl Run {
             let has_ended = within(60 * MINUTE, || !world.rollout().is_active()).await;
             ensure!(has_ended, "after an hour, {}", world.rollout());
             if world.rollout().state == RolloutState::TakenBack {
+                if life == LIFE {
+                    println!("  version {version} was taken back: {}", world.rollout().why);
+                }
                 self.taken_back.update(|count| count + 1);
             } else {
                 world.wait_for_all(version).await?;
