@@ -1,39 +1,29 @@
-//! Settings and start of a consumer.
+//! The settings of a consumer.
+
+mod start;
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use arc_swap::{ArcSwap, ArcSwapOption};
 use capnp::introspect::Introspect;
 use capnp::traits::OwnedStruct;
-use futures::FutureExt;
-use futures::future;
-use tokio::sync::{Mutex, Notify};
-use tokio_util::task::AbortOnDropHandle;
 
-use super::compaction::Compactor;
-use super::follower::{Follower, FollowerOptions, Test};
-use super::kept::{DEFAULT_KEPT, KeptStates};
+#[cfg(doc)]
+use super::Consumer;
+use super::follower::Test;
+use super::kept::DEFAULT_KEPT;
 use super::listener::RefreshListener;
-use super::packing::Packer;
-use super::reaper::Reaper;
-use super::{CompactionThresholds, Consumer, ConsumerError, Remote, Shared, StateChange};
-use crate::announce::{AnnouncementWatcher, Bus, PollOptions, watch};
-use crate::cache::{Memory, SegmentStore, StateDirectoryOptions};
-use crate::environment::{Backoff, Environment};
-use crate::error::{ErrorKind, Result};
-use crate::fleet::{Fleet, Identity, Membership, Place, Reporter};
+use super::{CompactionThresholds, Remote};
+use crate::announce::{AnnouncementWatcher, Bus, PollOptions};
+use crate::cache::{Memory, StateDirectoryOptions};
+use crate::error::Result;
+use crate::fleet::{Identity, Place};
 use crate::identifiers::Version;
 use crate::identity::{host, variable};
-use crate::keys::TrustError;
-use crate::listeners::Listeners;
-use crate::loader::VersionLoader;
 use crate::loader::transfer::TransferOptions;
-use crate::log::{LogError, check_ring_name};
-use crate::part::Part;
 use crate::progress::Progress;
 use crate::schema::{Schema, TypeFilter};
-use crate::state::{Declarations, IndexDefinition, Indexer, IntervalDefinition, State, find_type};
+use crate::state::{Declarations, IndexDefinition, IntervalDefinition, State, find_type};
 use crate::store::Dataset;
 
 /// How long [`ConsumerBuilder::start`] waits for the first version of a dataset.
@@ -89,10 +79,6 @@ const SPREAD: Duration = Duration::from_millis(20);
 const FIRST_REFRESH: Duration = Duration::from_secs(1);
 /// The time between two reports. A thousand consumers then send about three requests a second.
 const REPORT_INTERVAL: Duration = Duration::from_secs(300);
-/// The pause after the first failed refresh. Most failures are short.
-const FIRST_RETRY: Duration = Duration::from_millis(500);
-/// The longest pause between failed refreshes. The fleet must not overload a store that recovers.
-const LONGEST_RETRY: Duration = Duration::from_secs(30);
 
 impl ConsumerBuilder {
     pub(super) fn new(dataset: Dataset) -> Self {
@@ -279,7 +265,7 @@ impl ConsumerBuilder {
     ///
     /// [`Consumer::part`] and [`State::part`] read such a type. Its scans, counts, indexes and changed keys cover the part.
     ///
-    /// The start fails if there is no such [part](Part::new), if a type does not exist or has no key, or if the owner of the dataset allows fewer
+    /// The start fails if there is no such [part](crate::Part::new), if a type does not exist or has no key, or if the owner of the dataset allows fewer
     /// parts. If a later version allows fewer, the consumer stays at its version.
     #[must_use]
     pub fn part<N: AsRef<str>>(mut self, index: u32, count: u32, types: impl IntoIterator<Item = N>) -> Self {
@@ -381,188 +367,5 @@ impl ConsumerBuilder {
     pub fn compaction(mut self, thresholds: CompactionThresholds) -> Self {
         self.compaction = thresholds;
         self
-    }
-
-    /// Starts the consumer, and returns as soon as there is a state to read: the target version, or the state that the host served last if the store does not
-    /// answer soon (keeps semantics 23, 24).
-    ///
-    /// # Errors
-    /// `NotFound` or `Unavailable` if there is no state after the time set with [`ConsumerBuilder::wait`]; at once if a chosen type or the pinned version does
-    /// not exist, if data is corrupt, or if the program refuses the target and no rollout names a version before it.
-    pub async fn start(mut self) -> Result<Consumer> {
-        check_ring_name(&self.identity.ring)?;
-        if let Some((index, count, types)) = self.part.take() {
-            let part = Part::new(index, count)?;
-            if types.is_empty() {
-                return Err(ConsumerError::NoPartialType { part }.into());
-            }
-            self.types = self.types.with_part(part, types);
-            self.identity.part = Some(part);
-        }
-        let options =
-            self.state_directory.clone().map_or_else(|| self.dataset.store().state_options(), Ok)?;
-        let limit = self.state_limit.or(self.dataset.store().state_limit()?);
-        let segments = self.memory.open_with_limit(&self.dataset, options, limit)?;
-        let is_packed = self.packed.map_or_else(|| self.dataset.store().packs_rows(), Ok)?;
-        let packer = is_packed.then(|| Packer::new(&segments)).transpose()?;
-        if self.identity.name.is_empty() {
-            return self.follow(segments, packer, None).await;
-        }
-        let fleet = Fleet::open(&self.dataset)?;
-        let membership = Membership::open(
-            &self.dataset,
-            self.identity.clone(),
-            segments.state_directory(),
-            self.remote.clone().map(|remote| remote as _),
-        );
-        let reporter = Reporter::start(Arc::clone(&membership), &self.dataset, fleet, self.report_interval);
-        // The program may die again as soon as it has a state.
-        reporter.deliver_trouble(self.first_refresh).await;
-        let started = self.follow(segments, packer, Some(membership)).await;
-        if started.is_err() {
-            reporter.leave().await;
-        }
-        Ok(Consumer { reporter: Some(reporter), ..started? })
-    }
-
-    /// Loads a first state, and starts the tasks that keep it current.
-    async fn follow(
-        self,
-        segments: SegmentStore,
-        packer: Option<Arc<Packer>>,
-        membership: Option<Arc<Membership>>,
-    ) -> Result<Consumer> {
-        let environment = self.dataset.environment().clone();
-        let dataset = self.dataset.reading_ahead_alone();
-        let listeners = Arc::new(Listeners::new(self.listeners));
-        let indexer = Indexer::new(self.indexes, segments.clone())?;
-        let loader = VersionLoader::new(&dataset, segments)
-            .with_transfer(self.transfer)
-            .with_types(self.types)
-            .with_progress(self.progress);
-        let compactor = Compactor {
-            thresholds: self.compaction,
-            loader: loader.clone(),
-            indexer: indexer.clone(),
-            packer: packer.clone(),
-            listeners: Arc::clone(&listeners),
-            turn: Mutex::default(),
-        };
-        let options = FollowerOptions {
-            identity: self.identity,
-            membership,
-            tests: self.tests,
-            remote: self.remote,
-            indexer,
-            packer,
-            listeners: Arc::clone(&listeners),
-            kept: KeptStates::new(self.kept_states),
-            pinned: self.pinned,
-            pace: self.pace,
-            reaper: Arc::new(Reaper::new(environment.clone())),
-            handles: Arc::default(),
-        };
-        let mut follower = Follower::new(loader, options);
-        if let Err(error) = follower.warm_start().await {
-            tracing::warn!(%error, "the recorded state cannot be used; starting from the store");
-        }
-        let mut watcher = watch(&dataset, self.bus, self.poll, self.spread);
-        let is_served = follower.has_state();
-        if !is_served {
-            first_state(&mut follower, &mut *watcher, self.wait, &environment).await?;
-        }
-        let shared = Arc::new(Shared::new(follower, compactor, listeners, environment.clone()));
-        shared.tell_changed(&StateChange::first(shared.state.load_full()));
-        let first = if is_served {
-            shared.first_refresh(environment.clock.sleep(self.first_refresh)).await
-        } else {
-            future::ready(true).boxed()
-        };
-        let retry = Backoff::new(FIRST_RETRY, LONGEST_RETRY);
-        let following = tokio::spawn(Arc::clone(&shared).follow(first, watcher, retry));
-        let compaction = tokio::spawn(Arc::clone(&shared).keep_compacted());
-        let packing = tokio::spawn(Arc::clone(&shared).keep_packed());
-        let reaper = tokio::spawn(Arc::clone(&shared.reaper).run());
-        let tasks = [following, compaction, packing, reaper].map(AbortOnDropHandle::new);
-        Ok(Consumer { shared, _tasks: tasks, reporter: None })
-    }
-}
-
-impl Shared {
-    /// Shares the state of `follower`, which has one.
-    fn new(
-        follower: Follower,
-        compactor: Compactor,
-        listeners: Arc<Listeners<dyn RefreshListener>>,
-        environment: Environment,
-    ) -> Self {
-        let loaded = follower.loaded().expect("there is a first state");
-        compactor.packer.iter().for_each(|packer| packer.start_with(&loaded.state));
-        Self {
-            state: ArcSwap::new(Arc::clone(&loaded.state)),
-            manifest: ArcSwapOption::new(loaded.manifest.clone()),
-            confirmed_at: ArcSwap::new(Arc::new(follower.confirmed_at())),
-            pinned: ArcSwapOption::new(follower.pinned().map(Arc::new)),
-            hold: ArcSwapOption::new(follower.hold().cloned().map(Arc::new)),
-            signed: ArcSwapOption::new(follower.signed().cloned().map(Arc::new)),
-            reaper: Arc::clone(follower.reaper()),
-            handles: Arc::clone(follower.handles()),
-            identity: follower.identity().clone(),
-            environment,
-            is_local: follower.is_local(),
-            entry: Arc::clone(follower.entry()),
-            follower: Mutex::new(follower),
-            compactor,
-            paced_until: ArcSwapOption::empty(),
-            waiters: Arc::default(),
-            shown: Notify::new(),
-            refreshed: Notify::new(),
-            listeners,
-        }
-    }
-}
-
-/// Refreshes until there is a state.
-async fn first_state(
-    follower: &mut Follower,
-    watcher: &mut dyn AnnouncementWatcher,
-    wait: Wait,
-    environment: &Environment,
-) -> Result<()> {
-    let now = environment.clock.monotonic();
-    let deadline = match wait {
-        Wait::Forever => None,
-        Wait::AtMost(duration) => now.checked_add(duration),
-        Wait::Never => Some(now),
-    };
-    let mut backoff = Backoff::new(FIRST_RETRY, LONGEST_RETRY);
-    loop {
-        let refreshed = follower.refresh(false).await;
-        follower.conclude(&refreshed).await;
-        let Err(error) = refreshed else { return Ok(()) };
-        let is_no_version = match error.downcast_ref() {
-            // A cache may not have the pinned version yet.
-            Some(LogError::NoVersion { version, latest, .. }) => !follower.is_web() || version < latest,
-            _ => matches!(error.downcast_ref(), Some(TrustError::BeforeSigning { .. })),
-        };
-        let is_transient = match error.kind() {
-            ErrorKind::NotFound | ErrorKind::Unavailable => !is_no_version,
-            // A proxy may have cut a file, or answered with an error under the status 200.
-            ErrorKind::Corrupt => follower.is_web(),
-            _ => false,
-        };
-        let left = deadline.map(|deadline| deadline.saturating_sub(environment.clock.monotonic()));
-        if !is_transient || left.is_some_and(|left| left.is_zero()) {
-            return Err(error);
-        }
-        let pause = environment.jitter(backoff.next_pause()).min(left.unwrap_or(Duration::MAX));
-        let announcement = tokio::select! {
-            biased;
-            announcement = watcher.next() => announcement,
-            () = environment.clock.sleep(pause) => None,
-        };
-        if let Some(announcement) = announcement {
-            follower.expect(&announcement);
-        }
     }
 }
