@@ -30,7 +30,7 @@ impl MappedFile {
     pub(crate) fn release(&self) {
         self.is_random.store(true, Relaxed);
         let _ = self.map.advise(Advice::Random);
-        super::unmap_pages(&self.map);
+        super::system::unmap_pages(&self.map);
         release_file(&self.file, self.is_flushed.swap(true, Relaxed));
     }
 
