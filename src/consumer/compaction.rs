@@ -118,17 +118,15 @@ impl Shared {
         let Compactor { loader, indexer, .. } = compactor;
         let state = self.state.load_full();
         let compaction = loader.compact(Arc::clone(&state), compactor.thresholds_for(&state)).await?;
+        // Packing comes first, so that the indexes are built without the plain rows.
+        if let Some(packer) = compactor.packer.as_ref().filter(|_| compaction.types().next().is_some())
+            && let Some(compacted) = compaction.finish(&state)
+        {
+            packer.prepare_compacted(Arc::new(compacted), &state).await;
+        }
         let (indexer, segments) = (indexer.clone(), loader.segments().clone());
         let draft = Draft { compaction, state: None, indexer, segments };
         let draft = workers::run_in_background(move || draft.caught_up(state)).await?;
-        if let Some((packer, state)) = compactor.packer.as_ref().zip(draft.state.clone())
-            && draft.compaction.types().next().is_some()
-            && let Err(error) = packer.pack(state).await
-        {
-            // The switch frees the space of the old base.
-            tracing::info!(%error, "the new base is packed later");
-            packer.has_work.notify_one();
-        }
         // Refreshes that happened meanwhile are applied in two steps, so that new refreshes wait only for the second, short one.
         let state = self.state.load_full();
         let draft = workers::run_in_background(move || draft.caught_up(state)).await?;

@@ -48,7 +48,7 @@ pub(super) struct Packer {
     /// Whether the program has a packed state, and its plain rows were released.
     is_finished: AtomicBool,
     /// Notified when a state needs other files than the one before.
-    pub(super) has_work: Notify,
+    has_work: Notify,
 }
 
 impl Packer {
@@ -92,8 +92,22 @@ impl Packer {
         self.has_work.notify_one();
     }
 
+    /// Packs `state`, the result of compacting `current`.
+    pub(super) async fn prepare_compacted(&self, state: Arc<State>, current: &State) {
+        if let Err(error) = self.pack(Arc::clone(&state)).await {
+            // The switch frees the space of the old base.
+            tracing::info!(%error, "the new base is packed later");
+            self.has_work.notify_one();
+        }
+        // The compaction has then released all new rows, but lookups will need those that are still plain.
+        if current.is_packed() {
+            let read = move || state.needed_segments().for_each(|segment| _ = segment.prefault());
+            workers::run_in_background(read).await;
+        }
+    }
+
     /// Packs `state` on the background thread. Stops soon after the future is dropped.
-    pub(super) async fn pack(&self, state: Arc<State>) -> Result<()> {
+    async fn pack(&self, state: Arc<State>) -> Result<()> {
         let (segments, stop) = (self.segments.clone(), CancellationToken::new());
         let _stop_when_dropped = stop.clone().drop_guard();
         catch_panic(workers::run_in_background(move || Ok(state.pack(&segments, || stop.is_cancelled())?)))

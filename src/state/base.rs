@@ -180,7 +180,10 @@ impl Shard {
     /// Tells whether `slot` holds a record of its own. Unused slots hold a copy of another record.
     #[inline]
     pub(crate) fn populated(&self, slot: u32) -> bool {
-        self.populated.get(self.records.words(), slot)
+        match self.records.packed() {
+            Some(packed) => packed.rows.populated()[slot as usize / 64] >> (slot % 64) & 1 == 1,
+            None => self.populated.get(self.records.words(), slot),
+        }
     }
 }
 

@@ -1,6 +1,7 @@
 //! Opening a snapshot.
 
 use std::fmt::Display;
+use std::ops::Range;
 use std::sync::Arc;
 
 use rayon::prelude::*;
@@ -110,16 +111,31 @@ impl Table {
         self.fingerprint = if verify { verify_base(self)? } else { fingerprint };
         Ok(self.check_content(records, fingerprint)?)
     }
+
+    /// Verifies a base that was opened without `verify`. The rows of only one shard are in memory at a time, and none afterwards.
+    pub(super) fn verify_shard_by_shard(&mut self) -> Result<(), OpenError> {
+        let expected = std::mem::take(&mut self.fingerprint);
+        for (number, shard) in self.base.shards().iter().enumerate() {
+            shard.records.read_ahead();
+            self.fingerprint = self.fingerprint.plus(verify_shards(self, number..number + 1)?);
+            shard.records.section().release();
+        }
+        Ok(self.check_content(self.count, expected)?)
+    }
 }
 
 /// Verifies all slots of the base and computes its fingerprint.
 fn verify_base(table: &Table) -> Result<Fingerprint, OpenError> {
+    verify_shards(table, 0..table.base.shards().len())
+}
+
+fn verify_shards(table: &Table, numbers: Range<usize>) -> Result<Fingerprint, OpenError> {
     let failed = |shard: &Shard, slot, problem| {
         let (name, section) = (table.name().to_owned(), shard.records.section().name().to_string());
         OpenError::Slot { name, section, slot, problem }
     };
-    let shards = table.base.shards().par_iter();
-    let slots = shards.clone().enumerate().flat_map(|(number, shard)| {
+    let shards = table.base.shards()[numbers.clone()].par_iter();
+    let slots = numbers.into_par_iter().zip(shards.clone()).flat_map(|(number, shard)| {
         let slots = (0..shard.records.len()).into_par_iter().with_min_len(BATCH);
         slots.map(move |slot| (number as u32, shard, slot))
     });

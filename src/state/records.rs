@@ -48,6 +48,13 @@ impl Records {
         self.section.segment().file().into_iter().for_each(|file| file.read_ahead());
     }
 
+    /// Takes the plain rows out of memory, if lookups read packed ones.
+    pub(super) fn release_if_packed(&self) {
+        if self.packed().is_some() {
+            self.section.release();
+        }
+    }
+
     /// Returns the place of the rows.
     pub(crate) fn rows(&self) -> &RowList {
         &self.rows

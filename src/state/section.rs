@@ -52,4 +52,9 @@ impl Section {
     pub(crate) fn segment(&self) -> &Arc<Segment> {
         &self.segment
     }
+
+    /// Takes the section out of memory, if it is a file.
+    pub(super) fn release(&self) {
+        self.segment.file().into_iter().for_each(|file| file.release());
+    }
 }

@@ -152,8 +152,11 @@ impl Table {
         stopped: impl Fn() -> bool + Sync,
     ) -> Result<Self, CompactionError> {
         let shards = TableEncoder { table: self, segments, blob: None }.write_base(stopped)?;
-        let mut table = self.emptied();
-        table.open_base(shards, Some((self.count, self.fingerprint)), true)?;
+        let (mut table, packs) = (self.emptied(), self.packs_changes());
+        table.open_base(shards, Some((self.count, self.fingerprint)), !packs)?;
+        if packs {
+            table.verify_shard_by_shard()?;
+        }
         Ok(table)
     }
 

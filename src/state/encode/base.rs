@@ -97,7 +97,7 @@ impl<'e> BaseEncoder<'e> {
         let table = self.encoder.table;
         let add = |mut sizes: ShardSizes, rows: &mut dyn Iterator<Item = (Position, Row<'_>)>| {
             for (_, row) in rows {
-                let words = table.words_of(row.reader());
+                let words = row.with_record(|record| table.words_of(record));
                 let words = words.map_err(|error| EncodeError::record(table.name(), error))?;
                 sizes.add(hash_of(table, row)?, u64::from(words) * 8);
             }
@@ -130,7 +130,12 @@ impl<'e> BaseEncoder<'e> {
             error => EncodeError::shard(table.name(), error),
         })?;
         drop(records);
+        let sources = &table.base.shards()[table.base.overlapping(split.sharding, shard)];
+        sources.iter().for_each(|source| source.records.release_if_packed());
         let rows = encoder.add_section(&sections.rows, SectionKind::Rows, shard, split.sharding)?;
+        if table.packs_changes() {
+            rows.release();
+        }
         spares.put(sections.rows);
         Ok((rows, encoder.add_section(&sections.keys, SectionKind::Keys, shard, split.sharding)?))
     }

@@ -92,8 +92,10 @@ impl Plan {
 
     /// Starts to load the values that the keys of `row` consist of into the cache.
     pub(super) fn prefetch(&self, row: Row<'_>) {
-        let pointers = self.fields.iter().filter_map(|field| field.pointer);
-        pointers.for_each(|pointer| prefetch_value(row.reader(), pointer));
+        if !row.is_packed() {
+            let pointers = self.fields.iter().filter_map(|field| field.pointer);
+            pointers.for_each(|pointer| prefetch_value(row.reader(), pointer));
+        }
     }
 
     pub(super) fn key_reader(&self) -> KeyReader<'_> {
@@ -116,9 +118,11 @@ pub(super) struct KeyReader<'p> {
 impl KeyReader<'_> {
     /// Calls `each` with every key of `row`, and tells it whether the key contains a null. A key can be repeated.
     pub(super) fn visit(&mut self, row: Row<'_>, mut each: impl FnMut(&[u8], bool)) -> Result<(), Problem> {
-        let record = DynamicStruct::new(&self.plan.schema, self.plan.structure, row.reader());
         self.keys_left = MAX_RECORD_KEYS;
-        self.follow(record, (0, 0), DynamicValue::Struct(record), &mut each)
+        row.with_record(|record| {
+            let record = DynamicStruct::new(&self.plan.schema, self.plan.structure, record);
+            self.follow(record, (0, 0), DynamicValue::Struct(record), &mut each)
+        })
     }
 
     /// Continues with a step of a field from `value`.

@@ -75,7 +75,9 @@ impl Span {
             return Some(table.overlay.row(OverlayPosition { section, row }));
         }
         let shard = &table.base.shards()[section as usize];
-        shard.records.read_ahead();
+        if shard.records.packed().is_none() {
+            shard.records.read_ahead();
+        }
         shard.populated(row).then(|| shard.records.row(row))
     }
 

@@ -40,14 +40,11 @@ impl State {
     pub(crate) fn pack(&self, segments: &SegmentStore, stopped: impl Fn() -> bool) -> Result<(), CacheError> {
         self.want_packing();
         for (table, records) in self.unpacked().take_while(|_| !stopped()) {
-            let plain = records.section().segment();
             // Reading a file that was truncated would end the process. The next version replaces it.
-            if !table.find_packed(records, segments)? && plain.is_intact() {
+            if !table.find_packed(records, segments)? && records.section().segment().is_intact() {
                 table.pack(records, segments)?;
             }
-            if let Some(file) = plain.file().filter(|_| records.packed().is_some()) {
-                file.release();
-            }
+            records.release_if_packed();
         }
         Ok(())
     }

@@ -3,6 +3,7 @@
 use std::ffi::{c_int, c_void};
 use std::fs::File;
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -127,6 +128,45 @@ async fn changes_stay_small_and_old_files_leave_memory() {
         assert_eq!(cities(&consumer.read()), site.cities);
         let bases = site.sections().iter().filter(|path| length(path) > plain * 9 / 10).count();
         assert_eq!((events.compactions().len(), bases), (1, if is_hot { 1 } else { 2 }));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_compaction_does_not_hold_old_and_new_plain_rows_together() {
+    let mut site = Site::new(30_000, Deltas::Rows).await;
+    let events = Arc::new(Events::default());
+    let builder = site.builder().types(["City"]).listener(Arc::clone(&events) as _);
+    let builder = builder.index(IndexDefinition::unique("unique", "City", ["name"]));
+    let consumer = packed(builder.start().await.unwrap()).await;
+    let (folder, old) = (site.fixture.folder.path().join("segments"), site.sections().swap_remove(0));
+    let has_ended = Arc::new(AtomicBool::new(false));
+    let watcher = std::thread::spawn({
+        let (has_ended, plain) = (Arc::clone(&has_ended), length(&old));
+        move || {
+            let mut most = None;
+            while !has_ended.load(Ordering::Relaxed) {
+                let files = std::fs::read_dir(&folder).unwrap().map(|file| file.unwrap().path());
+                let mut others = files.filter(|path| *path != old && path.extension() == old.extension());
+                if others.any(|path| path.metadata().is_ok_and(|file| file.len() > plain * 9 / 10)) {
+                    most = most.max(Some(resident(std::slice::from_ref(&old))));
+                }
+                std::thread::sleep(Duration::from_millis(1));
+            }
+            most
+        }
+    });
+    site.change(1, 0..15_000, false).await;
+    assert_eq!(consumer.refresh().await.unwrap().route, Some(RefreshRoute::Delta));
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    has_ended.store(true, Ordering::Relaxed);
+    assert_eq!(watcher.join().unwrap(), Some(0), "bytes of the old rows beside the new ones");
+    assert_eq!(events.compactions().len(), 1);
+    let (state, mut buffer) = (consumer.read(), RowBuffer::new());
+    site.check(&state);
+    let index = state.index("unique").unwrap();
+    for (id, name) in &site.cities {
+        let rows = index.find(&[name.as_str().into()]).unwrap();
+        assert!(rows.map(|row| buffer.read(row).u32(0)).eq([*id]), "{name}");
     }
 }
 
