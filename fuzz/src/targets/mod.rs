@@ -7,6 +7,7 @@ mod files;
 mod http;
 mod kv;
 mod logical;
+mod mirror;
 mod objects;
 mod packed;
 mod patches;
@@ -23,7 +24,7 @@ use anyhow::{Context, Result};
 /// Parses an input and uses the result. An error means that the input was refused, which is no failure.
 pub(crate) type Target = Box<dyn FnMut(&[u8]) -> Result<()>>;
 
-pub(crate) const TARGETS: [(&str, fn() -> Result<Target>); 30] = [
+pub(crate) const TARGETS: [(&str, fn() -> Result<Target>); 31] = [
     ("agent", || Ok(Box::new(agent::conversation))),
     ("announcement", || Ok(Box::new(objects::announcement))),
     ("avro", || Ok(avro::start())),
@@ -37,6 +38,7 @@ pub(crate) const TARGETS: [(&str, fn() -> Result<Target>); 30] = [
     ("log-entry", || Ok(Box::new(objects::log_entry))),
     ("logical", || Ok(Box::new(logical::value))),
     ("manifest", || Ok(Box::new(objects::manifest))),
+    ("mirror", || Ok(Box::new(mirror::object))),
     ("notes", || Ok(Box::new(objects::notes))),
     ("options", || Ok(Box::new(publication::options))),
     ("packed", || Ok(Box::new(packed::section))),
