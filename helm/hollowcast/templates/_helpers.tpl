@@ -89,6 +89,8 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- $ends := list (.Values.mirror.from | default .Values.url) (.Values.mirror.to | default .Values.url) -}}
 {{- if or (has "" $ends) (not (or .Values.mirror.from .Values.mirror.to)) (contains "*" (join "" $ends)) -}}
 {{- $problems = append $problems "mirror.from or mirror.to is missing: each defaults to url, and they must name one dataset in two places" -}}
+{{- else if or (regexMatch "^https?://" (first $ends)) (regexMatch "^https?://" (last $ends)) -}}
+{{- $problems = append $problems "a mirror can neither list nor write a web server: set mirror.from and mirror.to to the buckets behind it" -}}
 {{- end -}}
 {{- end -}}
 {{- if and (not .Values.trustConfigMap) (or .Values.producer.signingKeySecret .Values.controller.signingKeySecret .Values.kv.feed.signingKeySecret) -}}
