@@ -86,6 +86,8 @@ def open(
         raise InvalidError(f"poll: expected more than 0 seconds, found {poll}")
     if not pace >= 0:
         raise InvalidError(f"pace: expected 0 seconds or more, found {pace}")
+    if packed is not None and not isinstance(packed, bool):
+        raise InvalidError(f"packed: expected True, False or None, found {packed!r}")
     partial_types = names(partial_types)
     if (part is None) != (not partial_types):
         raise InvalidError(

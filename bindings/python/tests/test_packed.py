@@ -114,3 +114,5 @@ def test_the_option_prevails_over_the_variable(disk, monkeypatch):
         hollowcast.publish("items", delete="item 1", state_dir=memory)
         with pytest.raises(InvalidError, match="tmpfs"):
             packs(state_dir=memory)
+    with pytest.raises(InvalidError, match="packed: expected True, False or None, found 'false'"):
+        packs(packed="false")
