@@ -39,6 +39,7 @@ suite_lints() {
     step "linters of scripts" scripts_pass_their_linters
     step "version number" scripts/version.sh --check
     step "each test has a suite" each_test_has_a_suite
+    step "planted bugs still apply" planted_bugs_apply
     # Without advisories, because `cargo deny` downloads their database.
     step "licences and bans" "$tools/cargo-deny/cargo-deny" --log-level error check licenses bans sources
     step "Clippy" cargo clippy --locked --quiet --workspace --all-targets -- -Dwarnings
@@ -184,6 +185,14 @@ import json, sys
 print(*(t["name"] for p in json.load(sys.stdin)["packages"] for t in p["targets"] if t["kind"] == ["test"]))') || return
     for name in $names; do
         grep -qw -e "--test $name" scripts/check.sh || { echo "no suite runs the tests '$name'; add them to scripts/check.sh" && result=1; }
+    done
+    return "$result"
+}
+
+planted_bugs_apply() {
+    local bug result=0
+    for bug in tests/simulation/bugs/*.patch; do
+        git apply --check "$bug" || { echo "$bug no longer applies; plant the same bug in today's code" && result=1; }
     done
     return "$result"
 }
