@@ -30,6 +30,11 @@ pub(crate) trait Program {
     /// Answers all questions of a kind, or returns `None` if the program cannot.
     fn answer(&mut self, questions: &Questions) -> Result<Option<Answer>>;
 
+    /// Reads all fields of the movies `ids`. Only Hollowcast's readers in Go and Java are asked.
+    fn read_whole(&mut self, _ids: &[u32]) -> Result<Option<Answer>> {
+        Ok(None)
+    }
+
     /// Adds up all years from bare rows, which no scan can beat. Only Hollowcast has this limit.
     fn scan_raw_words(&self) -> Option<Answer> {
         None

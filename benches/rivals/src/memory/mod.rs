@@ -23,7 +23,7 @@ use crate::program::{Answer, Column, Program};
 use crate::programs::{self, Tools};
 use crate::releases::Releases;
 use crate::table::line;
-use crate::workload::{Question, Workload};
+use crate::workload::{Question, Questions, Workload};
 use reader::{Lookup, Reader, wait_while};
 
 const AIRPORTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../cli/airports=icao");
@@ -168,12 +168,12 @@ impl Figures {
     ) -> Result<()> {
         let mut first = workload.questions(Question::Key);
         for (name, lookup, kind) in [
-            ("number", Lookup::Year, Some(Question::Key)),
-            ("text", Lookup::Title, Some(Question::KeyText)),
-            ("number, all fields unpacked", Lookup::YearOfWhole, None),
-            ("all fields read", Lookup::Whole, None),
+            ("number", Lookup::Year, Question::Key),
+            ("text", Lookup::Title, Question::KeyText),
+            ("number, all fields unpacked", Lookup::YearOfWhole, Question::Key),
+            ("all fields read", Lookup::Whole, Question::Key),
         ] {
-            first.kind = kind.unwrap_or(Question::Key);
+            first.kind = kind;
             let questions = workload.questions(first.kind);
             let expected = questions.ids.iter().map(|id| lookup.of(workload.movie(*id))).sum();
             let mut add = |language: &str, column, answer: &Answer| -> Result<()> {
@@ -185,9 +185,14 @@ impl Figures {
                 reader.answer(lookup, &first.ids)?;
                 add("Rust", column, &reader.answer(lookup, &questions.ids)?)?;
             }
-            for (column, other) in others.iter_mut().filter(|_| kind.is_some()) {
-                other.answer(&first)?;
-                let answer = other.answer(&questions)?.expect("all readers look up by key");
+            for (column, other) in others.iter_mut() {
+                let mut ask = |questions: &Questions| match lookup {
+                    Lookup::Year | Lookup::Title => other.answer(questions),
+                    Lookup::Whole => other.read_whole(&questions.ids),
+                    Lookup::YearOfWhole => Ok(None),
+                };
+                ask(&first)?;
+                let Some(answer) = ask(&questions)? else { continue };
                 let languages = if *column == HOLLOW { &["Rust", "Go", "Java"][..] } else { &[other.name()] };
                 languages.iter().try_for_each(|language| add(language, *column, &answer))?;
             }

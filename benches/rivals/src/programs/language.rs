@@ -6,6 +6,7 @@
 //! |---|---|
 //! | `refresh` | the versions before and after, and nanoseconds |
 //! | `Key ID…`, `KeyText ID…` | the sum of the answers, nanoseconds, and allocated bytes |
+//! | `Whole ID…` | the same for all fields; only in Go and Java |
 
 use std::env::join_paths;
 use std::fs;
@@ -87,6 +88,12 @@ impl Follower {
     fn call<const N: usize>(&mut self, line: &str) -> Result<[u64; N]> {
         self.process.as_mut().expect("the program has begun").call(line.as_bytes())
     }
+
+    fn ask(&mut self, command: &str, ids: &[u32]) -> Result<Answer> {
+        let ids: Vec<_> = ids.iter().map(u32::to_string).collect();
+        let [sum, nanoseconds, bytes] = self.call(&format!("{command} {}\n", ids.join(" ")))?;
+        Ok(Answer { sum, time: Duration::from_nanos(nanoseconds), allocated_bytes: Some(bytes) })
+    }
 }
 
 impl Program for Follower {
@@ -119,8 +126,10 @@ impl Program for Follower {
         if !Question::BY_LANGUAGE.contains(&questions.kind) {
             return Ok(None);
         }
-        let ids: Vec<_> = questions.ids.iter().map(u32::to_string).collect();
-        let [sum, nanoseconds, bytes] = self.call(&format!("{:?} {}\n", questions.kind, ids.join(" ")))?;
-        Ok(Some(Answer { sum, time: Duration::from_nanos(nanoseconds), allocated_bytes: Some(bytes) }))
+        self.ask(&format!("{:?}", questions.kind), &questions.ids).map(Some)
+    }
+
+    fn read_whole(&mut self, ids: &[u32]) -> Result<Option<Answer>> {
+        self.ask("Whole", ids).map(Some)
     }
 }

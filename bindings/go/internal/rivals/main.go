@@ -16,12 +16,16 @@ import (
 	"hollowcast"
 )
 
-var year, title = hollowcast.NewField("year"), hollowcast.NewField("title")
+var (
+	year, title, genres = hollowcast.NewField("year"), hollowcast.NewField("title"), hollowcast.NewField("genres")
+	ratings, userID     = hollowcast.NewField("ratings"), hollowcast.NewField("userId")
+	score, timestamp    = hollowcast.NewField("score"), hollowcast.NewField("timestamp")
+)
 
 // zero is a variable, so that id ^ (sum & zero) waits for the last answer.
 var zero uint32
 
-var questions = map[string]func(*hollowcast.Table, []uint32) int64{"Key": years, "KeyText": titles}
+var questions = map[string]func(*hollowcast.Table, []uint32) int64{"Key": years, "KeyText": titles, "Whole": allFields}
 
 func main() {
 	consumer, err := hollowcast.Open(context.Background(), os.Args[1],
@@ -83,11 +87,28 @@ func years(movies *hollowcast.Table, ids []uint32) (sum int64) {
 func titles(movies *hollowcast.Table, ids []uint32) (sum int64) {
 	for _, id := range ids {
 		movie, _ := movies.Get(id ^ (uint32(sum) & zero))
-		text := title.Of(movie).Text()
-		sum += int64(text[len(text)-1])
+		sum += lastByte(title.Of(movie).Text())
 	}
 	return sum
 }
+
+func allFields(movies *hollowcast.Table, ids []uint32) (sum int64) {
+	for _, id := range ids {
+		movie, _ := movies.Get(id ^ (uint32(sum) & zero))
+		sum += year.Of(movie).Int() + lastByte(title.Of(movie).Text())
+		for genre := range genres.Of(movie).All() {
+			sum += lastByte(genre.Text())
+		}
+		for element := range ratings.Of(movie).All() {
+			rating := element.Record()
+			sum += userID.Of(rating).Int() + timestamp.Of(rating).Int()
+			sum += int64(math.Float32bits(float32(score.Of(rating).Float())))
+		}
+	}
+	return sum
+}
+
+func lastByte(text string) int64 { return int64(text[len(text)-1]) }
 
 func check(err error) {
 	if err != nil {

@@ -14,6 +14,11 @@ import java.util.Arrays;
 final class Rivals {
     private static final Field YEAR = Field.of("year");
     private static final Field TITLE = Field.of("title");
+    private static final Field GENRES = Field.of("genres");
+    private static final Field RATINGS = Field.of("ratings");
+    private static final Field USER_ID = Field.of("userId");
+    private static final Field SCORE = Field.of("score");
+    private static final Field TIMESTAMP = Field.of("timestamp");
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
     /** The compiler does not know that this is zero, so {@code id ^ (sum & zero)} waits for the last answer. */
@@ -63,6 +68,7 @@ final class Rivals {
         long sum = switch (words[0]) {
             case "Key" -> years(movies, ids);
             case "KeyText" -> titles(movies, ids);
+            case "Whole" -> allFields(movies, ids);
             default -> throw new IllegalArgumentException(words[0]);
         };
         long elapsed = System.nanoTime() - begun;
@@ -83,6 +89,27 @@ final class Rivals {
         for (int id : ids) {
             String title = movies.get(id ^ ((int) sum & zero)).getString(TITLE);
             sum += title.charAt(title.length() - 1);
+        }
+        return sum;
+    }
+
+    private static long allFields(Table movies, int[] ids) {
+        long sum = 0;
+        for (int id : ids) {
+            sum += allFields(movies.get(id ^ ((int) sum & zero)));
+        }
+        return sum;
+    }
+
+    private static long allFields(Struct movie) {
+        String title = movie.getString(TITLE);
+        long sum = movie.getInt(YEAR) + title.charAt(title.length() - 1);
+        for (String genre : movie.getList(GENRES, String.class)) {
+            sum += genre.charAt(genre.length() - 1);
+        }
+        for (Struct rating : movie.getList(RATINGS, Struct.class)) {
+            sum += rating.getLong(USER_ID) + rating.getLong(TIMESTAMP);
+            sum += Float.floatToRawIntBits((float) rating.getDouble(SCORE));
         }
         return sum;
     }
