@@ -153,21 +153,26 @@ impl Shard {
         blocks: Range<u32>,
         bits: &'s SharedBits,
     ) -> impl Iterator<Item = (Slot, Row<'s>)> {
-        // Within the loop, this would keep the compiler from moving the checks of a row out of it.
-        let packed = self.records.packed().map(|packed| {
-            self.records.read_ahead();
-            packed.rows.populated()
-        });
-        let slots = blocks.flat_map(move |block| {
-            let first = 64 * u64::from(block);
-            let dead = bits.firsts_of_pairs(2 * (self.first_slot + first));
-            let populated = match packed {
-                Some(populated) => populated[block as usize],
-                None => self.populated.block(self.records.words(), block),
-            };
-            ones(populated & !dead).map(move |bit| first + bit)
-        });
+        let (populated, end) = (self.begin_scan(), self.records.len());
+        let slots = blocks.flat_map(
+            #[inline(always)]
+            move |block| {
+                let first = 64 * u64::from(block);
+                let dead = bits.firsts_of_pairs(2 * (self.first_slot + first));
+                ones(Populated::block_in(populated, end, block) & !dead).map(move |bit| first + bit)
+            },
+        );
         slots.map(|slot| (Slot(self.first_slot + slot), self.records.row(slot as u32)))
+    }
+
+    /// Returns the words that begin with the bits of the populated slots. Choosing them once keeps the loop of a scan small enough to be inlined.
+    #[inline(never)]
+    fn begin_scan(&self) -> &[u64] {
+        let Some(packed) = self.records.packed() else {
+            return &self.records.words()[self.populated.first_byte() / 8..];
+        };
+        self.records.read_ahead();
+        packed.rows.populated()
     }
 
     /// Returns the fingerprint of the records, which are of type `type_id`. An error comes with the slot of its record.

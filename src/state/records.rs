@@ -21,7 +21,9 @@ pub(crate) struct Records {
     rows: RowList,
     list: RecordList,
     /// Set when a shard was packed, or found to stay plain.
-    pub(super) packing: OnceLock<Option<Box<Packed>>>,
+    ///
+    /// Without the box, the compiler could not assume that a `&Records` is constant, and a scan would check `list` again for each row.
+    pub(super) packing: Box<OnceLock<Option<Packed>>>,
 }
 
 impl Records {
@@ -30,7 +32,7 @@ impl Records {
         let list = RecordList::new(Arc::clone(section.segment()), rows.field())
             .map_err(|error| SectionError::List { field: rows.field(), error: error.to_string() })?;
         assert_eq!(list.len(), rows.len(), "both views are of the same list");
-        Ok(Self { section, rows, list, packing: OnceLock::new() })
+        Ok(Self { section, rows, list, packing: Box::default() })
     }
 
     pub(crate) fn section(&self) -> &Arc<Section> {
@@ -39,7 +41,7 @@ impl Records {
 
     #[inline(always)]
     pub(super) fn packed(&self) -> Option<&Packed> {
-        self.packing.get()?.as_deref()
+        self.packing.get()?.as_ref()
     }
 
     /// Prepares for a scan of the plain rows, which may have left memory.

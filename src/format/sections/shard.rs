@@ -183,8 +183,14 @@ impl Populated {
     /// Returns the bits of the 64 slots from `64 * block` on, of which the first must exist.
     #[inline]
     pub(crate) fn block(&self, words: &[u64], block: u32) -> u64 {
-        // Data begins at a word. Its padding need not be clear.
-        words[self.at / 8 + block as usize] & u64::MAX >> 64u32.saturating_sub(self.slots - 64 * block)
+        // Data begins at a word.
+        Self::block_in(&words[self.at / 8..], self.slots, block)
+    }
+
+    /// As [`Populated::block`], for the `bits` of so many `slots`. Their padding need not be clear.
+    #[inline]
+    pub(crate) fn block_in(bits: &[u64], slots: u32, block: u32) -> u64 {
+        bits[block as usize] & u64::MAX >> 64u32.saturating_sub(slots - 64 * block)
     }
 
     /// Returns the index of the first byte of the bits in the message.

@@ -115,7 +115,7 @@ impl Table {
             return false;
         };
         let key = if self.keys.is_keyless() { Wanted::ALL } else { Wanted::only(self.keys.pointers()) };
-        records.packing.get_or_init(|| Some(Box::new(Packed { section: Arc::new(section), rows, key })));
+        records.packing.get_or_init(|| Some(Packed { section: Arc::new(section), rows, key }));
         true
     }
 }
