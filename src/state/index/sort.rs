@@ -62,11 +62,22 @@ impl RunBuilder<'_> {
         let shelf = Shelf::new(segments, budget.resident_bytes);
         let sorters = rows.div_ceil(budget.sorter_rows).clamp(1, budget.sorters as u32);
         let share = rows.div_ceil(sorters);
-        let sorted = (0..sorters).into_par_iter().map(|at| {
+        let sorters = (0..sorters).into_par_iter().map(|at| {
             let [start, end] = [at, at + 1].map(|at| at.saturating_mul(share).min(rows));
             let mut sorter = Sorter::new(self, &shelf, share as usize);
             read(start..end, &mut sorter)?;
-            sorter.end_batch();
+            if share > budget.sorter_rows {
+                sorter.end_last_batch();
+            }
+            sorter.check()?;
+            Ok(sorter)
+        });
+        let mut sorters: Vec<_> = sorters.collect::<Result<_, Problem>>()?;
+        if sorters.iter().all(|sorter| sorter.batches.is_empty()) {
+            return self.of_unsorted(&mut sorters);
+        }
+        let sorted = sorters.into_par_iter().map(|mut sorter| {
+            sorter.end_last_batch();
             sorter.check()?;
             Ok((sorter.batches, sorter.joined.groups))
         });
@@ -82,6 +93,27 @@ impl RunBuilder<'_> {
         let mut output = Output::new(target, order, marks, bytes, groups)?;
         merge(Batches(&batches), order, budget.keys, &mut output)?;
         drop((sorted, spilled));
+        output.finish()
+    }
+
+    /// Writes the section for keys that have filled no batch, like those of most deltas. One sort is enough for them.
+    fn of_unsorted(&self, sorters: &mut [Sorter<'_>]) -> Result<SectionWriter, Problem> {
+        let mut ranked = std::mem::take(&mut sorters[0].ranked);
+        for (batch, sorter) in sorters.iter().enumerate().skip(1) {
+            for [rank, offset] in sorter.ranked.as_chunks().0 {
+                ranked.extend_from_slice(&[*rank, place(batch, *offset as usize)]);
+            }
+        }
+        let ranked: &mut [Ranked] = bytemuck::cast_slice_mut(&mut ranked[..]);
+        let batches: Vec<_> = sorters.iter().map(|sorter| sorter.unsorted.bytes()).collect();
+        let bytes = batches.iter().map(|batch| batch.len()).sum();
+        Batches(&batches).sort(ranked);
+
+        let target = if self.is_shared { self.segments } else { &SegmentStore::heap() };
+        let marks = Shelf::new(self.segments, usize::MAX);
+        let mut output = Output::new(target, self.order, marks, bytes, ranked.len())?;
+        Batches(&batches).join(ranked, &mut output);
+        output.end_round()?;
         output.finish()
     }
 }
@@ -137,6 +169,12 @@ impl<'a> Sorter<'a> {
     /// Fails if a batch could not be stored.
     fn check(&mut self) -> Result<(), CacheError> {
         self.failure.take().map_or(Ok(()), Err)
+    }
+
+    /// Also frees the buffers.
+    fn end_last_batch(&mut self) {
+        self.end_batch();
+        (self.unsorted, self.ranked, self.joined.bytes) = Default::default();
     }
 
     #[inline(never)]

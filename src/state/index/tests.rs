@@ -102,7 +102,8 @@ fn check(rows: &Rows) {
     for order in [KeyOrder::Sorted, KeyOrder::Hashed(KeySeed(5))] {
         let expected = expected(rows, order);
         for segments in [state_directory(&folder), SegmentStore::heap()] {
-            for budget in [TINY, Budget::for_each_of(1)] {
+            for budget in [TINY, Budget::for_each_of(1), Budget { sorter_rows: 5, ..Budget::for_each_of(1) }]
+            {
                 let run = build(rows, order, budget, &segments).unwrap();
                 assert!(run.section_bytes() == expected, "{order:?} {budget:?}");
             }
@@ -177,6 +178,8 @@ fn a_key_may_have_the_rows_of_many_batches() {
 fn a_record_may_have_the_keys_of_many_batches() {
     let keys = |count: u32| (0..count).map(|key| vec![(key % 5) as u8]).collect();
     check(&[keys(3), keys(500), keys(1), keys(100)]);
+    // Only one of three sorters fills a batch.
+    check(&(0..15).map(|row| keys(if row == 7 { 500 } else { 2 })).collect::<Vec<_>>());
 }
 
 #[test]
