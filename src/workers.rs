@@ -104,7 +104,12 @@ pub fn on_one_thread<T: Send>(simulation: impl FnOnce() -> T + Send) -> T {
 ///
 /// If the future is dropped, the work still runs to its end.
 pub(crate) async fn run<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
-    run_on(&POOL, work).await
+    run_on(Some(&POOL), work).await
+}
+
+/// As [`run`], for work on a few small files, without parallel iterators. It neither wakes the pool nor waits for it.
+pub(crate) async fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+    run_on(None, work).await
 }
 
 /// Runs `work` and its parallel iterators on one thread outside of the pool. Otherwise this is the same as [`run`].
@@ -121,10 +126,13 @@ pub(crate) async fn run_in_background<T: Send + 'static>(work: impl FnOnce() -> 
         }
         done
     };
-    run_on(&BACKGROUND, work_and_rest).await
+    run_on(Some(&BACKGROUND), work_and_rest).await
 }
 
-async fn run_on<T: Send + 'static>(pool: &'static Pool, work: impl FnOnce() -> T + Send + 'static) -> T {
+async fn run_on<T: Send + 'static>(
+    pool: Option<&'static Pool>,
+    work: impl FnOnce() -> T + Send + 'static,
+) -> T {
     if WORKS_IN_PLACE.get() {
         let done = work();
         // Other tasks get their turn, as they do while a pool works.
@@ -133,7 +141,11 @@ async fn run_on<T: Send + 'static>(pool: &'static Pool, work: impl FnOnce() -> T
     }
     let own = OWN.try_with(Arc::clone).ok();
     // A blocking thread of the runtime waits for the pool, so that a paused clock does not advance during the work.
-    match tokio::task::spawn_blocking(|| own.unwrap_or_else(|| pool.threads()).install(work)).await {
+    let blocking = tokio::task::spawn_blocking(move || match pool {
+        Some(pool) => own.unwrap_or_else(|| pool.threads()).install(work),
+        None => work(),
+    });
+    match blocking.await {
         Ok(done) => done,
         Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),
         // The runtime is shutting down and drops this future as well.
@@ -162,6 +174,13 @@ mod tests {
         let names = names.await;
         assert!(names.iter().all(|name| name.starts_with("hollowcast-")), "{names:?}");
         assert!(names.len() <= POOL.threads().current_num_threads());
+    }
+
+    #[tokio::test]
+    async fn blocking_work_runs_neither_in_the_pool_nor_on_the_thread_of_its_task() {
+        let (index, thread) =
+            run_blocking(|| (rayon::current_thread_index(), std::thread::current().id())).await;
+        assert!(index.is_none() && thread != std::thread::current().id());
     }
 
     #[tokio::test]

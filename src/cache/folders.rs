@@ -81,5 +81,6 @@ impl StateDirectory {
 }
 
 fn is_usable(folder: &Path) -> bool {
-    folder.is_dir() && access(folder, Access::READ_OK | Access::WRITE_OK | Access::EXEC_OK).is_ok()
+    // The dot makes this one call fail for a file too.
+    access(folder.join("."), Access::READ_OK | Access::WRITE_OK | Access::EXEC_OK).is_ok()
 }

@@ -74,7 +74,7 @@ impl VersionLoader {
         async move {
             let Some(directory) = self.segments.state_directory().cloned() else { return Ok(()) };
             let (loaded, origin) = (loaded.clone(), self.dataset.identity());
-            let recorded = workers::run(move || {
+            let recorded = workers::run_blocking(move || {
                 let served = loaded.state.record(ring, sequence, loaded.reference, confirmed_at);
                 // The note of the dataset comes last, because a start that finds it expects a record.
                 directory.write_served_state(&served, loaded.state.filter())?;
