@@ -182,16 +182,16 @@ async fn serve(consumer: &Consumer, events: &Events, mut requests: mpsc::Receive
     let (mut result, mut measured) = (Some(Ok(())), Vec::new());
     loop {
         let families = events.meter.as_ref().map(|meter| meter.families(consumer)).unwrap_or_default();
-        if families != measured {
-            events.output.send(metrics_lines(&families)).await;
-            measured = families;
-        }
-        events.output.send(status_line(consumer)).await;
+        let mut lines = if families == measured { String::new() } else { metrics_lines(&families) };
+        measured = families;
+        lines += &status_line(consumer);
         match result {
-            Some(Ok(())) => events.output.send("done\n".to_owned()).await,
-            Some(Err(error)) => events.output.send(failure_line("error", &error)).await,
+            Some(Ok(())) => lines += "done\n",
+            Some(Err(error)) => lines += &failure_line("error", &error),
             None => (),
         }
+        // Each message to a parent wakes threads on both sides.
+        events.output.send(lines).await;
         result = tokio::select! {
             Some(request) = requests.recv() => carry_out(consumer, &request).await,
             () = events.refreshed.notified() => None,

@@ -108,10 +108,10 @@ final class Connection {
         }
     }
 
-    /** Sends lines. If the agent is gone, the next read tells. */
+    /** Sends whole lines. If the agent is gone, the next read tells. */
     void send(String lines) {
         if (ending == null) {
-            link.send(lines.replaceAll("(?m)^", prefix));
+            link.send(prefix + lines.substring(0, lines.length() - 1).replace("\n", "\n" + prefix) + "\n");
         }
     }
 

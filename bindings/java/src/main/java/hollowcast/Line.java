@@ -13,7 +13,9 @@ record Line(List<String> words) {
     private static final int LONGEST_MESSAGE = 2000;
 
     static Line parse(String text) {
-        return new Line(List.of(text.strip().split(" +")));
+        String line = text.strip();
+        // One character needs no regular expression. Refreshes are too rare for the JVM to compile that code well.
+        return new Line(List.of(line.split(line.contains("  ") ? " +" : " ")));
     }
 
     /** Encodes a line with its line feed. */
@@ -30,7 +32,10 @@ record Line(List<String> words) {
     }
 
     static String decode(String word) {
-        return word.equals(ABSENT) || word.equals("%") ? "" : URLDecoder.decode(word.replace("+", "%2B"), UTF_8);
+        if (word.equals(ABSENT) || word.equals("%")) {
+            return "";
+        }
+        return word.indexOf('%') < 0 ? word : URLDecoder.decode(word.replace("+", "%2B"), UTF_8);
     }
 
     static String shortened(String message) {

@@ -53,16 +53,16 @@ public final class Metrics {
     /** Reads the lines of a block {@code metrics}. */
     static List<Sample> read(List<Line> lines) {
         var samples = new ArrayList<Sample>();
-        Line family = lines.get(0);
+        List<String> family = List.of("", "", "");
         for (Line line : lines) {
             if (line.verb().equals("family")) {
-                family = line;
+                family = List.of(line.text(1), line.text(2), line.text(3));
             } else if (line.verb().equals("sample")) {
                 var labels = new LinkedHashMap<String, String>();
                 for (int at = 3; at + 1 < line.words().size(); at += 2) {
                     labels.put(line.text(at), line.text(at + 1));
                 }
-                samples.add(new Sample(family.text(1), family.text(2), family.text(3), line.text(1),
+                samples.add(new Sample(family.get(0), family.get(1), family.get(2), line.text(1),
                         Collections.unmodifiableMap(labels), Double.parseDouble(line.text(2))));
             }
         }
