@@ -188,6 +188,17 @@ async fn a_consumer_goes_on_after_any_folder_is_deleted_semantics_24() {
     }
 }
 
+#[test]
+fn a_file_in_the_place_of_a_folder_is_replaced_even_if_it_is_executable() {
+    let host = Host::new();
+    let folder = host.directory.temporary_folder();
+    fs::remove_dir(&folder).unwrap();
+    fs::write(&folder, "").unwrap();
+    fs::set_permissions(&folder, std::os::unix::fs::PermissionsExt::from_mode(0o755)).unwrap();
+    host.directory.ensure_exists().unwrap();
+    assert!(folder.is_dir());
+}
+
 #[tokio::test]
 async fn kept_states_beyond_the_budget_go_except_for_the_last_semantics_24() {
     let mut site = Site::new(6).await;
