@@ -66,6 +66,7 @@ impl RunBuilder<'_> {
             let [start, end] = [at, at + 1].map(|at| at.saturating_mul(share).min(rows));
             let mut sorter = Sorter::new(self, &shelf, share as usize);
             read(start..end, &mut sorter)?;
+            // The keys of a small run stay unsorted, in case no sorter fills a batch.
             if share > budget.sorter_rows {
                 sorter.end_last_batch();
             }
