@@ -114,6 +114,15 @@ conda_install() {
     micromamba create --yes --prefix "$3/conda" --channel conda-forge "$1" && mv "$3/conda/bin/$2" "$3" && rm -r "$3/conda" && "$3/$2" --help
 }
 
+minio_install() {
+    conda_install "minio-server=$1" minio "$2" && conda_install minio-client mc "$2"
+}
+
+# It finds its libraries relative to itself.
+garage_install() {
+    micromamba create --yes --prefix "$2/conda" --channel conda-forge "garage=$1" && ln -s conda/bin/garage "$2"
+}
+
 helm_install() {
     conda_install "kubernetes-helm=$1" helm "$2" || go_install "helm.sh/helm/v3/cmd/helm@v$1" "$2"
 }
@@ -188,6 +197,9 @@ compile_all() {
 installs=()
 compile_all & installs+=($!)
 from_npm azurite npm "install Node.js 20 or newer" & installs+=($!)
+# MinIO enforces policies, and Garage ignores conditional writes.
+install minio 2025.01.20 micromamba "install micromamba" minio_install 2025.01.20 & installs+=($!)
+install garage 2.2.0 micromamba "install micromamba" garage_install 2.2.0 & installs+=($!)
 # Judges pages in a browser.
 from_npm axe "chromedriver npm" "install Chromium with its driver, and Node.js 20 or newer" & installs+=($!)
 install kubernetes-validate kubernetes-validate==1.37.0 pip3 "install Python 3.10 or newer, and pip" pip_install kubernetes-validate==1.37.0 & installs+=($!)
