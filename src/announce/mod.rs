@@ -46,6 +46,16 @@ pub trait Bus: Send + Sync {
 
     /// Watches the announcements of `dataset` from now on. Also succeeds while the bus is down.
     fn watcher(&self, dataset: &Dataset) -> Box<dyn AnnouncementWatcher>;
+
+    /// Waits until the announcements that are still queued have been delivered. Call it with a timeout before the process exits.
+    ///
+    /// An announcement may stay queued after [`Bus::announce`] has given up, for example while the client tries another server.
+    ///
+    /// # Errors
+    /// As soon as waiting is useless, for example because the login was refused.
+    async fn flush(&self) -> Result<(), AnnounceError> {
+        Ok(())
+    }
 }
 
 #[async_trait]
@@ -56,6 +66,10 @@ impl Bus for Arc<dyn Bus> {
 
     fn watcher(&self, dataset: &Dataset) -> Box<dyn AnnouncementWatcher> {
         (**self).watcher(dataset)
+    }
+
+    async fn flush(&self) -> Result<(), AnnounceError> {
+        (**self).flush().await
     }
 }
 
@@ -73,6 +87,13 @@ pub trait AnnouncementWatcher: Send {
     /// Whether announcements arrive at the moment. While they do not, the store is polled more often. A watcher also wakes when this changes.
     fn is_connected(&self) -> bool {
         true
+    }
+
+    /// Why announcements do not arrive, such as a refused login. `None` while they do, and during the first attempt to connect.
+    ///
+    /// A watcher also wakes when a problem begins. The text contains no secret.
+    fn problem(&self) -> Option<String> {
+        None
     }
 }
 
