@@ -1,5 +1,7 @@
 //! Buses on real servers.
 
+mod nats;
+
 use hollowcast::announce::conformance::{Timing, conforms};
 use hollowcast_integration::{KafkaServer, NatsCluster, NatsServer, Polling, with_servers};
 use hollowcast_kafka::KafkaBus;

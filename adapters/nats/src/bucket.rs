@@ -3,82 +3,57 @@
 //! Watchers subscribe to the subject of their key instead of reading the bucket. An announcement then reaches them in one hop, also while the bucket is
 //! missing or has no leader, and the servers keep no state for the many members of a fleet. The bucket only answers for the time before a subscription.
 
-use std::future::{pending, ready};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use async_nats::jetstream::context::PublishError;
-use async_nats::jetstream::{self, kv};
-use async_nats::{Client, Subscriber};
+use async_nats::jetstream::context::GetStreamErrorKind;
+use async_nats::jetstream::publish::PublishAck;
+use async_nats::jetstream::response::Response;
+use async_nats::jetstream::{self, ErrorCode, kv};
+use async_nats::{Client, Message, Request, RequestErrorKind, Subscriber};
 use bytes::Bytes;
-use futures::FutureExt;
-use hollowcast::environment::{Backoff, Environment};
+use tokio::time::sleep;
 
 use crate::NatsError;
-use crate::link::Link;
+use crate::link::{Link, SUBSCRIPTION_LIMIT};
 use crate::settings::Settings;
 
 /// The longest time that an announcement delays a producer.
-const PATIENCE: Duration = Duration::from_secs(2);
+pub(crate) const PATIENCE: Duration = Duration::from_secs(2);
 
-/// The longest wait for one answer: half of [`PATIENCE`], which leaves time to create a missing bucket.
-const ANSWER: Duration = Duration::from_secs(1);
+/// The wait for a confirmation before a producer asks whether the bucket exists. It leaves time to create it.
+const LATE: Duration = Duration::from_millis(500);
 
-/// Time between pings. A connection that is broken without a sign is noticed after three of them.
-const PING: Duration = Duration::from_secs(15);
+/// The longest wait for one answer.
+pub(crate) const ANSWER: Duration = Duration::from_secs(3);
 
-/// The pauses between attempts to connect.
-const RETRY: Backoff = Backoff::new(Duration::from_millis(4), Duration::from_secs(2));
+/// The sizes to try for a new bucket: unlimited, and two for accounts that require a limit.
+const MAX_BYTES: [i64; 3] = [-1, 8 << 20, 1 << 20];
 
 /// A bucket and the connection to it. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Bucket {
     name: String,
     client: Client,
-    jetstream: jetstream::Context,
-    pub(crate) link: Link,
-    /// Dropped with the last clone, which ends the attempts to connect.
-    _owner: Arc<()>,
+    pub(crate) link: Arc<Link>,
+}
+
+/// Why a request to the bucket failed.
+#[derive(Clone, Debug)]
+pub(crate) enum Failure {
+    NoAnswer,
+    /// No server serves the bucket at the moment.
+    NoResponders,
+    Refused(String),
+    NotCreated(String),
 }
 
 impl Bucket {
     /// Connects in the background, for as long as it takes.
     pub(crate) fn connect(settings: Settings) -> Result<Self, NatsError> {
-        let link = Link::new(&settings.servers);
-        let (events, attempts, environment) = (link.clone(), link.clone(), Environment::system());
-        let owner = Arc::new(());
-        let owned = Arc::downgrade(&owner);
-        let connecting = settings
-            .options()?
-            .retry_on_initial_connect()
-            .max_reconnects(None)
-            .ping_interval(PING)
-            .reconnect_delay_callback(move |attempt| {
-                let failures = u32::try_from(attempt.saturating_sub(1)).unwrap_or(u32::MAX);
-                environment.jitter(RETRY.pause_after(failures))
-            })
-            .event_callback(move |event| {
-                events.handle(&event);
-                ready(())
-            })
-            // Only sees the errors of the last attempts: the client then chooses a server itself.
-            .reconnect_to_server_callback(move |servers, _| {
-                attempts.handle_attempt(&servers);
-                let is_owned = owned.strong_count() > 0;
-                async move {
-                    // Until it is connected, the client does not notice that nobody uses it any more.
-                    if !is_owned {
-                        pending::<()>().await;
-                    }
-                    None
-                }
-            })
-            .connect(settings.servers);
-        let client =
-            connecting.now_or_never().expect("a client that connects in the background is there at once");
-        let client = client.map_err(|error| NatsError::Unreachable { cause: error.to_string() })?;
-        let jetstream = jetstream::ContextBuilder::new().timeout(ANSWER).build(client.clone());
-        Ok(Self { name: settings.bucket, client, jetstream, link, _owner: owner })
+        let (link, client) = Link::connect(&settings)?;
+        Ok(Self { name: settings.bucket, client, link })
     }
 
     /// The subject for announcements of the dataset at `url`.
@@ -86,75 +61,141 @@ impl Bucket {
         format!("$KV.{}.{}", self.name, key(url))
     }
 
-    /// Announces `value` to all watchers of `subject` and stores it, both within [`PATIENCE`].
-    ///
-    /// While the link is down, this fails at once, but the client sends the value when it is connected again. It may then replace a later one of another producer.
-    /// This does no harm: consumers wake and read the log, which decides.
-    pub(crate) async fn put(&self, subject: String, value: Bytes) -> Result<(), NatsError> {
-        let mut refusals = self.link.refusals();
-        tokio::select! {
-            // In this order, the value is queued before the state of the link counts.
-            biased;
-            stored = self.store(subject, value) => stored,
-            cause = self.link.down() => Err(NatsError::Unreachable { cause }),
-            Ok(reason) = refusals.recv() => Err(match reason.contains("$JS.API") {
-                true => self.missing(reason),
-                false => NatsError::Refused { reason },
-            }),
-            () = tokio::time::sleep(PATIENCE) => Err(self.give_up().await),
-        }
+    pub(crate) async fn subscribe(&self, subject: String) -> Option<Subscriber> {
+        self.client.subscribe(subject).await.ok()
     }
 
-    async fn store(&self, subject: String, value: Bytes) -> Result<(), NatsError> {
-        let refused = |error: PublishError| NatsError::Refused { reason: error.to_string() };
-        let stored = self.jetstream.publish(subject.clone(), value.clone()).await.map_err(refused)?;
-        self.link.up().await;
-        if stored.await.is_ok() {
-            return Ok(());
-        }
+    /// Reads the last value of `subject`, which is empty if there is none.
+    pub(crate) async fn last(&self, subject: &str) -> Result<Bytes, Failure> {
+        let get = format!("$JS.API.DIRECT.GET.KV_{}.{subject}", self.name);
+        Ok(self.request(&get, Bytes::new()).await?.payload)
+    }
+
+    /// Sends `value` to all watchers of `subject` and stores it. Creates the bucket if it is missing.
+    pub(crate) async fn store(&self, subject: &str, value: &Bytes) -> Result<(), Failure> {
         // If the bucket is missing but has watchers, the server reports no error, and there is just no answer.
-        self.create().await?;
-        self.jetstream.publish(subject, value).await.map_err(refused)?.await.map_err(refused)?;
-        Ok(())
+        let probe = async {
+            sleep(LATE).await;
+            self.last(subject).await
+        };
+        let mut published = std::pin::pin!(self.publish(subject, value));
+        tokio::select! {
+            biased;
+            result = &mut published => match result {
+                Err(Failure::NoResponders) => self.create().await?,
+                result => return result,
+            },
+            // A bucket that forbids direct reads also looks missing, but still confirms.
+            Err(Failure::NoResponders) = probe => tokio::select! {
+                biased;
+                Ok(()) = published => return Ok(()),
+                created = self.create() => created?,
+            },
+        }
+        self.publish(subject, value).await
+    }
+
+    async fn publish(&self, subject: &str, value: &Bytes) -> Result<(), Failure> {
+        let answer = self.request(subject, value.clone()).await?;
+        match serde_json::from_slice::<Response<PublishAck>>(&answer.payload) {
+            Ok(Response::Ok(_)) => Ok(()),
+            Ok(Response::Err { error }) => Err(Failure::Refused(error.to_string())),
+            Err(_) => Err(Failure::NoAnswer),
+        }
     }
 
     /// Creates the bucket unless it exists, with three replicas if there are enough servers.
-    async fn create(&self) -> Result<(), NatsError> {
-        if self.jetstream.get_key_value(&self.name).await.is_ok() {
-            return Ok(());
+    async fn create(&self) -> Result<(), Failure> {
+        let (jetstream, server) = (jetstream::new(self.client.clone()), self.client.server_info());
+        // A single leaf node reports its own name as that of its cluster.
+        let is_leaf = server.cluster.as_ref() == Some(&server.server_name) && server.connect_urls.is_empty();
+        let is_clustered = server.cluster.is_some() && !is_leaf;
+        // In a cluster, a bucket without a leader looks missing.
+        let unknown = |reason| if is_clustered { Failure::NoResponders } else { Failure::NotCreated(reason) };
+        let stream = format!("KV_{}", self.name);
+        match self.answer(&["\"$JS.API.STREAM.INFO."], jetstream.get_stream(&stream)).await {
+            Ok(Ok(_)) => return Ok(()),
+            Err(Failure::NoAnswer) => return Err(Failure::NoAnswer),
+            _ if is_leaf => {
+                return Err(Failure::Refused(format!(
+                    "this leaf node has no bucket {}, and does not pass announcements to or from its hub; connect to the hub, or create the bucket here if all consumers are on this node",
+                    self.name
+                )));
+            }
+            Ok(Err(error)) => match error.kind() {
+                GetStreamErrorKind::JetStream(error) if error.kind() == ErrorCode::STREAM_NOT_FOUND => (),
+                _ => return Err(unknown(format!("JetStream is not available ({error})"))),
+            },
+            Err(Failure::Refused(reason)) => return Err(unknown(reason)),
+            Err(failure) => return Err(failure),
         }
-        let config =
-            kv::Config { bucket: self.name.clone(), history: 1, num_replicas: 3, ..Default::default() };
-        if self.jetstream.create_key_value(config.clone()).await.is_ok() {
-            return Ok(());
+        let mut reason = String::new();
+        for &num_replicas in if is_clustered { &[3, 1][..] } else { &[1] } {
+            for max_bytes in MAX_BYTES {
+                let bucket = self.name.clone();
+                let config = kv::Config { bucket, history: 1, num_replicas, max_bytes, ..Default::default() };
+                let creating = Box::pin(jetstream.create_key_value(config));
+                match self.answer(&["\"$JS.API.INFO", "\"$JS.API.STREAM.CREATE."], creating).await {
+                    Ok(Ok(_)) => return Ok(()),
+                    Ok(Err(error)) => reason = error.to_string(),
+                    Err(Failure::Refused(reason)) => return Err(Failure::NotCreated(reason)),
+                    Err(failure) => return Err(failure),
+                }
+            }
         }
-        let created = self.jetstream.create_key_value(kv::Config { num_replicas: 1, ..config }).await;
-        created.map(drop).map_err(|error| self.missing(error.to_string()))
+        Err(Failure::NotCreated(reason))
     }
 
-    fn missing(&self, reason: String) -> NatsError {
-        NatsError::NoBucket { bucket: self.name.clone(), reason }
-    }
-
-    /// Handles an announcement without an answer, so that the next ones do not wait again.
-    async fn give_up(&self) -> NatsError {
-        let (address, seconds) = (self.link.address.to_string(), PATIENCE.as_secs());
-        if self.link.is_up() {
-            // The connection may be broken without a sign.
-            let _ = self.client.force_reconnect().await;
-            return NatsError::Unconfirmed { address, seconds };
+    async fn request(&self, subject: &str, payload: Bytes) -> Result<Message, Failure> {
+        // The client's shared inbox would stay closed after a refusal, even once the right is granted.
+        let inbox = format!("{}.answer", self.client.new_inbox());
+        let request = Request::new().inbox(inbox.clone()).payload(payload);
+        let sent = self.client.send_request(subject.to_owned(), request);
+        match self.answer(&[&format!("Publish to \"{subject}\""), &inbox, SUBSCRIPTION_LIMIT], sent).await {
+            Ok(Ok(message)) => Ok(message),
+            Ok(Err(error)) if error.kind() == RequestErrorKind::NoResponders => Err(Failure::NoResponders),
+            Ok(Err(_)) => Err(Failure::NoAnswer),
+            Err(Failure::Refused(reason)) if reason.contains(&inbox) => Err(Failure::Refused(
+                "the user may not subscribe to its inbox; allow _INBOX.>, or pass the user's own prefix as ?inbox_prefix=PREFIX in the URL".to_owned(),
+            )),
+            Err(failure) => Err(failure),
         }
-        let cause = format!("{address}: no answer within {seconds} s");
-        self.link.fail(cause.clone());
-        NatsError::Unreachable { cause }
     }
 
-    /// Subscribes to `subject`, and returns its last value from before, if it can be read.
-    pub(crate) async fn subscribe(&self, subject: String) -> Option<(Subscriber, Option<Bytes>)> {
-        let subscriber = self.client.subscribe(subject.clone()).await.ok()?;
-        let stream = self.jetstream.get_stream_no_info(format!("KV_{}", self.name)).await.ok()?;
-        let last = stream.direct_get_last_for_subject(subject).await;
-        Some((subscriber, last.ok().map(|last| last.payload)))
+    /// Waits for the answer to `request`, or for a refusal that contains one of `marks`.
+    async fn answer<T>(&self, marks: &[&str], request: impl Future<Output = T>) -> Result<T, Failure> {
+        let (mut refusals, mut changes) = (self.link.refusals(), self.link.changes());
+        let refused = async {
+            loop {
+                match refusals.recv().await {
+                    Ok(reason) if marks.iter().any(|mark| reason.contains(mark)) => return reason,
+                    _ => (),
+                }
+            }
+        };
+        let received = || self.client.statistics().in_bytes.load(Ordering::Relaxed);
+        let before = received();
+        tokio::select! {
+            biased;
+            answer = request => return Ok(answer),
+            reason = refused => return Err(Failure::Refused(reason)),
+            _ = changes.changed() => (),
+            // A server that sends nothing at all may be frozen.
+            () = sleep(ANSWER) => if received() == before {
+                self.link.reconnect(&self.client);
+            },
+        }
+        Err(Failure::NoAnswer)
+    }
+
+    pub(crate) fn error(&self, failure: Failure) -> NatsError {
+        let (address, bucket) = (self.link.address.clone(), self.name.clone());
+        match failure {
+            Failure::NoAnswer => NatsError::Unconfirmed { address, seconds: PATIENCE.as_secs() },
+            Failure::NoResponders => NatsError::BucketUnavailable { address, bucket },
+            Failure::Refused(reason) => NatsError::Refused { reason },
+            Failure::NotCreated(reason) => NatsError::NoBucket { bucket, reason },
+        }
     }
 }
 

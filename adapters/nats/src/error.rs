@@ -52,13 +52,24 @@ pub enum NatsError {
     },
     /// The bucket is missing.
     #[error(
-        "the NATS bucket {bucket} cannot be created: {reason}; create it with `nats kv add {bucket}`, and with --replicas=3 in a cluster"
+        "the NATS bucket {bucket} cannot be created: {reason}; create it with `nats kv add {bucket} --max-bucket-size=8MiB`, and with --replicas=3 in a cluster"
     )]
     NoBucket {
         /// Name of the bucket.
         bucket: String,
         /// The answer of the server.
         reason: String,
+    },
+    /// No server answers for the bucket.
+    #[error(
+        "the bucket {bucket} does not answer on NATS at {address}: it has no leader, does not exist yet, lacks allow_direct, or is beyond a leaf node; see `nats kv info {bucket}`, and connect to the servers that have it"
+    )]
+    #[non_exhaustive]
+    BucketUnavailable {
+        /// The servers.
+        address: String,
+        /// Name of the bucket.
+        bucket: String,
     },
 }
 
@@ -69,6 +80,7 @@ impl Classify for NatsError {
             Self::Unreachable { .. }
             | Self::Unconfirmed { .. }
             | Self::Refused { .. }
+            | Self::BucketUnavailable { .. }
             | Self::NoBucket { .. } => ErrorKind::Unavailable,
         }
     }

@@ -23,16 +23,21 @@
 //!
 //! `nats://HOST[:PORT][,HOST[:PORT]…][/BUCKET][?PARAMETER=VALUE&…]`, or `tls://…` to refuse servers without TLS. The default port is 4222, the default bucket
 //! `hollowcast`. A user and password, or a token, stand before the first host: `nats://USER:PASSWORD@HOST`.
+//! A list of URLs, such as `nats://a,nats://b`, works too.
 //!
 //! | parameter | variable | |
 //! |---|---|---|
 //! | | `NATS_USER`, `NATS_PASSWORD` | user and password, or a token as the user alone |
+//! | | `NATS_TOKEN` | a token, if there is no other login |
 //! | `credentials` | `NATS_CREDS` | credentials file with a user's JWT and key |
 //! | `nkey` | `NATS_NKEY` | file with the seed of a user's key |
 //! | `ca` | `NATS_CA` | certificates that the servers' certificates are verified against, instead of those of the system |
 //! | `cert`, `key` | `NATS_CERT`, `NATS_KEY` | certificate and private key of the client |
+//! | `tls_first` | | `true` to begin with the TLS handshake, for servers with `handshake_first` |
+//! | `inbox_prefix` | | replaces `_INBOX` in the subjects of answers |
 //!
 //! The variables are those of the command `nats`. They apply if the URL does not have the setting; a login in the URL replaces every login of the environment.
+//! The files are read again for each connection.
 //!
 //! # Permissions
 //!
@@ -52,8 +57,13 @@
 mod bucket;
 mod error;
 mod link;
+mod login;
+mod outage;
+mod outbox;
 mod settings;
 mod watcher;
+
+use std::sync::Arc;
 
 use async_trait::async_trait;
 use hollowcast::Dataset;
@@ -61,6 +71,7 @@ use hollowcast::announce::{AnnounceError, Announcement, AnnouncementWatcher, Bus
 
 use bucket::Bucket;
 pub use error::NatsError;
+use outbox::Outbox;
 use settings::Settings;
 use watcher::Watcher;
 
@@ -68,6 +79,7 @@ use watcher::Watcher;
 #[derive(Clone)]
 pub struct NatsBus {
     bucket: Bucket,
+    outbox: Arc<Outbox>,
 }
 
 impl NatsBus {
@@ -82,7 +94,8 @@ impl NatsBus {
     /// Outside of a Tokio runtime.
     pub fn open(url: &str) -> Result<Self, NatsError> {
         let settings = Settings::parse(url, |name| std::env::var(name).ok())?;
-        Ok(Self { bucket: Bucket::connect(settings)? })
+        let bucket = Bucket::connect(settings)?;
+        Ok(Self { outbox: Arc::new(Outbox::new(bucket.clone())), bucket })
     }
 }
 
@@ -91,8 +104,13 @@ impl Bus for NatsBus {
     async fn announce(&self, announcement: &Announcement) -> Result<(), AnnounceError> {
         let bytes = announcement.encode()?;
         let dataset = &announcement.dataset;
-        let announced = self.bucket.put(self.bucket.subject(dataset), bytes.into()).await;
+        let announced = self.outbox.put(dataset, bytes.into()).await;
         announced.map_err(|error| AnnounceError::Bus { dataset: dataset.clone(), source: error.into() })
+    }
+
+    async fn flush(&self) -> Result<(), AnnounceError> {
+        let flushed = self.outbox.flush().await;
+        flushed.map_err(|(dataset, error)| AnnounceError::Bus { dataset, source: error.into() })
     }
 
     fn watcher(&self, dataset: &Dataset) -> Box<dyn AnnouncementWatcher> {

@@ -1,18 +1,41 @@
-//! The state of the connection, as the client reports it.
+//! The connection, and its state as the client reports it.
 
-use std::future::pending;
-use std::sync::Arc;
+use std::collections::BTreeSet;
+use std::future::{pending, ready};
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::time::Duration;
 
-use async_nats::{ClientError, ConnectErrorKind, Event, Server, ServerAddr};
+use async_nats::{Client, Event, Server, Statistics};
+use futures::FutureExt;
+use hollowcast::environment::{Backoff, Environment};
 use tokio::sync::{broadcast, watch};
 
-/// The state of the connection. All clones see the same.
-#[derive(Clone)]
+use crate::NatsError;
+use crate::outage::{Outage, place};
+use crate::settings::Settings;
+
+/// Time between pings. A connection that is broken without a sign is noticed after three of them.
+const PING: Duration = Duration::from_secs(5);
+
+/// The pauses between attempts to connect.
+const RETRY: Backoff = Backoff::new(Duration::from_millis(4), Duration::from_secs(2));
+
+/// The number of refusals that are kept for a busy watcher.
+const REFUSALS: usize = 256;
+
+/// The only refusal that does not name its subject.
+pub(crate) const SUBSCRIPTION_LIMIT: &str = "maximum subscriptions exceeded";
+
+/// The state of the connection. Dropping it ends the attempts to connect.
 pub(crate) struct Link {
     /// The servers, for messages.
-    pub(crate) address: Arc<str>,
-    state: Arc<watch::Sender<State>>,
+    pub(crate) address: String,
+    tls_first: bool,
+    state: watch::Sender<State>,
     refusals: broadcast::Sender<String>,
+    statistics: OnceLock<Arc<Statistics>>,
+    attempts: Mutex<Attempts>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -21,74 +44,132 @@ pub(crate) enum State {
     Connecting,
     /// The client is connected.
     Up,
-    /// All servers failed, for these reasons. The client tries again and again.
-    Down(String),
+    /// All servers failed. The client tries again and again.
+    Down(Outage),
+}
+
+/// The attempts since the last connection.
+#[derive(Default)]
+struct Attempts {
+    earlier_connections: u64,
+    rounds: usize,
+    logged: BTreeSet<String>,
 }
 
 impl Link {
-    pub(crate) fn new(servers: &[ServerAddr]) -> Self {
-        let address = servers.iter().map(place).collect::<Vec<_>>().join(",").into();
-        Self {
-            address,
-            state: Arc::new(watch::channel(State::Connecting).0),
-            refusals: broadcast::channel(8).0,
-        }
+    /// Connects in the background, for as long as it takes.
+    pub(crate) fn connect(settings: &Settings) -> Result<(Arc<Self>, Client), NatsError> {
+        let link = Arc::new(Self {
+            address: settings.servers.iter().map(place).collect::<Vec<_>>().join(","),
+            tls_first: settings.tls_first,
+            state: watch::channel(State::Connecting).0,
+            refusals: broadcast::channel(REFUSALS).0,
+            statistics: OnceLock::new(),
+            attempts: Mutex::default(),
+        });
+        let (events, rounds, environment) =
+            (Arc::downgrade(&link), Arc::downgrade(&link), Environment::system());
+        let connecting = settings
+            .options()?
+            .retry_on_initial_connect()
+            .max_reconnects(None)
+            .ping_interval(PING)
+            .reconnect_delay_callback(move |attempt| {
+                let failures = u32::try_from(attempt.saturating_sub(1)).unwrap_or(u32::MAX);
+                environment.jitter(RETRY.pause_after(failures))
+            })
+            .event_callback(move |event| {
+                if let Some(link) = events.upgrade() {
+                    link.handle(&event);
+                }
+                ready(())
+            })
+            // Only sees the errors of the last attempts: the client then chooses a server itself.
+            .reconnect_to_server_callback(move |servers, _| {
+                let is_used = rounds.upgrade().inspect(|link| link.begin_round(&servers)).is_some();
+                async move {
+                    // Until it is connected, the client does not notice that nobody uses it any more.
+                    if !is_used {
+                        pending::<()>().await;
+                    }
+                    None
+                }
+            })
+            .connect(settings.servers.clone());
+        let client =
+            connecting.now_or_never().expect("a client that connects in the background is there at once");
+        let client = client.map_err(|error| NatsError::Unreachable { cause: error.to_string() })?;
+        link.statistics.get_or_init(|| client.statistics());
+        Ok((link, client))
     }
 
-    /// Handles an event of the client.
-    pub(crate) fn handle(&self, event: &Event) {
+    fn handle(&self, event: &Event) {
         match event {
             Event::Connected => {
                 self.state.send_replace(State::Up);
                 tracing::info!("connected to NATS at {}", self.address);
             }
-            Event::Disconnected => {
-                self.state.send_if_modified(|state| {
-                    let was_up = *state == State::Up;
-                    if was_up {
-                        *state = State::Connecting;
-                    }
-                    was_up
-                });
-            }
+            Event::Disconnected => _ = self.replace(&State::Up, State::Connecting),
             Event::ServerError(error) => {
                 let error = error.to_string().trim_start_matches("nats: ").to_owned();
-                // An announcement that waits reports the error itself.
-                if self.refusals.send(error.clone()).is_err() {
-                    tracing::warn!(
-                        "NATS at {} refused a request, so announcements may be lost: {error}",
-                        self.address
-                    );
+                // The request or the watcher that it concerns reports a refusal.
+                if error.starts_with("Permissions Violation") || error.starts_with(SUBSCRIPTION_LIMIT) {
+                    _ = self.refusals.send(error);
+                } else {
+                    tracing::warn!("NATS at {} reports an error: {error}", self.address);
                 }
-            }
-            // The client keeps the other errors for the next attempt, which reports them in detail.
-            Event::ClientError(ClientError::Other(error)) if *error == ConnectErrorKind::Dns.to_string() => {
-                self.fail(format!("{}: the name of the server cannot be resolved", self.address));
             }
             _ => (),
         }
     }
 
-    /// Handles a new attempt to connect. The link is down if the last attempts to reach all `servers` failed.
-    pub(crate) fn handle_attempt(&self, servers: &[Server]) {
-        let failure = |server: &Server| {
-            Some(format!("{}: {}", place(&server.addr), explained(server.last_error.as_ref()?)))
-        };
-        if let Some(failures) = servers.iter().map(failure).collect::<Option<Vec<_>>>() {
-            self.fail(failures.join("; "));
+    /// Notes that the client begins to try `servers`. Unless it has connected since the last call, that round failed.
+    fn begin_round(&self, servers: &[Server]) {
+        let connections = self.statistics.get().map_or(0, |counts| counts.connects.load(Ordering::Relaxed));
+        let mut attempts = self.attempts.lock().unwrap_or_else(PoisonError::into_inner);
+        if attempts.earlier_connections != connections {
+            *attempts = Attempts { earlier_connections: connections, ..Attempts::default() };
+        }
+        if let Some(outage) = Outage::after(attempts.rounds, servers, self.tls_first) {
+            let known = attempts.logged.len();
+            attempts.logged.extend(outage.kinds());
+            if attempts.logged.len() > known {
+                tracing::warn!("NATS cannot be reached, trying again until it can: {}", outage.cause());
+            }
+            self.state.send_replace(State::Down(outage));
+        }
+        attempts.rounds += 1;
+    }
+
+    /// Replaces the connection, once for all requests that it left without an answer.
+    pub(crate) fn reconnect(&self, client: &Client) {
+        self.state.send_if_modified(|state| {
+            let is_requested = *state == State::Up && client.force_reconnect().now_or_never().is_some();
+            if is_requested {
+                *state = State::Connecting;
+            }
+            is_requested
+        });
+    }
+
+    /// Fails if the link still connects. It then counts as down, so that further announcements do not wait for it.
+    pub(crate) fn stop_waiting(&self, waited: Duration) -> Result<(), NatsError> {
+        let outage = Outage::silence(&self.address, waited, self.tls_first);
+        if self.replace(&State::Connecting, State::Down(outage.clone())) {
+            Err(outage.error())
+        } else {
+            Ok(())
         }
     }
 
-    /// Notes that the link is down, and logs the first cause.
-    pub(crate) fn fail(&self, cause: String) {
-        let last = self.state.send_replace(State::Down(cause.clone()));
-        if !matches!(last, State::Down(_)) {
-            tracing::warn!("NATS cannot be reached, trying again until it can: {cause}");
-        }
-    }
-
-    pub(crate) fn is_up(&self) -> bool {
-        *self.state.borrow() == State::Up
+    fn replace(&self, expected: &State, new: State) -> bool {
+        self.state.send_if_modified(|state| {
+            let is_expected = state == expected;
+            if is_expected {
+                *state = new;
+            }
+            is_expected
+        })
     }
 
     /// Waits until the link is up.
@@ -96,59 +177,26 @@ impl Link {
         let _ = self.state.subscribe().wait_for(|state| *state == State::Up).await;
     }
 
-    /// Waits until the link is down, and returns the cause.
-    pub(crate) async fn down(&self) -> String {
-        let mut state = self.state.subscribe();
-        let down = state.wait_for(|state| matches!(state, State::Down(_))).await.map(|state| state.clone());
-        match down {
-            Ok(State::Down(cause)) => cause,
-            _ => pending().await,
+    /// Waits for an outage that `counts`.
+    pub(crate) async fn down(&self, counts: fn(&Outage) -> bool) -> NatsError {
+        let mut changes = self.changes();
+        loop {
+            if let State::Down(outage) = &*changes.borrow_and_update()
+                && counts(outage)
+            {
+                return outage.error();
+            }
+            changes.changed().await.expect("the link has the sender");
         }
     }
 
-    /// Watches the state. A link that is up counts as a change.
+    /// Watches the state from now on.
     pub(crate) fn changes(&self) -> watch::Receiver<State> {
-        let mut changes = self.state.subscribe();
-        if *changes.borrow() == State::Up {
-            changes.mark_changed();
-        }
-        changes
+        self.state.subscribe()
     }
 
     /// Receives refused requests from now on.
     pub(crate) fn refusals(&self) -> broadcast::Receiver<String> {
         self.refusals.subscribe()
-    }
-}
-
-/// Adds the remedy to errors of the client that users can mend.
-fn explained(error: &str) -> String {
-    if error.starts_with("authorization violation") {
-        return "the server refuses the login; pass one in the URL, or in NATS_CREDS, NATS_NKEY or NATS_USER"
-            .to_owned();
-    }
-    if error.contains("UnknownIssuer") {
-        return format!("{error}; pass the certificate of its issuer as ?ca=FILE in the URL, or in NATS_CA");
-    }
-    error.to_owned()
-}
-
-fn place(server: &ServerAddr) -> String {
-    format!("{}:{}", server.host(), server.port())
-}
-
-#[cfg(test)]
-mod tests {
-    use futures::FutureExt;
-
-    use super::*;
-
-    /// The message is that of the client.
-    #[test]
-    fn the_link_is_down_if_the_name_of_the_server_cannot_be_resolved() {
-        let link = Link::new(&["nats://nowhere.invalid".parse().expect("an address")]);
-        link.handle(&Event::ClientError(ClientError::Other("DNS error".to_owned())));
-        let cause = link.down().now_or_never().expect("the link is down");
-        assert!(cause.contains("nowhere.invalid:4222"), "{cause}");
     }
 }

@@ -1,25 +1,29 @@
 //! The URL of a bus, and the variables that complete it.
+//!
+//! Errors do not quote the invalid part, because it may be a misplaced password.
 
 use std::collections::BTreeMap;
-use std::fs::{File, read_to_string};
-use std::io;
-use std::path::{Path, PathBuf};
+use std::fs::File;
+use std::path::PathBuf;
 
 use async_nats::{ConnectOptions, ServerAddr};
 use hollowcast::error::without_secrets;
 use percent_encoding::percent_decode_str;
 
 use crate::NatsError;
+use crate::login::{Login, with_file};
 
 const DEFAULT_BUCKET: &str = "hollowcast";
 
-/// Parameters of the URL, all of them files, each with the variable that the command `nats` reads for it.
-const PARAMETERS: [(&str, &str); 5] = [
-    ("credentials", "NATS_CREDS"),
-    ("nkey", "NATS_NKEY"),
-    ("ca", "NATS_CA"),
-    ("cert", "NATS_CERT"),
-    ("key", "NATS_KEY"),
+/// Parameters of the URL, each with the variable that the command `nats` reads for it.
+const PARAMETERS: [(&str, Option<&str>); 7] = [
+    ("credentials", Some("NATS_CREDS")),
+    ("nkey", Some("NATS_NKEY")),
+    ("ca", Some("NATS_CA")),
+    ("cert", Some("NATS_CERT")),
+    ("key", Some("NATS_KEY")),
+    ("tls_first", None),
+    ("inbox_prefix", None),
 ];
 
 /// The parts of a URL.
@@ -27,18 +31,12 @@ const PARAMETERS: [(&str, &str); 5] = [
 pub(crate) struct Settings {
     pub(crate) servers: Vec<ServerAddr>,
     pub(crate) bucket: String,
+    pub(crate) tls_first: bool,
+    inbox_prefix: Option<String>,
     login: Option<Login>,
     ca: Option<PathBuf>,
     /// Certificate and private key of the client.
     certificate: Option<(PathBuf, PathBuf)>,
-}
-
-#[derive(Debug, PartialEq)]
-enum Login {
-    Password(String, String),
-    Token(String),
-    Credentials(PathBuf),
-    NKey(PathBuf),
 }
 
 impl Settings {
@@ -49,30 +47,51 @@ impl Settings {
     }
 
     fn parts(url: &str, variable: impl Fn(&str) -> Option<String>) -> Result<Self, String> {
-        let (scheme, rest) = url.split_once("://").unwrap_or(("", url));
-        if !["nats", "tls"].contains(&scheme) {
-            return Err(format!("the scheme is {scheme:?}"));
+        let (mut servers, mut user, mut bucket, mut query) = (Vec::new(), "", "", "");
+        for url in urls(url) {
+            let (scheme, rest) = split_scheme(url).ok_or("the scheme is neither nats nor tls")?;
+            let (place, own_query) = rest.split_once('?').unwrap_or((rest, ""));
+            if own_query.contains('@') {
+                return Err(
+                    "it has @ after ?; write ? as %3F in a password, and @ as %40 in the name of a file"
+                        .to_owned(),
+                );
+            }
+            let (own_user, place) = place.rsplit_once('@').unwrap_or(("", place));
+            let (hosts, own_bucket) = place.split_once('/').unwrap_or((place, ""));
+            user = shared("logins", user, own_user)?;
+            bucket = shared("buckets", bucket, own_bucket)?;
+            query = shared("parameters", query, own_query)?;
+            for host in hosts.split(',') {
+                let number = servers.len() + 1;
+                let invalid = || format!("server {number} is not HOST or HOST:PORT");
+                servers.push(server(scheme, host.trim()).ok_or_else(invalid)?);
+            }
         }
-        let (place, query) = rest.split_once('?').unwrap_or((rest, ""));
-        let (user, place) = place.rsplit_once('@').map_or((None, place), |(user, place)| (Some(user), place));
-        let (hosts, bucket) = place.split_once('/').unwrap_or((place, ""));
         let given = parameters(query)?;
-        let login = Login::only(user.map(user_and_password).transpose()?, |name| given.get(name).cloned())?;
+        let user = (!user.is_empty()).then(|| user_and_password(user)).transpose()?;
+        let login = Login::only(user, |name| given.get(name).cloned())?;
         let variable_of = |name: &str| {
             let (_, variable_name) = PARAMETERS.iter().find(|(parameter, _)| *parameter == name)?;
-            variable(variable_name)
+            variable_name.and_then(&variable)
         };
         let login = match login {
             None => {
                 let user = variable("NATS_USER").map(|user| (user, variable("NATS_PASSWORD")));
-                Login::only(user, variable_of)?
+                let token = variable("NATS_TOKEN").map(|token| Login::Token(token.trim().to_owned()));
+                Login::only(user, variable_of)?.or(token)
             }
             login => login,
         };
         let file = |name| given.get(name).cloned().or_else(|| variable_of(name)).map(PathBuf::from);
         Ok(Self {
-            servers: hosts.split(',').map(|host| server(scheme, host)).collect::<Result<_, _>>()?,
+            servers,
             bucket: bucket_name(bucket)?,
+            tls_first: given
+                .get("tls_first")
+                .map_or(Ok(false), |value| value.parse())
+                .map_err(|_| "`tls_first` is neither true nor false")?,
+            inbox_prefix: given.get("inbox_prefix").map(|prefix| inbox_prefix(prefix)).transpose()?,
             login,
             ca: file("ca"),
             certificate: match (file("cert"), file("key")) {
@@ -85,18 +104,14 @@ impl Settings {
 
     /// Returns the options of the client, after reading the files.
     pub(crate) fn options(&self) -> Result<ConnectOptions, NatsError> {
-        let options = ConnectOptions::new().name("hollowcast");
-        let mut options = match &self.login {
-            None => options,
-            Some(Login::Password(user, password)) => {
-                options.user_and_password(user.clone(), password.clone())
-            }
-            Some(Login::Token(token)) => options.token(token.clone()),
-            Some(Login::Credentials(path)) => {
-                with_file("credentials", path, |path| options.credentials(&read_to_string(path)?))?
-            }
-            Some(Login::NKey(path)) => options.nkey(with_file("nkey", path, read_seed)?),
-        };
+        let options = self.login.clone().map(Login::options).transpose()?;
+        let mut options = options.unwrap_or_default().name("hollowcast");
+        if self.tls_first {
+            options = options.tls_first();
+        }
+        if let Some(prefix) = &self.inbox_prefix {
+            options = options.custom_inbox_prefix(prefix);
+        }
         // The client opens these files for each connection, and its errors do not name them.
         if let Some(ca) = &self.ca {
             with_file("ca", ca, |path| File::open(path))?;
@@ -111,43 +126,46 @@ impl Settings {
     }
 }
 
-impl Login {
-    /// Returns the login of a source, which may have only one.
-    fn only(
-        user: Option<(String, Option<String>)>,
-        file: impl Fn(&str) -> Option<String>,
-    ) -> Result<Option<Self>, String> {
-        let user = user.map(|(user, password)| match password {
-            Some(password) => Self::Password(user, password),
-            None => Self::Token(user),
-        });
-        let credentials = file("credentials").map(|path| Self::Credentials(path.into()));
-        let key = file("nkey").map(|path| Self::NKey(path.into()));
-        let mut logins = [user, credentials, key].into_iter().flatten();
-        match (logins.next(), logins.next()) {
-            (login, None) => Ok(login),
-            _ => Err("it has several logins: choose between user, credentials file and NKey".to_owned()),
+/// Splits a list of URLs. Commas that no scheme follows separate hosts, or belong to a password.
+fn urls(list: &str) -> Vec<&str> {
+    let (mut urls, mut start) = (Vec::new(), 0);
+    for (comma, _) in list.match_indices(',') {
+        if split_scheme(&list[comma + 1..]).is_some() {
+            urls.push(&list[start..comma]);
+            start = comma + 1;
         }
+    }
+    urls.push(&list[start..]);
+    urls
+}
+
+fn split_scheme(url: &str) -> Option<(&str, &str)> {
+    url.trim().split_once("://").filter(|(scheme, _)| ["nats", "tls"].contains(scheme))
+}
+
+/// Returns a part that applies to all URLs of a list. Each of them may repeat it or leave it out.
+fn shared<'a>(what: &str, earlier: &'a str, own: &'a str) -> Result<&'a str, String> {
+    match (earlier, own) {
+        ("", part) | (part, "") => Ok(part),
+        _ if earlier == own => Ok(own),
+        _ => Err(format!("the URLs of the list have different {what}")),
     }
 }
 
 fn parameters(query: &str) -> Result<BTreeMap<&str, String>, String> {
-    // The part before the @ may be a password, which no error may show.
-    if query.contains('@') {
-        return Err(
-            "it has @ after ?; write ? as %3F in a password, and @ as %40 in the name of a file".to_owned()
-        );
-    }
     let pairs = query.split('&').filter(|pair| !pair.is_empty());
-    let parameter = |pair| {
+    let parameter = |(pair, number): (_, u32)| {
         let (name, value) = str::split_once(pair, '=').unwrap_or((pair, ""));
         if !PARAMETERS.iter().any(|(known, _)| *known == name) {
             let known = PARAMETERS.map(|(known, _)| known).join(", ");
-            return Err(format!("the parameter `{name}` does not exist, only {known}"));
+            // Any other may be a token, or the rest of a password with an &.
+            let is_name = number == 1 && !value.trim_matches('=').is_empty();
+            let name = if is_name { format!("`{name}`") } else { format!("at position {number}") };
+            return Err(format!("the parameter {name} does not exist, only {known}"));
         }
-        if value.is_empty() { Err(format!("`{name}` names no file")) } else { Ok((name, decoded(value)?)) }
+        if value.is_empty() { Err(format!("`{name}` has no value")) } else { Ok((name, decoded(value)?)) }
     };
-    pairs.map(parameter).collect()
+    pairs.zip(1..).map(parameter).collect()
 }
 
 fn user_and_password(text: &str) -> Result<(String, Option<String>), String> {
@@ -161,10 +179,11 @@ fn decoded(text: &str) -> Result<String, String> {
     Ok(decoded.map_err(|_| "the bytes after a % are not UTF-8".to_owned())?.into_owned())
 }
 
-fn server(scheme: &str, host: &str) -> Result<ServerAddr, String> {
+fn server(scheme: &str, host: &str) -> Option<ServerAddr> {
+    // The client would take `host&token=…` for a name, which messages show.
+    let is_plain = host.chars().all(|character| character.is_alphanumeric() || ".-_:[]".contains(character));
     let server = format!("{scheme}://{host}").parse::<ServerAddr>();
-    let server = server.ok().filter(|server| !server.host().is_empty());
-    server.ok_or_else(|| format!("{host:?} is not HOST or HOST:PORT"))
+    server.ok().filter(|server| is_plain && !server.host().is_empty())
 }
 
 fn bucket_name(name: &str) -> Result<String, String> {
@@ -172,25 +191,16 @@ fn bucket_name(name: &str) -> Result<String, String> {
     match name {
         "" => Ok(DEFAULT_BUCKET.to_owned()),
         name if name.bytes().all(is_valid) => Ok(name.to_owned()),
-        _ => Err(format!("the bucket {name:?} has characters other than letters, digits, - and _")),
+        _ => Err("the bucket has characters other than letters, digits, - and _".to_owned()),
     }
 }
 
-fn with_file<T>(
-    parameter: &'static str,
-    path: &Path,
-    read: impl FnOnce(&Path) -> io::Result<T>,
-) -> Result<T, NatsError> {
-    read(path).map_err(|source| NatsError::File { parameter, path: path.to_owned(), source })
-}
-
-/// Reads the seed of a user. Some tools write comments around it.
-fn read_seed(path: &Path) -> io::Result<String> {
-    let text = read_to_string(path)?;
-    let seed = text.lines().map(str::trim).find(|line| line.starts_with("SU"));
-    let none =
-        || io::Error::new(io::ErrorKind::InvalidData, "no line begins with SU, like the seed of a user");
-    Ok(seed.ok_or_else(none)?.to_owned())
+fn inbox_prefix(prefix: &str) -> Result<String, &'static str> {
+    let is_valid = |byte: u8| byte.is_ascii_graphic() && !b"*>\"\\".contains(&byte);
+    let is_subject = prefix.split('.').all(|token| !token.is_empty() && token.bytes().all(is_valid));
+    is_subject
+        .then(|| prefix.to_owned())
+        .ok_or("`inbox_prefix` is not a subject without wildcards, such as _INBOX_shop")
 }
 
 #[cfg(test)]
@@ -248,15 +258,21 @@ mod tests {
     #[test]
     fn errors_name_the_invalid_part_and_hide_passwords() {
         let cases = [
-            ("http://a", "\"http\""),
+            ("http://a", "scheme"),
             ("nats://", "HOST:PORT"),
-            ("nats://a:port", "\"a:port\""),
-            ("nats://a/b/c", "\"b/c\""),
+            ("nats://a,b:port", "server 2"),
+            ("nats://a/b/c", "the bucket"),
+            ("nats://a?secret==", "position 1"),
+            ("nats://a?nkey=x&secret=y", "position 2"),
+            ("nats://a?tls_first=secret", "neither true nor false"),
+            ("nats://a?inbox_prefix=secret.>", "wildcards"),
+            ("nats://ann:secret@a,nats://bo:secret@b", "different logins"),
+            ("nats://a/x,nats://b/y", "different buckets"),
             ("nats://a?credential=x", "`credential` does not exist, only credentials, nkey, ca, cert, key"),
-            ("nats://a?ca=", "`ca` names no file"),
+            ("nats://a?ca=", "`ca` has no value"),
             ("nats://a?cert=x", "`cert` and `key`"),
             ("nats://ann:secret@a?nkey=x", "several logins"),
-            ("nats://ann:secret@a:b", "\"a:b\""),
+            ("nats://ann:secret@a:b", "server 1"),
             ("ann:secret@a", "scheme"),
             ("nats://ann:secret?x@a", "expected nats://"),
             ("nats://a?password=secret", "`password` does not exist"),
@@ -265,6 +281,38 @@ mod tests {
             let error = parse(url, &[]).expect_err(url).to_string();
             assert!(error.contains(part), "{url}: {error}");
             assert!(!error.contains("secret"), "{url}: {error}");
+        }
+    }
+
+    #[test]
+    fn a_list_of_urls_equals_a_list_of_hosts() {
+        let expected = parse("tls://ann:p,w@a,b:1/prices?ca=x", &[]).unwrap();
+        assert_eq!(expected.login, Some(Login::Password("ann".into(), "p,w".into())));
+        for list in [
+            "tls://ann:p,w@a,tls://b:1/prices?ca=x",
+            "tls://ann:p,w@a/, tls://ann:p,w@b:1/prices?ca=x\n",
+            "tls://a/prices?ca=x,tls://ann:p,w@b:1/prices?ca=x",
+        ] {
+            assert_eq!(parse(list, &[]).unwrap(), expected, "{list}");
+        }
+    }
+
+    #[test]
+    fn the_token_of_the_environment_comes_last() {
+        let environment = [("NATS_TOKEN", "t\n"), ("NATS_CREDS", "/c")];
+        assert_eq!(login("nats://a", &environment[..1]), Some(Login::Token("t".into())));
+        assert_eq!(login("nats://u@a", &environment[..1]), Some(Login::Token("u".into())));
+        assert_eq!(login("nats://a", &environment), Some(Login::Credentials("/c".into())));
+    }
+
+    #[test]
+    fn a_secret_in_place_of_its_file_is_not_shown() {
+        for variable in ["NATS_CREDS", "NATS_NKEY", "NATS_CA"] {
+            for value in ["SUAsecret", "-----BEGIN X-----\nsecret/a.b\n-----END X-----", "eyJ.secret.c"] {
+                let error = parse("nats://a", &[(variable, value)]).unwrap().options().unwrap_err();
+                let shown = format!("{error} {error:?}");
+                assert!(shown.contains("not its content") && !shown.contains("secret"), "{shown}");
+            }
         }
     }
 

@@ -35,6 +35,17 @@ async fn a_refused_connection_fails_announcements_at_once() {
 }
 
 #[tokio::test]
+async fn a_flush_does_not_wait_for_servers_that_refuse_connections() {
+    let free =
+        TcpListener::bind("127.0.0.1:0").and_then(|listener| listener.local_addr()).expect("a free port");
+    let bus = open(free);
+    bus.flush().await.expect("nothing is queued");
+    announce(&bus, PATIENCE).await;
+    let flushed = tokio::time::timeout(Duration::ZERO, bus.flush()).await;
+    flushed.expect("the bus gives up").expect_err("the announcement is still queued");
+}
+
+#[tokio::test]
 async fn a_silent_server_delays_only_the_first_announcement() {
     let listener = TcpListener::bind("127.0.0.1:0").expect("binds");
     let bus = open(listener.local_addr().expect("an address"));

@@ -9,6 +9,9 @@ use serde_json::Value;
 use crate::installation::folder_of;
 use crate::ports::free_address;
 use crate::process::{Process, Ready};
+use crate::{Polling, Signal};
+
+const CONFIGURATION: &str = "server.conf";
 
 /// A NATS server with `JetStream`.
 #[derive(Debug)]
@@ -22,10 +25,30 @@ pub struct NatsServer {
 impl NatsServer {
     /// Starts a server.
     pub async fn start() -> anyhow::Result<Self> {
-        Self::start_with(&[]).await
+        Self::configured("").await
     }
 
-    async fn start_with(arguments: &[String]) -> anyhow::Result<Self> {
+    /// Starts a server with this text as its configuration file.
+    pub async fn configured(configuration: &str) -> anyhow::Result<Self> {
+        Self::start_with(configuration, &[]).await
+    }
+
+    /// Replaces the configuration, and waits until the server has reloaded it.
+    pub async fn reload(&self, configuration: &str) -> anyhow::Result<()> {
+        let reloads = || self.process.log().map(|log| log.matches("Reloaded server configuration").count());
+        let before = reloads()?;
+        std::fs::write(self.process.folder().join(CONFIGURATION), configuration)?;
+        self.process.signal(Signal::HUP)?;
+        let reloaded = Polling::every_ms(20).until(async || {
+            ensure!(reloads()? > before, "the server has not reloaded:\n{}", self.process.recent_log()?);
+            Ok(())
+        });
+        reloaded.await
+    }
+
+    async fn start_with(configuration: &str, arguments: &[String]) -> anyhow::Result<Self> {
+        let folder = tempfile::tempdir()?;
+        std::fs::write(folder.path().join(CONFIGURATION), configuration)?;
         let (address, monitor) = (free_address(), free_address());
         let mut command = Command::new(folder_of("nats-server")?.join("nats-server"));
         command.args([
@@ -36,9 +59,9 @@ impl NatsServer {
             "-m",
             &monitor.port().to_string(),
         ]);
-        command.args(["-js", "-sd", "."]).args(arguments);
+        command.args(["-js", "-sd", ".", "-c", CONFIGURATION]).args(arguments);
         let ready = Ready::Answers(format!("http://{monitor}/healthz"));
-        let process = Process::start("nats-server", tempfile::tempdir()?, command, ready).await?;
+        let process = Process::start("nats-server", folder, command, ready).await?;
         Ok(Self { process, address, monitor })
     }
 
@@ -71,13 +94,18 @@ pub struct NatsCluster {
 impl NatsCluster {
     /// Starts the servers.
     pub async fn start() -> anyhow::Result<Self> {
+        Self::configured("").await
+    }
+
+    /// Starts the servers, each with this text as its configuration file.
+    pub async fn configured(configuration: &str) -> anyhow::Result<Self> {
         let clusters = [free_address(), free_address(), free_address()];
         let routes = clusters.map(|address| format!("nats://{address}")).join(",");
         let start = async |node: usize| {
             let [name, cluster] = [format!("node-{node}"), format!("nats://{}", clusters[node])];
             let options =
                 ["--name", &name, "--cluster_name", "test", "--cluster", &cluster, "--routes", &routes];
-            NatsServer::start_with(&options.map(ToOwned::to_owned)).await
+            NatsServer::start_with(configuration, &options.map(ToOwned::to_owned)).await
         };
         let (first, second, third) = tokio::try_join!(start(0), start(1), start(2))?;
         Ok(Self { nodes: [first, second, third] })
