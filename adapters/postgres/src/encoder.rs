@@ -2,7 +2,6 @@
 
 use std::borrow::Cow;
 use std::error::Error;
-use std::str::FromStr;
 
 use hollowcast::schema::{Field, FieldKind, Logical, StructDefinition, Type};
 use hollowcast::wire::{
@@ -11,9 +10,9 @@ use hollowcast::wire::{
 use hollowcast::{Result, Schema};
 
 use crate::field_type::{FieldType, Spelling};
-use crate::invalid;
 use crate::mapping::{MappedTable, field_of};
 use crate::text::{self, Token};
+use crate::{invalid, scalar};
 
 /// The reason why a value does not fit its field.
 type Fault = Box<dyn Error + Send + Sync>;
@@ -48,6 +47,8 @@ pub(crate) struct Target {
     group: Option<StructDefinition>,
     field: Field,
     offset: u32,
+    /// The type of the field, or of its elements.
+    value_type: Type,
     element: ElementSize,
 }
 
@@ -75,6 +76,7 @@ impl Encoder {
                 group,
                 field: field.clone(),
                 offset: *offset,
+                value_type: value_type.innermost().clone(),
                 element,
             }
         });
@@ -138,7 +140,7 @@ impl Target {
             if let Some(group) = &self.group {
                 builder.select_arm(root, group, &self.field);
             }
-            builder.set_bits(root, &self.field, self.bits(text)?);
+            builder.set_bits(root, &self.field, scalar::bits(&self.value_type, text)?);
             return Ok(());
         }
         let pointer = builder.pointer(root, self.offset);
@@ -192,7 +194,7 @@ impl Target {
                 Type::Text | Type::Data => {
                     self.set_pointer(builder, builder.element_pointer(list, at), value)?;
                 }
-                _ => builder.set_element(list, at, self.bits(value)?),
+                _ => builder.set_element(list, at, scalar::bits(&self.value_type, value)?),
             }
         }
         Ok(())
@@ -229,31 +231,6 @@ impl Target {
             }
         }
         Ok(())
-    }
-
-    fn bits(&self, text: &str) -> Result<u64, Fault> {
-        fn read<T: FromStr>(text: &str, bits: impl Fn(T) -> u64) -> Option<u64> {
-            text.parse().ok().map(bits)
-        }
-
-        let stored = self.kind.stored.innermost();
-        let bits = match stored {
-            Type::Bool => {
-                ["f", "t", "false", "true"].iter().position(|word| *word == text).map(|at| at as u64 % 2)
-            }
-            Type::Int8 => read(text, |value: i8| value.cast_unsigned().into()),
-            Type::Int16 => read(text, |value: i16| value.cast_unsigned().into()),
-            Type::Int32 => read(text, |value: i32| value.cast_unsigned().into()),
-            Type::Int64 => read(text, i64::cast_unsigned),
-            Type::UInt8 => read(text, |value: u8| value.into()),
-            Type::UInt16 => read(text, |value: u16| value.into()),
-            Type::UInt32 => read(text, |value: u32| value.into()),
-            Type::UInt64 => read(text, |value: u64| value),
-            Type::Float32 => read(text, |value: f32| value.to_bits().into()),
-            Type::Float64 => read(text, f64::to_bits),
-            _ => None,
-        };
-        bits.ok_or_else(|| format!("expected {stored}, found {text:.40}").into())
     }
 
     fn array_as_json(&self, text: &str) -> String {

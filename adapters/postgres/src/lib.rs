@@ -37,6 +37,7 @@ mod position;
 mod problems;
 mod progress;
 mod routine;
+mod scalar;
 mod setbacks;
 mod slot;
 mod source;

@@ -62,7 +62,7 @@ pub use source::Source;
 pub use table::{Delimiter, TextOptions};
 pub(crate) use table::{Expected, Remarks, first_rows};
 #[doc(hidden)]
-pub use {encode::ObjectEncoder, encode::encode_with_note, observe::ObjectObserver};
+pub use {encode::ObjectEncoder, encode::encode_with_note, encode::number_bits, observe::ObjectObserver};
 
 /// Receives the number of bytes that were read from a file since the last call. Compressed files count in their compressed size.
 pub type BytesRead<'a> = dyn Fn(u64) + Sync + 'a;

@@ -40,6 +40,7 @@ pub(crate) use restatement::Restatement;
 pub(crate) use restater::Restater;
 pub(super) use restater::{ChunkRestater, FileRestater};
 pub(crate) use scalar::bytes_of_base64;
+pub use scalar::number_bits;
 pub(super) use scalar::{cell_value, misfit, plain_bits};
 
 use super::BytesRead;

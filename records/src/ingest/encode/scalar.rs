@@ -15,9 +15,7 @@ impl Target<'_> {
     pub(super) fn bits(&self, value_type: &Type, value: Value<'_>) -> Result<u64, Fault> {
         let bits = match (value_type, value) {
             (Type::Enum(index), Value::Text(name)) => self.enumerant(*index, name),
-            (_, Value::Number(number)) => plain_bits(value_type, value)
-                .or_else(|| plain_bits(value_type, Value::Number(number.whole()?))),
-            _ => plain_bits(value_type, value),
+            _ => field_bits(value_type, value),
         };
         bits.ok_or_else(|| self.misfit(value_type, value))
     }
@@ -31,6 +29,25 @@ impl Target<'_> {
         };
         misfit(value_type, enumerants, value)
     }
+}
+
+/// Converts a number as in a CSV file, for sources in other crates. `value_type` must be the type of a data field.
+///
+/// # Errors
+///
+/// Fails if the text is no number that the type can hold.
+pub fn number_bits(value_type: &Type, text: &str) -> Result<u64, Fault> {
+    let value = Number::parse(text).map_or(Value::Text(text), Value::Number);
+    field_bits(value_type, value).ok_or_else(|| misfit(value_type, &[], value))
+}
+
+/// Like [`plain_bits`], but also takes `5.0` for an integer.
+#[inline]
+fn field_bits(value_type: &Type, value: Value<'_>) -> Option<u64> {
+    plain_bits(value_type, value).or_else(|| match value {
+        Value::Number(number) => plain_bits(value_type, Value::Number(number.whole()?)),
+        _ => None,
+    })
 }
 
 /// Returns the bits of `value` in a data field of type `value_type`, which is no enum; `None` for a value of another type.
