@@ -3,7 +3,7 @@
 use aws_lc_rs::digest;
 use der::asn1::{AnyRef, GeneralizedTime, ObjectIdentifier, UtcTime};
 use der::{Decode, Reader, SliceReader};
-use rustls::pki_types::UnixTime;
+use rustls::pki_types::{SignatureVerificationAlgorithm, UnixTime};
 
 const BOOLEAN: u8 = 0x01;
 const INTEGER: u8 = 0x02;
@@ -19,7 +19,8 @@ const KEY_USAGE: &str = "2.5.29.15";
 const ALTERNATIVE_NAMES: &str = "2.5.29.17";
 const BASIC_CONSTRAINTS: &str = "2.5.29.19";
 const NAME_CONSTRAINTS: &str = "2.5.29.30";
-const POLICIES: &str = "2.5.29.32";
+/// The distribution points of revocation lists, and the four extensions about policies. libpq ignores them too.
+const IGNORED: [&str; 5] = ["2.5.29.31", "2.5.29.32", "2.5.29.33", "2.5.29.36", "2.5.29.54"];
 const PURPOSES: &str = "2.5.29.37";
 const SERVER_PURPOSE: &str = "1.3.6.1.5.5.7.3.1";
 const RSA_PSS: &str = "1.2.840.113549.1.1.10";
@@ -52,7 +53,7 @@ struct Extension<'d> {
 pub(super) struct Certificate<'d> {
     pub(super) der: &'d [u8],
     pub(super) signed: Signed<'d>,
-    pub(super) is_version_1: bool,
+    is_version_1: bool,
     pub(super) serial: &'d [u8],
     pub(super) issuer: &'d [u8],
     pub(super) subject: &'d [u8],
@@ -100,25 +101,54 @@ impl<'d> Certificate<'d> {
         self.constraints().first().is_some_and(|flag| flag.is_true())
     }
 
-    /// Returns whether it may sign a certificate, with so many authorities between itself and the server.
+    /// Returns whether webpki takes it for the certificate of a server.
+    pub(super) fn is_ordinary(&self) -> bool {
+        !self.is_version_1 && !self.is_authority()
+    }
+
+    pub(super) fn is_self_issued(&self) -> bool {
+        self.subject == self.issuer
+    }
+
+    /// Returns whether libpq takes it for a root although it has no basic constraints.
+    pub(super) fn is_legacy_root(&self) -> bool {
+        self.is_self_issued()
+            && self.extension(BASIC_CONSTRAINTS).is_none()
+            && (self.is_version_1 || self.extension(KEY_USAGE).is_some())
+    }
+
+    pub(super) fn has_name_constraints(&self) -> bool {
+        self.extension(NAME_CONSTRAINTS).is_some()
+    }
+
+    pub(super) fn has_signed(
+        &self,
+        algorithms: &[&dyn SignatureVerificationAlgorithm],
+        content: &[u8],
+        signature: &[u8],
+    ) -> bool {
+        webpki::RawPublicKeyEntity::try_from(&self.public_key.into()).is_ok_and(|key| {
+            algorithms.iter().any(|algorithm| key.verify_signature(*algorithm, content, signature).is_ok())
+        })
+    }
+
+    /// Returns whether this authority may sign a certificate, with so many others between itself and the server.
     pub(super) fn may_issue(&self, between: usize) -> bool {
         let allows = |limit: &Value| u32::from_der(limit.whole).is_ok_and(|limit| between <= limit as usize);
         let signs = |usage: &[u8]| matches!(usage, [_, _, _, bits, ..] if bits & SIGNS_CERTIFICATES != 0);
-        self.is_authority()
-            && self.constraints().get(1).is_none_or(allows)
-            && self.extension(KEY_USAGE).is_none_or(signs)
+        self.constraints().get(1).is_none_or(allows) && self.extension(KEY_USAGE).is_none_or(signs)
     }
 
-    /// Returns whether it may be in the chain of a server, and has no limits that would go unchecked.
+    /// Returns whether its purposes allow it in the chain of a server.
     pub(super) fn may_serve(&self) -> bool {
-        self.extensions.iter().all(|extension| match &*extension.id {
-            PURPOSES => items(extension.content).is_some_and(|purposes| {
-                purposes.iter().any(|purpose| purpose.id().as_deref() == Some(SERVER_PURPOSE))
-            }),
-            KEY_USAGE | ALTERNATIVE_NAMES | BASIC_CONSTRAINTS | POLICIES => true,
-            NAME_CONSTRAINTS => false,
-            _ => !extension.is_critical,
-        })
+        let is_server = |purpose: &Value| purpose.id().as_deref() == Some(SERVER_PURPOSE);
+        self.extension(PURPOSES).is_none_or(|purposes| items(purposes).iter().flatten().any(is_server))
+    }
+
+    pub(super) fn unknown_critical_extension(&self) -> Option<&str> {
+        let checked = [KEY_USAGE, ALTERNATIVE_NAMES, BASIC_CONSTRAINTS, NAME_CONSTRAINTS, PURPOSES];
+        let critical = self.extensions.iter().filter(|extension| extension.is_critical);
+        critical.map(|extension| &*extension.id).find(|id| !checked.contains(id) && !IGNORED.contains(id))
     }
 
     /// Returns the DNS names and the IP addresses; `None` if they are malformed.
@@ -194,6 +224,10 @@ impl<'d> RevocationList<'d> {
 }
 
 impl<'d> Signed<'d> {
+    pub(super) fn uses_one_of(&self, algorithms: &[&dyn SignatureVerificationAlgorithm]) -> bool {
+        algorithms.iter().any(|algorithm| *algorithm.signature_alg_id() == *self.algorithm.content)
+    }
+
     /// Also returns the signed fields.
     fn parse(der: &'d [u8]) -> Option<(Self, Vec<Value<'d>>)> {
         let [content, algorithm, signature] = items(der)?[..] else { return None };

@@ -141,6 +141,8 @@ impl Hosts {
         ensure!(peer.is_none(), "requirepeer (PGREQUIREPEER) works only on a Unix socket");
         let plain = async |stream| login.run(Session::new(Box::new(stream)), None).await;
         let is_rejected = |error: &anyhow::Error| code_of(error) == Some(REJECTED);
+        // Named files must be usable even if the server has no TLS. Those in ~/.postgresql may be meant for another one.
+        let files = tls.names_files().then(|| tls.read_files()).transpose()?;
         let mut rejection = None;
         if matches!(tls.mode, "disable" | "allow") {
             match plain(tcp.open(address).await?).await {
@@ -156,7 +158,8 @@ impl Hosts {
                 None => bail!("the server has no TLS, but {} is {}", tls.mode_origin, tls.mode),
             };
         }
-        let failure = match tls.start(stream, &login.host.name).await {
+        let files = files.map_or_else(|| tls.read_files(), Ok)?;
+        let failure = match tls.start(stream, &login.host.name, files).await {
             Ok((socket, channel)) => match login.run(Session::new(socket), Some(channel)).await {
                 // With TLS 1.3, the server refuses a client certificate only after the handshake.
                 Err(error) if is_rejected(&error) || error.is::<std::io::Error>() => error,

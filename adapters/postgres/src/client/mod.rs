@@ -4,6 +4,7 @@
 //! itself would have to be installed beside the program.
 
 mod account;
+mod authorities;
 mod certificate;
 mod hosts;
 mod login;
@@ -36,7 +37,7 @@ pub fn parse_untrusted(kind: &str, input: &[u8]) -> Option<()> {
         "list" => certificate::RevocationList::parse(input).map(drop),
         _ => {
             let found = certificate::Certificate::parse(input)?;
-            let _ = (found.is_valid_at(now), found.may_issue(1), found.may_serve());
+            let _ = (found.is_valid_at(now), found.may_issue(1), found.may_serve(), found.is_authority());
             let _ = (found.alternative_names(), found.common_name(), found.end_point_hash());
             Some(())
         }

@@ -1,14 +1,15 @@
 //! Encrypts a connection. Files are read each time, so renewed certificates need no restart.
 
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Once};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use bytes::BytesMut;
 use postgres_protocol::message::frontend;
 use rustls::client::ResolvesClientCert;
-use rustls::crypto::CryptoProvider;
+use rustls::crypto::aws_lc_rs::default_provider;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, CertificateRevocationListDer, PrivateKeyDer, ServerName};
 use rustls::sign::CertifiedKey;
@@ -19,10 +20,11 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
 use super::account;
-use super::certificate::Certificate;
+use super::authorities::Authorities;
+use super::certificate::{Certificate, RevocationList};
 use super::parameters::Parameters;
 use super::socket::Socket;
-use super::trust::{Authorities, Trust};
+use super::trust::Trust;
 
 const PROTOCOL: &[u8] = b"postgresql";
 
@@ -40,6 +42,13 @@ pub(super) struct TlsOptions {
     /// `PGSSLCERT` is often set to a missing file, to turn the default off.
     may_lack_certificate: bool,
     key: Option<PathBuf>,
+    any_host_warning: Once,
+}
+
+/// The content of the files that a handshake needs.
+pub(super) struct TlsFiles {
+    authorities: Option<Authorities>,
+    key: Option<Arc<CertifiedKey>>,
 }
 
 /// What a login needs to know of the handshake.
@@ -86,7 +95,27 @@ impl TlsOptions {
             certificate: path("sslcert"),
             may_lack_certificate: given.is_from_variable("sslcert"),
             key: path("sslkey"),
+            any_host_warning: Once::new(),
         })
+    }
+
+    /// Returns whether the configuration names files, and allows the TLS that they are for.
+    pub(super) fn names_files(&self) -> bool {
+        let paths = [&self.root, &self.revoked, &self.revoked_folder, &self.certificate];
+        self.mode != "disable" && paths.iter().any(|path| path.is_some())
+    }
+
+    pub(super) fn read_files(&self) -> Result<TlsFiles> {
+        let authorities = self.authorities()?;
+        if self.mode == "verify-ca" && authorities.as_ref().is_some_and(|trusted| trusted.roots.is_empty()) {
+            self.any_host_warning.call_once(|| {
+                tracing::warn!(
+                    "sslmode=verify-ca without sslrootcert accepts a certificate of a public authority for any host; \
+                     set sslmode=verify-full"
+                );
+            });
+        }
+        Ok(TlsFiles { authorities, key: self.certified_key()? })
     }
 
     /// Asks the server for TLS.
@@ -105,15 +134,19 @@ impl TlsOptions {
         }
     }
 
-    pub(super) async fn start(&self, stream: TcpStream, host: &str) -> Result<(Box<dyn Socket>, Channel)> {
-        let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
+    pub(super) async fn start(
+        &self,
+        stream: TcpStream,
+        host: &str,
+        files: TlsFiles,
+    ) -> Result<(Box<dyn Socket>, Channel)> {
+        let provider = Arc::new(default_provider());
         let trust = Trust {
-            authorities: self.authorities()?,
+            authorities: files.authorities,
             host: (self.mode == "verify-full").then(|| host.to_owned()),
             algorithms: provider.signature_verification_algorithms,
         };
-        let identity =
-            Arc::new(Identity { key: self.certified_key(&provider)?, is_sent: AtomicBool::new(false) });
+        let identity = Arc::new(Identity { key: files.key, is_sent: AtomicBool::new(false) });
         let mut configuration = ClientConfig::builder_with_provider(provider)
             .with_protocol_versions(&self.versions)?
             .dangerous()
@@ -144,7 +177,7 @@ impl TlsOptions {
         let is_system = self.root.as_deref() == Some(Path::new("system"));
         let roots = match self.root.clone().or_else(|| account::in_home(".postgresql/root.crt")) {
             Some(_) if is_system => rustls_native_certs::load_native_certs().certs,
-            Some(path) => read_all("sslrootcert", &path)?,
+            Some(path) => read_certificates("sslrootcert", &path)?,
             None if self.mode.starts_with("verify-") => Vec::new(),
             None => {
                 let has_lists = self.revoked.is_some() || self.revoked_folder.is_some();
@@ -169,17 +202,17 @@ impl TlsOptions {
         } else if files.is_empty() && !roots.is_empty() && !is_system {
             files.extend(account::in_home(".postgresql/root.crl"));
         }
-        let lists = files.iter().map(|path| read_all::<CertificateRevocationListDer>("sslcrl", path));
+        let lists = files.iter().map(|path| read_revocations(path));
         Ok(Some(Authorities { roots, revocations: lists.collect::<Result<Vec<_>>>()?.concat() }))
     }
 
-    fn certified_key(&self, provider: &CryptoProvider) -> Result<Option<Arc<CertifiedKey>>> {
+    fn certified_key(&self) -> Result<Option<Arc<CertifiedKey>>> {
         let path = self.certificate.clone().or_else(|| account::in_home(".postgresql/postgresql.crt"));
         let path = path.filter(|path| {
-            self.certificate_mode != "disable" && (path.exists() || !self.may_lack_certificate)
+            self.certificate_mode != "disable" && !(self.may_lack_certificate && is_missing(path))
         });
         let Some(path) = path else { return Ok(None) };
-        let chain: Vec<CertificateDer> = read_all("sslcert", &path)?;
+        let chain = read_certificates("sslcert", &path)?;
         let path = self.key.clone().or_else(|| account::in_home(".postgresql/postgresql.key"));
         let path = path.context("the client certificate has no key; set sslkey")?;
         let (content, shown) = (account::read_private("sslkey", &path)?, path.display());
@@ -188,7 +221,7 @@ impl TlsOptions {
             "the sslkey {shown} is encrypted, and sslpassword is not supported; decrypt it with openssl pkey"
         );
         let key = PrivateKeyDer::from_pem_slice(&content).ok().or_else(|| content.try_into().ok());
-        let key = key.and_then(|key| provider.key_provider.load_private_key(key).ok());
+        let key = key.and_then(|key| default_provider().key_provider.load_private_key(key).ok());
         let key = key.with_context(|| {
             format!("the sslkey {shown} is no key for RSA from 2048 bits, ECDSA or Ed25519")
         })?;
@@ -200,6 +233,24 @@ impl TlsOptions {
         );
         Ok(Some(Arc::new(CertifiedKey::new(chain, key))))
     }
+}
+
+fn is_missing(path: &Path) -> bool {
+    path.metadata().is_err_and(|error| matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory))
+}
+
+fn read_certificates(parameter: &str, path: &Path) -> Result<Vec<CertificateDer<'static>>> {
+    let all: Vec<CertificateDer> = read_all(parameter, path)?;
+    let is_sound = all.iter().all(|der| Certificate::parse(der).is_some());
+    ensure!(is_sound, "the {parameter} {} has a malformed certificate", path.display());
+    Ok(all)
+}
+
+fn read_revocations(path: &Path) -> Result<Vec<CertificateRevocationListDer<'static>>> {
+    let all: Vec<CertificateRevocationListDer> = read_all("sslcrl", path)?;
+    let is_sound = all.iter().all(|der| RevocationList::parse(der).is_some());
+    ensure!(is_sound, "the sslcrl {} has a malformed or partial list; use a complete one", path.display());
+    Ok(all)
 }
 
 /// Reads a PEM file, which must have at least one item.

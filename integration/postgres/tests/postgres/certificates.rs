@@ -139,6 +139,7 @@ fn modes_default_files_and_revocations_are_obeyed() {
             ("PGSSLMINPROTOCOLVERSION=TLSv1.3; URL?sslmode=require", "handshake"),
             ("URL?sslmode=verify-full&sslrootcert=ca.crt", "not for the host 127.0.0.1"),
             ("URL?sslmode=verify-ca", "no trusted authority"),
+            ("URL?sslmode=verify-ca", "for any host"),
             ("URL?sslrootcert=stranger.crt", "no trusted authority"),
             ("PGSSLCRL=lists/revoked.crl; URL?sslmode=require&sslrootcert=ca.crt", "revoked"),
             ("PGSSLCRLDIR=lists; URL?sslmode=require&sslrootcert=ca.crt", "revoked"),
@@ -161,6 +162,32 @@ fn modes_default_files_and_revocations_are_obeyed() {
         admit(&mut server, "hostnossl all all 127.0.0.1/32 trust").await?;
         clients.both_connect("URL")?;
         clients.both_refuse("URL?sslmode=require", "no pg_hba.conf entry")
+    });
+}
+
+#[test]
+fn an_unusable_file_never_turns_tls_off() {
+    with_servers(async {
+        let mut server = Server::start(&[]).await?;
+        let site = Site::on(&server, ITEMS)?;
+        let clients = Clients { site: &site, port: server.port() };
+        clients.ours("URL?sslrootcert=missing", Some("cannot read the sslrootcert"))?;
+        let commands = r"root ca ca; issue server db ca ''; touch empty; sed 3d ca.crt > cut.crt
+            sed 's/CERTIFICATE/X509 CRL/' ca.crt > wrong.crl";
+        certify(&mut server, &site, commands, "host all all 127.0.0.1/32 trust").await?;
+        for (case, reason) in [
+            ("PGSSLROOTCERT=empty; URL", "no PEM file"),
+            ("URL?sslmode=allow&sslrootcert=missing", "cannot read the sslrootcert"),
+            ("URL?sslrootcert=cut.crt", "malformed certificate"),
+            ("URL?sslrootcert=ca.crt&sslcrl=wrong.crl", "malformed or partial list"),
+            ("URL?sslrootcert=ca.crt&sslcrldir=missing", "cannot read the sslcrldir"),
+            ("URL?sslcert=server.crt&sslkey=ca.key", "does not belong"),
+            ("PGSSLCERT=empty; URL", "no PEM file"),
+        ] {
+            clients.ours(case, Some(reason))?;
+        }
+        clients.both_connect("PGSSLCERT=missing; URL")?;
+        clients.both_connect("URL?sslmode=disable&sslrootcert=missing")
     });
 }
 
