@@ -85,6 +85,8 @@ check_chart() {
     local minimal=(--values "$chart/ci/minimal-values.yaml")
     refuses "url is missing"
     refuses "image is missing"
+    refuses "bus must begin with" "${minimal[@]}" --set bus=amqp://ann:secret@host
+    refuses "url must begin with" "${minimal[@]}" --set url=nats://ann:secret@host
     refuses "'replica'" "${minimal[@]}" --set reader.replica=2
     refuses "/reader/replicas" "${minimal[@]}" --set reader.replicas=many
     refuses "producer.config.source is missing" "${minimal[@]}" --set producer.enabled=true

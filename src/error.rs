@@ -1,6 +1,12 @@
 //! The error type of the library.
 
+mod redaction;
+
 use std::fmt;
+
+pub use redaction::without_secrets;
+#[doc(hidden)]
+pub use redaction::{redact, redact_quoted};
 
 use crate::advice::{Message, Wording};
 
@@ -102,20 +108,6 @@ impl Error {
     }
 }
 
-/// Returns a URL for messages, without its login and its query, which may contain secrets.
-#[must_use]
-pub fn without_secrets(url: &str) -> String {
-    let (scheme, rest) = url.split_at(url.find("://").map_or(0, |end| end + 3));
-    let (place, query) = rest.split_once('?').unwrap_or((rest, ""));
-    // The ? may be a part of a password.
-    if query.contains('@') {
-        return format!("{scheme}…");
-    }
-    let place = place.rsplit_once('@').map_or_else(|| place.to_owned(), |(_, host)| format!("…@{host}"));
-    let query = if query.is_empty() { "" } else { "?…" };
-    format!("{scheme}{place}{query}")
-}
-
 impl<E: Classify> From<E> for Error {
     fn from(error: E) -> Self {
         Self { kind: error.kind(), message: error.advised().map(Box::new), cause: Box::new(error) }
@@ -140,25 +132,5 @@ impl fmt::Debug for Error {
 impl std::error::Error for Error {
     fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
         self.cause.source()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn logins_and_queries_of_urls_are_hidden() {
-        for (url, shown) in [
-            ("nats://a:1,b/c", "nats://a:1,b/c"),
-            ("nats://ann:secret@a:1/c", "nats://…@a:1/c"),
-            ("kafka://ann:sec@ret@a", "kafka://…@a"),
-            ("az://c/p?sig=secret", "az://c/p?…"),
-            ("kafka://ann:sec?ret@a", "kafka://…"),
-            ("kafka://a?sasl.password=sec@ret", "kafka://…"),
-            ("ann:secret@a", "…@a"),
-        ] {
-            assert_eq!(without_secrets(url), shown);
-        }
     }
 }

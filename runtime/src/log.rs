@@ -1,8 +1,9 @@
 //! The log on standard error.
 
 use std::fmt::Display;
-use std::io::{IsTerminal, Stderr, stderr};
+use std::io::{self, IsTerminal, Write, stderr};
 
+use hollowcast::error::redact;
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::filter::LevelFilter;
 
@@ -56,7 +57,21 @@ fn parse(origin: &str, quiet: &str, filter: &str) -> Result<EnvFilter, Usage> {
     EnvFilter::try_new(format!("{quiet},{filter}")).map_err(|error| refuse(&error))
 }
 
-fn writer() -> Stderr {
+fn writer() -> Redacting {
     progress::clear();
-    stderr()
+    Redacting
+}
+
+/// Standard error without secrets. Each write is a whole event.
+struct Redacting;
+
+impl Write for Redacting {
+    fn write(&mut self, event: &[u8]) -> io::Result<usize> {
+        stderr().write_all(redact(&String::from_utf8_lossy(event)).as_bytes())?;
+        Ok(event.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        stderr().flush()
+    }
 }

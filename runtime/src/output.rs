@@ -40,8 +40,19 @@ pub fn print_to_reader(bytes: &[u8]) -> Result<bool> {
 /// Prints lines to standard error, with other control characters escaped. A failed write is ignored, because it cannot be reported anywhere.
 pub fn message(text: impl Display) {
     progress::clear();
-    let text: String = text.to_string().split('\n').map(|line| format!("{}\n", escaped(line))).collect();
+    let text: String =
+        redacted(&text.to_string()).split('\n').map(|line| format!("{}\n", escaped(line))).collect();
     let _ = io::stderr().write_all(text.as_bytes());
+}
+
+/// Hides the secrets in a message, which may quote the arguments and variables of this process.
+#[doc(hidden)]
+#[must_use]
+pub fn redacted(text: &str) -> String {
+    let variables =
+        std::env::vars_os().filter(|(name, _)| name.as_encoded_bytes().starts_with(b"HOLLOWCAST_"));
+    let given = std::env::args_os().chain(variables.map(|(_, value)| value));
+    hollowcast::error::redact_quoted(text, given.map(|value| value.to_string_lossy().into_owned()))
 }
 
 /// Prints one JSON value and a line break.

@@ -1,6 +1,6 @@
 //! The reasons why a call throws.
 
-use hollowcast::error::Classify;
+use hollowcast::error::{Classify, redact};
 use hollowcast::{Error, ErrorKind};
 use serde::Serialize;
 
@@ -20,7 +20,7 @@ pub(crate) struct Reason {
 impl Failure {
     #[cold]
     pub(crate) fn new(code: &'static str, message: impl ToString) -> Self {
-        Self(Box::new(Reason { code, message: message.to_string() }))
+        Self(Box::new(Reason { code, message: redact(&message.to_string()) }))
     }
 
     pub(crate) fn wrong_type(message: impl ToString) -> Self {

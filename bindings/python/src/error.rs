@@ -1,6 +1,6 @@
 //! Turns errors of the library into exceptions.
 
-use hollowcast::error::Classify;
+use hollowcast::error::{Classify, redact};
 use hollowcast::state::ForeignKey;
 use hollowcast::{Error, ErrorKind};
 use pyo3::prelude::*;
@@ -44,7 +44,8 @@ impl From<Failure> for PyErr {
             Failure::Python(error) => *error,
             Failure::Library(error) => Python::attach(|py| {
                 let part = error.downcast_ref::<ForeignKey>().map(ForeignKey::part);
-                let (kind, message) = (format!("{:?}", error.kind()), error.worded(keywords).to_string());
+                let (kind, message) =
+                    (format!("{:?}", error.kind()), redact(&error.worded(keywords).to_string()));
                 let exception = py.import("hollowcast._errors").and_then(|errors| match part {
                     Some(part) => errors.call_method1("foreign_key", (message, (part.index(), part.count()))),
                     None => errors.call_method1("exception", (kind, message)),

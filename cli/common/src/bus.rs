@@ -11,6 +11,9 @@ pub fn open_url(url: &str) -> Result<Arc<dyn Bus>> {
     match url.split_once("://").map_or("", |(scheme, _)| scheme) {
         "nats" | "tls" => nats(url),
         "kafka" => kafka(url),
+        scheme if !scheme.chars().all(char::is_alphanumeric) => {
+            Err(Usage("the URL of --bus must begin with nats://, tls:// or kafka://".to_owned()).into())
+        }
         // The rest of the URL may contain a password.
         scheme => {
             Err(Usage(format!("the URL of --bus has the scheme {scheme:?}: expected nats, tls or kafka"))

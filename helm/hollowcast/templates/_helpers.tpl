@@ -44,11 +44,23 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- mul ((.Values.reader.config.part).count | default 0) .Values.reader.replicas -}}
 {{- end -}}
 
+{{/* A URL for messages, without its login and its query. */}}
+{{- define "hollowcast.withoutSecrets" -}}
+{{- regexReplaceAll "[?].*" (regexReplaceAll "://.*@" (. | default "") "://") "" -}}
+{{- end -}}
+
 {{/* Refuses values that cannot work, and names all of them at once. */}}
 {{- define "hollowcast.check" -}}
 {{- $problems := list -}}
 {{- if and (not .Values.url) (or .Values.reader.enabled .Values.producer.enabled .Values.controller.enabled .Values.kv.feed.enabled) -}}
 {{- $problems = append $problems "url is missing: set it to your dataset, such as s3://acme-data/airports" -}}
+{{- end -}}
+{{- /* The error of a pattern in the schema would quote the value, which may contain a password. */ -}}
+{{- if not (regexMatch "^$|^(s3|gs|az|https?)://|^/" (.Values.url | default "")) -}}
+{{- $problems = append $problems "url must begin with s3://, gs://, az://, http://, https:// or /" -}}
+{{- end -}}
+{{- if not (regexMatch "^$|^(nats|tls|kafka)://" (.Values.bus | default "")) -}}
+{{- $problems = append $problems "bus must begin with nats://, tls:// or kafka://" -}}
 {{- end -}}
 {{- if not .Values.image -}}
 {{- $problems = append $problems (printf "image is missing: build it with the Dockerfile, and set its name, such as registry.example.com/hollowcast:%s" .Chart.AppVersion) -}}

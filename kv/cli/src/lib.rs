@@ -41,7 +41,7 @@ pub fn run_as_version(version: &'static str) -> ExitCode {
     let line: Vec<_> = env::args_os().collect();
     let arguments = help::parse(|| Arguments::command().version(version), GROUPS, &line)
         .and_then(|matches| Arguments::from_arg_matches(&matches));
-    let result = run_with(arguments.unwrap_or_else(|error| error.exit()));
+    let result = run_with(arguments.unwrap_or_else(|error| help::exit(&error)));
     progress::clear();
     ExitCode::from(result.unwrap_or_else(|error| {
         hollowcast_runtime::exit::print_error(&error);

@@ -2,6 +2,8 @@
 
 use std::fmt::Display;
 
+use hollowcast::error::redact;
+
 /// An error of a configuration, with its place.
 #[derive(Debug, thiserror::Error)]
 #[error("{place}: {reason}")]
@@ -15,6 +17,6 @@ impl ConfigurationError {
     /// Creates an error from the place of a setting and the reason why it is refused.
     #[must_use]
     pub fn new(place: impl Display, reason: impl Display) -> Self {
-        Self { place: place.to_string(), reason: reason.to_string() }
+        Self { place: redact(&place.to_string()), reason: redact(&reason.to_string()) }
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use hollowcast::error::redact_quoted;
 use toml::de::DeTable;
 use toml::{Table, Value};
 
@@ -19,9 +20,20 @@ pub(super) struct Setting {
 impl Setting {
     /// Returns the error that the value is wrong for this reason.
     pub(super) fn refusal(&self, reason: &str) -> ConfigurationError {
+        let name = self.key.join(".");
+        // Lists and tables may hold a secret in any form.
+        let text = match &self.value {
+            Value::Array(list)
+                if name == "bus" || name.ends_with("url") || list.iter().any(Value::is_table) =>
+            {
+                format!("{name}: {reason}")
+            }
+            value => format!("{name} = {value}: {reason}"),
+        };
+        let values = self.value.as_array().into_iter().flatten().chain([&self.value]);
         ConfigurationError::new(
             &self.place,
-            format_args!("{} = {}: {reason}", self.key.join("."), self.value),
+            redact_quoted(&text, values.filter_map(Value::as_str).map(str::to_owned)),
         )
     }
 }

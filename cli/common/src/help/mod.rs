@@ -9,8 +9,9 @@ mod short;
 use std::ffi::OsString;
 use std::mem::take;
 
-use clap::error::ErrorKind;
+use clap::error::{ContextKind, ErrorKind};
 use clap::{ArgAction, ArgMatches, Command};
+use hollowcast_runtime::output::{message, redacted};
 
 pub use check::faults_of_layout;
 
@@ -35,6 +36,25 @@ pub fn parse(
         _ => return result,
     };
     laid_out(program(), groups, is_short).try_get_matches_from(line)
+}
+
+/// Prints the help or a usage error, without the secrets that it may quote, and exits.
+pub fn exit(error: &clap::Error) -> ! {
+    let text = error.to_string();
+    let mut shown = text.clone();
+    // A malformed option of a store may be a bare secret.
+    if let (Some(flag), Some(value)) =
+        (error.get(ContextKind::InvalidArg), error.get(ContextKind::InvalidValue))
+        && flag.to_string().ends_with("-option <KEY=VALUE>")
+    {
+        shown = shown.replace(&format!(" '{value}'"), "");
+    }
+    let shown = redacted(&shown);
+    if !error.use_stderr() || shown == text {
+        error.exit();
+    }
+    message(shown.trim_end());
+    std::process::exit(error.exit_code())
 }
 
 fn laid_out(program: Command, groups: &[Group], is_short: bool) -> Command {
