@@ -106,7 +106,7 @@ func (c *Consumer) note(message []lines.Line) bool {
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
 	switch line := message[0]; line[0] {
-	case "view", "done", "error", "awaited", "release":
+	case "view", "done", "error", "awaited", "release", "warning":
 		return false
 	case "failure":
 		c.status.Err = &failure{kinds[line.Word(1)], line.Text(2)}
@@ -135,6 +135,8 @@ func (f *follower) handle(connection *connection, message []lines.Line) {
 		connection.waits.finish(line)
 	case "failure":
 		f.fail(&failure{kinds[line.Word(1)], line.Text(2)})
+	case "warning":
+		slog.Warn("hollowcast: " + line.Text(1))
 	case "release":
 		process.release()
 		connection.send("released\n")

@@ -95,7 +95,7 @@ func Types(names ...string) Option {
 	}
 }
 
-// Poll sets the time between two looks at the store. The default is 10 s, or 60 s if the agent has a bus.
+// Poll sets the time between two looks at the store. The default is 10 s.
 func Poll(interval time.Duration) Option {
 	return say("poll", strconv.FormatInt(interval.Milliseconds(), 10))
 }
@@ -202,7 +202,8 @@ func OnFailure(listener func(error)) Option {
 // folder in the user's cache. An agent on a socket has its own.
 func StateDirectory(path string) Option { return func(all *options) { all.stateDirectory = path } }
 
-// Agent makes the consumer use a child even if HOLLOWCAST_AGENT is set, with further arguments such as "--bus".
+// Agent makes the consumer use a child even if HOLLOWCAST_AGENT is set, with further arguments such as "--log".
+// Other users can see arguments, so pass a bus with a password in HOLLOWCAST_BUS.
 // If program is "", it is HOLLOWCAST_PROGRAM, or else hollowcast in the PATH.
 func Agent(program string, arguments ...string) Option {
 	return func(all *options) {

@@ -125,7 +125,7 @@ export interface Options {
   accept?: (next: State, previous: State | undefined) => unknown;
   /** Starts at this version and stays there, as after {@link Consumer.pin}. */
   version?: number;
-  /** The milliseconds between two looks at the store. Default: 10,000, or 60,000 with a bus. */
+  /** The milliseconds between two looks at the store. Default: 10,000. */
   pollInterval?: number;
   /** The fewest milliseconds between two new versions. Pins, take-backs and waits are not paced. Default: 0. */
   pace?: number;

@@ -45,7 +45,7 @@ pub fn run() -> ExitCode {
 pub fn run_as_version(version: &'static str) -> ExitCode {
     let line: Vec<_> = env::args_os().collect();
     let matches = help::parse(|| CommandLine::command().version(version), GROUPS, &line)
-        .unwrap_or_else(|error| without_changing_suggestions(error).exit());
+        .unwrap_or_else(|error| help::exit(&without_changing_suggestions(error)));
     let CommandLine { common, command } = parsed(&matches);
     parsed::<StateFlags>(&matches).apply();
     if command.has_own_datasets() {
@@ -61,7 +61,7 @@ pub fn run_as_version(version: &'static str) -> ExitCode {
     {
         return end_with(&error.into());
     }
-    let command = command.run(common);
+    let command = bus::flushed_after(Box::pin(command.run(common)));
     complete(|runtime| match lifetime {
         Lifetime::UntilDone | Lifetime::UntilInterrupted => {
             runtime.block_on(interrupt::unless_interrupted(lifetime == Lifetime::UntilInterrupted, command))

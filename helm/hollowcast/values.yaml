@@ -8,6 +8,7 @@ url: ""
 image: ""
 
 # Announces new versions within milliseconds: nats://nats.example.com or kafka://kafka.example.com:9092. Without it, readers look for them every 10 seconds.
+# Keep passwords out of it: put NATS_PASSWORD or KAFKA_PASSWORD, or else the whole URL as HOLLOWCAST_BUS, into the `secrets` of each role.
 bus: ""
 
 # For signed datasets: an existing ConfigMap with the key trust.toml, for all pods and the sidecar. Changes need no restart. See docs/security.md.
@@ -185,7 +186,7 @@ mirror:
   # Options of one of the two stores, such as { region: us-east-1 }.
   fromOptions: {}
   toOptions: {}
-  # Time between polls of the source. Default: 1s, or 10s with a bus.
+  # Time between polls of the source. Default: 1s.
   poll: ""
 
   # The account must be allowed to read the source and to write the mirror. It needs no signing key.

@@ -19,6 +19,9 @@ pub mod output;
 pub mod progress;
 
 #[cfg(feature = "service")]
+#[doc(hidden)]
+pub mod bus_metric;
+#[cfg(feature = "service")]
 pub mod configuration;
 #[cfg(feature = "service")]
 pub mod feed;

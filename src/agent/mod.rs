@@ -20,12 +20,13 @@ use tokio::sync::{Notify, mpsc};
 
 pub use program::Program;
 
+use crate::announce::BusStatus;
 use crate::cache::is_shortage;
 use crate::consumer::{
     Consumer, ConsumerBuilder, Family, HoldReason, Meter, Packing, Refresh, RefreshListener,
 };
 use crate::environment::milliseconds;
-use crate::error::{Error, ErrorKind, Result};
+use crate::error::{Error, ErrorKind, Result, redact};
 use crate::identifiers::Version;
 use crate::lines::{ABSENT, word};
 use hello::{Hello, number};
@@ -179,11 +180,20 @@ fn talk<'a, 'i: 'a>(
 
 /// Answers the start and all requests in their order, and sends the status after each refresh.
 async fn serve(consumer: &Consumer, events: &Events, mut requests: mpsc::Receiver<Vec<String>>) {
-    let (mut result, mut measured) = (Some(Ok(())), Vec::new());
+    let (mut result, mut measured, mut bus) = (Some(Ok(())), Vec::new(), None);
     loop {
         let families = events.meter.as_ref().map(|meter| meter.families(consumer)).unwrap_or_default();
         let mut lines = if families == measured { String::new() } else { metrics_lines(&families) };
         measured = families;
+        let before = std::mem::replace(&mut bus, consumer.bus_status());
+        if let Some(BusStatus::Failing(problem)) = &bus
+            && bus != before
+        {
+            lines += &format!(
+                "warning {}\n",
+                word(&redact(&format!("polling the store, because the bus fails: {problem}")))
+            );
+        }
         lines += &status_line(consumer);
         match result {
             Some(Ok(())) => lines += "done\n",
@@ -264,7 +274,7 @@ fn failure_line(verb: &str, error: &Error) -> String {
     };
     let hint =
         if is_shortage(error) { "; the reader's mappings of old versions may hold the space" } else { "" };
-    format!("{verb} {kind} {}\n", word(&format!("{error}{hint}")))
+    format!("{verb} {kind} {}\n", word(&redact(&format!("{error}{hint}"))))
 }
 
 /// Tells the reader of refreshes.

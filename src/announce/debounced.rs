@@ -33,6 +33,11 @@ impl Debounced {
         Self { watcher, environment, spread, waiting: None }
     }
 
+    /// Whether the other watcher has woken, and the delay still runs.
+    pub(super) fn is_delaying(&self) -> bool {
+        self.waiting.is_some()
+    }
+
     fn delay(&self) -> Duration {
         let share = self.environment.random.next_u64() as f64 / u64::MAX as f64;
         self.spread.mul_f64(share)
@@ -59,6 +64,10 @@ impl AnnouncementWatcher for Debounced {
 
     fn is_connected(&self) -> bool {
         self.watcher.is_connected()
+    }
+
+    fn problem(&self) -> Option<String> {
+        self.watcher.problem()
     }
 }
 

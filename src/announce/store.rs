@@ -26,14 +26,14 @@ pub(crate) async fn announce_in_store(
 /// Intervals of a [`StoreWatcher`]. Each is varied at random by up to a fifth.
 #[derive(Clone, Debug)]
 pub struct PollOptions {
-    /// Time between two reads of `hints/announced`, a small GET request. The default is 10 s, for a fleet without a bus.
+    /// Time between two reads of `hints/announced`, a small GET request. The default is 10 s.
     pub interval: Duration,
     /// Time after which the watcher wakes without an announcement (rule R5), which costs a LIST request. The default is 60 s.
     pub unprompted: Duration,
 }
 
 impl PollOptions {
-    /// Returns options for a fleet with a bus: both intervals are 60 s, because the bus announces new versions earlier.
+    /// Returns options that save requests in a fleet with a bus: both intervals are 60 s. A version that the bus misses can take that long.
     #[must_use]
     pub fn beside_a_bus() -> Self {
         Self { interval: Duration::from_secs(60), ..Self::default() }

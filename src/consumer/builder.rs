@@ -113,14 +113,14 @@ impl ConsumerBuilder {
         }
     }
 
-    /// Refreshes on each announcement on `bus`, and polls the store less often while the bus is connected. A dataset over HTTP uses no bus.
+    /// Refreshes on each announcement on `bus`, in addition to polling the store. A dataset over HTTP uses no bus.
     #[must_use]
     pub fn bus(mut self, bus: &dyn Bus) -> Self {
         self.bus = Some(bus.watcher(&self.dataset));
         self
     }
 
-    /// Sets how often the store is polled. Default: every 10 s, or every 60 s with a [bus](ConsumerBuilder::bus).
+    /// Sets how often the store is polled. Default: every 10 s. While a [bus](ConsumerBuilder::bus) fails, it is polled at least that often.
     #[must_use]
     pub fn poll(mut self, poll: PollOptions) -> Self {
         self.poll = Some(poll);

@@ -10,6 +10,7 @@ use std::time::{Duration, SystemTime};
 pub use family::{Family, Sample};
 
 use super::{Consumer, HoldReason, Packing, Refresh, RefreshListener, Replacement, Signed};
+use crate::announce::BusStatus;
 use crate::cache::CacheError;
 use crate::environment::milliseconds;
 use crate::error::Error;
@@ -148,6 +149,9 @@ fn add_gauges(consumer: &Consumer, samples: &mut Samples<'_>) {
     }
     samples.add("dataset_memory_bytes", &[], state.memory_bytes() as f64);
     samples.add("dataset_retired_states", &[], consumer.retired().count as f64);
+    if let Some(status) = consumer.bus_status() {
+        samples.add("bus_failing", &[], (status != BusStatus::Working).into());
+    }
     if let Some(Signed { entry, at, key, key_name }) = consumer.signed() {
         samples.add("trust_entry", &[("key", &key_name.unwrap_or(key))], entry.0 as f64);
         samples.add("trust_signed_timestamp_seconds", &[], seconds(at));

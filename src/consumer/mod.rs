@@ -64,7 +64,7 @@ pub use packing::Packing;
 pub use reaper::RetiredStates;
 pub(crate) use remote::Remote;
 
-use crate::announce::Announcement;
+use crate::announce::{Announcement, BusStatus, SharedStatus};
 use crate::environment::Environment;
 use crate::error::Result;
 use crate::fleet::{Identity, Place, Reporter, Trouble, TroubleKind};
@@ -90,6 +90,7 @@ pub struct Consumer {
     _tasks: [AbortOnDropHandle<()>; 4],
     /// `None` for a consumer without a name.
     reporter: Option<Reporter>,
+    bus_status: SharedStatus,
 }
 
 struct Shared {
@@ -168,6 +169,13 @@ impl Consumer {
     #[must_use]
     pub fn confirmed_at(&self) -> SystemTime {
         **self.shared.confirmed_at.load()
+    }
+
+    /// Whether announcements reach this consumer. `None` without a bus.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn bus_status(&self) -> Option<BusStatus> {
+        self.bus_status.load().as_deref().cloned()
     }
 
     /// The newest log entry that this consumer has read, also if it could not move to its target. `None` after a start without the network.

@@ -188,7 +188,7 @@ impl Mirror {
         let watcher = self.watcher.get_or_insert_with(|| {
             let bus = self.bus.as_ref().map(|bus| bus.watcher(&self.from));
             let poll = PollOptions { interval: self.poll, unprompted: CONFIRMATION };
-            Mutex::new(announce::watch(&self.from, bus, Some(poll), Duration::ZERO))
+            Mutex::new(announce::watch(&self.from, bus, Some(poll), Duration::ZERO).0)
         });
         self.announced =
             watcher.get_mut().next().await.map_or(Sequence(0), |announcement| announcement.sequence);

@@ -21,6 +21,7 @@ const { errorOf } = require("./error.js");
  *   | {kind: "done", request: number, failure: Failure | null}
  *   | {kind: "moved"}
  *   | {kind: "shortage"}
+ *   | {kind: "warning", message: string}
  *   | {kind: "refreshed", failure: Failure | null}
  *   | {kind: "test", next: StateDescription, previous: StateDescription | null}
  * )} Event

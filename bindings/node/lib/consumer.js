@@ -37,6 +37,7 @@ class Consumer extends EventEmitter {
   static {
     onEvent((event) => {
       if (event.kind === "shortage") return void collect().finally(addon.collected);
+      if (event.kind === "warning") return process.emitWarning(event.message, "HollowcastWarning");
       const consumer = consumers.get(event.consumer);
       if (consumer !== undefined) consumer.#receive(event);
       else if (event.kind === "test") void answer(event, () => true);

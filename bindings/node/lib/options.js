@@ -116,6 +116,14 @@ function isPacked(text) {
   throw new HollowcastError("INVALID", `HOLLOWCAST_PACKED = ${JSON.stringify(text)}: expected true or false`);
 }
 
+/** @param {string | undefined} url the variable `HOLLOWCAST_BUS`, which may be meant for other programs */
+function supportedBus(url) {
+  if (!url?.startsWith("kafka://")) return url;
+  const warning = "HOLLOWCAST_BUS names Kafka, but Node.js supports only NATS; polling the store instead";
+  process.emitWarning(`${warning} (pass bus: "" to silence this)`, "HollowcastWarning");
+  return undefined;
+}
+
 /**
  * @param {string | URL} url
  * @param {import("../index.js").Options} options
@@ -135,7 +143,7 @@ function settingsOf(url, options) {
     version,
     storageOptions,
     ring: options.ring ?? HOLLOWCAST_RING,
-    bus: (options.bus ?? HOLLOWCAST_BUS) || undefined,
+    bus: (options.bus ?? supportedBus(HOLLOWCAST_BUS)) || undefined,
     stateDirectory: (options.stateDirectory ?? HOLLOWCAST_STATE_DIR) || undefined,
     trust: options.trust || HOLLOWCAST_TRUST || undefined,
     packed: options.packed ?? isPacked(HOLLOWCAST_PACKED),

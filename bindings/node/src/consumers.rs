@@ -129,7 +129,8 @@ pub(crate) fn cancel<'c>(addon: &Addon, env: Env<'c>, [request, ..]: Arguments<'
 
 pub(crate) fn events<'c>(addon: &Addon, env: Env<'c>, _: Arguments<'c>) -> Result<Value<'c>> {
     let (mut consumers, mut states) = (addon.consumers.borrow_mut(), addon.states.borrow_mut());
-    let mut events = Vec::new();
+    let warning = |message| json!({"consumer": 0, "kind": "warning", "message": message});
+    let mut events: Vec<_> = hollowcast::warnings::take().into_iter().map(warning).collect();
     for (consumer, event) in addon.mailbox.take() {
         events.push(match event {
             Event::Moved => json!({"consumer": consumer, "kind": "moved"}),

@@ -29,6 +29,14 @@ pub(crate) fn add_thread(mailbox: &Arc<Mailbox>) {
     threads.push(Arc::downgrade(mailbox));
 }
 
+/// Makes the oldest thread of JavaScript fetch its events, which include the warnings of the library.
+pub(crate) fn wake_first_thread() {
+    let first = THREADS.lock().unwrap_or_else(PoisonError::into_inner).iter().find_map(Weak::upgrade);
+    if let Some(mailbox) = first {
+        mailbox.doorbell.ring();
+    }
+}
+
 /// The listener that all consumers of the process share, so its references count them.
 pub(crate) struct Collector;
 

@@ -78,6 +78,27 @@ test("a bus announces versions", async (t) => {
   await assert.rejects(dataset.open({ bus: "kafka://127.0.0.1:1" }), { code: "INVALID", message: /must be NATS/ });
 });
 
+test("a bus that cannot be used causes a warning", async (t) => {
+  const dataset = await movies(new Dataset(t), "one");
+  const warnings = [];
+  const note = ({ name, message }) => warnings.push(`${name}: ${message}`);
+  process.on("warning", note);
+  t.after(() => process.off("warning", note));
+  t.after(() => delete process.env.HOLLOWCAST_BUS);
+  const server = createServer((socket) => socket.destroy()).listen(0, "127.0.0.1");
+  await next(server, "listening");
+  t.after(() => server.close());
+  for (const [scheme, expected] of [
+    ["nats", /^HollowcastWarning: .*127\.0\.0\.1/],
+    ["kafka", /^HollowcastWarning: .*names Kafka/],
+  ]) {
+    process.env.HOLLOWCAST_BUS = `${scheme}://ann:hunter2@127.0.0.1:${server.address().port}`;
+    assert.equal((await dataset.open({ bus: undefined })).state.version, 1);
+    await until("the warning", () => warnings.some((warning) => expected.test(warning)));
+  }
+  assert.doesNotMatch(warnings.join(), /hunter2/);
+});
+
 test("accept refuses a version, and the fleet learns why", async (t) => {
   const dataset = await movies(new Dataset(t), "good");
   const seen = [];

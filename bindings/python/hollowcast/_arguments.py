@@ -4,6 +4,9 @@ import os
 from collections.abc import Iterable, Mapping
 from typing import Any, TypeAlias
 
+from ._errors import InvalidError
+from ._log import logger
+
 Path: TypeAlias = str | os.PathLike[str]
 Names: TypeAlias = str | Iterable[str]
 StateOptions: TypeAlias = Mapping[str, str | int] | None
@@ -26,6 +29,21 @@ def _path(given: Path | None, variable: str) -> str | None:
     return os.path.abspath(os.path.expanduser(path)) if path else None
 
 
+def _bus(given: str | None) -> str | None:
+    url = os.environ.get("HOLLOWCAST_BUS", "") if given is None else given
+    if not isinstance(url, str):
+        raise InvalidError("bus: expected a URL as a string")
+    if not url.startswith("kafka://"):
+        return url or None
+    if given:
+        raise InvalidError('bus: Python supports only NATS; to rely on polling instead, pass bus=""')
+    logger.warning(
+        "HOLLOWCAST_BUS names Kafka, but Python supports only NATS; "
+        'versions arrive by polling the store instead (pass bus="" to silence this)'
+    )
+    return None
+
+
 def location(
     url: Path,
     storage_options: Mapping[str, str] | None,
@@ -34,6 +52,7 @@ def location(
     *,
     trust: Path | None,
     signing_key: Path | None = None,
+    bus: str | None = "",
 ) -> dict[str, Any]:
     return {
         "url": os.path.expanduser(url),
@@ -42,4 +61,5 @@ def location(
         "state_options": _state_options(state_options),
         "trust": _path(trust, "HOLLOWCAST_TRUST"),
         "signing_key": _path(signing_key, "HOLLOWCAST_SIGNING_KEY"),
+        "bus": _bus(bus),
     }

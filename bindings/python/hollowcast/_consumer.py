@@ -38,6 +38,7 @@ def open(
     wait: float = 0,
     poll: float = 10,
     pace: float = 0,
+    bus: str | None = None,
     storage_options: Mapping[str, str] | None = None,
     state_dir: Path | None = None,
     state_options: StateOptions = None,
@@ -68,6 +69,8 @@ def open(
         poll: Seconds between two checks for a new version.
         pace: The fewest seconds between two new versions. Take-backs, pins, waits for a position and `refresh` are
             not paced.
+        bus: The NATS servers that announce versions, such as `"nats://host:4222"`, or `""` for none. Default:
+            `$HOLLOWCAST_BUS`.
         storage_options: Options of the store, such as `{"aws_region": "eu-west-1"}`. They prevail over the
             usual environment variables of each cloud.
         state_dir: The folder of the files that all processes of the host map. Default:
@@ -114,7 +117,7 @@ def open(
     }
     if leave_on_sigterm:
         _process.handle_sigterm()
-    return Consumer(location(url, storage_options, state_dir, state_options, trust=trust), options)
+    return Consumer(location(url, storage_options, state_dir, state_options, trust=trust, bus=bus), options)
 
 
 def _is_part(given: object) -> bool:

@@ -32,7 +32,7 @@ def publish_with(engine: Engine, arguments: Mapping[str, Any], notes: _native.No
         raise InvalidError("there is no frame: pass one, or drop types with hollowcast.publish")
     types = [(name or options["type"], engine.types(frame).__arrow_c_stream__()) for name, frame in frames]
     files = {name: options[name] for name in ("trust", "signing_key")}
-    place = location(options["url"], options["storage_options"], None, **files)
+    place = location(options["url"], options["storage_options"], None, bus=options["bus"], **files)
     driver = _native.Driver(notes)
     try:
         names, converts_to_text = driver.start(place, types, options)
@@ -62,9 +62,9 @@ def _tasks_by_type(given: int | Mapping[str, int] | None, types: list[str]) -> M
 
 
 def _for_executors(place: dict[str, Any]) -> dict[str, Any]:
-    """Leaves out the files of the driver. Executors have another working directory."""
+    """Leaves out the files and the bus of the driver. Executors have another working directory."""
     url = place["url"] if "://" in place["url"] else os.path.abspath(place["url"])
-    return place | {"url": url, "state_dir": None, "trust": None, "signing_key": None}
+    return place | {"url": url, "state_dir": None, "trust": None, "signing_key": None, "bus": None}
 
 
 def _commit(driver: _native.Driver, receipts: Sequence[bytes]) -> object:

@@ -15,6 +15,7 @@ __all__ = [
     "Notes",
     "State",
     "Task",
+    "collect_warnings",
     "diff",
     "expect_end",
     "metrics",
@@ -22,6 +23,7 @@ __all__ = [
     "publish",
     "release_inherited",
     "rollback",
+    "take_warnings",
     "unpin",
     "versions",
 ]
@@ -98,6 +100,8 @@ class Task:
     def add(self, bundle: bytes) -> None: ...
     def finish(self) -> bytes: ...
 
+def collect_warnings() -> None: ...
+def take_warnings() -> list[str]: ...
 def expect_end() -> None: ...
 def metrics(consumers: Sequence[Consumer]) -> str: ...
 def release_inherited() -> None: ...

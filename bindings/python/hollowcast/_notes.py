@@ -4,7 +4,7 @@ import warnings
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from . import _native
+from . import _log, _native
 
 
 class NoteWarning(UserWarning):
@@ -18,5 +18,6 @@ def warning_of_notes() -> Iterator[_native.Notes]:
     try:
         yield notes
     finally:
+        _log.forward()
         for note in notes.take():
             warnings.warn(note.removeprefix("warning: "), NoteWarning, stacklevel=4)

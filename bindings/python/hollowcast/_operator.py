@@ -15,6 +15,7 @@ def pin(
     *,
     ring: str = "",
     message: str = "",
+    bus: str | None = None,
     storage_options: Mapping[str, str] | None = None,
     trust: Path | None = None,
     signing_key: Path | None = None,
@@ -22,7 +23,7 @@ def pin(
     """Moves consumers to a version, also to an older one, and holds them there until `unpin`.
 
     Args:
-        url: As for `publish`, like `storage_options`, `trust` and `signing_key`.
+        url: As for `publish`, like `bus`, `storage_options`, `trust` and `signing_key`.
         version: The version.
         ring: Holds only this ring, such as `"canary"` or `"10%"`. Default: all consumers, which ends a rollout.
         message: Why consumers are held. Each publication warns with it.
@@ -31,7 +32,7 @@ def pin(
         NotFoundError: The dataset or the version does not exist.
     """
     with warning_of_notes() as notes:
-        place = location(url, storage_options, None, trust=trust, signing_key=signing_key)
+        place = location(url, storage_options, None, trust=trust, signing_key=signing_key, bus=bus)
         _native.pin(place, version, ring, message, notes)
 
 
@@ -41,6 +42,7 @@ def unpin(
     ring: str = "",
     plan: str | None = None,
     message: str = "",
+    bus: str | None = None,
     storage_options: Mapping[str, str] | None = None,
     trust: Path | None = None,
     signing_key: Path | None = None,
@@ -48,7 +50,7 @@ def unpin(
     """Releases consumers that are pinned or held back, and returns the version that they go to.
 
     Args:
-        url: As for `publish`, like `storage_options`, `trust` and `signing_key`.
+        url: As for `publish`, like `bus`, `storage_options`, `trust` and `signing_key`.
         ring: Releases only this ring, which joins the other consumers.
         plan: As for `publish`. During a rollout, the result is the version of the rings that still wait.
         message: Why consumers are released; `hollowcast log` shows it.
@@ -56,7 +58,7 @@ def unpin(
     if ring and plan:
         raise InvalidError("a single ring is released without a rollout: omit ring or plan")
     with warning_of_notes() as notes:
-        place = location(url, storage_options, None, trust=trust, signing_key=signing_key)
+        place = location(url, storage_options, None, trust=trust, signing_key=signing_key, bus=bus)
         return _native.unpin(place, ring, plan, message, notes)
 
 
@@ -67,6 +69,7 @@ def rollback(
     message: str = "",
     accept_break: bool = False,
     take_over: bool = False,
+    bus: str | None = None,
     storage_options: Mapping[str, str] | None = None,
     state_dir: Path | None = None,
     state_options: StateOptions = None,
@@ -79,7 +82,8 @@ def rollback(
     stay so. After an exception, they stay at the older version until `unpin` or a second call.
 
     Args:
-        url: As for `publish`, like `storage_options`, `state_dir`, `state_options`, `trust` and `signing_key`.
+        url: As for `publish`, like `bus`, `storage_options`, `state_dir`, `state_options`, `trust` and
+            `signing_key`.
         version: The version to publish again.
         message: Why it is published again. Default: `back to version N`.
         accept_break: Accepts another schema, or a newest version that cannot be read.
@@ -90,5 +94,7 @@ def rollback(
         ConflictError: Another producer owns the dataset.
     """
     with warning_of_notes() as notes:
-        place = location(url, storage_options, state_dir, state_options, trust=trust, signing_key=signing_key)
+        place = location(
+            url, storage_options, state_dir, state_options, trust=trust, signing_key=signing_key, bus=bus
+        )
         return publication(_native.rollback(place, version, message, accept_break, take_over, notes))

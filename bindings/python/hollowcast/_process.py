@@ -14,7 +14,7 @@ from collections.abc import Callable
 from types import FrameType
 from typing import Any
 
-from . import _native
+from . import _log, _native
 from ._errors import InvalidError
 
 _started: weakref.WeakValueDictionary[int, _native.Consumer] = weakref.WeakValueDictionary()
@@ -92,6 +92,7 @@ def _watch() -> None:
         if (now := time.monotonic()) >= next_collection and any(each.lacks_room() for each in _consumers()):
             gc.collect()
             next_collection = now + max(1, 100 * (time.monotonic() - now))
+        _log.forward()
         time.sleep(0.1)
 
 

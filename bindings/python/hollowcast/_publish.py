@@ -77,6 +77,7 @@ def publish(
     no_key: bool = False,
     widen: bool = False,
     take_over: bool = False,
+    bus: str | None = None,
     storage_options: Mapping[str, str] | None = None,
     state_dir: Path | None = None,
     state_options: StateOptions = None,
@@ -92,7 +93,7 @@ def publish(
     their types. pandas has days as timestamps, so convert them with `.dt.date` first.
 
     Args:
-        url: As for `open`, like `storage_options`, `state_dir`, `state_options` and `trust`.
+        url: As for `open`, like `bus`, `storage_options`, `state_dir`, `state_options` and `trust`.
         frame: A table of pandas, Polars, DuckDB, pyarrow or any other library with the Arrow C interface, or
             dicts of JSON values, bytes, dates, UUIDs and decimals. `{"Item": items, "Sale": sales}` publishes
             several types in one version.
@@ -160,7 +161,9 @@ def publish(
     options["deletes"] = [
         (name or type, cells_of(keys)) for name, keys in by_type(delete) if keys is not None
     ]
-    place = location(url, storage_options, state_dir, state_options, trust=trust, signing_key=signing_key)
+    place = location(
+        url, storage_options, state_dir, state_options, trust=trust, signing_key=signing_key, bus=bus
+    )
     with warning_of_notes() as notes:
         return publication(_native.publish(place, frames, typed_values, options, notes))
 

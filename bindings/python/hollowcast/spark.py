@@ -62,6 +62,7 @@ def publish(
     no_key: bool = False,
     widen: bool = False,
     take_over: bool = False,
+    bus: str | None = None,
     storage_options: Mapping[str, str] | None = None,
     trust: Path | None = None,
     signing_key: Path | None = None,

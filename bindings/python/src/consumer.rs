@@ -74,6 +74,8 @@ struct LastRefresh {
     /// Each refresh wakes the receivers.
     error: watch::Sender<Option<String>>,
     lacks_room: AtomicBool,
+    /// A failure of the start is raised instead of logged.
+    has_started: AtomicBool,
 }
 
 impl RefreshListener for LastRefresh {
@@ -85,7 +87,10 @@ impl RefreshListener for LastRefresh {
     fn failed(&self, error: &Error) {
         let lacks_room = matches!(error.downcast_ref(), Some(CacheError::TooSmall { .. }));
         self.lacks_room.store(lacks_room, Ordering::Relaxed);
-        self.error.send_replace(Some(error.to_string()));
+        let text = Some(error.to_string());
+        if self.error.send_replace(text.clone()) != text && self.has_started.load(Ordering::Relaxed) {
+            hollowcast::warnings::warn(&format!("the refresh failed: {error}"));
+        }
     }
 }
 
@@ -111,7 +116,10 @@ impl Consumer {
         let meter = Meter::new(options.metrics_name.as_deref());
         let builder = options.builder(&dataset)?.memory(location.memory()).listener(meter.clone());
         let builder = builder.listener(last_refresh.clone()).state_directory(location.state_options()?);
-        let consumer = Arc::new(wait(py, Box::pin(builder.start()))??);
+        let bus = wait(py, async { location.bus() })??;
+        let started = async { bus.iter().fold(builder, |builder, bus| builder.bus(bus)).start().await };
+        let consumer = Arc::new(wait(py, Box::pin(started))??);
+        last_refresh.has_started.store(true, Ordering::Relaxed);
         let (is_closed, reading, threads) = (watch::Sender::new(false), Mutex::default(), Threads::get(py)?);
         Ok(Self { url: dataset.url(), consumer, last_refresh, meter, is_closed, reading, threads })
     }

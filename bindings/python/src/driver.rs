@@ -1,9 +1,10 @@
 //! The driver of a version that other machines build. It has the claim, and no records.
 
 use std::mem::take;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use hollowcast::announce::{Bus, flush};
 use hollowcast::producer::distributed::{self, Estimate, Plan, Progression, Receipt};
 use hollowcast::producer::{CycleOptions, CycleOutcome};
 use hollowcast::store::uploads_aborted;
@@ -30,6 +31,7 @@ pub(crate) struct Driver {
 
 struct Claim {
     driver: distributed::Driver,
+    bus: Arc<dyn Bus>,
     options: CycleOptions,
     /// The types that the dataset does not have yet.
     new_types: Vec<String>,
@@ -67,7 +69,8 @@ impl Driver {
         run(py, RELEASE, async |interrupt| {
             let (publisher, mut cycle) = (options.publisher(&self.notes)?, options.cycle_options()?);
             let (mut found, mut new_types) = ((Vec::new(), false), Vec::new());
-            let driver = publisher.drive(options.producer(&location)?, |newest| {
+            let bus = location.writers_bus()?;
+            let driver = publisher.drive(options.producer(&location)?.bus(&bus), |newest| {
                 let mut input = options.input(frames, newest, interrupt)?;
                 input.sources.iter_mut().for_each(|source| source.value.stand_for_rows());
                 let mut declared = Declared::from(publisher.prepare(input, newest)?);
@@ -80,7 +83,7 @@ impl Driver {
             });
             let dataset = options.dataset_if_parts(&location)?;
             let driver = Box::pin(driver).await?;
-            *self.slot() = Some(Claim { driver, options: cycle, new_types, dataset });
+            *self.slot() = Some(Claim { driver, bus, options: cycle, new_types, dataset });
             Ok(found)
         })
     }
@@ -98,7 +101,7 @@ impl Driver {
     fn commit(&mut self, py: Python<'_>, receipts: Vec<PyBackedBytes>) -> Result<Next> {
         let receipts = receipts.iter().map(|bytes| Receipt::from_bytes(bytes));
         let (receipts, notes) = (receipts.collect::<hollowcast::Result<Vec<_>>>()?, self.notes.clone());
-        let Claim { driver, options, new_types, dataset } = self.claim()?;
+        let Claim { driver, options, new_types, dataset, .. } = self.claim()?;
         run(py, Duration::ZERO, async |_| {
             let (before, counts) = (driver.entry().clone(), driver.counts(&receipts)?);
             let empty = counts.iter().find(|(name, given, _)| *given == 0 && new_types.contains(name));
@@ -126,10 +129,11 @@ impl Driver {
 
     /// Deletes what the tasks have left, and releases the dataset.
     fn stop(&mut self, py: Python<'_>) -> Result<()> {
-        let Some(Claim { driver, .. }) = self.slot().take() else { return Ok(()) };
+        let Some(Claim { driver, bus, .. }) = self.slot().take() else { return Ok(()) };
         run(py, RELEASE, async |_| {
             driver.stop().await;
             uploads_aborted().await;
+            flush(&*bus).await;
             Ok(())
         })
     }

@@ -27,6 +27,8 @@ mod wording;
 
 #[pyo3::pymodule(gil_used = true)]
 mod _native {
+    use pyo3::pyfunction;
+
     #[pymodule_export]
     use crate::{
         consumer::{Consumer, expect_end, metrics},
@@ -40,6 +42,16 @@ mod _native {
         state::State,
         stream::Batches,
     };
+
+    #[pyfunction]
+    fn collect_warnings() {
+        hollowcast::warnings::collect(|| ());
+    }
+
+    #[pyfunction]
+    fn take_warnings() -> Vec<String> {
+        hollowcast::warnings::take()
+    }
 
     #[pymodule_export]
     const VERSION: &str = env!("CARGO_PKG_VERSION");

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use hollowcast::announce::flush;
 use hollowcast::identity::user_and_host;
 use hollowcast::loader::Chain;
 use hollowcast::producer::CycleOptions;
@@ -30,8 +31,10 @@ pub(crate) fn pin(
 ) -> Result<()> {
     run(py, Duration::ZERO, async |_| {
         let (dataset, ring) = (location.dataset()?, parse_ring(ring)?);
-        let entry =
-            Operator::new(&dataset, user_and_host()).pin(&ring, Version(version), message).await?.entry;
+        let operator = Operator::new(&dataset, user_and_host());
+        let pinned =
+            location.announcing(async |bus| operator.bus(bus).pin(&ring, Version(version), message).await);
+        let entry = pinned.await?.entry;
         notes.add(of_other_pins(&entry, &ring));
         notes.add(of_pinned_parts(&dataset, &entry, &ring).await);
         Ok(())
@@ -50,9 +53,11 @@ pub(crate) fn unpin(
 ) -> Result<u64> {
     run(py, Duration::ZERO, async |_| {
         let (dataset, ring) = (location.dataset()?, parse_ring(ring)?);
-        let mut operator = Operator::new(&dataset, user_and_host()).message(message)?;
+        let operator = Operator::new(&dataset, user_and_host()).message(message)?;
         let before = Chain::open(&dataset).await?;
-        let after = operator.unpin_with(&ring, staging(plan)?).await?.entry;
+        let released =
+            location.announcing(async |bus| operator.bus(bus).unpin_with(&ring, staging(plan)?).await);
+        let after = released.await?.entry;
         notes.add(of_other_pins(&after, &ring));
         notes.add(of_rollout(before.entry(), &after));
         Ok(after.target(&ring).version().0)
@@ -70,15 +75,15 @@ pub(crate) fn rollback(
     notes: &Notes,
 ) -> Result<Outcome> {
     run(py, RELEASE, async |interrupt| {
-        let dataset = location.dataset()?;
+        let (dataset, bus) = (location.dataset()?, location.writers_bus()?);
         let producer = Producer::builder(&dataset, Schema::default())
             .memory(location.memory())
             .state_directory(location.state_options()?)
             .break_if_unreadable(accept_break);
         let rollback = Rollback::new(
             &dataset,
-            Operator::new(&dataset, user_and_host()),
-            producer.takeover(takeover(take_over)),
+            Operator::new(&dataset, user_and_host()).bus(&bus),
+            producer.bus(&bus).takeover(takeover(take_over)),
         );
         let options = CycleOptions { message, accept_break, ..CycleOptions::default() };
         let receipt =
@@ -86,6 +91,7 @@ pub(crate) fn rollback(
         if receipt.is_err() {
             uploads_aborted().await;
         }
+        flush(&*bus).await;
         let receipt = receipt?;
         notes.add(of_holds(&receipt.after));
         Ok(Outcome::of_cycle(&receipt.outcome))

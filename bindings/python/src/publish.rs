@@ -2,8 +2,10 @@
 
 use std::fmt::Display;
 use std::str::FromStr;
+use std::sync::Arc;
 use std::time::Duration;
 
+use hollowcast::announce::Bus;
 use hollowcast::format::Tags;
 use hollowcast::producer::{CycleOptions, ProducerBuilder, TakeoverPolicy};
 use hollowcast::rollout::Staging;
@@ -87,7 +89,11 @@ pub(crate) fn publish(
     // They are known only after the frames were read.
     let typed: ByType<TypedValue> = typed_values.call0()?.extract()?;
     run(py, RELEASE, async |interrupt| {
-        Box::pin(options.publish(&location, frames, &typed, notes, interrupt)).await
+        location
+            .announcing(async |bus| {
+                Box::pin(options.publish(&location, bus, frames, &typed, notes, interrupt)).await
+            })
+            .await
     })
 }
 
@@ -95,13 +101,14 @@ impl Options {
     async fn publish(
         &self,
         location: &Location,
+        bus: &Arc<dyn Bus>,
         frames: ByType<Frame>,
         typed: &ByType<TypedValue>,
         notes: &Notes,
         interrupt: &Interrupt,
     ) -> Result<Outcome> {
         let (publisher, options) = (self.publisher(notes)?, self.cycle_options()?);
-        let producer = self.producer(location)?;
+        let producer = self.producer(location)?.bus(bus);
         let draft = publisher.draft_records(producer, |newest| {
             let with_columns = self.with_columns_for(typed, newest)?.publisher(notes)?;
             let mut records = with_columns.prepare(self.input(frames, newest, interrupt)?, newest)?;

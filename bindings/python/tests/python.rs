@@ -43,6 +43,7 @@ fn pytest(marks: &str) {
             pytest.envs(server.create_bucket("python")?.environment());
         }
         pytest.env("PYTHONPATH", packages).env("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1");
+        pytest.env("NATS_SERVER", folder_of("nats-server")?.join("nats-server"));
         pytest.env("COMMAND_LINE", built_program("hollowcast", "hollowcast-cli")?);
         println!("{}", String::from_utf8_lossy(&output_of(&mut pytest, &[])?));
         Ok(())

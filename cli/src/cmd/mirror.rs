@@ -35,7 +35,7 @@ pub(crate) struct MirrorVerb {
     /// Keep copying until interrupted, and print a line for each change
     #[arg(long, conflicts_with = "promote")]
     pub(super) follow: bool,
-    /// Time between polls of the source [default: 1s, or 10s with --bus]
+    /// Time between polls of the source [default: 1s]
     #[arg(long, value_name = "TIME", value_parser = positive_time, requires = "follow")]
     poll: Option<Duration>,
     /// Answer /metrics, /healthz and /readyz at this address, such as 0.0.0.0:9090
@@ -65,9 +65,8 @@ impl MirrorVerb {
         let (from, to) = (open(&self.from, &self.from_option, common)?, open(to, &self.to_option, common)?);
         let mut mirror =
             Mirror::new(&from, &to)?.accept_replaced(self.accept_replaced).progress(progress::bars());
-        if common.bus.is_some() {
-            mirror = mirror.bus(bus::open(common)?).poll(Duration::from_secs(10));
-        }
+        let bus = common.bus.is_some().then(|| bus::open(common)).transpose()?;
+        mirror = bus.clone().into_iter().fold(mirror, Mirror::bus);
         mirror = self.poll.into_iter().fold(mirror, Mirror::poll);
         if !self.follow {
             show(&mirror.copy().await?, "", common)?;
@@ -77,6 +76,7 @@ impl MirrorVerb {
         if let Some(address) = self.listen {
             let all = hollowcast_service::metrics::Metrics::new();
             let metrics = hollowcast_service::mirror::MirrorMetrics::new(&all, to.name());
+            let _bus = hollowcast_runtime::bus_metric::watch(&all, &to, bus.as_ref());
             let readiness = std::sync::Arc::clone(&metrics);
             let server =
                 hollowcast_service::http::monitor(address, &all, move || readiness.obstacles()).await;

@@ -50,7 +50,7 @@ pub struct Serve {
     /// Report under this name to `fleet` and to rollouts; "" for no reports [default: serve]
     #[arg(long)]
     name: Option<String>,
-    /// Time between polls of the store [default: 10s, or 60s with --bus]
+    /// Time between polls of the store [default: 10s]
     #[arg(long, value_name = "TIME", value_parser = positive_time)]
     poll: Option<Duration>,
     /// Shortest time between two new versions; pins, take-backs and waits for a position are not paced [default: none]

@@ -52,7 +52,7 @@ pub struct Watch {
     /// The dataset, which may not exist yet
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
-    /// Time between polls of the store [default: 2s, or 60s with --bus]
+    /// Time between polls of the store [default: 2s]
     #[arg(long, value_name = "TIME", value_parser = positive_time)]
     poll: Option<Duration>,
     /// Shortest time between two new versions; pins and take-backs arrive at once [default: none]
@@ -103,8 +103,8 @@ impl Watch {
         // The variable is for the consumers that share the state directory.
         let has_flag = self.packed.apply();
         let builder = if self.heap && !has_flag { builder.packed(false) } else { builder };
-        let builder =
-            builder.bus(&*bus::open(common)?).poll(self.poll(common)).pace(self.pace.unwrap_or_default());
+        let builder = if common.bus.is_some() { builder.bus(&*bus::open(common)?) } else { builder };
+        let builder = builder.poll(self.poll(common)).pace(self.pace.unwrap_or_default());
         let builder = if self.types.is_empty() { builder } else { builder.types(&self.types) };
         let builder = match self.part {
             Some(part) => builder.part(part.index(), part.count(), &self.types),
@@ -133,7 +133,7 @@ impl Watch {
 
     fn poll(&self, common: &Common) -> PollOptions {
         match self.poll {
-            None if common.bus.is_some() => PollOptions::beside_a_bus(),
+            None if common.bus.is_some() => PollOptions { interval: POLL, ..PollOptions::default() },
             poll => {
                 let interval = poll.unwrap_or(POLL);
                 PollOptions { interval, unprompted: interval.max(Duration::from_secs(5)) }

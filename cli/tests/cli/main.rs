@@ -6,6 +6,8 @@ mod accessors;
 mod addresses;
 mod agent;
 mod breaks;
+#[cfg(all(feature = "nats", feature = "services"))]
+mod bus;
 mod check;
 mod checks;
 mod clouds;
@@ -51,6 +53,7 @@ mod rollouts;
 mod round_trip;
 mod rules;
 mod schemas;
+mod secrets;
 #[cfg(feature = "services")]
 mod serve;
 mod several_types;

@@ -34,6 +34,15 @@ groups:
           summary: 'Readers refuse the log of {{ $labels.dataset }}: it does not fit their trust file'
           description: Somebody without a trusted key has written to the store, or the trust file is out of date. Readers keep their version.
 
+      # Do announcements get through? A restart of the bus takes a few minutes.
+      - alert: HollowcastBusFailing
+        expr: count by (dataset) (hollowcast_bus_failing == 1)
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The bus fails for {{ $value }} of the readers and writers of {{ $labels.dataset }}
+          description: Versions arrive only by polling the store. The log of each process has the reason.
+
       # Has a reader lost its trust file? Turning signing on or off takes a while.
       - alert: HollowcastSignaturesUnchecked
         expr: count by (dataset) (hollowcast_trust_unchecked == 1)

@@ -67,6 +67,24 @@ tests:
       - alertname: HollowcastUntrusted
         eval_time: 70m
 
+  - name: the bus restarts, and then refuses one of two readers for half an hour
+    interval: 1m
+    input_series:
+      - { series: 'hollowcast_bus_failing{dataset="airports", instance="a"}', values: 1+0x4 0+0x4 1+0x29 0+0x10 }
+      - { series: 'hollowcast_bus_failing{dataset="airports", instance="b"}', values: 1+0x4 0+0x45 }
+    alert_rule_test:
+      - alertname: HollowcastBusFailing
+        eval_time: 4m
+      - alertname: HollowcastBusFailing
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: { severity: warning, dataset: airports }
+            exp_annotations:
+              summary: The bus fails for 1 of the readers and writers of airports
+              description: Versions arrive only by polling the store. The log of each process has the reason.
+      - alertname: HollowcastBusFailing
+        eval_time: 45m
+
   - name: two of three readers lose their trust file for an hour, while signing is turned on quickly for another dataset
     interval: 1m
     input_series:

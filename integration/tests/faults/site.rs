@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
+use hollowcast::announce::PollOptions;
 use hollowcast::consumer::Memory;
 use hollowcast::producer::{CycleOutcome, ProducerBuilder, TakeoverPolicy};
 use hollowcast::tools::{VerifyOptions, verify};
@@ -114,6 +115,7 @@ impl Site {
     pub(crate) async fn join(&mut self) -> Result<()> {
         let folder = self.folder_of(&format!("consumer-{}", self.consumers.len()));
         let builder = Consumer::builder(&dataset(&self.bucket)?).memory(Memory::Mapped(Some(folder)));
+        let builder = builder.poll(PollOptions::beside_a_bus());
         self.consumers.push(builder.bus(&NatsBus::open(&self.bus)?).start().await?);
         Ok(())
     }

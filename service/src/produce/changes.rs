@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use hollowcast::announce::Bus;
+use hollowcast_runtime::bus_metric;
 use hollowcast_runtime::feed::{ChangeSource, DEFAULT_SNAPSHOT_EVERY, Feed, Safeguards, SourceContext};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
@@ -32,6 +33,7 @@ pub async fn produce_changes<S: ChangeSource>(
     let ending = Shutdown::begin(shutdown.clone(), configuration.shutdown_timeout);
     // A source may block the thread of the feed.
     let _deadline = AbortOnDropHandle::new(tokio::spawn(async move { ending.exit_when_over().await }));
+    let _bus = bus_metric::watch(&metrics, &dataset, bus.as_ref());
     let controller = rollouts::controller(&configuration.rollout, &dataset, bus.as_ref())?;
     let (rollout, operated, announcer) = (configuration.rollout, dataset.clone(), bus.clone());
     let set_policy = move || {

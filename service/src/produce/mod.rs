@@ -29,6 +29,7 @@ use hollowcast::producer::{DEFAULT_SNAPSHOT_EVERY, Memory, Producer, Standby, St
 use hollowcast::store::{StoreError, uploads_aborted};
 use hollowcast::{Dataset, ErrorKind, Result, Schema};
 use hollowcast_records::publication::Publisher;
+use hollowcast_runtime::bus_metric;
 use hollowcast_runtime::producing::{Readiness, renewal};
 use tokio::runtime::Handle;
 use tokio_util::sync::CancellationToken;
@@ -71,6 +72,7 @@ pub async fn produce(configuration: ProducerConfiguration, bus: Option<Arc<dyn B
     // Metrics are useful until the end.
     let _answers = monitor(service.configuration.http.listen, &metrics, obstacles).await?;
     let dataset = &service.dataset;
+    let _bus = bus_metric::watch(&metrics, dataset, service.bus.as_ref());
     let controller = rollouts::controller(&service.configuration.rollout, dataset, service.bus.as_ref())?;
     let _rollouts = rollouts::begin(dataset, controller, RolloutMetrics::new(&metrics, dataset));
     Ok(service.run(shutdown).await?)

@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 use std::time::Instant;
 
 use arc_swap::{ArcSwapOption, Guard};
+use hollowcast::announce::BusStatus;
 use hollowcast::consumer::{Memory, Packing};
 use hollowcast::loader::VersionLoader;
 use hollowcast::schema::TypeFilter;
@@ -122,6 +123,11 @@ impl Followed {
     /// Returns the last entry whose signature was accepted; `None` if signatures are not checked.
     pub(crate) fn signed(&self) -> Option<Signed> {
         self.consumer.get()?.signed()
+    }
+
+    /// `None` without a bus, and until the first version is loaded.
+    pub(crate) fn is_bus_failing(&self) -> Option<bool> {
+        Some(self.consumer.get()?.bus_status()? != BusStatus::Working)
     }
 
     /// Tells whether the rows are packed yet; `None` for plain rows, and until the first version is loaded.

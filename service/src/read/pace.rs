@@ -30,8 +30,8 @@ impl RefreshTable {
         self.poll_log.unwrap_or(self.poll.unwrap_or_default().max(PollOptions::default().unprompted))
     }
 
-    pub(super) fn apply(&self, builder: ConsumerBuilder, has_bus: bool) -> ConsumerBuilder {
-        let usual = if has_bus { PollOptions::beside_a_bus() } else { PollOptions::default() };
+    pub(super) fn apply(&self, builder: ConsumerBuilder) -> ConsumerBuilder {
+        let usual = PollOptions::default();
         let poll =
             PollOptions { interval: self.poll.unwrap_or(usual.interval), unprompted: self.unprompted() };
         builder.poll(poll).pace(self.pace.unwrap_or_default())

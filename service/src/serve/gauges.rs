@@ -4,6 +4,7 @@ use std::time::UNIX_EPOCH;
 
 use hollowcast::consumer::Packing;
 use hollowcast::signing::Signed;
+use hollowcast_runtime::bus_metric;
 use prometheus::GaugeVec;
 
 use crate::metrics::Metrics;
@@ -28,6 +29,7 @@ pub(super) struct Gauges {
     trusted: GaugeVec,
     signed: GaugeVec,
     unchecked: GaugeVec,
+    bus: GaugeVec,
 }
 
 impl Gauges {
@@ -91,13 +93,14 @@ impl Gauges {
                 "hollowcast_trust_unchecked",
                 "1 while the dataset is signed, and this service does not check its signatures.",
             ),
+            bus: bus_metric::gauge(metrics),
         }
     }
 
     /// Shows the current state of all datasets.
     pub(super) fn update(&self, datasets: &Datasets) {
         // Types, holds, keys and datasets can disappear.
-        for gauge in [&self.hold, &self.part, &self.records, &self.trusted, &self.unchecked] {
+        for gauge in [&self.hold, &self.part, &self.records, &self.trusted, &self.unchecked, &self.bus] {
             gauge.reset();
         }
         if let Some(bytes) = datasets.state_directory_bytes() {
@@ -114,6 +117,9 @@ impl Gauges {
                 self.resident.with_label_values(&[dataset.name()]).set(state.resident_bytes() as f64);
             }
             self.unchecked.with_label_values(&[dataset.name()]).set(dataset.ignores_signatures().into());
+            if let Some(is_failing) = dataset.is_bus_failing() {
+                self.bus.with_label_values(&[dataset.name()]).set(is_failing.into());
+            }
             if let Some(Signed { entry, at, key, key_name, .. }) = dataset.signed() {
                 let key = key_name.unwrap_or(key);
                 self.trusted.with_label_values(&[dataset.name(), &key]).set(entry.0 as f64);

@@ -117,7 +117,7 @@ impl ConsumerBuilder {
         if let Err(error) = follower.warm_start().await {
             tracing::warn!(%error, "the recorded state cannot be used; starting from the store");
         }
-        let mut watcher = watch(&dataset, self.bus, self.poll, self.spread);
+        let (mut watcher, bus_status) = watch(&dataset, self.bus, self.poll, self.spread);
         let is_served = follower.has_state();
         if !is_served {
             first_state(&mut follower, &mut *watcher, self.wait, &environment).await?;
@@ -135,7 +135,7 @@ impl ConsumerBuilder {
         let packing = tokio::spawn(Arc::clone(&shared).keep_packed());
         let reaper = tokio::spawn(Arc::clone(&shared.reaper).run());
         let tasks = [following, compaction, packing, reaper].map(AbortOnDropHandle::new);
-        Ok(Consumer { shared, _tasks: tasks, reporter: None })
+        Ok(Consumer { shared, _tasks: tasks, reporter: None, bus_status })
     }
 }
 

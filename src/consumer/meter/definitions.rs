@@ -6,7 +6,7 @@ pub(super) const BUCKETS: [f64; 15] =
 
 /// Name, kind and help.
 #[rustfmt::skip]
-pub(super) const METRICS: [(&str, &str, &str); 24] = [
+pub(super) const METRICS: [(&str, &str, &str); 25] = [
     ("hollowcast_build_info", "gauge", "Always 1; the label is the release that runs."),
     ("hollowcast_dataset_version", "gauge", "The version that requests are answered from."),
     ("hollowcast_dataset_newest_version", "gauge", "The newest published version."),
@@ -24,6 +24,7 @@ pub(super) const METRICS: [(&str, &str, &str); 24] = [
     ("hollowcast_trust_entry", "gauge", "The last log entry whose signature was accepted, and the name of its key. Absent if signatures are not checked."),
     ("hollowcast_trust_signed_timestamp_seconds", "gauge", "When that entry was signed. If this is long ago, newer entries may be withheld."),
     ("hollowcast_trust_unchecked", "gauge", "1 while the dataset is signed, and this service does not check its signatures."),
+    ("hollowcast_bus_failing", "gauge", "1 while announcements do not get through the bus, so that versions arrive only by polling. The log has the reason. Absent without a bus."),
     ("hollowcast_refreshes_total", "counter", "Refreshes that led to another version, by route. Many by `snapshot` mean that this service is often far behind."),
     ("hollowcast_refresh_failures_total", "counter", "Failed refreshes by kind of error. The old version stays in use."),
     ("hollowcast_refresh_failing", "gauge", "1 while the last refresh failed. The log has the reason."),

@@ -142,9 +142,9 @@ async fn consumers_on_a_bus_spread_their_requests_semantics_18() {
     assert_eq!(at_two(&consumers), 40);
 }
 
-/// The bus announces new versions, so polling only has to make up for lost messages.
+/// A consumer cannot tell an idle bus from one that loses announcements.
 #[tokio::test(start_paused = true)]
-async fn the_store_is_polled_less_often_beside_a_bus_semantics_18() {
+async fn the_store_is_polled_as_often_beside_a_bus_semantics_18() {
     let fixture = Fixture::new();
     drop(fixture.producer_with(&FIRST).await);
     let bus = InProcessBus::new();
@@ -159,7 +159,7 @@ async fn the_store_is_polled_less_often_beside_a_bus_semantics_18() {
         hints.push(requests.iter().filter(|request| request.contains("hints/announced")).count());
     }
     assert!((280..=460).contains(&hints[0]), "every 10 s, give or take a fifth: {hints:?}");
-    assert!((45..=80).contains(&hints[1]), "every 60 s: {hints:?}");
+    assert!((280..=460).contains(&hints[1]), "also with a bus: {hints:?}");
 }
 
 /// The version that the hint in the store names.

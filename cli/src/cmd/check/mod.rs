@@ -30,8 +30,8 @@ use crate::output::{message, print, print_json, print_table};
   hollowcast check s3://bucket/airports --bus nats://localhost
   hollowcast check s3://bucket/airports --read-only
 
-The exit status is 3 if a right is missing. Rights on reports count only if HOLLOWCAST_FLEET is set, or if a
-policy or a rollout waits for reports.")]
+The exit status is 3 if a right is missing or the bus fails. Rights on reports count only if
+HOLLOWCAST_FLEET is set, or if a policy or a rollout waits for reports.")]
 pub struct Check {
     /// The dataset, there or yet to be made
     #[arg(value_name = "URL")]
@@ -66,7 +66,7 @@ impl Check {
     }
 
     async fn attempt(&self, trials: &mut Trials, reports: &mut Trials, common: &Common) -> Result<()> {
-        let bus = common.bus.is_some().then(|| crate::bus::open(common)).transpose()?;
+        let bus = common.bus.as_deref().map(crate::bus::open_url).transpose()?;
         store::check_reading(trials).await?;
         if !self.read_only {
             trials.dataset.ensure_not_web().map_err(hollowcast::Error::from)?;

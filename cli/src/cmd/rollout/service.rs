@@ -9,6 +9,7 @@ use anyhow::Result;
 use clap::Args;
 use futures::future::OptionFuture;
 use hollowcast::rollout::Controller;
+use hollowcast_runtime::bus_metric;
 use hollowcast_service::configuration::{Configuration, ConfigurationError};
 use hollowcast_service::http::monitor;
 use hollowcast_service::metrics::Metrics;
@@ -50,6 +51,7 @@ impl ServiceArgs {
 
         let all_metrics = Metrics::new();
         let metrics = RolloutMetrics::new(&all_metrics, &dataset);
+        let _bus = bus_metric::watch(&all_metrics, &dataset, common.bus.is_some().then_some(&bus));
         let readiness = Arc::clone(&metrics);
         let server = self
             .listen

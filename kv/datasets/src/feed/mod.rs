@@ -12,6 +12,7 @@ use std::time::Duration;
 use anyhow::Result;
 use hollowcast::announce::Bus;
 use hollowcast_kv_client::Client;
+use hollowcast_runtime::bus_metric;
 use hollowcast_runtime::feed::{DEFAULT_SNAPSHOT_EVERY, Feed, Health};
 use hollowcast_runtime::http::monitor;
 use hollowcast_runtime::metrics::Metrics;
@@ -41,6 +42,7 @@ pub async fn feed(
     let dataset = configuration.open_dataset()?;
     let health = Arc::new(Health::new(&metrics, &dataset));
     let counters = FeedMetrics::new(&metrics, Arc::clone(&health), &dataset);
+    let _bus = bus_metric::watch(&metrics, &dataset, bus.as_ref());
     health.probed(Some("the cluster has not answered yet".to_owned()));
     let feed = Feed {
         dataset: dataset.clone(),

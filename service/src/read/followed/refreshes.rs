@@ -30,8 +30,7 @@ impl Followed {
         let others = options.listeners.iter().map(|listener| listener(&self.dataset));
         let listeners: Vec<_> = iter::once(own).chain(others).collect();
         let consumer = loop {
-            let has_bus = options.bus.is_some() && !self.dataset.is_web();
-            let builder = refresh.apply(self.consumer(&options, &listeners), has_bus);
+            let builder = refresh.apply(self.consumer(&options, &listeners));
             match indexes.iter().cloned().fold(builder, |builder, index| index.add_to(builder)).start().await
             {
                 Ok(consumer) => break consumer,

@@ -104,7 +104,7 @@ public final class ConsumerBuilder {
         return this;
     }
 
-    /** Sets the time between two looks at the store. The default is 10 s, or 60 s if the agent has a bus. */
+    /** Sets the time between two looks at the store. The default is 10 s. */
     public ConsumerBuilder poll(Duration interval) {
         if (interval.toMillis() < 1) {
             throw new IllegalArgumentException("the time between polls is " + interval + "; it must be 1 ms or more");

@@ -211,6 +211,7 @@ final class Follower {
             case "error" -> agent.finish(withAdvice(first));
             case "awaited" -> agent.waits.finish(first);
             case "failure" -> fail(HollowcastException.of(withAdvice(first)));
+            case "warning" -> LOGGER.log(Level.WARNING, first.text(1));
             case "refreshed" -> {
                 failure = null;
                 isDiskFull = false;

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -49,6 +52,20 @@ class AgentTest extends Fixture {
         assertEquals(2, agents().size());
         consumers.forEach(Consumer::close);
         assertEquals(List.of(), agents());
+    }
+
+    @Test
+    void aFailingBusIsLogged() throws Exception {
+        List<String> logged = new CopyOnWriteArrayList<>();
+        Logger logger = Logger.getLogger("hollowcast");
+        logger.setFilter(entry -> logged.add(entry.getMessage()));
+        try (var silent = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+            String bus = "nats://127.0.0.1:" + silent.getLocalPort();
+            start(builder(movies().url()).agent(script("bus", "exec \"$HOLLOWCAST_PROGRAM\" \"$@\" --bus " + bus)));
+            until(() -> logged.stream().anyMatch(message -> message.contains("because the bus fails")));
+        } finally {
+            logger.setFilter(null);
+        }
     }
 
     @Test
