@@ -99,6 +99,7 @@ suite_kafka() {
     programs
     if is_short; then local -x TRIALS=changes_follow_the_replay; fi
     tests "Kafka as a source" --test source
+    is_short || tests "Kafka with TLS, logins and ACLs" --test secured
 }
 
 suite_kv() {

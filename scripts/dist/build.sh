@@ -60,6 +60,7 @@ check_tools() {
     need "$compiled" python3 "Python 3.10 or newer"
     [ -z "$crates" ] || need "$compiled" cc "a C compiler"
     [[ $crates != *-cli* && $crates != *-kv* ]] || need "archive java" c++ "a C++ compiler"
+    [[ $crates != *-cli* && $crates != *-kv* ]] || need "archive java" perl "Perl, which builds OpenSSL"
     need python pip3 pip
     need python strip binutils
     [[ $platform != linux-* ]] || need python objdump binutils

@@ -6,6 +6,8 @@ from collections import defaultdict
 from pathlib import Path
 
 PACKED = ["hollowcast-cli", "hollowcast-kv", "hollowcast-node", "hollowcast-python"]
+# Build dependencies whose C code ends up in the programs.
+VENDORED = ["openssl-src"]
 NAMES = ("LICENSE", "LICENCE", "COPYING", "COPYRIGHT", "NOTICE")
 
 
@@ -27,7 +29,7 @@ def main() -> None:
     users: dict[str, list[str]] = defaultdict(list)
     users[Path("cli/airports/LICENSE").read_text(encoding="utf-8").strip()].append("the airports of `hollowcast demo`")
     for crate in json.loads(cargo("metadata", "--format-version=1", f"--filter-platform={host}"))["packages"]:
-        if crate["source"] and (crate["name"], f"v{crate['version']}") in linked:
+        if crate["source"] and (crate["name"] in VENDORED or (crate["name"], f"v{crate['version']}") in linked):
             texts = texts_in(Path(crate["manifest_path"]).parent)
             for text in sorted(texts) or [f"Licensed under {crate['license']}. The crate has no file with the text."]:
                 users[text].append(f"{crate['name']} {crate['version']}")

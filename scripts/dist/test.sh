@@ -76,6 +76,7 @@ test_archive() {
         bash -n "$share/bash-completion/completions/$name"
     done
     has_files "$share"/doc/hollowcast/{LICENSE,NOTICE,THIRD-PARTY}
+    grep -q '^openssl-src ' "$share/doc/hollowcast/THIRD-PARTY" || fail "THIRD-PARTY lacks the licence of OpenSSL"
     prints '{"sku":"T-1","title":"Teapot","price":19.5}' hollowcast get "$items" T-1
 
     address=$(python3 -c 'import socket; print("%s:%d" % socket.create_server(("127.0.0.1", 0)).getsockname())')

@@ -20,7 +20,7 @@ pub enum KafkaError {
     /// The client refuses its properties.
     #[error("the Kafka client refuses its properties: {reason}")]
     Properties {
-        /// The message of librdkafka.
+        /// The property and what is wrong with it.
         reason: String,
     },
     /// The crate was built without TLS.
@@ -38,7 +38,9 @@ pub enum KafkaError {
         cause: String,
     },
     /// The brokers refuse the login.
-    #[error("Kafka refused the login: {cause}; check the user, the password and `sasl.mechanism`")]
+    #[error(
+        "Kafka refused the login: {cause}; check the user and password or the token, and `sasl.mechanism`"
+    )]
     Login {
         /// The broker and its answer.
         cause: String,
@@ -73,6 +75,33 @@ pub enum KafkaError {
         /// The answer of the broker.
         cause: String,
     },
+    /// The file, command or endpoint gives no OAuth token.
+    #[error("no OAuth token for Kafka: {cause}")]
+    #[non_exhaustive]
+    Token {
+        /// The source of tokens and its error.
+        cause: String,
+    },
+    /// The brokers answer, but have not confirmed an announcement.
+    #[error(
+        "Kafka did not confirm the announcement in time; if this lasts, check that the topic {topic} has a leader, and as many replicas in sync as `min.insync.replicas` requires"
+    )]
+    #[non_exhaustive]
+    Unconfirmed {
+        /// Name of the topic.
+        topic: String,
+    },
+}
+
+impl KafkaError {
+    /// Whether the error lasts until somebody changes rights, credentials or settings.
+    pub(crate) fn is_refusal(&self) -> bool {
+        !matches!(self, Self::Unreachable { .. } | Self::Unconfirmed { .. })
+    }
+
+    pub(crate) fn no_answer(brokers: &str) -> Self {
+        Self::Unreachable { cause: format!("{brokers} did not answer") }
+    }
 }
 
 impl Classify for KafkaError {

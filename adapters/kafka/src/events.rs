@@ -1,45 +1,71 @@
 //! Messages of librdkafka: its log, failures and deliveries.
 
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
 
 use rdkafka::ClientContext;
 use rdkafka::config::RDKafkaLogLevel;
 use rdkafka::consumer::ConsumerContext;
 use rdkafka::error::RDKafkaErrorCode;
 use rdkafka::producer::{DeliveryResult, ProducerContext};
-use tokio::sync::oneshot;
 
 use crate::KafkaError;
+use crate::sender::Outgoing;
 use crate::settings::Settings;
+
+/// The age at which a refused client is replaced.
+pub(crate) const REPLACE_REFUSED: Duration = Duration::from_secs(5);
+/// The time after which a client that fails in another way is replaced. A refused certificate can look like a lost connection.
+const REPLACE_FAILING: Duration = Duration::from_secs(30);
 
 /// Receives the messages of a client.
 pub(crate) struct Events {
-    pub(crate) brokers: String,
-    pub(crate) topic: String,
-    failure: Mutex<Option<KafkaError>>,
-    /// Whether an announcement waits for the brokers.
-    is_away: AtomicBool,
+    settings: Settings,
+    created_at: Instant,
+    state: Mutex<State>,
     /// Whether a connection failed, maybe that to the leader of the partition.
     is_suspect: AtomicBool,
+}
+
+/// What has happened since the last success.
+#[derive(Default)]
+struct State {
+    failure: Option<KafkaError>,
+    are_all_brokers_down: bool,
 }
 
 impl Events {
     pub(crate) fn new(settings: &Settings) -> Self {
         Self {
-            brokers: settings.brokers.clone(),
-            topic: settings.topic.clone(),
-            failure: Mutex::default(),
-            is_away: AtomicBool::new(false),
+            settings: settings.clone(),
+            created_at: Instant::now(),
+            state: Mutex::default(),
             is_suspect: AtomicBool::new(false),
         }
     }
 
-    /// Returns the newest failure.
-    pub(crate) fn failure(&self) -> KafkaError {
-        let failure = self.failure.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        failure
-            .unwrap_or_else(|| KafkaError::Unreachable { cause: format!("{} did not answer", self.brokers) })
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns the newest refusal, or else the newest failure.
+    pub(crate) fn failure(&self) -> Option<KafkaError> {
+        self.state().failure.clone()
+    }
+
+    pub(crate) fn refusal(&self) -> Option<KafkaError> {
+        self.failure().filter(KafkaError::is_refusal)
+    }
+
+    pub(crate) fn are_all_brokers_down(&self) -> bool {
+        self.state().are_all_brokers_down
+    }
+
+    /// Whether a new client should take over. librdkafka reads credentials once, and remembers a missing right for minutes.
+    pub(crate) fn needs_replacement(&self, failing_for: Duration) -> bool {
+        let age = self.created_at.elapsed();
+        age.min(failing_for) >= REPLACE_FAILING || (age >= REPLACE_REFUSED && self.refusal().is_some())
     }
 
     /// Notes a failed connection, of which there may be only a line in the log.
@@ -47,8 +73,7 @@ impl Events {
         let line = without_state(line.split_once("]: ").map_or(line, |(_, line)| line));
         // Brokers do so if they expect TLS or a login.
         let hint = if line.contains("closed by peer") { "; check `security.protocol`" } else { "" };
-        let mut failure = self.failure.lock().unwrap_or_else(PoisonError::into_inner);
-        failure.get_or_insert(KafkaError::Unreachable { cause: format!("{line}{hint}") });
+        self.state().failure.get_or_insert(self.explain(RDKafkaErrorCode::Fail, format!("{line}{hint}")));
         self.is_suspect.store(true, Ordering::Relaxed);
     }
 
@@ -58,23 +83,30 @@ impl Events {
     }
 
     pub(crate) fn fail(&self, failure: KafkaError) {
-        *self.failure.lock().unwrap_or_else(PoisonError::into_inner) = Some(failure);
+        #[cfg(feature = "tls")]
+        if matches!(failure, KafkaError::Login { .. }) {
+            self.settings.tokens.invalidate();
+        }
+        if failure.is_refusal() || self.refusal().is_none() {
+            self.state().failure = Some(failure);
+        }
+    }
+
+    /// Notes that a broker answers, which need not be the leader of the partition.
+    pub(crate) fn note_answer(&self) {
+        self.state().are_all_brokers_down = false;
     }
 
     /// Forgets failures after a success.
     pub(crate) fn succeed(&self) {
-        *self.failure.lock().unwrap_or_else(PoisonError::into_inner) = None;
-        if self.is_away.swap(false, Ordering::Relaxed) {
-            tracing::info!("announces on Kafka again, topic {}", self.topic);
-        }
+        *self.state() = State::default();
     }
 
-    pub(crate) fn is_away(&self) -> bool {
-        self.is_away.load(Ordering::Relaxed)
-    }
-
-    pub(crate) fn set_away(&self) {
-        self.is_away.store(true, Ordering::Relaxed);
+    /// Notes that an announcement was not accepted.
+    pub(crate) fn reject(&self, outgoing: &Outgoing, error: &rdkafka::error::KafkaError) {
+        let error = self.explain_error(error);
+        self.fail(error.clone());
+        outgoing.finish(Err(self.refusal().unwrap_or(error)));
     }
 
     /// Names the cause of an error that comes without a reason.
@@ -92,7 +124,7 @@ impl Events {
             // The broker refuses the certificate of the client.
             _ if cause.contains("SSL routines") => KafkaError::Tls { cause },
             Code::TopicAuthorizationFailed | Code::ClusterAuthorizationFailed => {
-                KafkaError::Refused { topic: self.topic.clone(), cause }
+                KafkaError::Refused { topic: self.settings.topic.clone(), cause }
             }
             _ => KafkaError::Unreachable { cause },
         }
@@ -127,7 +159,7 @@ impl ClientContext for Events {
             // Nothing joins the group, so consumers need no right to it.
             None | Some(GroupAuthorizationFailed | PartitionEOF) => return,
             // Other errors name the causes.
-            Some(AllBrokersDown) => {}
+            Some(AllBrokersDown) => self.state().are_all_brokers_down = true,
             Some(code) => self.fail(self.explain(code, without_state(reason).to_owned())),
         }
         self.is_suspect.store(true, Ordering::Relaxed);
@@ -137,17 +169,18 @@ impl ClientContext for Events {
 impl ConsumerContext for Events {}
 
 impl ProducerContext for Events {
-    type DeliveryOpaque = Box<oneshot::Sender<Result<(), KafkaError>>>;
+    type DeliveryOpaque = Arc<Outgoing>;
 
-    fn delivery(&self, result: &DeliveryResult<'_>, done: Self::DeliveryOpaque) {
-        let result = match result {
+    fn delivery(&self, result: &DeliveryResult<'_>, outgoing: Self::DeliveryOpaque) {
+        use RDKafkaErrorCode::{PurgeInflight, PurgeQueue};
+        match result {
             Ok(_) => {
                 self.succeed();
-                Ok(())
+                outgoing.finish(Ok(()));
             }
-            Err((error, _)) => Err(self.explain_error(error)),
-        };
-        // Nobody waits if the brokers were away.
-        let _ = done.send(result);
+            // The next client sends it again.
+            Err((error, _)) if matches!(error.rdkafka_error_code(), Some(PurgeQueue | PurgeInflight)) => {}
+            Err((error, _)) => self.reject(&outgoing, error),
+        }
     }
 }

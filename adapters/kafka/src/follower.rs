@@ -1,5 +1,6 @@
 //! Reads announcements.
 
+use std::collections::HashSet;
 use std::mem::{Discriminant, discriminant};
 use std::sync::{Arc, Weak};
 use std::thread;
@@ -10,11 +11,12 @@ use rdkafka::error::KafkaError::PartitionEOF;
 use rdkafka::{Message, Offset, TopicPartitionList};
 
 use crate::KafkaError;
-use crate::events::Events;
+use crate::client::KafkaClient;
+use crate::events::{Events, REPLACE_REFUSED};
 use crate::sender::PARTITION;
 use crate::settings::Settings;
 use crate::topic::Topic;
-use crate::watcher::Watchers;
+use crate::watcher::{Connection, Watchers};
 
 /// Number of earlier announcements to read. They include those that were made while the first watcher connected.
 const EARLIER: i64 = 1000;
@@ -22,93 +24,118 @@ const EARLIER: i64 = 1000;
 const PAUSE: Duration = Duration::from_millis(500);
 /// Time after which a failed connection counts as lost.
 const PATIENCE: Duration = Duration::from_secs(2);
+/// Time for the first connection, unless it is refused. A login at a distant broker takes many round trips.
+const FIRST_PATIENCE: Duration = Duration::from_secs(10);
 
 /// Reads the announcements for all watchers of a process.
 struct Follower {
-    consumer: BaseConsumer<Events>,
+    settings: Settings,
+    watchers: Weak<Watchers>,
     topic: Topic,
     next: Offset,
+    was_connected: bool,
     /// Time of the first failure since the brokers last answered.
     failing_since: Option<Instant>,
-    /// The kind of failure that was logged last.
-    logged: Option<Discriminant<KafkaError>>,
+    /// The kinds of failure that were logged since then.
+    logged: HashSet<Discriminant<KafkaError>>,
 }
 
 /// Starts a thread that reads announcements until `watchers` are dropped.
 pub(crate) fn start(settings: Settings, watchers: &Arc<Watchers>) {
-    let watchers = Arc::downgrade(watchers);
-    let thread = thread::Builder::new().name("kafka-follows".to_owned());
-    let started = thread.spawn(move || match settings.client() {
-        Ok(consumer) => Follower::new(consumer, settings).run(&watchers),
-        Err(error) => tracing::error!(%error, "no announcements are read, only the store is polled"),
-    });
-    if let Err(error) = started {
+    let follower = Follower {
+        topic: Topic::new(settings.clone()),
+        settings,
+        watchers: Arc::downgrade(watchers),
+        next: Offset::OffsetTail(EARLIER),
+        was_connected: false,
+        failing_since: None,
+        logged: HashSet::new(),
+    };
+    if let Err(error) = thread::Builder::new().name("kafka-follows".to_owned()).spawn(move || follower.run())
+    {
         tracing::error!(%error, "no announcements are read, only the store is polled");
+        watchers.set_connection(Connection::Broken(format!("no thread: {error}")));
     }
 }
 
 impl Follower {
-    fn new(consumer: BaseConsumer<Events>, settings: Settings) -> Self {
-        let (topic, next) = (Topic::new(settings), Offset::OffsetTail(EARLIER));
-        Self { consumer, topic, next, failing_since: Some(Instant::now()), logged: None }
+    fn run(mut self) {
+        while self.watchers.strong_count() > 0 {
+            match self.settings.client::<BaseConsumer<Events>>() {
+                Ok(consumer) => self.follow(&consumer),
+                Err(error) => {
+                    self.report(&error);
+                    thread::sleep(REPLACE_REFUSED);
+                }
+            }
+        }
     }
 
-    fn run(mut self, watchers: &Weak<Watchers>) {
-        self.topic.ensure(self.consumer.client());
-        self.begin();
-        while let Some(watchers) = watchers.upgrade() {
-            let event = self.consumer.poll(PAUSE).map(|event| {
-                event.map(|message| {
+    /// Reads with `consumer` until it must be replaced.
+    fn follow(&mut self, consumer: &BaseConsumer<Events>) {
+        let events = consumer.events();
+        self.failing_since.get_or_insert_with(Instant::now);
+        self.topic.ensure(consumer.client());
+        self.begin(consumer);
+        while let Some(watchers) = self.watchers.upgrade() {
+            match consumer.poll(PAUSE) {
+                Some(Ok(message)) => {
                     watchers.wake(&message);
-                    message.offset()
-                })
-            });
-            match event {
-                Some(Ok(offset)) => {
-                    self.next = Offset::Offset(offset + 1);
-                    self.succeed(&watchers);
+                    self.next = Offset::Offset(message.offset() + 1);
+                    self.succeed(events, &watchers);
                 }
-                Some(Err(PartitionEOF(_))) => self.succeed(&watchers),
+                Some(Err(PartitionEOF(_))) => self.succeed(events, &watchers),
                 // Only now, because events would wait for it.
-                None if self.failing_since.is_some() => self.topic.ensure(self.consumer.client()),
+                None if self.failing_since.is_some() => _ = self.topic.ensure(consumer.client()),
                 // `Events` notes other errors.
                 Some(Err(_)) | None => {}
             }
-            if self.consumer.client().context().take_suspicion() && self.failing_since.is_none() {
-                self.begin();
+            if events.take_suspicion() && self.failing_since.is_none() {
+                self.begin(consumer);
             }
-            self.report(&watchers);
+            let failing_for = self.failing_since.map(|since| since.elapsed()).unwrap_or_default();
+            let is_certain =
+                self.was_connected || events.refusal().is_some() || events.are_all_brokers_down();
+            if failing_for < if is_certain { PATIENCE } else { FIRST_PATIENCE } {
+                continue;
+            }
+            match events.failure() {
+                Some(error) => self.report(&error),
+                None if self.logged.is_empty() => self.report(&KafkaError::no_answer(&self.settings.brokers)),
+                // The cause that the previous client has found still stands.
+                None => {}
+            }
+            if events.needs_replacement(failing_for) {
+                return;
+            }
         }
     }
 
     /// Begins to read, again after a failure. The brokers then confirm it with an announcement or the end of the partition.
-    fn begin(&mut self) {
+    fn begin(&mut self, consumer: &BaseConsumer<Events>) {
         self.failing_since.get_or_insert_with(Instant::now);
         let mut partitions = TopicPartitionList::new();
-        let topic = &self.consumer.client().context().topic;
-        let assigned = partitions.add_partition_offset(topic, PARTITION, self.next);
-        assigned.and_then(|()| self.consumer.assign(&partitions)).expect("the partition is valid");
+        let assigned = partitions.add_partition_offset(&self.settings.topic, PARTITION, self.next);
+        assigned.and_then(|()| consumer.assign(&partitions)).expect("the partition is valid");
     }
 
-    fn succeed(&mut self, watchers: &Watchers) {
+    fn succeed(&mut self, events: &Events, watchers: &Watchers) {
         if self.failing_since.take().is_some() {
-            let events = self.consumer.client().context();
             events.succeed();
-            if self.logged.take().is_some() {
-                tracing::info!("Kafka is back: announcements arrive on topic {}", events.topic);
+            if !std::mem::take(&mut self.logged).is_empty() {
+                tracing::info!("Kafka is back: announcements arrive on topic {}", self.settings.topic);
             }
-            watchers.set_connected(true);
+            self.was_connected = true;
+            watchers.set_connection(Connection::Working);
         }
     }
 
-    fn report(&mut self, watchers: &Watchers) {
-        if self.failing_since.is_none_or(|since| since.elapsed() < PATIENCE) {
-            return;
-        }
-        watchers.set_connected(false);
-        let error = self.consumer.client().context().failure();
-        if self.logged.replace(discriminant(&error)) != Some(discriminant(&error)) {
+    fn report(&mut self, error: &KafkaError) {
+        if self.logged.insert(discriminant(error)) {
             tracing::warn!("no announcements arrive, trying again until they do: {error}");
+        }
+        if let Some(watchers) = self.watchers.upgrade() {
+            watchers.set_connection(Connection::Broken(error.to_string()));
         }
     }
 }

@@ -22,7 +22,8 @@
 //! # Address
 //!
 //! `kafka://HOST[:PORT][,HOST[:PORT]…][/TOPIC][?PROPERTY=VALUE&…]`. The default port is 9092, the default topic `hollowcast`. Properties have the names of
-//! [librdkafka](https://github.com/confluentinc/librdkafka/blob/master/CONFIGURATION.md).
+//! [librdkafka](https://github.com/confluentinc/librdkafka/blob/master/CONFIGURATION.md). `?properties=FILE` reads more of them from a
+//! `client.properties`, which may also have the names of the Java client.
 //!
 //! A user and password stand before the first host, `kafka://USER:PASSWORD@HOST`, or in the environment. They select SASL PLAIN, unless `sasl.mechanism`
 //! and `security.protocol` say otherwise. Write `?`, `@`, `%` and `:` in them as `%3F`, `%40`, `%25` and `%3A`.
@@ -32,11 +33,15 @@
 //! | `KAFKA_USER` | `sasl.username` |
 //! | `KAFKA_PASSWORD` | `sasl.password` |
 //! | `KAFKA_KEY_PASSWORD` | `ssl.key.password` |
+//! | `KAFKA_CLIENT_SECRET` | `sasl.oauthbearer.client.secret` |
 //!
-//! TLS, client certificates and SCRAM need the feature `tls` of this crate, which brings OpenSSL:
+//! TLS, client certificates, SCRAM and OAuth need the feature `tls`, which links the system's OpenSSL, or `tls-vendored`, which compiles it into the program:
 //!
 //! - SCRAM: `?security.protocol=SASL_SSL&sasl.mechanism=SCRAM-SHA-512&ssl.ca.location=ca.pem`
 //! - client certificate: `?security.protocol=SSL&ssl.ca.location=ca.pem&ssl.certificate.location=client.pem&ssl.key.location=client.key`
+//! - OAuth: `?sasl.oauthbearer.token.file=FILE`, `?sasl.oauthbearer.token.command=COMMAND`, or `?sasl.oauthbearer.token.endpoint.url=URL&sasl.oauthbearer.client.id=ID`
+//!
+//! When the brokers refuse a client, the files are read again, so renewed passwords and certificates need no restart.
 //!
 //! # Topic and rights
 //!
@@ -52,11 +57,16 @@
 //! Nothing waits for Kafka: producers publish, consumers poll the store, and both connect again by themselves. Only the first announcement that fails
 //! delays a version, by 2 s. Announcements are sent when the brokers are back, but they are only hints, so none has to arrive.
 
-#![forbid(unsafe_code)]
+#![deny(unsafe_code)]
 
+mod client;
 mod error;
 mod events;
 mod follower;
+#[cfg(feature = "tls")]
+mod https;
+#[cfg(feature = "tls")]
+mod oauth;
 mod sender;
 mod settings;
 #[cfg(feature = "source")]
@@ -71,7 +81,6 @@ use async_trait::async_trait;
 use hollowcast::Dataset;
 use hollowcast::announce::{AnnounceError, Announcement, AnnouncementWatcher, Bus};
 use tokio::sync::OnceCell;
-use tokio::task::spawn_blocking;
 
 pub use error::KafkaError;
 use sender::Sender;
@@ -83,7 +92,7 @@ use watcher::Watchers;
 pub struct KafkaBus {
     settings: Settings,
     /// Started by the first announcement.
-    sender: Arc<OnceCell<Sender>>,
+    sender: Arc<OnceCell<Arc<Sender>>>,
     watchers: Arc<Watchers>,
     /// Started by the first watcher.
     follower: Arc<Once>,
@@ -106,12 +115,8 @@ impl KafkaBus {
         })
     }
 
-    async fn sender(&self) -> Result<&Sender, KafkaError> {
-        let start = || async {
-            let settings = self.settings.clone();
-            spawn_blocking(move || Sender::start(&settings)).await.expect("the client starts")
-        };
-        self.sender.get_or_try_init(start).await
+    async fn sender(&self) -> Result<&Arc<Sender>, KafkaError> {
+        self.sender.get_or_try_init(|| async { Sender::start(self.settings.clone()) }).await
     }
 }
 
@@ -125,8 +130,13 @@ impl fmt::Debug for KafkaBus {
 impl Bus for KafkaBus {
     async fn announce(&self, announcement: &Announcement) -> Result<(), AnnounceError> {
         let (dataset, bytes) = (&announcement.dataset, announcement.encode()?);
-        let announced = async { self.sender().await?.send(dataset, &bytes).await };
+        let announced = async { self.sender().await?.send(dataset, bytes).await };
         announced.await.map_err(|error| AnnounceError::Bus { dataset: dataset.clone(), source: error.into() })
+    }
+
+    async fn flush(&self) -> Result<(), AnnounceError> {
+        let Some(sender) = self.sender.get() else { return Ok(()) };
+        sender.flush().await.map_err(|(dataset, error)| AnnounceError::Bus { dataset, source: error.into() })
     }
 
     fn watcher(&self, dataset: &Dataset) -> Box<dyn AnnouncementWatcher> {

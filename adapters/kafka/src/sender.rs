@@ -1,16 +1,18 @@
 //! Sends announcements.
 
-use std::sync::Arc;
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use rdkafka::error::RDKafkaErrorCode;
-use rdkafka::producer::{BaseProducer, BaseRecord, Producer};
-use tokio::sync::oneshot;
-use tokio::time::timeout;
+use rdkafka::producer::{BaseProducer, BaseRecord};
+use tokio::sync::watch;
+use tokio::time::{sleep, timeout};
 
 use crate::KafkaError;
-use crate::events::Events;
+use crate::client::KafkaClient;
+use crate::events::{Events, REPLACE_REFUSED};
 use crate::settings::Settings;
 use crate::topic::Topic;
 
@@ -18,58 +20,164 @@ use crate::topic::Topic;
 const PATIENCE: Duration = Duration::from_secs(2);
 /// Time between looks at whether the sender is still needed.
 const PAUSE: Duration = Duration::from_secs(1);
+/// Time between looks at whether a flush is over.
+const FLUSH_PAUSE: Duration = Duration::from_millis(20);
 
 /// All announcements are in this partition, so that consumers need no other if the topic has several.
 pub(crate) const PARTITION: i32 = 0;
 
+/// An announcement, with the answer of the brokers.
+pub(crate) struct Outgoing {
+    value: Vec<u8>,
+    result: watch::Sender<Option<Result<(), KafkaError>>>,
+}
+
+impl Outgoing {
+    pub(crate) fn finish(&self, result: Result<(), KafkaError>) {
+        self.result.send_replace(Some(result));
+    }
+
+    fn result(&self) -> Option<Result<(), KafkaError>> {
+        self.result.borrow().clone()
+    }
+}
+
 /// Sends announcements.
 pub(crate) struct Sender {
-    producer: Arc<BaseProducer<Events>>,
+    settings: Settings,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    producer: Option<Arc<BaseProducer<Events>>>,
+    /// The newest announcement of each dataset, until it is confirmed. A new client sends them again.
+    unconfirmed: HashMap<String, Arc<Outgoing>>,
+    /// The time when the first of them failed.
+    failing_since: Option<Instant>,
+    /// Why there is no client, or else the cause to report until the client knows one.
+    cause: Option<KafkaError>,
 }
 
 impl Sender {
-    /// Creates the client and its thread. Reads certificates, so it blocks.
-    pub(crate) fn start(settings: &Settings) -> Result<Self, KafkaError> {
-        let producer = Arc::new(settings.client::<BaseProducer<Events>>()?);
-        let (served, topic) = (Arc::clone(&producer), Topic::new(settings.clone()));
-        let thread = thread::Builder::new().name("kafka-announces".to_owned());
-        let started = thread.spawn(move || serve(&served, topic));
+    /// Starts the thread that creates the clients.
+    pub(crate) fn start(settings: Settings) -> Result<Arc<Self>, KafkaError> {
+        let sender = Arc::new(Self { settings, state: Mutex::default() });
+        let served = Arc::clone(&sender);
+        let started = thread::Builder::new().name("kafka-announces".to_owned()).spawn(move || served.serve());
         started.map_err(|error| KafkaError::Properties { reason: format!("no thread: {error}") })?;
-        Ok(Self { producer })
+        Ok(sender)
     }
 
     /// Sends an announcement and waits until the brokers have it.
     ///
     /// While they are away, it fails at once, and the announcement is sent as soon as they are back.
-    pub(crate) async fn send(&self, key: &str, value: &[u8]) -> Result<(), KafkaError> {
-        let events = self.producer.client().context();
-        let was_away = events.is_away();
-        let (done, delivered) = oneshot::channel();
-        let record = BaseRecord::with_opaque_to(&events.topic, Box::new(done));
-        let record = record.partition(PARTITION).key(key).payload(value);
-        match self.producer.send(record) {
-            Err((error, _)) if error.rdkafka_error_code() != Some(RDKafkaErrorCode::QueueFull) => {
-                return Err(events.explain_error(&error));
+    pub(crate) async fn send(&self, key: &str, value: Vec<u8>) -> Result<(), KafkaError> {
+        let (result, mut answers) = watch::channel(None);
+        let outgoing = Arc::new(Outgoing { value, result });
+        {
+            let mut state = self.state();
+            let is_away =
+                state.failing_since.is_some() && state.unconfirmed.values().any(|it| it.result().is_none());
+            state.unconfirmed.insert(key.to_owned(), Arc::clone(&outgoing));
+            if let Some(producer) = &state.producer {
+                self.enqueue(producer, key, &outgoing);
             }
-            Err(_) => return Err(events.failure()),
-            Ok(()) if was_away => return Err(events.failure()),
-            Ok(()) => {}
+            if is_away {
+                return Err(self.failure(&state));
+            }
         }
-        if let Ok(Ok(delivered)) = timeout(PATIENCE, delivered).await {
-            return delivered;
+        _ = timeout(PATIENCE, answers.changed()).await;
+        let mut state = self.state();
+        let result = outgoing.result().unwrap_or_else(|| Err(self.failure(&state)));
+        if result.is_err() {
+            state.failing_since.get_or_insert_with(Instant::now);
         }
-        events.set_away();
-        Err(events.failure())
+        result
     }
-}
 
-/// Handles the events of `producer` until nobody else uses it. Destroying it blocks, which only this thread may.
-fn serve(producer: &Arc<BaseProducer<Events>>, mut topic: Topic) {
-    topic.ensure(producer.client());
-    while Arc::strong_count(producer) > 1 {
-        producer.poll(PAUSE);
-        if producer.client().context().is_away() {
-            topic.ensure(producer.client());
+    /// Waits until the brokers have the newest announcements, unless they refuse them or are all down. An error comes with its dataset.
+    pub(crate) async fn flush(&self) -> Result<(), (String, KafkaError)> {
+        while !self.is_flushed()? {
+            sleep(FLUSH_PAUSE).await;
         }
+        Ok(())
+    }
+
+    fn is_flushed(&self) -> Result<bool, (String, KafkaError)> {
+        let state = self.state();
+        let Some((dataset, outgoing)) = state.unconfirmed.iter().next() else { return Ok(true) };
+        if let Some(Err(error)) = outgoing.result() {
+            return Err((dataset.clone(), error));
+        }
+        let failure = self.failure(&state);
+        let are_all_down = state.producer.as_ref().is_some_and(|it| it.events().are_all_brokers_down());
+        if failure.is_refusal() || are_all_down { Err((dataset.clone(), failure)) } else { Ok(false) }
+    }
+
+    /// Locks the state, and forgets the announcements that were confirmed meanwhile.
+    fn state(&self) -> MutexGuard<'_, State> {
+        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let before = state.unconfirmed.len();
+        state.unconfirmed.retain(|_, outgoing| !matches!(outgoing.result(), Some(Ok(()))));
+        if state.unconfirmed.len() < before {
+            state.cause = None;
+        }
+        if state.unconfirmed.is_empty() && state.failing_since.take().is_some() {
+            tracing::info!("announces on Kafka again, topic {}", self.settings.topic);
+        }
+        state
+    }
+
+    fn failure(&self, state: &State) -> KafkaError {
+        let failure = state.producer.as_ref().and_then(|producer| producer.events().failure());
+        failure
+            .or_else(|| state.cause.clone())
+            .unwrap_or_else(|| KafkaError::no_answer(&self.settings.brokers))
+    }
+
+    fn enqueue(&self, producer: &BaseProducer<Events>, key: &str, outgoing: &Arc<Outgoing>) {
+        let record = BaseRecord::with_opaque_to(&self.settings.topic, Arc::clone(outgoing));
+        if let Err((error, _)) = producer.send(record.partition(PARTITION).key(key).payload(&outgoing.value))
+            && error.rdkafka_error_code() != Some(RDKafkaErrorCode::QueueFull)
+        {
+            producer.events().reject(outgoing, &error);
+        }
+    }
+
+    /// Runs one client after another until nobody else uses the sender. Creating and destroying them blocks.
+    fn serve(self: &Arc<Self>) {
+        let mut topic = Topic::new(self.settings.clone());
+        while Arc::strong_count(self) > 1 {
+            match self.settings.client() {
+                Ok(producer) => self.run(&producer, &mut topic),
+                Err(error) => {
+                    self.state().cause = Some(error);
+                    thread::sleep(REPLACE_REFUSED);
+                }
+            }
+        }
+    }
+
+    /// Handles the events of `producer` until it must be replaced.
+    fn run(self: &Arc<Self>, producer: &Arc<BaseProducer<Events>>, topic: &mut Topic) {
+        let mut state = self.state();
+        state.producer = Some(Arc::clone(producer));
+        for (key, outgoing) in &state.unconfirmed {
+            self.enqueue(producer, key, outgoing);
+        }
+        drop(state);
+        let (mut is_new, mut failing_for) = (true, None);
+        while Arc::strong_count(self) > 1
+            && !producer.events().needs_replacement(failing_for.unwrap_or_default())
+        {
+            if (std::mem::take(&mut is_new) || failing_for.is_some()) && topic.ensure(producer.base()) {
+                self.state().cause = Some(KafkaError::Unconfirmed { topic: self.settings.topic.clone() });
+            }
+            producer.poll(PAUSE);
+            failing_for = self.state().failing_since.map(|since| since.elapsed());
+        }
+        let mut state = self.state();
+        (state.cause, state.producer) = (Some(self.failure(&state)), None);
     }
 }

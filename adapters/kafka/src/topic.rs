@@ -14,6 +14,8 @@ use crate::settings::Settings;
 
 /// Time for an answer of the brokers.
 const PATIENCE: Duration = Duration::from_secs(1);
+/// Time to create the topic, which includes a new login.
+const CREATION: Duration = Duration::from_secs(10);
 /// Time until the next attempt to create the topic.
 const PAUSE: Duration = Duration::from_secs(60);
 /// Time between looks for the new topic, which takes a moment to reach all brokers.
@@ -22,8 +24,8 @@ const SPREAD: Duration = Duration::from_millis(50);
 /// The topic of the announcements.
 pub(crate) struct Topic {
     settings: Settings,
-    /// Time when the brokers last refused to create it.
-    refused: Option<Instant>,
+    /// When and why the brokers last refused to create it.
+    refused: Option<(Instant, String)>,
 }
 
 impl Topic {
@@ -31,43 +33,45 @@ impl Topic {
         Self { settings, refused: None }
     }
 
-    /// Creates the topic if `client` learns that it is missing. Blocks the thread.
-    pub(crate) fn ensure(&mut self, client: &Client<Events>) {
-        let was_refused = self.refused.is_some_and(|refused| refused.elapsed() < PAUSE);
-        if !self.is_missing(client) || was_refused {
-            return;
+    /// Creates the topic if `client` learns that it is missing. Returns whether a broker answers. Blocks the thread.
+    pub(crate) fn ensure(&mut self, client: &Client<Events>) -> bool {
+        let is_missing = self.is_missing(client);
+        if is_missing != Some(true) {
+            return is_missing.is_some();
         }
-        let Settings { brokers, topic, .. } = &self.settings;
-        if let Err(cause) = self.create() {
-            let (brokers, topic) = (brokers.clone(), topic.clone());
+        if self.refused.as_ref().is_none_or(|(at, _)| at.elapsed() >= PAUSE) {
+            self.refused = self.create().err().map(|cause| (Instant::now(), cause));
+        }
+        let (brokers, topic) = (self.settings.brokers.clone(), self.settings.topic.clone());
+        if let Some((_, cause)) = self.refused.clone() {
             client.context().fail(KafkaError::NoTopic { brokers, topic, cause });
-            self.refused = Some(Instant::now());
-            return;
+            return true;
         }
         tracing::info!("created the Kafka topic {topic}");
         // The client sends and reads as soon as it has seen the topic.
         let created = Instant::now();
-        while created.elapsed() < PATIENCE && self.is_missing(client) {
+        while created.elapsed() < PATIENCE && self.is_missing(client) == Some(true) {
             thread::sleep(SPREAD);
         }
+        true
     }
 
     /// Asks the brokers for the topic. If none answers, the client reports why.
-    fn is_missing(&self, client: &Client<Events>) -> bool {
-        let metadata = client.fetch_metadata(Some(&self.settings.topic), PATIENCE);
-        let error = metadata.ok().and_then(|metadata| metadata.topics().first()?.error());
-        let code = error.map_or(RDKafkaErrorCode::NoError, Into::into);
+    fn is_missing(&self, client: &Client<Events>) -> Option<bool> {
+        let metadata = client.fetch_metadata(Some(&self.settings.topic), PATIENCE).ok()?;
+        client.context().note_answer();
+        let code = metadata.topics().first()?.error().map_or(RDKafkaErrorCode::NoError, Into::into);
         if code == RDKafkaErrorCode::TopicAuthorizationFailed {
             client.context().fail(client.context().explain(code, code.to_string()));
         }
-        code == RDKafkaErrorCode::UnknownTopicOrPartition
+        Some(code == RDKafkaErrorCode::UnknownTopicOrPartition)
     }
 
     fn create(&self) -> Result<(), String> {
-        let admin: AdminClient<Events> = self.settings.client().map_err(|error| error.to_string())?;
+        let admin = self.settings.client::<AdminClient<Events>>().map_err(|error| error.to_string())?;
         let topic = NewTopic::new(&self.settings.topic, 1, TopicReplication::Fixed(-1));
         let topic = topic.set("cleanup.policy", "compact");
-        let options = AdminOptions::new().request_timeout(Some(PATIENCE));
+        let options = AdminOptions::new().request_timeout(Some(CREATION));
         let created = block_on(admin.create_topics([&topic], &options)).map_err(|error| error.to_string())?;
         match created.into_iter().next() {
             Some(Err((_, code))) if code != RDKafkaErrorCode::TopicAlreadyExists => Err(code.to_string()),

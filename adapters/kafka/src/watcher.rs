@@ -1,5 +1,6 @@
 //! Wakes consumers.
 
+use std::mem::{discriminant, replace};
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -9,22 +10,30 @@ use hollowcast::announce::{Announcement, AnnouncementWatcher, Bus, InProcessBus}
 use rdkafka::Message;
 use tokio::sync::watch;
 
+/// Whether announcements arrive.
+pub(crate) enum Connection {
+    Starting,
+    Working,
+    /// Holds the cause.
+    Broken(String),
+}
+
 /// The watchers of a process.
 pub(crate) struct Watchers {
     /// Distributes the announcements within the process.
     bus: InProcessBus,
-    is_connected: watch::Sender<bool>,
+    connection: watch::Sender<Connection>,
 }
 
 impl Watchers {
     pub(crate) fn new() -> Arc<Self> {
-        Arc::new(Self { bus: InProcessBus::new(), is_connected: watch::channel(false).0 })
+        Arc::new(Self { bus: InProcessBus::new(), connection: watch::channel(Connection::Starting).0 })
     }
 
     /// Watches `dataset`.
     pub(crate) fn watch(self: &Arc<Self>, dataset: &Dataset) -> Watcher {
         let announced = self.bus.watcher(dataset);
-        Watcher { announced, is_connected: self.is_connected.subscribe(), _watchers: Arc::clone(self) }
+        Watcher { announced, connection: self.connection.subscribe(), _watchers: Arc::clone(self) }
     }
 
     /// Wakes the watchers of the dataset that `message` announces.
@@ -39,16 +48,16 @@ impl Watchers {
         }
     }
 
-    /// Notes whether announcements arrive. A change wakes all watchers.
-    pub(crate) fn set_connected(&self, is_connected: bool) {
-        self.is_connected.send_if_modified(|state| std::mem::replace(state, is_connected) != is_connected);
+    /// Notes whether announcements arrive. A change wakes all watchers, unless only the cause has changed.
+    pub(crate) fn set_connection(&self, new: Connection) {
+        self.connection.send_if_modified(|state| discriminant(&new) != discriminant(&replace(state, new)));
     }
 }
 
 /// Watches a dataset.
 pub(crate) struct Watcher {
     announced: Box<dyn AnnouncementWatcher>,
-    is_connected: watch::Receiver<bool>,
+    connection: watch::Receiver<Connection>,
     /// Keeps the senders.
     _watchers: Arc<Watchers>,
 }
@@ -59,11 +68,18 @@ impl AnnouncementWatcher for Watcher {
         tokio::select! {
             biased;
             announcement = self.announced.next() => announcement,
-            _ = self.is_connected.changed() => None,
+            _ = self.connection.changed() => None,
         }
     }
 
     fn is_connected(&self) -> bool {
-        *self.is_connected.borrow()
+        matches!(*self.connection.borrow(), Connection::Working)
+    }
+
+    fn problem(&self) -> Option<String> {
+        match &*self.connection.borrow() {
+            Connection::Broken(cause) => Some(cause.clone()),
+            Connection::Starting | Connection::Working => None,
+        }
     }
 }

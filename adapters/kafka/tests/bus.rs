@@ -8,6 +8,7 @@ use hollowcast::announce::{AnnouncementWatcher, Bus};
 use hollowcast_kafka::KafkaBus;
 use rdkafka::mocking::MockCluster;
 use rdkafka::producer::DefaultProducerContext;
+use rdkafka::types::{RDKafkaApiKey, RDKafkaRespErr};
 use tokio::time::timeout;
 
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -49,12 +50,18 @@ async fn announcements_made_while_the_broker_is_away_arrive_when_it_is_back() {
     bus.announce(&announcement(&movies, 2)).await.expect_err("the broker is away");
     let at_once = timeout(Duration::ZERO, bus.announce(&announcement(&movies, 3))).await;
     at_once.expect("only the first failure delays a version").expect_err("the broker is away");
+    assert!(watcher.problem().expect("a cause").contains("cannot be reached"));
+    timeout(PATIENCE, bus.flush())
+        .await
+        .expect("nobody waits for a dead broker")
+        .expect_err("the broker is away");
 
     broker.broker_up(1).expect("the broker starts");
     let newest = announcement(&movies, 3);
     let arrived = async { while watcher.next().await.as_ref() != Some(&newest) {} };
     timeout(PATIENCE, arrived).await.expect("the announcement arrives");
     wait_until_connected(watcher.as_mut(), true).await;
+    assert_eq!(watcher.problem(), None);
     bus.announce(&announcement(&movies, 4)).await.expect("announces again");
 }
 
@@ -67,4 +74,62 @@ async fn a_new_watcher_sees_the_newest_announcement() {
     let mut watcher = other.expect("a valid URL").watcher(&movies);
     let arrived = async { while watcher.next().await != Some(announcement(&movies, 1)) {} };
     timeout(PATIENCE, arrived).await.expect("the announcement arrives");
+}
+
+/// Waits until a new watcher receives the first announcement of `dataset`.
+async fn receive(bus: &KafkaBus, dataset: &hollowcast::Dataset) {
+    let mut watcher = bus.watcher(dataset);
+    let arrived = async { while watcher.next().await != Some(announcement(dataset, 1)) {} };
+    timeout(PATIENCE, arrived).await.expect("the announcement arrives");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_flush_waits_for_a_distant_broker_beside_a_frozen_one() {
+    let (broker, reader) = broker_and_bus(1);
+    let frozen = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
+    let url = format!(
+        "kafka://{},{}/announced",
+        frozen.local_addr().expect("an address"),
+        broker.bootstrap_servers()
+    );
+    let bus = KafkaBus::open(&url).expect("a valid URL");
+    let movies = Store::memory().dataset("movies").expect("a valid name");
+    broker.broker_round_trip_time(1, Duration::from_millis(800)).expect("a delay");
+    bus.announce(&announcement(&movies, 1)).await.expect_err("three round trips take too long");
+    timeout(PATIENCE, bus.flush()).await.expect("the flush ends").expect("the broker confirms");
+    drop(bus);
+    broker.broker_round_trip_time(1, Duration::ZERO).expect("no delay");
+    receive(&reader, &movies).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_refused_announcement_fails_a_flush_and_is_sent_again() {
+    let (broker, bus) = broker_and_bus(1);
+    let movies = Store::memory().dataset("movies").expect("a valid name");
+    broker.request_errors(
+        RDKafkaApiKey::Produce,
+        &[RDKafkaRespErr::RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED; 100],
+    );
+    bus.announce(&announcement(&movies, 1)).await.expect_err("the right is missing");
+    let error =
+        timeout(PATIENCE, bus.flush()).await.expect("the flush ends").expect_err("the right is missing");
+    assert!(format!("{error:?}").contains("Refused"), "{error:?}");
+    broker.clear_request_errors(RDKafkaApiKey::Produce);
+    receive(&bus, &movies).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn too_few_replicas_are_not_reported_as_an_unreachable_broker() {
+    let (broker, bus) = broker_and_bus(1);
+    let first = announcement(&Store::memory().dataset("movies").expect("a valid name"), 1);
+    broker.request_errors(
+        RDKafkaApiKey::Produce,
+        &[RDKafkaRespErr::RD_KAFKA_RESP_ERR_NOT_ENOUGH_REPLICAS; 1000],
+    );
+    let reported = async {
+        while !format!("{:?}", bus.announce(&first).await).contains("Unconfirmed") {
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    };
+    timeout(PATIENCE, reported).await.expect("the cause is reported");
 }

@@ -20,7 +20,12 @@ pub const EAGER: [(&str, &str); 3] =
 
 /// Starts a broker. With a short session, it would lose its partitions on a busy machine.
 pub fn start_broker() -> Result<KafkaServer> {
-    block_on(KafkaServer::start_with("broker.session.timeout.ms=18000\n"))?
+    start_broker_with("")
+}
+
+/// Starts a broker with further lines of properties.
+pub fn start_broker_with(more: &str) -> Result<KafkaServer> {
+    block_on(KafkaServer::start_with(&format!("broker.session.timeout.ms=18000\n{more}")))?
 }
 
 /// Starts a killed broker again.

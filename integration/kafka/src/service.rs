@@ -17,6 +17,7 @@ pub struct Service {
     program: PathBuf,
     /// The first lines of the table `[kafka]`.
     kafka: String,
+    variables: Vec<(&'static str, String)>,
     address: SocketAddr,
     process: Option<Process>,
     folder: TempDir,
@@ -28,7 +29,19 @@ impl Service {
         let names: Vec<_> = topics.iter().map(|(name, topic)| format!("{name}={}", topic.name)).collect();
         let kafka = format!("url = 'kafka://{}'\ntopics = {names:?}\ninterval = '50ms'", topics[0].1.broker);
         let program = program.canonicalize().with_context(|| format!("{} is missing", program.display()))?;
-        Ok(Self { program, kafka, address: free_address(), process: None, folder: tempfile::tempdir()? })
+        Ok(Self {
+            program,
+            kafka,
+            variables: Vec::new(),
+            address: free_address(),
+            process: None,
+            folder: tempfile::tempdir()?,
+        })
+    }
+
+    /// Sets an environment variable for the service and all commands.
+    pub fn set_variable(&mut self, name: &'static str, value: String) {
+        self.variables.push((name, value));
     }
 
     /// Writes the configuration. `settings` continue the table `[kafka]`.
@@ -72,10 +85,13 @@ impl Service {
         self.folder.path()
     }
 
-    fn command(&self, arguments: &[&str]) -> Command {
+    /// Prepares a command of the program.
+    #[must_use]
+    pub fn command(&self, arguments: &[&str]) -> Command {
         let mut command = Command::new(&self.program);
         command
             .args(arguments)
+            .envs(self.variables.clone())
             .current_dir(self.folder())
             .env("HOLLOWCAST_STATE_DIR", self.folder().join("state"));
         command

@@ -1,6 +1,7 @@
 //! Asks the brokers about the topics. All functions block.
 
 use std::collections::HashMap;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant, SystemTime};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
@@ -12,11 +13,14 @@ use rdkafka::error::{KafkaError, RDKafkaErrorCode};
 use rdkafka::{Message as _, Offset, TopicPartitionList};
 
 use super::position::Position;
+use crate::client::KafkaClient;
 use crate::events::Events;
 use crate::settings::Settings;
 
 /// The longest wait for an answer of the brokers.
 const PATIENCE: Duration = Duration::from_secs(10);
+/// The time after which a new client looks whether its login was refused.
+const LOGIN: Duration = Duration::from_secs(2);
 /// With a shorter life of tombstones, any pause would force a replay.
 const SHORTEST_RETENTION: Duration = Duration::from_secs(10);
 
@@ -33,12 +37,13 @@ pub(super) struct Cluster {
     settings: Settings,
     topics: Vec<String>,
     allow_uncompacted: bool,
-    surveyor: BaseConsumer<Events>,
+    /// Dropped after a failure, so that the next one has renewed credentials.
+    surveyor: Mutex<Option<Arc<BaseConsumer<Events>>>>,
 }
 
 impl Cluster {
-    pub(super) fn new(settings: Settings, topics: Vec<String>, allow_uncompacted: bool) -> Result<Self> {
-        Ok(Self { surveyor: settings.with(&SURVEYOR).client()?, settings, topics, allow_uncompacted })
+    pub(super) fn new(settings: Settings, topics: Vec<String>, allow_uncompacted: bool) -> Self {
+        Self { surveyor: Mutex::default(), settings, topics, allow_uncompacted }
     }
 
     pub(super) fn brokers(&self) -> &str {
@@ -47,14 +52,36 @@ impl Cluster {
 
     /// Returns the first or the next offset of each partition. Fails with [`CopyAgain`] if a topic is missing.
     pub(super) fn survey(&self, side: Offset) -> Result<Position> {
+        let kept = || self.surveyor.lock().unwrap_or_else(PoisonError::into_inner);
+        let surveyor = kept().clone();
+        let surveyor = surveyor.map_or_else(|| self.connect(), Ok)?;
+        let position = self.survey_with(&surveyor, side);
+        *kept() = surveyor.events().failure().is_none().then(|| Arc::clone(&surveyor));
+        position
+    }
+
+    fn connect(&self) -> Result<Arc<BaseConsumer<Events>>> {
+        let surveyor = self.settings.with(&SURVEYOR).client::<BaseConsumer<Events>>()?;
+        if surveyor.fetch_metadata(self.topics.first().map(String::as_str), LOGIN).is_err() {
+            take_events(&surveyor);
+            if let Some(refusal) = surveyor.events().refusal() {
+                return Err(for_source(refusal));
+            }
+        }
+        Ok(surveyor)
+    }
+
+    fn survey_with(&self, surveyor: &BaseConsumer<Events>, side: Offset) -> Result<Position> {
         let caught_up = SystemTime::now();
-        self.take_events();
-        let counts = self.topics.iter().map(|topic| self.partitions(topic)).collect::<Result<Vec<_>>>()?;
+        take_events(surveyor);
+        let counts =
+            self.topics.iter().map(|topic| self.partitions(surveyor, topic)).collect::<Result<Vec<_>>>()?;
         let mut list = TopicPartitionList::new();
         for (topic, count) in self.topics.iter().zip(counts) {
             (0..count).try_for_each(|partition| list.add_partition_offset(topic, partition as i32, side))?;
         }
-        let list = self.surveyor.offsets_for_times(list, PATIENCE).map_err(|error| self.explain(&error))?;
+        let list =
+            surveyor.offsets_for_times(list, PATIENCE).map_err(|error| self.explain(surveyor, &error))?;
         let offsets = self.topics.iter().map(|topic| {
             let partitions = list.elements_for_topic(topic);
             let offsets = partitions.iter().map(|partition| match (partition.error(), partition.offset()) {
@@ -64,33 +91,35 @@ impl Cluster {
             offsets.collect::<Result<Vec<_>>>()
         });
         let offsets = offsets.collect::<Result<_>>()?;
-        let cluster = self.surveyor.client().fetch_cluster_id(PATIENCE).context("Kafka has no cluster id")?;
-        self.surveyor.client().context().succeed();
+        let cluster = surveyor.client().fetch_cluster_id(PATIENCE).context("Kafka has no cluster id")?;
+        surveyor.events().succeed();
         Ok(Position { cluster, offsets, caught_up })
     }
 
-    fn partitions(&self, topic: &str) -> Result<usize> {
+    fn partitions(&self, surveyor: &BaseConsumer<Events>, topic: &str) -> Result<usize> {
         let metadata =
-            self.surveyor.fetch_metadata(Some(topic), PATIENCE).map_err(|error| self.explain(&error))?;
+            surveyor.fetch_metadata(Some(topic), PATIENCE).map_err(|error| self.explain(surveyor, &error))?;
         let found = metadata.topics().first().with_context(|| format!("Kafka does not describe {topic}"))?;
         match found.error().map(RDKafkaErrorCode::from) {
             None => Ok(found.partitions().len()),
             Some(RDKafkaErrorCode::UnknownTopicOrPartition) => {
                 Err(CopyAgain(format!("the topic {topic} does not exist: check kafka.topics")).into())
             }
-            Some(code) => {
-                Err(self.surveyor.client().context().explain(code, format!("{topic}: {code}")).into())
-            }
+            Some(code) => Err(for_source(surveyor.events().explain(code, format!("{topic}: {code}")))),
         }
     }
 
     /// Checks the settings of the topics, and returns the shortest time for which one of them keeps its tombstones.
     pub(super) fn tombstone_retention(&self) -> Result<Duration> {
-        let admin: AdminClient<Events> = self.settings.client()?;
+        let admin = self.settings.client::<AdminClient<Events>>()?;
         let topics: Vec<_> = self.topics.iter().map(|topic| ResourceSpecifier::Topic(topic)).collect();
         let options = AdminOptions::new().request_timeout(Some(PATIENCE));
-        let found =
-            block_on(admin.describe_configs(&topics, &options)).map_err(|error| self.explain(&error))?;
+        let found = block_on(admin.describe_configs(&topics, &options)).map_err(|error| {
+            // An admin client does not tell why its login has failed.
+            self.connect()
+                .err()
+                .unwrap_or_else(|| anyhow!("Kafka does not tell the settings of the topics: {error}"))
+        })?;
         // The client takes a tenth of a second to end. If no thread can be started, it ends here.
         drop(std::thread::Builder::new().spawn(move || drop(admin)));
         let mut shortest = Duration::MAX;
@@ -128,14 +157,14 @@ impl Cluster {
     }
 
     /// Returns a client that reads all partitions from a position.
-    pub(super) fn read_from(&self, position: &Position) -> Result<BaseConsumer<Events>> {
+    pub(super) fn read_from(&self, position: &Position) -> Result<Arc<BaseConsumer<Events>>> {
         let mut list = TopicPartitionList::new();
         for (topic, offsets) in self.topics.iter().zip(&position.offsets) {
             for (partition, offset) in (0..).zip(offsets) {
                 list.add_partition_offset(topic, partition, Offset::Offset(*offset))?;
             }
         }
-        let consumer: BaseConsumer<Events> = self.settings.with(&READER).client()?;
+        let consumer: Arc<BaseConsumer<Events>> = self.settings.with(&READER).client()?;
         consumer.assign(&list)?;
         Ok(consumer)
     }
@@ -144,7 +173,7 @@ impl Cluster {
     ///
     /// The position of a client moves only with messages, and its event for the end of a partition does not name the topic.
     pub(super) fn empty_tails(&self, topic: &str, starts: &[(i32, i64)]) -> Result<Vec<(i32, i64)>> {
-        let consumer: BaseConsumer<Events> =
+        let consumer: Arc<BaseConsumer<Events>> =
             self.settings.with(&READER).with(&[("enable.partition.eof", "true")]).client()?;
         let (mut asked, mut assigned) = (TopicPartitionList::new(), TopicPartitionList::new());
         starts
@@ -177,17 +206,34 @@ impl Cluster {
     }
 
     /// Only the events of the client tell why a request has failed.
-    fn explain(&self, error: &KafkaError) -> anyhow::Error {
+    fn explain(&self, surveyor: &BaseConsumer<Events>, error: &KafkaError) -> anyhow::Error {
         use RDKafkaErrorCode::{LeaderNotAvailable, NotLeaderForPartition};
         if matches!(error.rdkafka_error_code(), Some(LeaderNotAvailable | NotLeaderForPartition)) {
             return anyhow!("a partition of {} has no leader", self.settings.topic);
         }
         tracing::debug!("a request to Kafka has failed: {error}");
-        self.take_events();
-        self.surveyor.client().context().failure().into()
+        take_events(surveyor);
+        let refusal = Some(surveyor.events().explain_error(error)).filter(crate::KafkaError::is_refusal);
+        let failure = refusal
+            .or_else(|| surveyor.events().failure())
+            .unwrap_or_else(|| crate::KafkaError::no_answer(self.brokers()));
+        surveyor.events().fail(failure.clone());
+        for_source(failure)
     }
+}
 
-    fn take_events(&self) {
-        while self.surveyor.poll(Duration::from_millis(1)).is_some() {}
+fn take_events(surveyor: &BaseConsumer<Events>) {
+    while surveyor.poll(Duration::from_millis(1)).is_some() {}
+}
+
+/// Names the rights of a source instead of those of a bus.
+pub(super) fn for_source(error: crate::KafkaError) -> anyhow::Error {
+    match error {
+        crate::KafkaError::Refused { topic, cause } => {
+            anyhow!(
+                "Kafka refused the request: {cause}; grant the rights Read and DescribeConfigs on {topic}"
+            )
+        }
+        error => error.into(),
     }
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use hollowcast_runtime::configuration::optional;
 use serde::Deserialize;
 
-use crate::settings::topic_name;
+use crate::settings::url::topic_name;
 
 /// The table `[kafka]`. `service/produce.toml` explains its keys.
 #[derive(Clone, Deserialize)]

@@ -58,7 +58,7 @@ pub struct KafkaSource {
 }
 
 impl KafkaSource {
-    /// Checks the settings, and connects in the background. A replay keeps its messages in `folder`.
+    /// Checks the settings. A replay keeps its messages in `folder`.
     pub fn new(configuration: &KafkaConfiguration, context: &SourceContext, folder: PathBuf) -> Result<Self> {
         let copy_every = configuration.copy_every.as_deref().copied();
         Ok(Self { setup: Arc::new(Setup::new(configuration, context, folder)?), copy_every })

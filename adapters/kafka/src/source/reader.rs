@@ -14,11 +14,13 @@ use tokio::runtime::Handle;
 use tokio::sync::mpsc;
 
 use super::avro::STACK_BYTES;
+use super::cluster::for_source;
 use super::decoder::Decoder;
 use super::message::Message;
 use super::moves::Halves;
 use super::position::Position;
 use super::setup::Setup;
+use crate::client::KafkaClient;
 use crate::events::Events;
 
 /// The longest wait for a message.
@@ -69,7 +71,7 @@ pub(super) fn read(
 
 struct Reader<'s> {
     setup: &'s Setup,
-    consumer: BaseConsumer<Events>,
+    consumer: Arc<BaseConsumer<Events>>,
     decoder: Decoder<'s>,
     retention: Duration,
     position: Position,
@@ -168,7 +170,12 @@ impl<'s> Reader<'s> {
             Err(error) if is_brief && !error.is::<CopyAgain>() => return Ok(()),
             ends => ends?,
         };
-        if align(self.setup, &mut self.position, &self.ends, self.follows)? {
+        // The survey may have passed with newer credentials than the client has.
+        let (events, behind_for) =
+            (self.consumer.events(), self.position.caught_up.elapsed().unwrap_or_default());
+        let is_stuck =
+            !self.is_approaching && events.failure().is_some() && events.needs_replacement(behind_for);
+        if align(self.setup, &mut self.position, &self.ends, self.follows)? || is_stuck {
             self.consumer = self.setup.cluster.read_from(&self.position)?;
         }
         if !std::mem::take(&mut self.is_approaching) {
@@ -215,8 +222,9 @@ impl<'s> Reader<'s> {
                 | Code::OperationTimedOut
                 | Code::GroupAuthorizationFailed,
             ) => Ok(()),
-            Some(Code::TopicAuthorizationFailed) => {
-                Err(self.consumer.client().context().explain_error(error).into())
+            Some(Code::TopicAuthorizationFailed | Code::Authentication | Code::SSL) => {
+                let events = self.consumer.events();
+                Err(for_source(events.refusal().unwrap_or_else(|| events.explain_error(error))))
             }
             Some(code) => bail!("Kafka's messages cannot be read: {code}"),
         }

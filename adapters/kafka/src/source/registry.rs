@@ -13,6 +13,7 @@ use serde::de::DeserializeOwned;
 
 use super::avro::AvroSchema;
 use super::message::Failure;
+use crate::settings::Settings;
 
 /// The longest wait for an answer.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -86,17 +87,35 @@ struct Reference {
 }
 
 pub(super) struct Registry {
-    client: Client,
+    /// Dropped after a failure, so that renewed certificates are read.
+    client: Mutex<Option<Client>>,
+    #[cfg_attr(not(feature = "tls"), expect(dead_code))]
+    settings: Settings,
     url: Url,
     /// The unknown schemas of skipped messages. They outlast a reader.
     awaited: Mutex<Vec<Wanted>>,
 }
 
 impl Registry {
-    pub(super) fn new(url: &str) -> Result<Self> {
+    pub(super) fn new(url: &str, settings: Settings) -> Result<Self> {
         let url = Url::parse(url).ok().filter(|url| ["http", "https"].contains(&url.scheme()));
         let url = url.context("kafka.registry: expected a URL such as http://HOST:8081")?;
-        Ok(Self { client: Client::builder().timeout(PATIENCE).build()?, url, awaited: Mutex::default() })
+        Ok(Self { client: Mutex::default(), settings, url, awaited: Mutex::default() })
+    }
+
+    fn client(&self) -> Result<Client> {
+        let mut client = self.client.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(client) = &*client {
+            return Ok(client.clone());
+        }
+        #[cfg(feature = "tls")]
+        let builder = {
+            let properties = self.settings.properties()?;
+            crate::https::with_certificate(crate::https::client_for(&self.url, &properties)?, &properties)?
+        };
+        #[cfg(not(feature = "tls"))]
+        let builder = Client::builder();
+        Ok(client.insert(builder.timeout(PATIENCE).build()?).clone())
     }
 
     /// Fails unless a registry answers.
@@ -195,11 +214,13 @@ impl Registry {
         }
         let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
         let request = match variable("KAFKA_REGISTRY_USER").filter(|_| url.username().is_empty()) {
-            Some(user) => self.client.get(url).basic_auth(user, variable("KAFKA_REGISTRY_PASSWORD")),
-            None => self.client.get(url),
+            Some(user) => self.client()?.get(url).basic_auth(user, variable("KAFKA_REGISTRY_PASSWORD")),
+            None => self.client()?.get(url),
         };
-        let failed =
-            |error: reqwest::Error| anyhow!("{self} does not answer: {:#}", anyhow!(error.without_url()));
+        let failed = |error: reqwest::Error| {
+            *self.client.lock().unwrap_or_else(PoisonError::into_inner) = None;
+            anyhow!("{self} does not answer: {:#}", anyhow!(error.without_url()))
+        };
         let answer = request.send().await.map_err(failed)?;
         let status = answer.status();
         if status.is_success() {

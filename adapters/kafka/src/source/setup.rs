@@ -13,7 +13,8 @@ use super::configuration::{
 use super::registry::Registry;
 use super::unconverted::Unconverted;
 use crate::KafkaError;
-use crate::settings::{DEFAULT_TOPIC, Settings};
+use crate::settings::Settings;
+use crate::settings::url::DEFAULT_TOPIC;
 
 pub(super) struct Setup {
     pub(super) cluster: Cluster,
@@ -40,7 +41,7 @@ pub(super) struct Topic {
 }
 
 impl Setup {
-    /// Fails for settings that contradict each other. Connects in the background.
+    /// Fails for settings that contradict each other.
     pub(super) fn new(kafka: &KafkaConfiguration, context: &SourceContext, folder: PathBuf) -> Result<Self> {
         let mut settings = match Settings::parse(&kafka.url, |name| std::env::var(name).ok()) {
             Err(KafkaError::Url { reason, .. }) => {
@@ -70,7 +71,7 @@ impl Setup {
             }
         }
         let registry = match (kafka.format, &kafka.registry) {
-            (MessageFormat::Avro, Some(url)) => Some(Registry::new(url)?),
+            (MessageFormat::Avro, Some(url)) => Some(Registry::new(url, settings.clone())?),
             (MessageFormat::Json, None) => None,
             (MessageFormat::Avro, None) => bail!("Avro needs a schema registry: set kafka.registry"),
             (MessageFormat::Json, Some(_)) => {
@@ -81,7 +82,7 @@ impl Setup {
         // Errors about rights name it.
         settings.topic = names.join(", ");
         Ok(Self {
-            cluster: Cluster::new(settings, names, kafka.allow_uncompacted)?,
+            cluster: Cluster::new(settings, names, kafka.allow_uncompacted),
             topics: kafka.topics.iter().map(|topic| Topic::new(topic, context)).collect(),
             registry,
             key_format: kafka.key_format,

@@ -1,0 +1,42 @@
+//! The certificates for a token endpoint or a schema registry.
+
+use anyhow::{Context, Error, Result};
+use reqwest::{Certificate, Client, ClientBuilder, Url};
+
+use crate::settings::Properties;
+
+/// Prepares a client for `url` that trusts the authorities of the system, of the brokers and of `https.ca.location`.
+pub(crate) fn client_for(url: &Url, properties: &Properties) -> Result<ClientBuilder> {
+    if url.scheme() == "http" {
+        // The system may have no root certificates.
+        return Ok(Client::builder().tls_certs_only([]));
+    }
+    let mut builder = Client::builder();
+    for name in ["ssl.ca", "https.ca"] {
+        if let Some(pem) = pem(properties, name)? {
+            let roots = Certificate::from_pem_bundle(&pem).ok().filter(|roots| !roots.is_empty());
+            builder = builder
+                .tls_certs_merge(roots.with_context(|| format!("`{name}.location` has no PEM certificate"))?);
+        }
+    }
+    Ok(builder)
+}
+
+/// Adds the client certificate for the brokers, if it and its key are unencrypted PEM.
+#[cfg(feature = "source")]
+pub(crate) fn with_certificate(builder: ClientBuilder, properties: &Properties) -> Result<ClientBuilder> {
+    let mut parts: Vec<_> =
+        pem(properties, "ssl.certificate")?.into_iter().chain(pem(properties, "ssl.key")?).collect();
+    // One file may have both.
+    parts.dedup();
+    Ok(match reqwest::Identity::from_pem(&parts.join(&b'\n')) {
+        Ok(identity) => builder.identity(identity),
+        Err(_) => builder,
+    })
+}
+
+/// Reads `NAME.location`, or else `NAME.pem`.
+fn pem(properties: &Properties, name: &str) -> Result<Option<Vec<u8>>> {
+    let file = properties.file(&format!("{name}.location")).map_err(Error::msg)?;
+    Ok(file.or_else(|| properties.get(&format!("{name}.pem")).map(Vec::from)))
+}

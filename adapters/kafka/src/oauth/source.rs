@@ -1,0 +1,151 @@
+//! Gets a token from a file, a command or a token endpoint.
+
+use std::process::Stdio;
+use std::time::{Duration, SystemTime};
+
+use anyhow::{Context, Error, Result, bail, ensure};
+use reqwest::Url;
+use reqwest::redirect::Policy;
+use serde_json::Value;
+use tokio::process::Command;
+use tokio::time::{sleep, timeout};
+
+use super::token::Token;
+use crate::https;
+use crate::settings::Properties;
+use crate::settings::property::read_file;
+
+const FILE: &str = "sasl.oauthbearer.token.file";
+const COMMAND: &str = "sasl.oauthbearer.token.command";
+const ENDPOINT: &str = "sasl.oauthbearer.token.endpoint.url";
+/// The longest wait for a command or an endpoint.
+const PATIENCE: Duration = Duration::from_secs(30);
+/// The pauses before an endpoint is asked again after a server error.
+const RETRIES: [Duration; 2] = [Duration::from_millis(200), Duration::from_secs(1)];
+/// The time after which a file is read again.
+const REREAD: Duration = Duration::from_secs(5);
+
+/// Where tokens come from.
+pub(crate) enum TokenSource<'p> {
+    File(&'p str),
+    Command(&'p str),
+    /// The client credentials grant.
+    Endpoint {
+        url: Url,
+        id: &'p str,
+        secret: &'p str,
+    },
+}
+
+impl<'p> TokenSource<'p> {
+    /// Returns `None` if the clients need no token.
+    pub(crate) fn of(properties: &'p Properties) -> Result<Option<Self>, String> {
+        let makes_its_own = properties.get("enable.sasl.oauthbearer.unsecure.jwt") == Some("true");
+        if properties.mechanism() != Some("OAUTHBEARER") || makes_its_own {
+            return Ok(None);
+        }
+        match [FILE, COMMAND, ENDPOINT].map(|name| properties.get(name)) {
+            [Some(path), None, None] => Ok(Some(Self::File(path))),
+            [None, Some(command), None] => Ok(Some(Self::Command(command))),
+            [None, None, Some(url)] => Self::at(url, properties).map(Some),
+            _ => Err(format!("OAUTHBEARER needs exactly one of `{ENDPOINT}`, `{FILE}` and `{COMMAND}`")),
+        }
+    }
+
+    fn at(url: &'p str, properties: &'p Properties) -> Result<Self, String> {
+        // This is how Java names a file with a token.
+        if let Some(path) = url.strip_prefix("file://").or(url.strip_prefix("file:")) {
+            return Ok(Self::File(path));
+        }
+        if properties.get("sasl.oauthbearer.grant.type").is_some_and(|grant| grant != "client_credentials") {
+            return Err(format!(
+                "`sasl.oauthbearer.grant.type` must be client_credentials; for others, use `{COMMAND}`"
+            ));
+        }
+        let url = Url::parse(url).ok().filter(|url| ["http", "https"].contains(&url.scheme()));
+        let needed = |name| properties.get(name).ok_or_else(|| format!("`{ENDPOINT}` needs `{name}`"));
+        Ok(Self::Endpoint {
+            url: url.ok_or_else(|| format!("`{ENDPOINT}` is not a URL such as https://HOST/token"))?,
+            id: needed("sasl.oauthbearer.client.id")?,
+            secret: needed("sasl.oauthbearer.client.secret")?,
+        })
+    }
+}
+
+/// Gets a new token. Blocks the thread.
+pub(super) fn fetch(properties: &Properties) -> Result<Token> {
+    let parse = |bytes: Vec<u8>| Token::parse(&bytes, SystemTime::now());
+    let mut token =
+        match TokenSource::of(properties).map_err(Error::msg)?.context("OAuth is no longer configured")? {
+            TokenSource::File(path) => {
+                let token =
+                    parse(read_file(FILE, path).map_err(Error::msg)?).with_context(|| path.to_owned())?;
+                Token { fresh_for: token.fresh_for.min(REREAD), ..token }
+            }
+            TokenSource::Command(command) => {
+                wait_for(run(command)).and_then(parse).with_context(|| format!("`{COMMAND}`"))?
+            }
+            TokenSource::Endpoint { url, id, secret } => wait_for(request(&url, id, secret, properties))
+                .and_then(parse)
+                .with_context(|| format!("the token endpoint at {}", url.origin().ascii_serialization()))?,
+        };
+    let extensions =
+        properties.get("sasl.oauthbearer.extensions").into_iter().flat_map(|list| list.split(','));
+    token.extensions =
+        extensions.flat_map(|pair| pair.splitn(2, '=')).map(|it| it.trim().to_owned()).collect();
+    Ok(token)
+}
+
+fn wait_for(answer: impl Future<Output = Result<Vec<u8>>>) -> Result<Vec<u8>> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    let answer = runtime.block_on(async { timeout(PATIENCE, answer).await });
+    runtime.shutdown_background();
+    answer.ok().with_context(|| format!("no answer within {PATIENCE:?}"))?
+}
+
+async fn run(command: &str) -> Result<Vec<u8>> {
+    let output =
+        Command::new("sh").args(["-c", command]).stdin(Stdio::null()).kill_on_drop(true).output().await?;
+    ensure!(
+        output.status.success(),
+        "it failed ({}); run it yourself to see its messages, which may contain secrets",
+        output.status
+    );
+    Ok(output.stdout)
+}
+
+async fn request(url: &Url, id: &str, secret: &str, properties: &Properties) -> Result<Vec<u8>> {
+    let client = https::client_for(url, properties)?.redirect(Policy::none()).build()?;
+    let mut form = vec![("grant_type", "client_credentials")];
+    for name in ["scope", "audience"] {
+        form.extend(properties.get(&format!("sasl.oauthbearer.{name}")).map(|value| (name, value)));
+    }
+    let send = || {
+        client
+            .post(url.clone())
+            .basic_auth(id, Some(secret))
+            .header("Accept", "application/json")
+            .form(&form)
+            .send()
+    };
+    let mut answer = send().await;
+    for pause in RETRIES {
+        if answer.as_ref().is_ok_and(|answer| answer.status().is_server_error()) {
+            sleep(pause).await;
+            answer = send().await;
+        }
+    }
+    let answer = answer.map_err(reqwest::Error::without_url)?;
+    let (status, body) = (answer.status(), answer.bytes().await.map_err(reqwest::Error::without_url)?);
+    if status.is_success() {
+        return Ok(body.into());
+    }
+    let details: Value = serde_json::from_slice(&body).unwrap_or_default();
+    let lines =
+        ["error", "error_description"].into_iter().filter_map(|name| details[name].as_str()?.lines().next());
+    // Some issuers quote the id, which is the secret if the two were swapped.
+    let (longer, shorter) = if id.len() > secret.len() { (id, secret) } else { (secret, id) };
+    let reason: String =
+        lines.map(|line| format!(": {}", line.replace(longer, "…").replace(shorter, "…"))).collect();
+    bail!("it answers {status}{reason}")
+}
