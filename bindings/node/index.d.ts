@@ -81,7 +81,9 @@ export interface IndexDefinition<R = Fields> {
    * `"unique"` refuses versions with duplicates, and `"sorted"` also finds ranges and prefixes. Default: `"hash"`.
    *
    * `"interval"` finds the records that contain a value. Its fields are the first and the last value, of which a null
-   * one is open; or one `network`; or one text, which is a prefix.
+   * one is open; or one `network`; or one text, which is a prefix. Fields that must be equal come first, and `:exclusive`
+   * excludes the end: `["sku", "from", "until:exclusive"]` is asked with `[sku, day]`. After such fields, a network is
+   * `"FIELD:network"` and a prefix `"FIELD:prefix"`.
    */
   readonly kind?: "hash" | "unique" | "sorted" | "interval";
   /** Lets texts match in any letter case, by Unicode's simple case folding. */
@@ -328,8 +330,8 @@ export class Index<R = Fields> {
   /**
    * Iterates over the records whose fields have these values. A sorted index needs only the leading ones.
    *
-   * An index of intervals takes one value, and finds the records that contain it. The innermost is first: the one that
-   * begins last, and of those the one that ends first.
+   * An index of intervals takes one value after those of the fields that must be equal, and finds the records that
+   * contain it. The innermost is first: the one that begins last, and of those the one that ends first.
    */
   find(key: IndexKey): IterableIterator<R>;
   /** As {@link find} on a sorted index, but a text in the last value is a prefix. Without values, it finds all records. */

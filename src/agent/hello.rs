@@ -7,7 +7,7 @@ use super::lines::{Input, Output, next};
 use crate::consumer::{ConsumerBuilder, Meter, PollOptions, Wait};
 use crate::error::{Error, ErrorKind, Result};
 use crate::identifiers::Version;
-use crate::state::{IndexDefinition, IntervalDefinition, PACKED_ROWS, PARTIAL_TYPES};
+use crate::state::{DeclaredIndex, PACKED_ROWS, PARTIAL_TYPES};
 
 /// The format of views and conversation.
 const FORMAT: &str = "1";
@@ -114,29 +114,14 @@ impl Hello {
     }
 
     fn index(&self, builder: ConsumerBuilder, words: &[String]) -> Result<ConsumerBuilder> {
-        let ignores_case = words.first().is_some_and(|name| self.says("ignore-case", name));
-        let declare =
-            if ignores_case { ConsumerBuilder::index_ignoring_case } else { ConsumerBuilder::index };
-        let intervals = match words.iter().map(String::as_str).collect::<Vec<_>>()[..] {
-            [name, "unique", of, ref fields @ ..] => {
-                return Ok(declare(builder, IndexDefinition::unique(name, of, fields)));
-            }
-            [name, "hash", of, ref fields @ ..] => {
-                return Ok(declare(builder, IndexDefinition::hash(name, of, fields)));
-            }
-            [name, "sorted", of, ref fields @ ..] => {
-                return Ok(declare(builder, IndexDefinition::sorted(name, of, fields)));
-            }
-            [name, "interval", of, field] => IntervalDefinition::of(name, of, field),
-            [name, "interval", of, first, last] => IntervalDefinition::between(name, of, first, last),
-            _ => {
-                return Err(invalid(format!(
-                    "expected `index NAME unique|hash|sorted TYPE FIELD…` or `index NAME interval TYPE FIELD [FIELD]`, but the reader sent `index {}`",
-                    words.join(" ")
-                )));
-            }
+        let [name, kind, type_name, fields @ ..] = words else {
+            return Err(invalid(format!(
+                "expected `index NAME unique|hash|sorted|interval TYPE FIELD…`, but the reader sent `index {}`",
+                words.join(" ")
+            )));
         };
-        Ok(builder.interval_index(if ignores_case { intervals.ignoring_case() } else { intervals }))
+        let index = DeclaredIndex::parse(name, kind, type_name, fields, self.says("ignore-case", name))?;
+        Ok(builder.declared_index(index))
     }
 
     /// Tells whether an option begins with these two words.

@@ -23,7 +23,7 @@ use crate::identity::{host, variable};
 use crate::loader::transfer::TransferOptions;
 use crate::progress::Progress;
 use crate::schema::{Schema, TypeFilter};
-use crate::state::{Declarations, IndexDefinition, IntervalDefinition, State, find_type};
+use crate::state::{Declarations, DeclaredIndex, IndexDefinition, IntervalDefinition, State, find_type};
 use crate::store::Dataset;
 
 /// How long [`ConsumerBuilder::start`] waits for the first version of a dataset.
@@ -300,6 +300,17 @@ impl ConsumerBuilder {
     pub fn interval_index(mut self, definition: IntervalDefinition) -> Self {
         self.indexes.intervals.push(definition);
         self
+    }
+
+    /// Declares an index of any kind.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn declared_index(self, index: DeclaredIndex) -> Self {
+        match index {
+            DeclaredIndex::Ordinary(index) => self.index(index),
+            DeclaredIndex::IgnoringCase(index) => self.index_ignoring_case(index),
+            DeclaredIndex::Intervals(index) => self.interval_index(index),
+        }
     }
 
     /// Sets whether indexes other than those of intervals take addresses and networks for plain texts.

@@ -59,9 +59,9 @@ pub use error::SchemaError;
 pub use introspect::SchemaBuilder;
 pub(crate) use introspect::node_id_of;
 pub(crate) use labels::Labels;
-#[doc(hidden)]
-pub use logical::address;
 pub(crate) use logical::is_compact_json;
+#[doc(hidden)]
+pub use logical::{ApparentType, address};
 pub use logical::{Logical, LogicalError, TimeUnit};
 pub use model::{
     Collection, DefaultValue, EnumDefinition, EnumIndex, Field, FieldKind, FieldPath, RecordType, Schema,

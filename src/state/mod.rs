@@ -60,9 +60,9 @@ pub use dynamic::DynamicTable;
 pub use encode::EncodeError;
 pub(crate) use encode::{AddedRecords, BaseEncoder, TableEncoder, put_row, write_bases};
 pub(crate) use expansion::{ExpandError, Expansion};
-#[doc(hidden)]
-pub use index::fold_case;
 pub(crate) use index::{Declarations, Indexer};
+#[doc(hidden)]
+pub use index::{DeclaredIndex, EXCLUSIVE, Floor, Overlaps, fold_case};
 pub use index::{
     Index, IndexDefinition, IndexError, IndexField, IndexKey, IndexKind, IndexValue, IntervalDefinition,
     IntervalIndex, Point, SortedIndex, TypedIndex, TypedIntervalIndex,

@@ -12,7 +12,7 @@ const { errorOf } = require("./error.js");
  * @property {Record<string, string>} tags
  * @property {number} bytes
  * @property {{name: string, size: number, struct: number, key: string[], part: Part | null}[]} tables
- * @property {{name: string, type: string, fields: string[]}[]} indexes
+ * @property {{name: string, type: string, fields: string[], warning?: string | null, rangeWarnings?: (string | null)[]}[]} indexes
  * @property {string} schema the JSON of the fields of each struct and group
  *
  * @typedef {{index: number, count: number}} Part

@@ -34,16 +34,14 @@ const RULES = {
   ],
   indexes: [
     'an array of objects with a name, a type, an array of fields, and perhaps ignoreCase and a kind: ' +
-      '"hash", "unique", "sorted", or "interval" with one or two fields',
+      '"hash", "unique", "sorted" or "interval"',
     each(
       (index) =>
         isString(index?.name) &&
         isString(index.type?.name ?? index.type) &&
         each(isString)(index.fields) &&
         [undefined, true, false].includes(index.ignoreCase) &&
-        (index.kind === "interval"
-          ? [1, 2].includes(index.fields.length)
-          : [undefined, "hash", "unique", "sorted"].includes(index.kind)),
+        [undefined, "hash", "unique", "sorted", "interval"].includes(index.kind),
     ),
   ],
   packed: BOOLEAN,

@@ -6,6 +6,16 @@ const { iterate } = require("./cursor.js");
 const { storerOf } = require("./logical.js");
 const { isReverse } = require("./options.js");
 
+/** @type {Set<string>} Each version has new indexes, with the same warnings. */
+const warned = new Set();
+
+/** @param {string | null | undefined} warning */
+function warnOnce(warning) {
+  if (!warning || warned.has(warning)) return;
+  warned.add(warning);
+  process.emitWarning(warning, "HollowcastWarning");
+}
+
 class Index {
   #held;
   #position;
@@ -17,7 +27,8 @@ class Index {
    */
   constructor(held, position) {
     const { indexes, tables } = held.description;
-    const { type, fields } = indexes[position];
+    const { type, fields, warning } = indexes[position];
+    warnOnce(warning);
     const [{ struct }] = tables.filter((table) => table.name === type);
     this.type = type;
     this.#held = held;
@@ -50,6 +61,8 @@ class Index {
    * @param {import("../index.js").ScanOptions} [options]
    */
   range(from = [], to = [], options = undefined) {
+    const values = Math.max(Array.isArray(from) ? from.length : 1, Array.isArray(to) ? to.length : 1);
+    warnOnce(this.#held.description.indexes[this.#position].rangeWarnings?.[values - 1]);
     return this.#search("range", isReverse(options), from, to);
   }
 

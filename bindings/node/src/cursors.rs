@@ -110,8 +110,9 @@ pub(crate) fn search<'c>(
         };
         let cursor = Cursor::try_new(Arc::clone(state), |state| {
             let intervals = intervals_at(state, index).expect("the state is the same");
+            let (equal, point) = key.point(intervals)?;
             // The iterator of the library cannot outlive the value.
-            let rows: Vec<_> = intervals.find(key.point(intervals)?).map_err(Failure::of)?.collect();
+            let rows: Vec<_> = intervals.find_for(&equal, point).map_err(Failure::of)?.collect();
             Ok::<Rows<'_>, Failure>(Box::new(rows.into_iter()))
         });
         return addon.cursors.borrow_mut().add(env, cursor?, intervals.definition().type_name());

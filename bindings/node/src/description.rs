@@ -20,14 +20,18 @@ pub(crate) fn of_state(state: &State, handle: usize) -> Value {
             "part": table.part().map(|part| json!({"index": part.index(), "count": part.count()})),
         })
     });
-    let indexes = state
-        .indexes()
-        .iter()
-        .map(|index| of_index(&index.definition().name, &index.definition().type_name, index.fields()));
-    let intervals = state
-        .interval_indexes()
-        .iter()
-        .map(|index| of_index(index.definition().name(), index.definition().type_name(), index.fields()));
+    let indexes = state.indexes().iter().map(|index| {
+        let mut described = of_index(&index.definition().name, &index.definition().type_name, index.fields());
+        described["rangeWarnings"] =
+            (1..=index.fields().len()).map(|values| index.range_warning(values)).collect();
+        described
+    });
+    let intervals = state.interval_indexes().iter().map(|index| {
+        let mut described =
+            of_index(index.definition().name(), index.definition().type_name(), index.fields());
+        described["warning"] = index.warning().into();
+        described
+    });
     json!({
         "handle": handle,
         "version": state.version().0,

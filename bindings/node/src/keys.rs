@@ -204,11 +204,13 @@ impl Searched {
         values.collect::<Result<_>>().map(Self)
     }
 
-    /// Returns the one value that an index of intervals takes.
-    pub(crate) fn point(&self, index: &IntervalIndex) -> Result<IndexValue<'_>> {
-        let (name, count) = (index.definition().name(), self.0.len());
-        match self.values()[..] {
-            [only] => Ok(only),
+    /// Returns what an index of intervals takes: the values of the fields that must be equal, and the point.
+    pub(crate) fn point(&self, index: &IntervalIndex) -> Result<(Vec<IndexValue<'_>>, IndexValue<'_>)> {
+        let (name, count, mut equal) = (index.definition().name(), self.0.len(), self.values());
+        match equal.pop() {
+            Some(point) if equal.is_empty() || !index.definition().equal_fields().is_empty() => {
+                Ok((equal, point))
+            }
             _ => Err(Failure::new("INVALID", format!("index {name}: expected one value, found {count}"))),
         }
     }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hollowcast::consumer::{ConsumerBuilder, Memory, Meter, PollOptions, Wait};
-use hollowcast::state::{IndexDefinition, IntervalDefinition};
+use hollowcast::state::DeclaredIndex;
 use hollowcast::{Consumer, Dataset, Version};
 use hollowcast_nats::NatsBus;
 use serde::Deserialize;
@@ -58,25 +58,6 @@ struct Index {
     ignore_case: bool,
 }
 
-impl Index {
-    fn declare(builder: ConsumerBuilder, index: &Self) -> ConsumerBuilder {
-        let Self { name, r#type, fields, kind, ignore_case } = index;
-        let interval = |builder: ConsumerBuilder, found: IntervalDefinition| {
-            builder.interval_index(if *ignore_case { found.ignoring_case() } else { found })
-        };
-        let index = match (&kind[..], &fields[..]) {
-            ("interval", [only]) => return interval(builder, IntervalDefinition::of(name, r#type, only)),
-            ("interval", [first, last]) => {
-                return interval(builder, IntervalDefinition::between(name, r#type, first, last));
-            }
-            ("unique", _) => IndexDefinition::unique(name, r#type, fields),
-            ("sorted", _) => IndexDefinition::sorted(name, r#type, fields),
-            _ => IndexDefinition::hash(name, r#type, fields),
-        };
-        if *ignore_case { builder.index_ignoring_case(index) } else { builder.index(index) }
-    }
-}
-
 impl Options {
     pub(crate) async fn open(self, sender: Sender) -> Result<Outcome> {
         let meter = Meter::new(self.metrics_name.as_deref());
@@ -117,7 +98,11 @@ impl Options {
         if self.has_tests {
             builder = builder.accept(move |previous, next| sender.test(previous, next));
         }
-        builder = self.indexes.iter().fold(builder, Index::declare);
+        for Index { name, r#type, fields, kind, ignore_case } in &self.indexes {
+            let index =
+                DeclaredIndex::parse(name, kind, r#type, fields, *ignore_case).map_err(Failure::of)?;
+            builder = builder.declared_index(index);
+        }
         Ok(Outcome::Opened(Box::pin(builder.start()).await?, meter))
     }
 }

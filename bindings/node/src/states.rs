@@ -126,7 +126,8 @@ pub(crate) fn first<'c>(
     let state = states.state(env.handle(state)?)?;
     let (schema, position) = (state.schema(), env.handle(index)?);
     let (found, type_name) = if let Some(index) = intervals_at(state, position) {
-        (index.get(searched.point(index)?), index.definition().type_name())
+        let (equal, point) = searched.point(index)?;
+        (index.get_for(&equal, point), index.definition().type_name())
     } else {
         let index = &state.indexes()[position];
         (index.get(&searched.values()), &index.definition().type_name[..])

@@ -47,9 +47,23 @@ test("intervals take dates and large integers, and name mistakes", async (t) => 
   assert.throws(() => nets.find(["::1", "::2"]), { code: "INVALID", message: /one value, found 2/ });
   assert.throws(() => nets.get(undefined), TypeError);
   assert.throws(() => days.range("2026-03-04"), { code: "INVALID", message: /call get or find/ });
-  for (const wrong of [{ fields: [] }, { fields: ["from", "to", "ip"] }, { ignoreCase: "yes" }]) {
+  for (const wrong of [{ fields: "from" }, { kind: "tree" }, { ignoreCase: "yes" }]) {
     await assert.rejects(new Dataset(t).open({ indexes: [{ ...indexes[0], ...wrong }] }), /indexes must be/);
   }
+});
+
+test("a range over times in plain texts warns once", async (t) => {
+  const dataset = new Dataset(t);
+  await dataset.command("publish", dataset.file("1.csv", "id,from,to\n1,8:00,12:00\n"), "--type=Shift", "--key=id");
+  const indexes = ["interval", "sorted"].map((kind) => ({ name: kind, kind, type: "Shift", fields: ["from", "to"] }));
+  const { state } = await dataset.open({ indexes });
+  const { mock } = t.mock.method(process, "emitWarning", () => {});
+  for (const time of ["9:00", "10:00"]) {
+    state.index("interval").get(time);
+    state.index("sorted").range(time);
+  }
+  const advice = mock.calls.map((call) => call.arguments[0].split("publish with ")[1]);
+  assert.deepEqual(advice, ["--column from=time --column to=time", "--column from=time"]);
 });
 
 for (const page of ["../../docs/lookups.md", "README.md"]) {

@@ -67,6 +67,7 @@ def publish(
     require: Names = (),
     max_field_change: Names | Mapping[str, int | str] = (),
     unique: Names = (),
+    no_overlap: Names = (),
     skip_rules: bool = False,
     accept_break: bool = False,
     allow_shrink: bool = False,
@@ -128,6 +129,8 @@ def publish(
         max_field_change: Refuses a field that changes in more records: `{"price": "20%"}`, `{"price": 1000}`.
         unique: Fields whose values no two records may share: `"sku"`, or `["sku", "ean"]` for each of two.
             `"shop,sku"` is a combination.
+        no_overlap: Refuses periods that overlap: `"sku,from,to"` names the fields that must be equal, and then
+            both ends. `"sku,from,until:exclusive"` excludes the last one. A list holds several such rules.
         skip_rules: Publishes without the rules that `hollowcast rules` has stored with the dataset, which
             the other arguments only add to. It needs a `message`, which the log keeps.
         accept_break: Accepts frames that are incompatible with the dataset. All types must be published again.
@@ -180,6 +183,7 @@ def native_options(arguments: Mapping[str, Any]) -> dict[str, Any]:
     return {
         **given,
         **{name: names(given[name]) for name in ("drop_types", "require", "max_field_change", "unique")},
+        "no_overlap": names(given["no_overlap"]),
         **{name: _assignments(given[name]) for name in ("columns", "min_count", "max_shrink", "max_change")},
         "references": _assignments(given["references"]),
         "first_type": _type_of_dataset(given["url"]),

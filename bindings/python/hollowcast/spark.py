@@ -53,6 +53,7 @@ def publish(
     require: Names = (),
     max_field_change: Names | Mapping[str, int | str] = (),
     unique: Names = (),
+    no_overlap: Names = (),
     skip_rules: bool = False,
     accept_break: bool = False,
     allow_shrink: bool = False,
@@ -79,8 +80,8 @@ def publish(
         tasks: The number of tasks that build a type, rounded up to a power of two: `64`, or `{"Item": 64}`.
             By default, the frame is counted and sampled first, and a task gets about 4 million records
             or 1 GB.
-        no_dangling: Refused, like `unique`, because no machine has all records. So is a dataset that stores
-            one of these rules.
+        no_dangling: Refused, like `unique` and `no_overlap`, because no machine has all records. So is a
+            dataset that stores one of these rules.
         storage_options: They are sent to the executors as part of the job, so keep secrets out of them.
         trust: A file of the driver. Its content is sent to the executors.
         signing_key: A file of the driver. The key is sent nowhere.

@@ -6,9 +6,7 @@ use hollowcast::State;
 use hollowcast::consumer::ConsumerBuilder;
 use hollowcast::dynamic::KeyValue;
 use hollowcast::schema::{Logical, Schema, StructIndex, Type};
-use hollowcast::state::{
-    Index, IndexDefinition, IndexError, IndexField, IndexValue, IntervalDefinition, IntervalIndex, Row,
-};
+use hollowcast::state::{DeclaredIndex, Index, IndexError, IndexField, IndexValue, IntervalIndex, Row};
 use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
 
@@ -30,26 +28,8 @@ pub(crate) struct Definition {
 impl Definition {
     pub(crate) fn declare(&self, builder: ConsumerBuilder) -> Result<ConsumerBuilder> {
         let Self { name, type_name, fields, kind, ignore_case } = self;
-        let interval = |builder: ConsumerBuilder, found: IntervalDefinition| {
-            Ok(builder.interval_index(if *ignore_case { found.ignoring_case() } else { found }))
-        };
-        let refuse = |problem: String| Err(Failure::invalid(format!("index {name}: {problem}")));
-        let index = match (&kind[..], &fields[..]) {
-            ("hash", _) => IndexDefinition::hash(name, type_name, fields),
-            ("unique", _) => IndexDefinition::unique(name, type_name, fields),
-            ("sorted", _) => IndexDefinition::sorted(name, type_name, fields),
-            ("interval", [only]) => return interval(builder, IntervalDefinition::of(name, type_name, only)),
-            ("interval", [first, last]) => {
-                return interval(builder, IntervalDefinition::between(name, type_name, first, last));
-            }
-            ("interval", _) => {
-                return refuse(format!(
-                    "expected a first and a last field, or one network or prefix, found {fields:?}"
-                ));
-            }
-            _ => return refuse(format!("expected the kind hash, unique, sorted or interval, found {kind}")),
-        };
-        Ok(if *ignore_case { builder.index_ignoring_case(index) } else { builder.index(index) })
+        let index = DeclaredIndex::parse(name, kind, type_name, fields, *ignore_case).map_err(Failure::of)?;
+        Ok(builder.declared_index(index))
     }
 }
 
@@ -91,8 +71,17 @@ impl<'s> Declared<'s> {
         (schema, structure): (&Schema, StructIndex),
         Question(method, key, end, is_reverse, limit): &Question<'_>,
     ) -> Result<Vec<Row<'s>>> {
+        let py = key.py();
         let (key, end) = (self.as_stored(schema, structure, key)?, self.as_stored(schema, structure, end)?);
         let (key, end, limit) = (values(&key)?, values(&end)?, limit.unwrap_or(usize::MAX));
+        let warning = match self {
+            Self::Keys(index) => index.range_warning(key.len().max(end.len())).filter(|_| method == "range"),
+            Self::Intervals(index) => index.warning(),
+        };
+        if let Some(warning) = warning {
+            let category = py.import("hollowcast")?.getattr("NoteWarning")?;
+            py.import("warnings")?.call_method1("warn", (warning, category, 2))?;
+        }
         let directed = |rows: &mut dyn DoubleEndedIterator<Item = Row<'s>>| -> Vec<Row<'s>> {
             if *is_reverse { rows.rev().take(limit).collect() } else { rows.take(limit).collect() }
         };
@@ -107,9 +96,11 @@ impl<'s> Declared<'s> {
                 let to = if end.is_empty() { Unbounded } else { Excluded(&end[..]) };
                 index.range(from, to).map(|mut rows| directed(&mut rows))
             }
-            (Self::Intervals(index), "get", [value]) => index.get(*value).map(Vec::from_iter),
-            (Self::Intervals(index), "find", [value]) => {
-                index.find(*value).map(|rows| rows.take(limit).collect())
+            (Self::Intervals(index), "get", [equal @ .., value]) => {
+                index.get_for(equal, *value).map(Vec::from_iter)
+            }
+            (Self::Intervals(index), "find", [equal @ .., value]) => {
+                index.find_for(equal, *value).map(|rows| rows.take(limit).collect())
             }
             (Self::Intervals(index), ..) => {
                 let name = index.definition().name();
@@ -129,9 +120,11 @@ impl<'s> Declared<'s> {
         key: &Bound<'py, PyAny>,
     ) -> PyResult<Vec<Bound<'py, PyAny>>> {
         let (fields, mut values) = (self.fields(), key::fields(key));
-        for (value, field) in values.iter_mut().zip(fields) {
+        for (at, (value, field)) in values.iter_mut().zip(fields).enumerate() {
             let label = match label_at(schema, structure, field.name()) {
-                Some(Logical::Network) if matches!(self, Self::Intervals(_)) => Some(&Logical::Ip),
+                Some(Logical::Network) if matches!(self, Self::Intervals(_)) && at + 1 == fields.len() => {
+                    Some(&Logical::Ip)
+                }
                 label => label,
             };
             key::convert(value, schema, field.value_type(), label)?;

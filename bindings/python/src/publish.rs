@@ -62,6 +62,7 @@ pub(crate) struct Options {
     require: Vec<String>,
     max_field_change: Vec<String>,
     unique: Vec<String>,
+    no_overlap: Vec<String>,
     skip_rules: bool,
     accept_break: bool,
     allow_shrink: bool,
@@ -183,6 +184,7 @@ impl Options {
         rules.require = parse("require", &self.require)?;
         rules.max_field_change = parse("max_field_change", &self.max_field_change)?;
         rules.unique = parse("unique", &self.unique)?;
+        rules.no_overlap = parse("no_overlap", &self.no_overlap)?;
         Ok(Publisher::new(self.input_options()?)
             .warnings(move |note| notes.add([note]))
             .checks(checks)

@@ -128,7 +128,7 @@ impl State {
     /// Returns a warning for each filter that may not mean what it seems to.
     fn warnings(&self, name: &str, filters: Vec<String>) -> Result<Vec<String>> {
         let index = self.index(name)?;
-        Ok(filters.into_iter().filter_map(|filter| warning(self.state.schema(), index, &filter)).collect())
+        Ok(filters.into_iter().filter_map(|filter| warning(&self.state, index, &filter)).collect())
     }
 
     fn count(&self, py: Python<'_>, name: &str, filters: Vec<String>) -> Result<u64> {

@@ -15,6 +15,7 @@ def definition(argument):
 def answer(consumer, index, do, values, to=(), backward=False):
     index = consumer.index(index)
     if do == "containing":
+        values = [tuple(value) if isinstance(value, list) else value for value in values]
         return [[index.get(value), index.find(value)] for value in values]
     if do == "range":
         return index.range(tuple(values), tuple(to), reverse=backward)

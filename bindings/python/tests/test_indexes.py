@@ -107,6 +107,28 @@ def test_intervals_take_the_values_of_python():
         assert [index.get(value) for value in outside] == [None] * len(outside), fields
 
 
+def test_ranges_over_plain_texts_name_the_type() -> None:
+    record = {"id": 1, "from": "8:00", "to": "12:00", "net": "10.0.0.0/8"}
+    hours = IndexDefinition("hours", "Site", ["id", "from", "to"], "interval")
+    consumer = opened([record], hours, IndexDefinition("net", "Site", "net", "interval"), "Site.to")
+    with pytest.warns(hollowcast.NoteWarning, match="--column from=time --column to=time") as caught:
+        consumer.index("hours").get((1, "9:00"))
+    assert caught[0].filename == __file__
+    with pytest.warns(hollowcast.NoteWarning, match="--column net=network"):
+        consumer.index("net").get("10.1.2.3")
+    with pytest.warns(hollowcast.NoteWarning, match="--column to=time"):
+        consumer.index("Site.to").range("9:00")
+
+
+def test_bands_are_checked_and_take_fractions() -> None:
+    bands = [{"id": 1, "from": 0, "to": 2}, {"id": 2, "from": 2, "to": 10}]
+    with pytest.raises(InvalidError, match="periods overlap"):
+        opened(bands, no_overlap="from,to")
+    definition = IndexDefinition("bands", "Site", ["from", "to:exclusive"], "interval")
+    index = opened(bands, definition, no_overlap="from,to:exclusive").index("bands")
+    assert [ids(index.find(value)) for value in (Decimal("1.5"), 2, "9.9", 10.0)] == [[1], [2], [2], []]
+
+
 def test_mistakes_are_named():
     consumer = opened(SITES, IndexDefinition("prefix", "Site", "host", "interval"), "Site.rank")
     prefix, rank = consumer.index("prefix"), consumer.index("Site.rank")
@@ -123,7 +145,7 @@ def test_mistakes_are_named():
         (lambda: rank.find([1]), TypeError, "tuple"),
         (lambda: rank.find((1, 2)), InvalidError, "found 2 values"),
         (lambda: declare("host", "tree"), InvalidError, "found tree"),
-        (lambda: declare(["id"] * 3, "interval"), InvalidError, "a first and a last"),
+        (lambda: declare("id:exclusive", "interval"), InvalidError, "a first and a last"),
         (lambda: declare(["id", "host"], "interval"), InvalidError, "no interval can be made"),
         (lambda: declare("host").index("x").starting_with("c"), InvalidError, "sorted"),
         (lambda: hollowcast.open("sites", indexes="host"), InvalidError, "such as Airport.city"),

@@ -35,7 +35,8 @@ Examples:
   hollowcast find ./data/airports country=IS 'elevation>1000'
   hollowcast find ./data/airports 'city=New York' --count
   hollowcast find ./data/airports --sort -elevation --limit 10 --select icao,name
-  hollowcast find ./data/countries --containing first,last=192.0.2.1")]
+  hollowcast find ./data/countries --containing first,last=192.0.2.1
+  hollowcast find ./data/prices sku=T-1 --containing from,until:exclusive=2026-03-01")]
 pub struct Find {
     /// The dataset
     #[arg(value_name = "URL")]
@@ -44,6 +45,8 @@ pub struct Find {
     #[arg(value_name = "FILTER")]
     filters: Vec<String>,
     /// Print the innermost record that contains a value: FIRST,LAST=VALUE for a range, or FIELD=VALUE for a network or a prefix
+    ///
+    /// A range includes both ends. FIRST,LAST:exclusive=VALUE excludes the last one, as half-open periods need. Filters choose among the records.
     #[arg(long, value_name = "FIELDS=VALUE")]
     containing: Option<String>,
     /// Print all records that contain the value, the innermost first
@@ -83,8 +86,8 @@ impl Find {
             self.containing.as_deref().into_iter().try_fold(query, Query::containing)?.sort_by(&self.sort)?;
         let selection =
             (!self.select.is_empty()).then(|| Selection::new(schema, index, &self.select)).transpose()?;
-        let asked = self.containing.as_ref().and_then(|question| containing_warning(schema, index, question));
-        for warning in self.filters.iter().filter_map(|filter| warning(schema, index, filter)).chain(asked) {
+        let asked = self.containing.as_ref().and_then(|question| containing_warning(state, index, question));
+        for warning in self.filters.iter().filter_map(|filter| warning(state, index, filter)).chain(asked) {
             message(format!("warning: {warning}"));
         }
         if self.count {

@@ -163,6 +163,7 @@ fn refusals(checks: &Checks, rules: &Rules) -> String {
         limit("records that break", listed(&rules.require)),
         limit("more changes of a field than", listed(&rules.max_field_change)),
         limit("duplicates of", listed(&rules.unique)),
+        limit("overlaps of", listed(&rules.no_overlap)),
     ];
     refused.into_iter().flatten().map(|case| format!("refuses {case}\n")).collect()
 }

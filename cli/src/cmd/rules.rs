@@ -30,6 +30,7 @@ const TRIED_RECORDS: u64 = 10_000_000;
   hollowcast rules ./data/items
   hollowcast rules ./data/items --require 'price>0' --max-shrink 10% --message 'after the incident'
   hollowcast rules ./data/items --unique sku --dry-run
+  hollowcast rules ./data/prices --no-overlap sku,from,until:exclusive
   hollowcast rules ./data/items --remove --require 'price>0'
   hollowcast rules ./data/items --clear")]
 pub(crate) struct RulesVerb {
@@ -183,6 +184,7 @@ fn show(revision: Option<&Revision>, as_json: bool) -> Result<()> {
 fn obstacle(rule: &Rule) -> Option<String> {
     let writers = match stored::validator_of(rule) {
         Err(_) => "writers of this release do not know",
+        Ok(_) if rule.kind == "no-overlap" => "Spark and older writers (release 0.2.0) cannot check",
         Ok(validator) if matches!(validator.scope(), Scope::State) => "Spark cannot check",
         Ok(_) => return None,
     };

@@ -379,8 +379,8 @@ fn intervals_addresses_and_folded_texts_have_the_documented_bytes() {
     assert!(pairs.starts_with(b"A\0\0\0a\0\0\0B\0\0\0b\0\0\0"));
     assert!(pairs.chunks(8).any(|pair| pair == b"\x2a\x21\0\0k\0\0\0"), "the Kelvin sign");
 
-    let refusal = Reader::of_child(&sandbox, "index a interval Route net net net").line();
-    assert!(refusal.starts_with("error invalid expected"), "{refusal}");
+    let refusal = Reader::of_child(&sandbox, "index a interval Route net:exclusive").line();
+    assert!(refusal.starts_with("error invalid") && refusal.contains("exclude"), "{refusal}");
 }
 
 #[test]

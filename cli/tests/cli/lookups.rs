@@ -177,7 +177,7 @@ mod served {
     const INDEXES: [(&str, &str); 4] = [
         ("SORTED", "low high currency+day score name"),
         ("IGNORE_CASE", "name currency+score"),
-        ("INTERVAL", "low+high start+end net codes"),
+        ("INTERVAL", "low+high start+end net codes currency+low+high:exclusive currency+net:network"),
         ("PREFIX_IGNORE_CASE", "name"),
     ];
 
@@ -248,6 +248,12 @@ mod served {
             vec![
                 format!("containing=low,high={number}"),
                 format!("containing=low,high={number}&q=currency={currency}"),
+                format!("containing=low,high:exclusive={number}"),
+                format!("containing=low,high:exclusive={number}&q=currency={currency}"),
+                format!("containing=low,high:exclusive={number}.5&q=currency~={currency}"),
+                format!("containing=low,high={number}.5"),
+                format!("containing=net={address}&q=currency={currency}"),
+                format!("q=low<{number}.5&sort=-low"),
                 format!("containing=start,end={address}"),
                 format!("containing=net={address}"),
                 format!("containing=codes={text}"),
@@ -346,6 +352,18 @@ mod served {
     }
 
     #[test]
+    fn the_price_of_a_product_reads_one_record() {
+        let sandbox = Sandbox::new();
+        let prices = "id,sku,low,high,at\n1,A,0,5,9:00\n2,A,5,,10:00\n3,B,0,9,11:00\n";
+        sandbox.publish("prices.csv", prices, &ROUTE[..2]).succeeds();
+        let service = serve(&sandbox, "prices", &[("INTERVAL", "sku+low+high:exclusive")]);
+        service.answers("/api/airports/Route?q=at%3E9:30", "--column at=time");
+        service.answers("/api/airports/Route?containing=low,high=5", "write high:exclusive");
+        let found = ask(&service, "q=sku=A&containing=low,high:exclusive=5");
+        assert_eq!((&found["records"], &found["searched"]), (&json!([{"id": 2}]), &json!(1)));
+    }
+
+    #[test]
     fn the_search_takes_an_address() {
         let sandbox = routes();
         let service = serve(&sandbox, "networks", &[]);
@@ -375,7 +393,7 @@ mod served {
         sandbox.publish("routes.jsonl", ROUTES, &[&ROUTE[..], &["--parts=2"]].concat()).succeeds();
         let part = ["--part=0/2", "--partial-type=Route"];
         for (line, rest, error) in [
-            ("interval = ['airports/Route/a+b+c']", &[][..], "FIRST+LAST"),
+            ("interval = ['airports/Route/a:exclusive']", &[][..], "FIRST+LAST"),
             ("prefix_ignore_case = ['airports/Route/a+b']", &[][..], "one field with a prefix"),
             ("ignore_case = ['airport/Route/name']", &[][..], "indexes.ignore_case"),
             ("interval = ['airports/Route/net']", &part[..], "is held in part"),

@@ -43,6 +43,7 @@ mod operations;
 #[cfg(target_os = "linux")]
 mod packed;
 mod part_sums;
+mod periods;
 mod positions;
 mod produce;
 mod race;

@@ -146,10 +146,13 @@ fn a_limit_above_half_lets_the_service_remove_that_many_keys() {
 fn the_service_obeys_the_rules_for_values() {
     let sandbox = Sandbox::new();
     sandbox.file("airports.csv", "icao,iata,runways\nEDDF,FRA,4\nEGLL,LHR,2\n");
-    let rules = "require = ['runways>0']\nmax_field_change = ['Airport:runways=50%']\nunique = ['iata']";
+    let rules = "require = ['runways>0']\nmax_field_change = ['Airport:runways=50%']\nunique = ['iata']\n\
+                 no_overlap = ['iata,runways,runways']";
     let source = format!("{}\n[checks]\n{rules}", airports(&sandbox));
     let summary = RunResult::from(produce(&sandbox, "check", &source).arg("--check").run_to_end()).succeeds();
-    for line in ["break runways>0\n", "than Airport:runways=50%\n", "duplicates of iata\n"] {
+    for line in
+        ["break runways>0\n", "than Airport:runways=50%\n", "duplicates of iata\n", "overlaps of iata,"]
+    {
         assert!(summary.stdout.contains(line), "{summary:?}");
     }
     let mut malformed = produce(&sandbox, "check", &source.replace(">0", ""));
@@ -161,6 +164,7 @@ fn the_service_obeys_the_rules_for_values() {
     service.logs("records break the rule runways>0, 2 in all");
     service.logs("runways changes in too many records");
     service.logs("records have the same iata, 2 in all");
+    service.logs("periods with the same iata overlap, 2 in all");
     service.measures("hollowcast_cycle_failing{dataset=\"airports\",reason=\"refused\"} 1");
     assert_eq!(sandbox.versions(), [1]);
 }

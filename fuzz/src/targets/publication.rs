@@ -21,6 +21,7 @@ pub(super) fn options(input: &[u8]) -> Result<()> {
             "require" => rules.require.push(value.parse()?),
             "max-field-change" => rules.max_field_change.push(value.parse()?),
             "unique" => rules.unique.push(value.parse()?),
+            "no-overlap" => rules.no_overlap.push(value.parse()?),
             "column" => options.columns.push(value.parse().map_err(anyhow::Error::msg)?),
             "null" => options.nulls.push(value.to_owned()),
             _ => bail!("no such option"),

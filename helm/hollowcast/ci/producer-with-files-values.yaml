@@ -38,6 +38,7 @@ producer:
       require: ["lat>=-90", "Airport:name!=null"]
       max_field_change: ["elevation=20%"]
       unique: ["icao"]
+      no_overlap: ["iata,opened,closed:exclusive"]
     rollout: { plan: "10%:20m,100%", checks: [] }
     retention: { versions: 100, max_age: 30d }
   volumes:

@@ -46,7 +46,7 @@ impl<'s, 'c> Planner<'s, 'c> {
             match &self.on(field, &[Equal]).find(|known| !known.ignores_case)?.operand {
                 Operand::Number { bits, .. } => key.extend(&bits.to_le_bytes()[..kind.width()?]),
                 Operand::Bytes(bytes) => key.extend((bytes.len() as u32).to_le_bytes().iter().chain(bytes)),
-                Operand::Null => return Some(Candidates::default()),
+                Operand::Null | Operand::Fraction { .. } => return Some(Candidates::default()),
             }
         }
         (!fields.is_empty())
@@ -142,10 +142,17 @@ impl<'s, 'c> Planner<'s, 'c> {
         Some(Box::new(index.find(&equal).ok().filter(|_| !equal.is_empty())?))
     }
 
-    /// Searches for the value that a network or prefix must contain, or that lies between the two fields. Returns `None` if there is none.
+    /// Searches for the value that a network or prefix must contain, or that lies between the two fields. Returns `None` if there is none,
+    /// or if no comparison gives the value of a field that must be equal.
     fn search_intervals(&self, index: &'s IntervalIndex, enclosure: Option<&Enclosure>) -> Option<Rows<'s>> {
         let ignores_case = index.definition().ignores_case();
-        let point = match index.fields() {
+        let (equal, fields) = index.fields().split_at(index.definition().equal_fields().len());
+        let equal = equal.iter().map(|field| {
+            let found = self.on(field.name(), &[Equal]).find(|known| known.suits_index(ignores_case))?;
+            index_value(field, &found.operand).filter(|_| !field.is_in_list())
+        });
+        let equal = equal.collect::<Option<Vec<_>>>()?;
+        let point = match fields {
             [only] => {
                 let enclosure = enclosure.filter(|known| known.field == only.name());
                 IndexValue::Text(&enclosure.filter(|known| ignores_case || !known.ignores_case)?.text)
@@ -155,7 +162,9 @@ impl<'s, 'c> Planner<'s, 'c> {
                 let is_short = |field: &IndexField| *field.value_type() == Type::Float32;
                 let mut begins =
                     self.on(first.name(), &[AtMost, Less]).filter(|_| is_short(first) == is_short(last));
-                let ends = || self.on(last.name(), &[AtLeast, Greater]);
+                let reaching: &[_] =
+                    if index.definition().excludes_end() { &[Greater] } else { &[AtLeast, Greater] };
+                let ends = || self.on(last.name(), reaching);
                 index_value(
                     first,
                     &begins.find(|begin| ends().any(|end| end.has_operand_of(begin)))?.operand,
@@ -163,7 +172,7 @@ impl<'s, 'c> Planner<'s, 'c> {
             }
             _ => return None,
         };
-        let rows: Vec<Row<'s>> = index.find(point).ok()?.take(self.most() + 1).collect();
+        let rows: Vec<Row<'s>> = index.find_for(&equal, point).ok()?.take(self.most() + 1).collect();
         Some(Box::new(rows.into_iter()))
     }
 
@@ -223,7 +232,7 @@ fn has_lists(fields: &[IndexField]) -> bool {
 fn index_value<'c>(field: &IndexField, operand: &'c Operand) -> Option<IndexValue<'c>> {
     Some(match operand {
         Operand::Null => IndexValue::Null,
-        Operand::Number { text, .. } => IndexValue::Text(text),
+        Operand::Number { text, .. } | Operand::Fraction { text, .. } => IndexValue::Text(text),
         Operand::Bytes(bytes) if *field.value_type() == Type::Data => IndexValue::Data(bytes),
         Operand::Bytes(bytes) => IndexValue::Text(str::from_utf8(bytes).ok()?),
     })

@@ -38,6 +38,11 @@ pub(super) enum Operand {
         bits: u64,
         text: String,
     },
+    /// A number such as 2.5 for a field of integers, with the integers that match.
+    Fraction {
+        ranks: Ranks,
+        text: String,
+    },
     /// Text or data.
     Bytes(Vec<u8>),
 }
@@ -85,6 +90,7 @@ impl Comparison {
         let is_negated = operator == Operator::NotEqual;
         let ranks = match operand {
             Operand::Number { bits, .. } => Ranks::new(&value_type, operator, bits),
+            Operand::Fraction { ranks, .. } => ranks,
             _ if is_negated => Ranks::ALL,
             _ => Ranks::NONE,
         };
@@ -111,7 +117,11 @@ impl Comparison {
     pub(super) fn has_operand_of(&self, other: &Self) -> bool {
         match (&self.by_value, &other.by_value, &self.operand, &other.operand) {
             (Some((_, own)), Some((_, other)), ..) => own == other,
-            (.., Operand::Number { text: own, .. }, Operand::Number { text: other, .. }) => own == other,
+            (
+                ..,
+                Operand::Number { text: own, .. } | Operand::Fraction { text: own, .. },
+                Operand::Number { text: other, .. } | Operand::Fraction { text: other, .. },
+            ) => own == other,
             (.., own, other) => own == other,
         }
     }
@@ -232,6 +242,9 @@ impl Operand {
                     .map_err(|error| error.expected);
             }
             None => {}
+        }
+        if let Some(ranks) = Ranks::beside_fraction(value_type, *operator, text) {
+            return Ok(Self::Fraction { ranks, text: text.clone() });
         }
         let number = |bits| Self::Number { bits, text: text.clone() };
         let operand = match value_type {

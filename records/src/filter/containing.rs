@@ -5,7 +5,7 @@
 use std::net::IpAddr;
 
 use hollowcast::schema::{Logical, RecordType, Schema, Type, address};
-use hollowcast::state::{Table, fold_case};
+use hollowcast::state::{EXCLUSIVE, Table, fold_case};
 use hollowcast::wire::StructReader;
 
 use super::comparison::Comparison;
@@ -45,26 +45,44 @@ impl Containing {
             _ => return Err(malformed(FORM)),
         };
         let path = Path::find(schema, record, asked.compared(schema, record));
-        let Some((first, last)) = asked.field.split_once(',').filter(|_| path.is_err()) else {
+        let Some((first, last, excludes_end)) = ends(&asked.field).filter(|_| path.is_err()) else {
             return Enclosure::new(&path?, &asked, asked.ignores_case(schema, record)).map(Self::Within);
         };
+        if last.contains(',') && Path::find(schema, record, last).is_err() {
+            return Err(malformed(
+                "FIRST,LAST=VALUE, and a filter such as sku=T-1 for each field that must be equal",
+            ));
+        }
         let is_address = asked.value.as_ref().is_some_and(|value| value.parse::<IpAddr>().is_ok());
         let end = |field: &str, operator| {
-            let condition =
-                Condition { field: field.trim().to_owned(), operator, value: asked.value.clone() };
+            let condition = Condition { field: field.to_owned(), operator, value: asked.value.clone() };
             let path = Path::find(schema, record, &condition.field)?;
             match (path.value_type(), path.text_label()) {
                 _ if path.is_in_list() => Err(malformed("a first and a last value that are not in a list")),
                 (_, Some(Logical::Network)) => Err(malformed(FORM)),
-                (Type::Text, None) if is_address && !text.trim_end().ends_with('"') => Err(malformed(
-                    "fields of the type ip, because texts are not in the order of addresses: give the columns \
-                     that type, or put the value in double quotes to compare texts",
-                )),
+                (Type::Text, None) if is_address && !text.trim_end().ends_with('"') => {
+                    Err(FilterError::Misfit {
+                        condition: asked.clone(),
+                        value_type: path.type_name(),
+                        expected: format!(
+                            "fields of the type ip, because texts are not in the order of addresses: publish with \
+                         --column {first}=ip --column {last}=ip, or put the value in double quotes to compare texts"
+                        ),
+                    })
+                }
                 _ => Comparison::new(schema, record, &condition).map(Comparison::or_null),
             }
         };
-        Ok(Self::Between(Box::new([end(first, Operator::AtMost)?, end(last, Operator::AtLeast)?])))
+        let reaching = if excludes_end { Operator::Greater } else { Operator::AtLeast };
+        Ok(Self::Between(Box::new([end(first, Operator::AtMost)?, end(last, reaching)?])))
     }
+}
+
+/// Splits `FIRST,LAST` or `FIRST,LAST:exclusive`, and tells whether the end is excluded.
+pub(super) fn ends(fields: &str) -> Option<(&str, &str, bool)> {
+    let bare = fields.strip_suffix(EXCLUSIVE);
+    let (first, last) = bare.unwrap_or(fields).split_once(',')?;
+    Some((first.trim(), last.trim(), bare.is_some()))
 }
 
 impl Enclosure {
@@ -138,6 +156,6 @@ pub fn address_fields(schema: &Schema, table: &Table) -> Option<String> {
     Some(format!("{},{}", first.name(), last.name()))
 }
 
-fn text_of(value: Value<'_>) -> Option<&str> {
+pub(super) fn text_of(value: Value<'_>) -> Option<&str> {
     if let Value::Bytes(bytes) = value { str::from_utf8(bytes).ok() } else { None }
 }

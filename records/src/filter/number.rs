@@ -3,6 +3,7 @@
 //! Each comparison is then a range of ranks, and a scan runs the same few instructions for all types and operators.
 
 use hollowcast::schema::Type;
+use hollowcast::state::Floor;
 use hollowcast::wire::StructReader;
 
 use super::Operator;
@@ -108,7 +109,7 @@ impl WordTest {
 }
 
 /// A range of ranks, or all ranks outside of it.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Ranks {
     first: u64,
     /// The distance from the first rank to the last.
@@ -144,6 +145,25 @@ impl Ranks {
             Operator::AtLeast => Self::between(value, highest),
             Operator::BeginsWith => unreachable!("only texts and data have a beginning"),
         }
+    }
+
+    /// Returns the integers below or above a number such as 2.5. Returns `None` for other types and operators, and for the text of an integer.
+    pub(super) fn beside_fraction(value_type: &Type, operator: Operator, text: &str) -> Option<Self> {
+        use Type::{Int8, Int16, Int32, Int64, UInt8, UInt16, UInt32, UInt64};
+        let has_integers =
+            matches!(value_type, Int8 | Int16 | Int32 | Int64 | UInt8 | UInt16 | UInt32 | UInt64);
+        let floor = Floor::parse(text).filter(|_| has_integers && text.parse::<i128>().is_err())?;
+        let highest = i128::from(u64::MAX);
+        let below = floor.integer.saturating_add(Scale::of(value_type).sign.into()).clamp(-2, highest + 1);
+        let above = below + i128::from(floor.has_fraction);
+        let (first, last) = match operator {
+            Operator::Less => (0, above - 1),
+            Operator::AtMost => (0, below),
+            Operator::Greater => (below + 1, highest),
+            Operator::AtLeast => (above, highest),
+            Operator::Equal | Operator::NotEqual | Operator::BeginsWith => return None,
+        };
+        Some(Self::between(first.max(0), last.min(highest)))
     }
 
     pub(super) fn between(first: i128, last: i128) -> Self {

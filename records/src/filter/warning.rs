@@ -1,68 +1,140 @@
 //! Warns of filters that hold for other records than people expect.
 
-use std::net::IpAddr;
-
-use hollowcast::schema::{Logical, Schema, Type, TypeIndex};
+use hollowcast::State;
+use hollowcast::schema::{ApparentType, Logical, RecordType, Type, TypeIndex};
+use hollowcast::state::{EXCLUSIVE, IntervalIndex};
 
 use super::condition::terms;
+use super::containing::{ends, text_of};
 use super::path::Path;
+use super::route::Route;
 use super::{Condition, Operator};
 
-/// Returns a warning if a filter orders a text field by a number without quotes.
+/// Returns a warning if a filter orders times, numbers or addresses in a field of plain text.
 #[doc(hidden)]
 #[must_use]
-pub fn warning(schema: &Schema, record_type: TypeIndex, filter: &str) -> Option<String> {
-    if !filter.contains(['<', '>']) || filter.trim_end().ends_with('"') {
+pub fn warning(state: &State, record_type: TypeIndex, filter: &str) -> Option<String> {
+    let question =
+        Question::new(state, record_type, Some(filter).filter(|filter| filter.contains(['<', '>']))?)?;
+    let Condition { field, operator, .. } = &question.condition;
+    let is_word = !question.value.bytes().any(|byte| byte.is_ascii_digit());
+    if is_word || matches!(operator, Operator::Equal | Operator::NotEqual | Operator::BeginsWith) {
         return None;
     }
-    let condition: Condition = filter.parse().ok()?;
-    let number = condition.value.as_ref().filter(|value| value.parse().is_ok_and(f64::is_finite))?;
-    let path = Path::find(schema, schema.record_type(record_type), &condition.field).ok()?;
-    let is_order = !matches!(condition.operator, Operator::Equal | Operator::NotEqual | Operator::BeginsWith);
-    (is_order && path.value_type() == Type::Text && path.label().is_none()).then(|| {
-        format!(
-            "{condition}: {} has the type Text, so it is compared letter by letter, and 9 is above 10; \
-             give the column a type of numbers, or write \"{number}\" in double quotes to compare texts",
-            path.name()
-        )
-    })
+    let paths = [question.path(field)?];
+    let apparent = question.apparent_type(&paths)?;
+    let is_right =
+        apparent.is_iso_date() && question.type_of_value().is_some_and(|asked| asked.is_iso_date());
+    let problem = question.or_quotes(apparent.range_warning(&paths.map(|path| path.column())));
+    (!is_right).then(|| format!("{}: {problem}", question.condition))
 }
 
-/// Returns a warning if a question of `containing`, with a value that is not in quotes, may not mean what it seems to.
+/// Returns a warning if a question of `containing` may not mean what it seems to.
 #[doc(hidden)]
 #[must_use]
-pub fn containing_warning(schema: &Schema, record_type: TypeIndex, question: &str) -> Option<String> {
-    let condition: Condition = question.parse().ok().filter(|_| !question.trim_end().ends_with('"'))?;
-    let (value, record) = (condition.value.as_ref()?, schema.record_type(record_type));
-    let Ok(path) = Path::find(schema, record, condition.compared(schema, record)) else {
-        let last = Path::find(schema, record, condition.field.split_once(',')?.1.trim()).ok()?;
-        return (last.label() == Some(&Logical::Date) && value.contains(':')).then(|| {
-            format!(
-                "{question}: {} is a date, so a range ends when that day begins; ask for a day without a time",
-                last.name()
-            )
-        });
+pub fn containing_warning(state: &State, record_type: TypeIndex, text: &str) -> Option<String> {
+    let question = Question::new(state, record_type, text)?;
+    let problem = match question.path(question.condition.compared(state.schema(), question.record)) {
+        Some(path) => question.problem_of_prefix(&path),
+        None => question.problem_of_range(),
     };
-    let name = path.name();
-    let problem = if path.has_plain_texts() && value.parse::<IpAddr>().is_ok() {
-        format!(
-            "{name} has the type Text, so its values are prefixes of texts, not networks; \
-             give the column the type network, or write \"{value}\" in double quotes to compare texts"
-        )
-    } else if matches!(path.text_label()?, Logical::Date | Logical::Timestamp { .. }) {
-        format!(
-            "a single field is taken as a prefix of the value; name the first and the last field of a range, \
-             or sort the matches of {name}<={value} downwards"
-        )
-    } else {
-        return None;
-    };
-    Some(format!("{question}: {problem}"))
+    Some(format!("{text}: {}", problem?))
 }
 
 /// Returns the [`warning`] of each filter in a line of filters and words.
 #[doc(hidden)]
 #[must_use]
-pub fn warnings(schema: &Schema, record_type: TypeIndex, line: &str) -> Vec<String> {
-    terms(line).filter_map(|term| warning(schema, record_type, term)).collect()
+pub fn warnings(state: &State, record_type: TypeIndex, line: &str) -> Vec<String> {
+    terms(line).filter_map(|term| warning(state, record_type, term)).collect()
+}
+
+/// A filter, or a question of `containing`.
+struct Question<'s> {
+    state: &'s State,
+    record: &'s RecordType,
+    condition: Condition,
+    value: String,
+}
+
+impl<'s> Question<'s> {
+    /// Returns `None` if double quotes ask for a comparison of texts. A value with a space may have them only to stay in one piece.
+    fn new(state: &'s State, record_type: TypeIndex, text: &str) -> Option<Self> {
+        let condition: Condition = text.parse().ok()?;
+        let value =
+            condition.value.clone().filter(|value| value.contains(' ') || !text.trim_end().ends_with('"'))?;
+        Some(Self { state, record: state.schema().record_type(record_type), condition, value })
+    }
+
+    fn problem_of_range(&self) -> Option<String> {
+        let (first, last, excludes_end) = ends(&self.condition.field)?;
+        let paths = [self.path(first)?, self.path(last)?];
+        let last = paths[1].name();
+        let is_half_open = |index: &IntervalIndex| {
+            index.definition().excludes_end()
+                && index.definition().type_name() == self.record.name
+                && index.fields().last().is_some_and(|field| field.name() == last)
+        };
+        if let Some(apparent) = self.apparent_type(&paths) {
+            let columns: Vec<_> = paths.iter().filter(|path| is_plain(path)).map(Path::column).collect();
+            Some(self.or_quotes(apparent.range_warning(&columns)))
+        } else if excludes_end {
+            None
+        } else if self.state.interval_indexes().iter().any(is_half_open) {
+            Some(format!(
+                "this question includes the end, but an index excludes it; write {last}{EXCLUSIVE} in the question too"
+            ))
+        } else {
+            (paths[1].label() == Some(&Logical::Date) && self.value.contains(':')).then(|| {
+                format!(
+                    "{last} is a date, so a range ends when that day begins; ask for a day without a time"
+                )
+            })
+        }
+    }
+
+    fn problem_of_prefix(&self, path: &Path<'_>) -> Option<String> {
+        if path.has_plain_texts() {
+            return Some(self.or_quotes(self.type_of_value()?.prefix_warning(&path.column())?));
+        }
+        matches!(path.text_label()?, Logical::Date | Logical::Timestamp { .. }).then(|| {
+            format!(
+                "a single field is taken as a prefix of the value; name the first and the last field of a range, \
+                 or sort the matches of {}<={} downwards",
+                path.name(),
+                self.value
+            )
+        })
+    }
+
+    /// Returns the type that the plain texts among some fields seem to have: by a sample of the records, or else by the value.
+    fn apparent_type(&self, paths: &[Path<'_>]) -> Option<ApparentType> {
+        let routes: Vec<_> = paths.iter().filter(|path| is_plain(path)).map(Route::new).collect();
+        let table = self.state.held(&self.record.name).filter(|_| !routes.is_empty())?;
+        let texts = table.rows().take(ApparentType::SAMPLED_RECORDS).flat_map(|row| {
+            routes.iter().filter_map(move |route| {
+                row.with_record(|record| text_of(route.first(record)).map(str::to_owned))
+            })
+        });
+        ApparentType::of(texts).or_else(|| self.type_of_value())
+    }
+
+    fn type_of_value(&self) -> Option<ApparentType> {
+        ApparentType::of([self.value.clone()])
+    }
+
+    fn path(&self, field: &str) -> Option<Path<'s>> {
+        Path::find(self.state.schema(), self.record, field).ok()
+    }
+
+    /// Adds the way to turn a warning off.
+    fn or_quotes(&self, problem: String) -> String {
+        match self.value.contains(' ') {
+            true => problem,
+            false => format!("{problem}, or write \"{}\" in double quotes to compare texts", self.value),
+        }
+    }
+}
+
+fn is_plain(path: &Path<'_>) -> bool {
+    path.value_type() == Type::Text && path.label().is_none()
 }

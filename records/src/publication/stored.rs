@@ -12,7 +12,7 @@ use hollowcast::rules::Rule;
 use hollowcast::{Error, ErrorKind, Result, Schema, State};
 
 use super::references::{has_references, lost_references};
-use super::{Checks, CountLimit, MaxFieldChange, OfType, OptionsError, Require, Rules, Unique};
+use super::{Checks, CountLimit, MaxFieldChange, NoOverlap, OfType, OptionsError, Require, Rules, Unique};
 
 /// Begins the name of the validator of a stored rule.
 const STORED: &str = "stored rule ";
@@ -48,6 +48,7 @@ pub fn rules_of(checks: &Checks, rules: &Rules) -> Vec<Rule> {
         all("require", &rules.require),
         all("max-field-change", &rules.max_field_change),
         all("unique", &rules.unique),
+        all("no-overlap", &rules.no_overlap),
     ]
     .concat()
 }
@@ -91,6 +92,7 @@ fn compile(rule: &Rule) -> Result<Stored> {
         "require" => Box::new(parsed::<Require>(rule)?),
         "max-field-change" => Box::new(parsed::<MaxFieldChange>(rule)?),
         "unique" => Box::new(parsed::<Unique>(rule)?),
+        "no-overlap" => Box::new(parsed::<NoOverlap>(rule)?),
         _ => return Err(unknown(rule)),
     };
     Ok(Stored { name: format!("{STORED}{}", escaped(&rule.to_string())), check })

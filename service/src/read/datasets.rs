@@ -13,14 +13,14 @@ use hollowcast::cache::SegmentStore;
 use hollowcast::consumer::{Memory, RefreshListener, StateDirectoryOptions};
 use hollowcast::environment::Environment;
 use hollowcast::schema::TypeFilter;
-use hollowcast::state::IndexDefinition;
+use hollowcast::state::{DeclaredIndex, IndexDefinition};
 use hollowcast::{Dataset, Error, ErrorKind, Store};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
 use super::answers::{Event, EventKind};
 use super::older::OlderVersions;
-use super::{DeclaredIndex, Followed, ReadError, RefreshTable};
+use super::{Followed, ReadError, RefreshTable};
 
 /// Time between two searches for new datasets.
 const SEARCH: Duration = Duration::from_secs(30);

@@ -11,7 +11,6 @@ mod error;
 mod followed;
 mod history;
 mod holds;
-mod index;
 mod known;
 mod older;
 mod pace;
@@ -31,7 +30,6 @@ mod words;
 pub use datasets::{Datasets, ListenerOf, Options, Source};
 pub use error::ReadError;
 pub use followed::Followed;
-pub(crate) use index::DeclaredIndex;
 pub(crate) use known::Signers;
 #[doc(hidden)]
 pub use pace::RefreshTable;

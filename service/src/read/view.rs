@@ -138,13 +138,13 @@ impl View {
     /// Returns a warning for each filter of a search that may not mean what it seems to.
     pub(crate) fn warnings(&self, type_name: &str, q: &str, containing: Option<&str>) -> Vec<String> {
         use hollowcast_records::filter::{containing_warning, warnings};
-        let schema = self.version.state.schema();
-        let Some(index) = schema.find_type(type_name) else { return Vec::new() };
-        let asked = containing.and_then(|question| containing_warning(schema, index, question));
+        let state = &*self.version.state;
+        let Some(index) = state.schema().find_type(type_name) else { return Vec::new() };
+        let asked = containing.and_then(|question| containing_warning(state, index, question));
         let plus = containing.filter(|question| question.contains("= ") && !question.contains(" ="));
         let plus =
             plus.map(|question| format!("{question}: in a URL, + means a space; write %2B for a plus"));
-        warnings(schema, index, q).into_iter().chain(asked).chain(plus).collect()
+        warnings(state, index, q).into_iter().chain(asked).chain(plus).collect()
     }
 
     /// Returns the schema. Sizes are measured in the background after the first call; until then, they are absent or those of an earlier version.

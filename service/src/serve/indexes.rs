@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, HashSet};
 
-use hollowcast::state::{IndexDefinition, IntervalDefinition};
+use hollowcast::state::DeclaredIndex;
 use serde::Deserialize;
 
 use crate::configuration::ConfigurationError;
-use crate::read::{DeclaredIndex, Source};
+use crate::read::Source;
 
 /// The table `[indexes]` of the configuration.
 #[derive(Clone, Debug, Deserialize)]
@@ -55,7 +55,7 @@ impl IndexesConfiguration {
         self.all().filter_map(|(key, index)| Some((index.dataset.clone(), index.define(key).ok()?))).collect()
     }
 
-    /// Refuses an index of a dataset that none of `sources` can have, one with too many fields, and one that is listed twice.
+    /// Refuses an index of a dataset that none of `sources` can have, one with the wrong fields, and one that is listed twice.
     pub(super) fn check(&self, sources: &[Source]) -> Result<(), ConfigurationError> {
         let mut listed = HashSet::new();
         for (key, index) in self.all() {
@@ -89,19 +89,16 @@ impl IndexedFields {
 
     /// Returns the index that is listed under `key`. The error describes the fields that would fit.
     fn define(&self, key: &str) -> Result<DeclaredIndex, &'static str> {
-        use DeclaredIndex::{IgnoringCase, Intervals, Ordinary};
-        let (name, of) = (&self.name(key), &self.type_name);
-        Ok(match (key, &self.fields[..]) {
-            ("sorted", fields) => Ordinary(IndexDefinition::sorted(name, of, fields)),
-            ("hash", fields) => Ordinary(IndexDefinition::hash(name, of, fields)),
-            ("unique", fields) => Ordinary(IndexDefinition::unique(name, of, fields)),
-            ("ignore_case", fields) => IgnoringCase(IndexDefinition::sorted(name, of, fields)),
-            ("interval", [field]) => Intervals(IntervalDefinition::of(name, of, field)),
-            ("interval", [first, last]) => Intervals(IntervalDefinition::between(name, of, first, last)),
-            ("interval", _) => return Err("FIRST+LAST, or one field with a network or a prefix"),
-            (_, [field]) => Intervals(IntervalDefinition::of(name, of, field).ignoring_case()),
-            _ => return Err("one field with a prefix"),
-        })
+        let (kind, ignores_case) = match (key, &self.fields[..]) {
+            ("ignore_case", _) => ("sorted", true),
+            ("prefix_ignore_case", [_, .., last]) if !last.ends_with(":prefix") => {
+                return Err("one field with a prefix, or FIELD:prefix after other fields");
+            }
+            ("prefix_ignore_case", _) => ("interval", true),
+            _ => (key, false),
+        };
+        DeclaredIndex::parse(&self.name(key), kind, &self.type_name, &self.fields, ignores_case)
+            .map_err(|_| "FIRST+LAST, or one field with a network or a prefix")
     }
 }
 

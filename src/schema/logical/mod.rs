@@ -1,6 +1,7 @@
 //! Logical types: labels that say what the stored values of a field mean.
 
 pub mod address;
+mod apparent;
 mod decimal;
 mod error;
 mod json;
@@ -10,6 +11,7 @@ mod values;
 use std::fmt;
 use std::str::FromStr;
 
+pub use apparent::ApparentType;
 pub use error::LogicalError;
 pub(crate) use json::is_compact_json;
 

@@ -118,6 +118,10 @@ impl Logical {
             return Ok(word.into());
         }
         match self {
+            // No other spelling of a date is that short.
+            Self::Date if text.len() == "2026-03-04".len() && Moment::parse(text).is_some() => {
+                Ok(text.into())
+            }
             Self::Timestamp { .. } | Self::Date if time::is_beginning(text) => Ok(text.into()),
             Self::Timestamp { .. } | Self::Date => {
                 let is_utc = matches!(self, Self::Timestamp { zone: Some(_), .. });

@@ -1,13 +1,14 @@
 //! The keys of an index of intervals, and the points that are searched among them.
 //!
 //! A key is the first value, the inverted last value, and the length of the first. So of two intervals around a point, the inner one has the
-//! higher key. Readers in other languages depend on these bytes, which docs/internals/agent.md specifies.
+//! higher key. The values of the fields that must be equal precede both ends and each point, so the intervals of different products lie apart.
+//! Readers in other languages depend on these bytes, which docs/internals/agent.md specifies.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use super::error::Problem;
 use super::key::encode;
-use super::{IndexField, IndexValue};
+use super::{Floor, IndexField, IndexValue, IntervalDefinition};
 use crate::format::sections::index::KeyOrder;
 use crate::schema::{Logical, Schema, Type, address};
 use crate::wire::KeyBytes;
@@ -59,14 +60,23 @@ pub(super) enum Shape {
 #[derive(Clone, Debug)]
 pub(super) struct Axis {
     pub(super) shape: Shape,
-    /// The first field, with the type and the label of the values.
+    /// The first field of the interval, with the type and the label of the values.
     pub(super) field: IndexField,
+    /// The fields before it, which must be equal.
+    pub(super) equal: Vec<IndexField>,
+    pub(super) excludes_end: bool,
 }
 
 impl Axis {
-    pub(super) fn new(schema: &Schema, fields: &[IndexField]) -> Result<Self, Problem> {
+    pub(super) fn new(
+        schema: &Schema,
+        definition: &IntervalDefinition,
+        fields: &[IndexField],
+    ) -> Result<Self, Problem> {
+        let (equal, fields) = fields.split_at(definition.equal_fields().len());
         let label = |field: &IndexField| field.label.clone().filter(|label| *label != Logical::Utf8);
         let found = match fields {
+            [_] if definition.excludes_end() => return Err(Problem::NoEnd),
             [only] if only.value_type == Type::Text => match only.label {
                 Some(Logical::Network) => Some((Shape::Network, Type::Text, Some(Logical::Ip))),
                 Some(Logical::Ip) => None,
@@ -90,14 +100,19 @@ impl Axis {
         })?;
         let mut field = fields[0].clone();
         (field.value_type, field.label) = (value_type, label);
-        Ok(Self { shape, field })
+        Ok(Self { shape, field, equal: equal.to_vec(), excludes_end: definition.excludes_end() })
     }
 
-    /// Appends the value of the next field of a record to `key`. Returns `None` if the record has no interval.
-    pub(super) fn append(&self, value: IndexValue<'_>, key: &mut Vec<u8>) -> Option<()> {
+    /// Appends the value of the next field of a record to `key`, which begins with `equal_bytes` for the fields that must be equal.
+    /// Returns `None` if the record has no interval.
+    pub(super) fn append(&self, value: IndexValue<'_>, equal_bytes: usize, key: &mut Vec<u8>) -> Option<()> {
+        let begin_end = |key: &mut Vec<u8>| {
+            key.extend_from_within(..equal_bytes);
+            key.len() - equal_bytes
+        };
         let start = match (self.shape, value) {
             (Shape::Between, _) => {
-                let start = key.len();
+                let start = if key.len() == equal_bytes { 0 } else { begin_end(key) };
                 match value {
                     IndexValue::Null => key.push(if start == 0 { 0 } else { AFTER_ALL }),
                     IndexValue::Float(number) if number.is_nan() => return None,
@@ -108,14 +123,14 @@ impl Axis {
             (Shape::Network, IndexValue::Text(text)) => {
                 let (first, last) = address::parse_network(text)?;
                 key.extend(address::key(first));
-                let start = key.len();
+                let start = begin_end(key);
                 key.extend(address::key(last));
                 start
             }
             (Shape::Prefix, IndexValue::Text(text)) => {
                 self.put(value, &mut |bytes| key.extend_from_slice(bytes))?;
                 let start = key.len();
-                key.extend_from_within(..if text.is_empty() { 0 } else { start - 2 });
+                key.extend_from_within(..if text.is_empty() { equal_bytes } else { start - 2 });
                 key.push(AFTER_ALL);
                 start
             }
@@ -144,8 +159,31 @@ impl Axis {
 
     /// Fills the empty `probe`. Null and NaN leave it empty, and so below all keys.
     #[inline]
-    pub(super) fn aim(&self, schema: &Schema, point: Point<'_>, probe: &mut Probe) -> Result<(), Problem> {
-        let (field, put) = (&self.field, &mut |bytes: &[u8]| probe.0.push(bytes));
+    pub(super) fn aim(
+        &self,
+        schema: &Schema,
+        equal: &[IndexValue<'_>],
+        point: Point<'_>,
+        probe: &mut Probe,
+    ) -> Result<(), Problem> {
+        if equal.len() != self.equal.len() {
+            let names: Vec<_> =
+                self.equal.iter().map(IndexField::name).chain(["the point to search for"]).collect();
+            return Err(Problem::Values { fields: names.join(" and "), found: equal.len() + 1 });
+        }
+        let (field, put) = (&self.field, &mut |bytes: &[u8]| probe.bytes.push(bytes));
+        match (point.0, &field.label) {
+            (Searched::Value(IndexValue::Null), _) => return Ok(()),
+            (Searched::Value(IndexValue::Float(number)), None) if number.is_nan() => return Ok(()),
+            _ => probe.excludes_end = self.excludes_end,
+        }
+        for (field, value) in self.equal.iter().zip(equal) {
+            let value = field.convert(schema, *value, false)?;
+            match &field.search_key(value) {
+                Some(key) => encode(IndexValue::Data(key.as_ref()), false, put),
+                None => encode(value, false, put),
+            }
+        }
         let misfit = |found| Problem::Value {
             field: field.name().to_owned(),
             expected: field.label.as_ref().map_or(schema.type_name(&field.value_type), Logical::to_string),
@@ -153,8 +191,6 @@ impl Axis {
         };
         let unreadable = |source| Problem::Logical { field: field.name().to_owned(), source };
         let encoded = match (point.0, &field.label) {
-            (Searched::Value(IndexValue::Null), _) => return Ok(()),
-            (Searched::Value(IndexValue::Float(number)), None) if number.is_nan() => return Ok(()),
             (Searched::Address(ip), Some(Logical::Ip)) => {
                 put(&address::key(address::of(ip)));
                 Some(())
@@ -173,13 +209,31 @@ impl Axis {
             (Searched::Value(value), Some(_)) => {
                 field.numbered_address(value).map(|number| put(&address::key(number)))
             }
-            (Searched::Value(value), None) => self.put(field.convert(schema, value, false)?, put),
+            (Searched::Value(value), None) => match self.floor(value) {
+                Some(floor) => {
+                    // The bands around 2.5 are those that begin at or before 2, and end after 2.
+                    probe.excludes_end |= floor.has_fraction;
+                    self.put(IndexValue::Int(floor.integer), put)
+                }
+                None => self.put(field.convert(schema, value, false)?, put),
+            },
         };
         if let (None, Searched::Value(value)) = (encoded, point.0) {
             return Err(misfit(format!("{value:?}")));
         }
-        put(&[AFTER_ALL]);
+        put(&[AFTER_ALL; 8]);
         Ok(())
+    }
+
+    /// Rounds a float or a text down if the intervals are integers.
+    #[inline]
+    fn floor(&self, value: IndexValue<'_>) -> Option<Floor> {
+        match value {
+            _ if matches!(self.field.value_type, Type::Text | Type::Float32 | Type::Float64) => None,
+            IndexValue::Float(number) => Floor::of(number),
+            IndexValue::Text(text) => Floor::parse(text),
+            _ => None,
+        }
     }
 }
 
@@ -198,25 +252,31 @@ fn common_type(first: &Type, last: &Type) -> Option<Type> {
     }
 }
 
-/// An encoded point and one more byte. The keys below it are those of the intervals that begin at or before the point.
+/// An encoded point and a word of [`AFTER_ALL`]. The keys below it are those of the intervals that begin at or before the point.
+///
+/// One such byte would be too few, because an inverted end begins with one for each leading null.
 #[derive(Default)]
-pub(super) struct Probe(KeyBytes);
+pub(super) struct Probe {
+    bytes: KeyBytes,
+    /// Whether an interval must end after the point.
+    excludes_end: bool,
+}
 
 impl Probe {
     #[inline(always)]
     pub(super) fn bytes(&self) -> &[u8] {
-        self.0.as_ref()
+        self.bytes.as_ref()
     }
 
-    /// Tells whether the interval with this key ends at or after the point.
+    /// Tells whether the interval with this key ends late enough to contain the point.
     #[inline(always)]
     pub(super) fn is_reached_by(&self, key: &[u8]) -> bool {
-        // No encoded value is the beginning of another one.
+        // No encoded value is the beginning of another one, and the last word of an end is filled up like the probe.
         let (mut end, mut point) = (inverted_end(key), self.bytes());
         loop {
             let (last, wanted) = (!KeyOrder::Sorted.rank(end), KeyOrder::Sorted.rank(point));
             if last != wanted || end.len().min(point.len()) <= 8 {
-                return last >= wanted;
+                return last > wanted || last == wanted && !self.excludes_end;
             }
             (end, point) = (&end[8..], &point[8..]);
         }
@@ -226,10 +286,18 @@ impl Probe {
 /// Returns the last value of a key. Lower bytes stand for a later end.
 #[inline(always)]
 pub(super) fn inverted_end(key: &[u8]) -> &[u8] {
-    let end = match *key {
-        [ref both @ .., a, b, c, d, u8::MAX] => both.get(u32::from_le_bytes([a, b, c, d]) as usize..),
-        [ref both @ .., start] => both.get(start.into()..),
+    ends(key).1
+}
+
+/// Splits a key into its first and its inverted last value.
+#[inline(always)]
+pub(super) fn ends(key: &[u8]) -> (&[u8], &[u8]) {
+    let ends = match *key {
+        [ref both @ .., a, b, c, d, u8::MAX] => {
+            both.split_at_checked(u32::from_le_bytes([a, b, c, d]) as usize)
+        }
+        [ref both @ .., start] => both.split_at_checked(start.into()),
         [] => None,
     };
-    end.unwrap_or_default()
+    ends.unwrap_or_default()
 }

@@ -58,6 +58,9 @@ impl IndexDefinition {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IntervalDefinition {
     pub(super) sorted: IndexDefinition,
+    /// The number of leading fields that must be equal.
+    equal: usize,
+    excludes_end: bool,
     ignores_case: bool,
 }
 
@@ -67,13 +70,37 @@ impl IntervalDefinition {
     /// Both fields hold numbers, or texts with the same kind of [logical type](crate::schema::Logical), such as `ip` or `date`, or with none.
     #[must_use]
     pub fn between(name: &str, type_name: &str, first: &str, last: &str) -> Self {
-        Self { sorted: IndexDefinition::sorted(name, type_name, [first, last]), ignores_case: false }
+        Self {
+            sorted: IndexDefinition::sorted(name, type_name, [first, last]),
+            ..Self::of(name, type_name, first)
+        }
     }
 
     /// Declares intervals of one field. A `network` contains its addresses. Any other text is a prefix, and contains the texts that begin with it.
     #[must_use]
     pub fn of(name: &str, type_name: &str, field: &str) -> Self {
-        Self { sorted: IndexDefinition::sorted(name, type_name, [field]), ignores_case: false }
+        let sorted = IndexDefinition::sorted(name, type_name, [field]);
+        Self { sorted, equal: 0, excludes_end: false, ignores_case: false }
+    }
+
+    /// Adds fields that must be equal, such as the product and the currency of a price.
+    ///
+    /// [`IntervalIndex::get_for`](super::IntervalIndex::get_for) takes their values.
+    #[must_use]
+    pub fn per(mut self, fields: impl IntoIterator<Item: AsRef<str>>) -> Self {
+        for field in fields {
+            self.sorted.fields.insert(self.equal, field.as_ref().to_owned());
+            self.equal += 1;
+        }
+        self
+    }
+
+    /// Makes the intervals half-open: the value of the field `last` is the first one that no longer belongs to them.
+    ///
+    /// A network or prefix has no such field, so a consumer refuses to start with that combination.
+    #[must_use]
+    pub fn excluding_end(self) -> Self {
+        Self { excludes_end: true, ..self }
     }
 
     /// Lets texts match in any letter case, as in [`ConsumerBuilder::index_ignoring_case`](crate::consumer::ConsumerBuilder::index_ignoring_case).
@@ -94,10 +121,22 @@ impl IntervalDefinition {
         &self.sorted.type_name
     }
 
-    /// Returns the paths of the first and the last value, or of the network or prefix.
+    /// Returns the paths of the fields that must be equal, followed by those of the first and the last value, or of the network or prefix.
     #[must_use]
     pub fn fields(&self) -> &[String] {
         &self.sorted.fields
+    }
+
+    /// Returns the paths of the fields that must be equal.
+    #[must_use]
+    pub fn equal_fields(&self) -> &[String] {
+        &self.sorted.fields[..self.equal]
+    }
+
+    /// Tells whether the intervals are half-open.
+    #[must_use]
+    pub fn excludes_end(&self) -> bool {
+        self.excludes_end
     }
 
     /// Tells whether texts match in any letter case.

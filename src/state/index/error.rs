@@ -43,9 +43,13 @@ pub(super) enum Problem {
     #[error("it is not declared as an index of intervals; declare it with `ConsumerBuilder::interval_index`")]
     NoIntervals,
     #[error(
-        "no interval can be made of {fields}; name a first and a last value that are both numbers, times, addresses or texts, or one network or prefix"
+        "no interval can be made of {fields}; name a first and a last value that are both numbers, times, addresses or texts, or one network or prefix, which is written FIELD:network or FIELD:prefix after other fields"
     )]
     NoInterval { fields: String },
+    #[error("a single field has no end to exclude; name a first and a last field")]
+    NoEnd,
+    #[error("expected the kind hash, unique, sorted or interval, found {0}")]
+    Kind(String),
     #[error("it is declared twice; give each index its own name")]
     DeclaredTwice,
     #[error("expected 1 to {MAX_FIELDS} fields, found {0}")]

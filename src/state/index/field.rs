@@ -13,6 +13,8 @@ use crate::wire::KeyBytes;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IndexField {
     name: String,
+    /// The name that `--column` takes, with `[]` for the elements of a list.
+    pub(super) column: String,
     pub(super) value_type: Type,
     /// The logical type of a text.
     pub(super) label: Option<Logical>,
@@ -40,6 +42,7 @@ impl IndexField {
         let (name, layout) = (String::new(), String::new());
         let mut found = Self {
             name,
+            column: String::new(),
             value_type: Type::Struct(structure),
             label: None,
             is_folded: false,
@@ -56,7 +59,13 @@ impl IndexField {
                 None => break,
             };
             let field = found.enter(schema, parent, step.0);
-            names.extend((!is_optional).then(|| field.shown_name()));
+            if !is_optional {
+                found.column.extend([if names.is_empty() { "" } else { "." }, field.shown_name()]);
+                names.push(field.shown_name());
+            }
+            found
+                .column
+                .extend(found.steps.iter().rev().take_while(|step| **step == Step::Elements).map(|_| "[]"));
             rest = step.1;
         }
         if rest.is_some() || matches!(found.value_type, Type::Struct(_) | Type::Void) {

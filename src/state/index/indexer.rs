@@ -15,6 +15,7 @@ use super::plan::{Keys, Plan};
 use super::run::Run;
 use super::sort::RunBuilder;
 use super::span::Span;
+use super::warnings::Warnings;
 use super::{Declarations, Index, IndexDefinition, IndexError, IndexKind, IntervalDefinition, IntervalIndex};
 use crate::cache::{CacheError, SegmentStore};
 use crate::format::sections::index::Buckets;
@@ -73,8 +74,13 @@ impl Indexer {
         earlier: &[&IntervalIndex],
     ) -> Result<IntervalIndex, Problem> {
         let sorted: Vec<_> = earlier.iter().map(|index| &index.sorted).collect();
-        let sorted =
-            self.build(state, &definition.sorted, Keys::Intervals, definition.ignores_case(), &sorted)?;
+        let sorted = self.build(
+            state,
+            &definition.sorted,
+            Keys::Intervals(definition),
+            definition.ignores_case(),
+            &sorted,
+        )?;
         let links = sorted.runs.iter().map(|run| {
             let known =
                 earlier.iter().flat_map(|index| index.runs()).find(|(known, _)| known.recipe == run.recipe);
@@ -101,7 +107,7 @@ impl Indexer {
         &self,
         state: &State,
         definition: &IndexDefinition,
-        keys: Keys,
+        keys: Keys<'_>,
         ignores_case: bool,
         earlier: &[&Index],
     ) -> Result<Index, Problem> {
@@ -115,7 +121,7 @@ impl Indexer {
             Ok((recipe, self.find(recipe, &span, earlier)?, span))
         });
         let together =
-            if keys == Keys::Intervals { self.declared.intervals.len() } else { self.declared.indexes.len() };
+            if plan.axis.is_some() { self.declared.intervals.len() } else { self.declared.indexes.len() };
         let budget = Budget::for_each_of(together.min(INDEXES_AT_ONCE));
         let mut runs = Vec::new();
         // Each run may take the whole budget.
@@ -129,7 +135,9 @@ impl Indexer {
             };
             runs.push(Run { recipe, buckets, span });
         }
-        let index = Index { definition: definition.clone(), plan, table, runs, counts: Counts::default() };
+        let warnings = Warnings::new(&definition.name, &plan, &table, earlier);
+        let index =
+            Index { definition: definition.clone(), plan, table, runs, warnings, counts: Counts::default() };
         if definition.kind == IndexKind::Unique {
             index.check_unique(earlier, &self.segments)?;
         }

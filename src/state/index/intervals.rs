@@ -8,13 +8,13 @@ use super::axis::{Axis, Point, Probe};
 use super::links::Links;
 use super::run::Run;
 use super::scan::INLINE_RUNS;
-use super::{Index, IndexError, IndexField, IntervalDefinition};
+use super::{Index, IndexError, IndexField, IndexValue, IntervalDefinition};
 use crate::state::{Row, State};
 
 /// Finds the records of one state whose range, network or prefix contains a value.
 ///
 /// Intervals may nest and overlap. The *innermost* match is the one that begins last, and of those the one that ends first. Equal intervals have no
-/// particular order. Searches take no lock and do not allocate, except for texts of more than 250 bytes, decimals that are stored as text, and times
+/// particular order. Searches take no lock and do not allocate, except for texts of more than 240 bytes, decimals that are stored as text, and times
 /// in another spelling than the stored one. With generated code, use a [`TypedIntervalIndex`](super::TypedIntervalIndex).
 ///
 /// ```no_run
@@ -61,7 +61,7 @@ impl IntervalIndex {
         &self.definition
     }
 
-    /// Returns the fields that make up an interval.
+    /// Returns the fields that must be equal, followed by those that make up an interval.
     #[must_use]
     pub fn fields(&self) -> &[IndexField] {
         self.sorted.fields()
@@ -74,10 +74,26 @@ impl IntervalIndex {
         self.sorted.memory_bytes() + links.sum::<u64>()
     }
 
+    /// Returns a warning if the fields are plain texts that seem to hold times, numbers or addresses. The first search logs it too.
+    #[must_use]
+    pub fn warning(&self) -> Option<&str> {
+        self.sorted.range_warning(self.axis().equal.len() + 1)
+    }
+
     /// Returns the innermost record that contains `value`. Fails if the value does not fit the fields.
     #[inline]
     pub fn get<'v>(&self, value: impl Into<Point<'v>>) -> Result<Option<Row<'_>>, IndexError> {
-        self.innermost(value.into())
+        self.get_for(&[], value)
+    }
+
+    /// Is like [`IntervalIndex::get`], with a value for each field that [must be equal](IntervalDefinition::per).
+    #[inline]
+    pub fn get_for<'v>(
+        &self,
+        equal: &[IndexValue<'_>],
+        value: impl Into<Point<'v>>,
+    ) -> Result<Option<Row<'_>>, IndexError> {
+        self.innermost(equal, value.into())
     }
 
     /// Finds all records that contain `value`, the innermost first. A record with a list is returned for each distinct interval that matches.
@@ -85,14 +101,23 @@ impl IntervalIndex {
         &'s self,
         value: V,
     ) -> Result<impl Iterator<Item = Row<'s>> + use<'s, V>, IndexError> {
+        self.find_for(&[], value)
+    }
+
+    /// Is like [`IntervalIndex::find`], with a value for each field that [must be equal](IntervalDefinition::per).
+    pub fn find_for<'s, 'v, V: Into<Point<'v>>>(
+        &'s self,
+        equal: &[IndexValue<'_>],
+        value: V,
+    ) -> Result<impl Iterator<Item = Row<'s>> + use<'s, V>, IndexError> {
         let mut probe = Probe::default();
-        self.aim(value.into(), &mut probe)?;
+        self.aim(equal, value.into(), &mut probe)?;
         Ok(self.all(probe))
     }
 
-    fn innermost(&self, point: Point<'_>) -> Result<Option<Row<'_>>, IndexError> {
+    fn innermost(&self, equal: &[IndexValue<'_>], point: Point<'_>) -> Result<Option<Row<'_>>, IndexError> {
         let mut probe = Probe::default();
-        self.aim(point, &mut probe)?;
+        self.aim(equal, point, &mut probe)?;
         let mut best: Option<(&[u8], Row<'_>)> = None;
         for (run, links) in self.runs() {
             let mut entries = begun(run, &probe);
@@ -128,8 +153,9 @@ impl IntervalIndex {
     }
 
     #[inline(always)]
-    fn aim(&self, point: Point<'_>, probe: &mut Probe) -> Result<(), IndexError> {
-        let aimed = self.axis().aim(&self.sorted.plan.schema, point, probe);
+    fn aim(&self, equal: &[IndexValue<'_>], point: Point<'_>, probe: &mut Probe) -> Result<(), IndexError> {
+        self.sorted.warnings.log(equal.len() + 1);
+        let aimed = self.axis().aim(&self.sorted.plan.schema, equal, point, probe);
         aimed.map_err(|problem| problem.of(self.definition.name()))
     }
 

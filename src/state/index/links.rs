@@ -62,7 +62,7 @@ impl Links {
         out.into_inner().map_err(|error| CacheError::of_section(error.into_error()))
     }
 
-    /// Returns the last of the first `entries` entries that ends at or after the point, and its group.
+    /// Returns the last of the first `entries` entries that ends late enough to contain the point, and its group.
     #[inline(always)]
     pub(super) fn reaching<'b>(
         &self,

@@ -6,9 +6,11 @@
 mod axis;
 mod budget;
 mod count;
+mod declared;
 mod definition;
 mod error;
 mod field;
+mod floor;
 mod fold;
 mod indexer;
 mod intervals;
@@ -17,6 +19,7 @@ mod links;
 mod merge;
 mod order;
 mod output;
+mod overlaps;
 mod plan;
 mod run;
 mod scan;
@@ -32,18 +35,22 @@ mod typed_key;
 mod unique;
 mod value;
 mod view;
+mod warnings;
 
 use std::ops::Bound;
 use std::sync::Arc;
 
 pub use axis::Point;
+pub use declared::{DeclaredIndex, EXCLUSIVE};
 pub(crate) use definition::Declarations;
 pub use definition::{IndexDefinition, IndexKind, IntervalDefinition};
 pub use error::IndexError;
 pub use field::IndexField;
+pub use floor::Floor;
 pub use fold::fold_case;
 pub(crate) use indexer::Indexer;
 pub use intervals::IntervalIndex;
+pub use overlaps::Overlaps;
 pub(super) use span::Span;
 pub use typed::{SortedIndex, TypedIndex};
 pub use typed_intervals::TypedIntervalIndex;
@@ -58,6 +65,7 @@ use key::Pattern;
 use plan::Plan;
 use run::Run;
 use value::Values;
+use warnings::Warnings;
 
 /// Finds the records of one state by the values of their fields, without generated code.
 ///
@@ -88,6 +96,7 @@ pub struct Index {
     table: Arc<Table>,
     runs: Vec<Run>,
     counts: Counts,
+    warnings: Warnings,
 }
 
 impl State {
@@ -137,6 +146,13 @@ impl Index {
         self.runs.iter().map(|run| run.buckets.bytes()).sum()
     }
 
+    /// Returns a warning if a range whose bound has so many values compares times, numbers or addresses as plain texts.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn range_warning(&self, values: usize) -> Option<&str> {
+        self.warnings.text(values)
+    }
+
     /// Returns the first record that [`Index::find`] would return.
     pub fn get(&self, values: &[IndexValue<'_>]) -> Result<Option<Row<'_>>, IndexError> {
         Ok(self.first_equal(&self.convert(values, false)?))
@@ -159,6 +175,11 @@ impl Index {
         to: Bound<&[IndexValue<'_>]>,
     ) -> Result<impl DoubleEndedIterator<Item = Row<'s>> + use<'s>, IndexError> {
         self.expect_sorted()?;
+        let count = |bound: Bound<&[IndexValue<'_>]>| match bound {
+            Bound::Included(values) | Bound::Excluded(values) => values.len(),
+            Bound::Unbounded => 0,
+        };
+        self.warnings.log(count(from).max(count(to)));
         Ok(self.between(self.bound(from)?, self.bound(to)?))
     }
 

@@ -6,7 +6,7 @@ use super::axis::Axis;
 use super::definition::MAX_FIELDS;
 use super::error::Problem;
 use super::field::Step;
-use super::{IndexDefinition, IndexField, IndexKind, IndexValue};
+use super::{IndexDefinition, IndexField, IndexKind, IndexValue, IntervalDefinition};
 use crate::format::sections::index::KeyOrder;
 use crate::identifiers::ContentHash;
 use crate::schema::{Schema, StructIndex};
@@ -34,11 +34,11 @@ pub(super) struct Plan {
 
 /// What the keys of an index are made of.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Keys {
+pub(super) enum Keys<'d> {
     Values,
     /// Values, of which addresses and networks are plain texts.
     PlainAddresses,
-    Intervals,
+    Intervals(&'d IntervalDefinition),
 }
 
 impl Plan {
@@ -46,7 +46,7 @@ impl Plan {
     pub(super) fn new(
         state: &State,
         definition: &IndexDefinition,
-        keys: Keys,
+        keys: Keys<'_>,
         ignores_case: bool,
     ) -> Result<Self, Problem> {
         if !(1..=MAX_FIELDS).contains(&definition.fields.len()) {
@@ -65,7 +65,10 @@ impl Plan {
                 field.ignore_addresses();
             }
         }
-        let axis = (keys == Keys::Intervals).then(|| Axis::new(&schema, &fields)).transpose()?;
+        let axis = match keys {
+            Keys::Intervals(definition) => Some(Axis::new(&schema, definition, &fields)?),
+            Keys::Values | Keys::PlainAddresses => None,
+        };
         let has_labels = fields.iter().any(IndexField::rewrites_texts);
         let order = match definition.kind {
             IndexKind::Unique | IndexKind::Hash => KeyOrder::Hashed(state.seed()),
@@ -99,7 +102,14 @@ impl Plan {
     }
 
     pub(super) fn key_reader(&self) -> KeyReader<'_> {
-        KeyReader { plan: self, key: Vec::new(), nulls: 0, elements: Vec::new(), keys_left: 0 }
+        KeyReader {
+            plan: self,
+            key: Vec::new(),
+            nulls: 0,
+            equal_bytes: 0,
+            elements: Vec::new(),
+            keys_left: 0,
+        }
     }
 }
 
@@ -110,6 +120,8 @@ pub(super) struct KeyReader<'p> {
     key: Vec<u8>,
     /// The number of nulls among them.
     nulls: u8,
+    /// The length of those that precede an interval.
+    equal_bytes: usize,
     /// The path and the current element of each list that they lead through.
     elements: Vec<(&'p [Step], u32)>,
     keys_left: u32,
@@ -162,8 +174,12 @@ impl KeyReader<'_> {
         each: &mut impl FnMut(&[u8], bool),
     ) -> Result<(), Problem> {
         let (length, nulls, is_last) = (self.key.len(), self.nulls, field + 1 == self.plan.fields.len());
-        if let Some(axis) = &self.plan.axis {
-            if axis.append(value, &mut self.key).is_none() {
+        if let Some(axis) = self.plan.axis.as_ref().filter(|axis| field >= axis.equal.len()) {
+            if field == axis.equal.len() {
+                self.equal_bytes = length;
+            }
+            if axis.append(value, self.equal_bytes, &mut self.key).is_none() {
+                self.key.truncate(length);
                 return Ok(());
             }
         } else {

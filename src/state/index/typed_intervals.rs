@@ -7,7 +7,7 @@ use capnp::introspect::Introspect;
 use capnp::traits::OwnedStruct;
 
 use super::error::Problem;
-use super::{IndexError, IntervalIndex, Point};
+use super::{IndexError, IndexValue, IntervalIndex, Point};
 use crate::schema::{Schema, SchemaBuilder};
 use crate::state::State;
 use crate::state::per_schema::PerSchema;
@@ -42,7 +42,18 @@ impl<T: OwnedStruct + Introspect> TypedIntervalIndex<T> {
         state: &'s State,
         value: impl Into<Point<'v>>,
     ) -> Result<Option<T::Reader<'s>>, IndexError> {
-        Ok(self.index(state)?.get(value)?.map(|row| row.typed::<T>()))
+        self.get_for(state, &[], value)
+    }
+
+    /// Is like [`TypedIntervalIndex::get`], with a value for each field that [must be equal](super::IntervalDefinition::per).
+    #[inline]
+    pub fn get_for<'s, 'v>(
+        &self,
+        state: &'s State,
+        equal: &[IndexValue<'_>],
+        value: impl Into<Point<'v>>,
+    ) -> Result<Option<T::Reader<'s>>, IndexError> {
+        Ok(self.index(state)?.get_for(equal, value)?.map(|row| row.typed::<T>()))
     }
 
     /// Finds all records that contain `value`, the innermost first.
@@ -51,7 +62,17 @@ impl<T: OwnedStruct + Introspect> TypedIntervalIndex<T> {
         state: &'s State,
         value: V,
     ) -> Result<impl Iterator<Item = T::Reader<'s>> + use<'s, T, V>, IndexError> {
-        Ok(self.index(state)?.find(value)?.map(|row| row.typed::<T>()))
+        self.find_for(state, &[], value)
+    }
+
+    /// Is like [`TypedIntervalIndex::find`], with a value for each field that [must be equal](super::IntervalDefinition::per).
+    pub fn find_for<'s, 'v, V: Into<Point<'v>>>(
+        &self,
+        state: &'s State,
+        equal: &[IndexValue<'_>],
+        value: V,
+    ) -> Result<impl Iterator<Item = T::Reader<'s>> + use<'s, T, V>, IndexError> {
+        Ok(self.index(state)?.find_for(equal, value)?.map(|row| row.typed::<T>()))
     }
 
     #[inline(always)]

@@ -30,20 +30,21 @@ impl Index {
 
     pub(in crate::state) fn view(&self, parts: &Parts, files: &mut Files<'_>) -> Result<String, CacheError> {
         let mut lines = format!("index {} {}\n", word(&self.definition.name), self.definition.kind);
-        lines.extend(self.fields().iter().map(|field| self.field_lines(field)));
+        lines.extend(self.fields().iter().enumerate().map(|(at, field)| self.field_lines(at, field)));
         for run in &self.runs {
             lines += &run.view(parts, files)?;
         }
         Ok(lines)
     }
 
-    fn field_lines(&self, field: &IndexField) -> String {
+    fn field_lines(&self, at: usize, field: &IndexField) -> String {
         let (value_type, label) = (type_word(&self.plan.schema, field.value_type()), field.label.as_ref());
         let folded = if field.is_folded { " folded" } else { "" };
         let mut lines = format!("on {} {value_type} {}{folded}\n", word(field.name()), label_word(label));
         if label.is_some_and(Logical::is_decimal) {
             lines += "needs index-on-long-decimal\n";
         }
+        lines.extend(self.range_warning(at + 1).map(|text| format!("warning {}\n", word(text))));
         lines
     }
 }
@@ -54,8 +55,14 @@ impl IntervalIndex {
     }
 
     pub(in crate::state) fn view(&self, parts: &Parts, files: &mut Files<'_>) -> Result<String, CacheError> {
-        let mut lines = format!("index {} interval\n", word(self.definition.name()));
-        lines += &self.sorted.field_lines(&self.axis().field);
+        let axis = self.axis();
+        let end = if axis.excludes_end { " exclusive" } else { "" };
+        let mut lines = format!("index {} interval{end}\n", word(self.definition.name()));
+        if axis.excludes_end || !axis.equal.is_empty() {
+            lines += "needs periods\n";
+        }
+        let fields = axis.equal.iter().chain([&axis.field]).enumerate();
+        lines.extend(fields.map(|(at, field)| self.sorted.field_lines(at, field)));
         for (run, links) in self.runs() {
             lines += &run.view(parts, files)?;
             lines += &format!("links {}\n", files.in_segment(links.recipe, &links.segment, 8)?);

@@ -1,6 +1,7 @@
 //! Rules for the values of records.
 
 mod field_change;
+mod no_overlap;
 mod offenders;
 mod require;
 mod rule;
@@ -16,6 +17,7 @@ use serde::Deserialize;
 
 use super::{OptionsError, stored};
 pub use field_change::MaxFieldChange;
+pub use no_overlap::NoOverlap;
 pub use require::Require;
 use rule::Rule;
 pub use unique::Unique;
@@ -43,6 +45,12 @@ pub struct Rules {
     /// Null is no duplicate. All records are read, also for a change of a few.
     #[cfg_attr(feature = "clap", arg(long, value_name = "[TYPE:]FIELD,..."))]
     pub unique: Vec<Unique>,
+    /// Refuse periods that overlap: `sku,from,to`, `Price:sku,from,until:exclusive`; can be repeated
+    ///
+    /// The last two fields are the ends of a period, and only records with the same values in the fields before them are compared. Both ends belong
+    /// to a period, unless `:exclusive` excludes the last one. A null end is open. All records are read, also for a change of a few.
+    #[cfg_attr(feature = "clap", arg(long, value_name = "[TYPE:]FIELD,..."))]
+    pub no_overlap: Vec<NoOverlap>,
 }
 
 impl Rules {
@@ -51,7 +59,8 @@ impl Rules {
     pub fn add_to(&self, producer: ProducerBuilder) -> ProducerBuilder {
         let producer = self.require.iter().cloned().fold(producer, ProducerBuilder::validator);
         let producer = self.max_field_change.iter().cloned().fold(producer, ProducerBuilder::validator);
-        self.unique.iter().cloned().fold(producer, ProducerBuilder::validator)
+        let producer = self.unique.iter().cloned().fold(producer, ProducerBuilder::validator);
+        self.no_overlap.iter().cloned().fold(producer, ProducerBuilder::validator)
     }
 
     /// Returns the rules that the driver of `plan` has, for [`Task::finish`](hollowcast::producer::distributed::Task::finish).
@@ -75,7 +84,8 @@ impl Rules {
     pub(super) fn refuse_misfits(&self, schema: &Schema) -> Result<()> {
         refuse_misfits(&self.require, schema)?;
         refuse_misfits(&self.max_field_change, schema)?;
-        refuse_misfits(&self.unique, schema)
+        refuse_misfits(&self.unique, schema)?;
+        refuse_misfits(&self.no_overlap, schema)
     }
 }
 

@@ -9,11 +9,12 @@ use hollowcast::consumer::{
     Compacted, ConsumerBuilder, ConsumerError, Refresh, RefreshListener, Replacement, StateChange,
 };
 use hollowcast::identifiers::ContentHash;
+use hollowcast::state::DeclaredIndex;
 
 use super::Followed;
 use crate::read::answers::{Problem, Refreshed, Time};
 use crate::read::prepared::Prepared;
-use crate::read::{DeclaredIndex, Options, RefreshTable};
+use crate::read::{Options, RefreshTable};
 
 /// The pause before a dataset is opened again whose first version is damaged.
 const RETRY: Duration = Duration::from_secs(30);
@@ -31,8 +32,7 @@ impl Followed {
         let listeners: Vec<_> = iter::once(own).chain(others).collect();
         let consumer = loop {
             let builder = refresh.apply(self.consumer(&options, &listeners));
-            match indexes.iter().cloned().fold(builder, |builder, index| index.add_to(builder)).start().await
-            {
+            match indexes.iter().cloned().fold(builder, ConsumerBuilder::declared_index).start().await {
                 Ok(consumer) => break consumer,
                 Err(error) => {
                     self.fail(&error);

@@ -1,0 +1,219 @@
+//! Periods and bands: half-open ends, fields that must be equal, fractions, ranges over plain text, and `--no-overlap`.
+
+use std::sync::Arc;
+
+use hollowcast::consumer::Memory;
+use hollowcast::environment::{Random, SeededRandom};
+use hollowcast::state::{IndexValue, IntervalDefinition, Row};
+use hollowcast::{Consumer, Dataset, State};
+
+use crate::support::Sandbox;
+
+const PRICE: [&str; 2] = ["--type=Price", "--key=id"];
+const SKUS: [&str; 4] = ["", "A", "AB", "ABCD"];
+
+/// An empty `sku` is null.
+#[derive(Clone, Copy)]
+struct Band {
+    sku: &'static str,
+    low: Option<i32>,
+    high: Option<i32>,
+}
+
+impl Band {
+    fn random(random: &SeededRandom) -> Self {
+        let below = |bound| (random.next_u64() % bound) as i32;
+        let low = below(12) - 6;
+        let [low, high] = [low, low + below(4)].map(|end| (below(12) > 0).then_some(end));
+        Self { sku: SKUS[below(4) as usize], low, high }
+    }
+
+    fn contains(self, sku: &str, point: f64, excludes_end: bool) -> bool {
+        let reaches = |high: f64| if excludes_end { point < high } else { point <= high };
+        self.sku == sku
+            && self.low.is_none_or(|low| f64::from(low) <= point)
+            && self.high.map(f64::from).is_none_or(reaches)
+    }
+}
+
+/// The points on, beside and between all ends.
+fn points() -> impl Iterator<Item = f64> {
+    (-14..=18).map(|halves| f64::from(halves) / 2.0)
+}
+
+fn table(bands: &[Band]) -> String {
+    let cell = |end: Option<i32>| end.map(|end| end.to_string()).unwrap_or_default();
+    let rows = bands
+        .iter()
+        .enumerate()
+        .map(|(id, band)| format!("{id},{},{},{}", band.sku, cell(band.low), cell(band.high)));
+    format!("id,sku,low,high\n{}\n", rows.collect::<Vec<_>>().join("\n"))
+}
+
+fn ids(sandbox: &Sandbox, arguments: &str) -> Vec<u64> {
+    let found = sandbox.run("find", &arguments.split(' ').collect::<Vec<_>>()).succeeds();
+    assert!(!found.stderr.contains("warning"), "{}", found.stderr);
+    found.lines().iter().map(|record| record["id"].as_u64().unwrap()).collect()
+}
+
+async fn indexed(sandbox: &Sandbox, index: IntervalDefinition) -> Arc<State> {
+    let dataset = Dataset::open(sandbox.dataset()).unwrap();
+    Consumer::builder(&dataset).memory(Memory::Heap).interval_index(index).start().await.unwrap().state()
+}
+
+#[tokio::test]
+async fn histories_of_bands_give_the_answers_of_a_scan() {
+    let (sandbox, random) = (Sandbox::new(), SeededRandom::new(3));
+    let mut bands: Vec<_> = (0..80).map(|_| Band::random(&random)).collect();
+    sandbox.publish("bands.csv", &table(&bands), &PRICE).succeeds();
+    let index = |name| IntervalDefinition::between(name, "Price", "low", "high").per(["sku"]);
+    let builder = Consumer::builder(&Dataset::open(sandbox.dataset()).unwrap()).memory(Memory::Heap);
+    let builder = builder.interval_index(index("closed")).interval_index(index("half-open").excluding_end());
+    let consumer = builder.start().await.unwrap();
+    for step in [7, 9, 11] {
+        bands.pop();
+        bands.iter_mut().step_by(step).for_each(|band| *band = Band::random(&random));
+        sandbox.publish("bands.csv", &table(&bands), &PRICE).succeeds();
+        consumer.refresh().await.unwrap();
+        let state = consumer.state();
+        for (index, excludes_end) in state.interval_indexes().iter().zip([false, true]) {
+            for (sku, point) in points().flat_map(|point| SKUS.map(|sku| (sku, point))) {
+                let equal = [IndexValue::from(Some(sku).filter(|sku| !sku.is_empty()))];
+                let id = |row: Row<'_>| row.reader().data_word(0) as usize;
+                let mut found: Vec<_> = index.find_for(&equal, point).unwrap().map(id).collect();
+                let first = index.get_for(&equal, point.to_string().as_str()).unwrap().map(id);
+                assert_eq!(first, found.first().copied());
+                found.sort_unstable();
+                let expected = (0..bands.len()).filter(|id| bands[*id].contains(sku, point, excludes_end));
+                assert_eq!(found, expected.collect::<Vec<_>>(), "{sku} {point} {excludes_end}");
+            }
+            assert!(index.get(1).unwrap_err().to_string().contains("expected values for sku and"));
+        }
+    }
+}
+
+#[test]
+fn find_takes_fractions_and_excludes_an_end() {
+    let sandbox = Sandbox::new();
+    let bands = "id,low,high\n1,-3,0\n2,0,2\n3,2,10\n4,9007199254740993,\n";
+    sandbox.publish("bands.csv", bands, &[&PRICE[..], &["--column=high=UInt8"]].concat()).succeeds();
+    let cases: [(&str, &[u64]); 11] = [
+        ("--all --containing low,high=2", &[3, 2]),
+        ("--all --containing low,high=2.0", &[3, 2]),
+        ("--all --containing low,high:exclusive=2", &[3]),
+        ("--all --containing low,high:exclusive=1.99", &[2]),
+        ("--all --containing low,high=2.5", &[3]),
+        ("--all --containing low,high=-0.5", &[1]),
+        ("--all --containing low,high:exclusive=1e300", &[4]),
+        ("low<-2.5", &[1]),
+        ("low>9007199254740992.5", &[4]),
+        ("low>=9007199254740993.1", &[]),
+        ("high<=-0.5", &[]),
+    ];
+    for (arguments, expected) in cases {
+        assert_eq!(ids(&sandbox, arguments), expected, "{arguments}");
+    }
+    sandbox.run("find", &["--containing=id,low,high=1,2"]).fails(2, &["a filter such as"]);
+}
+
+#[tokio::test]
+async fn a_range_over_text_names_the_type_that_gives_the_right_answer() {
+    for (from, to, value, advised) in [
+        ("2026-03-07 08:00:00", "2026-03-07 17:59:59", "2026-03-07T09:00:00", "timestamp"),
+        ("2026-03-07T11:00:00+02:00", "2026-03-07T12:00:00+02:00", "2026-03-07T09:30:00Z", "timestamp"),
+        ("30.01.2025", "01.12.2025", "2025-06-15", "date(%d.%m.%Y)"),
+        ("9/2/2025", "12/31/2025", "2025-10-15", "date(%m/%d/%Y)"),
+        ("9/2/2025 8:00", "31/12/2025 9:00", "2025-03-15", "timestamp(%d/%m/%Y %H:%M)"),
+        ("4 March 2025", "1 June 2025", "2025-04-15", "date(%d %B %Y)"),
+        ("8:00:00", "12:00:00", "9:00:00", "time"),
+        ("8", "12", "9", "Int64"),
+        ("8", "12.5", "9", "Float64"),
+        ("10.0.0.8", "10.0.0.12", "10.0.0.9", "ip"),
+    ] {
+        let (plain, typed) = (Sandbox::new(), Sandbox::new());
+        for (sandbox, of) in [(&plain, "Text"), (&typed, advised)] {
+            let (first, last) = (format!("--column=from={of}"), format!("--column=to={of}"));
+            sandbox
+                .publish(
+                    "1.csv",
+                    &format!("id,from,to\n1,{from},{to}\n"),
+                    &[PRICE[0], PRICE[1], &first, &last],
+                )
+                .succeeds();
+        }
+        let index = IntervalDefinition::between("periods", "Price", "from", "to");
+        let mut said =
+            vec![indexed(&plain, index.clone()).await.interval_indexes()[0].warning().unwrap().to_owned()];
+        assert_eq!(indexed(&typed, index).await.interval_indexes()[0].warning(), None);
+        for question in [format!("--containing=from,to={value}"), format!("to>={value}")] {
+            said.push(plain.run("find", &[&question]).stderr);
+            assert_eq!(ids(&typed, &question), [1], "{question}");
+        }
+        for text in said {
+            assert!(text.replace('\'', "").contains(&format!("--column to={advised}")), "{advised}: {text}");
+        }
+    }
+}
+
+#[test]
+fn texts_that_are_in_order_get_no_warning() {
+    let sandbox = Sandbox::new();
+    sandbox.publish("1.csv", "id,name,day,at,slash\n1,Pot 1,2026-03-04,9:00,1/2/2026\n", &PRICE).succeeds();
+    assert_eq!(ids(&sandbox, r#"name>A day>2026-01-01 at>"1:00""#), [1]);
+    for (filter, warning) in [("day<2026-3-1", "day=date"), ("slash>2026-01-01", "if the day comes first")] {
+        assert!(sandbox.run("find", &[filter]).stderr.contains(warning), "{filter}");
+    }
+}
+
+#[test]
+fn overlaps_are_those_that_a_comparison_of_all_pairs_finds() {
+    let (random, mut passed) = (SeededRandom::new(5), 0);
+    for count in 3..13 {
+        let bands: Vec<_> = (0..count).map(|_| Band::random(&random)).collect();
+        for (rule, excludes_end) in [("sku,low,high", false), ("Price:sku,low,high:exclusive", true)] {
+            let holders =
+                |sku, point| bands.iter().filter(|band| band.contains(sku, point, excludes_end)).count();
+            let overlapping = bands.iter().filter(|band| {
+                points()
+                    .any(|point| band.contains(band.sku, point, excludes_end) && holders(band.sku, point) > 1)
+            });
+            let published =
+                Sandbox::new().publish("1.csv", &table(&bands), &[PRICE[0], PRICE[1], "--no-overlap", rule]);
+            match overlapping.count() {
+                0 => {
+                    published.succeeds();
+                    passed += 1;
+                }
+                count => {
+                    published.fails(3, &["periods with the same sku overlap", &format!(", {count} in all")]);
+                }
+            }
+        }
+    }
+    assert!((3..17).contains(&passed), "{passed}");
+}
+
+#[test]
+fn periods_that_cannot_be_checked_are_refused() {
+    for (rows, rule, status, message) in [
+        ("1,1,2\n2,2,3", "from,to", 3, "write to:exclusive"),
+        ("1,1,2\n2,3,4", "to,from", 3, "end before they begin"),
+        ("1,01.01.2025,02.03.2025\n2,03.02.2025,04.02.2025", "from,to", 3, "--column 'to=date(%d.%m.%Y)'"),
+        ("1,1,x", "from,to", 2, "the same type"),
+        ("1,1,2", "form,to", 2, "did you mean from?"),
+        ("1,1,2", "from", 2, "as in sku,from,to"),
+    ] {
+        let options = [PRICE[0], PRICE[1], "--no-overlap", rule];
+        Sandbox::new().publish("1.csv", &format!("id,from,to\n{rows}\n"), &options).fails(status, &[message]);
+    }
+}
+
+#[test]
+fn a_stored_rule_warns_of_older_writers_and_checks_changes() {
+    let sandbox = Sandbox::new();
+    sandbox.publish("1.csv", "id,from,to\n1,2025-01-01,2026-01-01\n2,2026-01-01,\n", &PRICE).succeeds();
+    let said = sandbox.run("rules", &["--no-overlap=from,to:exclusive"]).succeeds().stderr;
+    assert!(said.contains("Spark and older writers") && !said.contains("breaks"), "{said}");
+    sandbox.run("set", &["1", "to=2026-01-02"]).fails(3, &["stored rule no-overlap", "2 in all"]);
+    sandbox.run("set", &["1", "to=2025-12-31"]).succeeds();
+}

@@ -1,0 +1,101 @@
+//! The rule that no two periods of one product overlap.
+
+use std::str::FromStr;
+
+use hollowcast::producer::{Candidate, Finding, Validator};
+use hollowcast::schema::RecordType;
+use hollowcast::state::{EXCLUSIVE, IntervalDefinition, Overlaps, Table};
+use hollowcast::{Result, Schema, State};
+
+use super::offenders::{Excerpt, SHOWN_RECORDS};
+use super::rule::{Rule, field_names, rule_as_text, split_type};
+use crate::filter::FilterError;
+use crate::filter::values::FieldReader;
+
+const NAME: &str = "no-overlap";
+const FORM: &str = "the fields that must be equal, and then the first and the last value, as in sku,from,to or Price:sku,from,until:exclusive";
+
+/// Refuses periods that overlap, or that end before they begin: `sku,from,to`, or `Price:sku,from,until:exclusive` for one type and half-open periods.
+///
+/// The last two fields are the ends, of which a null one is open. Only records with the same values in the fields before them are compared, and
+/// there null equals null. Each cycle with changes reads all records, and sorts copies of these fields in memory.
+#[derive(Clone, Debug)]
+pub struct NoOverlap {
+    text: String,
+    type_name: Option<String>,
+    fields: Vec<String>,
+}
+
+rule_as_text!(NoOverlap);
+
+impl FromStr for NoOverlap {
+    type Err = FilterError;
+
+    fn from_str(text: &str) -> Result<Self, FilterError> {
+        let (type_name, fields) = split_type(text);
+        // A single text would be taken for a prefix, which is rarely meant.
+        let fields = field_names(fields).filter(|fields| fields.len() > 1 || fields.concat().contains(':'));
+        let fields =
+            fields.ok_or_else(|| FilterError::Malformed { text: text.to_owned(), expected: FORM })?;
+        Ok(Self { text: text.to_owned(), type_name, fields })
+    }
+}
+
+impl Rule for NoOverlap {
+    type Compiled = IntervalDefinition;
+
+    fn type_name(&self) -> Option<&str> {
+        self.type_name.as_deref()
+    }
+
+    fn compile(&self, schema: &Schema, record: &RecordType) -> Result<IntervalDefinition, FilterError> {
+        let malformed = |expected| FilterError::Malformed { text: self.fields.join(","), expected };
+        let periods =
+            IntervalDefinition::parse(NAME, &record.name, &self.fields).map_err(|_| malformed(FORM))?;
+        for field in periods.fields() {
+            FieldReader::new(schema, record, field)?;
+        }
+        Overlaps::fits(schema, record.structure, &periods).then_some(periods).ok_or_else(|| {
+            malformed(
+                "at most 8 fields, of which the last two are both numbers, dates, times, addresses or texts; \
+                 give both ends the same type with --column",
+            )
+        })
+    }
+}
+
+impl Validator for NoOverlap {
+    fn name(&self) -> &'static str {
+        NAME
+    }
+
+    fn judge(&self, candidate: &Candidate<'_>) -> Vec<Finding> {
+        self.judge_unchanged(candidate.after())
+    }
+
+    fn judge_unchanged(&self, newest: &State) -> Vec<Finding> {
+        self.findings(newest, |table, periods| finding(newest, table, periods))
+    }
+}
+
+fn finding(state: &State, table: &Table, periods: &IntervalDefinition) -> Result<Option<Finding>> {
+    let found = Overlaps::find(state, periods)?;
+    let subject = match periods.equal_fields() {
+        [] => "periods".to_owned(),
+        equal => format!("periods with the same {}", equal.join(" and ")),
+    };
+    let (reason, rows) = match (found.warning, &periods.fields()[periods.equal_fields().len()..]) {
+        (Some(warning), _) => return Ok(Some(Finding::new(warning))),
+        _ if !found.reversed.is_empty() => ("periods end before they begin".to_owned(), found.reversed),
+        _ if found.rows.is_empty() => return Ok(None),
+        (_, [_, last]) if !found.share_more_than_ends => (
+            format!("{subject} overlap at their ends (if they exclude their end, write {last}{EXCLUSIVE})"),
+            found.rows,
+        ),
+        _ => (format!("{subject} overlap"), found.rows),
+    };
+    let excerpt = Excerpt::new(state.schema(), table, periods.fields())?;
+    let examples =
+        rows.iter().take(SHOWN_RECORDS).map(|row| excerpt.line(*row)).collect::<Result<Vec<_>>>()?;
+    Ok(Some(Finding::new(reason).records(rows.len() as u64, examples)))
+}
