@@ -20,7 +20,8 @@ With `"backward": true`, `prefix` and `range` begin with the highest key. `chang
 reader's listener got. Its lists have `[key, old record, new record]`, with null for a record that does not exist.
 
 KIND is `hash`, `unique`, `sorted` or `interval`, and may end with `-caseless`. The values `{"base64": "AA=="}` and
-`{"ip": "::1"}` stand for the reader's own types of bytes and addresses.
+`{"ip": "::1"}` stand for the reader's own types of bytes and addresses. If intervals follow fields that must be
+equal, each value of `containing` is a list: the values of these fields, and then the point.
 
 With --packed, the reader gets HOLLOWCAST_PACKED. It must hold a part if CORPUS_PART is `INDEX,COUNT,TYPE`. The random
 schemas of even seeds are then published with patches and signatures, which need openssl.
@@ -37,6 +38,7 @@ from pathlib import Path
 
 from intervals import intervals_in_compactions, random_intervals, stored_addresses
 from packed import DISK, PackedTrial, parts
+from periods import random_periods
 from schemas import DEFAULTS, KEYS, SCALARS, Field, Generator, Struct, optional
 from trial import Record, Trial, at
 
@@ -243,6 +245,7 @@ def main() -> None:
     histories: dict[str, Callable[[Trial], None]] = {history.__name__: history for history in fixed}
     histories |= {f"seed {seed}": partial(random_schema, seed) for seed in range(10, 10 + options.seeds)}
     histories |= {f"intervals, seed {n}": partial(random_intervals, n) for n in range(options.seeds)}
+    histories |= {f"periods as intervals, seed {n}": partial(random_periods, n) for n in range(options.seeds)}
     if options.packed:
         histories["parts"] = parts
     kind, parent = (PackedTrial, DISK) if options.packed else (Trial, None)

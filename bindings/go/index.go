@@ -93,6 +93,9 @@ func (x *Index) Range(from, to []any) iter.Seq[Record] {
 			lower.bytes = []byte{1}
 		}
 		if isLowerValid && isUpperValid && x.hasOrder() {
+			if last := max(len(from), len(to)) - 1; last >= 0 && x.fields[last].rangeWarning != "" {
+				x.table.misuses.logOnce(x.fields[last].rangeWarning)
+			}
 			x.scan(lower, upper, len(to) == 0, yield)
 		}
 	}

@@ -14,8 +14,15 @@ import (
 // Intervals finds the records of one version whose interval, network or prefix contains a value. A nil Intervals finds
 // nothing. The option [IntervalIndex] declares it.
 //
-// A value has the forms of a search in an [Index]. Null and NaN are in no interval.
-type Intervals struct{ index Index }
+// A value has the forms of a search in an [Index]. Null and NaN are in no interval. Intervals of integers also take a
+// number with a fraction.
+type Intervals struct {
+	index       Index
+	excludesEnd bool
+}
+
+// periodsFeature is needed by a view whose intervals exclude their end, or follow fields that must be equal.
+const periodsFeature = "periods"
 
 // entry is an interval in a run, with its rows. It is counted from 1, and 0 is none.
 type entry struct {
@@ -25,21 +32,24 @@ type entry struct {
 
 // Get returns the innermost record that contains a value: the one that begins last, and of those the one that ends
 // first. For a [netip.Addr], a number or a short text, it allocates nothing.
-func (x *Intervals) Get(value any) (found Record, ok bool) {
+func (x *Intervals) Get(value any) (found Record, ok bool) { return x.GetFor(value) }
+
+// GetFor is like [Intervals.Get]. It takes the values of the fields that must be equal, and then the one to search for.
+func (x *Intervals) GetFor(values ...any) (found Record, ok bool) {
 	var buffer [keyOnStack]byte
-	probe := x.probe(buffer[:0], value)
+	probe, excludesEnd := x.probe(buffer[:0], values)
 	if probe == nil {
 		return Record{}, false
 	}
 	var highest []byte
 	for at := range x.index.runs {
 		run := &x.index.runs[at]
-		for next := run.reaching(run.below(probe), probe); bytes.Compare(next.key, highest) > 0; {
+		for next := run.reaching(run.below(probe), probe, excludesEnd); bytes.Compare(next.key, highest) > 0; {
 			if !run.visit(next.rows, func(record Record) bool { found = record; return false }) {
 				highest = next.key
 				break
 			}
-			next = run.reaching(next.number-1, probe)
+			next = run.reaching(next.number-1, probe, excludesEnd)
 		}
 	}
 	runtime.KeepAlive(x)
@@ -47,16 +57,19 @@ func (x *Intervals) Get(value any) (found Record, ok bool) {
 }
 
 // Find iterates over all records that contain a value, the innermost first. Equal intervals have no particular order.
-func (x *Intervals) Find(value any) iter.Seq[Record] {
+func (x *Intervals) Find(value any) iter.Seq[Record] { return x.FindFor(value) }
+
+// FindFor is like [Intervals.Find], with the values of [Intervals.GetFor].
+func (x *Intervals) FindFor(values ...any) iter.Seq[Record] {
 	return func(yield func(Record) bool) {
 		defer runtime.KeepAlive(x)
-		probe := x.probe(make([]byte, 0, keyOnStack), value)
+		probe, excludesEnd := x.probe(make([]byte, 0, keyOnStack), values)
 		if probe == nil {
 			return
 		}
 		runs, next := x.index.runs, make([]entry, 0, 16)
 		for at := range runs {
-			next = append(next, runs[at].reaching(runs[at].below(probe), probe))
+			next = append(next, runs[at].reaching(runs[at].below(probe), probe, excludesEnd))
 		}
 		for {
 			var highest entry
@@ -69,52 +82,98 @@ func (x *Intervals) Find(value any) iter.Seq[Record] {
 			if highest.number == 0 || !runs[of].visit(highest.rows, yield) {
 				return
 			}
-			next[of] = runs[of].reaching(highest.number-1, probe)
+			next[of] = runs[of].reaching(highest.number-1, probe, excludesEnd)
 		}
 	}
 }
 
 // probe returns bytes below which lie the intervals that begin at or before a value, or nil if none can contain it.
-func (x *Intervals) probe(buffer []byte, value any) []byte {
-	if x == nil || isNull(value) {
-		return nil
+// It also tells whether an interval must end after these bytes.
+func (x *Intervals) probe(buffer []byte, values []any) (probe []byte, excludesEnd bool) {
+	if x == nil {
+		return nil, false
+	} else if len(values) != len(x.index.fields) {
+		x.index.reportCount(len(values))
+		return nil, false
 	}
-	var ok bool
-	if typ := x.index.fields[0]; typ.label == "ip" {
+	last, ok := len(values)-1, true
+	if last > 0 {
+		var equal pattern
+		equal, ok = x.index.pattern(buffer, values[:last], false)
+		buffer = equal.bytes
+	}
+	value, typ, hasFraction := values[last], x.index.fields[last], false
+	switch {
+	case !ok || isNull(value):
+		return nil, false
+	case typ.label == "ip":
 		buffer, ok = appendAddressKey(buffer, value, typ)
-	} else {
+	case typ.isPointer():
 		buffer, ok = appendIndexField(buffer, value, typ, false, false)
 		// An index compares letters, so a time in another spelling would find a wrong record.
 		if text, isText := value.(string); isText && typ.label != "" && !isAsStored(text, typ.label) {
 			_, err := time.Parse(time.RFC3339, text)
 			ok = ok && err == nil && strings.Contains(typ.label, ",")
-		} else if ok && typ.kind == kindFloat && binary.BigEndian.Uint64(buffer[1:]) == orderedBits(math.NaN()) {
-			return nil
 		}
+	case isNaN(value):
+		return nil, false
+	case typ.kind == kindFloat:
+		buffer, ok = appendIndexField(buffer, value, typ, false, false)
+	default:
+		// The bands around 2.5 are those that begin at or before 2, and end after 2.
+		buffer, hasFraction, ok = appendFloor(buffer, value, typ)
 	}
 	if !ok {
-		x.index.reportMisfit(0, reflect.TypeOf(value))
-		return nil
+		x.index.reportMisfit(last, reflect.TypeOf(value))
+		return nil, false
 	}
-	return append(buffer, 0xFF)
+	return binary.BigEndian.AppendUint64(buffer, math.MaxUint64), x.excludesEnd || hasFraction
 }
 
-// reaching returns the last entry up to a number that ends at or after a probe.
-func (r *run) reaching(number int, probe []byte) entry {
+// wideFloat converts values without rounding them to the width of a field.
+var wideFloat = &valueType{kind: kindFloat, width: 64}
+
+func isNaN(value any) bool {
+	number, ok := toFloat(value, wideFloat)
+	return ok && math.IsNaN(number)
+}
+
+// appendFloor appends the largest integer that is not above a number.
+func appendFloor(buffer []byte, value any, typ *valueType) (key []byte, hasFraction, ok bool) {
+	if whole, isWhole := toInteger(value, typ); isWhole {
+		return appendIndexInteger(buffer, whole), false, true
+	}
+	number, ok := toFloat(value, wideFloat)
+	// An integer of 9 bytes lies beyond all stored ones, so its first byte is enough.
+	switch floor := math.Floor(number); {
+	case floor < math.MinInt64:
+		return append(buffer, ^byte(0x89)), false, ok
+	case floor >= 1<<64:
+		return append(buffer, 0x89), false, ok
+	case floor < 0:
+		return appendIndexInteger(buffer, integer{uint64(int64(floor)), true}), number > floor, ok
+	default:
+		return appendIndexInteger(buffer, integer{bits: uint64(floor)}), number > floor, ok
+	}
+}
+
+// reaching returns the last entry up to a number that ends late enough to contain a probe.
+func (r *run) reaching(number int, probe []byte, excludesEnd bool) entry {
 	for number > 0 {
-		if key, rows, _ := cutGroup(r.bucket(number - 1)); reaches(key, probe) {
+		if key, rows, _ := cutGroup(r.bucket(number - 1)); reaches(key, probe, excludesEnd) {
 			return entry{number, key, rows}
 		}
 		links := binary.LittleEndian.Uint64(r.links[8*number-8:])
-		if number = int(links >> 32); number == 0 || reaches(r.key(number-1), probe) {
+		if number = int(links >> 32); number == 0 || reaches(r.key(number-1), probe, excludesEnd) {
 			number = int(uint32(links))
 		}
 	}
 	return entry{}
 }
 
-// reaches compares the inverted end in a key with a probe. No point is the beginning of another one.
-func reaches(key, probe []byte) bool {
+// reaches compares the inverted end in a key with a probe. No point is the beginning of another one, and the last word
+// of an end is filled up like the probe.
+func reaches(key, probe []byte, excludesEnd bool) bool {
 	last := len(key) - 1
 	start := int(key[last])
 	if start == 255 {
@@ -123,7 +182,7 @@ func reaches(key, probe []byte) bool {
 	}
 	for end := key[start:last]; ; end, probe = end[8:], probe[8:] {
 		if left, right := ^firstWord(end), firstWord(probe); left != right || min(len(end), len(probe)) <= 8 {
-			return left >= right
+			return left > right || left == right && !excludesEnd
 		}
 	}
 }

@@ -2,10 +2,13 @@ package hollowcast_test
 
 import (
 	"fmt"
+	"log"
 	"math"
 	"net"
 	"net/netip"
+	"os"
 	"slices"
+	"strings"
 	"testing"
 
 	"hollowcast"
@@ -125,6 +128,31 @@ func TestNaNIsInNoInterval(t *testing.T) {
 		Open(hollowcast.IntervalIndex("bands", "Band", "low", "high")).State().IntervalIndex("bands")
 	equal(t, name(bands.Get(math.Inf(1))), "top")
 	equal(t, name(bands.Get(math.NaN())), "")
+}
+
+func TestBandsFollowEqualFields(t *testing.T) {
+	state := hollowcasttest.New(t).Publish("Band", "Name", map[string]any{"Name": "M", "zone": "EU", "low": 2, "high": 10}).
+		Open(hollowcast.Strict(), hollowcast.IntervalIndex("bands", "Band", "zone", "low", "high:exclusive")).State()
+	bands := hollowcast.IntervalIndexOf[hollowcast.Record](state.Table("Band"), "bands")
+	equal(t, name(bands.GetFor("EU", hollowcast.Decimal("9.5"))), "M")
+	equal(t, len(slices.Collect(bands.FindFor("EU", 10))), 0)
+	contains(t, panicOf(func() { bands.Get(3) }), "got 1 values")
+	contains(t, panicOf(func() { bands.GetFor("EU", true) }), "in field 2")
+	zone := strings.ToUpper("eu")
+	equal(t, testing.AllocsPerRun(100, func() { bands.GetFor(zone, 2.5) }), 0)
+}
+
+func TestRangesOverPlainTextsWarnOnce(t *testing.T) {
+	var logged strings.Builder
+	log.SetOutput(&logged)
+	defer log.SetOutput(os.Stderr)
+	state := hollowcasttest.New(t).Publish("Shift", "id", map[string]any{"id": 1, "from": "8:00", "to": "12:00"}).
+		Open(hollowcast.IntervalIndex("hours", "Shift", "from", "to"), hollowcast.SortedIndex("to", "Shift", "to")).State()
+	equal(t, strings.Count(logged.String(), "--column to=time"), 1)
+	for range 2 {
+		equal(t, len(slices.Collect(state.Index("to").Range([]any{"9:00"}, nil))), 0)
+	}
+	equal(t, strings.Count(logged.String(), "--column to=time"), 2)
 }
 
 func TestIgnoreCaseNeedsAnIndex(t *testing.T) {

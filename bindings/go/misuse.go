@@ -31,6 +31,13 @@ func (m *misuses) report(index, problem string) {
 	if m.isStrict {
 		panic(&failure{ErrInvalid, text})
 	}
+	m.logOnce(text + ", so it finds nothing")
+}
+
+func (m *misuses) logOnce(text string) {
+	if m == nil {
+		return
+	}
 	m.mutex.Lock()
 	isNew := !m.logged[text] && len(m.logged) < mostMisuses
 	if isNew {
@@ -38,6 +45,6 @@ func (m *misuses) report(index, problem string) {
 	}
 	m.mutex.Unlock()
 	if isNew {
-		slog.Warn(text + ", so it finds nothing")
+		slog.Warn(text)
 	}
 }

@@ -71,6 +71,17 @@ func (x TypedIntervalIndex[R]) Get(value any) (R, bool) {
 // Find is like [Intervals.Find].
 func (x TypedIntervalIndex[R]) Find(value any) iter.Seq[R] { return typed[R](x.index.Find(value)) }
 
+// GetFor is like [Intervals.GetFor].
+func (x TypedIntervalIndex[R]) GetFor(values ...any) (R, bool) {
+	record, ok := x.index.GetFor(values...)
+	return R(record), ok
+}
+
+// FindFor is like [Intervals.FindFor].
+func (x TypedIntervalIndex[R]) FindFor(values ...any) iter.Seq[R] {
+	return typed[R](x.index.FindFor(values...))
+}
+
 func typed[R AnyRecord](records iter.Seq[Record]) iter.Seq[R] {
 	return func(yield func(R) bool) {
 		records(func(record Record) bool { return yield(R(record)) })

@@ -102,7 +102,7 @@ func (v *viewReader) tableLine(line lines.Line) {
 	case "index":
 		v.index = &Index{name: line.Text(1), table: v.table, isSorted: line.Word(2) == "sorted"}
 		if line.Word(2) == "interval" {
-			added := &Intervals{*v.index}
+			added := &Intervals{*v.index, line.Word(3) == "exclusive"}
 			v.index, v.state.intervals[line.Text(1)], v.table.intervals[line.Text(1)] = &added.index, added, added
 		} else {
 			v.state.indexes[v.index.name], v.table.indexes[v.index.name] = v.index, v.index
@@ -113,6 +113,8 @@ func (v *viewReader) tableLine(line lines.Line) {
 			field.folding = v.folding
 		}
 		v.index.fields = append(v.index.fields, field)
+	case "warning":
+		v.warning(line.Text(1))
 	case "run":
 		added := run{groups: v.bytes(line.Word(1)), starts: v.bytes(line.Word(2)), buckets: int(line.Number(3))}
 		added.parts = v.parts(line.From(4))
@@ -127,6 +129,15 @@ func (v *viewReader) tableLine(line lines.Line) {
 		v.run.guide, v.run.shared = v.bytes(line.Word(1)), v.run.key(7)[:line.Number(2)]
 	case "links":
 		v.run.links = v.bytes(line.Word(1))[:8*v.run.buckets]
+	}
+}
+
+// warning logs a warning about intervals at once. That of a sorted index waits for a range over its field.
+func (v *viewReader) warning(text string) {
+	if v.index.isSorted {
+		v.index.fields[len(v.index.fields)-1].rangeWarning = "hollowcast: " + text
+	} else {
+		v.misuses.logOnce("hollowcast: " + text)
 	}
 }
 

@@ -53,6 +53,9 @@ func Require(filter string) Option { return flag("--require=" + filter) }
 // Unique refuses a version with duplicates in fields such as "title" or "Item:brand,title".
 func Unique(fields string) Option { return flag("--unique=" + fields) }
 
+// NoOverlap refuses a version with periods that overlap: "sku,from,to", or "Price:sku,from,until:exclusive".
+func NoOverlap(fields string) Option { return flag("--no-overlap=" + fields) }
+
 // NoDangling refuses references to records that do not exist.
 func NoDangling() Option { return flag("--no-dangling") }
 

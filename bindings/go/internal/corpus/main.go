@@ -102,6 +102,11 @@ func answer(consumer *hollowcast.Consumer, asked request) any {
 
 func containing(index *hollowcast.Intervals, values []any) (answers [][]any) {
 	for _, value := range values {
+		if several, ok := value.([]any); ok {
+			first, _ := index.GetFor(native(several)...)
+			answers = append(answers, []any{first, list(index.FindFor(several...))})
+			continue
+		}
 		first, _ := index.Get(value)
 		answers = append(answers, []any{first, list(index.Find(value))})
 	}

@@ -146,7 +146,7 @@ public final class ConsumerBuilder {
 
     /**
      * Declares an {@link IntervalIndex} on a first and a last value, which both belong to the interval: numbers, times,
-     * texts or addresses. A null end is open.
+     * texts or addresses. A null end is open. A last field such as {@code "until:exclusive"} excludes the end.
      */
     public ConsumerBuilder intervalIndex(String name, String type, String first, String last) {
         return say("needs", "intervals").index(name, "interval", type, first, last);
@@ -155,6 +155,14 @@ public final class ConsumerBuilder {
     /** Declares an {@link IntervalIndex} on a network, or on a text that is a prefix. */
     public ConsumerBuilder intervalIndex(String name, String type, String field) {
         return say("needs", "intervals").index(name, "interval", type, field);
+    }
+
+    /**
+     * Declares an {@link IntervalIndex} whose intervals follow fields that must be equal: {@code "sku", "from",
+     * "until:exclusive"}. After such fields, a network is {@code "FIELD:network"} and a prefix {@code "FIELD:prefix"}.
+     */
+    public ConsumerBuilder intervalIndex(String name, String type, String... fields) {
+        return say("needs", "intervals").index(name, "interval", type, fields);
     }
 
     /** Makes indexes that are already declared ignore letter case in texts, by Unicode's simple case folding. */

@@ -28,7 +28,7 @@ public final class Index {
     private final List<Run> runs;
 
     /** An indexed field, with its name for errors. {@code folding} is null unless letter case is ignored. */
-    record Column(String name, ValueType type, String label, IntBuffer folding) { }
+    record Column(String name, ValueType type, String label, IntBuffer folding, String warning) { }
 
     /** Matches one key, or all keys that begin with its bytes. */
     private record Bound(byte[] bytes, boolean isPrefix) { }
@@ -77,8 +77,13 @@ public final class Index {
      */
     public Records range(Object from, Object to) {
         checkSorted();
-        Bound lower = bound(from == null ? new Object[0] : Keys.spread(from), false);
-        Bound upper = bound(to == null ? new Object[0] : Keys.spread(to), false);
+        Object[] fromValues = from == null ? new Object[0] : Keys.spread(from);
+        Object[] toValues = to == null ? new Object[0] : Keys.spread(to);
+        Bound lower = bound(fromValues, false);
+        Bound upper = bound(toValues, false);
+        if (fromValues.length + toValues.length > 0) {
+            IndexWarnings.logOnce(columns.get(Math.max(fromValues.length, toValues.length) - 1));
+        }
         Bound first = lower.bytes.length == 0 ? new Bound(AFTER_NULL, false) : lower;
         return () -> between(first, upper, upper.bytes.length == 0);
     }

@@ -1,6 +1,7 @@
 package hollowcast;
 
 import hollowcast.Run.Group;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
@@ -8,31 +9,35 @@ import java.util.function.Function;
 /**
  * Finds the records of one version whose interval, network or prefix contains a value.
  *
- * <p>A value has the classes of a search in an {@link Index}. Null is in no interval.
+ * <p>A value has the classes of a search in an {@link Index}. Null is in no interval. Intervals of integers also take
+ * a number with a fraction. If the index has fields that must be equal, their values come first, as further arguments
+ * or in a {@link List}.
  */
 public final class IntervalIndex {
     private final String name;
     private final String type;
+    private final List<Index.Column> equal;
     private final Index.Column column;
+    private final boolean excludesEnd;
     private final Run[] runs;
 
-    IntervalIndex(String name, String type, Index.Column column, List<Run> runs) {
+    IntervalIndex(String name, String type, List<Index.Column> columns, boolean excludesEnd, List<Run> runs) {
         this.name = name;
         this.type = type;
-        this.column = column;
+        equal = List.copyOf(columns.subList(0, columns.size() - 1));
+        column = columns.get(equal.size());
+        this.excludesEnd = excludesEnd;
         this.runs = runs.toArray(Run[]::new);
     }
 
     /** Returns the innermost match, or null: the one that begins last, and of those the one that ends first. */
     public Struct get(Object value) {
-        if (value == null) {
-            return null;
-        }
-        byte[] probe = Keys.probe(column, value);
+        Probe probe = probe(value);
         Struct found = null;
         Group highest = null;
         for (Run run : runs) {
-            for (int entry = run.reaching(run.below(probe), probe); entry > 0; entry = run.reaching(entry - 1, probe)) {
+            int begun = run.below(probe.bytes());
+            for (int entry = run.reaching(begun, probe); entry > 0; entry = run.reaching(entry - 1, probe)) {
                 Group group = run.groupIn(entry - 1);
                 if (highest != null && group.compare(highest) <= 0) {
                     break;
@@ -51,10 +56,20 @@ public final class IntervalIndex {
         return found;
     }
 
+    /** Like {@link #get(Object)}, with the values of the fields that must be equal before the one to search for. */
+    public Struct get(Object first, Object second, Object... more) {
+        return get(listOf(first, second, more));
+    }
+
     /** Finds all records that contain a value, the innermost first. Equal intervals have no particular order. */
     public Records find(Object value) {
-        byte[] probe = value == null ? new byte[0] : Keys.probe(column, value);
+        Probe probe = probe(value);
         return () -> new Containing(probe);
+    }
+
+    /** Like {@link #find(Object)}, with the values of the fields that must be equal before the one to search for. */
+    public Records find(Object first, Object second, Object... more) {
+        return find(listOf(first, second, more));
     }
 
     /** Lets the searches return a generated class. It throws {@link IllegalArgumentException} for another type. */
@@ -65,14 +80,33 @@ public final class IntervalIndex {
         return new TypedIntervalIndex<>(this, wrap);
     }
 
+    static List<Object> listOf(Object first, Object second, Object[] more) {
+        var values = new ArrayList<>(Arrays.asList(first, second));
+        values.addAll(Arrays.asList(more == null ? new Object[1] : more));
+        return values;
+    }
+
+    private Probe probe(Object value) {
+        if (equal.isEmpty()) {
+            return Probe.of(column, value, excludesEnd);
+        }
+        Object[] values = Keys.spread(value);
+        if (values.length != equal.size() + 1) {
+            throw new IllegalArgumentException("the index " + name + " needs values for "
+                    + equal.stream().map(Index.Column::name).toList() + " and the point to search for, but got "
+                    + Arrays.toString(values));
+        }
+        return Probe.of(column, values[equal.size()], excludesEnd).after(equal, values);
+    }
+
     /** Merges the matches of the runs, of which there are few, in descending order of their keys. */
     private final class Containing extends Index.Rows {
         private final int[] entries = new int[runs.length];
-        private final byte[] probe;
+        private final Probe probe;
 
-        Containing(byte[] probe) {
+        Containing(Probe probe) {
             this.probe = probe;
-            Arrays.setAll(entries, at -> runs[at].below(probe));
+            Arrays.setAll(entries, at -> runs[at].below(probe.bytes()));
         }
 
         @Override

@@ -73,6 +73,11 @@ public final class ProducerBuilder {
         return arguments("--unique=" + type + ":" + String.join(",", fields));
     }
 
+    /** Refuses periods that overlap. The fields are those of an index: {@code "sku", "from", "until:exclusive"}. */
+    public ProducerBuilder noOverlap(String type, String... fields) {
+        return arguments("--no-overlap=" + type + ":" + String.join(",", fields));
+    }
+
     /** Refuses references to records that do not exist. */
     public ProducerBuilder noDangling() {
         return arguments("--no-dangling");

@@ -34,12 +34,12 @@ record Run(ByteBuffer groups, ByteBuffer starts, int buckets, Part[] parts, Byte
             return compare(other.keyBytes(), false);
         }
 
-        /** Tells whether an interval ends at or after a probe. No point is the beginning of another one. */
-        boolean reaches(byte[] probe) {
+        /** Tells whether an interval ends late enough for a probe. No point is the beginning of another one. */
+        boolean reaches(Probe probe) {
             boolean isLong = (run.groups.get(rows - 1) & 0xFF) == LONG_LENGTH;
             int last = rows - (isLong ? 5 : 1);
             int start = key + (isLong ? run.groups.getInt(last) : run.groups.get(last) & 0xFF);
-            return run.compare(start, last - start, -1, probe) >= 0;
+            return run.compare(start, last - start, -1, probe.bytes()) >= (probe.excludesEnd() ? 1 : 0);
         }
 
         byte[] keyBytes() {
@@ -181,8 +181,8 @@ record Run(ByteBuffer groups, ByteBuffer starts, int buckets, Part[] parts, Byte
         return low;
     }
 
-    /** Returns the last interval up to a number that ends at or after a probe. They count from 1, and 0 is none. */
-    int reaching(int number, byte[] probe) {
+    /** Returns the last interval up to a number that reaches a probe. They count from 1, and 0 is none. */
+    int reaching(int number, Probe probe) {
         int entry = number;
         while (entry > 0 && !groupIn(entry - 1).reaches(probe)) {
             int jump = links.getInt(8 * entry - 4);

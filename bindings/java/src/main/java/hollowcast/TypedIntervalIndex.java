@@ -16,15 +16,25 @@ public final class TypedIntervalIndex<T> {
         this.wrap = wrap;
     }
 
-    /** Like {@link IntervalIndex#get}. */
+    /** Like {@link IntervalIndex#get(Object)}. */
     public T get(Object value) {
         Struct found = index.get(value);
         return found == null ? null : wrap.apply(found);
     }
 
-    /** Like {@link IntervalIndex#find}. */
+    /** Like {@link IntervalIndex#get(Object, Object, Object...)}. */
+    public T get(Object first, Object second, Object... more) {
+        return get(IntervalIndex.listOf(first, second, more));
+    }
+
+    /** Like {@link IntervalIndex#find(Object)}. */
     public Results<T> find(Object value) {
         Records records = index.find(value);
         return () -> records.stream().map(wrap).iterator();
+    }
+
+    /** Like {@link IntervalIndex#find(Object, Object, Object...)}. */
+    public Results<T> find(Object first, Object second, Object... more) {
+        return find(IntervalIndex.listOf(first, second, more));
     }
 }

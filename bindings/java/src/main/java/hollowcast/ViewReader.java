@@ -37,7 +37,7 @@ final class ViewReader {
                     return "it has only a part of a type, but the program has not asked for one";
                 }
             } else if (line.verb().equals("needs") && !line.text(1).equals("index-on-long-decimal")
-                    && !line.text(1).equals(PACKED_ROWS)) {
+                    && !line.text(1).equals(PACKED_ROWS) && !line.text(1).equals("periods")) {
                 return "it needs the feature " + line.text(1) + ", which this release of the Java reader lacks";
             } else if (line.verb().equals("file") && line.number(2) > Integer.MAX_VALUE) {
                 return "the file " + line.text(1) + " exceeds the 2 GiB that Java can map; declare a smaller index";
@@ -117,18 +117,23 @@ final class ViewReader {
 
     private void index(List<Line> lines, Table table, List<Part> parts) {
         var columns = new ArrayList<Index.Column>();
-        for (Line line : lines) {
-            if (line.verb().equals("on")) {
-                ValueType type = schema.type(line.word(2), line.text(3), "");
-                columns.add(new Index.Column(table.name() + "." + line.text(1), type, line.text(3),
-                        line.word(4).equals("folded") ? folding : null));
+        for (List<Line> section : sections(lines, "on")) {
+            Line line = section.get(0);
+            String warning = null;
+            for (Line later : section) {
+                warning = later.verb().equals("warning") ? later.text(1) : warning;
             }
+            ValueType type = schema.type(line.word(2), line.text(3), "");
+            columns.add(new Index.Column(table.name() + "." + line.text(1), type, line.text(3),
+                    line.word(4).equals("folded") ? folding : null, warning));
         }
         List<Run> runs = sections(lines, "run").stream().filter(section -> section.get(0).count(3) > 0)
                 .map(section -> run(section, parts)).toList();
         String name = lines.get(0).text(1);
         if (lines.get(0).word(2).equals("interval")) {
-            intervals.put(name, new IntervalIndex(name, table.name(), columns.get(0), runs));
+            boolean excludesEnd = lines.get(0).word(3).equals("exclusive");
+            intervals.put(name, new IntervalIndex(name, table.name(), columns, excludesEnd, runs));
+            columns.forEach(IndexWarnings::logOnce);
         } else {
             indexes.put(name, new Index(lines.get(0), table, columns, runs));
         }

@@ -32,13 +32,7 @@ final class Corpus {
             String[] words = declaration.split(",");
             String[] fields = Arrays.copyOfRange(words, 3, words.length);
             switch (words[1].replace("-caseless", "")) {
-                case "interval" -> {
-                    if (fields.length == 1) {
-                        builder.intervalIndex(words[0], words[2], fields[0]);
-                    } else {
-                        builder.intervalIndex(words[0], words[2], fields[0], fields[1]);
-                    }
-                }
+                case "interval" -> builder.intervalIndex(words[0], words[2], fields);
                 case "hash" -> builder.hashIndex(words[0], words[2], fields);
                 case "unique" -> builder.uniqueIndex(words[0], words[2], fields);
                 default -> builder.sortedIndex(words[0], words[2], fields);

@@ -3,12 +3,15 @@ package hollowcast;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.logging.Logger;
 import org.junit.jupiter.api.Test;
 
 class IntervalsTest extends Fixture {
@@ -112,6 +115,36 @@ class IntervalsTest extends Fixture {
         assertEquals(1, bands.find(Double.POSITIVE_INFINITY).stream().count());
         assertEquals(0, bands.find(Float.NaN).stream().count());
         assertNull(bands.get(Double.NaN));
+    }
+
+    @Test
+    void bandsFollowEqualFields() {
+        TypedIntervalIndex<String> bands = dataset
+                .publish("Band", "id", "{\"id\": \"M\", \"zone\": \"EU\", \"low\": 2, \"high\": 10}")
+                .open(builder -> builder.intervalIndex("bands", "Band", "zone", "low", "high:exclusive")).state()
+                .intervalIndex("bands").as("Band", band -> band.getString("id"));
+        assertEquals("M", bands.get("EU", new BigDecimal("9.99999999999999999999")));
+        assertEquals(0, bands.find("EU", 10).stream().count());
+        assertNull(bands.get("EU", Double.NaN));
+        rejects("needs values for [Band.zone]", () -> bands.get(3));
+    }
+
+    @Test
+    void rangesOverPlainTextsWarnOnce() {
+        var logged = new ArrayList<String>();
+        Logger logger = Logger.getLogger("hollowcast");
+        logger.setFilter(entry -> !entry.getMessage().contains("--column to=time") || !logged.add(entry.getMessage()));
+        try {
+            State state = dataset.publish("Shift", "id", "{\"id\": 1, \"from\": \"8:00\", \"to\": \"12:00\"}")
+                    .open(builder -> builder.intervalIndex("hours", "Shift", "from", "to")
+                            .sortedIndex("to", "Shift", "to")).state();
+            assertEquals(1, logged.size());
+            state.index("to").range("9:00", null);
+            state.index("to").range(null, "9:00");
+            assertEquals(2, logged.size());
+        } finally {
+            logger.setFilter(null);
+        }
     }
 
     @Test

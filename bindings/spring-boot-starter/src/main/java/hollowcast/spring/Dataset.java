@@ -21,9 +21,6 @@ record Dataset(String url, String name, String ring, @DefaultValue List<String> 
         Index {
             if (type == null || fields == null || fields.isEmpty()) {
                 throw new IllegalArgumentException("an index needs the properties type and fields");
-            } else if (kind == Kind.INTERVAL && fields.size() > 2) {
-                throw new IllegalArgumentException("an index of intervals has a first and a last field, or one with a"
-                        + " network or a prefix, but found " + fields);
             }
         }
     }
@@ -48,13 +45,7 @@ record Dataset(String url, String name, String ring, @DefaultValue List<String> 
             switch (of.kind) {
                 case UNIQUE -> builder.uniqueIndex(index, of.type, fields);
                 case SORTED -> builder.sortedIndex(index, of.type, fields);
-                case INTERVAL -> {
-                    if (fields.length == 1) {
-                        builder.intervalIndex(index, of.type, fields[0]);
-                    } else {
-                        builder.intervalIndex(index, of.type, fields[0], fields[1]);
-                    }
-                }
+                case INTERVAL -> builder.intervalIndex(index, of.type, fields);
                 default -> builder.hashIndex(index, of.type, fields);
             }
             if (of.ignoreCase) {

@@ -111,12 +111,14 @@ class StarterTest {
     }
 
     @Test
-    void anIntervalWithThreeFieldsFailsTheStart() {
+    void anIntervalFollowsFieldsThatMustBeEqual() {
         set("items.indexes.wide.kind", "interval");
         set("items.indexes.wide.type", "Item");
-        set("items.indexes.wide.fields", "id,at,title");
-        Throwable cause = NestedExceptionUtils.getMostSpecificCause(assertThrows(RuntimeException.class, this::start));
-        assertTrue(cause.getMessage().contains("found [id, at, title]"), cause.getMessage());
+        set("items.indexes.wide.fields", "title,id,id");
+        start();
+        State state = context.getBean(Consumer.class).state();
+        assertEquals(1, state.intervalIndex("wide").find("Teapot", 9007199254740993L).stream().count());
+        assertEquals(0, state.intervalIndex("wide").find("Kettle", 9007199254740993L).stream().count());
     }
 
     @Test
