@@ -206,13 +206,10 @@ impl Searched {
 
     /// Returns what an index of intervals takes: the values of the fields that must be equal, and the point.
     pub(crate) fn point(&self, index: &IntervalIndex) -> Result<(Vec<IndexValue<'_>>, IndexValue<'_>)> {
-        let (name, count, mut equal) = (index.definition().name(), self.0.len(), self.values());
-        match equal.pop() {
-            Some(point) if equal.is_empty() || !index.definition().equal_fields().is_empty() => {
-                Ok((equal, point))
-            }
-            _ => Err(Failure::new("INVALID", format!("index {name}: expected one value, found {count}"))),
-        }
+        let (name, mut equal) = (index.definition().name(), self.values());
+        let missing = || Failure::new("INVALID", format!("index {name}: expected a value, found none"));
+        let point = equal.pop().ok_or_else(missing)?;
+        Ok((equal, point))
     }
 
     pub(crate) fn values(&self) -> Vec<IndexValue<'_>> {

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use hollowcast::consumer::{ConsumerBuilder, Memory, Meter, PollOptions, Wait};
+use hollowcast::consumer::{Memory, Meter, PollOptions, Wait};
 use hollowcast::state::DeclaredIndex;
 use hollowcast::{Consumer, Dataset, Version};
 use hollowcast_nats::NatsBus;

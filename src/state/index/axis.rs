@@ -167,9 +167,7 @@ impl Axis {
         probe: &mut Probe,
     ) -> Result<(), Problem> {
         if equal.len() != self.equal.len() {
-            let names: Vec<_> =
-                self.equal.iter().map(IndexField::name).chain(["the point to search for"]).collect();
-            return Err(Problem::Values { fields: names.join(" and "), found: equal.len() + 1 });
+            return Err(self.miscount(equal.len() + 1));
         }
         let (field, put) = (&self.field, &mut |bytes: &[u8]| probe.bytes.push(bytes));
         match (point.0, &field.label) {
@@ -223,6 +221,15 @@ impl Axis {
         }
         put(&[AFTER_ALL; 8]);
         Ok(())
+    }
+
+    #[cold]
+    fn miscount(&self, found: usize) -> Problem {
+        if self.equal.is_empty() {
+            return Problem::OneValue(found);
+        }
+        let names: Vec<_> = self.equal.iter().map(IndexField::name).collect();
+        Problem::Values { fields: names.join(", ") + " and the point to search for", found }
     }
 
     /// Rounds a float or a text down if the intervals are integers.

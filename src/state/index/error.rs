@@ -75,6 +75,8 @@ pub(super) enum Problem {
     UniqueInPart(Part),
     #[error("its keys have no order; declare it as a sorted index")]
     NotSorted,
+    #[error("expected one value, found {0}")]
+    OneValue(usize),
     #[error("expected values for {fields}, found {found} values")]
     Values { fields: String, found: usize },
     #[error("expected a value of type {expected} for {field}, found {found}")]
