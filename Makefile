@@ -1,5 +1,5 @@
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-cloud demo-languages serve examples test test-all coverage test-damage test-faults test-model test-pages test-readers test-rollouts test-small-disk test-upgrade simulate simulate-bugs fuzz miri soak bench bench-fleet bench-http bench-indexes bench-python bench-sizes bench-uploads wheel rivals kv-programs kv-demo chaos kv-bench build clean
+.PHONY: help demo demo-cloud demo-languages serve examples test test-all coverage test-damage test-faults test-model test-pages test-readers test-rollouts test-small-disk test-upgrade simulate simulate-bugs fuzz miri soak bench bench-fleet bench-http bench-indexes bench-periods bench-python bench-sizes bench-uploads wheel rivals kv-programs kv-demo chaos kv-bench build clean
 
 SERVERS := $(or $(HOLLOWCAST_SERVERS),target/servers)
 KV_BUILD := --locked -p hollowcast-kv -p hollowcast-kv-trials --no-default-features --features hollowcast-kv/nats
@@ -185,6 +185,9 @@ bench-http: ## Measure what a lookup over HTTP costs, next to a constant from ax
 
 bench-indexes: ## Measure refreshes, searches and starts with indexes; RECORDS=5000000 sets the size of the dataset
 	cargo bench --profile examples --locked -p hollowcast-benches --bench indexes -- $(RECORDS)
+
+bench-periods: ## Measure the price of a product on a day, beside a sorted index and SQLite; PRODUCTS=100000 sets the size
+	cargo run --release --locked -p hollowcast-rivals --example periods -- $(PRODUCTS)
 
 bench-python: PROFILE = examples
 bench-python: wheel ## Measure lookups in Python beside json.loads, and to_arrow() beside Parquet; RECORDS=5000000 sets the size of the dataset
