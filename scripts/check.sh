@@ -75,7 +75,8 @@ suite_long() {
 }
 
 suite_stores() {
-    trial "stores and buses" "_conforms the_bus_is_killed answers_are_lost" \
+    programs
+    trial "stores and buses" "_conforms copied_to_garage the_bus_is_killed answers_are_lost" \
         --test stores --test buses --test bus --test away --test faults --test fleet
 }
 

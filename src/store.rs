@@ -47,6 +47,8 @@ mod reference;
 mod retry;
 mod rules;
 mod settings;
+#[cfg(feature = "web")]
+mod timeouts;
 mod trust;
 mod url;
 mod web;
@@ -86,6 +88,7 @@ pub use web::WebServer;
 
 use crate::error::Result;
 use crate::identity::variable;
+use fitness::Fitness;
 use outage::Outage;
 use settings::DatasetSettings;
 use url::Place;
@@ -109,6 +112,7 @@ pub struct Store {
     is_web: bool,
     /// Whether it is known to have the properties that the log needs.
     is_known: bool,
+    fitness: Arc<Fitness>,
     /// Whether it is a bucket, and this process runs in Kubernetes.
     is_used_by_pod: bool,
     /// The shortest time between two writes of one object.
@@ -148,6 +152,7 @@ impl Store {
             url: join(&format!("{}://{name}", cloud.scheme()), &prefix).into(),
             identity: join(&bucket.identity, &prefix).into(),
             is_known: bucket.is_own,
+            fitness: Fitness::of_bucket(&bucket.identity),
             is_used_by_pod: variable("KUBERNETES_SERVICE_HOST").is_some(),
             write_interval: cloud.write_interval(),
             prefix,
@@ -180,6 +185,7 @@ impl Store {
             is_local: false,
             is_web: false,
             is_known: false,
+            fitness: Arc::default(),
             is_used_by_pod: false,
             write_interval: Duration::ZERO,
             outage: Arc::default(),

@@ -16,6 +16,20 @@ pub struct Bucket {
 }
 
 impl Bucket {
+    /// The bucket called `name` on an S3 server, for a client whose region is `us-east-1`.
+    pub(crate) fn on_s3(name: &str, endpoint: &str, key: &str, secret: &str) -> Self {
+        let options = [
+            ("endpoint", endpoint),
+            ("region", "us-east-1"),
+            ("access_key_id", key),
+            ("secret_access_key", secret),
+        ];
+        Self {
+            url: format!("s3://{name}"),
+            options: options.map(|(name, value)| (name, value.to_owned())).into(),
+        }
+    }
+
     /// The same bucket, with all requests through `proxy`.
     #[must_use]
     pub fn through(self, proxy: &Proxy) -> Self {

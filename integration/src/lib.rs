@@ -21,7 +21,9 @@ mod azurite;
 mod browser;
 mod bucket;
 mod fleet;
+mod garage;
 mod gcs_fake;
+mod minio;
 mod prometheus;
 mod s3;
 mod services;
@@ -31,10 +33,12 @@ pub use azurite::Azurite;
 pub use browser::Browser;
 pub use bucket::Bucket;
 pub use fleet::{Fleet, Shown};
+pub use garage::Garage;
 pub use gcs_fake::GcsFake;
 pub use hollowcast_processes::{
     KafkaServer, NatsCluster, NatsServer, NotInstalled, Polling, Process, folder_of, output_of, with_servers,
 };
+pub use minio::Minio;
 pub use prometheus::Prometheus;
 pub use s3::S3Server;
 pub use services::{Service, Services};

@@ -46,12 +46,6 @@ impl S3Server {
         let folder = self.process.folder().join(DATA).join(name);
         std::fs::create_dir(&folder)
             .with_context(|| format!("cannot create the bucket {}", folder.display()))?;
-        let options = [
-            ("endpoint", format!("http://{}", self.address)),
-            ("region", "us-east-1".to_owned()),
-            ("access_key_id", KEY.to_owned()),
-            ("secret_access_key", SECRET.to_owned()),
-        ];
-        Ok(Bucket { url: format!("s3://{name}"), options: options.into() })
+        Ok(Bucket::on_s3(name, &format!("http://{}", self.address), KEY, SECRET))
     }
 }

@@ -139,6 +139,7 @@ impl Log {
                     let tail = before.expect("without a tail there is something to change").entry.clone();
                     return Ok(Appended { entry: None, tail });
                 };
+                ensure_fit(self.dataset(), before).await?;
                 let mut next = self.complete(next, before, nonce).encode()?;
                 if let Some(key) = signer {
                     next = sign(next, repaired, rules, &key, keys)?;
@@ -187,6 +188,7 @@ impl Log {
                 }
             }
             Marker::admit_writer(&dataset, Sequence(next.sequence.0 - 1)).await?;
+            ensure_fit(&dataset, base).await?;
             let mut next = next.encode()?;
             if let Some((_, key)) = dataset.keys.for_writer(dataset.name())? {
                 let rules = base.and_then(|base| Annex::of(&base.bytes)?.rules());
@@ -283,6 +285,12 @@ impl Log {
             environment.clock.sleep(delay).await;
         }
     }
+}
+
+/// Fails if the store would let two writers create the entry after `tail`. The store of a new dataset has passed a longer test.
+pub(crate) async fn ensure_fit(dataset: &Dataset, tail: Option<&StoredEntry>) -> Result<(), StoreError> {
+    let Some(tail) = tail else { return Ok(()) };
+    dataset.ensure_conditional_writes(dataset.path(&tail.entry.name()), tail.bytes.clone()).await
 }
 
 /// Tells whether the log that ends with `tail` contains the entry `own`, whose create was sent (rule R4).

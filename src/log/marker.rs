@@ -4,7 +4,7 @@
 
 use super::error::LogError;
 use crate::identifiers::{MAX_NUMBER, Sequence};
-use crate::store::Dataset;
+use crate::store::{Dataset, StoreError};
 
 const FOLDER: &str = "mirror";
 const LIMIT_BYTES: u64 = 4096;
@@ -51,6 +51,12 @@ impl Marker {
         let next = Self { revision: self.revision.saturating_add(1), ..self };
         let path = dataset.path_of_numbered(FOLDER, next.revision);
         Ok(dataset.create_mirrored(&path, next.encode().into()).await?.then_some(next))
+    }
+
+    /// Fails if the store that has this marker ignores the condition of a create.
+    pub(crate) async fn ensure_fit(self, dataset: &Dataset) -> Result<(), StoreError> {
+        let path = dataset.path_of_numbered(FOLDER, self.revision);
+        dataset.ensure_conditional_writes(path, self.encode().into()).await
     }
 
     /// Fails unless a writer may append an entry after entry `tail`.

@@ -65,6 +65,7 @@ mod tail_object;
 mod tests;
 
 pub(crate) use announcer::Announcer;
+pub(crate) use append::ensure_fit;
 pub use append::{Appended, Log};
 pub use entries::last_entries;
 pub(crate) use entries::newest_first;

@@ -63,6 +63,7 @@ impl Log {
     ) -> BoxFuture<'_, Result<Ownership, LogError>> {
         async move {
             self.dataset().ensure_not_web()?;
+            self.dataset().choose_writers(writers);
             let mut turns = 0;
             loop {
                 let fences = admit(self.tail(), policy).await;

@@ -13,11 +13,11 @@ use crate::identifiers::{Attempt, ContentHash, DatasetId, Nonce, Version};
 use crate::store::Dataset;
 use crate::store::faulty::{Faults, FaultyStore, environment};
 
-/// A new dataset "movies", and its store.
+/// A new dataset "movies", and its store. Writers skip the test of the store, so all requests are those of the log.
 fn dataset(seed: u64, faults: Faults) -> (Arc<FaultyStore>, Dataset) {
     let store = Arc::new(FaultyStore::new(seed, faults));
     let dataset = crate::store::faulty::dataset(&store, "movies", environment(seed));
-    (store, dataset)
+    (store, dataset.with_writers(crate::store::Writers::SingleWriter))
 }
 
 /// Claims the dataset from any owner.

@@ -29,7 +29,7 @@ use crate::keys::Keys;
 use crate::loader::LoadError;
 use crate::log::{Announcer, LogEntry, Marker, Role, StoredEntry, Tail};
 use crate::progress::Progress;
-use crate::store::Dataset;
+use crate::store::{Dataset, StoreError};
 use error::MirrorError;
 use round::{Round, first_marker};
 use source::{Relation, Source, damaged};
@@ -48,6 +48,7 @@ pub struct Mirror {
     from: Dataset,
     to: Dataset,
     accepts_replaced: bool,
+    is_store_tested: bool,
     progress: Arc<dyn Progress>,
     announcer: Announcer,
     bus: Option<Arc<dyn Bus>>,
@@ -111,6 +112,7 @@ impl Mirror {
         Ok(Self {
             from: from.clone(),
             accepts_replaced: false,
+            is_store_tested: false,
             progress: Arc::new(()),
             announcer: Announcer::new(&to),
             bus: None,
@@ -172,6 +174,7 @@ impl Mirror {
             if result.is_ok() {
                 self.accepts_replaced = false;
                 self.backoff.reset();
+                self.warn_of_unfit_store().await;
             }
             result
         }
@@ -239,6 +242,21 @@ impl Mirror {
                 }
                 Err(error)
             }
+        }
+    }
+
+    /// Warns once if the mirror could not be promoted. Copying works on such a store, because it decides nothing.
+    async fn warn_of_unfit_store(&mut self) {
+        let Some(Completed { marker, .. }) = self.completed.filter(|_| !self.is_store_tested) else { return };
+        self.is_store_tested = true;
+        match marker.ensure_fit(&self.to).await {
+            Ok(()) => {}
+            Err(StoreError::Unsupported { finding, .. }) => tracing::warn!(
+                "{} can be read, but not promoted: {finding}; run only one mirror process for it, and keep a mirror on \
+                 another server for failover",
+                self.to
+            ),
+            Err(error) => tracing::warn!("cannot test whether {} could be promoted: {error}", self.to),
         }
     }
 

@@ -10,7 +10,7 @@ use crate::format::{BlobWriterOptions, Compression};
 use crate::identifiers::{Attempt, Version};
 use crate::loader::transfer::upload;
 use crate::loader::{Chain, Loaded, VersionLoader};
-use crate::log::{AddSnapshot, Log, LogEntry, LogError, SnapshotReference};
+use crate::log::{AddSnapshot, Log, LogEntry, LogError, SnapshotReference, ensure_fit};
 use crate::progress::{Stage, Unit};
 use crate::state::Compaction;
 use crate::store::ObjectName;
@@ -92,6 +92,7 @@ impl SnapshotBuilder {
                 Err(error) => return Err(error.into()),
             }
         }
+        ensure_fit(self.loader.dataset(), self.log.tail().known()).await?;
         let loaded = self.loader.load(&chain, Some(version), None).await?;
         Ok(self.build_of(&loaded, named).await?.outcome)
     }

@@ -8,7 +8,7 @@ use crate::environment::{milliseconds, time_of};
 use crate::error::{ErrorKind, Result};
 use crate::format::ensure_storable;
 use crate::keys::TrustError;
-use crate::log::{Announcer, EntryKind, Log, LogEntry, Marker, Renewal, Tail};
+use crate::log::{Announcer, EntryKind, Log, LogEntry, Marker, Renewal, Tail, ensure_fit};
 use crate::store::Dataset;
 
 /// Maximum number of rounds that a change loses to others. One of them makes progress in each round.
@@ -87,6 +87,7 @@ pub fn change<'a>(
                 rules,
             };
             let stored = UnverifiedRevision::new(revision, key.as_deref());
+            ensure_fit(dataset, tail.known()).await?;
             if create(dataset, &stored).await? {
                 record(dataset, writer, &stored.revision, stored.seal).await?;
                 return Ok(Change { revision: Some(stored.revision), is_new: true });

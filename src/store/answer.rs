@@ -13,7 +13,7 @@ pub(super) struct Answer {
     /// The code for programs, such as `NoSuchBucket`.
     pub(super) code: Option<String>,
     /// The message for people.
-    message: Option<String>,
+    pub(super) message: Option<String>,
 }
 
 impl Answer {
@@ -33,13 +33,20 @@ impl Answer {
         if status.is_none() && code.is_none() {
             return None;
         }
-        let message = element(&text, "Message").or_else(|| member(&text, "error_description"));
+        // Azure tells only here that a token has expired. Its other details quote signatures.
+        let message = element(&text, "AuthenticationErrorDetail")
+            .filter(|detail| detail.to_lowercase().contains("expir"))
+            .or_else(|| element(&text, "Message"))
+            .or_else(|| {
+                ["error_description", "message", "Message"].iter().find_map(|name| member(&text, name))
+            })
+            .or_else(|| plain_body(&text));
         Some(Self { status: status.unwrap_or_default(), code, message })
     }
 }
 
 /// The messages of `error` and of all errors below it, because some do not repeat the one below.
-pub(super) fn text_of(error: &object_store::Error) -> String {
+pub(super) fn text_of(error: &dyn Error) -> String {
     let (mut text, mut cause) = (error.to_string(), error.source());
     while let Some(error) = cause {
         text += &format!(": {error}");
@@ -66,7 +73,7 @@ fn after<'a>(text: &'a str, begin: &str) -> Option<&'a str> {
 }
 
 /// The text of the first XML element called `name`.
-fn element(text: &str, name: &str) -> Option<String> {
+pub(super) fn element(text: &str, name: &str) -> Option<String> {
     const ENTITIES: [(&str, &str); 7] = [
         ("&#34;", "\""),
         ("&#39;", "'"),
@@ -78,6 +85,13 @@ fn element(text: &str, name: &str) -> Option<String> {
     ];
     let (found, _) = after(text, &format!("<{name}>"))?.split_once("</")?;
     Some(ENTITIES.iter().fold(found.to_owned(), |text, (entity, character)| text.replace(entity, character)))
+}
+
+/// The start of a body in plain text, as proxies send it. It ends before the query of a quoted URL, which may have a token.
+fn plain_body(text: &str) -> Option<String> {
+    let body = after(text.rsplit_once("non-2xx status code: ")?.1, ": ")?.trim();
+    let start = body.chars().take_while(|letter| !letter.is_control() && *letter != '?').take(200);
+    body.starts_with(char::is_alphanumeric).then(|| start.collect())
 }
 
 /// The text of the first JSON member called `name`.
@@ -165,6 +179,18 @@ mod tests {
                 "{\"error\": \"invalid_client\", \"error_description\":\"AADSTS7000215: Invalid client secret\"}",
                 "401 invalid_client: AADSTS7000215: Invalid client secret",
             ),
+            ("403 Forbidden", "blocked by rule 7: /b/d?sig=secret", "403: blocked by rule 7: /b/d"),
+            (
+                "403 Forbidden",
+                r#"{"error": {"code": 403, "message": "Billing is off."}}"#,
+                "403: Billing is off",
+            ),
+            (
+                "403 Forbidden",
+                "<Message>No</Message><AuthenticationErrorDetail>Past expiry</AuthenticationErrorDetail>",
+                "403: Past expiry",
+            ),
+            ("502 Bad Gateway", "<html>a page</html>", "502"),
             ("503 Service Unavailable", "", "503"),
         ] {
             assert_eq!(Cause(answered(status, body)).to_string(), line);

@@ -2,12 +2,16 @@
 
 #[cfg(feature = "azure")]
 mod azure;
+#[cfg(feature = "s3")]
+mod ca_bundle;
 #[cfg(any(feature = "s3", feature = "gcs", feature = "azure"))]
 mod connector;
 #[cfg(feature = "gcs")]
 mod gcs;
 #[cfg(any(feature = "s3", feature = "gcs", feature = "azure"))]
 mod options;
+#[cfg(feature = "s3")]
+mod region;
 #[cfg(feature = "s3")]
 mod s3;
 

@@ -49,17 +49,23 @@ impl Test<'_> {
         for round in 1..=20 {
             let name = ObjectName::LogEntry(Sequence(round));
             let racers = (0..16).map(|racer| dataset.create(&name, body(racer, 100)));
-            let winners =
-                join_all(racers).await.into_iter().enumerate().filter_map(|(racer, outcome)| match outcome {
-                    CreateOutcome::Created => Some(racer),
-                    CreateOutcome::Unknown(error) => {
-                        assert!(
-                            Failure::of(&error) == Failure::Exists,
-                            "violated: a create that loses reports that the object exists: {error}"
-                        );
-                        None
-                    }
-                });
+            let outcomes = join_all(racers).await;
+            let is_refusal = |outcome: &CreateOutcome| matches!(outcome, CreateOutcome::Unknown(error) if Failure::of(error) == Failure::Exists);
+            let has_refusal = outcomes.iter().any(is_refusal);
+            let winners = outcomes.into_iter().enumerate().filter_map(|(racer, outcome)| match outcome {
+                CreateOutcome::Created => Some(racer),
+                // On MinIO, some losers get a closed connection instead of an answer.
+                CreateOutcome::Unknown(error) if has_refusal && Failure::of(&error) == Failure::Transient => {
+                    None
+                }
+                CreateOutcome::Unknown(error) => {
+                    assert!(
+                        Failure::of(&error) == Failure::Exists,
+                        "violated: a create that loses reports that the object exists: {error}"
+                    );
+                    None
+                }
+            });
             let winners: Vec<_> = winners.collect();
             assert_eq!(
                 winners.len(),

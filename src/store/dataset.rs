@@ -7,11 +7,11 @@ use std::sync::Arc;
 
 use object_store::path::Path;
 
-use super::Store;
 use super::error::StoreError;
 use super::read_ahead::ReadAhead;
 use super::retry::RetryOptions;
 use super::url::Place;
+use super::{Store, Writers};
 use crate::environment::Environment;
 use crate::error::{Error, Result};
 use crate::keys::Keys;
@@ -42,6 +42,7 @@ pub struct Dataset {
     pub(super) read_ahead: ReadAhead,
     /// Clones share them.
     pub(crate) keys: Arc<Keys>,
+    pub(crate) writers: Writers,
 }
 
 impl Dataset {
@@ -82,7 +83,15 @@ impl Dataset {
     pub(super) fn new(store: Store, root: Path) -> Self {
         let (environment, retries) = (Environment::system(), Arc::default());
         let keys = Arc::new(Keys::configured(store.settings.signing_files()));
-        Self { store, root, environment, retries, read_ahead: ReadAhead::default(), keys }
+        Self {
+            store,
+            root,
+            environment,
+            retries,
+            read_ahead: ReadAhead::default(),
+            keys,
+            writers: Writers::default(),
+        }
     }
 
     /// The same dataset, used with another clock and another source of randomness than the machine's.
@@ -96,6 +105,13 @@ impl Dataset {
     #[must_use]
     pub fn with_retries(mut self, retries: RetryOptions) -> Self {
         self.retries = Arc::new(retries);
+        self
+    }
+
+    /// The same dataset, with this choice for all writers that are built from it, such as producers, operators and retention.
+    #[must_use]
+    pub fn with_writers(mut self, writers: Writers) -> Self {
+        self.writers = writers;
         self
     }
 

@@ -37,7 +37,7 @@ pub enum StoreError {
         source: object_store::path::Error,
     },
     /// The store refuses the request, and a retry would not help.
-    #[error("the store refused the request for {object}: {advice}")]
+    #[error("the store refused the request for {object}: {}", with_reason(advice, source))]
     Refused {
         /// The object.
         object: String,
@@ -47,7 +47,7 @@ pub enum StoreError {
         source: Cause,
     },
     /// The store is full.
-    #[error("no space left to write {object}; free some space and try again")]
+    #[error("no space left to write {object}; free some space and try again: {source}")]
     Full {
         /// The object.
         object: String,
@@ -94,10 +94,10 @@ pub enum StoreError {
         /// The length of the object.
         found: u64,
     },
-    /// The store cannot keep two writers from overwriting each other.
+    /// The store cannot keep two writers from overwriting each other. See [`Writers`](super::Writers).
     #[error(
-        "{store} cannot be used by several writers: {finding}; use another store, or set `Writers::SingleWriter` and make sure that there is \
-         never a second one"
+        "{store} cannot be used by several writers: {finding}; use a server that supports conditional writes (create if \
+         absent); `hollowcast mirror` copies a dataset there"
     )]
     Unsupported {
         /// The store.
@@ -157,6 +157,12 @@ pub enum StoreError {
         /// The error of the system.
         source: io::Error,
     },
+}
+
+/// Appends the server's reason, because logs and other languages show an error without its sources.
+fn with_reason(advice: &str, source: &Cause) -> String {
+    let reason = source.to_string();
+    if reason.contains(advice) { reason } else { format!("{advice}: {reason}") }
 }
 
 impl Classify for StoreError {

@@ -32,6 +32,41 @@ const CREDENTIALS: &str =
     "the credentials are not valid for this store; check them, and the endpoint or account";
 const EXPIRED: &str = "the credentials have expired; get new ones";
 const REGION: &str = "the bucket lies in another region; set AWS_REGION or the option `region`";
+const EXPLICIT_DENY: &str =
+    "permission denied by an explicit deny, which overrides all permissions; change that policy";
+
+/// Words in the message of a refusal that say more than its code, in lower case, and their remedies.
+const MESSAGES: &[(&str, &str)] = &[
+    ("sts:assumerole", "the role cannot be assumed; check its trust policy"),
+    ("explicit deny", EXPLICIT_DENY),
+    ("with object lock", "the bucket has Object Lock; set the option checksum_algorithm=sha256"),
+    ("access key (akid) must be provided", CREDENTIALS),
+];
+
+/// Words in the errors of rustls, and their remedies. The first match counts.
+const TLS: &[(&str, &str)] = &[
+    (
+        "CaUsedAsEndEntity",
+        "the server uses a CA certificate as its own; give it one with basicConstraints=CA:FALSE",
+    ),
+    (
+        "certificate not valid for name",
+        "the server's certificate is for another host; use a name from its subjectAltName",
+    ),
+    (
+        "certificate expired",
+        "the server's certificate has expired; renew it, or correct the clock of this host",
+    ),
+    ("certificate not valid yet", "the server's certificate is not valid yet; check the clock of this host"),
+    (
+        "invalid peer certificate",
+        "the server's certificate is not trusted; name the PEM file of its CA in SSL_CERT_FILE, or for S3 in AWS_CA_BUNDLE",
+    ),
+    (
+        "message of type InvalidContentType",
+        "the server does not use TLS on this port; correct the port, or use http://",
+    ),
+];
 
 /// The meaning of the codes of S3, Google Cloud Storage, Azure, and of the services that issue their tokens.
 const CODES: &[(&[&str], Failure)] = &[
@@ -60,7 +95,13 @@ const CODES: &[(&[&str], Failure)] = &[
             "the key or token does not belong to this account, has expired, or the clock of this host is wrong",
         ),
     ),
-    (&["AccessDenied", "AuthorizationFailure", "AuthorizationPermissionMismatch"], Failure::Refused(DENIED)),
+    (
+        &["AuthorizationFailure"],
+        Failure::Refused(
+            "the key or token is not valid or has expired, or the account's firewall blocks this host",
+        ),
+    ),
+    (&["AccessDenied", "AuthorizationPermissionMismatch"], Failure::Refused(DENIED)),
     (&["RequestTimeout", "SlowDown", "InternalError", "ServerBusy", "OperationAborted"], Failure::Transient),
     // Services that issue tokens send these with the status 400. Amazon's also calls a token invalid while it cannot reach the token's issuer.
     (
@@ -102,11 +143,16 @@ impl Failure {
         {
             return Self::Refused(advice);
         }
+        if let Some(advice) = tls_advice(error) {
+            return Self::Refused(advice);
+        }
         if let Some(missing) = no_credentials(error) {
             return missing;
         }
         let answer = Answer::of(error);
-        if let Some(known) = answer.as_ref().and_then(|answer| of_code(answer.code.as_deref()?)) {
+        if let Some(known) =
+            answer.as_ref().and_then(|answer| of_message(answer).or_else(|| of_code(answer.code.as_deref()?)))
+        {
             return known;
         }
         match error {
@@ -128,7 +174,12 @@ impl Failure {
 
     /// Whether a right is missing.
     pub(super) fn is_denied(self) -> bool {
-        matches!(self, Self::Refused(advice) if [DENIED, FOLDER_DENIED, READ_ONLY].contains(&advice))
+        matches!(self, Self::Refused(advice) if [DENIED, EXPLICIT_DENY, FOLDER_DENIED, READ_ONLY].contains(&advice))
+    }
+
+    /// Whether the TLS handshake failed.
+    pub(super) fn is_of_tls(self) -> bool {
+        TLS.iter().any(|(_, advice)| self == Self::Refused(advice))
     }
 
     fn of_status(status: u16) -> Option<Self> {
@@ -164,6 +215,18 @@ impl Failure {
 pub(super) fn is_beyond_end(error: &object_store::Error) -> bool {
     Answer::of(error).is_some_and(|answer| answer.status == 416)
         || text_of(error).contains("Wanted range starting at")
+}
+
+/// The remedy for a TLS handshake that would fail again.
+pub(super) fn tls_advice(error: &dyn std::error::Error) -> Option<&'static str> {
+    // A gateway may quote such words in an answer.
+    let text = Some(text_of(error)).filter(|text| !text.contains("non-2xx status code"))?;
+    TLS.iter().find(|(words, _)| text.contains(words)).map(|(_, advice)| *advice)
+}
+
+fn of_message(answer: &Answer) -> Option<Failure> {
+    let message = answer.message.as_ref().filter(|_| matches!(answer.status, 400 | 403))?.to_lowercase();
+    MESSAGES.iter().find(|(words, _)| message.contains(words)).map(|(_, advice)| Failure::Refused(advice))
 }
 
 fn of_code(code: &str) -> Option<Failure> {
@@ -268,6 +331,51 @@ mod tests {
             assert_eq!(error.kind(), kind, "{error}");
             assert!(error.to_string().contains(remedy) && !error.to_string().contains('<'), "{error}");
         }
+    }
+
+    #[test]
+    fn a_refusal_quotes_the_server_and_its_advice_fits_the_reason() {
+        for (status, code, message, remedy, is_denied) in [
+            (403, "AccessDenied", "Access Denied", "rights to grant", true),
+            (
+                403,
+                "AccessDenied",
+                "with an explicit deny in a service control policy",
+                "change that policy",
+                true,
+            ),
+            (
+                403,
+                "AccessDenied",
+                "Not authorized to perform sts:AssumeRoleWithWebIdentity",
+                "trust policy",
+                false,
+            ),
+            (403, "AuthorizationFailure", "This request is not authorized", "firewall", false),
+            (
+                400,
+                "InvalidRequest",
+                "required for requests with Object Lock parameters",
+                "checksum_algorithm",
+                false,
+            ),
+            (507, "XMinioStorageFull", "minimum free drive threshold", "free some space", false),
+        ] {
+            let source =
+                format!("{}<Message>{message}</Message>", answered(&status.to_string(), code)).into();
+            let error =
+                StoreError::new("d".to_owned(), 1, object_store::Error::Generic { store: "S3", source });
+            let text = error.to_string();
+            assert!(
+                text.contains(remedy) && text.ends_with(&format!("{status} {code}: {message}")),
+                "{text}"
+            );
+            assert_eq!(error.is_denied(), is_denied, "{text}");
+        }
+        assert_eq!(
+            StoreError::new("d".to_owned(), 1, refusal("log in")).to_string().matches("log in").count(),
+            1
+        );
     }
 
     #[test]

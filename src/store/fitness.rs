@@ -2,11 +2,19 @@
 //!
 //! The log needs two properties: exactly one of several racing creates of an object succeeds, and a LIST shows every completed write.
 //! Local folders, memory, and the clouds' own services have both. Some servers with an S3 protocol ignore the condition of a create, so all other
-//! stores are tested with some 70 requests before a dataset is created.
+//! stores are tested: with some 70 requests before a dataset is created or promoted, and with three before an existing one is changed.
 
-use futures::future::join_all;
-use object_store::PutPayload;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex};
 
+use bytes::Bytes;
+use futures::FutureExt;
+use futures::future::{BoxFuture, join_all};
+use object_store::path::Path;
+use object_store::{PutMode, PutPayload};
+use tokio::sync::OnceCell;
+
+use super::answer::{Answer, Cause};
 use super::error::StoreError;
 use super::failure::Failure;
 use super::name::{ObjectKind, ObjectName};
@@ -14,7 +22,12 @@ use super::{CreateOutcome, Dataset};
 use crate::identifiers::Attempt;
 
 const RACERS: usize = 64;
-const ROUNDS: u32 = 3;
+/// The last round has the longest timeouts.
+const ROUNDS: u32 = 4;
+const IGNORED: &str = "the server ignores the condition If-None-Match";
+
+/// The identities of the datasets for which a producer of this process chose [`Writers::SingleWriter`].
+static SINGLE_WRITER: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
 
 /// How many producers may write to a dataset at the same time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -23,32 +36,132 @@ pub enum Writers {
     #[default]
     Several,
     /// One. This allows stores that cannot keep writers apart: there, a second writer overwrites the versions of the first.
+    ///
+    /// Once a producer has claimed a dataset with it, operators and retention in the same process may change that dataset too.
     SingleWriter,
 }
 
-/// Makes sure that the store of `dataset` supports these writers.
+/// The results of the tests of one store. Each is the reason why the store is unfit, or `None`.
+#[derive(Debug, Default)]
+pub(super) struct Fitness {
+    race: OnceCell<Option<String>>,
+    second_create: OnceCell<Option<String>>,
+}
+
+impl Fitness {
+    /// The results for a bucket, however often this process opens it.
+    pub(super) fn of_bucket(identity: &str) -> Arc<Self> {
+        static BUCKETS: Mutex<BTreeMap<String, Arc<Fitness>>> = Mutex::new(BTreeMap::new());
+        Arc::clone(BUCKETS.lock().expect("not poisoned").entry(identity.to_owned()).or_default())
+    }
+}
+
+impl Dataset {
+    /// Applies the choice of a producer to the other writers of this dataset in the process.
+    pub(crate) fn choose_writers(&self, writers: Writers) {
+        let mut chosen = SINGLE_WRITER.lock().expect("not poisoned");
+        match writers {
+            Writers::SingleWriter => chosen.insert(self.identity()),
+            Writers::Several => chosen.remove(&self.identity()),
+        };
+    }
+
+    fn needs_no_test(&self) -> bool {
+        self.store().is_known
+            || self.writers == Writers::SingleWriter
+            || SINGLE_WRITER.lock().expect("not poisoned").contains(&self.identity())
+    }
+
+    /// Fails if the store lets a create replace an object. Each writer calls this before its first create.
+    ///
+    /// `existing` is an object that never changes, and has these `bytes`. It serves for the test if the writer has no access to `probe/`.
+    pub(crate) fn ensure_conditional_writes(
+        &self,
+        existing: Path,
+        bytes: Bytes,
+    ) -> BoxFuture<'_, Result<(), StoreError>> {
+        let test = move || async move {
+            let probe = ObjectName::Probe(Attempt(self.environment().random.next_u64()));
+            let is_ignored = match self.creates_twice(&self.path(&probe), Bytes::from_static(b"probe")).await
+            {
+                Err(error) if error.is_denied() => self.creates_twice(&existing, bytes).await?,
+                result => {
+                    let is_ignored = result?;
+                    self.delete_probe(&probe).await;
+                    is_ignored
+                }
+            };
+            Ok::<_, StoreError>(is_ignored.then(|| IGNORED.to_owned()))
+        };
+        async move {
+            let fitness = &self.store().fitness;
+            match fitness.race.get() {
+                _ if self.needs_no_test() => Ok(()),
+                Some(finding) => self.verdict(finding.clone()),
+                None => self.verdict(fitness.second_create.get_or_try_init(test).await?.clone()),
+            }
+        }
+        .boxed()
+    }
+
+    /// Whether two creates of one object both succeed.
+    async fn creates_twice(&self, path: &Path, bytes: Bytes) -> Result<bool, StoreError> {
+        let create = || async {
+            match self.store().client().put_opts(path, bytes.clone().into(), PutMode::Create.into()).await {
+                Err(error) if Failure::of(&error) == Failure::Exists => Ok(false),
+                answer => answer.map(|_| true),
+            }
+        };
+        Ok(self.retry(path, create).await? && self.retry(path, create).await?)
+    }
+
+    /// Tries to delete the object of a test. Only retention needs the right to delete.
+    async fn delete_probe(&self, probe: &ObjectName) {
+        if let Err(error) = self.delete(probe).await {
+            tracing::debug!(%error, "the object of the test stays in the store");
+        }
+    }
+
+    fn verdict(&self, finding: Option<String>) -> Result<(), StoreError> {
+        finding.map_or(Ok(()), |finding| {
+            Err(StoreError::Unsupported { store: self.store().url().to_owned(), finding })
+        })
+    }
+}
+
+/// Makes sure that the store of a new or promoted `dataset` supports these writers.
 pub async fn ensure_supported(dataset: &Dataset, writers: Writers) -> Result<(), StoreError> {
-    if writers == Writers::SingleWriter || dataset.store().is_known {
+    if writers == Writers::SingleWriter || dataset.needs_no_test() {
         return Ok(());
     }
-    probe_create_if_absent(dataset).await
+    dataset.verdict(dataset.store().fitness.race.get_or_try_init(|| race_until_clear(dataset)).await?.clone())
 }
 
 /// Lets 64 creates of one object race. Refuses a store on which two of them succeed, or whose LIST does not show the object.
 pub async fn probe_create_if_absent(dataset: &Dataset) -> Result<(), StoreError> {
+    dataset.verdict(race_until_clear(dataset).await?)
+}
+
+async fn race_until_clear(dataset: &Dataset) -> Result<Option<String>, StoreError> {
     for _ in 0..ROUNDS {
         let name = ObjectName::Probe(Attempt(dataset.environment().random.next_u64()));
         let outcome = race(dataset, &name).await;
-        let deleted = dataset.delete(&name).await;
-        match outcome? {
-            Outcome::Supported => return deleted,
-            Outcome::Unclear => {}
-            Outcome::Unsupported(finding) => {
-                return Err(StoreError::Unsupported { store: dataset.store().url().to_owned(), finding });
+        dataset.delete_probe(&name).await;
+        match outcome {
+            Ok(Outcome::Supported) => return Ok(None),
+            Ok(Outcome::Unclear) => {}
+            Ok(Outcome::Unsupported(finding)) => return Ok(Some(finding)),
+            Err(StoreError::Refused { source, .. }) if is_not_implemented(&source) => {
+                return Ok(Some(format!("the server refuses the condition If-None-Match ({source})")));
             }
+            Err(error) => return Err(error),
         }
     }
     Err(StoreError::Unclear { store: dataset.store().url().to_owned(), rounds: ROUNDS })
+}
+
+fn is_not_implemented(cause: &Cause) -> bool {
+    Answer::of(cause.error()).is_some_and(|answer| answer.status == 501)
 }
 
 enum Outcome {
@@ -63,7 +176,7 @@ async fn race(dataset: &Dataset, name: &ObjectName) -> Result<Outcome, StoreErro
     let winners = winners(dataset, name, answers)?;
     if winners.len() > 1 {
         return Ok(Outcome::Unsupported(format!(
-            "{} of {RACERS} racing creates of one object won",
+            "{IGNORED} ({} of {RACERS} racing creates of one object won)",
             winners.len()
         )));
     }
@@ -74,7 +187,9 @@ async fn race(dataset: &Dataset, name: &ObjectName) -> Result<Outcome, StoreErro
         return Ok(Outcome::Unsupported("the object is not the one whose create won".to_owned()));
     }
     if dataset.list(ObjectKind::Probe, None).await?.iter().all(|found| found.name != *name) {
-        return Ok(Outcome::Unsupported("a LIST does not show an object that was just created".to_owned()));
+        let finding = "a LIST does not show an object that was just created (with virtual_hosted_style_request, the \
+                       endpoint must include the bucket)";
+        return Ok(Outcome::Unsupported(finding.to_owned()));
     }
     Ok(Outcome::Supported)
 }
@@ -106,10 +221,10 @@ fn text(racer: usize) -> String {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
-
     use super::*;
     use crate::error::{Classify, ErrorKind};
+    use crate::log::liveness::TakeoverPolicy;
+    use crate::log::{Claim, Log};
     use crate::store::faulty::{Faults, FaultyStore, environment};
 
     fn dataset(faults: Faults) -> Dataset {
@@ -143,6 +258,43 @@ mod tests {
     async fn a_store_that_never_answers_clearly_is_reported_as_unclear() {
         let dataset = dataset(Faults { create_fails_before: 100, ..Faults::none() });
         let error = ensure_supported(&dataset, Writers::Several).await.expect_err("unclear");
-        assert!(matches!(error, StoreError::Unclear { rounds: 3, .. }), "{error}");
+        assert!(matches!(error, StoreError::Unclear { rounds: 4, .. }), "{error}");
+    }
+
+    async fn append(dataset: Dataset) -> crate::Result<()> {
+        let mut log = Log::new(dataset, "operator");
+        let tail = log.tail().find().await?.expect("a tail").entry.clone();
+        log.append(&Claim { new_dataset: tail.dataset, fences: Some(tail.holder) }).await?;
+        Ok(())
+    }
+
+    async fn claim(dataset: Dataset, writers: Writers) -> crate::Result<()> {
+        Log::new(dataset, "producer").claim(TakeoverPolicy::Refuse, writers).await?.stop().await;
+        Ok(())
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_choice_of_a_single_writer_covers_the_other_writers_of_that_dataset() {
+        let store = dataset(Faults { creates_overwrite: true, ..Faults::none() }).store().clone();
+        let [chosen, other] = ["chosen", "other"].map(|name| store.dataset(name).unwrap());
+        claim(chosen.clone(), Writers::SingleWriter).await.unwrap();
+        append(chosen).await.unwrap();
+        claim(other.clone().with_writers(Writers::SingleWriter), Writers::Several).await.unwrap();
+        assert!(append(other.clone()).await.unwrap_err().to_string().contains("If-None-Match"));
+        append(other.with_writers(Writers::SingleWriter)).await.unwrap();
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_store_is_tested_once_for_all_its_datasets_and_writers() {
+        let objects = Arc::new(FaultyStore::new(1, Faults::none()));
+        let open = || crate::Store::new("faulty:", Arc::clone(&objects) as _);
+        let (first, second) = (open(), open());
+        for name in ["one", "two"] {
+            claim(first.dataset(name).unwrap(), Writers::Several).await.unwrap();
+            append(first.dataset(name).unwrap()).await.unwrap();
+            append(second.dataset(name).unwrap()).await.unwrap();
+        }
+        let is_test = |request: &&String| request.starts_with("CREATE") && request.contains("/probe/");
+        assert_eq!(objects.requests().iter().filter(is_test).count(), 64 + 2);
     }
 }

@@ -58,7 +58,8 @@ impl Dataset {
             Failure::Transient | Failure::Exists => true,
             // The service that issues credentials does not know a new pod yet, or it is interrupted.
             Failure::NoCredentials(_) => self.store().is_used_by_pod || self.store().outage.has_served(),
-            _ => false,
+            // A server that has worked has an outage until its certificate is renewed.
+            _ => failure.is_of_tls() && self.store().outage.has_served(),
         }
     }
 
@@ -84,9 +85,15 @@ impl Dataset {
                 }
                 Err(error) => error,
             };
-            let delay = if self.is_transient(Failure::of(&error)) { delays.next() } else { None };
+            let failure = Failure::of(&error);
+            let is_transient = self.is_transient(failure);
+            let delay = if is_transient { delays.next() } else { None };
             let Some(delay) = delay else {
-                return Err(StoreError::new(self.store().describe(path), tries, error));
+                let object = self.store().describe(path);
+                return Err(match is_transient && failure.is_of_tls() {
+                    true => StoreError::Unavailable { object, tries, source: error.into() },
+                    false => StoreError::new(object, tries, error),
+                });
             };
             tracing::debug!(%path, tries, ?delay, %error, "request failed, trying again");
             self.report_failure(begun, &error);
@@ -129,5 +136,21 @@ mod tests {
         std::thread::sleep(Duration::from_millis(1));
         let options = RetryOptions { limit: Duration::MAX, ..RetryOptions::default() };
         assert_eq!(options.delays(&environment).take(100).count(), 100);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_wrong_certificate_fails_at_once_unless_the_server_has_worked() {
+        let dataset =
+            Store::memory().dataset("movies").unwrap().with_environment(crate::store::faulty::environment(1));
+        let request = || async {
+            let source = "invalid peer certificate: UnknownIssuer".into();
+            Err::<(), _>(object_store::Error::Generic { store: "S3", source })
+        };
+        assert!(matches!(dataset.retry(dataset.root(), request).await, Err(StoreError::Refused { .. })));
+        dataset.report_success();
+        assert!(matches!(
+            dataset.retry(dataset.root(), request).await,
+            Err(StoreError::Unavailable { tries: 2.., .. })
+        ));
     }
 }

@@ -64,6 +64,7 @@ async fn the_first_producer_creates_the_dataset() {
 #[tokio::test(start_paused = true)]
 async fn no_dataset_is_created_in_an_unsupported_store() {
     let (_, dataset) = dataset(1, Faults { creates_overwrite: true, ..Faults::none() });
+    let dataset = dataset.with_writers(Writers::Several);
     let error = claim(&dataset, "one", TakeoverPolicy::Refuse).await.expect_err("unsupported");
     assert_eq!(error.kind(), ErrorKind::Invalid);
     assert!(dataset.list(crate::store::ObjectKind::Log, None).await.expect("lists").is_empty());

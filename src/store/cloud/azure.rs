@@ -35,9 +35,7 @@ fn configure(
     options: &[(&str, &str)],
 ) -> Result<Bucket, StoreError> {
     for (option, value) in options {
-        let is_fixed = |key: &Key| {
-            matches!(key, Key::ContainerName | Key::Client(Client::Timeout | Client::ReadTimeout))
-        };
+        let is_fixed = |key: &Key| matches!(key, Key::ContainerName | Key::Client(Client::Timeout));
         builder = builder.with_config(USUAL.parse(option, is_fixed)?, *value);
     }
     let is_emulator = builder.get_config_value(&Key::UseEmulator).is_some_and(|value| is_true(&value));

@@ -1,20 +1,21 @@
 //! Time limits of requests, and retries of uploads in parts.
 
-use std::sync::OnceLock;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use object_store::ClientOptions;
 use object_store::client::{
     HttpClient, HttpConnector, HttpError, HttpErrorKind, HttpRequest, HttpResponse, HttpService,
     ReqwestConnector,
 };
+use object_store::{ClientConfigKey, ClientOptions};
 
 use crate::environment::Environment;
 use crate::store::RetryOptions;
+use crate::store::failure::tls_advice;
+use crate::store::timeouts::{Clients, Timeouts};
 
 /// The longest silence of a store: until it answers a small request, and between two pieces of an answer.
-/// Stores answer within 1 s, and users should hear of an outage within 5 s.
+/// Stores answer within 1 s, and users should hear of an outage within 5 s. It doubles after a timeout.
 const SILENCE: Duration = Duration::from_secs(4);
 /// The longest time in which a store puts the parts of an upload together. Some servers copy all parts.
 const ASSEMBLY: Duration = Duration::from_secs(120);
@@ -31,43 +32,47 @@ pub(super) struct Connector;
 
 impl HttpConnector for Connector {
     fn connect(&self, options: &ClientOptions) -> object_store::Result<HttpClient> {
-        let options = options.clone().with_timeout(LONGEST);
-        let quick = ReqwestConnector::default().connect(&options.clone().with_read_timeout(SILENCE))?;
-        Ok(HttpClient::new(Service { quick, patient: OnceLock::new(), options }))
+        let service = Service::new(options)?;
+        // Invalid options fail here, before any request.
+        service.client(1, false)?;
+        Ok(HttpClient::new(service))
     }
 }
 
 #[derive(Debug)]
 struct Service {
-    quick: HttpClient,
-    /// Has no read timeout, which would also cover the time in which a request is sent. Most processes never need it, and connecting reads all
-    /// certificates of the system.
-    patient: OnceLock<HttpClient>,
+    quick: Clients<HttpClient>,
+    /// For uploads. They have no read timeout, which would also cover the time in which a request is sent.
+    patient: Clients<HttpClient>,
     options: ClientOptions,
+    silence: Duration,
+    timeouts: Timeouts,
 }
 
 #[async_trait]
 impl HttpService for Service {
     async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
-        let length = request.body().content_length();
-        if is_of_parts(&request) {
-            self.repeat(request).await
-        } else if length > SMALL_BYTES {
-            self.send(request).await
-        } else {
-            self.quick.execute(request).await
-        }
+        if is_of_parts(&request) { self.repeat(request).await } else { self.send(request).await }
     }
 }
 
 impl Service {
+    fn new(options: &ClientOptions) -> object_store::Result<Self> {
+        let silence = duration(options, ClientConfigKey::ReadTimeout)?.unwrap_or(SILENCE);
+        let (options, timeouts) =
+            (options.clone().with_timeout(LONGEST), Timeouts::new(silence.min(SILENCE)));
+        Ok(Self { quick: Clients::new(), patient: Clients::new(), options, silence, timeouts })
+    }
+
     /// Sends a request of an upload in parts until it succeeds. Its sender cannot repeat a part, only the whole upload.
     async fn repeat(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
         let mut delays = RetryOptions::default().delays(&Environment::system());
         loop {
             let answer = self.send(request.clone()).await;
-            let is_transient =
-                answer.as_ref().map_or(true, |answer| matches!(answer.status().as_u16(), 408 | 429 | 500..));
+            let is_transient = match &answer {
+                Ok(answer) => matches!(answer.status().as_u16(), 408 | 429 | 500 | 502..),
+                Err(error) => tls_advice(error).is_none(),
+            };
             match delays.next().filter(|_| is_transient) {
                 Some(delay) => tokio::time::sleep(delay).await,
                 None => return answer,
@@ -76,19 +81,65 @@ impl Service {
     }
 
     async fn send(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
-        let limit = limit(&request);
-        let answer = tokio::time::timeout(limit, self.patient()?.execute(request)).await;
-        answer.unwrap_or_else(|elapsed| Err(HttpError::new(HttpErrorKind::Timeout, elapsed)))
+        let current = self.timeouts.begin();
+        let is_upload = is_of_parts(&request) || request.body().content_length() > SMALL_BYTES;
+        let client = self.client(current.factor, is_upload).map_err(failed)?;
+        let answer = if is_upload {
+            let limit = limit(&request, self.silence * current.factor);
+            let answer = tokio::time::timeout(limit, client.execute(request)).await;
+            answer.unwrap_or_else(|elapsed| Err(HttpError::new(HttpErrorKind::Timeout, elapsed)))
+        } else {
+            fetch(client, request).await
+        };
+        let has_timed_out = answer.as_ref().is_err_and(|error| error.kind() == HttpErrorKind::Timeout);
+        self.timeouts.end(current, has_timed_out);
+        if has_timed_out && current.factor > 1 {
+            let text = "operation timed out; if the store is only slow, raise the option read_timeout";
+            return Err(HttpError::new_boxed(HttpErrorKind::Timeout, text.into()));
+        }
+        answer
     }
 
-    fn patient(&self) -> Result<&HttpClient, HttpError> {
-        if let Some(patient) = self.patient.get() {
-            return Ok(patient);
-        }
-        let connected = ReqwestConnector::default().connect(&self.options);
-        let patient = connected.map_err(|error| HttpError::new(HttpErrorKind::Unknown, error))?;
-        Ok(self.patient.get_or_init(|| patient))
+    /// The client whose timeouts are `factor` times as long as usual.
+    fn client(&self, factor: u32, is_upload: bool) -> object_store::Result<&HttpClient> {
+        let clients = if is_upload { &self.patient } else { &self.quick };
+        clients.get(factor, || {
+            let connecting = duration(&self.options, ClientConfigKey::ConnectTimeout)?.unwrap_or(LONGEST);
+            let options = self.options.clone().with_connect_timeout(connecting * factor);
+            ReqwestConnector::default().connect(&match is_upload {
+                true => options.with_read_timeout_disabled(),
+                false => options.with_read_timeout(self.silence * factor),
+            })
+        })
     }
+}
+
+/// Sends a small request. Also reads the body of a listing or a small answer, so that a timeout in it makes the next try wait longer.
+async fn fetch(client: &HttpClient, request: HttpRequest) -> Result<HttpResponse, HttpError> {
+    let is_listing = has(&request, "list-type=") || has(&request, "comp=list");
+    let (head, mut body) = client.execute(request).await?.into_parts();
+    let length = head.headers.get("content-length").and_then(|length| length.to_str().ok()?.parse().ok());
+    if is_listing || length.is_some_and(|length: usize| length <= SMALL_BYTES) {
+        body = body.bytes().await?.into();
+    }
+    Ok(HttpResponse::from_parts(head, body))
+}
+
+/// Reads a timeout from the options.
+fn duration(options: &ClientOptions, key: ClientConfigKey) -> object_store::Result<Option<Duration>> {
+    let Some(text) = options.get_config_value(&key) else { return Ok(None) };
+    match humantime::parse_duration(&text) {
+        Ok(duration) if !duration.is_zero() => Ok(Some(duration.min(LONGEST))),
+        _ => {
+            let source = format!("{} is {text:?}, expected a duration such as 60s", key.as_ref()).into();
+            Err(object_store::Error::Generic { store: "HTTP", source })
+        }
+    }
+}
+
+/// The error for a request that could not be prepared.
+pub(super) fn failed(error: impl std::error::Error + Send + Sync + 'static) -> HttpError {
+    HttpError::new(HttpErrorKind::Unknown, error)
 }
 
 /// Whether the query of `request` has a parameter that begins with `text`.
@@ -102,15 +153,18 @@ fn is_of_parts(request: &HttpRequest) -> bool {
 }
 
 /// The time until the store must have answered.
-fn limit(request: &HttpRequest) -> Duration {
+fn limit(request: &HttpRequest, silence: Duration) -> Duration {
     let completes = request.method() == "POST" && has(request, "uploadId=") || has(request, "comp=blocklist");
     let sending = Duration::from_secs((request.body().content_length() / SLOWEST_BYTES) as u64);
-    if completes { ASSEMBLY } else { SILENCE + sending }
+    if completes { ASSEMBLY.max(silence) } else { silence + sending }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::io::{Read, Write};
+    use std::net::{TcpListener, TcpStream};
     use std::sync::atomic::{AtomicUsize, Ordering};
+    use std::thread;
 
     use object_store::client::HttpResponseBody;
 
@@ -125,6 +179,7 @@ mod tests {
 
     #[test]
     fn the_limit_of_an_upload_grows_with_its_size() {
+        let limit = |request: &HttpRequest| limit(request, SILENCE);
         assert_eq!(limit(&request("PUT", "", 2000)), SILENCE);
         assert_eq!(limit(&request("POST", "uploads=", 0)), SILENCE);
         assert_eq!(limit(&request("POST", "uploadId=x", 9000)), ASSEMBLY);
@@ -160,13 +215,42 @@ mod tests {
             ("GET", "list-type=2&prefix=uploads", 503),
         ] {
             let busy = HttpClient::new(Busy(AtomicUsize::new(2)));
-            let service = Service {
-                quick: busy.clone(),
-                patient: OnceLock::from(busy),
-                options: ClientOptions::default(),
-            };
+            let service = Service::new(&ClientOptions::default()).expect("valid options");
+            for clients in [&service.quick, &service.patient] {
+                clients.get(1, || Ok::<_, ()>(busy.clone())).expect("a client");
+            }
             let answer = service.call(request(method, query, 10)).await.expect("an answer");
             assert_eq!(answer.status().as_u16(), expected, "{method} {query}");
+        }
+    }
+
+    #[tokio::test]
+    async fn a_later_try_waits_for_a_slow_head_or_body() {
+        const ANSWER: &[u8] = b"HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: 2\r\n\r\nok";
+        for pause_at in [0, ANSWER.len() - 1] {
+            let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+            let mut request = request("GET", "", 0);
+            *request.uri_mut() = format!("http://{}/", listener.local_addr().unwrap()).parse().unwrap();
+            let answer = move |mut connection: TcpStream| {
+                _ = connection.read(&mut [0; 4096]);
+                _ = connection.write_all(&ANSWER[..pause_at]);
+                thread::sleep(Duration::from_millis(500));
+                _ = connection.write_all(&ANSWER[pause_at..]);
+            };
+            thread::spawn(move || {
+                for next in listener.incoming().flatten() {
+                    thread::spawn(move || answer(next));
+                }
+            });
+            let options =
+                ClientOptions::new().with_allow_http(true).with_read_timeout(Duration::from_millis(200));
+            let (client, mut tries) = (Connector.connect(&options).unwrap(), 0);
+            while let Err(error) =
+                async { client.execute(request.clone()).await?.into_body().bytes().await }.await
+            {
+                tries += 1;
+                assert!(tries < 20, "{error}");
+            }
         }
     }
 }

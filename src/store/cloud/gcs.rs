@@ -25,8 +25,7 @@ fn configure(
     options: &[(&str, &str)],
 ) -> Result<Bucket, StoreError> {
     for (option, value) in options {
-        let is_fixed =
-            |key: &Key| matches!(key, Key::Bucket | Key::Client(Client::Timeout | Client::ReadTimeout));
+        let is_fixed = |key: &Key| matches!(key, Key::Bucket | Key::Client(Client::Timeout));
         // The same name as for the other clouds.
         let option = if option.eq_ignore_ascii_case("endpoint") { "base_url" } else { option };
         builder = builder.with_config(USUAL.parse(option, is_fixed)?, *value);

@@ -4,7 +4,7 @@ use object_store::ClientConfigKey as Client;
 use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey as Key};
 
 use super::Bucket;
-use super::connector::Connector;
+use super::ca_bundle::CaBundle;
 use super::options::{Usual, once, refused};
 use crate::store::error::StoreError;
 
@@ -27,8 +27,7 @@ fn configure(
     options: &[(&str, &str)],
 ) -> Result<Bucket, StoreError> {
     for (option, value) in options {
-        let is_fixed =
-            |key: &Key| matches!(key, Key::Bucket | Key::Client(Client::Timeout | Client::ReadTimeout));
+        let is_fixed = |key: &Key| matches!(key, Key::Bucket | Key::Client(Client::Timeout));
         let key = match USUAL.parse(option, is_fixed)? {
             // It precedes `Endpoint`, so that the environment cannot prevail over an option.
             Key::Endpoint => Key::S3Endpoint,
@@ -40,7 +39,9 @@ fn configure(
     if endpoint.as_ref().is_some_and(|endpoint| endpoint.starts_with("http://")) {
         builder = builder.with_allow_http(true);
     }
-    let builder = builder.with_bucket_name(name).with_http_connector(Connector).with_retry(once());
-    let client = builder.build().map_err(|source| refused("s3", name, source))?;
+    let builder = builder.with_bucket_name(name).with_retry(once());
+    let client = CaBundle::read("AWS_CA_BUNDLE", std::env::var("AWS_CA_BUNDLE").ok().as_deref())
+        .and_then(|connector| super::region::build(builder, connector))
+        .map_err(|source| refused("s3", name, source))?;
     Bucket::new(name, endpoint.as_deref(), "https://s3.amazonaws.com", client)
 }

@@ -15,8 +15,9 @@ use super::response::{self, failed};
 use crate::identity::variable;
 use crate::store::StoreError;
 use crate::store::failure::refusal;
+use crate::store::timeouts::{Clients, Timeouts};
 
-/// The longest silence of a server. A cache is silent while it fetches a file for another reader.
+/// The longest silence of a server. A cache is silent while it fetches a file for another reader. It doubles once after a timeout.
 const SILENCE: Duration = Duration::from_secs(15);
 /// The longest time until a connection stands. Users should hear of an outage within 5 s.
 const CONNECTING: Duration = Duration::from_secs(4);
@@ -30,7 +31,8 @@ const BAD_REDIRECT: &str = "the server redirects in a circle, to no valid URL, o
 /// The client of one server.
 #[derive(Debug)]
 pub(super) struct Client {
-    http: reqwest::Client,
+    clients: Clients<reqwest::Client>,
+    timeouts: Timeouts,
     origin: Url,
     token_file: Option<PathBuf>,
 }
@@ -45,21 +47,33 @@ impl Client {
             }
             token_file = (!value.is_empty()).then(|| PathBuf::from(value));
         }
+        let url = Url::parse(origin).expect("the origin comes from a URL");
+        let client =
+            Self { clients: Clients::new(), timeouts: Timeouts::new(CONNECTING), origin: url, token_file };
+        client
+            .http(1)
+            .map_err(|error| StoreError::Settings { url: origin.to_owned(), source: error.into() })?;
+        Ok(client)
+    }
+
+    /// The HTTP client whose timeouts are `factor` times as long as usual.
+    fn http(&self, factor: u32) -> Result<&reqwest::Client> {
         // The client's own redirects would send the token along when another host redirects to itself.
         let builder = || {
             let agent = concat!("hollowcast/", env!("CARGO_PKG_VERSION"));
             let builder = reqwest::Client::builder().user_agent(agent).redirect(Policy::none());
             let builder = builder.no_gzip().no_brotli().no_zstd().no_deflate();
-            builder.http1_only().connect_timeout(CONNECTING).read_timeout(SILENCE)
+            builder.http1_only().connect_timeout(CONNECTING * factor).read_timeout(SILENCE * factor.min(2))
         };
         // A host without certificates can still speak plain HTTP.
-        let http = builder().build().or_else(|error| match origin.starts_with("http:") {
-            true => builder().tls_certs_only([]).build(),
-            false => Err(error),
-        });
-        let refused = |error| StoreError::Settings { url: origin.to_owned(), source: failed(error).into() };
-        let origin = Url::parse(origin).expect("the origin comes from a URL");
-        Ok(Self { http: http.map_err(refused)?, origin, token_file })
+        self.clients
+            .get(factor, || {
+                builder().build().or_else(|error| match self.origin.scheme() {
+                    "http" => builder().tls_certs_only([]).build(),
+                    _ => Err(error),
+                })
+            })
+            .map_err(failed)
     }
 
     /// Reads the token for each request, so that a new one counts at once.
@@ -81,15 +95,18 @@ impl WebServer for Client {
         let (mut url, mut token) = (self.origin.clone(), self.token().await?);
         url.path_segments_mut().expect("a web URL has a path").clear().extend(path.parts());
         for _ in 0..=REDIRECTS {
-            let mut request = self.http.get(url.clone()).header(ACCEPT_ENCODING, "identity");
+            let current = self.timeouts.begin();
+            let mut request = self.http(current.factor)?.get(url.clone()).header(ACCEPT_ENCODING, "identity");
             if let Some(range) = &options.range {
                 request = request.header(RANGE, range.to_string());
             }
             if let Some(token) = &token {
                 request = request.bearer_auth(token);
             }
+            let answer = request.send().await;
+            self.timeouts.end(current, answer.as_ref().is_err_and(reqwest::Error::is_timeout));
             // The URL of a redirect may contain a signature.
-            let answer = request.send().await.map_err(|error| failed(error.without_url()))?;
+            let answer = answer.map_err(|error| failed(error.without_url()))?;
             if !matches!(answer.status().as_u16(), 301..=303 | 307 | 308) {
                 return response::read(answer, path, options.range).await;
             }

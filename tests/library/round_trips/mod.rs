@@ -9,6 +9,7 @@ use std::time::Duration;
 use futures::FutureExt;
 use futures::future::LocalBoxFuture;
 use hollowcast::consumer::Memory;
+use hollowcast::store::Writers;
 use hollowcast::{Dataset, Store};
 use object_store::memory::InMemory;
 use object_store::throttle::{ThrottleConfig, ThrottledStore};
@@ -35,7 +36,9 @@ impl Distant {
             ..ThrottleConfig::default()
         };
         let slow = ThrottledStore::new(Arc::clone(&objects), delays);
-        let dataset = |client| Store::new("memory://distant", client).dataset("places").unwrap();
+        // As in the clouds' own stores, writers do not test conditional writes.
+        let store = |client| Store::new("memory://distant", client);
+        let dataset = |client| store(client).dataset("places").unwrap().with_writers(Writers::SingleWriter);
         Self { far: dataset(Arc::new(slow)), near: dataset(objects), state: tempfile::tempdir().unwrap() }
     }
 

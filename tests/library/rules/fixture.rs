@@ -115,7 +115,12 @@ impl Fixture {
     }
 
     pub(crate) fn retention_by(&self, policy: RetentionPolicy) -> Retention {
-        Retention::new(&self.dataset(), "keeper", policy)
+        // Without the test of the store, all deletions are those of retention.
+        Retention::new(
+            &self.dataset().with_writers(hollowcast::store::Writers::SingleWriter),
+            "keeper",
+            policy,
+        )
     }
 
     /// Fetches and checks every object that the log leads to.

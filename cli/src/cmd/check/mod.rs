@@ -41,8 +41,8 @@ pub struct Check {
     read_only: bool,
 }
 
-/// How long a failing request is repeated. Users wait for the answer, and can run the command again.
-const PATIENCE: Duration = Duration::from_secs(5);
+/// How long a failing request is repeated. Users wait for the answer, and can run the command again. A slow store gets three tries.
+const PATIENCE: Duration = Duration::from_secs(10);
 
 impl Check {
     /// Tries the rights and prints the results, also if an error ends the trials early.

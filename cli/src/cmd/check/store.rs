@@ -66,9 +66,11 @@ pub(super) async fn check_writing(trials: &mut Trials) -> Result<()> {
 async fn try_writing(trials: &mut Trials) -> Result<()> {
     let dataset = trials.dataset.clone();
     let can_read = !trials.is_any_missing();
-    let probe = ObjectName::Probe(Attempt(dataset.environment().random.next_u64()));
+    // On some servers, deleting an object also ends the uploads of that name.
+    let [probe, absent] =
+        [(); 2].map(|()| ObjectName::Probe(Attempt(dataset.environment().random.next_u64())));
     let upload = trials.attempt(&right::WRITE, start_upload(&dataset, &probe)).await?;
-    let can_delete = trials.attempt(&right::DELETE, dataset.delete(&probe)).await?.is_some();
+    let can_delete = trials.attempt(&right::DELETE, dataset.delete(&absent)).await?.is_some();
     match upload {
         Some(upload) => try_abort(trials, &probe, upload, can_delete).await?,
         None => trials.skip(&right::ABORT, "no upload could be started"),

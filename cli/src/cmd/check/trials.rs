@@ -54,14 +54,24 @@ impl Trials {
                 self.add(right, Outcome::Granted, None);
                 return Ok(Some(value));
             }
-            Err(StoreError::Unsupported { finding, .. }) => format!("{finding}; use another store"),
-            Err(error) if error.is_denied() => {
-                key_permission(&error).unwrap_or_else(|| right.remedy(&self.dataset))
+            Err(StoreError::Unsupported { finding, .. }) => {
+                format!("{finding}; writers refuse this server, so use it only for a mirror")
             }
+            Err(error) if error.is_denied() => self.remedy(right, &error),
             Err(error) => return Err(hollowcast::Error::from(error).into()),
         };
         self.add(right, Outcome::Missing, Some(remedy));
         Ok(None)
+    }
+
+    /// The way to get a right that was denied, with the answer of the server.
+    fn remedy(&self, right: &Right, error: &StoreError) -> String {
+        let answer = error.source().map(ToString::to_string).unwrap_or_default();
+        let remedy = match answer.contains("explicit deny") {
+            true => "change the policy that denies it".to_owned(),
+            false => key_permission(&answer).unwrap_or_else(|| right.remedy(&self.dataset)),
+        };
+        if self.dataset.url().starts_with("file:") { remedy } else { format!("{remedy} ({answer})") }
     }
 
     /// Appends the results of trials on another store.
@@ -103,8 +113,7 @@ impl Trials {
 }
 
 /// The remedy for a missing permission on an encryption key, which S3 names in its answer. The rights on a bucket do not include it.
-fn key_permission(error: &StoreError) -> Option<String> {
-    let answer = error.source()?.to_string();
+fn key_permission(answer: &str) -> Option<String> {
     let mut words = answer.split(|letter: char| !letter.is_ascii_alphabetic() && letter != ':');
     let permission = words.find(|word| word.starts_with("kms:"))?;
     Some(format!("grant {permission} on the key that encrypts the bucket"))
@@ -130,6 +139,7 @@ mod tests {
         for message in [
             "Access Denied",
             "User: arn:aws:iam::1:user/a is not authorized to perform: kms:GenerateDataKey on resource: arn:aws:kms:x",
+            "not authorized to perform: kms:Decrypt with an explicit deny in a service control policy",
         ] {
             let work = async { Err::<(), _>(denied(message)) };
             assert!(trials.attempt(&right::WRITE, work).await.unwrap().is_none());
@@ -141,6 +151,7 @@ mod tests {
             [
                 "missing: allow this user to write to /data/airports",
                 "missing: grant kms:GenerateDataKey on the key that encrypts the bucket",
+                "missing: change the policy that denies it",
             ]
         );
     }

@@ -1,5 +1,9 @@
 //! Stores on real servers, and the faults that these tests can cause.
 
+mod garage;
+mod host;
+mod minio;
+
 use std::time::{Duration, Instant};
 
 use hollowcast::store::conformance::conforms;
