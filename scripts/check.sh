@@ -76,6 +76,12 @@ suite_long() {
 
 suite_stores() {
     programs
+    if unshare --map-root-user --net true 2>/dev/null; then
+        step "logins to the clouds" env PYTHONPATH="$tools/cloud-sdks" python3 -B integration/logins/compare.py \
+            "$target/debug/hollowcast" "$(if is_short; then echo SSO; fi)"
+    else
+        echo "== logins to the clouds: skipped, because they need a network namespace (unshare --map-root-user --net)"
+    fi
     trial "stores and buses" "_conforms copied_to_garage the_bus_is_killed answers_are_lost" \
         --test stores --test buses --test bus --test away --test faults --test fleet
 }
@@ -204,10 +210,10 @@ scripts_pass_their_linters() {
         tests/released/*.sh bindings/corpus/{.,accessors}/*.sh integration/cluster/*.sh helm/hollowcast/files/*.sh || return
     "$tools/actionlint/actionlint" -shellcheck "$tools/shellcheck/shellcheck" || return
     local python=(env "PYTHONPATH=$(realpath "$tools/pytest")" python3 -B -m)
-    "${python[@]}" ruff check --quiet --no-cache scripts tests/released helm bindings/corpus examples/languages benches/rivals integration/{cluster,servers} || return
+    "${python[@]}" ruff check --quiet --no-cache scripts tests/released helm bindings/corpus examples/languages benches/rivals integration/{cluster,logins,servers} || return
     (cd tests/released && "${python[@]}" mypy --strict --cache-dir /dev/null ./*.py rust/*.py) || return
     MYPYPATH=bindings/python "${python[@]}" mypy --strict --follow-imports silent --cache-dir /dev/null examples/languages/follow.py || return
-    "${python[@]}" mypy --strict --follow-imports silent --cache-dir /dev/null scripts/*.py scripts/dist/*.py benches/rivals/*.py integration/servers/releases/*.py || return
+    "${python[@]}" mypy --strict --follow-imports silent --cache-dir /dev/null scripts/*.py scripts/dist/*.py benches/rivals/*.py integration/{logins,servers/releases}/*.py || return
     (cd bindings/corpus && "${python[@]}" mypy --strict --cache-dir /dev/null ./*.py)
 }
 

@@ -204,6 +204,9 @@ install garage 2.2.0 micromamba "install micromamba" garage_install 2.2.0 & inst
 from_npm axe "chromedriver npm" "install Chromium with its driver, and Node.js 20 or newer" & installs+=($!)
 install kubernetes-validate kubernetes-validate==1.37.0 pip3 "install Python 3.10 or newer, and pip" pip_install kubernetes-validate==1.37.0 & installs+=($!)
 install openapi-generator openapi-generator-cli:7.27.0 "mvn pip3" "install Java 17 or newer, Maven, Python 3.10 or newer, and pip" generator_install & installs+=($!)
+# The clouds' own libraries, with which integration/logins compares identities.
+cloud_sdks="boto3==1.45.9 botocore==1.45.9 google-auth==2.63.7 requests==2.34.2"
+install cloud-sdks "$cloud_sdks" pip3 "install Python 3.10 or newer, and pip" pip_install "$cloud_sdks" & installs+=($!)
 # Real datasets for random filters.
 install pycountry pycountry==26.2.16 pip3 "install Python 3.10 or newer, and pip" pip_install pycountry==26.2.16 & installs+=($!)
 from_npm emojibase npm "install Node.js 20 or newer" & installs+=($!)

@@ -38,6 +38,7 @@ pub mod faulty;
 mod fitness;
 mod foreign;
 mod local;
+mod login;
 mod mirrored;
 mod name;
 mod objects;
@@ -105,6 +106,7 @@ pub struct Store {
     /// The same, but different for any two stores.
     identity: Arc<str>,
     client: Arc<dyn ObjectStore>,
+    credential_source: Option<Arc<str>>,
     /// Path in the client below which the datasets lie.
     prefix: Path,
     is_local: bool,
@@ -127,7 +129,8 @@ impl Store {
     ///
     /// Region, endpoint and credentials come from the usual variables of each cloud. `options` prevail over them, for example
     /// `[("region", "eu-central-1")]`, or `[("endpoint", "http://127.0.0.1:9000")]` for another server with the same protocol. They have the names that
-    /// [`object_store`] gives them. A folder has none, and a web server only `bearer_token_file`. Nothing is read or created yet.
+    /// [`object_store`] gives them; S3 also has `profile`, and Azure `connection_string`.
+    /// A folder has none, and a web server only `bearer_token_file`. No request is sent yet.
     ///
     /// # Errors
     /// `Invalid` if `url` names no store, if the store does not know an option, or if the crate was built without the feature for it.
@@ -153,6 +156,7 @@ impl Store {
             identity: join(&bucket.identity, &prefix).into(),
             is_known: bucket.is_own,
             fitness: Fitness::of_bucket(&bucket.identity),
+            credential_source: Some(bucket.credential_source.into()),
             is_used_by_pod: variable("KUBERNETES_SERVICE_HOST").is_some(),
             write_interval: cloud.write_interval(),
             prefix,
@@ -181,6 +185,7 @@ impl Store {
             identity: Arc::clone(&url),
             url,
             client,
+            credential_source: None,
             prefix: Path::default(),
             is_local: false,
             is_web: false,
@@ -197,6 +202,13 @@ impl Store {
     #[must_use]
     pub fn url(&self) -> &str {
         &self.url
+    }
+
+    /// Describes where the credentials for a cloud come from, without any secret.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn credential_source(&self) -> Option<&str> {
+        self.credential_source.as_deref()
     }
 
     /// The client that sends the requests.

@@ -11,7 +11,7 @@ use crate::exit::Usage;
 use crate::progress;
 
 /// These libraries report routine work, or repeat errors that their callers report once.
-const QUIET: &str = "async_nats=off,openraft=off,fjall=warn,lsm_tree=warn,pg_walstream=error";
+const QUIET: &str = "async_nats=off,aws_=off,openraft=off,fjall=warn,lsm_tree=warn,pg_walstream=error";
 
 /// Starts the log of a command. `origin` is the option or variable that `filter` comes from, for the error message.
 pub fn init(origin: &str, filter: &str) -> Result<(), Usage> {

@@ -2,18 +2,22 @@
 
 #[cfg(feature = "azure")]
 mod azure;
-#[cfg(feature = "s3")]
-mod ca_bundle;
 #[cfg(any(feature = "s3", feature = "gcs", feature = "azure"))]
 mod connector;
 #[cfg(feature = "gcs")]
 mod gcs;
+#[cfg(any(feature = "s3", feature = "gcs"))]
+mod login_client;
 #[cfg(any(feature = "s3", feature = "gcs", feature = "azure"))]
 mod options;
 #[cfg(feature = "s3")]
 mod region;
+#[cfg(any(feature = "s3", feature = "gcs"))]
+mod renewing;
 #[cfg(feature = "s3")]
 mod s3;
+#[cfg(any(feature = "s3", feature = "gcs", feature = "azure"))]
+mod settings;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -39,6 +43,8 @@ pub(super) struct Bucket {
     pub(super) is_own: bool,
     /// Differs between any two buckets, also between those of one name on two servers or in two accounts.
     pub(super) identity: String,
+    /// Where its credentials come from.
+    pub(super) credential_source: String,
 }
 
 #[cfg(any(feature = "s3", feature = "gcs", feature = "azure"))]
@@ -49,13 +55,10 @@ impl Bucket {
         endpoint: Option<&str>,
         own_address: &str,
         client: impl ObjectStore,
-    ) -> Result<Self, StoreError> {
-        let address = endpoint.unwrap_or(own_address).trim_end_matches('/');
-        if !address.starts_with("http://") && !address.starts_with("https://") {
-            return Err(StoreError::url(address, "an endpoint begins with http:// or https://"));
-        }
-        let identity = format!("{address}/{name}");
-        Ok(Self { client: Arc::new(client), is_own: endpoint.is_none(), identity })
+        credential_source: String,
+    ) -> Self {
+        let identity = format!("{}/{name}", endpoint.unwrap_or(own_address).trim_end_matches('/'));
+        Self { client: Arc::new(client), is_own: endpoint.is_none(), identity, credential_source }
     }
 }
 

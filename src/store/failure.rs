@@ -3,6 +3,7 @@
 use std::io;
 
 use super::answer::{Answer, text_of};
+use super::login::LoginError;
 
 /// The kinds of errors of a store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -134,6 +135,9 @@ impl Failure {
     #[must_use]
     pub fn of(error: &object_store::Error) -> Self {
         use object_store::Error as E;
+        if let Some(login) = LoginError::of(error) {
+            return login.failure;
+        }
         // A create can fail with any code if the object exists.
         if let E::AlreadyExists { .. } = error {
             return Self::Exists;
@@ -250,18 +254,20 @@ fn no_credentials(error: &object_store::Error) -> Option<Failure> {
         return None;
     }
     let object_store::Error::Generic { store, .. } = error else { return None };
-    Some(Failure::NoCredentials(match *store {
-        "S3" => {
-            "there are no credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, for a profile with `aws configure \
-             export-credentials --format env`"
-        }
+    Some(Failure::NoCredentials(how_to_log_in(store)))
+}
+
+/// The remedy for a machine without credentials. `store` is the name that `object_store` gives the cloud.
+pub(super) fn how_to_log_in(store: &str) -> &'static str {
+    match store {
+        "S3" => "there are no credentials; set AWS_PROFILE, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
         "GCS" => {
             "there are no credentials; run `gcloud auth application-default login` or set GOOGLE_APPLICATION_CREDENTIALS"
         }
         _ => {
             "there are no credentials; set AZURE_STORAGE_ACCOUNT_KEY, or the option use_azure_cli=true after `az login`"
         }
-    }))
+    }
 }
 
 fn io_kind(error: &object_store::Error) -> Option<io::ErrorKind> {

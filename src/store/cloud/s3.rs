@@ -1,47 +1,144 @@
 //! Amazon S3 and compatible servers.
 
-use object_store::ClientConfigKey as Client;
-use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey as Key};
+mod login;
+mod profiles;
+mod sdk;
+mod source;
 
+use std::sync::Arc;
+
+use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey as Key, AwsCredentialProvider};
+use object_store::{Certificate, ClientConfigKey as Client, ClientOptions, StaticCredentialProvider};
+
+use self::login::{AwsLogin, credential};
+use self::profiles::{Profile, Profiles};
+use self::source::Source;
 use super::Bucket;
-use super::ca_bundle::CaBundle;
-use super::options::{Usual, once, refused};
+use super::connector::Connector;
+use super::login_client::LoginClient;
+use super::options::{ANONYMOUS, Usual, once, refused};
+use super::renewing::Renewing;
+use super::settings::{Setting, Settings, keep_one_source, variables};
 use crate::store::error::StoreError;
+use crate::store::login::LoginError;
 
 const USUAL: Usual = Usual {
     cloud: "Amazon S3",
-    advice: "use region, endpoint, access_key_id, secret_access_key, session_token, virtual_hosted_style_request, \
-              server_side_encryption, sse_kms_key_id, proxy_url",
+    advice: "use region, endpoint, profile, access_key_id, secret_access_key, session_token, ca_bundle, \
+              virtual_hosted_style_request, server_side_encryption, sse_kms_key_id, proxy_url",
 };
+const KEYS: [Key; 3] = [Key::AccessKeyId, Key::SecretAccessKey, Key::Token];
 
-/// The bucket called `name`. Credentials come from the variables `AWS_*`, which include the web identity of a Kubernetes service account, or
-/// from the metadata of the machine.
+/// The bucket called `name`. Options override the variables `AWS_*`, and these override the profile.
 pub(super) fn open(name: &str, options: &[(&str, &str)]) -> Result<Bucket, StoreError> {
-    // Objects are deleted one by one, and not every server or policy allows the request for several.
-    configure(AmazonS3Builder::from_env().with_disable_bulk_delete(true), name, options)
+    let mut settings = variables("AWS_");
+    // `object_store` would also take `AWS_TOKEN`, which no tool of AWS sets.
+    settings.remove(&Key::Token);
+    let token = ["AWS_SESSION_TOKEN", "AWS_SECURITY_TOKEN"].into_iter().find_map(Setting::variable);
+    settings.extend(token.map(|token| (Key::Token, token)));
+    let mut named = ["AWS_DEFAULT_PROFILE", "AWS_PROFILE"].into_iter().find_map(Setting::variable);
+    let mut ca_bundle = None;
+    let is_fixed = |key: &Key| matches!(key, Key::Bucket | Key::Client(Client::Timeout));
+    for (option, value) in options {
+        let setting = Setting::option(option, value);
+        match option.to_ascii_lowercase().trim_start_matches("aws_") {
+            "profile" => named = Some(setting),
+            "ca_bundle" => ca_bundle = Some(setting),
+            // It precedes `Endpoint`, so that the environment cannot prevail over an option.
+            "endpoint" | "endpoint_url" => _ = settings.insert(Key::S3Endpoint, setting),
+            _ => _ = settings.insert(USUAL.parse(option, is_fixed)?, setting),
+        }
+    }
+    keep_one_source(&mut settings, &KEYS);
+    connect(name, &mut settings, named, ca_bundle).map_err(|source| refused("s3", name, &settings, source))
 }
 
-fn configure(
-    mut builder: AmazonS3Builder,
+/// `named` is the option or variable that selects a profile.
+fn connect(
     name: &str,
-    options: &[(&str, &str)],
-) -> Result<Bucket, StoreError> {
-    for (option, value) in options {
-        let is_fixed = |key: &Key| matches!(key, Key::Bucket | Key::Client(Client::Timeout));
-        let key = match USUAL.parse(option, is_fixed)? {
-            // It precedes `Endpoint`, so that the environment cannot prevail over an option.
-            Key::Endpoint => Key::S3Endpoint,
-            key => key,
+    settings: &mut Settings<Key>,
+    named: Option<Setting>,
+    ca_bundle: Option<Setting>,
+) -> object_store::Result<Bucket> {
+    let is_anonymous = settings.get(&Key::SkipSignature).is_some_and(Setting::is_true);
+    let has_keys = !is_anonymous && Source::given_keys(settings, named.as_ref())?.is_some();
+    let files = match Profiles::read_for(named.as_ref()) {
+        Err(error) if (is_anonymous || has_keys) && named.as_ref().is_none_or(|named| !named.is_option) => {
+            tracing::warn!("no AWS profile is used: {error}");
+            Profiles::default()
+        }
+        files => files?,
+    };
+    let profile = Profile::selected(&files, named.as_ref());
+    let region = settings.remove(&Key::Region).or_else(|| settings.remove(&Key::DefaultRegion));
+    if let Some(region) = region.or_else(|| profile.get("region")) {
+        region.word()?;
+        settings.insert(Key::Region, region);
+    }
+    let endpoint = settings
+        .remove(&Key::S3Endpoint)
+        .or(settings.remove(&Key::Endpoint))
+        .or_else(|| profile.endpoint("s3"));
+    let endpoint = endpoint.as_ref().map(Setting::endpoint).transpose()?;
+    let options = client_options(settings, ca_bundle.or_else(|| profile.get_or_variable("ca_bundle")))?;
+
+    // Objects are deleted one by one, and not every server or policy allows the request for several.
+    let mut builder =
+        AmazonS3Builder::new().with_disable_bulk_delete(true).with_client_options(options.clone());
+    for (key, setting) in settings.iter().filter(|(key, _)| !KEYS.contains(key)) {
+        builder = builder.with_config(*key, &setting.value);
+    }
+    if let Some(endpoint) = endpoint {
+        builder = builder.with_endpoint(endpoint);
+        if endpoint.starts_with("http://") {
+            builder = builder.with_allow_http(true);
+        }
+    }
+    let mut source = ANONYMOUS.to_owned();
+    if !is_anonymous {
+        let chosen = Source::choose(settings, profile, named.as_ref())?;
+        source = chosen.to_string();
+        if let Some(named) = &named
+            && !has_keys
+            && Source::of_profile(settings, profile, 0)
+                .is_ok_and(|own| own.is_some_and(|own| own.to_string() != source))
+        {
+            tracing::warn!(
+                "{source} takes precedence over {}; to use the profile, pass the option profile",
+                named.origin
+            );
+        }
+        let provider: AwsCredentialProvider = match chosen {
+            Source::Keys { keys, .. } if has_keys => {
+                Arc::new(StaticCredentialProvider::new(credential(&keys)?))
+            }
+            _ => {
+                let (settings, client) = (settings.clone(), LoginClient::new(options));
+                let metadata = client.for_metadata();
+                Renewing::new(
+                    AwsLogin { settings, named, source: source.clone(), files, client, metadata },
+                    &source,
+                )
+            }
         };
-        builder = builder.with_config(key, *value);
+        builder = builder.with_credentials(provider);
     }
-    let endpoint = [Key::S3Endpoint, Key::Endpoint].iter().find_map(|key| builder.get_config_value(key));
-    if endpoint.as_ref().is_some_and(|endpoint| endpoint.starts_with("http://")) {
-        builder = builder.with_allow_http(true);
+    let client = super::region::build(builder.with_bucket_name(name).with_retry(once()), Connector)?;
+    Ok(Bucket::new(name, endpoint, "https://s3.amazonaws.com", client, source))
+}
+
+/// The options of all HTTP clients: for the store, and for the services that issue credentials.
+fn client_options(settings: &Settings<Key>, ca_bundle: Option<Setting>) -> Result<ClientOptions, LoginError> {
+    let options = settings.iter().fold(ClientOptions::new(), |options, (key, setting)| match key {
+        Key::Client(key) => options.with_config(*key, &setting.value),
+        _ => options,
+    });
+    let Some(file) = ca_bundle.filter(|file| !file.value.is_empty()) else { return Ok(options) };
+    let certificates = Certificate::from_pem_bundle(file.read()?.as_bytes()).unwrap_or_default();
+    if certificates.is_empty() {
+        return Err(
+            file.error(&format!("names {}, which has no valid certificate in PEM format", file.value))
+        );
     }
-    let builder = builder.with_bucket_name(name).with_retry(once());
-    let client = CaBundle::read("AWS_CA_BUNDLE", std::env::var("AWS_CA_BUNDLE").ok().as_deref())
-        .and_then(|connector| super::region::build(builder, connector))
-        .map_err(|source| refused("s3", name, source))?;
-    Bucket::new(name, endpoint.as_deref(), "https://s3.amazonaws.com", client)
+    Ok(certificates.into_iter().fold(options, ClientOptions::with_root_certificate))
 }

@@ -88,7 +88,7 @@ fn an_endpoint_without_its_protocol_is_refused() {
 fn invalid_values_are_refused_before_any_request() {
     let error =
         Cloud::S3.open("b", &options(0, &[("skip_signature", "perhaps")])).expect_err("not a boolean");
-    assert!(error.to_string().contains("perhaps"), "{error}");
+    assert!(error.to_string().contains("the option skip_signature"), "{error}");
     let error = Cloud::Azure.open("b", &[]).expect_err("no account");
     assert!(error.to_string().contains("AZURE_STORAGE_ACCOUNT_NAME"), "{error}");
 }

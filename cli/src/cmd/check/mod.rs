@@ -21,7 +21,8 @@ use crate::output::{message, print, print_json, print_table};
 
 /// Try each right that a dataset needs on its store and bus
 ///
-/// Prints a line for each right: granted, or missing with the permission to grant. Also shows how long requests and announcements take. Works before
+/// Prints a line for each right: granted, or missing with the permission to grant. Also shows where the credentials come from,
+/// and how long requests and announcements take. Works before
 /// the first publication and at any time after it: the objects that it writes are in a folder of their own, and are deleted at the end. With --bus, the
 /// last announcement is repeated.
 #[derive(Args, Debug)]
@@ -87,9 +88,11 @@ impl Check {
 
 fn print_results(trials: &Trials, is_json: bool) -> Result<()> {
     let (request, announcement) = (trials.request.map(milliseconds), trials.announcement.map(milliseconds));
+    let credentials = trials.dataset.store().credential_source();
     if is_json {
         return print_json(&json!({
             "dataset": trials.dataset.url(),
+            "credentials": credentials,
             "rights": trials.results(),
             "request_ms": request,
             "announcement_ms": announcement,
@@ -98,6 +101,9 @@ fn print_results(trials: &Trials, is_json: bool) -> Result<()> {
     let rows = trials.rows();
     if !rows.is_empty() {
         print_table(&["RIGHT", "NEEDED BY", "RESULT"], &[], rows)?;
+    }
+    if let Some(source) = credentials {
+        print(format!("credentials: {source}\n").as_bytes())?;
     }
     for (subject, time) in [("a request", request), ("an announcement", announcement)] {
         if let Some(time) = time {

@@ -1,0 +1,222 @@
+//! Gets AWS credentials from their [`Source`].
+
+use std::time::{Duration, SystemTime};
+
+use async_trait::async_trait;
+use aws_config::credential_process::CredentialProcessProvider;
+use aws_config::provider_config::ProviderConfig;
+use aws_config::retry::RetryConfig;
+use aws_config::{BehaviorVersion, Region};
+use aws_credential_types::Credentials;
+use aws_credential_types::provider::{ProvideCredentials, SharedCredentialsProvider};
+use aws_smithy_types::date_time::{DateTime, Format};
+use futures::future::BoxFuture;
+use object_store::aws::{AmazonS3ConfigKey as Key, AwsCredential};
+
+use super::profiles::{Profile, Profiles};
+use super::sdk::{check_sso_variables, http_client, login_error};
+use super::source::Source;
+use crate::store::Failure;
+use crate::store::cloud::login_client::{LoginClient, RequestError, member};
+use crate::store::cloud::renewing::{Lifetime, Login};
+use crate::store::cloud::settings::{Setting, Settings};
+use crate::store::failure::how_to_log_in;
+use crate::store::login::LoginError;
+
+/// How often keys in a file are read again.
+const RELOAD_FILE: Duration = Duration::from_secs(1);
+/// How often a `credential_process` is run again if it states no expiry.
+const RELOAD_PROCESS: Duration = Duration::from_secs(900);
+
+/// The login of one store.
+pub(super) struct AwsLogin {
+    pub(super) settings: Settings<Key>,
+    /// The option or variable that selects a profile.
+    pub(super) named: Option<Setting>,
+    /// Describes the source that was chosen when the store was opened.
+    pub(super) source: String,
+    /// The files at that time.
+    pub(super) files: Profiles,
+    pub(super) client: LoginClient,
+    pub(super) metadata: LoginClient,
+}
+
+#[async_trait]
+impl Login for AwsLogin {
+    type Credential = AwsCredential;
+
+    async fn log_in(&self) -> Result<(AwsCredential, Lifetime), LoginError> {
+        let files = Profiles::read_for(self.named.as_ref());
+        let choose = |files| {
+            Source::choose(&self.settings, Profile::selected(files, self.named.as_ref()), self.named.as_ref())
+        };
+        // Rotated keys are picked up, but a file that appears or is half written must not lead to another source.
+        let current = files.as_ref().ok().and_then(|files| choose(files).ok());
+        let source = match current.filter(|source| source.to_string() == self.source) {
+            Some(source) => source,
+            None => match choose(&self.files)? {
+                Source::Keys { .. } => {
+                    return Err(LoginError::transient(
+                        "its keys are missing; restore them, or restart".to_owned(),
+                    ));
+                }
+                first => first,
+            },
+        };
+        let reload_after = if matches!(source, Source::Keys { .. }) { RELOAD_FILE } else { RELOAD_PROCESS };
+        let keys = self.fetch(source).await?;
+        let lifetime = keys.expiry().map_or(Lifetime::Unknown { reload_after }, Lifetime::Until);
+        Ok((credential(&keys)?, lifetime))
+    }
+}
+
+impl AwsLogin {
+    fn profile(&self) -> Profile<'_> {
+        Profile::selected(&self.files, self.named.as_ref())
+    }
+
+    fn fetch(&self, source: Source) -> BoxFuture<'_, Result<Credentials, LoginError>> {
+        Box::pin(async move {
+            match source {
+                Source::Keys { keys, .. } => Ok(keys),
+                Source::WebIdentity { role, token_file } => {
+                    let request = self
+                        .sts(None)?
+                        .assume_role_with_web_identity()
+                        .web_identity_token(token_file.read()?);
+                    let request = request.role_arn(role.arn.value).role_session_name(role.session_name);
+                    of_sts(
+                        Box::pin(request.set_duration_seconds(role.seconds).send())
+                            .await
+                            .map_err(login_error)?
+                            .credentials,
+                    )
+                }
+                Source::AssumedRole { role, source } => {
+                    let keys = self.fetch(*source).await?;
+                    let request = self.sts(Some(keys))?.assume_role().set_external_id(role.external_id);
+                    let request = request.role_arn(role.arn.value).role_session_name(role.session_name);
+                    of_sts(
+                        Box::pin(request.set_duration_seconds(role.seconds).send())
+                            .await
+                            .map_err(login_error)?
+                            .credentials,
+                    )
+                }
+                Source::Sso { provider, profile } => {
+                    check_sso_variables()?;
+                    let config = ProviderConfig::without_region()
+                        .with_http_client(http_client(&self.client, self.profile()));
+                    let provider =
+                        provider.configure(&config.with_retry_config(RetryConfig::disabled())).build();
+                    provider.provide_credentials().await.map_err(|error| match login_error(error) {
+                        error if error.failure == Failure::Transient => error,
+                        error => LoginError {
+                            reason: format!("{error}; run `aws sso login --profile {profile}`"),
+                            ..error
+                        },
+                    })
+                }
+                Source::Process(command) => CredentialProcessProvider::new(command.value)
+                    .provide_credentials()
+                    .await
+                    .map_err(login_error),
+                Source::Container(url) => self.of_container(&url).await,
+                Source::Instance => self.of_instance().await,
+            }
+        })
+    }
+
+    fn sts(&self, keys: Option<Credentials>) -> Result<aws_sdk_sts::Client, LoginError> {
+        let region = self.settings.get(&Key::Region).map_or("us-east-1", |region| &region.value);
+        let endpoint =
+            self.settings.get(&Key::StsEndpoint).cloned().or_else(|| self.profile().endpoint("sts"));
+        let mut config = aws_sdk_sts::Config::builder()
+            .behavior_version(BehaviorVersion::latest())
+            .region(Region::new(region.to_owned()))
+            .retry_config(RetryConfig::disabled())
+            .stalled_stream_protection(aws_sdk_sts::config::StalledStreamProtectionConfig::disabled())
+            .http_client(http_client(&self.client, self.profile()));
+        config.set_endpoint_url(endpoint.as_ref().map(Setting::endpoint).transpose()?.map(str::to_owned));
+        config.set_credentials_provider(keys.map(SharedCredentialsProvider::new));
+        Ok(aws_sdk_sts::Client::from_conf(config.build()))
+    }
+
+    /// The SDK's provider cannot take options, and logs a token that ends in a line break.
+    async fn of_container(&self, url: &Setting) -> Result<Credentials, LoginError> {
+        let token =
+            self.settings.get(&Key::ContainerAuthorizationTokenFile).map(Setting::read).transpose()?;
+        let token = token.or_else(|| Some(Setting::variable("AWS_CONTAINER_AUTHORIZATION_TOKEN")?.value));
+        let header = token.as_deref().map(|token| ("authorization", token));
+        of_json(&self.metadata.send("GET", url.word()?, header.as_slice(), Vec::new()).await?)
+    }
+
+    /// The SDK's provider lacks version 1 of the service, to which boto3 falls back.
+    async fn of_instance(&self) -> Result<Credentials, LoginError> {
+        let profile = self.profile();
+        if let Some(switch) = Setting::variable("AWS_EC2_METADATA_DISABLED").filter(Setting::is_true) {
+            return Err(LoginError {
+                failure: Failure::Refused(how_to_log_in("S3")),
+                ..switch.error("is set")
+            });
+        }
+        let endpoint = self.settings.get(&Key::MetadataEndpoint).cloned();
+        let endpoint = endpoint.or_else(|| profile.get_or_variable("ec2_metadata_service_endpoint"));
+        let endpoint = match (&endpoint, profile.get_or_variable("ec2_metadata_service_endpoint_mode")) {
+            (Some(endpoint), _) => endpoint.endpoint()?.trim_end_matches('/'),
+            (None, Some(mode)) if mode.value.eq_ignore_ascii_case("ipv6") => "http://[fd00:ec2::254]",
+            (None, _) => "http://169.254.169.254",
+        };
+        let allows_v1 = self
+            .settings
+            .get(&Key::ImdsV1Fallback)
+            .map_or(!profile.is_on("ec2_metadata_v1_disabled"), Setting::is_true);
+        let missing = |error: RequestError| error.without_credentials(how_to_log_in("S3"));
+        let lifetime = [("x-aws-ec2-metadata-token-ttl-seconds", "600")];
+        let token = match self
+            .metadata
+            .send("PUT", &format!("{endpoint}/latest/api/token"), &lifetime, Vec::new())
+            .await
+        {
+            Err(error) if allows_v1 && matches!(error.status, Some(403..=405)) => None,
+            token => Some(token.map_err(missing)?),
+        };
+        let header = token.as_deref().map(|token| ("x-aws-ec2-metadata-token", token));
+        let url = format!("{endpoint}/latest/meta-data/iam/security-credentials/");
+        let role = self.metadata.send("GET", &url, header.as_slice(), Vec::new()).await.map_err(missing)?;
+        of_json(
+            &self
+                .metadata
+                .send("GET", &(url + role.trim()), header.as_slice(), Vec::new())
+                .await
+                .map_err(missing)?,
+        )
+    }
+}
+
+/// Converts keys for `object_store`.
+pub(super) fn credential(keys: &Credentials) -> Result<AwsCredential, LoginError> {
+    let word = |name, value| Setting::new(name, value).word().map(str::to_owned);
+    let token = keys.session_token().filter(|token| !token.is_empty());
+    Ok(AwsCredential {
+        key_id: word("the access key", keys.access_key_id())?,
+        secret_key: keys.secret_access_key().to_owned(),
+        token: token.map(|token| word("the session token", token)).transpose()?,
+    })
+}
+
+fn of_sts(keys: Option<aws_sdk_sts::types::Credentials>) -> Result<Credentials, LoginError> {
+    let keys = keys
+        .ok_or_else(|| LoginError::new("the answer of STS has no credentials; check AWS_ENDPOINT_URL_STS"))?;
+    let expiry = SystemTime::try_from(keys.expiration).ok();
+    Ok(Credentials::new(keys.access_key_id, keys.secret_access_key, Some(keys.session_token), expiry, "STS"))
+}
+
+fn of_json(body: &str) -> Result<Credentials, LoginError> {
+    let json = serde_json::from_str(body).unwrap_or_default();
+    // Metadata services sometimes send an incomplete answer with the status 200.
+    let get = |name| member(&json, name).map_err(|error| LoginError::transient(error.reason));
+    let (id, secret, token) = (get("AccessKeyId")?, get("SecretAccessKey")?, get("Token").ok());
+    let expiry = DateTime::from_str(get("Expiration")?, Format::DateTimeWithOffset).map_err(login_error)?;
+    Ok(Credentials::new(id, secret, token.map(str::to_owned), expiry.try_into().ok(), "metadata"))
+}
