@@ -103,7 +103,7 @@ test-readers: ## Compare the readers for Go, Java and Node.js with export in SEE
 	SEEDS=$(or $(SEEDS),50) HOLLOWCAST_SOAK=$(SOAK) scripts/readers.sh
 
 .PHONY: test-reference-files
-test-reference-files: ## Publish real reference files from Debian and PyPI unedited, and compare records and lookups with a script; HOLLOWCAST_PROGRAM may name a built program
+test-reference-files: ## Publish real reference files from Debian, PyPI and npm unedited, and compare records and lookups with a script; HOLLOWCAST_PROGRAM may name a built program
 	$(if $(HOLLOWCAST_PROGRAM),,cargo build --locked -p hollowcast-cli --bin hollowcast --no-default-features --features services)
 	python3 scripts/reference_files.py $(or $(HOLLOWCAST_PROGRAM),$(or $(CARGO_TARGET_DIR),target)/debug/hollowcast)
 	python3 scripts/reference_addresses.py $(or $(HOLLOWCAST_PROGRAM),$(or $(CARGO_TARGET_DIR),target)/debug/hollowcast)

@@ -1,6 +1,7 @@
 """Publishes reference files as their packages ship them, and compares the records with what Python reads.
 
-Usage: reference_files.py PROGRAM. Needs apt-get with its lists of packages, dpkg-deb and pip. Nothing is installed.
+Usage: reference_files.py PROGRAM. Needs apt-get with its lists of packages, dpkg-deb, pip, npm and tar.
+Nothing is installed.
 """
 
 import csv
@@ -19,7 +20,7 @@ from pathlib import Path
 
 Record = dict[str, object]
 
-DEBIAN = ["tor-geoipdb", "ieee-data", "publicsuffix", "tzdata"]
+DEBIAN = ["tor-geoipdb", "ieee-data", "publicsuffix", "tzdata", "iso-codes"]
 MONTHS = "January February March April May June July August September October November December"
 PAGE = Path(__file__).parent.parent / "docs" / "tables.md"
 
@@ -72,6 +73,8 @@ READERS: dict[str, Callable[[Path], Iterable[Record]]] = {
     "zone1970.tab": zones,
     "eurofxref-hist.zip": history,
     "eurofxref.csv": lambda path: rates(path.read_text("utf-8"), iso_date),
+    "iso_3166-1.json": lambda path: json.loads(path.read_bytes())["3166-1"],
+    "db.json": lambda path: [{"name": name} | rest for name, rest in json.loads(path.read_bytes()).items()],
 }
 
 
@@ -86,6 +89,10 @@ def unpack_packages(folder: Path) -> None:
         print(wheel.name)
         with zipfile.ZipFile(wheel) as archive:
             archive.extractall(folder)
+    media = folder / "mime-db"
+    media.mkdir()
+    subprocess.run(["npm", "pack", "--silent", "mime-db"], cwd=media, check=True)
+    subprocess.run(["tar", "--strip-components=1", "-xzf", *media.glob("*.tgz")], cwd=media, check=True)
 
 
 def commands() -> list[list[str]]:
@@ -96,7 +103,8 @@ def commands() -> list[list[str]]:
 
 
 def comparable(record: Record) -> frozenset[tuple[str, object]]:
-    return frozenset((name, value) for name, value in record.items() if value is not None)
+    present = ((name, value) for name, value in record.items() if value is not None)
+    return frozenset((name, tuple(value) if isinstance(value, list) else value) for name, value in present)
 
 
 def check(program: Path, folder: Path, arguments: list[str]) -> bool:

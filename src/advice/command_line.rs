@@ -19,8 +19,7 @@ pub fn command_line(advice: &Advice) -> String {
         Advice::ChooseType => "pass --type or TYPE=FILE".into(),
         Advice::ColumnType { column, to } => format!("pass --column {}", argument(&format!("{column}={to}"))),
         Advice::ColumnAsText(column) => format!("pass --column {column}=Text"),
-        Advice::Comment(prefix) if prefix.starts_with('-') => format!("pass --comment={}", argument(prefix)),
-        Advice::Comment(prefix) => format!("pass --comment {}", argument(prefix)),
+        Advice::Comment(prefix) => pass("--comment", prefix),
         Advice::DecimalComma => "pass --decimal-comma".into(),
         Advice::Delimiter => "pass --delimiter".into(),
         Advice::DropType(name) => format!("pass --drop-type {name}"),
@@ -33,6 +32,10 @@ pub fn command_line(advice: &Advice) -> String {
         Advice::ExportAndWiden(column) => {
             format!("export the records, and publish them with --column {column}=Float64 --widen")
         }
+        Advice::InlineComments => "pass --inline-comments".into(),
+        Advice::JsonNull(word) => pass("--json-null", word),
+        Advice::KeepHiddenDates => "pass --keep-hidden-dates".into(),
+        Advice::MaskHostBits => "pass --mask-host-bits".into(),
         Advice::MergeOrAllowMissing => {
             "pass --merge instead of --upsert to keep the stored values, or --allow-missing to store null"
                 .into()
@@ -44,11 +47,14 @@ pub fn command_line(advice: &Advice) -> String {
         Advice::NoKey => "pass --no-key".into(),
         Advice::NoQuotes => "pass --no-quotes".into(),
         Advice::Null => "name it with --null".into(),
-        Advice::NullWord(word) if word.starts_with('-') => format!("pass --null={}", argument(word)),
-        Advice::NullWord(word) => format!("pass --null {}", argument(word)),
+        Advice::NullWord(word) => pass("--null", word),
+        Advice::Omit(column) => pass("--omit", column),
         Advice::Parts(count) => format!("pass --parts {count}"),
         Advice::PublishHeldBack => "publish with `--hold-back`".into(),
         Advice::PublishWithPlan => "run `hollowcast publish --plan`".into(),
+        Advice::QuotedEscapes => "pass --quoted-escapes".into(),
+        Advice::Records(path) => pass("--records", path),
+        Advice::RecordsKey(field) => pass("--records-key", field),
         Advice::Repair { above } => format!(
             "find the last good entry with `hollowcast log URL`, and repair the log with `hollowcast sign URL --from ENTRY{}`",
             above.map_or_else(String::new, |above| format!(" --above {above}"))
@@ -60,6 +66,7 @@ pub fn command_line(advice: &Advice) -> String {
         Advice::SigningKey => "pass --signing-key or set HOLLOWCAST_SIGNING_KEY".into(),
         Advice::SkipFooter(lines) => format!("pass --skip-footer {lines}"),
         Advice::SkipLines(lines) => format!("pass --skip-lines {lines}"),
+        Advice::Thousands => "pass --thousands".into(),
         Advice::TrustFile => "pass --trust or set HOLLOWCAST_TRUST".into(),
         Advice::UnpinNow => "run `hollowcast unpin --now`".into(),
         Advice::UnpinWithPlan => "run `hollowcast unpin --plan`".into(),
@@ -69,6 +76,11 @@ pub fn command_line(advice: &Advice) -> String {
         ),
         Advice::Term(term) => name(term),
     }
+}
+
+/// Advises a flag with a value, which must not look like another flag.
+fn pass(flag: &str, value: &str) -> String {
+    format!("pass {flag}{}{}", if value.starts_with('-') { '=' } else { ' ' }, argument(value))
 }
 
 /// Quotes a value if a shell needs that.

@@ -84,6 +84,14 @@ pub enum Advice {
     Escapes,
     /// Export the records, and publish them with floats in this column.
     ExportAndWiden(String),
+    /// Remove the comments that follow a value.
+    InlineComments,
+    /// Declare that this value of JSON stands for null: `WORD`, or `COLUMN=WORD`.
+    JsonNull(String),
+    /// Keep the date of a cell that a sheet shows as a time.
+    KeepHiddenDates,
+    /// Clear the host bits of networks.
+    MaskHostBits,
     /// Merge records instead of replacing them, or allow records without all fields. The words state both purposes.
     MergeOrAllowMissing,
     /// Name the plan of the rollout that is to begin.
@@ -102,12 +110,20 @@ pub enum Advice {
     Null,
     /// Declare that this cell stands for null: `WORD`, or `COLUMN=WORD`.
     NullWord(String),
+    /// Leave this column out.
+    Omit(String),
     /// Publish with this number of parts.
     Parts(u32),
     /// Publish a version that consumers do not get yet.
     PublishHeldBack,
     /// Publish a version with the plan of a rollout.
     PublishWithPlan,
+    /// Decode backslash escapes only inside quotes.
+    QuotedEscapes,
+    /// Read the records at this path of a JSON document.
+    Records(String),
+    /// Store the keys of a JSON object of records in this field.
+    RecordsKey(String),
     /// Continue the log of a signed dataset from its last good entry.
     Repair {
         /// The highest entry that this host has accepted, if the log lacks it.
@@ -127,6 +143,8 @@ pub enum Advice {
     SkipFooter(u64),
     /// Skip this many lines above the header.
     SkipLines(u64),
+    /// Read numbers with thousands separators.
+    Thousands,
     /// Name the trust file.
     TrustFile,
     /// Release all consumers at once, whatever a rollout says.

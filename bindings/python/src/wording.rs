@@ -24,6 +24,8 @@ pub(crate) fn keywords(advice: &Advice) -> String {
             "pass drop_types={name:?} to replace this type, or accept_break=True to replace all types"
         ),
         Advice::Duplicates => "drop the others first, as `drop_duplicates` of pandas does".into(),
+        Advice::JsonNull(_) => "replace it with None".into(),
+        Advice::MaskHostBits => "convert them with `ipaddress.ip_network(text, strict=False)`".into(),
         Advice::MergeOrAllowMissing => {
             r#"pass mode="merge" instead of mode="upsert" to keep the stored values, or allow_missing=True to store null"#.into()
         }
@@ -31,8 +33,10 @@ pub(crate) fn keywords(advice: &Advice) -> String {
         Advice::NewColumn => "pass new_column=True".into(),
         Advice::NewType => "pass new_type=True".into(),
         Advice::NoKey => "pass no_key=True".into(),
+        Advice::Omit(column) => format!("drop the column {column:?}"),
         Advice::PublishHeldBack => "publish with `hold_back`".into(),
         Advice::PublishWithPlan => "publish with `plan`".into(),
+        Advice::Records(_) | Advice::RecordsKey(_) => "pass them as a list".into(),
         Advice::Schema => "pass `--schema` on the command line".into(),
         Advice::SigningKey => "pass `signing_key`".into(),
         Advice::TrustFile => "pass `trust`".into(),
@@ -47,11 +51,12 @@ pub(crate) fn keywords(advice: &Advice) -> String {
         // Only the command line adopts and repairs.
         Advice::Adopt | Advice::Repair { .. } => command_line(advice),
         // Python reads no workbooks.
-        Advice::AllowZeroFormulas => command_line(advice),
+        Advice::AllowZeroFormulas | Advice::KeepHiddenDates => command_line(advice),
         // Python reads no CSV, edits no single fields, and does not show an inferred schema.
         Advice::Delimiter | Advice::ExportAndWiden(_) | Advice::Null | Advice::ShowSchema => command_line(advice),
         Advice::Comment(_) | Advice::Escapes | Advice::Names | Advice::ShortRows | Advice::SkipFooter(_)
         | Advice::DecimalComma | Advice::Encoding(_) | Advice::NoQuotes
+        | Advice::InlineComments | Advice::QuotedEscapes | Advice::Thousands
         | Advice::NullWord(_) | Advice::Sheet | Advice::SkipLines(_) => command_line(advice),
         _ => command_line(advice),
     }

@@ -211,7 +211,7 @@ fn columns_with_similar_names_are_different_fields() {
 fn errors_name_a_wrapped_array_and_the_words_of_python() {
     let (sandbox, wrapped) =
         (Sandbox::new(), r#"{"links":[{"next":2}],"result":{"items":[{"id":1},{"id":2}]}}"#);
-    let parts = ["page.json", "the array in `result.items`", r#"jq '.["result"]["items"]'"#];
+    let parts = ["page.json", "--records result.items"];
     sandbox.publish("page.json", wrapped, &NEW).fails(3, &parts);
     first(&sandbox, r#"{"id":1,"v":2.5}"#, &[]).succeeds();
     sandbox.publish("page.json", wrapped, &[]).fails(3, &parts);

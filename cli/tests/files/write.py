@@ -65,3 +65,6 @@ pandas.DataFrame({"id": range(2000), "text": huge}).to_parquet("pandas-huge.parq
 duckdb.sql("""COPY (SELECT id, list_resize([]::BOOL[], 9_000_000 * (id = 1)::INT, true) AS flags FROM range(9) rows(id))
     TO 'duckdb-long-row.parquet' (COMPRESSION zstd)""")
 pandas.DataFrame({"name": ["Assam", "Mate"]}, index=pandas.RangeIndex(7, 9, name="number")).to_parquet("pandas-range-index.parquet")
+duckdb.sql("""COPY (SELECT {'days': INTERVAL 2 DAY} AS span, 1 AS id, 5::VARIANT AS "any", DATE '5000000-01-01' AS far,
+    'infinity'::DATE AS day, ['-infinity'::TIMESTAMPTZ] AS times, 'infinity'::TIMESTAMP_NS AS fine)
+    TO 'duckdb-special.parquet' (COMPRESSION brotli)""")

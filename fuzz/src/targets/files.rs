@@ -30,13 +30,20 @@ pub(super) fn dialects() -> Result<Target> {
                 ("escapes", ..) => options.escapes = true,
                 ("footer", ..) => options.skip_footer += 1,
                 ("names", ..) => options.names = vec!["id".to_owned(), "name".to_owned()],
+                ("inline-comments", ..) => options.inline_comments = true,
+                ("omit", ..) => options.omit = vec!["name".to_owned()],
+                ("quoted-escapes", ..) => options.quoted_escapes = true,
+                ("records", ..) => options.records = Some("items".to_owned()),
+                ("thousands", ..) => options.thousands = true,
                 ("short-rows", ..) => options.short_rows = true,
                 (_, Ok(lines), _) => options.skip_lines = lines,
                 (_, _, Ok(encoding)) => options.encoding = Some(encoding),
                 _ => nulls.push(word.to_owned()),
             }
         }
-        read(Source::spooled("input.csv", &mut text, None)?.with_options(&options).with_nulls(&nulls), &known)
+        options.json_nulls.clone_from(&nulls);
+        let name = if options.records.is_some() { "input.json" } else { "input.csv" };
+        read(Source::spooled(name, &mut text, None)?.with_options(&options).with_nulls(&nulls), &known)
     }))
 }
 

@@ -25,6 +25,15 @@ producer:
       sheet: ""
       sheets: []
       allow_zero_formulas: false
+      quoted_escapes: false
+      inline_comments: false
+      thousands: false
+      mask_host_bits: false
+      omit: []
+      records: ""
+      records_key: ""
+      json_nulls: []
+      keep_hidden_dates: false
       columns: ["Airport=elevation=Float64"]
       new_type: true
       no_key: false

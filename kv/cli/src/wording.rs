@@ -23,16 +23,25 @@ pub(crate) fn namespaces(advice: &Advice) -> String {
         | Advice::Duplicates
         | Advice::Encoding(_)
         | Advice::Escapes
+        | Advice::InlineComments
+        | Advice::JsonNull(_)
+        | Advice::KeepHiddenDates
+        | Advice::MaskHostBits
         | Advice::Names
         | Advice::NoQuotes
         | Advice::Null
         | Advice::NullWord(_)
+        | Advice::Omit(_)
+        | Advice::QuotedEscapes
+        | Advice::Records(_)
+        | Advice::RecordsKey(_)
         | Advice::Schema
         | Advice::Sheet
         | Advice::ShortRows
         | Advice::SkipFooter(_)
         | Advice::SkipLines(_)
-        | Advice::Term(_) => command_line(advice),
+        | Advice::Term(_)
+        | Advice::Thousands => command_line(advice),
         // These concern only the publication of a version.
         Advice::AcceptBreak
         | Advice::AddKey(_)

@@ -1,4 +1,4 @@
-//! Unpacks the only file of a zip archive while it is read.
+//! Lists the files of a zip archive, and unpacks one while it is read.
 
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read};
@@ -8,27 +8,35 @@ use flate2::bufread::DeflateDecoder;
 use zip::{CompressionMethod, ZipArchive};
 
 use super::error::shown;
+use super::table::{MAX_ENTRIES, stated_parts};
 
-/// The place of a file in its archive.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Member {
-    start: u64,
-    bytes: u64,
-    is_deflated: bool,
-    checksum: u32,
-}
+/// The directory of an archive. Errors are the reason why it cannot be read.
+pub(super) struct Archive<'f>(ZipArchive<BufReader<&'f File>>);
 
-impl Member {
-    /// Finds the only file of an archive, and returns it with its name. An error is the reason why there is none.
-    pub(super) fn only(archive: &File) -> Result<(Self, String), String> {
-        let damaged = |error| format!("this one is damaged or incomplete ({error})");
-        let mut archive = ZipArchive::new(BufReader::new(archive)).map_err(damaged)?;
-        let files: Vec<_> = archive.file_names().enumerate().filter(|(_, path)| is_data(path)).collect();
-        let [(index, _)] = files[..] else {
-            let names: Vec<_> = files.iter().take(5).map(|(_, name)| shown(name)).collect();
-            return Err(format!("this one has {} files ({})", files.len(), names.join(", ")));
-        };
-        let file = archive.by_index_raw(index).map_err(damaged)?;
+impl<'f> Archive<'f> {
+    pub(super) fn open(file: &'f File) -> Result<Self, String> {
+        if stated_parts(file).map_err(damaged)? > MAX_ENTRIES as u64 {
+            return Err(format!("this one has more than {MAX_ENTRIES} files"));
+        }
+        ZipArchive::new(BufReader::new(file)).map(Self).map_err(damaged)
+    }
+
+    /// Returns the index and the path of each file.
+    pub(super) fn files(&self) -> Vec<(usize, String)> {
+        let files = self.0.file_names().enumerate().filter(|(_, path)| is_data(path));
+        files.map(|(index, path)| (index, path.to_owned())).collect()
+    }
+
+    /// Whether the archive is a workbook or another document of an office program.
+    pub(super) fn is_document(&self) -> bool {
+        let parts = ["_rels/.rels", "xl/workbook.xml", "mimetype"];
+        self.0
+            .file_names()
+            .any(|path| parts.contains(&path.replace('\\', "/").to_lowercase().trim_start_matches('/')))
+    }
+
+    pub(super) fn member(&mut self, index: usize) -> Result<Member, String> {
+        let file = self.0.by_index_raw(index).map_err(damaged)?;
         let is_deflated = match file.compression() {
             _ if file.encrypted() => return Err("this one needs a password".to_owned()),
             CompressionMethod::Stored => false,
@@ -36,20 +44,53 @@ impl Member {
             _ => return Err("this one has another compression than Deflate".to_owned()),
         };
         let start = file.data_start().ok_or("this one is damaged")?;
-        let member = Self { start, bytes: file.compressed_size(), is_deflated, checksum: file.crc32() };
-        Ok((member, file.name().to_owned()))
+        Ok(Member {
+            start,
+            bytes: file.compressed_size(),
+            plain_bytes: file.size(),
+            is_deflated,
+            checksum: file.crc32(),
+        })
+    }
+}
+
+fn damaged(error: impl std::fmt::Display) -> String {
+    format!("this one is damaged or incomplete ({error})")
+}
+
+/// The place of a file in its archive.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Member {
+    pub(super) start: u64,
+    pub(super) bytes: u64,
+    /// No more is unpacked.
+    plain_bytes: u64,
+    is_deflated: bool,
+    checksum: u32,
+}
+
+impl Member {
+    /// Finds the only file of an archive, and returns it with its name. An error is the reason why there is none.
+    pub(super) fn only(archive: &File) -> Result<(Self, String), String> {
+        let mut archive = Archive::open(archive)?;
+        let files = archive.files();
+        let [(index, name)] = &files[..] else {
+            let names: Vec<_> = files.iter().take(5).map(|(_, name)| shown(name)).collect();
+            return Err(format!("this one has {} files ({})", files.len(), names.join(", ")));
+        };
+        // Without Zip64, the stated size of a file above 4 GiB has wrapped around.
+        Ok((Self { plain_bytes: u64::MAX, ..archive.member(*index)? }, name.clone()))
     }
 
-    /// Returns the content. `archive` is at its beginning.
-    pub(super) fn read<'a>(
-        self,
-        mut archive: impl BufRead + Send + 'a,
-    ) -> io::Result<Box<dyn Read + Send + 'a>> {
-        io::copy(&mut (&mut archive).take(self.start), &mut io::sink())?;
-        let packed = archive.take(self.bytes);
+    pub(super) fn is_empty(self) -> bool {
+        self.plain_bytes == 0
+    }
+
+    /// Returns the content of the `packed` bytes.
+    pub(super) fn read<'a>(self, packed: impl BufRead + Send + 'a) -> Box<dyn Read + Send + 'a> {
         let content: Box<dyn Read + Send> =
             if self.is_deflated { Box::new(DeflateDecoder::new(packed)) } else { Box::new(packed) };
-        Ok(Box::new(Checked { content: CrcReader::new(content), checksum: self.checksum }))
+        Box::new(Checked { content: CrcReader::new(content.take(self.plain_bytes)), checksum: self.checksum })
     }
 }
 

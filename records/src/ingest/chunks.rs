@@ -12,6 +12,7 @@ use super::error::{Fault, InputError};
 use super::format::Format;
 use super::json_lines::MAX_LINE;
 use super::json_objects::{Object, ObjectCutter};
+use super::json_records::RecordReader;
 use super::source::Source;
 use super::table::{Dialect, RowCutter, above_footer, if_plain_quotes, sifted};
 
@@ -23,6 +24,8 @@ pub(super) struct Chunk {
     pub(super) bytes: Vec<u8>,
     /// The records of [`Format::Json`].
     pub(super) objects: Vec<Object>,
+    /// Whether each object has one member, whose name is the key of a record.
+    pub(super) has_members: bool,
 }
 
 /// Runs `work` on all chunks of a source, on all threads of the pool, and `fold` on the results, in the order of the chunks. Each thread has its own `W`.
@@ -35,6 +38,10 @@ pub(super) fn process<W, T: Send>(
     work: impl Fn(&mut W, &Chunk) -> Result<T, InputError> + Sync,
     fold: impl FnMut(T) -> Result<(), InputError> + Send,
 ) -> Result<(), InputError> {
+    if let Some(path) = source.records_path() {
+        let mut reader = RecordReader::new(source, path, bytes_read)?;
+        return process_chunks(&mut |chunk| reader.next(chunk), worker, work, fold);
+    }
     let mut reader = ChunkReader::new(source, bytes_read)?;
     process_chunks(&mut |chunk| reader.next(chunk), worker, work, fold)
 }
@@ -257,13 +264,9 @@ impl<'a> ChunkReader<'a> {
 
     fn too_long(&self) -> InputError {
         let advice = match &self.cutter {
-            Cutter::Lines => {
-                ": write one record per line; if the records are an array in this object, extract them with `jq -c '.NAME[]'`"
-            }
+            Cutter::Lines => ": write one record per line",
             Cutter::Rows(_) => ": look for a double quote that is never closed",
-            Cutter::Objects(_) => {
-                ": look for a brace that is never closed; if the records are an array in this object, extract them with `jq -c '.NAME[]'`"
-            }
+            Cutter::Objects(_) => ": look for a brace that is never closed",
         };
         InputError::TooLong { file: self.source.name().to_owned(), line: self.line, limit: MAX_LINE, advice }
     }

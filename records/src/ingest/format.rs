@@ -27,7 +27,7 @@ pub enum Format {
 pub(super) type Foreign = (&'static str, &'static str);
 
 const SAVE: &str = "save it as .xlsx without a password, or as CSV";
-const UNPACK: &str = "unpack it first; only gzip, zstd and a zip with one file are read directly";
+const UNPACK: &str = "unpack it first; only gzip, zstd and zip are read directly";
 const CONVERT: &str = "convert it to CSV, JSON or Parquet";
 const UTF_32: Foreign = ("text in UTF-32", "convert it with `iconv -f UTF-32 -t UTF-8`");
 const ZIP: &[u8] = b"PK\x03\x04";

@@ -7,6 +7,9 @@ use std::ops::Range;
 use super::error::Fault;
 use super::json_lines::COMMENT;
 
+/// What is expected in an array of records.
+pub(super) const AN_OBJECT: &str = "an object for each record";
+
 /// The place of an object.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Object {
@@ -14,9 +17,11 @@ pub(super) struct Object {
     pub(super) bytes: Range<usize>,
     /// Its number in errors: the first line, but more than the number of the previous object. An array on a single line thus counts its records.
     pub(super) number: u64,
-    line: u64,
+    pub(super) line: u64,
     /// Bytes before it in its first line.
-    column: usize,
+    pub(super) column: usize,
+    /// Number of bytes at its beginning that the file does not have there.
+    pub(super) added: usize,
 }
 
 impl Object {
@@ -25,7 +30,8 @@ impl Object {
     pub(super) fn locate(&self, text: &[u8], mut fault: Fault) -> (u64, Fault) {
         let Fault::Syntax { at, .. } = &mut fault else { return (self.number, fault) };
         let before = &text[..*at];
-        *at = memchr::memrchr(b'\n', before).map_or(self.column + *at, |line_end| *at - line_end - 1);
+        *at = memchr::memrchr(b'\n', before)
+            .map_or((self.column + *at).saturating_sub(self.added), |line_end| *at - line_end - 1);
         (self.line + memchr::memchr_iter(b'\n', before).count() as u64, fault)
     }
 }
@@ -131,14 +137,13 @@ impl ObjectCutter {
             (Between::AfterBracket | Between::AfterComma, b'{') => Between::AfterElement,
             (Between::AfterElement, b',') => Between::AfterComma,
             (Between::AfterBracket | Between::AfterElement, b']') => Between::OutsideArray,
-            (_, b'/') => return Err(self.unexpected(COMMENT.to_owned())),
-            (_, b'!'..=b'~') => return Err(self.unexpected(format!("`{}`", char::from(byte)))),
-            _ => return Err(self.unexpected(format!("byte 0x{byte:02x}"))),
+            _ => return Err(self.unexpected(describe(byte))),
         };
         if byte == b'{' {
             let line = self.line_ends + 1;
             let number = line.max(self.current.number + 1);
-            self.current = Object { bytes: self.offset..self.offset, number, line, column: self.column };
+            self.current =
+                Object { bytes: self.offset..self.offset, number, line, column: self.column, added: 0 };
             self.depth = 1;
         }
         Ok(())
@@ -152,9 +157,18 @@ impl ObjectCutter {
     fn unexpected(&self, found: String) -> (u64, Fault) {
         let expected = match self.between {
             Between::OutsideArray => "an object or an array of objects",
-            Between::AfterBracket | Between::AfterComma => "an object for each record",
+            Between::AfterBracket | Between::AfterComma => AN_OBJECT,
             Between::AfterElement => "`,` or `]`",
         };
         (self.line_ends + 1, Fault::syntax(self.column, expected, found))
+    }
+}
+
+/// Describes an unexpected byte outside of strings.
+pub(super) fn describe(byte: u8) -> String {
+    match byte {
+        b'/' => COMMENT.to_owned(),
+        b'!'..=b'~' => format!("`{}`", char::from(byte)),
+        _ => format!("byte 0x{byte:02x}"),
     }
 }

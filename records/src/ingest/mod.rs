@@ -24,10 +24,13 @@ mod error;
 mod folders;
 mod format;
 pub mod json_lines;
+mod json_nulls;
 mod json_objects;
+mod json_records;
 mod keys;
 mod long_numbers;
 mod observe;
+mod omitted;
 #[cfg(feature = "parquet")]
 mod parquet;
 mod partition;
@@ -51,6 +54,8 @@ pub use error::{Fault, InputError, MissingFields};
 #[doc(hidden)]
 pub use folders::{FileSearch, Listing};
 pub use format::Format;
+pub(crate) use json_nulls::null_advice;
+pub(crate) use json_records::Suggestion;
 pub(crate) use keys::cell_bits;
 pub use keys::{KeyParser, read_keys};
 pub(crate) use long_numbers::LongNumbers;

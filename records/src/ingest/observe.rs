@@ -8,7 +8,9 @@ use super::chunks::{Chunk, process};
 use super::encode::{ChunkRestater, FileRestater};
 use super::error::{Fault, InputError};
 use super::format::Format;
-use super::json_lines::{Document, JsonParser, MAX_LINE, Number, Value};
+use super::json_lines::{Document, MAX_LINE, Number, RecordParser, Value};
+use super::json_nulls::with_null_advice;
+use super::json_records::with_suggestion;
 use super::long_numbers::is_long_number;
 use super::source::Source;
 use super::table::{DigitCheck, Remarks, is_too_precise, survey};
@@ -101,11 +103,11 @@ fn observe_lines(
     records: &mut ObjectShape,
     long_numbers: &mut LongNumbers,
 ) -> Result<(), InputError> {
-    let work = |parser: &mut JsonParser, chunk: &Chunk| {
+    let work = |parser: &mut RecordParser<'_>, chunk: &Chunk| {
         let (mut observer, mut long) = (ObjectObserver::default(), LongNumbers::default());
         let mut restated = restater.and_then(FileRestater::chunk);
         for_each_line(source, chunk, |line, bytes| {
-            let Some(document) = parser.parse(bytes)? else { return Ok(()) };
+            let Some(document) = parser.parse(chunk, bytes)? else { return Ok(()) };
             if observer.observe(&document, Place { file, line }) {
                 long.search(document.members(), (source.name(), line));
             }
@@ -125,7 +127,8 @@ fn observe_lines(
         records.shrink();
         Ok(())
     };
-    process(source, bytes_read, JsonParser::default, work, merge)
+    process(source, bytes_read, || RecordParser::new(source), work, merge)
+        .map_err(|error| with_suggestion(source, with_null_advice(error)))
 }
 
 /// Collects the shape of JSON objects, one after another.
@@ -194,12 +197,7 @@ fn refuse_too_long(source: &Source, line: u64, bytes: usize) -> Result<(), Input
         return Ok(());
     }
     let file = source.name().to_owned();
-    Err(InputError::TooLong {
-        file,
-        line,
-        limit: MAX_LINE,
-        advice: ": split the record; if the records are an array in this object, extract them with `jq -c '.NAME[]'`",
-    })
+    Err(InputError::TooLong { file, line, limit: MAX_LINE, advice: ": split the record" })
 }
 
 /// `room` is the number of members that may still be added to the shape of the records. Returns whether a float would round a number.

@@ -36,9 +36,12 @@ pub(super) enum Compression {
 #[derive(Debug)]
 pub struct Source {
     name: String,
-    file: File,
+    /// The members of an archive share it.
+    file: Arc<File>,
     compression: Compression,
     format: Format,
+    /// The format that the caller has stated.
+    pub(crate) given_format: Option<Format>,
     /// The encoding that the first bytes show.
     encoding: Option<Encoding>,
     table: TableSettings,
@@ -65,18 +68,7 @@ impl Source {
     /// The compression is detected from the first bytes. Without `format`, the first bytes and the extension of the name define the format. Streams are
     /// copied to a temporary file first, because they can be read only once.
     pub fn open(path: &Path, format: Option<Format>) -> Result<Self, InputError> {
-        if path == Path::new("-") {
-            return Self::spooled("standard input", &mut io::stdin().lock(), format);
-        }
-        let name = path.display().to_string();
-        let mut file = File::open(path).map_err(|source| unreadable(&name, source))?;
-        let metadata = file.metadata().map_err(|source| unreadable(&name, source))?;
-        if metadata.is_dir() {
-            return Err(unreadable(&name, io::Error::from(io::ErrorKind::IsADirectory)));
-        }
-        if !metadata.is_file() {
-            return Self::spooled(&name, &mut file, format);
-        }
+        let (name, file) = open_file(path)?;
         Self::new(name, file, format)
     }
 
@@ -87,11 +79,34 @@ impl Source {
 
     /// Reads an open file from its beginning. `name` appears in errors. Without `format`, the content and the name define the format.
     pub fn new(name: String, file: File, format: Option<Format>) -> Result<Self, InputError> {
-        Self::unrecognised(name, file)?.recognise(format)
+        Self::unrecognised(name, file.into())?.recognise(format)
     }
 
-    fn unrecognised(name: String, file: File) -> Result<Self, InputError> {
-        let compression = compression_of(&file).map_err(|source| unreadable(&name, source))?;
+    /// Reads one of the files in an archive.
+    pub(super) fn of_member(
+        name: String,
+        archive: Arc<File>,
+        member: Member,
+        format: Option<Format>,
+    ) -> Result<Self, InputError> {
+        let source = Self { compression: Compression::Zip(member), ..Self::unrecognised(name, archive)? };
+        if compression_of(source.read(&|_| {})?).is_ok_and(|inner| inner != Compression::None) {
+            return source.unpacked(format);
+        }
+        source.recognise(format)
+    }
+
+    /// Reads a temporary copy of the decompressed content.
+    fn unpacked(self, format: Option<Format>) -> Result<Self, InputError> {
+        let file = spool(&self.name, &mut self.read(&|_| {})?, |error| self.read_error(0, error))?;
+        Self::new(self.name, file, format)
+    }
+
+    fn unrecognised(name: String, file: Arc<File>) -> Result<Self, InputError> {
+        let compression = (&*file)
+            .rewind()
+            .and_then(|()| compression_of(&*file))
+            .map_err(|source| unreadable(&name, source))?;
         let written = written(&file).map_err(|source| unreadable(&name, source))?;
         let (chunk_bytes, stops) = (CHUNK_BYTES, Arc::default());
         Ok(Self {
@@ -99,6 +114,7 @@ impl Source {
             file,
             compression,
             format: Format::Csv,
+            given_format: None,
             encoding: None,
             table: TableSettings::default(),
             sheet: None,
@@ -148,10 +164,9 @@ impl Source {
         })?;
         // Parquet and workbooks are not read from front to back.
         if (format == Format::Parquet || is_workbook) && self.compression != Compression::None {
-            let file = spool(&self.name, &mut self.read(&|_| {})?, |error| self.read_error(0, error))?;
-            return Self::new(self.name, file, Some(format));
+            return self.unpacked(Some(format));
         }
-        Ok(Self { format, sheet: is_workbook.then(OnceLock::new), ..self })
+        Ok(Self { format, given_format: given, sheet: is_workbook.then(OnceLock::new), ..self })
     }
 
     /// Refuses null in the lists of Parquet and Arrow when they are encoded, as inference does for other files.
@@ -177,6 +192,10 @@ impl Source {
     #[must_use]
     pub fn with_options(mut self, options: &TextOptions) -> Self {
         (self.table.options, self.table.footer_start) = (options.clone(), OnceLock::new());
+        self.table.seen_omissions = options.omit.iter().map(|_| AtomicBool::new(false)).collect();
+        if options.inline_comments {
+            self.table.options.comment.get_or_insert_with(|| "#".to_owned());
+        }
         self.sheet = self.sheet.map(|_| OnceLock::new());
         self
     }
@@ -234,11 +253,27 @@ impl Source {
     /// Returns the format. That of a workbook is [`Format::Csv`].
     #[must_use]
     pub fn format(&self) -> Format {
-        self.format
+        if self.records_path().is_some() { Format::Json } else { self.format }
+    }
+
+    pub(crate) fn is_json(&self) -> bool {
+        matches!(self.format, Format::Json | Format::JsonLines)
+    }
+
+    /// Returns the path of the records, if the source is JSON and the options give one.
+    pub(crate) fn records_path(&self) -> Option<&str> {
+        self.table.options.records.as_deref().filter(|_| self.is_json())
+    }
+
+    pub(crate) fn has_json_nulls(&self) -> bool {
+        !self.table.options.json_nulls.is_empty()
     }
 
     /// Returns the size of the file in bytes, without decompression.
     pub fn size(&self) -> Result<u64, InputError> {
+        if let Compression::Zip(member) = self.compression {
+            return Ok(if member.is_empty() { 0 } else { member.bytes });
+        }
         self.file.metadata().map(|metadata| metadata.len()).map_err(|source| unreadable(&self.name, source))
     }
 
@@ -285,11 +320,16 @@ impl Source {
         bytes_read: &'a BytesRead<'a>,
     ) -> Result<Box<dyn Read + Send + 'a>, InputError> {
         let unreadable = |source| unreadable(&self.name, source);
-        let counted = BufReader::with_capacity(READ_BYTES, self.rewound(bytes_read)?);
+        let (mut file, mut length) = (self.rewound(bytes_read)?, u64::MAX);
+        if let Compression::Zip(member) = self.compression {
+            file.file.seek(SeekFrom::Start(member.start)).map_err(unreadable)?;
+            length = member.bytes;
+        }
+        let counted = BufReader::with_capacity(READ_BYTES, file.take(length));
         let file: Box<dyn Read + Send> = match self.compression {
             Compression::None => return Ok(Box::new(counted)),
             Compression::Gzip => Box::new(flate2::bufread::MultiGzDecoder::new(counted)),
-            Compression::Zip(member) => member.read(counted).map_err(unreadable)?,
+            Compression::Zip(member) => member.read(counted),
             Compression::Zstd => {
                 Box::new(zstd::stream::read::Decoder::with_buffer(counted).map_err(unreadable)?)
             }
@@ -355,7 +395,7 @@ impl Source {
     /// Reads a data frame from a file in the streaming format of Arrow. This is for the Python package.
     #[doc(hidden)]
     pub fn of_frame(name: String, file: File) -> Result<Self, InputError> {
-        Ok(Self { format: Format::Parquet, is_frame: true, ..Self::unrecognised(name, file)? })
+        Ok(Self { format: Format::Parquet, is_frame: true, ..Self::unrecognised(name, file.into())? })
     }
 
     /// Lets the types of a frame stand for rows that other machines [encode](super::BatchEncoder).
@@ -376,9 +416,25 @@ impl Source {
 /// The byte order mark of UTF-8, which some editors write.
 pub(crate) const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 
-fn compression_of(mut file: &File) -> io::Result<Compression> {
+/// Opens a file, or a temporary copy of a stream, and returns it with its name for messages.
+pub(super) fn open_file(path: &Path) -> Result<(String, File), InputError> {
+    let copy = |name: &str, stream: &mut dyn Read| {
+        Ok((name.to_owned(), spool(name, stream, |source| unreadable(name, source))?))
+    };
+    if path == Path::new("-") {
+        return copy("standard input", &mut io::stdin().lock());
+    }
+    let name = path.display().to_string();
+    let mut file = File::open(path).map_err(|source| unreadable(&name, source))?;
+    let metadata = file.metadata().map_err(|source| unreadable(&name, source))?;
+    if metadata.is_dir() {
+        return Err(unreadable(&name, io::Error::from(io::ErrorKind::IsADirectory)));
+    }
+    if metadata.is_file() { Ok((name, file)) } else { copy(&name, &mut file) }
+}
+
+fn compression_of(file: impl Read) -> io::Result<Compression> {
     let mut beginning = Vec::new();
-    file.seek(SeekFrom::Start(0))?;
     file.take(4).read_to_end(&mut beginning)?;
     Ok(match beginning.as_slice() {
         [0x1f, 0x8b, ..] => Compression::Gzip,

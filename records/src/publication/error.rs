@@ -28,7 +28,7 @@ pub(super) enum Mismatch {
     MissingColumns { type_name: String, columns: String },
     RenamedColumns { type_name: String, missing: String, new: String },
     NewColumns { type_name: String, columns: String },
-    NarrowFile { file: String, column: String },
+    NarrowFile { file: String, column: String, archive: Option<String> },
     OnlySchema { files: String },
     MergedTwice { key: String },
     SchemaBreak { reasons: Vec<String> },
@@ -57,7 +57,10 @@ impl Classify for Mismatch {
                 let facts = format!("{type_name} has no field for these columns: {columns}");
                 Message::new(facts) + "; check their spelling, or " + Advice::NewColumn + " to add them"
             }
-            Self::NarrowFile { file, column } => {
+            Self::NarrowFile { file, column, archive: Some(advice) } => {
+                format!("{file} lacks the column {column} of the other files; {advice}").into()
+            }
+            Self::NarrowFile { file, column, archive: None } => {
                 let facts = format!("{file} lacks the column {column} of the other files");
                 Message::new(facts) + "; add it, or " + Advice::AllowMissing + " to store null"
             }

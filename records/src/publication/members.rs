@@ -1,17 +1,16 @@
-//! Members that JSON lacks: rare ones, which come and go, and the key of records that are wrapped in an object.
+//! Members that JSON lacks. Rare ones come and go.
 
 use std::collections::HashMap;
 
+use hollowcast::State;
 use hollowcast::dynamic::{DynamicStruct, DynamicValue};
 use hollowcast::schema::infer::{ObjectShape, Shape};
 use hollowcast::schema::{DefaultValue, Field, FieldKind, Logical, Schema, StructIndex, Type};
 use hollowcast::state::Row;
-use hollowcast::{Error, ErrorKind, Result, State};
 use rayon::prelude::*;
 
-use super::column::has_member;
 use super::types::TypeInput;
-use crate::ingest::Format;
+use crate::ingest::Source;
 
 /// A member that the files lack, and that `count` of `all` records have.
 pub(super) struct Loss {
@@ -28,8 +27,8 @@ impl Loss {
 
 impl TypeInput {
     /// Whether all files are JSON, which leaves out the members without a value.
-    fn is_json(&self) -> bool {
-        self.sources.iter().all(|source| matches!(source.format(), Format::Json | Format::JsonLines))
+    pub(super) fn is_json(&self) -> bool {
+        self.sources.iter().all(Source::is_json)
     }
 
     /// Counts the records of `newest` that have a column which the files lack. Returns `None` if no number excuses that.
@@ -68,21 +67,6 @@ impl TypeInput {
         let parts: Vec<_> = table.parts().collect();
         let count = parts.into_par_iter().map(|rows| rows.filter(has).count() as u64).sum();
         Some(Loss { name, count, all: table.len() })
-    }
-
-    /// Refuses objects that lack the key, but have an array of objects that seem to be the records.
-    pub(super) fn refuse_wrapper(&self, key: &[String], records: &ObjectShape) -> Result<()> {
-        let Some(column) = key.iter().find(|column| self.is_json() && !has_member(records, column)) else {
-            return Ok(());
-        };
-        let Some(path) = array_in(records, column) else { return Ok(()) };
-        let (file, array) = (self.sources[records.side.first.file as usize].name(), path.join("."));
-        let steps: String = path.iter().map(|name| format!("[{}]", serde_json::Value::from(*name))).collect();
-        let problem = format!(
-            "{file}: the key `{column}` is missing, and the records seem to be the array in `{array}`: \
-             publish only that array, which `jq '.{steps}'` extracts"
-        );
-        Err(Error::new(ErrorKind::Invalid, problem))
     }
 }
 
@@ -162,16 +146,4 @@ fn has_value<'a>(value: DynamicValue<'a>, path: &[&'a Field]) -> bool {
         },
         _ => true,
     }
-}
-
-/// Returns the path of the first array whose objects have a column.
-fn array_in<'o>(object: &'o ObjectShape, column: &str) -> Option<Vec<&'o str>> {
-    let within = |shape: &'o Shape| match shape.list().and_then(|list| list.element.object()) {
-        Some(elements) if has_member(elements, column) => Some(Vec::new()),
-        _ => array_in(shape.object()?, column),
-    };
-    object
-        .members()
-        .iter()
-        .find_map(|member| Some([vec![member.name.as_str()], within(&member.shape)?].concat()))
 }

@@ -21,6 +21,7 @@ mod labels;
 mod members;
 mod partitions;
 mod publisher;
+mod reading_advice;
 mod records;
 mod references;
 mod remedies;

@@ -30,6 +30,8 @@ impl TypeInput {
         let asked: BTreeSet<_> = given.chain(&self.key).collect();
         let mut left_out = BTreeSet::new();
         for source in &mut self.sources {
+            let all = std::mem::take(&mut source.origin.partition);
+            source.origin.partition = all.into_iter().filter(|column| !source.omits(&column.name)).collect();
             source.origin.partition.retain_mut(|column| {
                 column.apply_nulls(&options.nulls);
                 let is_wanted = !column.is_named || asked.contains(&column.name);

@@ -13,6 +13,15 @@ impl TypeInput {
     /// Converts an error of the second pass.
     pub(super) fn with_remedy(&self, error: InputError, schema: &Schema) -> Error {
         let remedy = match &error {
+            // The files of an archive may be editions of one table, such as one for each language.
+            InputError::Refused { source, .. } if is_duplicate(source) && self.archive_advice().is_some() => {
+                return self.naming_members(error.into());
+            }
+            InputError::Value { expected, found, .. }
+                if expected.contains("network") && found.contains("bits after the prefix") =>
+            {
+                Some(Message::new("; to clear the host bits of all networks, ") + Advice::MaskHostBits)
+            }
             InputError::Refused { source, .. } if is_duplicate(source) => {
                 Some(Message::new("; to keep one of them, ") + Advice::Duplicates)
             }

@@ -14,6 +14,7 @@ use super::error::Mismatch;
 use super::key_advice::key_advice;
 use super::labels::{label_notes, rounding_notes, zone_note};
 use super::members::Loss;
+use super::reading_advice::unused_options;
 use super::respelled_keys::respelling_notes;
 use super::summary::{INFERRED, summary};
 use super::types::TypeInput;
@@ -88,10 +89,16 @@ impl SchemaSearch<'_> {
                 notice: &|note| self.tell(note),
                 restater: restater.as_ref(),
             };
+            input.refuse_omitted_key(outlook.key)?;
+            input
+                .sources
+                .iter()
+                .filter_map(|source| source.origin.note.clone())
+                .for_each(|note| self.tell(note));
             let files = observe_each(&input.sources, &outlook, &bytes_read, remarks);
             remarks.take_notes().into_iter().for_each(|note| self.tell(note));
             input.long_numbers.get_or_init(|| std::mem::take(&mut remarks.long_numbers));
-            let mut files = files?;
+            let mut files = files.map_err(|error| input.naming_members(error.into()))?;
             let respelled = self.newest.and_then(|newest| respelling_notes(input, self.options, newest));
             respelled.into_iter().flatten().for_each(|note| self.tell(note));
             if let Some(restatement) = restater.and_then(|restater| restater.finish(files.len())) {
@@ -103,6 +110,7 @@ impl SchemaSearch<'_> {
             Ok((input, joined(files)))
         });
         let shapes = shapes.collect::<Result<Vec<_>>>()?;
+        unused_options(self.types, self.options, known)?.into_iter().for_each(|note| self.tell(note));
         let is_unused =
             |given: &&ColumnType| !shapes.iter().any(|(input, records)| given.is_in(&input.name, records));
         if let Some(ColumnType { column, .. }) = self.options.columns.iter().find(is_unused) {
@@ -133,7 +141,8 @@ impl SchemaSearch<'_> {
             let own = file.members().iter().map(|column| &column.name).collect();
             let is_table = file.side.seen() && !matches!(source.format(), Format::Json | Format::JsonLines);
             if is_table && let Some(&column) = all.difference(&own).next() {
-                return Err(Mismatch::NarrowFile { file: source.name().to_owned(), column: column.clone() });
+                let (file, archive) = (source.name().to_owned(), input.archive_advice().cloned());
+                return Err(Mismatch::NarrowFile { file, column: column.clone(), archive });
             }
         }
         Ok(())
@@ -147,14 +156,20 @@ impl SchemaSearch<'_> {
     ) -> Result<FoundSchema> {
         let (mut new_types, mut widened, mut empty) = (Vec::new(), Vec::new(), Vec::new());
         for (input, records) in shapes {
-            input.refuse_wrapper(&input.key_or_known(schema.as_ref()), records)?;
             let is_new = schema.as_ref().is_none_or(|known| known.find_type(&input.name).is_none());
+            let wrapped = input.find_wrapped(&input.key_or_known(schema.as_ref()), records, is_new);
+            let wrapped = wrapped.map_err(|error| input.naming_members(error))?;
+            let explain = |error| input.explain(error, wrapped.as_ref());
             if let (Some(given), Some(_)) = (&schema, &self.options.schema) {
-                self.conform(input, records, given)?;
+                self.conform(input, records, given).map_err(explain)?;
             } else if is_new && !records.side.seen() && !declares_types(input, records) {
                 return Err(InputError::NoRecords { files: input.file_names().join(", ") }.into());
             } else if is_new || !records.members().is_empty() {
-                let inference = self.infer(input, records, schema.as_ref())?;
+                let inference = self.infer(input, records, schema.as_ref()).map_err(explain)?;
+                if let Some(wrapped) = wrapped.filter(|wrapped| wrapped.is_likely) {
+                    let facts = format!("a whole document becomes one record of {}; ", input.name);
+                    self.tell(Message::new(facts) + wrapped.advice);
+                }
                 self.report(&input.name, records, &inference);
                 new_types.extend(is_new.then_some(&input.name));
                 empty.extend((is_new && !records.side.seen()).then(|| input.name.clone()));

@@ -116,6 +116,33 @@ pub struct SourceConfiguration {
     pub sheets: Vec<String>,
     /// Whether 0 is accepted as the result of a formula that may never have been calculated.
     pub allow_zero_formulas: bool,
+    /// Whether backslashes escape quotes and backslashes only inside quotes, as in Spark's CSV.
+    #[serde(default)]
+    pub quoted_escapes: bool,
+    /// Whether comments may also follow a value, after a space or a tab.
+    #[serde(default)]
+    pub inline_comments: bool,
+    /// Whether numbers have thousands separators and a decimal point, as in 1,234.50.
+    #[serde(default)]
+    pub thousands: bool,
+    /// Whether the host bits of networks are cleared, so that 192.0.2.67/24 is 192.0.2.0/24.
+    #[serde(default)]
+    pub mask_host_bits: bool,
+    /// Columns of the files that are left out.
+    #[serde(default)]
+    pub omit: Vec<String>,
+    /// The path of the array or object that holds the records in JSON; "." is the whole document.
+    #[serde(default, deserialize_with = "optional")]
+    pub records: Option<String>,
+    /// The field for the keys of an object of records. If empty, it is the first column of the key.
+    #[serde(default, deserialize_with = "optional")]
+    pub records_key: Option<String>,
+    /// Strings and numbers in JSON that stand for null, as `WORD` or `COLUMN=WORD`.
+    #[serde(default)]
+    pub json_nulls: Vec<String>,
+    /// Whether a cell of a workbook that has a date, but is formatted as a time, is read as a timestamp.
+    #[serde(default)]
+    pub keep_hidden_dates: bool,
     /// Whether columns may be missing.
     pub allow_missing: bool,
     /// Whether files are published when they change.
@@ -167,6 +194,15 @@ impl SourceConfiguration {
         options.sheet = self.sheet.clone();
         self.sheets.iter().for_each(|sheet| options.add_sheet(sheet.clone()));
         options.allow_zero_formulas = self.allow_zero_formulas;
+        options.quoted_escapes = self.quoted_escapes;
+        options.inline_comments = self.inline_comments;
+        options.thousands = self.thousands;
+        options.mask_host_bits = self.mask_host_bits;
+        options.omit.clone_from(&self.omit);
+        options.records.clone_from(&self.records);
+        options.records_key.clone_from(&self.records_key);
+        options.json_nulls.clone_from(&self.json_nulls);
+        options.keep_hidden_dates = self.keep_hidden_dates;
         options
     }
 }
@@ -198,6 +234,16 @@ impl ProducerConfiguration {
             _ if !source.streams.is_empty() && source.columns.iter().any(ColumnType::has_pattern) => {
                 ("source.columns", "only files and commands can have a pattern for dates; remove it")
             }
+            _ if !source.streams.is_empty() && !source.omit.is_empty() => {
+                ("source.omit", "only files and commands can omit columns; remove it")
+            }
+            _ if source.thousands && source.decimal_comma => {
+                ("source.thousands", "decimal_comma reads thousands separators too; set only one of them")
+            }
+            _ if source.quoted_escapes && (source.escapes || source.no_quotes) => (
+                "source.quoted_escapes",
+                "it cannot be combined with escapes or no_quotes; set only one of them",
+            ),
             _ if self.retention.versions == 0 => ("retention.versions", "at least 1 version is kept"),
             _ => return Ok(()),
         };

@@ -87,6 +87,14 @@ fn spell(address: u128, hosts: Option<u128>) -> Spelling {
 }
 
 impl Logical {
+    /// Returns the network of a text that has host bits, such as `192.0.2.0/24` for `192.0.2.67/24`. `None` for other texts and labels.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn without_host_bits(&self, text: &str) -> Option<String> {
+        let (address, hosts) = (*self == Self::Network).then(|| with_hosts(text))??;
+        (address & hosts != 0).then(|| spell(address & !hosts, Some(hosts)).to_string())
+    }
+
     /// Returns the spelling of an address or a network.
     pub(super) fn address(&self, text: &str) -> Result<Spelling, LogicalError> {
         let spelling = match self {

@@ -33,7 +33,8 @@ const CHECKS: &str = "Checks before anything is published";
 /// The files of a type contain all of its records; records that are missing from them are removed. Types without a file do not change. Supported formats
 /// are CSV, TSV, Excel workbooks (`.xlsx`), JSON lines, JSON arrays and Parquet, optionally compressed (`.gz`, `.zst`, `.zip`). `-` reads standard input.
 ///
-/// A FILE can also be a folder, a pattern, or a URL such as `s3://bucket/path`. A folder `country=DE` in its path adds the column `country`.
+/// A FILE can also be a folder, a pattern, or a URL such as `s3://bucket/path`. A folder `country=DE` in its path adds the column `country`. A zip archive is
+/// read like a folder, and `feed.zip/stops.txt` names one of its files.
 ///
 /// The schema comes from --schema or is inferred from the first files. Later versions keep it, and a new column becomes a new field. With --schema, columns
 /// and members must match the `$name` of a field, or its name if it has no `$name`.
@@ -63,6 +64,8 @@ const CHECKS: &str = "Checks before anything is published";
   hollowcast publish ./data/items items.csv --widen
   hollowcast publish ./data/items export.csv --decimal-comma --encoding windows-1252 --skip-lines 2
   hollowcast publish ./data/zones zone1970.tab --names countries,place,zone,remark --comment '#' --short-rows
+  hollowcast publish ./data/items page.json --records result.items --omit links --json-null N/A
+  hollowcast publish ./data/stops feed.zip/stops.txt --type Stop --key stop_id
   hollowcast publish ./data/items items.xlsx --sheet Prices --null stock=NA
   hollowcast publish ./data/airports cities.csv --type City --key name --new-type
   hollowcast publish ./data/airports --drop-type City

@@ -108,11 +108,22 @@ fn unions_and_recursive_structs_have_columns() {
 }
 
 #[test]
+fn brotli_is_read() {
+    let [found, expected] =
+        ["pandas-brotli.parquet", "flat.jsonl"].map(|file| export(&published(&sample(file)), &[]));
+    assert_eq!(found, expected);
+}
+
+#[test]
 fn unreadable_files_are_refused_with_a_remedy() {
     let sandbox = Sandbox::new();
-    publish(&sandbox, &sample("pandas-brotli.parquet")).fails(3, &["Brotli", "compress with Snappy"]);
-    publish(&sandbox, &sample("duckdb-long-row.parquet"))
-        .fails(3, &["cannot be read: column flags.list.element has a row with more than 8388608 values"]);
+    publish(&sandbox, &sample("duckdb-long-row.parquet")).fails(
+        3,
+        &[
+            "cannot be read: column flags.list.element has a row with more than 8388608 values",
+            "--omit flags",
+        ],
+    );
     for name in ["flat/pandas-snappy.parquet", "flat/pandas.parquet.gz"] {
         let whole = fs::read(sample(name)).unwrap();
         let half = sandbox.file("a.parquet", &whole[..whole.len() / 2]);

@@ -36,6 +36,32 @@ fn skipped_lines_that_look_like_records_are_shown() {
 }
 
 #[test]
+fn no_record_becomes_a_footer_without_a_note() {
+    for content in [
+        "id\na\nb\nc\n",
+        "id,a,b\n1,x,y\n2,x\n3,y\n",
+        "id,n\na,1\nTotal,1\nb,2\n",
+        "id,n\na,1\ngreen tea,\n# end\n",
+        "id,n\na,1\nTotal Energies,2\nSum,3\n",
+    ] {
+        first("1.csv", content, &["--skip-footer=2"]).1.fails(0, &["skip fewer lines"]);
+    }
+}
+
+#[test]
+fn no_record_becomes_a_header_without_a_note() {
+    for (content, key) in [
+        ("apple\npear\n", "--no-key"),
+        ("DE,83.5\nFR,68.4\n", "--key=DE"),
+        ("a.example\nb.example\n", "--key=a.example"),
+    ] {
+        publish(&crate::support::Sandbox::new(), "1.csv", content, &["--type=T", key])
+            .fails(0, &["1.csv:1", "--names"]);
+    }
+    first("1.csv", "1,a\n2,b\n", &["--names=id,name", "--skip-lines=1"]).1.fails(0, &["\"1,a\" is skipped"]);
+}
+
+#[test]
 fn the_traces_of_spreadsheets_are_shown() {
     let sandbox = dataset("id,name,code,n\n1,Assam,x,5\n");
     let later = |row: &str| publish(&sandbox, "2.csv", format!("id,name,code,n\n{row}\n"), &["--dry-run"]);

@@ -50,8 +50,8 @@ fn an_empty_column_and_a_row_of_sums_get_a_note() {
 
 #[test]
 fn a_footer_and_a_short_row_are_shown() {
-    for row in ["(2 rows)", "3,Sencha"] {
+    for (row, advice) in [("(2 rows)", "--skip-footer 1"), ("3,Sencha", "--short-rows")] {
         let refused = first("1.csv", format!("id,name,stock\n1,a,5\n2,b,6\n{row}\n"), &[]).1;
-        refused.fails(3, &["1.csv:4", &format!("in \"{row}\""), "--skip-footer 1", "--short-rows"]);
+        refused.fails(3, &["1.csv:4", &format!("in \"{row}\""), advice]);
     }
 }

@@ -1,11 +1,15 @@
 //! Tables as people save them.
 
+mod advice;
+mod archives;
 mod damage;
 mod dates;
 mod dialects;
+mod json_records;
 mod limits;
 mod messages;
 mod numbers;
+mod omitted;
 mod shipped;
 mod workbooks;
 

@@ -24,7 +24,7 @@ fn is_clean(content: &str, options: &[&str]) {
     }
 }
 
-fn zip(files: &[(&str, &[u8])], method: CompressionMethod) -> Vec<u8> {
+pub(super) fn zip(files: &[(&str, &[u8])], method: CompressionMethod) -> Vec<u8> {
     let mut archive = ZipWriter::new(Cursor::new(Vec::new()));
     for (name, content) in files {
         archive.start_file(*name, SimpleFileOptions::default().compression_method(method)).unwrap();
@@ -68,6 +68,28 @@ fn comments_are_skipped_anywhere() {
     first("1.csv", format!("{CLEAN}# sold out\n3,Mate,0\n"), &[]).1.fails(3, &["1.csv:4", "--comment '#'"]);
     reads("id,a\n\"#1\",\"x\n# y\"\n", &["--comment=#"], r"{'id':'#1','a':'x\n# y'}", &[]);
     first("1.csv", "#\nid,a\n#\n1\n", &["--comment=#"]).1.fails(3, &["1.csv:4"]);
+}
+
+#[test]
+fn comments_after_values_are_shown_or_removed() {
+    is_clean(
+        "id,name,stock // \"tins\r\n1,Assam,\"40\"\t // a, b\r\n\t// none\r\n2,Sencha, //",
+        &["--comment=//", "--inline-comments"],
+    );
+    let list = "id\n\"a # b\"\nc d # why\n";
+    reads(list, &["--inline-comments"], "{'id':'a # b'}{'id':'c d'}", &[]);
+    for options in [&["--comment=#"][..], &[]] {
+        reads(list, options, "{'id':'a # b'}{'id':'c d # why'}", &["1.csv:3", "--inline-comments"]);
+    }
+    first("1.csv", "id\na#why\n", &["--comment=#"]).1.fails(0, &["1.csv:2", "a line of its own"]);
+}
+
+#[test]
+fn thousands_separators_are_shown_or_removed() {
+    let content = "id,price,text\n1,\"1,234.50\",\"1,000\"\n2,7,\"1,2\"\n";
+    first("1.csv", content, &[]).1.fails(0, &["column price", "--thousands"]);
+    let sandbox = first("1.csv", content, &["--thousands"]).0;
+    assert_eq!(records(&sandbox), "{'id':1,'price':1234.5,'text':'1,000'}{'id':2,'price':7.0,'text':'1,2'}");
 }
 
 #[test]
@@ -132,8 +154,6 @@ fn a_zip_with_one_file_is_unpacked() {
     let of_windows: [(&str, &[u8]); 4] =
         [("teas\\", b""), ("teas\\1.csv", csv), ("teas\\Thumbs.db", b"\0"), ("teas\\._1.csv", b"\0")];
     is_unchanged(publish(&sandbox, "2.zip", zip(&of_windows, CompressionMethod::Stored), &[]));
-    let two = zip(&[("a.csv", csv), ("README", b"")], CompressionMethod::Stored);
-    publish(&sandbox, "2.zip", two, &[]).fails(3, &["unpack it", "2 files", "\"README\""]);
     let mut damaged = zip(&[("a.csv", csv)], CompressionMethod::Stored);
     let at = damaged.windows(5).position(|bytes| bytes == b"Assam").unwrap();
     damaged[at] = b'E';
@@ -162,4 +182,27 @@ fn the_options_are_keys_of_the_producer_service() {
     assert_eq!(records(&sandbox), r"{'id':1,'name':'a\tb','day':'2026-03-04'}{'id':2,'name':'c','day':null}");
     sandbox.file("1.tsv", "1\ta\tb\tc\n2\ta\tb\tc\nend\n");
     service.logs("name the columns in source.names");
+}
+
+#[cfg(all(target_os = "linux", feature = "services"))]
+#[test]
+fn the_producer_service_reads_members_of_an_archive() {
+    let (sandbox, table) = (crate::support::Sandbox::new(), "id,a,n\n10.0.0.1/8,\"5\\\"\",\"1,000\" # why\n");
+    let json = br#"{"all":{"11.0.0.0/8":{"a":"-","n":1,"x":2}}}"#;
+    let archive =
+        zip(&[("a/1.csv", table.as_bytes()), ("a/2.json", json), ("b", b"")], CompressionMethod::Stored);
+    let configuration = format!(
+        "dataset = {:?}\n[http]\nlisten = '127.0.0.1:0'\n[source]\nfiles = [{:?}]\ntype = 'Tea'\nkey = ['id']\n\
+         columns = ['id=network']\nmask_host_bits = true\nquoted_escapes = true\ninline_comments = true\n\
+         thousands = true\nrecords = 'all'\nrecords_key = 'id'\njson_nulls = ['-']\nomit = ['x']",
+        sandbox.dataset(),
+        sandbox.file("1.zip", archive).join("a")
+    );
+    let mut command = sandbox.program();
+    command.args(["produce", "--config"]).arg(sandbox.file("produce.toml", configuration));
+    crate::support::service::Service::spawn(&sandbox, "producer", &mut command).logs("published version 1");
+    assert_eq!(
+        records(&sandbox),
+        r"{'id':'10.0.0.0/8','a':'5\'','n':1000}{'id':'11.0.0.0/8','a':null,'n':1}"
+    );
 }

@@ -182,3 +182,14 @@ fn damaged_and_huge_workbooks_are_refused() {
     large[entry + 24..entry + 28].copy_from_slice(&3u32.to_le_bytes());
     refused(&large, "damaged");
 }
+
+#[test]
+fn a_sheet_omits_columns_and_shows_a_record_in_its_footer() {
+    let (sandbox, result) = first(
+        "1.xlsx",
+        sheet(&["id|cost|name", "1|5|Assam", "2|6|Mate"]),
+        &["--skip-footer=1", "--omit=cost"],
+    );
+    result.fails(0, &["1.xlsx:3", "\"2,6,Mate\"", "skip fewer lines"]);
+    assert_eq!(records(&sandbox), "{'id':1,'name':'Assam'}");
+}

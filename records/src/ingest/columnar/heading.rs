@@ -19,6 +19,8 @@ pub(in crate::ingest) struct Heading {
     /// The type of the field, if there is one. An optional group counts as its value, and another group as a struct.
     pub(in crate::ingest) field_type: Option<Type>,
     pub(in crate::ingest) field_label: Option<Logical>,
+    /// Whether the largest date or timestamp and its negative stand for infinities, as in `DuckDB`.
+    pub(super) has_infinities: bool,
 }
 
 /// The meaning of the values of a column.
@@ -78,14 +80,19 @@ impl Heading {
         for field in fields {
             let path = format!("{prefix}{}", field.name());
             if !names.insert(field.name()) {
-                return Err(io::Error::other(format!("two columns are called {path}: rename one of them")));
+                return Err(repeated(&path));
             }
             members.push(Self::new(field, path, depth, classify)?);
         }
         Ok(members)
     }
 
-    fn new(field: &ArrowField, path: String, depth: u32, classify: &mut Classifier<'_>) -> io::Result<Self> {
+    pub(in crate::ingest) fn new(
+        field: &ArrowField,
+        path: String,
+        depth: u32,
+        classify: &mut Classifier<'_>,
+    ) -> io::Result<Self> {
         if depth > MAX_DEPTH {
             return Err(unsupported(&path, "too many levels"));
         }
@@ -104,7 +111,14 @@ impl Heading {
                 other => unsupported(&path, format!("the type {other}")),
             })?,
         };
-        Ok(Self { name: field.name().clone(), path, kind, field_type: None, field_label: None })
+        Ok(Self {
+            name: field.name().clone(),
+            path,
+            kind,
+            field_type: None,
+            field_label: None,
+            has_infinities: false,
+        })
     }
 
     /// Returns the members of a struct, or the elements of a list.
@@ -169,6 +183,17 @@ impl Heading {
             _ => {}
         }
         (self.field_type, self.field_label) = (Some(value_type), label.cloned());
+    }
+
+    #[cfg(feature = "parquet")]
+    pub(in crate::ingest) fn allow_infinities(&mut self) {
+        match &mut self.kind {
+            Kind::List { element, .. } => element.allow_infinities(),
+            Kind::Struct(members) => members.iter_mut().for_each(Self::allow_infinities),
+            kind => {
+                self.has_infinities = matches!(kind, Kind::Spelled(Logical::Date | Logical::Timestamp { .. }))
+            }
+        }
     }
 
     fn embed_json(&mut self) {
@@ -271,6 +296,10 @@ fn time_unit(unit: arrow_schema::TimeUnit) -> TimeUnit {
         arrow_schema::TimeUnit::Microsecond => TimeUnit::Microsecond,
         arrow_schema::TimeUnit::Nanosecond => TimeUnit::Nanosecond,
     }
+}
+
+pub(in crate::ingest) fn repeated(column: &str) -> io::Error {
+    io::Error::other(format!("two columns are called {column}: rename one of them"))
 }
 
 pub(in crate::ingest) fn unsupported(column: &str, found: impl Display) -> io::Error {

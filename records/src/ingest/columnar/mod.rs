@@ -15,7 +15,7 @@ mod value;
 pub(super) use column::Column;
 pub(super) use heading::{Heading, Kind};
 #[cfg(feature = "parquet")]
-pub(super) use heading::{leaves, unsupported};
+pub(super) use heading::{leaves, repeated, unsupported};
 pub(super) use shape::observe_tables;
 #[cfg(feature = "parquet")]
 pub(super) use table::{BATCH_ROWS, Batches};

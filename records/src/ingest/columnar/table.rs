@@ -6,7 +6,9 @@ use std::ops::Range;
 
 use arrow_array::RecordBatch;
 use arrow_ipc::reader::StreamReader;
+use hollowcast::advice::{Advice, Message, escaped};
 
+use super::value::OUT_OF_RANGE;
 use super::{Column, Heading, Kind};
 use crate::ingest::chunks::process_chunks;
 #[cfg(feature = "parquet")]
@@ -44,7 +46,18 @@ impl Rows<'_> {
         mut each: impl FnMut(u64, usize) -> Result<(), Fault>,
     ) -> Result<(), InputError> {
         let mut rows = self.numbers.clone().enumerate();
-        rows.try_for_each(|(row, number)| each(number, row).map_err(|fault| self.source.error(number, fault)))
+        rows.try_for_each(|(row, number)| each(number, row).map_err(|fault| self.error(number, fault)))
+    }
+
+    #[cold]
+    fn error(&self, number: u64, fault: Fault) -> InputError {
+        let column = match &fault {
+            Fault::Value { path, found, .. } if found == OUT_OF_RANGE => path.last().cloned(),
+            _ => None,
+        };
+        let advice =
+            column.map(|column| Message::new("cast the column to a string, or ") + Advice::Omit(column));
+        advice.into_iter().fold(self.source.error(number, fault), InputError::advising)
     }
 }
 
@@ -53,7 +66,7 @@ impl<'a> TableReader<'a> {
         let (file, unreadable) = (source.rewound(&|_| {})?, |error| source.read_error(0, error));
         #[cfg(feature = "parquet")]
         if !source.is_frame() {
-            let (parquet, headings) = ParquetFile::open(file.file).map_err(unreadable)?;
+            let (parquet, headings) = ParquetFile::open(source, file.file)?;
             return Ok(Self { source, headings, parquet: Some(parquet) });
         }
         let schema = stream(file, None).map_err(unreadable)?.schema();
@@ -121,7 +134,29 @@ impl<'a> TableReader<'a> {
             let columns = columns.map(|(at, array)| Column::new(&headings[*at], &**array)).collect();
             work(worker, &Rows { source, columns, numbers: *first..first + batch.num_rows() as u64 })
         };
-        process_chunks(&mut next, worker, work, fold)
+        process_chunks(&mut next, worker, work, fold).map_err(|error| self.naming_column(selected, error))
+    }
+
+    /// Adds the column that the decoder fails on, if it reads others. It does not tell, so each is read on its own.
+    #[cold]
+    fn naming_column(&self, selected: &[usize], error: InputError) -> InputError {
+        if !matches!(error, InputError::Unreadable { .. }) || self.source.is_frame() {
+            return error;
+        }
+        let is_readable = |at: usize| {
+            self.batches(&[at], &|_| {})
+                .is_ok_and(|mut next| std::iter::from_fn(|| next().transpose()).all(|batch| batch.is_ok()))
+        };
+        match selected.iter().find(|at| !is_readable(**at)) {
+            Some(at) if (0..self.headings.len()).any(is_readable) => {
+                let name = self.headings[*at].name.clone();
+                error.advising(
+                    Message::new(format!("to publish it without the column {}, ", escaped(&name)))
+                        + Advice::Omit(name),
+                )
+            }
+            _ => error,
+        }
     }
 
     fn batches<'b>(

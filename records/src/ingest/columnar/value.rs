@@ -14,6 +14,9 @@ use super::{Column, Kind, Stored, decimal};
 use crate::ingest::Fault;
 use crate::ingest::json_lines::{MAX_LINE, Number, Value};
 
+/// Describes a date or time that has no spelling.
+pub(super) const OUT_OF_RANGE: &str = "one out of range, such as infinity";
+
 pub(super) static INT96: Logical = Logical::Timestamp { unit: TimeUnit::Nanosecond, zone: None };
 
 impl Column<'_> {
@@ -56,14 +59,19 @@ impl Column<'_> {
     ) -> Result<Value<'v>, Fault> {
         text.clear();
         let mut spell = |label: &Logical, count| {
-            label.spell(count, text).map_err(|_| {
-                Fault::value(format!("a value of the type {label}"), "one out of range, such as infinity")
-            })
+            label
+                .spell(count, text)
+                .map_err(|_| Fault::value(format!("a value of the type {label}"), OUT_OF_RANGE))
         };
         match (&self.heading.kind, self.stored(at)) {
             (Kind::Text | Kind::Json { .. }, Stored::Bytes(bytes)) => {
                 let text = str::from_utf8(within_limit(bytes)?);
                 return text.map(Value::Text).map_err(|_| Fault::value("text in UTF-8", "other bytes"));
+            }
+            (Kind::Spelled(label), Stored::Integer(count))
+                if self.heading.has_infinities && is_largest(label, count.abs()) =>
+            {
+                return Ok(Value::Text(if count > 0 { "infinity" } else { "-infinity" }));
             }
             (Kind::Spelled(label), Stored::Integer(count)) => spell(label, count)?,
             (Kind::Spelled(label), Stored::Bytes(uuid)) => {
@@ -189,6 +197,10 @@ impl Column<'_> {
         out.push(b'}');
         refuse_long(out)
     }
+}
+
+fn is_largest(label: &Logical, count: i128) -> bool {
+    count == if *label == Logical::Date { i128::from(i32::MAX) } else { i128::from(i64::MAX) }
 }
 
 fn string(text: &str, out: &mut Vec<u8>) {

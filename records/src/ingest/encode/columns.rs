@@ -256,5 +256,7 @@ impl<'t> RowEncoder<'t> {
 fn null_element(list: &Heading) -> Fault {
     let facts = Message::new(format!("field {}[]: found null in a list: remove it, or ", list.path));
     let column = list.path.trim_end_matches("[]").to_owned();
-    refused(Error::advising(ErrorKind::Invalid, facts + Advice::ColumnType { column, to: "json".to_owned() }))
+    let omit = Advice::Omit(column.split(['.', '[']).next().unwrap_or_default().to_owned());
+    let advice = facts + Advice::ColumnType { column, to: "json".to_owned() } + "; or " + omit;
+    refused(Error::advising(ErrorKind::Invalid, advice))
 }

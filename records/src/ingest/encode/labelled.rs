@@ -59,6 +59,7 @@ impl RecordEncoder<'_> {
         let pattern = self.target.patterns.iter().find(|(known, _)| std::ptr::eq(*known, label));
         let pattern = pattern.filter(|_| !self.target.has_typed_dates || label.normalized(text).is_err());
         let plain = pattern.map(|(_, pattern)| pattern.plain(text)).transpose()?;
+        let plain = plain.or_else(|| self.target.masks_host_bits.then(|| label.without_host_bits(text))?);
         let text = plain.as_deref().unwrap_or(text);
         self.builder.set_text(pointer, &label.normalized(text).map_err(misfit)?).map_err(refused)
     }

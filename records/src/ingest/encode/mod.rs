@@ -47,7 +47,7 @@ use super::BytesRead;
 use super::chunks::{Chunk, process};
 use super::error::InputError;
 use super::format::Format;
-use super::json_lines::JsonParser;
+use super::json_lines::RecordParser;
 use super::observe::for_each_line;
 use super::source::Source;
 use super::table::{Expected, Header, explain_row};
@@ -156,15 +156,15 @@ fn encode_lines(
     outlet: &Outlet<'_>,
 ) -> Result<(), InputError> {
     let source = outlet.source;
-    let work = |(parser, encoder): &mut (JsonParser, RecordEncoder<'_>), chunk: &Chunk| {
+    let work = |(parser, encoder): &mut (RecordParser<'_>, RecordEncoder<'_>), chunk: &Chunk| {
         outlet.chunk(|pending| {
             for_each_line(source, chunk, |line, bytes| {
-                let Some(document) = parser.parse(bytes)? else { return Ok(()) };
+                let Some(document) = parser.parse(chunk, bytes)? else { return Ok(()) };
                 outlet.give(pending, line, encoder.object(&document)?)
             })
         })
     };
-    let worker = || (JsonParser::default(), RecordEncoder::new(target));
+    let worker = || (RecordParser::new(source), RecordEncoder::new(target));
     process(source, bytes_read, worker, work, |batch| outlet.pass_on(&batch))
 }
 

@@ -39,6 +39,7 @@ pub(in super::super) struct Target<'s> {
     pub(super) patterns: Vec<(&'s Logical, &'s DatePattern)>,
     /// Whether the dates of the current file may be values, which have no spelling, beside texts.
     pub(super) has_typed_dates: bool,
+    pub(super) masks_host_bits: bool,
 }
 
 /// The field of a column.
@@ -72,6 +73,7 @@ impl<'s> Target<'s> {
             partition: &[],
             patterns: Vec::new(),
             has_typed_dates: false,
+            masks_host_bits: false,
             optional: (0..schema.structs().len() as u32)
                 .map(|at| optional_position(schema, StructIndex(at)))
                 .collect(),
@@ -84,6 +86,7 @@ impl<'s> Target<'s> {
     pub(super) fn begin_file(&mut self, source: &'s Source) {
         self.partition = &source.origin.partition;
         self.has_typed_dates = source.is_workbook();
+        self.masks_host_bits = source.table().options.mask_host_bits;
         let (schema, structure) = (self.schema, self.record_type.structure);
         // The last pattern of a column counts.
         let patterns = source.table().expected.patterns.iter().rev();

@@ -12,6 +12,10 @@ pub(super) enum FolderError {
     Empty(String),
     #[error("{0}: there is no such file or folder; check the URL")]
     Missing(String),
+    #[error("{name}: the archive has no such file; it has {all}")]
+    NoMember { name: String, all: String },
+    #[error("{name}: cannot be read as a zip archive: {reason}; check the path, or unpack it first")]
+    Archive { name: String, reason: String },
     #[error("{0} is a pipe, a socket or a device; remove it, or leave it out")]
     NoFile(String),
     #[error(

@@ -6,11 +6,12 @@ use std::path::PathBuf;
 
 use hollowcast::Result;
 
-use super::FileSearch;
 use super::error::FolderError;
 use super::output::name_of;
 use super::tree::Entry;
+use super::{FileSearch, members};
 use crate::ingest::partition::PartitionColumn;
+use crate::ingest::source::open_file;
 use crate::ingest::{Format, Source};
 use crate::publication::Typed;
 
@@ -27,6 +28,8 @@ pub(super) struct Listed {
     /// The index of its bucket in the search.
     pub(super) bucket: Option<usize>,
     pub(super) path: PathBuf,
+    /// The path or pattern inside the file, which is then an archive.
+    pub(super) member: Option<PathBuf>,
     /// The beginning of the path that the user has spelled out.
     pub(super) named: PathBuf,
     /// The path or URL, for messages.
@@ -40,6 +43,10 @@ pub(super) struct Listed {
 #[derive(Debug, Default)]
 pub(crate) struct Origin {
     pub(crate) partition: Vec<PartitionColumn>,
+    /// Names the skipped files of an archive. Only its first source has it.
+    pub(crate) note: Option<String>,
+    /// Tells how to read one of several files of an archive. Only its first source has it.
+    pub(crate) archive_advice: Option<String>,
     /// Only the first source of a listing has it.
     listing: Option<Listing>,
 }
@@ -77,15 +84,20 @@ impl Listing {
         for files in self.files.chunk_by(|first, second| first.bucket == second.bucket) {
             let mut copies = self.download(files)?.into_iter();
             for file in files {
-                let mut value = match copies.next() {
-                    None => Source::open(&file.path, format)?,
-                    Some(Some(copy)) => Source::new(file.name.clone(), copy, format)?,
+                let (name, content) = match copies.next() {
+                    None => open_file(&file.path)?,
+                    Some(Some(copy)) => (file.name.clone(), copy),
                     Some(None) => return Err(FolderError::Changed(file.name.clone()).into()),
                 };
-                let listing = sources.is_empty().then(|| self.clone());
-                value.origin =
-                    Origin { partition: PartitionColumn::all_of(&file.path, &file.named), listing };
-                sources.push(Typed { type_name: file.type_name.clone(), value });
+                for mut value in members::open(name, content, file.member.as_deref(), format)? {
+                    let mut outer = PartitionColumn::all_of(&file.path, &file.named);
+                    outer.retain(|column| {
+                        value.origin.partition.iter().all(|inner| inner.name != column.name)
+                    });
+                    value.origin.partition.splice(..0, outer);
+                    value.origin.listing = sources.is_empty().then(|| self.clone());
+                    sources.push(Typed { type_name: file.type_name.clone(), value });
+                }
             }
         }
         let mut types = HashMap::<_, Vec<_>>::new();

@@ -1,9 +1,10 @@
-//! Finds the files of folders, patterns and buckets.
+//! Finds the files of folders, patterns, buckets and zip archives.
 //!
 //! A [`FileSearch`] makes a [`Listing`], which opens the files. After they are read, the search runs again and must find the same files.
 
 mod error;
 mod listing;
+mod members;
 mod output;
 mod pattern;
 mod search;

@@ -34,8 +34,8 @@ pub(super) fn is_owner_file(path: &Path, entry: &Entry) -> bool {
     let is_small = match entry {
         Entry::File { bytes, .. } => *bytes <= MAX_BYTES,
         Entry::Object(object) => object.bytes() <= MAX_BYTES,
-        // It has gone since the folder was listed.
-        Entry::Other => true,
+        // Only the name is known of a file in an archive, or of one that has gone since the folder was listed.
+        Entry::Other | Entry::Member { .. } => true,
         Entry::Folder => false,
     };
     let is_of_excel =

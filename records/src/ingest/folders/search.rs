@@ -100,25 +100,24 @@ impl FileSearch {
         // What a shell has made of one pattern stands together.
         for paths in self.0.paths.chunk_by(|(first, _), (second, _)| first == second) {
             let bucket = paths[0].0;
-            let mut walk = Walk {
-                tree: Tree::new(bucket.map(|at| &self.0.buckets[at])),
+            let tree = Tree::new(bucket.map(|at| &self.0.buckets[at]));
+            let walk = Walk {
                 bucket,
                 marker: self.0.marker.as_deref(),
-                names: &self.0.names,
-                files: &mut files,
-                outputs: BTreeSet::new(),
-                tables: BTreeSet::new(),
-                refusal: None,
+                ..Walk::new(tree, &self.0.names, &mut files)
             };
-            walk.add_all(paths.iter().map(|(_, path)| path))?;
-            output::refuse_lake_tables(&mut walk.tree, &walk.tables)?;
-            output::refuse_unfinished(&mut walk.tree, &walk.outputs)?;
-            if let Some(refusal) = walk.refusal {
-                return Err(refusal.into());
-            }
+            walk.run(paths.iter().map(|(_, path)| path))?;
         }
         Ok(Listing { search: self.clone(), files })
     }
+}
+
+/// Finds the files of a path or a pattern in an archive.
+pub(super) fn files_in(archive: Tree<'_>, pattern: PathBuf) -> Result<Vec<Listed>> {
+    let mut files = Vec::new();
+    Walk::new(archive, &Mutex::default(), &mut files)
+        .run([TypedPath { type_name: None, value: pattern }].iter())?;
+    Ok(files)
 }
 
 /// Splits a URL into that of its bucket and a path. Returns `None` for a path of this machine.
@@ -128,6 +127,14 @@ fn split_url(path: &Path) -> Option<(String, PathBuf)> {
     let key = if scheme == "file" { decoded(key) } else { key.to_owned() };
     let is_scheme = !scheme.is_empty() && scheme.bytes().all(|byte| byte.is_ascii_alphanumeric());
     is_scheme.then(|| (format!("{scheme}://{bucket}"), Path::new("/").join(key)))
+}
+
+/// A path or a pattern.
+struct Wanted {
+    type_name: Option<String>,
+    value: PathBuf,
+    /// The path or pattern inside the archives that `value` stands for.
+    member: Option<PathBuf>,
 }
 
 /// One search in one tree.
@@ -145,12 +152,48 @@ struct Walk<'s> {
     refusal: Option<FolderError>,
 }
 
-impl Walk<'_> {
-    fn add_all<'p>(&mut self, given: impl Iterator<Item = &'p TypedPath>) -> Result<()> {
+impl<'s> Walk<'s> {
+    fn new(tree: Tree<'s>, names: &'s Mutex<HashSet<PathBuf>>, files: &'s mut Vec<Listed>) -> Self {
+        let (outputs, tables) = Default::default();
+        Self { tree, bucket: None, marker: None, names, files, outputs, tables, refusal: None }
+    }
+
+    fn run<'p>(mut self, given: impl Iterator<Item = &'p TypedPath>) -> Result<()> {
+        let given = given.map(|pattern| self.split_at_archive(pattern)).collect::<Result<Vec<_>>>()?;
+        self.add_all(&given)?;
+        output::refuse_lake_tables(&mut self.tree, &self.tables)?;
+        output::refuse_unfinished(&mut self.tree, &self.outputs)?;
+        self.refusal.map_or(Ok(()), |refusal| Err(refusal.into()))
+    }
+
+    /// Finds the archive in a path such as `feed.zip/stops.txt`.
+    fn split_at_archive(&mut self, given: &TypedPath) -> Result<Wanted> {
+        let wanted = |value: &Path, member| Wanted {
+            type_name: given.type_name.clone(),
+            value: value.to_owned(),
+            member,
+        };
+        for outer in given.value.ancestors().skip(1) {
+            let mut is_archive = self.tree.is_local() && outer.is_file();
+            if !is_archive && outer.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("zip"))
+            {
+                let paths = matches(&mut self.tree, outer)?;
+                is_archive = paths
+                    .iter()
+                    .all(|path| matches!(self.tree.entry(path), Ok(Entry::File { .. } | Entry::Object(_))));
+            }
+            if is_archive {
+                return Ok(wanted(outer, given.value.strip_prefix(outer).ok().map(Path::to_owned)));
+            }
+        }
+        Ok(wanted(&given.value, None))
+    }
+
+    fn add_all(&mut self, given: &[Wanted]) -> Result<()> {
         let mut found = Vec::new();
         for pattern in given {
             for path in self.paths_of(&pattern.value)? {
-                let is_input = self.bucket.is_none() && path == Path::new("-");
+                let is_input = self.tree.is_local() && path == Path::new("-");
                 let entry = if is_input { Entry::Other } else { self.tree.entry(&path)? };
                 found.push((pattern, path, entry));
             }
@@ -188,13 +231,13 @@ impl Walk<'_> {
 
     fn paths_of(&mut self, pattern: &Path) -> Result<Vec<PathBuf>> {
         let mut names = self.names.lock().unwrap_or_else(PoisonError::into_inner);
-        if self.bucket.is_none() && pattern.exists() {
+        if self.tree.is_local() && pattern.exists() {
             names.insert(pattern.to_owned());
         }
         if names.contains(pattern) { Ok(vec![pattern.to_owned()]) } else { matches(&mut self.tree, pattern) }
     }
 
-    fn add_folder(&mut self, pattern: &TypedPath, folder: &Path) -> Result<()> {
+    fn add_folder(&mut self, pattern: &Wanted, folder: &Path) -> Result<()> {
         self.outputs.insert(folder.to_owned());
         self.tables.insert(folder.to_owned());
         for name in self.tree.names(folder)? {
@@ -215,7 +258,7 @@ impl Walk<'_> {
     }
 
     /// `is_output` tells that the file is one of a set, which must be complete as a whole.
-    fn add_file(&mut self, pattern: &TypedPath, path: &Path, entry: Entry, is_output: bool) -> Result<()> {
+    fn add_file(&mut self, pattern: &Wanted, path: &Path, entry: Entry, is_output: bool) -> Result<()> {
         let (folders, name) = (folders_of(path, &base_of(&pattern.value)), self.tree.name(path));
         let owned = || folders.iter().map(|folder| folder.to_path_buf());
         if is_output {
@@ -246,6 +289,7 @@ impl Walk<'_> {
             type_name: pattern.type_name.clone(),
             bucket: self.bucket,
             path: path.to_owned(),
+            member: pattern.member.clone(),
             named: if path.starts_with(&pattern.value) {
                 pattern.value.clone()
             } else {

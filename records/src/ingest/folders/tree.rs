@@ -1,4 +1,4 @@
-//! The files of this machine or of a bucket, behind the same questions.
+//! The files of this machine, of a bucket or of an archive, behind the same questions.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -24,6 +24,11 @@ pub(super) enum Entry {
         changed: (i64, i64),
     },
     Object(ForeignFile),
+    /// A file in an archive.
+    Member {
+        index: usize,
+        is_empty: bool,
+    },
     /// Something that only opening can tell more about: a pipe, or a file that is missing or out of reach.
     Other,
 }
@@ -33,6 +38,7 @@ impl Entry {
         match self {
             Self::File { bytes, .. } => *bytes == 0,
             Self::Object(object) => object.bytes() == 0,
+            Self::Member { is_empty, .. } => *is_empty,
             _ => false,
         }
     }
@@ -49,7 +55,8 @@ pub(super) struct Bucket {
 /// Files and folders during one search.
 #[derive(Default)]
 pub(super) struct Tree<'b> {
-    /// `None` for the files of this machine.
+    /// The name of the bucket or archive; `None` for the files of this machine.
+    root: Option<&'b str>,
     bucket: Option<&'b Bucket>,
     /// The paths of the bucket that were listed, each with everything below it.
     listed: Vec<PathBuf>,
@@ -58,17 +65,25 @@ pub(super) struct Tree<'b> {
 
 impl<'b> Tree<'b> {
     pub(super) fn new(bucket: Option<&'b Bucket>) -> Self {
-        Self { bucket, ..Self::default() }
+        Self { root: bucket.map(|bucket| bucket.url.as_str()), bucket, ..Self::default() }
+    }
+
+    pub(super) fn of_archive(name: &'b str, entries: BTreeMap<PathBuf, Entry>) -> Self {
+        Self { root: Some(name), entries, ..Self::default() }
+    }
+
+    pub(super) fn is_local(&self) -> bool {
+        self.root.is_none()
     }
 
     /// Returns a path for messages.
     pub(super) fn name(&self, path: &Path) -> String {
-        format!("{}{}", self.bucket.map_or("", |bucket| bucket.url.as_str()), or_current(path).display())
+        format!("{}{}", self.root.unwrap_or_default(), or_current(path).display())
     }
 
     /// Whether there is anything at `path`, if only a link that leads nowhere.
     pub(super) fn has(&mut self, path: &Path) -> Result<bool> {
-        if self.bucket.is_some() {
+        if !self.is_local() {
             return Ok(self.entry(path)? != Entry::Other);
         }
         match fs::symlink_metadata(or_current(path)) {
@@ -79,7 +94,7 @@ impl<'b> Tree<'b> {
     }
 
     pub(super) fn entry(&mut self, path: &Path) -> Result<Entry> {
-        if self.bucket.is_some() {
+        if !self.is_local() {
             self.list(path)?;
             return Ok(self.entries.get(path).cloned().unwrap_or(Entry::Other));
         }
@@ -98,7 +113,7 @@ impl<'b> Tree<'b> {
 
     /// Fails for a link that leads nowhere, such as one to a volume that is not mounted.
     pub(super) fn is_folder(&mut self, path: &Path) -> Result<bool> {
-        match self.bucket {
+        match self.root {
             Some(_) => Ok(self.entry(path)? == Entry::Folder),
             None => Ok(fs::metadata(or_current(path)).map_err(|error| self.unlisted(path, error))?.is_dir()),
         }
@@ -106,7 +121,7 @@ impl<'b> Tree<'b> {
 
     /// Returns the names in a folder, sorted: of several errors, each search then reports the same one.
     pub(super) fn names(&mut self, folder: &Path) -> Result<Vec<OsString>> {
-        if self.bucket.is_some() {
+        if !self.is_local() {
             self.list(folder)?;
             let after = self.entries.range(folder.to_owned()..).map(|(path, _)| path);
             let below = after.take_while(|path| path.starts_with(folder));

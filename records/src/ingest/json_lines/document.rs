@@ -9,6 +9,14 @@ pub(super) struct Piece {
     pub(super) unescaped: bool,
 }
 
+impl Piece {
+    #[inline]
+    pub(super) fn of<'t>(self, line: &'t str, unescaped: &'t str) -> &'t str {
+        let (whole, start) = (if self.unescaped { unescaped } else { line }, self.start as usize);
+        &whole[start..start + self.len as usize]
+    }
+}
+
 /// A token of a document. The content of a list or object follows its token, up to the token `end`. A member of an object is a text, its name, and a value.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Token {
@@ -296,8 +304,6 @@ impl<'a> Document<'a> {
 
     #[inline]
     fn text(&self, piece: Piece) -> &'a str {
-        let whole = if piece.unescaped { self.unescaped } else { self.line };
-        let start = piece.start as usize;
-        &whole[start..start + piece.len as usize]
+        piece.of(self.line, self.unescaped)
     }
 }

@@ -4,12 +4,15 @@
 //! so that they keep all digits: `18446744073709551616` does not become a float, and a `Float32` is rounded only once.
 
 mod document;
+mod edits;
 mod parse;
 #[cfg(test)]
 pub(super) mod tests;
 
 pub use document::{Document, ElementIterator, Elements, Integer, MemberIterator, Members, Number, Value};
+pub(super) use edits::RecordParser;
 pub use parse::JsonParser;
+pub(super) use parse::PYTHON_WORDS;
 
 /// Longest line in bytes. A record has the same limit.
 pub const MAX_LINE: usize = 64 << 20;

@@ -15,11 +15,16 @@ const KEPT_CAPACITY: usize = 1 << 16;
 /// Above this number of bytes, the tokens of a line may need more memory than there is.
 const LONG_LINE: usize = 1 << 20;
 
+/// Python writes these words unless it is told not to.
+pub(in crate::ingest) const PYTHON_WORDS: [&str; 3] = ["NaN", "Infinity", "-Infinity"];
+
 /// Parses lines one after another, in reused buffers.
 #[derive(Debug, Default)]
 pub struct JsonParser {
-    tokens: Vec<Token>,
-    unescaped: String,
+    pub(super) tokens: Vec<Token>,
+    pub(super) unescaped: String,
+    /// Words for null. Those of [`PYTHON_WORDS`] count without quotes.
+    pub(super) bare_nulls: Vec<String>,
     /// Names in the open objects, the innermost object last.
     names: Vec<Piece>,
 }
@@ -33,6 +38,15 @@ impl JsonParser {
     ///
     /// Panics if the line is longer than [`MAX_LINE`].
     pub fn parse<'a>(&'a mut self, line: &'a [u8]) -> Result<Option<Document<'a>>, Fault> {
+        Ok(self.tokenize(line)?.map(|line| Document {
+            line,
+            unescaped: &self.unescaped,
+            tokens: &self.tokens,
+        }))
+    }
+
+    /// Fills the buffers, and returns the line as text unless it is blank.
+    pub(super) fn tokenize<'l>(&mut self, line: &'l [u8]) -> Result<Option<&'l str>, Fault> {
         assert!(line.len() <= MAX_LINE, "the reader refuses longer lines");
         let text = std::str::from_utf8(line).map_err(|error| {
             let at = error.valid_up_to();
@@ -48,7 +62,7 @@ impl JsonParser {
             return Ok(None);
         }
         cursor.record()?;
-        Ok(Some(Document { line: text, unescaped: &self.unescaped, tokens: &self.tokens }))
+        Ok(Some(text))
     }
 
     /// Takes the memory for all tokens at once, because a buffer that fails to grow would abort the process.
@@ -103,7 +117,7 @@ impl Cursor<'_, '_> {
             Some(b't') => self.word("true", Token::Bool(true)),
             Some(b'f') => self.word("false", Token::Bool(false)),
             Some(b'n') => self.word("null", Token::Null),
-            _ => Err(self.expected("a value")),
+            _ => self.bare_null("a value"),
         }
     }
 
@@ -191,7 +205,7 @@ impl Cursor<'_, '_> {
     fn number(&mut self) -> Result<(), Fault> {
         let rest = &self.line.as_bytes()[self.at..];
         let Some((len, is_integer)) = number_length(rest) else {
-            return Err(self.expected("a JSON number"));
+            return self.bare_null("a JSON number");
         };
         let piece = Piece { start: self.at as u32, len: len as u32, unescaped: false };
         self.parser.tokens.push(Token::Number { piece, is_integer });
@@ -201,6 +215,16 @@ impl Cursor<'_, '_> {
             return Err(self.expected("a JSON number"));
         }
         Ok(())
+    }
+
+    #[cold]
+    fn bare_null(&mut self, expected: &'static str) -> Result<(), Fault> {
+        match PYTHON_WORDS.into_iter().find(|word| self.line[self.at..].starts_with(word)) {
+            Some(word) if self.parser.bare_nulls.iter().any(|null| null == word) => {
+                self.word(word, Token::Null)
+            }
+            _ => Err(self.expected(expected)),
+        }
     }
 
     fn word(&mut self, word: &'static str, token: Token) -> Result<(), Fault> {
@@ -321,8 +345,7 @@ impl Cursor<'_, '_> {
 
     #[inline]
     fn piece(&self, piece: Piece) -> &str {
-        let whole = if piece.unescaped { self.parser.unescaped.as_str() } else { self.line };
-        &whole[piece.start as usize..(piece.start + piece.len) as usize]
+        piece.of(self.line, &self.parser.unescaped)
     }
 
     #[inline]
@@ -347,8 +370,7 @@ impl Cursor<'_, '_> {
     #[cold]
     fn expected(&self, expected: &'static str) -> Fault {
         let rest = &self.line[self.at..];
-        // Python writes these words unless it is told not to.
-        if let Some(word) = ["NaN", "Infinity", "-Infinity"].into_iter().find(|word| rest.starts_with(word)) {
+        if let Some(word) = PYTHON_WORDS.into_iter().find(|word| rest.starts_with(word)) {
             return Fault::syntax(
                 self.at,
                 expected,

@@ -52,9 +52,9 @@ impl Group<'_> {
 fn decoded_bytes(chunk: &ColumnChunkMetaData, rows: u64) -> io::Result<u64> {
     let refused =
         |problem: String| Err(io::Error::other(format!("column {} {problem}", chunk.column_path().string())));
-    if matches!(chunk.compression(), Compression::BROTLI(_) | Compression::LZO) {
+    if chunk.compression() == Compression::LZO {
         return Err(io::Error::other(
-            "Brotli and LZO are not supported: compress with Snappy, zstd, gzip or LZ4",
+            "LZO is not supported: compress with Snappy, zstd, gzip, Brotli or LZ4",
         ));
     }
     let (plain, entries) =

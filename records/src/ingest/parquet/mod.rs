@@ -19,6 +19,7 @@ use parquet::schema::types::SchemaDescriptor;
 
 use super::columnar::{Batches, Heading};
 use super::source::Meter;
+use super::{InputError, Source};
 use group::Group;
 pub(crate) use schema::with_leaves;
 
@@ -28,13 +29,17 @@ pub(super) struct ParquetFile {
     /// The schema by which the columns are decoded, and the types of their arrays.
     schema: SchemaDescriptor,
     fields: Fields,
+    /// The position of each heading among all columns, which include the omitted ones.
+    roots: Vec<usize>,
 }
 
 impl ParquetFile {
-    pub(super) fn open(file: File) -> io::Result<(Self, Vec<Heading>)> {
-        let file = decode(|| SerializedFileReader::new(file))?;
-        let (schema, fields, headings) = schema::read(file.metadata().file_metadata())?;
-        Ok((Self { file, schema, fields }, headings))
+    pub(super) fn open(source: &Source, file: File) -> Result<(Self, Vec<Heading>), InputError> {
+        let unreadable = |error| source.read_error(0, error);
+        let file = decode(|| SerializedFileReader::new(file)).map_err(unreadable)?;
+        let (schema, fields) = schema::read(file.metadata().file_metadata()).map_err(unreadable)?;
+        let (roots, headings) = schema::headings(source, file.metadata().file_metadata(), &fields)?;
+        Ok((Self { file, schema, fields, roots }, headings))
     }
 
     pub(super) fn rows(&self) -> u64 {
@@ -54,7 +59,7 @@ impl ParquetFile {
 
     /// Reads some columns.
     pub(super) fn batches<'a>(&'a self, selected: &[usize], meter: Meter<'a>) -> io::Result<Batches<'a>> {
-        let mask = ProjectionMask::roots(&self.schema, selected.iter().copied());
+        let mask = ProjectionMask::roots(&self.schema, selected.iter().map(|at| self.roots[*at]));
         let levels =
             decode(|| parquet_to_arrow_field_levels(&self.schema, mask.clone(), Some(&self.fields)))?;
         let mut reader = BatchReader {
@@ -129,6 +134,10 @@ fn decode<T>(call: impl FnOnce() -> Result<T, ParquetError>) -> io::Result<T> {
     // The reader passes errors on as text, with a prefix for each layer. Those that begin with a column are our limits.
     match error.rsplit("Parquet error: ").next().unwrap_or(&error) {
         limit if limit.starts_with("column ") => Err(io::Error::other(limit)),
+        // DuckDB computes the differences of 32-bit integers in 64 bits.
+        reason if reason.contains("'min_delta' too large") => Err(io::Error::other(
+            "a column has a damaged or unsupported delta encoding; in DuckDB, write the file with PARQUET_VERSION v1",
+        )),
         reason => Err(damaged(reason)),
     }
 }

@@ -1,11 +1,13 @@
 //! Finds the kinds of the columns of a file, and the schema by which they are decoded.
 
+use std::collections::HashSet;
 use std::io;
 use std::sync::Arc;
 
-use arrow_schema::{DataType, FieldRef, Fields, Schema};
+use arrow_schema::{DataType, Field, FieldRef, Fields, Schema};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use hollowcast::advice::Advice;
 use hollowcast::schema::Logical;
 use parquet::arrow::{ARROW_SCHEMA_META_KEY, parquet_to_arrow_schema};
 use parquet::basic::{ConvertedType, LogicalType, Type as PhysicalType};
@@ -14,36 +16,73 @@ use parquet::file::metadata::FileMetaData;
 use parquet::schema::types::{ColumnDescriptor, SchemaDescriptor, Type, TypePtr};
 
 use super::{damaged, decode};
-use crate::ingest::columnar::{Heading, Kind, leaves, unsupported};
+use crate::ingest::columnar::{Heading, Kind, leaves, repeated, unsupported};
 use crate::ingest::json_lines::MAX_DEPTH;
+use crate::ingest::{InputError, Source};
 
-/// Returns the schema for decoding, the types of its arrays, and the headings.
-pub(super) fn read(metadata: &FileMetaData) -> io::Result<(SchemaDescriptor, Fields, Vec<Heading>)> {
+/// Returns the schema for decoding, and the types of its arrays.
+pub(super) fn read(metadata: &FileMetaData) -> io::Result<(SchemaDescriptor, Fields)> {
     let stated = metadata.schema_descr();
     check_groups(stated.root_schema(), 0)?;
     let schema = decode(|| with_leaves(&stated.root_schema_ptr(), &mut as_bytes).map(SchemaDescriptor::new))?;
     let fields: Fields =
         decode(|| parquet_to_arrow_schema(&schema, None))?.fields().iter().map(with_views).collect();
+    Ok((schema, fields))
+}
 
+/// Returns the positions and the headings of the columns that `source` does not omit.
+pub(super) fn headings(
+    source: &Source,
+    metadata: &FileMetaData,
+    fields: &Fields,
+) -> Result<(Vec<usize>, Vec<Heading>), InputError> {
+    let stated = metadata.schema_descr();
     let (written, mut hints) = (decode(|| Ok(schema_of_writer(metadata))).ok().flatten(), Vec::new());
     written.iter().flat_map(Schema::fields).for_each(|field| leaves(field, &mut hints));
     if hints.len() != stated.num_columns() {
         hints.clear();
     }
-    let (mut columns, mut hints) = (stated.columns().iter(), hints.into_iter());
-    let headings =
-        Heading::all(&fields, &mut |field, _| kind(columns.next()?, field.data_type(), hints.next()))?;
-    Ok((schema, fields, headings))
+    let is_from_duckdb = metadata.created_by().is_some_and(|writer| writer.starts_with("DuckDB"));
+    let (mut kept, mut names, mut leaves) = (Vec::new(), HashSet::new(), 0..stated.num_columns());
+    for (root, (field, group)) in fields.iter().zip(stated.root_schema().get_fields()).enumerate() {
+        let name = field.name();
+        if source.omits(name) {
+            continue;
+        }
+        if !names.insert(name) {
+            return Err(source.read_error(0, repeated(name)));
+        }
+        let mut classify = |field: &Field, _| {
+            let leaf = leaves.find(|leaf| stated.get_column_root_idx(*leaf) == root)?;
+            kind(&stated.column(leaf), field.data_type(), hints.get(leaf).copied())
+        };
+        let heading = match has_variant(group) {
+            true => Err(unsupported(name, "the type VARIANT")),
+            false => Heading::new(field, name.clone(), 0, &mut classify),
+        };
+        let mut heading = heading
+            .map_err(|error| source.read_error(0, error).advising(Advice::Omit(name.clone()).into()))?;
+        if is_from_duckdb {
+            heading.allow_infinities();
+        }
+        kept.push((root, heading));
+    }
+    Ok(kept.into_iter().unzip())
 }
 
-/// Refuses groups that the reader would drop or misread, or whose depth would exhaust its stack.
+fn has_variant(group: &Type) -> bool {
+    let Type::GroupType { basic_info, fields } = group else { return false };
+    matches!(basic_info.logical_type_ref(), Some(LogicalType::Variant(_)))
+        || fields.iter().any(|field| has_variant(field))
+}
+
+/// Refuses groups that the reader would drop, or whose depth would exhaust its stack.
 fn check_groups(group: &Type, depth: u32) -> io::Result<()> {
-    let Type::GroupType { basic_info, fields } = group else { return Ok(()) };
-    match basic_info.logical_type_ref() {
-        Some(LogicalType::Variant(_)) => Err(unsupported(group.name(), "the type VARIANT")),
-        _ if fields.is_empty() => Err(damaged("a group has no columns")),
+    let Type::GroupType { fields, .. } = group else { return Ok(()) };
+    match &fields[..] {
+        [] => Err(damaged("a group has no columns")),
         _ if depth > MAX_DEPTH => Err(unsupported(group.name(), "too many levels")),
-        _ => fields.iter().try_for_each(|field| check_groups(field, depth + 1)),
+        fields => fields.iter().try_for_each(|field| check_groups(field, depth + 1)),
     }
 }
 

@@ -8,7 +8,8 @@ use super::Header;
 use super::column::Column;
 use super::damage::is_shortened;
 use super::expected::Kind;
-use super::spelling::{CellKind, from_decimal_comma, has_three_decimals, is_null_word};
+use super::inline_comments::InlineComments;
+use super::spelling::{CellKind, from_decimal_comma, has_three_decimals, is_null_word, without_thousands};
 use super::survey::{Sample, Seen};
 use crate::ingest::Source;
 use crate::ingest::error::shown;
@@ -33,12 +34,41 @@ impl Cells<'_> {
         Advice::ColumnType { column: self.column.name.clone(), to: to.to_owned() }
     }
 
-    /// Whether a cell is another number, or one at all, with a decimal comma.
-    fn needs_decimal_comma(&self, cell: &Sample) -> bool {
-        !self.header.has_decimal_comma()
-            && cell.text.contains([',', '.', ' ', '\u{a0}', '\u{202f}'])
-            && cell.text.trim() == cell.text
-            && from_decimal_comma(&cell.text).is_some()
+    /// Advises the options that make a cell a number and suit the other cells. `1,250` alone has two meanings, and the delimiter tells the likely one.
+    fn separators(&self, Sample { text, .. }: &Sample) -> Option<Message> {
+        let Self { header, seen, .. } = self;
+        let has_groups = text.contains([',', ' ', '\u{a0}', '\u{202f}', '\'', '’']);
+        if header.has_decimal_comma() || header.has_thousands() || text.trim() != text {
+            return None;
+        }
+        let thousands = without_thousands(text).filter(|_| has_groups && !seen.needs_decimal_comma);
+        let has_points = thousands.is_some() && (seen.needs_thousands || seen.has_decimal_point);
+        let comma = from_decimal_comma(text).filter(|_| (has_groups || text.contains('.')) && !has_points);
+        let mut advice = [
+            thousands.map(|plain| {
+                Message::new(format!("if the file separates thousands, so that it is {plain}, "))
+                    + Advice::Thousands
+            }),
+            comma.map(|plain| {
+                Message::new(format!("if the file has decimal commas, so that it is {plain}, "))
+                    + Advice::DecimalComma
+            }),
+        ];
+        if header.has_semicolons() {
+            advice.reverse();
+        }
+        advice.into_iter().flatten().reduce(|likely, other| likely + "; " + other)
+    }
+
+    /// Advises a word for null. One such as NA is limited to this column if a column of texts may have it as a value.
+    fn null(&self, word: &str) -> Advice {
+        let may_be_text = word.chars().all(char::is_alphanumeric)
+            && self
+                .header
+                .columns
+                .iter()
+                .any(|it| it.name != self.column.name && matches!(it.kind, None | Some(Kind::Text)));
+        Advice::NullWord(if may_be_text { format!("{}={word}", self.column.name) } else { word.to_owned() })
     }
 
     pub(super) fn note_on_type(&self) -> Option<Message> {
@@ -92,8 +122,8 @@ impl Cells<'_> {
     fn why_text(&self, cell: &Sample) -> Option<Message> {
         let (shape, cited) = (&self.seen.shape, self.cite(cell));
         let facts = Message::new(format!("is Text because of cells such as {cited}; "));
-        if !self.seen.has_words && self.needs_decimal_comma(cell) {
-            return Some(facts + "if they are numbers with a decimal comma, " + decimal_comma_for(cell));
+        if let Some(advice) = self.separators(cell).filter(|_| !self.seen.has_words) {
+            return Some(facts + advice);
         }
         if !self.seen.has_words && self.header.dialect.is_sheet && CellKind::of(&cell.text).is_number() {
             let to = if cell.text.contains('.') { "Float64" } else { "Int64" };
@@ -114,7 +144,7 @@ impl Cells<'_> {
         // Telephone numbers and long codes are digits too.
         let is_code = cell.text.trim_start_matches('+').bytes().all(|byte| byte.is_ascii_digit());
         if is_null_word(&cell.text) && shape.integer.count + shape.float.count > 0 {
-            return Some(facts + "if they stand for no value, " + Advice::NullWord(cell.text.clone()));
+            return Some(facts + "if they stand for no value, " + self.null(&cell.text));
         }
         (!self.seen.has_words && !is_code)
             .then(|| facts + "to get numbers, write plain ones such as -1249.90")
@@ -190,7 +220,10 @@ impl Cells<'_> {
         };
         let facts = Message::new(format!("expected {expected}, found {}: ", shown(&cell.text)));
         if is_null_word(&cell.text) {
-            return Some(facts + "if it stands for no value, " + Advice::NullWord(cell.text.clone()));
+            return Some(facts + "if it stands for no value, " + self.null(&cell.text));
+        }
+        if let Some(advice) = InlineComments::of(self.source).and_then(|it| it.advice(&cell.text)) {
+            return Some(facts + advice);
         }
         if is_shortened(&cell.text) {
             return Some(facts + SHORTENED);
@@ -199,8 +232,8 @@ impl Cells<'_> {
             return None;
         }
         let is_number = CellKind::of(&cell.text).is_number();
-        if self.needs_decimal_comma(cell) && !is_number {
-            return Some(facts + "if the file has decimal commas, " + decimal_comma_for(cell));
+        if let Some(advice) = self.separators(cell).filter(|_| !is_number) {
+            return Some(facts + advice);
         }
         let is_thousands = cell.text.ends_with(".000") || self.seen.thousands(self.header).is_some();
         (is_number && has_three_decimals(&cell.text) && is_thousands && !self.header.has_decimal_comma())
@@ -209,12 +242,4 @@ impl Cells<'_> {
                 facts + "; if not, " + self.typed("Float64") + " and widen the field"
             })
     }
-}
-
-/// Advises the option, with a warning if it would turn a number such as `1,250` into a thousandth.
-fn decimal_comma_for(cell: &Sample) -> Message {
-    let is_ambiguous = cell.text.rsplit_once(',').is_some_and(|(_, digits)| digits.len() == 3);
-    let warning =
-        if is_ambiguous { "; if the comma separates thousands, save the file without it" } else { "" };
-    Message::from(Advice::DecimalComma) + warning
 }

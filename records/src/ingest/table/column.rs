@@ -6,7 +6,9 @@ use super::escapes::NULL;
 use super::expected::{Expected, Kind, folded};
 use super::rows::{Cell, Form};
 use super::short_number::ShortNumber;
-use super::spelling::{from_decimal_comma, has_three_decimals, plain_bool, plain_number, whole_length};
+use super::spelling::{
+    from_decimal_comma, has_three_decimals, plain_bool, plain_number, whole_length, without_thousands,
+};
 use super::workbook::without_zeros;
 use super::{Dialect, TableSettings};
 use crate::ingest::Fault;
@@ -15,6 +17,7 @@ use crate::ingest::json_lines::Number;
 
 /// A column of a table.
 #[derive(Debug, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "independent traits")]
 pub(super) struct Column {
     pub(super) name: String,
     /// Whether the name has a number, because the header repeats it.
@@ -23,6 +26,7 @@ pub(super) struct Column {
     pub(super) kind: Option<Kind>,
     nulls: Vec<String>,
     pub(super) has_decimal_comma: bool,
+    pub(super) has_thousands: bool,
     is_in_sheet: bool,
 }
 
@@ -44,6 +48,7 @@ impl Column {
                 .filter(|word| !dialect.has_escapes || word != NULL)
                 .collect(),
             has_decimal_comma: settings.options.decimal_comma,
+            has_thousands: settings.options.thousands && !settings.options.decimal_comma,
             is_in_sheet: dialect.is_sheet,
             name,
         }
@@ -56,7 +61,9 @@ impl Column {
     /// Whether [`Column::respell`] can change a cell.
     pub(super) fn may_respell(&self) -> bool {
         !self.nulls.is_empty()
-            || self.kind.map_or(self.has_decimal_comma || self.is_in_sheet, |kind| kind != Kind::Text)
+            || self.kind.map_or(self.has_decimal_comma || self.has_thousands || self.is_in_sheet, |kind| {
+                kind != Kind::Text
+            })
     }
 
     /// Gives a number or bool its plain spelling, and marks nulls and texts. A cell that does not fit stays as it is.
@@ -72,6 +79,13 @@ impl Column {
         if self.nulls.iter().any(|null| *null == cell.text) {
             cell.form = Form::NullWord;
             return Ok(());
+        }
+        if self.has_thousands
+            && self.kind.map_or(!cell.text.starts_with('+'), |kind| kind != Kind::Text)
+            && Number::parse(&cell.text).is_none()
+            && let Some(plain) = without_thousands(&cell.text)
+        {
+            *cell = Cell { text: plain.into(), form: Form::Plain };
         }
         let is_typed_text = self.is_in_sheet && cell.form == Form::Quoted;
         // The numbers of a sheet have no spelling.

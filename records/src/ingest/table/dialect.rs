@@ -20,6 +20,8 @@ pub(in crate::ingest) struct Dialect {
     pub(super) has_quotes: bool,
     /// Whether a backslash begins an escape.
     pub(super) has_escapes: bool,
+    /// Whether a backslash inside quotes escapes a quote or a backslash, and nothing else.
+    pub(super) has_quoted_escapes: bool,
     /// Whether spaces before a cell are layout.
     pub(super) skips_spaces: bool,
     /// Whether spaces after a cell are layout.
@@ -38,6 +40,7 @@ impl Dialect {
         delimiter: Delimiter::COMMA,
         has_quotes: true,
         has_escapes: false,
+        has_quoted_escapes: false,
         skips_spaces: false,
         trims_ends: false,
         is_sheet: false,
@@ -61,7 +64,16 @@ impl Dialect {
         let has_escapes = settings.options.escapes;
         // Databases that write tabs and escapes do not quote.
         let has_quotes = !(settings.options.no_quotes || (has_escapes && delimiter == Delimiter::TAB));
-        let plain = Self { delimiter, has_quotes, has_escapes, skipped_bytes, first_line, ..Self::KEYS };
+        let has_quoted_escapes = settings.options.quoted_escapes && !has_escapes;
+        let plain = Self {
+            delimiter,
+            has_quotes,
+            has_escapes,
+            has_quoted_escapes,
+            skipped_bytes,
+            first_line,
+            ..Self::KEYS
+        };
         // A dataset whose names have such spaces has them in its values too.
         let keeps_spaces = delimiter.byte() == b' ' || settings.expected.has_name_after_space();
         Ok(if keeps_spaces { plain } else { plain.with_spaces_of(&String::from_utf8_lossy(&text)) })

@@ -1,9 +1,13 @@
 //! The backslash escapes in the text files of PostgreSQL and similar databases.
 
+use hollowcast::advice::{Advice, Message};
+
+use super::Dialect;
+use super::escape_style::EscapeStyle;
 use super::rows::{Cell, Form};
 use super::survey::Sample;
-use crate::ingest::Fault;
 use crate::ingest::error::shown;
+use crate::ingest::{Fault, Source};
 
 /// The cell that stands for null.
 pub(super) const NULL: &str = "\\N";
@@ -43,10 +47,13 @@ pub(super) struct Backslashes {
     first: Option<Sample>,
     /// Whether a backslash is no escape, as in `C:\data`. Then no database has written the file.
     has_plain: bool,
+    /// Whether a cell in quotes has a backslash.
+    has_quoted: bool,
 }
 
 impl Backslashes {
     pub(super) fn add(&mut self, line: u64, cells: &[Cell<'_>]) {
+        self.has_quoted |= cells.iter().any(|cell| cell.form == Form::Quoted && cell.text.contains('\\'));
         for text in cells.iter().map(Cell::value).filter(|text| text.contains('\\')) {
             // JSON has escapes of its own.
             if self.has_plain || (text.starts_with(['{', '[']) && !text.contains(r"\\")) {
@@ -59,12 +66,30 @@ impl Backslashes {
 
     pub(super) fn merge(&mut self, later: Self) {
         self.first = self.first.take().or(later.first);
+        self.has_quoted |= later.has_quoted;
         self.has_plain |= later.has_plain;
     }
 
-    /// Returns the first cell with a backslash, if all backslashes are escapes.
-    pub(super) fn escaped(&self) -> Option<&Sample> {
-        self.first.as_ref().filter(|_| !self.has_plain)
+    /// Returns a note if the file seems to have other escapes than those of `dialect`.
+    pub(super) fn note(&self, source: &Source, dialect: Dialect) -> Option<Message> {
+        let file = source.name();
+        if let Some(style) =
+            (self.has_quoted || dialect.has_escapes).then(|| EscapeStyle::of(source, dialect)).flatten()
+        {
+            let facts = match dialect.has_escapes {
+                true => format!("{file}:{}: a backslash outside quotes is decoded; ", style.plain_backslash?),
+                false => format!(
+                    "{file}:{}: the backslashes inside quotes stay; ",
+                    style.doubled_backslash.or(style.escaped_quote)?
+                ),
+            };
+            return Some(
+                Message::new(facts) + style.advice() + if dialect.has_escapes { " instead" } else { "" },
+            );
+        }
+        let Sample { line, text } = self.first.as_ref().filter(|_| !self.has_plain)?;
+        let facts = format!("{file}:{line}: the backslashes in cells such as {} stay; ", shown(text));
+        Some(Message::new(facts) + "if they are the escapes of a database, " + Advice::Escapes)
     }
 }
 

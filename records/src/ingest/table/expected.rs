@@ -96,6 +96,10 @@ impl Expected {
         matches!(self.kind(column), None | Some(Kind::Text))
     }
 
+    pub(super) fn has_fields(&self) -> bool {
+        !self.fields.is_empty()
+    }
+
     pub(super) fn is_given(&self, column: &str) -> bool {
         self.given.contains_key(column)
     }

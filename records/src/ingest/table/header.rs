@@ -8,6 +8,7 @@ use super::expected::folded;
 use super::header_faults::{explain, if_title};
 use super::names::{Name, names_of};
 use super::rows::{Cell, Form, Rows};
+use super::survey::Sample;
 use super::{Dialect, Expected};
 use crate::ingest::chunks::{Chunk, ChunkReader};
 use crate::ingest::error::shown;
@@ -26,11 +27,15 @@ pub(in crate::ingest) struct Header {
     pub(super) has_given_names: bool,
     /// The line of the first record, and a cell of it that equals a given name.
     pub(super) first_record: Option<(u64, Option<String>)>,
+    /// The beginnings of the cells of the first record, including omitted ones.
+    pub(super) first_cells: Vec<String>,
     pub(super) dialect: Dialect,
     /// The header as the file has it.
     written: String,
-    /// For each cell of the header, whether it has a column. The others have no name, and must have no values.
+    /// For each cell of the header, whether it has a column. The others are omitted, or have no name and must have no values.
     is_used: Vec<bool>,
+    /// The positions of the cells that the options leave out. They may have values.
+    omitted: Vec<usize>,
     /// Number of cells up to the last name.
     named_width: usize,
     /// Number of cells that the first rows have in common; 0 if they differ.
@@ -127,14 +132,15 @@ impl Header {
 
     /// Notes the first row below the header. If it spells the given names, it is the header.
     fn meet_first_row(&mut self, line: u64, rows: &Rows<'_>) {
+        self.first_cells = rows.cells.iter().map(|cell| Sample::new(line, cell.text.trim()).text).collect();
         if !self.has_given_names || self.line > 0 {
             self.first_record = Some((line, None));
             return;
         }
-        let (names, cells) =
-            (self.names().map(|name| folded(name)), rows.cells.iter().map(|cell| folded(&cell.text)));
-        let names: Vec<_> = names.collect();
-        if names.len() > 1 && cells.eq(names.iter().cloned()) {
+        let kept = rows.cells.iter().enumerate().filter(|(at, _)| !self.omitted.contains(at));
+        let cells = kept.map(|(_, cell)| folded(&cell.text));
+        let names: Vec<_> = self.names().map(|name| folded(name)).collect();
+        if names.len() + self.omitted.len() > 1 && cells.eq(names.iter().cloned()) {
             (self.line, self.written) = (line, rows.written().to_owned());
             return;
         }
@@ -160,19 +166,32 @@ impl Header {
             true => first_empty == Some(at) && (empty == 1 || at == 0 || is_named(cell)),
             false => unnamed == 1 || is_named(cell) || cell.form == Form::Quoted,
         };
-        let is_used: Vec<bool> = cells.iter().enumerate().map(is_used).collect();
+        let mut is_used: Vec<bool> = cells.iter().enumerate().map(is_used).collect();
         let used: Vec<_> = cells.iter().zip(&is_used).filter_map(|(cell, is)| is.then_some(cell)).collect();
         let names = names_of(&used, expected, dialect).map_err(|fault| source.error(line, fault))?;
         let column = |Name { text, is_numbered }| {
             Column::new(text, expected, source.table(), dialect).numbered(is_numbered)
         };
-        let columns: Vec<_> = names.into_iter().map(column).collect();
+        let (mut columns, mut omitted) = (Vec::new(), Vec::new());
+        for ((at, is_used), name) in
+            is_used.iter_mut().enumerate().filter(|(_, is_used)| **is_used).zip(names)
+        {
+            // The name may have taken the letter case of a field.
+            if source.omits(&name.text) || (!name.is_numbered && source.omits(&cells[at].text)) {
+                *is_used = false;
+                omitted.push(at);
+            } else {
+                columns.push(column(name));
+            }
+        }
         Ok(Self {
             respelled: (0..columns.len()).filter(|at| columns[*at].may_respell()).collect(),
             named_width: cells.iter().rposition(is_named).map_or(0, |last| last + 1),
             usual_width: 0,
             has_given_names: false,
             first_record: None,
+            first_cells: Vec::new(),
+            omitted,
             written: String::new(),
             // In a table of one column, spaces or two quotes are a value.
             keeps_blank_rows: cells.len() == 1 || expected.has_empty_record,
@@ -190,6 +209,10 @@ impl Header {
 
     pub(super) fn has_decimal_comma(&self) -> bool {
         self.columns.first().is_some_and(|column| column.has_decimal_comma)
+    }
+
+    pub(super) fn has_thousands(&self) -> bool {
+        self.columns.first().is_some_and(|column| column.has_thousands)
     }
 
     /// Whether the delimiter is that of spreadsheets with decimal commas.
@@ -266,7 +289,8 @@ impl Header {
         cells: &mut Vec<Cell<'_>>,
     ) -> Result<(), InputError> {
         let (expected, found) = (self.is_used.len(), cells.len());
-        let is_used = |position: usize| self.is_used.get(position) == Some(&true);
+        let is_used =
+            |position: usize| self.is_used.get(position) == Some(&true) || self.omitted.contains(&position);
         let stray = cells.iter().enumerate().find(|(position, cell)| !is_used(*position) && !cell.is_blank());
         let has_padding = found == self.usual_width && found > expected && stray.is_none();
         let least = if source.table().options.short_rows { 1 } else { self.named_width };
@@ -278,8 +302,11 @@ impl Header {
             let error = source.error(line, fault);
             return Err(match cells.iter().any(|cell| cell.form == Form::Quoted) {
                 _ if found > expected && found == self.usual_width => error.advising(self.if_title()),
-                true if found < expected && self.may_lack_quotes() => {
-                    error.advising(if_plain_quotes() + "; " + if_short())
+                true if found < expected
+                    && self.may_lack_quotes()
+                    && self.is_complete_without_quotes(row) =>
+                {
+                    error.advising(if_plain_quotes())
                 }
                 _ if found < expected => error.advising(if_short()),
                 _ => error,
@@ -307,8 +334,12 @@ impl Header {
         if_title(self.line, &names.join(" "))
     }
 
+    fn is_complete_without_quotes(&self, row: &str) -> bool {
+        row.lines().all(|line| line.split(char::from(self.dialect.delimiter.byte())).count() == self.width())
+    }
+
     /// Whether files with this delimiter are often written without regard to quotes.
-    fn may_lack_quotes(&self) -> bool {
+    pub(super) fn may_lack_quotes(&self) -> bool {
         !matches!(self.dialect.delimiter.byte(), b',' | b';' | b' ')
     }
 

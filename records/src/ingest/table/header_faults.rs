@@ -2,10 +2,12 @@
 
 use hollowcast::advice::{Advice, Message};
 
+use super::Header;
 use super::dialect::Beginning;
 use super::expected::{Expected, folded};
 use super::spelling::CellKind;
 use super::stray_rows::comment_prefix;
+use super::survey::Seen;
 use crate::ingest::error::shown;
 use crate::ingest::{Fault, InputError, Source};
 
@@ -74,6 +76,46 @@ pub(super) fn is_record<'c>(cells: impl Iterator<Item = &'c str>) -> bool {
         CellKind::Integer { magnitude: 1900..=2100, .. } => position == 0,
         kind => kind.is_number(),
     })
+}
+
+/// Warns of the header of a new type that may be its first record.
+pub(super) fn note_on_header(source: &Source, header: &Header, columns: &[Seen]) -> Option<Message> {
+    let expected = &source.table().expected;
+    if header.has_given_names || header.first_record.is_none() || expected.has_fields() {
+        return None;
+    }
+    let is_year = |name: &str| matches!(name.parse(), Ok(1900..=2100_u16));
+    let is_value = |(at, cell): (usize, &String)| {
+        header.name_at(at).is_some_and(|name| is_like(name, cell) && (at == 0 || !is_year(name)))
+    };
+    let is_heading = |(name, seen): (&String, &Seen)| {
+        let has_values = seen.shape.integer.seen() || seen.shape.float.seen() || seen.shape.boolean.seen();
+        let is_word = CellKind::of(name) == CellKind::Text;
+        is_word && has_values && !seen.shape.text.seen()
+    };
+    // Among texts, only a name that the user knows tells a header from a record. A missing key is an error anyway.
+    let is_known = !expected.key.is_empty();
+    let has_value = header.first_cells.iter().enumerate().any(is_value);
+    if header.names().zip(columns).any(is_heading) || (is_known && !has_value) {
+        return None;
+    }
+    let names = shown(&header.names().take(4).cloned().collect::<Vec<_>>().join(", "));
+    let facts = format!(
+        "{}:{}: the row {names} is taken for the header, and is no record; ",
+        source.name(),
+        header.line
+    );
+    Some(Message::new(facts) + if_no_header())
+}
+
+/// Whether a name and a cell below it are both numbers, dates, addresses or host names.
+fn is_like(name: &str, cell: &str) -> bool {
+    let is_numeric =
+        |text: &str| text.contains(|it: char| it.is_ascii_digit()) && !text.contains(char::is_alphabetic);
+    let is_address = |text: &str| {
+        !text.contains(' ') && text.trim_end_matches('.').contains(['.', '@', ':']) && !is_numeric(text)
+    };
+    (is_numeric(name) && is_numeric(cell)) || (is_address(name) && is_address(cell))
 }
 
 /// Returns the advice for a header that may be a title.

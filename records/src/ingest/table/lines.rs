@@ -14,7 +14,7 @@ const KEPT_BYTES: usize = 4096;
 pub(super) struct Line {
     pub(super) number: u64,
     /// Number of bytes before it.
-    start: u64,
+    pub(super) start: u64,
     /// Its first bytes.
     pub(super) text: Vec<u8>,
     /// Whether it has more than spaces and delimiters.

@@ -9,10 +9,13 @@ mod cutter;
 mod damage;
 mod delimiter;
 mod dialect;
+mod escape_style;
 mod escapes;
 mod expected;
+mod footer;
 mod header;
 mod header_faults;
+mod inline_comments;
 mod lines;
 mod marks;
 mod names;
@@ -42,9 +45,9 @@ pub(super) use row_faults::explain_row;
 pub(super) use rows::{Cell, Rows, for_each_row, utf8};
 pub(crate) use sample::first_rows;
 pub(super) use sieve::sifted;
-pub(super) use spelling::is_too_precise;
+pub(super) use spelling::{is_null_word, is_too_precise, without_thousands};
 pub(super) use survey::survey;
-pub(super) use workbook::Sheet;
+pub(super) use workbook::{MAX_ENTRIES, Sheet, stated_parts};
 
 /// The largest number of cells in a row. Excel has the same limit.
 const MAX_COLUMNS: usize = 16_384;
@@ -57,6 +60,8 @@ pub(super) struct TableSettings {
     /// The cells that count as empty: `WORD`, or `COLUMN=WORD`.
     pub(super) nulls: Vec<String>,
     pub(super) options: TextOptions,
+    /// For each column that the options omit, whether the file has it.
+    pub(super) seen_omissions: std::sync::Arc<[std::sync::atomic::AtomicBool]>,
     pub(super) expected: std::sync::Arc<Expected>,
     pub(super) types: workbook::TypeNames,
     /// Whether the rows are keys, which have no header and no dialect.

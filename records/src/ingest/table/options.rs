@@ -46,6 +46,36 @@ pub struct TextOptions {
     /// Keep one record of a repeated key: the first or the last; the others are counted
     #[cfg_attr(feature = "clap", arg(long, value_enum, value_name = "WHICH"))]
     pub duplicates: Option<Duplicates>,
+    /// Decode escaped quotes and backslashes only inside quotes, as in Spark's CSV
+    #[cfg_attr(feature = "clap", arg(long, conflicts_with_all = ["escapes", "no_quotes"]))]
+    pub quoted_escapes: bool,
+    /// Remove comments after a value too: a space or tab, then the prefix of --comment or '#'
+    #[cfg_attr(feature = "clap", arg(long))]
+    pub inline_comments: bool,
+    /// Read numbers with thousands separators: 1,234.50 and 1'234.50 are 1234.5
+    #[cfg_attr(feature = "clap", arg(long, conflicts_with = "decimal_comma"))]
+    pub thousands: bool,
+    /// Clear the host bits in columns of networks: 192.0.2.67/24 is 192.0.2.0/24
+    #[cfg_attr(feature = "clap", arg(long))]
+    pub mask_host_bits: bool,
+    /// Leave a column out, in any format; can be repeated
+    #[cfg_attr(feature = "clap", arg(long, value_name = "[TYPE=]COLUMN"))]
+    pub omit: Vec<String>,
+    /// Path of the array or object that holds the records, such as result.items; '.' is the whole document
+    #[cfg_attr(feature = "clap", arg(long, value_name = "PATH", help_heading = "JSON"))]
+    pub records: Option<String>,
+    /// Field for the keys of an object of records, instead of the first column of the key
+    #[cfg_attr(
+        feature = "clap",
+        arg(long, value_name = "FIELD", requires = "records", help_heading = "JSON")
+    )]
+    pub records_key: Option<String>,
+    /// A string or number in JSON that stands for null, such as N/A or price=-1; can be repeated
+    #[cfg_attr(
+        feature = "clap",
+        arg(long = "json-null", value_name = "[COLUMN=]WORD", help_heading = "JSON")
+    )]
+    pub json_nulls: Vec<String>,
     // It must precede `sheet`, which takes the values of the flag away.
     #[cfg_attr(feature = "clap", command(flatten))]
     later_sheets: LaterSheets,
@@ -55,6 +85,9 @@ pub struct TextOptions {
     /// Accept 0 as the result of a formula; this holds also if no spreadsheet has calculated the workbook
     #[cfg_attr(feature = "clap", arg(long, help_heading = "Workbooks"))]
     pub allow_zero_formulas: bool,
+    /// Read a cell that has a date, but is formatted as a time, as a timestamp
+    #[cfg_attr(feature = "clap", arg(long, help_heading = "Workbooks"))]
+    pub keep_hidden_dates: bool,
 }
 
 impl TextOptions {

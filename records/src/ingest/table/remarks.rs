@@ -10,7 +10,8 @@ use super::Header;
 use super::cell_notes::Cells;
 use super::column::Column;
 use super::expected::folded;
-use super::header_faults::{if_no_header, is_record};
+use super::header_faults::{if_no_header, is_record, note_on_header};
+use super::inline_comments::InlineComments;
 use super::survey::{Sample, Survey};
 use crate::ingest::encoding::utf8_sample;
 use crate::ingest::error::shown;
@@ -116,13 +117,11 @@ impl Remarks {
         for (topic, note) in super::skipped_rows::notes(source, header)? {
             self.note(topic, "", Message::new(note));
         }
-        if let Some(Sample { line, text }) = survey.backslashes.escaped() {
-            let facts = format!("{file}:{line}: the backslashes in cells such as {} stay; ", shown(text));
-            self.note(
-                "escapes",
-                "",
-                Message::new(facts) + "if they are the escapes of a database, " + Advice::Escapes,
-            );
+        if let Some(note) = survey.backslashes.note(source, header.dialect) {
+            self.note("escapes", "", note);
+        }
+        if let Some((comments, cell)) = InlineComments::of(source).zip(survey.inline_comment.as_ref()) {
+            self.note("inline comment", "", comments.note(cell));
         }
         let is_in_path = |key: &String| source.origin.partition.iter().any(|column| column.name == *key);
         self.lacks_header |= !header.has_given_names
@@ -151,6 +150,9 @@ impl Remarks {
         }
         if settings.expected.key.is_empty() {
             self.about_keyless(file, header, survey);
+        }
+        if let Some(note) = note_on_header(source, header, &survey.columns) {
+            self.note("header", "", note);
         }
         for (column, word) in settings.nulls.iter().filter_map(|null| null.split_once('=')) {
             if !column.is_empty() && header.names().all(|name| folded(name) != folded(column)) {

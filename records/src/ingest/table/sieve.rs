@@ -14,17 +14,20 @@ pub(in crate::ingest) fn sifted<'a>(
     options: &TextOptions,
 ) -> Box<dyn Read + Send + 'a> {
     let prefix = match options.comment.as_deref().unwrap_or_default() {
-        "" if !dialect.has_escapes => return text,
+        "" if !dialect.has_escapes && !dialect.has_quoted_escapes => return text,
         prefix if dialect.is_sheet && !prefix.is_empty() => format!("\"{}", prefix.replace('"', "\"\"")),
         prefix => prefix.to_owned(),
     };
+    let gap = (options.inline_comments && !dialect.is_sheet && !prefix.is_empty()).then(Gap::default);
     let sieve = Sieve { dialect, prefix: prefix.into_bytes(), state: ROW_START, waiting: None, lines: 0 };
-    Box::new(Sifted { text: BufReader::with_capacity(64 << 10, text), sieve, out: Cursor::default() })
+    Box::new(Sifted { text: BufReader::with_capacity(64 << 10, text), sieve, gap, out: Cursor::default() })
 }
 
 struct Sifted<R> {
     text: R,
     sieve: Sieve,
+    /// `None` unless comments may follow a value.
+    gap: Option<Gap>,
     out: Cursor<Vec<u8>>,
 }
 
@@ -35,14 +38,59 @@ impl<R: BufRead> Read for Sifted<R> {
             let (bytes, out) = (self.text.fill_buf()?, self.out.get_mut());
             out.clear();
             if bytes.is_empty() {
+                if let Some(gap) = &mut self.gap {
+                    gap.release(&mut self.sieve, out);
+                }
                 self.sieve.finish(out);
                 break;
             }
             let length = bytes.len();
-            bytes.iter().for_each(|byte| self.sieve.add(*byte, out));
+            match &mut self.gap {
+                Some(gap) => bytes.iter().for_each(|byte| gap.add(*byte, &mut self.sieve, out)),
+                None => bytes.iter().for_each(|byte| self.sieve.add(*byte, out)),
+            }
             self.text.consume(length);
         }
         self.out.read(buffer)
+    }
+}
+
+/// The largest number of spaces that are held back.
+const MAX_SPACES: usize = 1024;
+
+/// Holds back spaces, tabs and the first bytes of the prefix, until it is known whether a comment begins.
+#[derive(Default)]
+struct Gap {
+    held: Vec<u8>,
+    matched: usize,
+}
+
+impl Gap {
+    fn add(&mut self, byte: u8, sieve: &mut Sieve, out: &mut Vec<u8>) {
+        if !self.held.is_empty() && sieve.prefix[self.matched] == byte {
+            self.held.push(byte);
+            self.matched += 1;
+            if self.matched == sieve.prefix.len() {
+                *self = Self::default();
+                sieve.finish(out);
+                sieve.state = State::Comment { is_quoted: false };
+            }
+            return;
+        }
+        let is_space = matches!(byte, b' ' | b'\t');
+        if !is_space || self.matched > 0 || self.held.len() == MAX_SPACES {
+            self.release(sieve, out);
+        }
+        if is_space && sieve.state != State::Quoted && sieve.waiting != Some(b'\\') {
+            self.held.push(byte);
+        } else {
+            sieve.add(byte, out);
+        }
+    }
+
+    fn release(&mut self, sieve: &mut Sieve, out: &mut Vec<u8>) {
+        self.matched = 0;
+        self.held.drain(..).for_each(|byte| sieve.add(byte, out));
     }
 }
 
@@ -93,7 +141,7 @@ impl Sieve {
                     _ => State::Comment { is_quoted: self.dialect.is_sheet },
                 };
             }
-            State::Undecided { spaces, matched: 0 } if byte == b' ' && spaces < 1024 => {
+            State::Undecided { spaces, matched: 0 } if byte == b' ' && spaces < MAX_SPACES => {
                 self.state = State::Undecided { spaces: spaces + 1, matched: 0 };
             }
             State::Comment { is_quoted: false } if matches!(byte, b'\r' | b'\n') => self.pass(byte, out),
@@ -103,7 +151,9 @@ impl Sieve {
             }
             _ => {
                 self.begin_record(out);
-                if self.dialect.has_escapes && matches!(byte, b'\\' | b'\r') {
+                let is_quoted_escape =
+                    byte == b'\\' && self.dialect.has_quoted_escapes && self.state == State::Quoted;
+                if is_quoted_escape || (self.dialect.has_escapes && matches!(byte, b'\\' | b'\r')) {
                     self.waiting = Some(byte);
                 } else {
                     self.pass(byte, out);
@@ -129,6 +179,9 @@ impl Sieve {
 
     fn escape(&mut self, byte: u8, out: &mut Vec<u8>) {
         match byte {
+            b'"' if self.dialect.has_quoted_escapes => out.extend(b"\"\""),
+            b'\\' if self.dialect.has_quoted_escapes => out.push(byte),
+            _ if self.dialect.has_quoted_escapes => out.extend([b'\\', byte]),
             b'\n' => {
                 self.lines += 1;
                 out.extend(b"\\n");

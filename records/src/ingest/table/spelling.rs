@@ -135,6 +135,15 @@ pub(super) fn from_decimal_comma(cell: &str) -> Option<String> {
     Number::parse(&plain).is_some().then_some(plain)
 }
 
+/// Returns the plain spelling of a number that may have thousands separators and a decimal point, such as `1,234.50` or `1'234`.
+pub(in crate::ingest) fn without_thousands(cell: &str) -> Option<String> {
+    let (sign, digits) = split_sign(cell.trim());
+    let (whole, fraction) = digits.split_at(digits.find('.').unwrap_or(digits.len()));
+    let plain =
+        format!("{sign}{}{fraction}", without_groups(whole, &[',', ' ', '\u{a0}', '\u{202f}', '\'', '’'])?);
+    Number::parse(&plain).is_some().then_some(plain)
+}
+
 /// Removes the marks between groups of three digits. Returns `None` if a mark is elsewhere.
 fn without_groups(whole: &str, marks: &[char]) -> Option<String> {
     let Some((first, later)) = whole.split_once(marks) else { return Some(whole.to_owned()) };
@@ -168,7 +177,7 @@ pub(super) fn is_dressed_number(text: &str) -> bool {
 }
 
 /// Whether programs or people write this text for a missing value.
-pub(super) fn is_null_word(text: &str) -> bool {
+pub(in crate::ingest) fn is_null_word(text: &str) -> bool {
     let words = ["NA", "N/A", "n.a.", "<NA>", "NaN", "null", "none", "nil", "\\N", "-", "--", "–", "?", "."];
     // The errors of spreadsheets: #N/A, #DIV/0!, #NAME?
     let is_error = text.starts_with('#') && (text.ends_with(['!', '?']) || text == "#N/A") && text.len() < 12;

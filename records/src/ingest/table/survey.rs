@@ -9,9 +9,11 @@ use super::damage::{DigitCheck, is_error_cell, is_shortened};
 use super::escapes::Backslashes;
 use super::expected::Kind;
 use super::header::OddRows;
+use super::inline_comments::InlineComments;
 use super::rows::{Cell, Form};
 use super::spelling::{
     CellKind, from_decimal_comma, has_three_decimals, is_clearly_text, is_dressed_number, is_too_precise,
+    without_thousands,
 };
 use super::stray_rows::StrayRows;
 use super::{Header, Remarks, explain_row};
@@ -54,6 +56,10 @@ pub(super) struct Seen {
     pub(super) text: Option<Sample>,
     /// Whether a text in a new column is no number in any spelling.
     pub(super) has_words: bool,
+    /// Whether a text is a number only with a decimal comma, as `4,50` is.
+    pub(super) needs_decimal_comma: bool,
+    /// Whether a text is a number only with thousands separators, as `1,234.50` is.
+    pub(super) needs_thousands: bool,
     /// A number with more digits than a float has.
     pub(super) too_precise: Option<Sample>,
     /// A number of 16 or 17 digits that a float changes.
@@ -66,7 +72,7 @@ pub(super) struct Seen {
     /// A number such as `1.340`.
     three_decimals: Option<Sample>,
     /// Whether the point of a number cannot separate thousands.
-    has_decimal_point: bool,
+    pub(super) has_decimal_point: bool,
     /// Whether a number such as `0.125` or `1234.567` has three decimals, but no group of thousands before them.
     is_ungrouped: bool,
     /// A number such as `12E3`, which no program writes.
@@ -91,6 +97,7 @@ pub(super) struct Survey {
     pub(super) odd_rows: OddRows,
     pub(super) stray_rows: StrayRows,
     pub(super) backslashes: Backslashes,
+    pub(super) inline_comment: Option<Sample>,
 }
 
 /// Returns the shape of a table, which is the file with the index `file`, and adds to `remarks`.
@@ -108,11 +115,17 @@ pub(in crate::ingest) fn survey(
     let work = |(): &mut (), chunk: &Chunk| {
         let (mut part, mut restated) =
             (Survey::new(&header), restater.as_ref().and_then(FileRestater::chunk));
-        let is_plain = !header.dialect.has_escapes && !header.dialect.is_sheet;
+        let is_plain =
+            !header.dialect.has_escapes && !header.dialect.has_quoted_escapes && !header.dialect.is_sheet;
+        let comments = InlineComments::of(source).filter(|comments| comments.may_be_in(&chunk.bytes));
         let has_backslash = is_plain && memchr::memchr(b'\\', &chunk.bytes).is_some();
         let add = |line, cells: &[Cell<'_>]| {
             if has_backslash {
                 part.backslashes.add(line, cells);
+            }
+            if let (Some(comments), None) = (&comments, &part.inline_comment) {
+                part.inline_comment =
+                    comments.find(&header, cells).map(|text| Sample { line, text: text.to_owned() });
             }
             part.add(&header, Place { file, line }, cells);
             if let Some(restated) = &mut restated {
@@ -167,6 +180,7 @@ impl Survey {
             odd_rows: OddRows::default(),
             stray_rows: StrayRows::default(),
             backslashes: Backslashes::default(),
+            inline_comment: None,
         }
     }
 
@@ -183,6 +197,7 @@ impl Survey {
     fn merge(&mut self, later: Self) {
         self.stray_rows.merge(later.stray_rows);
         self.backslashes.merge(later.backslashes);
+        self.inline_comment = self.inline_comment.take().or(later.inline_comment);
         self.records.merge(later.records);
         self.odd_rows.blank += later.odd_rows.blank;
         self.odd_rows.header = self.odd_rows.header.or(later.odd_rows.header);
@@ -260,9 +275,17 @@ impl Seen {
                 if is_error_cell(text) {
                     keep(&mut self.error);
                 }
+                let mut is_number = false;
+                if expected.map_or(!self.has_words, |kind| kind != Kind::Text) {
+                    let (has_comma, has_groups) =
+                        (from_decimal_comma(text).is_some(), without_thousands(text).is_some());
+                    self.needs_decimal_comma |= has_comma && !has_groups;
+                    self.needs_thousands |= has_groups && !has_comma;
+                    is_number = has_comma || has_groups;
+                }
                 if expected.is_none() && !self.has_words {
                     keep(&mut self.text);
-                    self.has_words = !is_dressed_number(text) && from_decimal_comma(text).is_none();
+                    self.has_words = !is_number && !is_dressed_number(text);
                 }
                 self.counts_texts = expected.map_or(self.has_words, |kind| kind == Kind::Text)
                     && self.shape.no_integer.seen()
@@ -308,6 +331,8 @@ impl Seen {
         for (first, later) in samples {
             *first = first.take().or(later);
         }
+        self.needs_decimal_comma |= later.needs_decimal_comma;
+        self.needs_thousands |= later.needs_thousands;
         self.has_words |= later.has_words;
         self.has_decimal_point |= later.has_decimal_point;
         self.is_ungrouped |= later.is_ungrouped;
@@ -320,9 +345,9 @@ impl Seen {
     pub(super) fn thousands(&self, header: &Header) -> Option<&Sample> {
         let may_group =
             header.has_semicolons() || header.dialect.delimiter.byte() != b',' && !self.is_ungrouped;
-        self.three_decimals
-            .as_ref()
-            .filter(|_| may_group && !header.has_decimal_comma() && !self.has_decimal_point)
+        self.three_decimals.as_ref().filter(|_| {
+            may_group && !header.has_thousands() && !header.has_decimal_comma() && !self.has_decimal_point
+        })
     }
 
     /// Whether two different cells of a new column of floats may be the same number.

@@ -42,7 +42,7 @@ fn invalid_rows_are_refused_with_their_line() {
         (
             "a,b\n1,2\n1\n",
             "file:3: field (record): expected 2 cells, one for each column, found 1 in \"1\": \
-             if a footer begins here, pass --skip-footer 1; if rows leave out their last cells, pass --short-rows",
+             if rows leave out their last cells, pass --short-rows",
         ),
         (
             "a,b\n\"x\ny\",2\n1,2,3\n",
@@ -61,7 +61,7 @@ fn invalid_rows_are_refused_with_their_line() {
         (
             "a,b\r1,2\r\r3\r",
             "file:4: field (record): expected 2 cells, one for each column, found 1 in \"3\": \
-             if a footer begins here, pass --skip-footer 1; if rows leave out their last cells, pass --short-rows",
+             if rows leave out their last cells, pass --short-rows",
         ),
         (
             "Teas,,\na,b,c\n",
@@ -238,7 +238,6 @@ fn a_too_long_line_is_refused() {
     for len in [MAX_LINE + 1, MAX_LINE + (3 << 20)] {
         let error = message(observed(json_lines(long(len))));
         assert!(error.starts_with(&format!("file:2: longer than {MAX_LINE} bytes")), "{error}");
-        assert!(error.contains("if the records are an array in this object"), "{error}");
     }
 }
 

@@ -3,6 +3,7 @@
 mod delivery;
 mod files;
 mod formats;
+mod json_records;
 mod keys;
 mod mapping;
 #[cfg(feature = "parquet")]

@@ -46,10 +46,24 @@ fn each_built_in_format_has_its_meaning() {
     let ids: Vec<_> = (0..=90).map(|id| (id, id.to_string())).collect();
     let meaning = |id| match id {
         46 | 79 => "PT1106046H0M0S",
-        14..=22 | 27..=36 | 45 | 47 | 50..=58 | 71..=81 => "2026-03-04T06:00:00",
+        18..=21 | 32 | 33 | 45 | 47 | 75 | 76 | 78 | 80 => "06:00:00",
+        14..=22 | 27..=36 | 50..=58 | 71..=81 => "2026-03-04T06:00:00",
         _ => "46085.25",
     };
     reads(&ids.iter().map(|(id, name)| (&**name, "46085.25", meaning(*id))).collect::<Vec<_>>(), &[]);
+}
+
+#[test]
+fn a_time_is_no_date() {
+    let cases = [("20", "1", "24:00:00"), ("=hh:mm", "1.0625", "PT25H30M0S"), ("21", "46085.25", "06:00:00")];
+    reads(&cases, &[]);
+    reads(&cases, &[SYSTEM_1904]);
+    let file = formatted(&[("20", "46085.25")], &[]);
+    first("1.xlsx", &file, &[]).1.fails(0, &["1.xlsx:2", "--keep-hidden-dates"]);
+    assert_eq!(
+        records(&first("1.xlsx", file, &["--keep-hidden-dates"]).0),
+        "{'id':1,'x':'2026-03-04T06:00:00'}"
+    );
 }
 
 #[test]

@@ -49,7 +49,7 @@ fn the_formulas_and_times_of_a_footer_do_not_count() {
     let cells = ["id|day", "1|1:45000", "<c><f>A2</f><v>0</v></c>|2:45001.5", "<c><f>A2</f></c>"];
     let content = edited_sheet(&cells, &[("</workbook>", r#"<calcPr fullCalcOnLoad="1"/></workbook>"#)]);
     let (sandbox, result) = first("1.xlsx", &content, &["--skip-footer=2"]);
-    assert_eq!(notes(result), "");
+    assert!(notes(result).lines().all(|note| note.contains("skip fewer lines")));
     assert_eq!(records(&sandbox), "{'id':1,'day':'2023-03-15'}");
     first("1.xlsx", &content, &["--skip-footer=1"]).1.fails(3, &["A3", "--allow-zero-formulas"]);
 }

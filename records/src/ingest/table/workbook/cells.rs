@@ -174,7 +174,8 @@ impl<'b, 'p> Cells<'b, 'p> {
             && self.book.is_strict
             && let Some((days, format)) = strict::days(plain, self.book.is_1904)
         {
-            return Ok(Some(Value::Number(days, format)));
+            let is_time = *format == NumberFormat::Date && *self.book.format(style) == NumberFormat::Time;
+            return Ok(Some(Value::Number(days, if is_time { &NumberFormat::Time } else { format })));
         }
         Ok(Some(match kind {
             Kind::Text | Kind::Date | Kind::InlineText => Value::Text(unescaped(&text).into_owned().into()),

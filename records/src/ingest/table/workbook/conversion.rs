@@ -12,7 +12,7 @@ use super::format::NumberFormat;
 use super::merges::Merges;
 use super::notes::{Findings, Oddity};
 use super::package::{MAX_SHEET_BYTES, too_large};
-use super::times::Times;
+use super::times::{Times, long_time};
 use crate::ingest::json_lines::MAX_LINE;
 use crate::ingest::source::spool_error;
 use crate::ingest::table::MAX_COLUMNS;
@@ -183,7 +183,8 @@ impl<'c> Conversion<'c> {
         let place = Area::of_cell(cell.row, cell.column);
         let text = match cell.value {
             Value::Text(ref text) => quoted(text),
-            // Of a footer, only the place counts.
+            // A footer is only shown in notes, and must not affect the other rows.
+            Value::Number(value, _) if cell.row >= self.footer => plain(value),
             _ if cell.row >= self.footer => "0".to_owned(),
             Value::Error(ref text) => {
                 let is_null = |null: &String| null.rsplit('=').next() == Some(text);
@@ -208,6 +209,13 @@ impl<'c> Conversion<'c> {
     }
 
     fn number(&mut self, cell: &Cell<'_>, value: f64, format: &NumberFormat) -> String {
+        if *format == NumberFormat::Time
+            && !self.source.table().options.keep_hidden_dates
+            && let Some(text) = long_time(value)
+        {
+            self.findings.add(Oddity::LongTime, cell, || text.clone());
+            return text;
+        }
         match format {
             NumberFormat::Number => plain(value),
             // A name must stay that of its field.
@@ -222,7 +230,7 @@ impl<'c> Conversion<'c> {
                 }
                 text
             }
-            NumberFormat::Date | NumberFormat::Time | NumberFormat::Duration => {
+            NumberFormat::Date | NumberFormat::Time | NumberFormat::DateOrTime | NumberFormat::Duration => {
                 self.times.text(value, format, cell.column).unwrap_or_else(|| {
                     self.findings.add(Oddity::NoDate, cell, || plain(value));
                     plain(value)

@@ -15,6 +15,8 @@ pub(super) enum NumberFormat {
     Date,
     /// A time of day.
     Time,
+    /// A built-in format that is a date in some languages, and a time in others.
+    DateOrTime,
     Duration,
 }
 
@@ -52,8 +54,8 @@ impl NumberFormat {
     pub(super) fn built_in(id: u32) -> &'static Self {
         match id {
             46 | 79 => &Self::Duration,
-            // 34, 35, 52, 53, 55 and 56 are dates in some languages. That matters only on the first day of 1904.
-            18..=21 | 32..=35 | 45 | 47 | 52 | 53 | 55 | 56 | 75 | 76 | 78 | 80 => &Self::Time,
+            34 | 35 | 52 | 53 | 55 | 56 => &Self::DateOrTime,
+            18..=21 | 32 | 33 | 45 | 47 | 75 | 76 | 78 | 80 => &Self::Time,
             14..=17 | 22 | 27..=31 | 36 | 50 | 51 | 54 | 57 | 58 | 71..=74 | 77 | 81 => &Self::Date,
             _ => &Self::Number,
         }

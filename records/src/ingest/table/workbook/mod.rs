@@ -28,6 +28,7 @@ pub(in crate::ingest) use choice::{LaterSheets, TypeNames};
 use conversion::Conversion;
 pub(super) use conversion::without_zeros;
 use notes::Findings;
+pub(in crate::ingest) use package::{MAX_ENTRIES, stated_parts};
 use package::{MAX_SHEET_BYTES, Package, too_large};
 use times::Times;
 

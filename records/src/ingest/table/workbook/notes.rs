@@ -18,6 +18,8 @@ pub(super) enum Oddity {
     Zeros,
     /// A number has the format of a date, but is outside the calendar.
     NoDate,
+    /// A number has the format of a time, but is a day or more.
+    LongTime,
     /// A cell has an error in place of a value.
     Error,
     /// A range is merged over several columns.
@@ -67,6 +69,13 @@ impl Sheet {
                         "column {name} has the number {text} in {place}, which its format cannot show as a date; write an early date as text"
                     );
                     ("no date", note.into())
+                }
+                Oddity::LongTime if text == "24:00:00" => return None,
+                Oddity::LongTime => {
+                    let facts = format!(
+                        "column {name} is formatted as a time, but has more than a day in {place}, which becomes {text}; if it is a date with a time, "
+                    );
+                    ("long time", Message::new(facts) + Advice::KeepHiddenDates)
                 }
                 // Other fields refuse it.
                 Oddity::Error if kind.is_some_and(|kind| kind != Kind::Text) => return None,

@@ -18,7 +18,7 @@ pub(super) const MAX_SHEET_BYTES: u64 = 1 << 30;
 pub(super) const MAX_SHARED_BYTES: u64 = 128 << 20;
 
 /// The largest number of parts in an archive, of links between them, of sheets, and of number formats.
-pub(super) const MAX_ENTRIES: usize = 1 << 18;
+pub(in crate::ingest) const MAX_ENTRIES: usize = 1 << 18;
 
 /// The parts of a workbook.
 pub(super) struct Package<'p> {
@@ -31,9 +31,9 @@ pub(super) struct Package<'p> {
 }
 
 impl<'p> Package<'p> {
-    pub(super) fn open(source: &'p Source, mut file: File, meter: &'p Meter<'p>) -> Result<Self, InputError> {
+    pub(super) fn open(source: &'p Source, file: File, meter: &'p Meter<'p>) -> Result<Self, InputError> {
         // The crate `zip` reserves memory for all parts at once.
-        if stated_parts(&mut file).map_err(|error| damaged(source, error))? > MAX_ENTRIES as u64 {
+        if stated_parts(&file).map_err(|error| damaged(source, error))? > MAX_ENTRIES as u64 {
             return Err(exceeded(source, "its parts", MAX_ENTRIES));
         }
         let archive = ZipArchive::new(BufReader::new(file)).map_err(|error| damaged(source, error))?;
@@ -83,7 +83,7 @@ pub(super) fn resolved(folder: &str, target: &str) -> String {
 }
 
 /// Returns the number of parts that the end of an archive states in the format ZIP64, or 0. The older format has at most 65,535.
-fn stated_parts(file: &mut File) -> io::Result<u64> {
+pub(in crate::ingest) fn stated_parts(mut file: &File) -> io::Result<u64> {
     const END_BYTES: u64 = 128 << 10;
     let (mut end, start) = (Vec::new(), file.metadata()?.len().saturating_sub(END_BYTES));
     file.seek(SeekFrom::Start(start))?;

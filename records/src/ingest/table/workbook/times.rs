@@ -9,6 +9,9 @@ const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 /// The number of the day after 9999-12-31.
 const END_OF_DAYS: u64 = 2_958_466;
 
+/// Ten years. A larger number in the format of a time is a timestamp.
+const LONGEST_DURATION_DAYS: u64 = 3653;
+
 /// The number of 1904-01-01, which is day 0 of the other date system.
 pub(super) const FIRST_OF_1904: u64 = 1462;
 
@@ -25,8 +28,9 @@ pub(super) struct Times {
 impl Times {
     /// Returns `2026-03-04`, `2026-03-04T05:06:07`, `05:06:07` or `PT36H15M0S`; `None` for a number outside the calendar.
     pub(super) fn text(&mut self, days: f64, format: &NumberFormat, column: u32) -> Option<String> {
+        let is_time = matches!(format, NumberFormat::Time | NumberFormat::DateOrTime);
         // Only the system of 1904 shows negative times.
-        let is_negative_time = self.is_1904 && *format == NumberFormat::Time && days < 0.0;
+        let is_negative_time = self.is_1904 && is_time && days < 0.0;
         if *format == NumberFormat::Duration || is_negative_time {
             return (days.abs() < (u64::MAX / DAY_MS) as f64).then(|| duration(days));
         }
@@ -35,9 +39,8 @@ impl Times {
         if days < 0.0 || days.is_nan() || number >= END_OF_DAYS {
             return None;
         }
-        let time =
-            format!("{:02}:{:02}:{:02}{}", ms / 3_600_000, ms / 60_000 % 60, ms / 1000 % 60, fraction(ms));
-        if number == 0 || (day == 0 && *format == NumberFormat::Time) {
+        let time = time(ms);
+        if number == 0 || (day == 0 && is_time) {
             return Some(time);
         }
         if ms == 0 && !self.with_times.contains(&column) {
@@ -47,6 +50,21 @@ impl Times {
         self.with_times.insert(column);
         Some(format!("{}T{time}", date(number)))
     }
+}
+
+/// Spells a time of a day or more: the end of the day, a duration such as a sum of hours, or the time of a timestamp. `None` for less.
+pub(super) fn long_time(days: f64) -> Option<String> {
+    let ms = milliseconds(days);
+    match ms / DAY_MS {
+        0 | END_OF_DAYS.. => None,
+        _ if ms == DAY_MS => Some(time(ms)),
+        1..LONGEST_DURATION_DAYS => Some(duration(days)),
+        _ => Some(time(ms % DAY_MS)),
+    }
+}
+
+fn time(ms: u64) -> String {
+    format!("{:02}:{:02}:{:02}{}", ms / 3_600_000, ms / 60_000 % 60, ms / 1000 % 60, fraction(ms))
 }
 
 /// Returns the date of a day, where 1 is 1900-01-01. Excel takes 1900 for a leap year.

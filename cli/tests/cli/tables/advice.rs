@@ -1,0 +1,112 @@
+//! Whoever follows the advice of a message gets the records of the clean file.
+
+use super::{dataset, first, publish, records};
+use crate::support::Sandbox;
+
+const CLEAN: &str = "id,name,price\n1,Assam,1250\n2,Thé vert,\n3,Mate,\n";
+
+/// Returns the first option that a message recommends. `choice` is the value of one that only the user can know.
+pub(super) fn advised(message: &str, choice: &str) -> Vec<String> {
+    let start = message.find(" --").unwrap_or_else(|| panic!("no advice in {message}"));
+    let mut words = message[start..].split_whitespace();
+    let flag = words.next().unwrap();
+    let value = match flag.trim_end_matches([';', ',']) {
+        "--names" | "--delimiter" => Some(choice),
+        bare if bare != flag => None,
+        _ => words.next().map(|value| value.trim_end_matches([';', ',']).trim_matches('\'')),
+    };
+    [flag.trim_end_matches([';', ','])].into_iter().chain(value).map(str::to_owned).collect()
+}
+
+/// Publishes a file over the `clean` one, with the first advice of each refusal. Returns the options.
+#[track_caller]
+fn follow(clean: &Sandbox, content: &[u8], choice: &str) -> Vec<String> {
+    let (expected, mut options) = (records(clean), Vec::<String>::new());
+    for _ in 0..3 {
+        let result =
+            publish(clean, "2.csv", content, &options.iter().map(String::as_str).collect::<Vec<_>>());
+        if result.code == 0 {
+            assert!(!options.is_empty(), "the file was not refused");
+            assert_eq!(records(clean), expected, "{options:?}");
+            return options;
+        }
+        options.extend(advised(result.stderr.lines().last().unwrap(), choice));
+    }
+    panic!("{options:?} do not read {}", String::from_utf8_lossy(content));
+}
+
+#[test]
+fn the_advice_on_the_layout_gives_the_clean_records() {
+    let (clean, rows) = (dataset(CLEAN), CLEAN.split_once('\n').unwrap().1);
+    for content in [
+        format!("Prices of March\n\n{CLEAN}"),
+        format!("# Prices\n# of March\n{CLEAN}"),
+        format!("# Prices\n{rows}"),
+        rows.to_owned(),
+        CLEAN.replace("\n2", "\n// sold out\n2"),
+        CLEAN.replace("1250", "1250 # cheap, for now"),
+        CLEAN.replace("1250", "1250\t# cheap"),
+        format!("{CLEAN}(3 rows)\n"),
+        format!("{CLEAN}Total,1250\n\nPrinted on Monday, 2 March\n"),
+        CLEAN.replace(",\n", "\n"),
+        CLEAN.replace("Mate,", "Mate"),
+        CLEAN.replace("Mate,", "\"Mate\"").replace(',', "\t"),
+        format!("{CLEAN}1,Assam,1250\n"),
+    ] {
+        follow(&clean, content.as_bytes(), "id,name,price");
+    }
+    follow(&dataset("id,\"a,b\"\n1,\"2,x\"\n"), b"id;a,b\n1;2,x\n", ";");
+    follow(
+        &dataset("id,a,b\nNew York,x,y\nSan Jose,z,\nel paso,,\n"),
+        b"id,a,b\nNew York,x,y\nSan Jose,z\nel paso\n",
+        "",
+    );
+}
+
+#[test]
+fn the_advice_on_cells_gives_the_clean_records() {
+    let clean = dataset(CLEAN);
+    for content in [
+        CLEAN.replace("1250", "\"1,250\""),
+        CLEAN.replace("1250", "1'250.00"),
+        CLEAN.replace("1250", "\"1.250,00\""),
+        CLEAN.replace(',', ";").replace("1250", "1.250"),
+        CLEAN.replace(",\n", ",-\n"),
+        CLEAN.replace(",\n", ",#N/A\n"),
+    ] {
+        follow(&clean, content.as_bytes(), "");
+    }
+    follow(&clean, &CLEAN.chars().map(|letter| letter as u8).collect::<Vec<_>>(), "");
+    follow(&dataset("id,land,n\n1,NA,5\n2,DE,\n"), b"id,land,n\n1,NA,5\n2,DE,NA\n", "");
+    follow(&dataset("id,n\n1,1.25\n2,0.5\n"), b"id,n\n1,\"1,250\"\n2,\"0,5\"\n", "");
+    let networks = first("1.csv", "id\n192.0.2.0/24\n2001:db8::/32\n", &["--column=id=network"]).0;
+    follow(&networks, b"id\n192.0.2.67/24\n2001:db8::1/32\n", "");
+    follow(&first("1.csv", "id\n2026-03-04\n", &["--column=id=date"]).0, b"id\n4.3.2026\n", "");
+}
+
+#[test]
+fn the_advice_on_quotes_and_backslashes_gives_the_clean_records() {
+    let table = |cells: [&str; 3]| format!("id,a\n1,{}\n2,{}\n3,{}\n", cells[0], cells[1], cells[2]);
+    let clean = dataset(&table([r#""27""""#, r"docs\new\table", r#""a,b\c""#]));
+    let of_spark = table([r#""27\"""#, r"docs\new\table", r#""a,b\\c""#]);
+    assert_eq!(follow(&clean, of_spark.as_bytes(), ""), ["--quoted-escapes"]);
+    let of_mysql = table([r#""27\"""#, r"docs\\new\\table", r"a\,b\\c"]);
+    assert_eq!(follow(&clean, of_mysql.as_bytes(), ""), ["--escapes"]);
+    first("1.csv", of_spark, &["--escapes"]).1.fails(0, &["1.csv:3", "--quoted-escapes instead"]);
+    first("1.csv", table(["x", r"C:\data", r#""a,b\\c""#]), &[]).1.fails(0, &["1.csv:4", "--quoted-escapes"]);
+    follow(&dataset("id,a\n1,\"\"\"Earl\"\" Grey\"\n"), b"id\ta\n1\t\"Earl\" Grey\n", "");
+}
+
+#[test]
+fn an_option_that_would_damage_the_records_is_not_named() {
+    for (content, harmful) in [
+        ("id,a,b\n1,x,y\n2,x\n3,y\n", "--skip-footer"),
+        ("id,a,b\n1,x,y\n(1 row)\n", "--short-rows"),
+        ("id,a\n1,x\n# old\n2,y\n", "--short-rows"),
+        ("id,a\n1,\"x\"\n2,\"5\" tin\n", "--no-quotes"),
+        ("id,a\n1,\"5\\\" tin\"\n", "--no-quotes"),
+    ] {
+        let refused = first("1.csv", content, &[]).1;
+        assert!(refused.code == 3 && !refused.stderr.contains(harmful), "{refused:?}");
+    }
+}
