@@ -8,6 +8,7 @@ const { Held, collect } = require("./held.js");
 const { pinRequest, positionRequest, settingsOf } = require("./options.js");
 const { Requests, keepAlive } = require("./requests.js");
 const { checkShape, nameOf } = require("./shape.js");
+const { forwardWarning } = require("./search.js");
 const { State } = require("./state.js");
 const { Field } = require("./table.js");
 
@@ -37,7 +38,7 @@ class Consumer extends EventEmitter {
   static {
     onEvent((event) => {
       if (event.kind === "shortage") return void collect().finally(addon.collected);
-      if (event.kind === "warning") return process.emitWarning(event.message, "HollowcastWarning");
+      if (event.kind === "warning") return forwardWarning(event.message);
       const consumer = consumers.get(event.consumer);
       if (consumer !== undefined) consumer.#receive(event);
       else if (event.kind === "test") void answer(event, () => true);

@@ -9,11 +9,19 @@ const { isReverse } = require("./options.js");
 /** @type {Set<string>} Each version has new indexes, with the same warnings. */
 const warned = new Set();
 
-/** @param {string | null | undefined} warning */
+/**
+ * The library logs the same warning, but a short program ends before that one arrives.
+ * @param {string | null | undefined} warning
+ */
 function warnOnce(warning) {
   if (!warning || warned.has(warning)) return;
   warned.add(warning);
   process.emitWarning(warning, "HollowcastWarning");
+}
+
+/** @param {string} warning one of the library, which a search may have emitted already */
+function forwardWarning(warning) {
+  if (!warned.has(warning)) process.emitWarning(warning, "HollowcastWarning");
 }
 
 class Index {
@@ -77,4 +85,4 @@ class Index {
   }
 }
 
-module.exports = { Index };
+module.exports = { Index, forwardWarning };
