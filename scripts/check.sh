@@ -37,6 +37,7 @@ suite_features() {
 suite_lints() {
     step "format" cargo fmt --all --check
     step "linters of scripts" scripts_pass_their_linters
+    step "linter of Go" go_modules_pass_their_linter
     step "version number" scripts/version.sh --check
     step "each test has a suite" each_test_has_a_suite
     step "planted bugs still apply" planted_bugs_apply
@@ -143,8 +144,8 @@ suite_docs() {
     programs
     step "site" make --silent site
     step "move from Redis" python3 -B scripts/from_redis.py "$target/debug/hollowcast"
-    if is_short; then return; fi
     tests "examples in doc comments" --doc
+    if is_short; then return; fi
     RUSTDOCFLAGS="-D warnings" step "rustdoc" cargo doc --locked --quiet --workspace --no-deps
 }
 
@@ -174,7 +175,7 @@ programs() {
     step "build of the programs" cargo test --locked --no-run --workspace --test cli --test program --test python --test addon
 }
 
-# Repeats the failures at the end, because thousands of passed tests may follow the first one. Fails if the filters match no test.
+# Repeats the failures at the end, because thousands of passed tests may follow the first one. Fails if one of the filters matches no test.
 cargo_test() {
     local limited=(env)
     # The last deadline, for a test that hangs outside of its own waits. macOS has no `timeout`.
@@ -184,6 +185,24 @@ cargo_test() {
         return 1
     fi
     grep -q '^test result: ok. [1-9]' "$log" || { echo "no test has run; correct the filters in scripts/check.sh" && return 1; }
+    while [ $# -gt 0 ] && [ "$1" != -- ]; do shift; done
+    while [ $# -gt 0 ]; do
+        case $1 in
+            --skip) shift ;;
+            -*) ;;
+            *) grep -q "test [^ ]*$1" "$log" || { echo "the filter '$1' matches no test; correct it in scripts/check.sh" && return 1; } ;;
+        esac
+        shift
+    done
+}
+
+go_modules_pass_their_linter() {
+    local linter module result=0
+    linter=$(realpath "$tools/golangci-lint/golangci-lint")
+    for module in $(git ls-files '*go.mod'); do
+        (cd "$(dirname "$module")" && "$linter" run) || { echo "the findings above are in $module" && result=1; }
+    done
+    return "$result"
 }
 
 each_test_has_a_suite() {
@@ -206,7 +225,7 @@ planted_bugs_apply() {
 }
 
 scripts_pass_their_linters() {
-    "$tools/shellcheck/shellcheck" .ci/run scripts/{check,demo-languages,readers,rustc-for-tests,small-disk,spark,version}.sh scripts/dist/*.sh \
+    "$tools/shellcheck/shellcheck" .ci/run scripts/{changed-suites,check,demo-languages,readers,rustc-for-tests,small-disk,spark,version}.sh scripts/dist/*.sh \
         tests/released/*.sh bindings/corpus/{.,accessors}/*.sh integration/cluster/*.sh helm/hollowcast/files/*.sh || return
     "$tools/actionlint/actionlint" -shellcheck "$tools/shellcheck/shellcheck" || return
     local python=(env "PYTHONPATH=$(realpath "$tools/pytest")" python3 -B -m)

@@ -12,13 +12,11 @@ corpus() {
 }
 
 go_reader() {
-    (cd bindings/go && "$tools/golangci-lint/golangci-lint" run)
     go -C bindings/go test ${HOLLOWCAST_SOAK:+-v} -race -count 1 -timeout "${HOLLOWCAST_SOAK:-}10m" ./...
     CGO_ENABLED=0 go -C bindings/go build -buildvcs=false -o "$target/go-corpus" ./internal/corpus
     corpus "$target/go-corpus"
     corpus --packed "$target/go-corpus"
     bindings/corpus/accessors/run.sh go
-    (cd examples/languages && "$tools/golangci-lint/golangci-lint" run)
 }
 
 java_reader() {

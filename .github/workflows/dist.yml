@@ -37,15 +37,7 @@ jobs:
         run: |
           expected=v$(scripts/version.sh)
           [ "$GITHUB_REF_NAME" = "$expected" ] || { echo "the tag must be $expected, as Cargo.toml says"; exit 1; }
-      - uses: actions/setup-go@v6
-        with: { go-version: "1.26", cache: false }
-      - uses: actions/setup-java@v5
-        with: { distribution: temurin, java-version: "17" }
-      - uses: actions/setup-node@v5
-        with: { node-version: "20" }
-      - uses: actions/setup-python@v6
-        with: { python-version: "3.11" }
-      - run: rustup toolchain install 1.95 --profile minimal && rustup default 1.95
+      - uses: ./.github/actions/tools
       - run: make dist
       - run: make test-dist
       - uses: actions/upload-artifact@v4

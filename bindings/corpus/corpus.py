@@ -248,6 +248,8 @@ def main() -> None:
     histories |= {f"periods as intervals, seed {n}": partial(random_periods, n) for n in range(options.seeds)}
     if options.packed:
         histories["parts"] = parts
+    if not any(options.only in name for name in histories):
+        raise SystemExit(f"--only {options.only!r} matches none of these histories: {'; '.join(histories)}")
     kind, parent = (PackedTrial, DISK) if options.packed else (Trial, None)
     for name, history in histories.items():
         if options.only in name:

@@ -123,8 +123,12 @@ fn trials_on_one_broker() -> Result<()> {
         debezium::a_forgotten_envelope_is_named_and_can_be_mended,
         debezium::plain_avro_has_logical_types_references_and_guids,
     ];
+    let wanted = std::env::var("TRIALS").unwrap_or_default();
+    for word in wanted.split(',') {
+        ensure!(trials.iter().any(|(name, _)| name.contains(word)), "{word:?} in TRIALS matches no trial");
+    }
     let (broker, program) = (start_broker()?, built_program("hollowcast", "hollowcast-cli")?);
-    let (address, wanted) = (broker.address(), std::env::var("TRIALS").unwrap_or_default());
+    let address = broker.address();
     let waiting =
         Mutex::new(trials.into_iter().filter(|(name, _)| wanted.split(',').any(|word| name.contains(word))));
     let (next, failed) = (|| waiting.lock().unwrap().next(), Mutex::new(Vec::new()));
