@@ -32,3 +32,5 @@ beside 3fb6ca2 before_rollouts
 beside eaf6615 since_rollouts
 # This release reads patches and checks signatures.
 beside 80de5a93 before_rollouts refuses_patches needs_a_repair
+# This one also obeys stored rules.
+beside d1417831 before_rollouts refuses_patches needs_a_repair its_versions_are_marked

@@ -242,3 +242,70 @@ fn signed_datasets_take_a_further_version_only_from_a_trusted_key() {
         has_parts(sandbox, 5, &keys[..2]);
     }
 }
+
+fn networks(version: u64) -> String {
+    fs::read_to_string(Path::new(RELEASED).join(format!("inputs/Network-{version}.csv"))).unwrap()
+}
+
+fn has_networks(sandbox: &Sandbox) {
+    sandbox.run("verify", &[]).succeeds();
+    for version in [1, 2] {
+        sandbox.exports(&networks(version), &["--version", &version.to_string()]);
+    }
+    for (address, site) in [("net=192.0.2.200", "Graz"), ("net=2001:DB8::7", "Kyoto")] {
+        assert_eq!(sandbox.run("find", &["--containing", address]).succeeds().json()["site"], site);
+    }
+}
+
+fn obeys_its_rules(sandbox: &Sandbox) {
+    sandbox.run("set", &["192.0.2.0/25", "weight=0"]).fails(3, &["stored rule", "weight>0"]);
+    sandbox.run("set", &["192.0.2.0/25", "site=Lima"]).fails(3, &["stored rule", "unique"]);
+    sandbox.run("set", &["192.0.2.0/25", "site=Bergen"]).succeeds();
+    sandbox.exports(&networks(2).replace("Oslo", "Bergen"), &[]);
+}
+
+#[test]
+fn addresses_and_stored_rules_keep_their_meaning() {
+    let datasets = copies("networks");
+    assert!(!datasets.is_empty());
+    for sandbox in datasets {
+        has_networks(&sandbox);
+        obeys_its_rules(&sandbox);
+    }
+}
+
+#[test]
+fn mirrors_open_whole_and_refuse_writers_until_they_are_promoted() {
+    let mirrors = copies("mirror");
+    assert!(!mirrors.is_empty());
+    for sandbox in mirrors {
+        has_networks(&sandbox);
+        assert!(sandbox.run("pin", &["1"]).stderr.contains("is a mirror"));
+        sandbox.run("mirror", &["--promote"]).succeeds();
+        obeys_its_rules(&sandbox);
+    }
+}
+
+#[test]
+fn state_directories_start_without_their_store() {
+    let releases = fs::read_dir(RELEASED).unwrap().map(|release| release.unwrap().path());
+    let archives: Vec<_> =
+        releases.map(|release| release.join("state.tar.gz")).filter(|archive| archive.exists()).collect();
+    assert!(!archives.is_empty());
+    for archive in archives {
+        let sandbox = Sandbox::new();
+        // Packed rows need a disk.
+        fs::create_dir_all(env!("CARGO_TARGET_TMPDIR")).unwrap();
+        let state = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+        let mut tar = Command::new("tar");
+        assert!(tar.arg("-xzf").arg(archive).current_dir(&state).status().unwrap().success());
+        // This folder existed only while the state directory was written.
+        let mut command = sandbox.program();
+        command.args(["watch", "/mnt/hollowcast-release/networks", "--packed", "--json"]);
+        let consumer =
+            Service::spawn(&sandbox, "consumer", command.env("HOLLOWCAST_STATE_DIR", state.path()));
+        reaches(&consumer, 2);
+        consumer.logs("\"packing\":\"packed\"");
+        consumer.logs("\"records\":4");
+    }
+}
