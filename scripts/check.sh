@@ -6,7 +6,7 @@ set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
 target=${CARGO_TARGET_DIR:-target}
 tools=${HOLLOWCAST_SERVERS:-target/servers}
-all_suites=(quick features lints released long stores services pages postgres kafka kv python spark readers deployment docs)
+all_suites=(quick features lints released long stores production services pages postgres kafka kv python spark readers deployment docs)
 
 # Tests of the quick suite that take more than a few seconds of CPU time. The suite `long` runs them instead.
 slow_tests=(
@@ -85,6 +85,14 @@ suite_stores() {
     fi
     trial "stores and buses" "_conforms copied_to_garage the_bus_is_killed answers_are_lost" \
         --test stores --test buses --test bus --test away --test faults --test fleet
+}
+
+suite_production() {
+    if is_short; then return; fi
+    if [ -z "${HOLLOWCAST_PROGRAM:-}" ]; then programs; fi
+    local program=${HOLLOWCAST_PROGRAM:-$target/debug/hollowcast}
+    step "rotated credentials with MinIO and Kafka" integration/production/run.sh "$program" kafka
+    step "rotated credentials with MinIO and NATS" integration/production/run.sh "$program" nats
 }
 
 suite_services() {
@@ -226,13 +234,14 @@ planted_bugs_apply() {
 
 scripts_pass_their_linters() {
     "$tools/shellcheck/shellcheck" .ci/run scripts/{changed-suites,check,demo-languages,readers,rustc-for-tests,small-disk,spark,version}.sh scripts/dist/*.sh \
-        tests/released/*.sh bindings/corpus/{.,accessors}/*.sh integration/cluster/*.sh helm/hollowcast/files/*.sh || return
+        tests/released/*.sh bindings/corpus/{.,accessors}/*.sh integration/{cluster,production}/*.sh helm/hollowcast/files/*.sh || return
     "$tools/actionlint/actionlint" -shellcheck "$tools/shellcheck/shellcheck" || return
     local python=(env "PYTHONPATH=$(realpath "$tools/pytest")" python3 -B -m)
-    "${python[@]}" ruff check --quiet --no-cache scripts tests/released helm bindings/corpus examples/languages benches/rivals integration/{cluster,logins,servers} || return
+    "${python[@]}" ruff check --quiet --no-cache scripts tests/released helm bindings/corpus examples/languages benches/rivals integration/{cluster,logins,production,servers} || return
     (cd tests/released && "${python[@]}" mypy --strict --cache-dir /dev/null ./*.py rust/*.py) || return
     MYPYPATH=bindings/python "${python[@]}" mypy --strict --follow-imports silent --cache-dir /dev/null examples/languages/follow.py || return
     "${python[@]}" mypy --strict --follow-imports silent --cache-dir /dev/null scripts/*.py scripts/dist/*.py benches/rivals/*.py integration/{logins,servers/releases}/*.py || return
+    "${python[@]}" mypy --strict --ignore-missing-imports --cache-dir /dev/null integration/production || return
     (cd bindings/corpus && "${python[@]}" mypy --strict --cache-dir /dev/null ./*.py)
 }
 

@@ -223,6 +223,11 @@ if [[ "$wanted" = *" workbooks "* ]]; then
     writers="openpyxl==3.1.5 xlsxwriter==3.3.7 pandas==3.1.2"
     install workbooks "$writers $(python3 -V 2>&1)" pip3 "install Python 3.11 or newer, and pip" pip_install "$writers" & installs+=($!)
 fi
+# Only the suite `production` needs them.
+if [[ "$wanted" = *" bus-clients "* ]]; then
+    clients="confluent-kafka==2.16.2 nats-py==2.17.0 nkeys==0.2.1"
+    install bus-clients "$clients $(python3 -V 2>&1)" pip3 "install Python 3.11 or newer, and pip" pip_install "$clients" & installs+=($!)
+fi
 # Only `make dist` needs it.
 if [[ "$wanted" = *" hatchling "* ]]; then install hatchling "hatchling==1.33.0 $(python3 -V 2>&1)" pip3 "install Python 3.10 or newer, and pip" pip_install hatchling==1.33.0 & installs+=($!); fi
 # One after the other, because apt-get locks its lists.

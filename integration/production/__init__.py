@@ -1,0 +1,1 @@
+"""Publishes and follows a dataset on secured servers, while credentials are rotated and servers restart."""
