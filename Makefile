@@ -74,7 +74,11 @@ test-all: ## Run all lints and tests, or SUITES="lints kv"; installs tools and s
 	scripts/setup.sh
 	scripts/check.sh $(SUITES)
 
-.PHONY: site
+.PHONY: reference site
+reference: ## Generate docs/reference from --help and the configuration files; BUILT may name a folder that has both programs
+	$(if $(BUILT),,cargo build --locked -p hollowcast-cli -p hollowcast-kv)
+	python3 -B scripts/build_reference.py $(or $(BUILT),$(or $(CARGO_TARGET_DIR),target)/debug)
+
 site: ## Build the pages as a web site with search into target/site, and check its links; needs Python
 	scripts/servers.sh mdbook
 	python3 scripts/build_site.py $(SERVERS)/mdbook/mdbook

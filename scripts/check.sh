@@ -150,6 +150,7 @@ suite_deployment() {
 
 suite_docs() {
     programs
+    step "generated reference" python3 -B scripts/build_reference.py --check "$target/debug"
     step "site" make --silent site
     step "move from Redis" python3 -B scripts/from_redis.py "$target/debug/hollowcast"
     tests "examples in doc comments" --doc
