@@ -77,6 +77,9 @@ class Book:
 
     def place_of(self, path: Path) -> Path:
         """Returns the place of a file or folder in the book. Puts it there, unless it is a page."""
+        if path == CONTENTS:
+            # mdBook writes this page.
+            return Path("toc.html")
         if path / "README.md" in self.pages:
             path /= "README.md"
         if path in self.pages:
