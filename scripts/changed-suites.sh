@@ -17,7 +17,7 @@ services 180 service runtime integration/tests/services
 pages 180 service/src/page integration/tests/page
 python 300 bindings/python
 spark 420 bindings/python/*spark* src/producer/distributed*
-readers 900 bindings/go bindings/java bindings/node bindings/corpus src/agent src/state/view*
+readers 900 bindings/go bindings/java bindings/node bindings/corpus src/agent src/state/view* tests/settings
 long 900 examples build tests/model* tests/simulation tests/scenarios
 docs 300 docs
 "

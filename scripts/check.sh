@@ -141,6 +141,10 @@ suite_readers() {
     if is_short; then local -x SEEDS=1 HISTORIES=seed; fi
     tests "addon for Node.js" --test addon
     step "readers for Go, Java and Node.js" scripts/readers.sh
+    local options=("$target/debug")
+    if is_short; then options+=(--short); fi
+    step "build of the probe for settings" cargo build --locked --workspace --example settings-probe
+    step "settings in all languages" python3 -B tests/settings/table.py "${options[@]}"
 }
 
 suite_deployment() {
@@ -238,9 +242,9 @@ scripts_pass_their_linters() {
         tests/released/*.sh bindings/corpus/{.,accessors}/*.sh integration/{cluster,production}/*.sh helm/hollowcast/files/*.sh || return
     "$tools/actionlint/actionlint" -shellcheck "$tools/shellcheck/shellcheck" || return
     local python=(env "PYTHONPATH=$(realpath "$tools/pytest")" python3 -B -m)
-    "${python[@]}" ruff check --quiet --no-cache scripts tests/released helm bindings/corpus examples/languages benches/rivals integration/{cluster,logins,production,servers} || return
+    "${python[@]}" ruff check --quiet --no-cache scripts tests/{released,settings} helm bindings/corpus examples/languages benches/rivals integration/{cluster,logins,production,servers} || return
     (cd tests/released && "${python[@]}" mypy --strict --cache-dir /dev/null ./*.py rust/*.py) || return
-    MYPYPATH=bindings/python "${python[@]}" mypy --strict --follow-imports silent --cache-dir /dev/null examples/languages/follow.py || return
+    MYPYPATH=bindings/python "${python[@]}" mypy --strict --follow-imports silent --cache-dir /dev/null examples/languages/follow.py tests/settings/*.py || return
     "${python[@]}" mypy --strict --follow-imports silent --cache-dir /dev/null scripts/*.py scripts/dist/*.py benches/rivals/*.py integration/{logins,servers/releases}/*.py || return
     "${python[@]}" mypy --strict --ignore-missing-imports --cache-dir /dev/null integration/production || return
     (cd bindings/corpus && "${python[@]}" mypy --strict --cache-dir /dev/null ./*.py)

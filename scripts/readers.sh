@@ -27,7 +27,7 @@ java_reader() {
     corpus "${reader[@]}"
     corpus --packed "${reader[@]}"
     bindings/corpus/accessors/run.sh java
-    javac -Xlint:all -Werror -cp bindings/java/target/classes -d "$target/languages" examples/languages/Follow.java
+    javac -Xlint:all -Werror -cp bindings/java/target/classes -d "$target/languages" examples/languages/Follow.java tests/settings/Probe.java
 }
 
 node_reader() {
@@ -40,7 +40,7 @@ node_reader() {
     corpus node bindings/node/test/corpus.mjs
     corpus --packed node bindings/node/test/corpus.mjs
     bindings/corpus/accessors/run.sh ts
-    NODE_PATH=$modules "$modules/.bin/eslint" --config bindings/node/eslint.config.js examples/languages
+    NODE_PATH=$modules "$modules/.bin/eslint" --config bindings/node/eslint.config.js examples/languages tests/settings
 }
 
 go_reader &

@@ -135,6 +135,8 @@ export interface Options {
   bus?: string;
   /** Default: the variable `HOLLOWCAST_STATE_DIR`, or else the user's cache. */
   stateDirectory?: string;
+  /** The size and permissions of the state directory. */
+  stateOptions?: StateOptions;
   /** Holds the rows packed, in much less memory. Default: the variable `HOLLOWCAST_PACKED`, or else false. */
   packed?: boolean;
   /** The file with the public keys of signed datasets. Default: the variable `HOLLOWCAST_TRUST`. */
@@ -145,6 +147,20 @@ export interface Options {
   wait?: number;
   /** Ends the wait of {@link open}. Afterwards, it has no effect. */
   signal?: AbortSignal;
+}
+
+/** Each option prevails over its variable, such as `HOLLOWCAST_STATE_LIMIT` or `HOLLOWCAST_STATE_FILE_MODE`. */
+export interface StateOptions {
+  /** The size beyond which old data is deleted, in bytes or as in `"2GiB"`. Default: at most 20 GiB and half the disk. */
+  budget?: string | number;
+  /** The size that all files never exceed. A version that does not fit is refused. Default: none. */
+  limit?: string | number;
+  /** The permissions of new folders. Default: `0o750`. */
+  directoryMode?: string | number;
+  /** The permissions of new files. Default: `0o440`. */
+  fileMode?: string | number;
+  /** The number of the group of new folders and files. */
+  group?: string | number;
 }
 
 /**

@@ -24,6 +24,12 @@ fn global<A: Args>() -> Vec<Arg> {
     A::augment_args(clap::Command::new("")).get_arguments().map(|flag| flag.clone().global(true)).collect()
 }
 
+/// Makes an empty variable for the state directory count as unset, as it does in the libraries.
+pub(crate) fn without_empty_variable(flag: Arg) -> Arg {
+    let is_empty = flag.get_env().and_then(std::env::var_os).is_some_and(|value| value.is_empty());
+    if is_empty && flag.get_id() == "state_dir" { flag.env(None) } else { flag }
+}
+
 /// The commands by task, in the order of the help.
 pub(crate) const GROUPS: &[Group] = &[
     ("Publish records", &["publish", "set", "delete", "produce", "rules", "sign"]),

@@ -44,7 +44,8 @@ pub fn run() -> ExitCode {
 #[must_use]
 pub fn run_as_version(version: &'static str) -> ExitCode {
     let line: Vec<_> = env::args_os().collect();
-    let matches = help::parse(|| CommandLine::command().version(version), GROUPS, &line)
+    let parser = || CommandLine::command().version(version).mut_args(command_line::without_empty_variable);
+    let matches = help::parse(parser, GROUPS, &line)
         .unwrap_or_else(|error| help::exit(&without_changing_suggestions(error)));
     let CommandLine { common, command } = parsed(&matches);
     parsed::<StateFlags>(&matches).apply();

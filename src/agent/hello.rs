@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::lines::{Input, Output, next};
-use crate::consumer::{ConsumerBuilder, Meter, PollOptions, Wait};
+use crate::consumer::{ConsumerBuilder, ConsumerSettings, Meter};
 use crate::error::{Error, ErrorKind, Result};
 use crate::identifiers::Version;
 use crate::state::{DeclaredIndex, PACKED_ROWS, PARTIAL_TYPES};
@@ -66,62 +66,52 @@ impl Hello {
     }
 
     /// Passes the options to `builder`. Unknown ones are skipped, unless the reader says that it needs them.
-    pub(super) fn apply(&self, mut builder: ConsumerBuilder) -> Result<ConsumerBuilder> {
-        let mut types = Vec::new();
+    pub(super) fn apply(&self, builder: ConsumerBuilder) -> Result<ConsumerBuilder> {
+        let mut settings = ConsumerSettings { pinned: self.pinned, ..ConsumerSettings::default() };
         for line in &self.options {
             let time = || number(line).map(Duration::from_millis);
-            builder = match (line[0].as_str(), &line[1..]) {
-                ("name", [name, ..]) => builder.name(name),
-                ("ring", [ring, ..]) => builder.ring(ring),
-                ("host", [host, ..]) => builder.host(host),
-                ("type", [name, ..]) => {
-                    types.push(name);
-                    builder
-                }
-                ("index", rest) => self.index(builder, rest)?,
-                ("range", rest) if self.says("needs", PARTIAL_TYPES) => part(builder, rest)?,
+            match (line[0].as_str(), &line[1..]) {
+                ("name", [name, ..]) => settings.name = Some(name.clone()),
+                ("ring", [ring, ..]) => settings.ring = Some(ring.clone()),
+                ("host", [host, ..]) => settings.host = Some(host.clone()),
+                ("type", [name, ..]) => settings.types.get_or_insert_default().push(name.clone()),
+                ("index", rest) => settings.indexes.push(self.index(rest)?),
+                ("range", rest) if self.says("needs", PARTIAL_TYPES) => settings.part = Some(part(rest)?),
                 ("range", _) => {
                     return Err(invalid(format!(
                         "a reader that sends `range` must send `needs {PARTIAL_TYPES}`"
                     )));
                 }
-                ("wait", _) => builder.wait(Wait::AtMost(time()?)),
-                ("report", _) => builder.report_interval(time()?),
-                ("pace", _) => builder.pace(time()?),
-                ("poll", _) => {
-                    let interval = time()?.max(Duration::from_millis(10));
-                    let unprompted = interval.max(PollOptions::default().unprompted);
-                    builder.poll(PollOptions { interval, unprompted })
-                }
-                ("needs", [feature, ..]) if FEATURES.contains(&feature.as_str()) => builder,
+                ("wait", _) => settings.wait = Some(time()?),
+                ("report", _) => settings.report_interval = Some(time()?),
+                ("pace", _) => settings.pace = Some(time()?),
+                ("poll", _) => settings.poll = Some(time()?),
+                ("needs", [feature, ..]) if FEATURES.contains(&feature.as_str()) => {}
                 ("needs", features) => {
                     return Err(invalid(format!(
                         "the reader needs the feature `{}`, which this agent lacks; use the program hollowcast of the reader's release",
                         features.join(" ")
                     )));
                 }
-                _ => builder,
-            };
+                _ => {}
+            }
         }
         // The setting of the agent applies only to readers that can read packed rows.
         let is_packed = self.says("packed", "yes");
         if is_packed || self.says("packed", "no") || !self.says("knows", PACKED_ROWS) {
-            builder = builder.packed(is_packed);
+            settings.packed = Some(is_packed);
         }
-        let builder = builder.plain_addresses(!self.says("knows", "addresses"));
-        let builder = if types.is_empty() { builder } else { builder.types(types) };
-        Ok(self.pinned.into_iter().fold(builder, ConsumerBuilder::pinned))
+        Ok(builder.settings(settings).plain_addresses(!self.says("knows", "addresses")))
     }
 
-    fn index(&self, builder: ConsumerBuilder, words: &[String]) -> Result<ConsumerBuilder> {
+    fn index(&self, words: &[String]) -> Result<DeclaredIndex> {
         let [name, kind, type_name, fields @ ..] = words else {
             return Err(invalid(format!(
                 "expected `index NAME unique|hash|sorted|interval TYPE FIELD…`, but the reader sent `index {}`",
                 words.join(" ")
             )));
         };
-        let index = DeclaredIndex::parse(name, kind, type_name, fields, self.says("ignore-case", name))?;
-        Ok(builder.declared_index(index))
+        Ok(DeclaredIndex::parse(name, kind, type_name, fields, self.says("ignore-case", name))?)
     }
 
     /// Tells whether an option begins with these two words.
@@ -132,12 +122,12 @@ impl Hello {
     }
 }
 
-fn part(builder: ConsumerBuilder, words: &[String]) -> Result<ConsumerBuilder> {
+fn part(words: &[String]) -> Result<(u32, u32, Vec<String>)> {
     if let [index, count, types @ ..] = words
         && let (Ok(index), Ok(count)) = (index.parse(), count.parse())
         && !types.is_empty()
     {
-        return Ok(builder.part(index, count, types));
+        return Ok((index, count, types.to_vec()));
     }
     Err(invalid(format!(
         "a part needs an index from 0, a count and at least one type, but the reader sent `range {}`",

@@ -33,6 +33,12 @@ pub struct PollOptions {
 }
 
 impl PollOptions {
+    /// Returns options that poll the store at this interval. The log is read at the same interval, but at most every 60 s.
+    #[must_use]
+    pub fn every(interval: Duration) -> Self {
+        Self { interval, unprompted: interval.max(Self::default().unprompted) }
+    }
+
     /// Returns options that save requests in a fleet with a bus: both intervals are 60 s. A version that the bus misses can take that long.
     #[must_use]
     pub fn beside_a_bus() -> Self {

@@ -2,10 +2,6 @@
 
 use std::sync::OnceLock;
 
-use crate::error::{Error, ErrorKind};
-use crate::identity::variable;
-use crate::store::Store;
-
 /// The default budget on a large disk. That holds a few large datasets.
 const DEFAULT_BUDGET_BYTES: u64 = 20 << 30;
 
@@ -46,48 +42,6 @@ impl Default for StateDirectoryOptions {
     }
 }
 
-impl Store {
-    /// Returns the options of the state directory for the datasets of this store. Settings of the process prevail over configured ones.
-    ///
-    /// # Errors
-    /// `Invalid` if a configured setting is wrong.
-    #[doc(hidden)]
-    pub fn state_options(&self) -> Result<StateDirectoryOptions, Error> {
-        let mut options = StateDirectoryOptions::default();
-        for (name, text) in self.settings.state() {
-            let wrong =
-                |expected| Error::new(ErrorKind::Invalid, format!("state.{name} = {text:?}: {expected}"));
-            options = StateSetting::parse(name, text).map_err(wrong)?.applied(options);
-        }
-        Ok(options.with_settings_of_process())
-    }
-
-    /// Returns the hard limit of the state directory for the datasets of this store. That of the process prevails over a configured one.
-    pub(crate) fn state_limit(&self) -> Result<Option<u64>, Error> {
-        let Some((_, text)) = self.settings.state().find(|(name, _)| *name == "limit") else {
-            return Ok(limit_of_process());
-        };
-        let wrong = |expected| Error::new(ErrorKind::Invalid, format!("state.limit = {text:?}: {expected}"));
-        Ok(limit_of_process().or(StateSetting::parse("limit", text).map_err(wrong)?.value))
-    }
-
-    /// Tells whether consumers pack their rows: by the default of the process, else by its variable, else by the configuration.
-    #[doc(hidden)]
-    pub fn packs_rows(&self) -> Result<bool, Error> {
-        const VARIABLE: &str = "HOLLOWCAST_PACKED";
-        if let Some(setting) = OF_PROCESS[Name::Packed as usize].get() {
-            return Ok(setting.value == Some(1));
-        }
-        let configured = self.settings.state().find(|(name, _)| *name == "packed");
-        let configured = configured.map(|(_, text)| ("state.packed", text.to_owned()));
-        let Some((name, text)) = variable(VARIABLE).map(|text| (VARIABLE, text)).or(configured) else {
-            return Ok(false);
-        };
-        let wrong = |expected| Error::new(ErrorKind::Invalid, format!("{name} = {text:?}: {expected}"));
-        Ok(StateSetting::parse("packed", &text).map_err(wrong)?.value == Some(1))
-    }
-}
-
 /// Returns the hard limit that is a default of this process.
 pub(super) fn limit_of_process() -> Option<u64> {
     OF_PROCESS[Name::Limit as usize].get()?.value
@@ -111,7 +65,7 @@ impl StateDirectoryOptions {
 #[derive(Clone, Copy, Debug)]
 pub struct StateSetting {
     name: Name,
-    value: Option<u64>,
+    pub(super) value: Option<u64>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -169,6 +123,11 @@ impl StateSetting {
             Name::Group => StateDirectoryOptions { group: Some(value as u32), ..options },
             Name::Limit | Name::Packed => options,
         }
+    }
+
+    /// Returns the default of the process for the setting `name`.
+    pub(super) fn of_process(name: &str) -> Option<Self> {
+        OF_PROCESS[Self::parse(name, "").ok()?.name as usize].get().copied()
     }
 
     /// Makes this setting a default of the process, so that all of its loaders, consumers and producers agree. The first value of an option prevails.

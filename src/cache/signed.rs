@@ -21,7 +21,7 @@ impl Memory {
     /// As [`Memory::open`] and [`Dataset::checks_signatures`].
     #[doc(hidden)]
     pub fn open_for(&self, dataset: &Dataset, options: StateDirectoryOptions) -> Result<SegmentStore> {
-        self.open_with_limit(dataset, options, dataset.store().state_limit()?)
+        self.open_with_limit(dataset, options, dataset.store().state_sources().limit(None)?)
     }
 
     /// As [`Memory::open_for`], with this hard `limit` instead of the dataset's.

@@ -1,12 +1,16 @@
 //! The settings of a consumer.
 
+mod settings;
 mod start;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use capnp::introspect::Introspect;
 use capnp::traits::OwnedStruct;
+
+pub use settings::ConsumerSettings;
 
 #[cfg(doc)]
 use super::Consumer;
@@ -19,11 +23,10 @@ use crate::cache::{Memory, StateDirectoryOptions};
 use crate::error::Result;
 use crate::fleet::{Identity, Place};
 use crate::identifiers::Version;
-use crate::identity::{host, variable};
 use crate::loader::transfer::TransferOptions;
 use crate::progress::Progress;
 use crate::schema::{Schema, TypeFilter};
-use crate::state::{Declarations, DeclaredIndex, IndexDefinition, IntervalDefinition, State, find_type};
+use crate::state::{Declarations, IndexDefinition, IntervalDefinition, State, find_type};
 use crate::store::Dataset;
 
 /// How long [`ConsumerBuilder::start`] waits for the first version of a dataset.
@@ -41,15 +44,18 @@ pub enum Wait {
 /// The reason why a test of [`ConsumerBuilder::accept`] refuses a version: any error, or a message with `.into()`.
 pub type Objection = Box<dyn std::error::Error + Send + Sync>;
 
-/// The settings of a [`Consumer`]. All of them have defaults.
+/// The settings of a [`Consumer`]. All of them have defaults, and what is set here prevails over environment variables.
 pub struct ConsumerBuilder {
     dataset: Dataset,
-    memory: Memory,
-    /// `None` for the options that the dataset was opened with.
+    memory: Option<Memory>,
     state_directory: Option<StateDirectoryOptions>,
     state_limit: Option<u64>,
-    /// `None` for the setting of the process or the configuration.
     packed: Option<bool>,
+    ring: Option<String>,
+    host: Option<String>,
+    /// Prevail over the environment variables of the process.
+    variables: BTreeMap<String, String>,
+    /// Has only the name until the start.
     identity: Identity,
     report_interval: Duration,
     tests: Vec<Test>,
@@ -82,16 +88,23 @@ const REPORT_INTERVAL: Duration = Duration::from_secs(300);
 
 impl ConsumerBuilder {
     pub(super) fn new(dataset: Dataset) -> Self {
-        let host = variable("HOLLOWCAST_HOST").unwrap_or_else(host);
-        let (ring, place) =
-            (variable("HOLLOWCAST_RING").unwrap_or_default(), Place::of(dataset.name(), &host));
+        let place = Place::of(dataset.name(), "");
         Self {
             dataset,
-            memory: Memory::default(),
+            memory: None,
             state_directory: None,
             state_limit: None,
             packed: None,
-            identity: Identity { name: String::new(), host, ring, place, part: None },
+            ring: None,
+            host: None,
+            variables: BTreeMap::new(),
+            identity: Identity {
+                name: String::new(),
+                host: String::new(),
+                ring: String::new(),
+                place,
+                part: None,
+            },
             report_interval: REPORT_INTERVAL,
             tests: Vec::new(),
             remote: None,
@@ -144,23 +157,27 @@ impl ConsumerBuilder {
         self
     }
 
-    /// Sets where records are kept. Default: mapped from the default state directory.
+    /// Sets where records are kept. Default: mapped from the [user's cache](crate::cache::StateDirectory::default_path).
+    ///
+    /// Pass `Memory::Mapped(None)` to use the state directory of the host: the variable `HOLLOWCAST_STATE_DIR`, or else the user's cache.
     #[must_use]
     pub fn memory(mut self, memory: Memory) -> Self {
-        self.memory = memory;
+        self.memory = Some(memory);
         self
     }
 
     /// Sets size and permissions of the state directory. Default: 20 GiB or half the file system, whichever is less, accessible to owner and group.
     ///
     /// All processes of a host share the directory, so they should use the same options.
+    /// Without this call, `HOLLOWCAST_STATE_BUDGET` and the variables for modes and group apply.
     #[must_use]
     pub fn state_directory(mut self, options: StateDirectoryOptions) -> Self {
         self.state_directory = Some(options);
         self
     }
 
-    /// Sets a hard limit for all files of the state directory, in bytes (keeps semantics 24). Default: none.
+    /// Sets a hard limit for all files of the state directory, in bytes (keeps semantics 24).
+    /// Default: the variable `HOLLOWCAST_STATE_LIMIT`, or else none.
     ///
     /// A version that does not fit is refused, and the old one stays in use. Give all processes of the directory the same limit.
     #[must_use]
@@ -185,15 +202,14 @@ impl ConsumerBuilder {
     /// Sets the part of the fleet that this consumer belongs to (keeps semantics 31). Default: the variable `HOLLOWCAST_RING`, or else "", no named ring.
     #[must_use]
     pub fn ring(mut self, ring: impl Into<String>) -> Self {
-        self.identity.ring = ring.into();
+        self.ring = Some(ring.into());
         self
     }
 
     /// Sets the name of the host, which decides its [place](Consumer::place). Default: the variable `HOLLOWCAST_HOST`, or else the system's name.
     #[must_use]
     pub fn host(mut self, host: impl Into<String>) -> Self {
-        self.identity.host = host.into();
-        self.identity.place = Place::of(self.dataset.name(), &self.identity.host);
+        self.host = Some(host.into());
         self
     }
 
@@ -300,17 +316,6 @@ impl ConsumerBuilder {
     pub fn interval_index(mut self, definition: IntervalDefinition) -> Self {
         self.indexes.intervals.push(definition);
         self
-    }
-
-    /// Declares an index of any kind.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn declared_index(self, index: DeclaredIndex) -> Self {
-        match index {
-            DeclaredIndex::Ordinary(index) => self.index(index),
-            DeclaredIndex::IgnoringCase(index) => self.index_ignoring_case(index),
-            DeclaredIndex::Intervals(index) => self.interval_index(index),
-        }
     }
 
     /// Sets whether indexes other than those of intervals take addresses and networks for plain texts.

@@ -54,6 +54,8 @@ pub use crate::loader::RouteFailure;
 pub use crate::loader::transfer::TransferOptions;
 pub use crate::log::{Hold, HoldReason, LogEntry};
 pub use crate::state::CompactionThresholds;
+#[doc(hidden)]
+pub use builder::ConsumerSettings;
 pub use builder::{ConsumerBuilder, Objection, Wait};
 pub use change::{ChangedKeys, StateChange};
 pub use error::ConsumerError;

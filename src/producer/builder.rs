@@ -245,13 +245,15 @@ impl ProducerBuilder {
     /// Sets size and permissions of the state directory. Default: 20 GiB or half the file system, whichever is less, accessible to owner and group.
     ///
     /// All processes of a host share the directory, so they should use the same options.
+    /// Without this call, `HOLLOWCAST_STATE_BUDGET` and the variables for modes and group apply.
     #[must_use]
     pub fn state_directory(mut self, options: StateDirectoryOptions) -> Self {
         self.state_directory = Some(options);
         self
     }
 
-    /// Sets a hard limit for all files of the state directory, in bytes. The producer treats it like a full disk. Default: none.
+    /// Sets a hard limit for all files of the state directory, in bytes. The producer treats it like a full disk.
+    /// Default: the variable `HOLLOWCAST_STATE_LIMIT`, or else none.
     #[must_use]
     pub fn state_limit(mut self, bytes: u64) -> Self {
         self.state_limit = Some(bytes);
@@ -293,7 +295,7 @@ impl ProducerBuilder {
         let Self { dataset, mut settings, .. } = self;
         dataset.remove_stale_files();
         let options = self.state_directory.map_or_else(|| dataset.store().state_options(), Ok)?;
-        let limit = self.state_limit.or(dataset.store().state_limit()?);
+        let limit = dataset.store().state_sources().limit(self.state_limit)?;
         let segments = self.memory.open_with_limit(&dataset, options, limit)?;
         settings.blobs.digests = dataset.digests().is_some();
         if let (None, Some(directory)) = (&settings.blobs.temporary_folder, segments.state_directory()) {

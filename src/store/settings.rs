@@ -21,7 +21,7 @@ impl DatasetSettings {
         for &(name, value) in options {
             match name.strip_prefix(SETTING_PREFIX).filter(is_known) {
                 None => others.push((name, value)),
-                Some(key) if value.is_empty() && key != "trust" => {}
+                Some("signing_key") if value.is_empty() => {}
                 Some(key) => {
                     settings.insert(key.to_owned(), value.to_owned());
                 }
@@ -36,7 +36,12 @@ impl DatasetSettings {
         files.iter().any(Option::is_some).then(|| files.map(|file| file.filter(|file| !file.is_empty())))
     }
 
-    /// Returns the names and values in the table `state`.
+    /// Tells whether the settings come from a configuration, and not from the code of a program.
+    pub(crate) fn is_configured(&self) -> bool {
+        self.0.contains_key("trust")
+    }
+
+    /// Returns the names and values in the table `state`. An empty value stands for the default.
     pub(crate) fn state(&self) -> impl Iterator<Item = (&str, &str)> {
         self.0.iter().filter_map(|(key, value)| Some((key.strip_prefix("state.")?, value.as_str())))
     }

@@ -2,7 +2,6 @@
 "use strict";
 
 const { fileURLToPath } = require("node:url");
-const { HollowcastError } = require("./error.js");
 const { nameOf } = require("./shape.js");
 
 const DEFAULT_WAIT_MS = 30_000;
@@ -20,6 +19,8 @@ const STRING = ["a string", isString];
 const BOOLEAN = ["true or false", (value) => typeof value === "boolean"];
 /** @type {Rule} */
 const MILLISECONDS = ["a number of milliseconds", (value) => typeof value === "number" && value >= 0];
+/** @type {Rule} */
+const AMOUNT = ["a string or a whole number", (value) => isString(value) || Number.isSafeInteger(value)];
 
 /** @type {Record<string, Rule>} */
 const RULES = {
@@ -52,6 +53,7 @@ const RULES = {
   pace: MILLISECONDS,
   bus: STRING,
   stateDirectory: STRING,
+  stateOptions: ['an object such as { limit: "4GiB" }', (value) => typeof value === "object" && value !== null],
   trust: STRING,
   storageOptions: [
     "an object of strings",
@@ -106,12 +108,17 @@ function positionRequest(position, options) {
   return { do: "waitForPosition", position, timeout: finite(options.timeout ?? DEFAULT_POSITION_WAIT_MS) };
 }
 
-/** @param {string | undefined} text the variable `HOLLOWCAST_PACKED` */
-function isPacked(text) {
-  if (!text) return undefined;
-  if (/^(1|true|yes|on)$/i.test(text)) return true;
-  if (/^(0|false|no|off)$/i.test(text)) return false;
-  throw new HollowcastError("INVALID", `HOLLOWCAST_PACKED = ${JSON.stringify(text)}: expected true or false`);
+/**
+ * Returns the options of the store that stand for those of the state directory.
+ * @param {import("../index.js").StateOptions} options
+ */
+function asStorageOptions(options) {
+  check(options, { budget: AMOUNT, limit: AMOUNT, directoryMode: AMOUNT, fileMode: AMOUNT, group: AMOUNT });
+  const entries = Object.entries(options).map(([name, value]) => [
+    `hollowcast.state.${name.replace("Mode", "_mode")}`,
+    value?.toString(name.endsWith("Mode") ? 8 : 10),
+  ]);
+  return Object.fromEntries(entries.filter(([, text]) => text !== undefined));
 }
 
 /** @param {string | undefined} url the variable `HOLLOWCAST_BUS`, which may be meant for other programs */
@@ -131,7 +138,7 @@ function settingsOf(url, options) {
   check(options, RULES);
   const { name, types, version, pollInterval, indexes = [], storageOptions = {}, wait = DEFAULT_WAIT_MS } = options;
   // A worker thread has variables of its own, which the addon cannot see.
-  const { HOLLOWCAST_RING, HOLLOWCAST_BUS, HOLLOWCAST_STATE_DIR, HOLLOWCAST_TRUST, HOLLOWCAST_PACKED } = process.env;
+  const variables = Object.fromEntries(Object.entries(process.env).filter(([name]) => name.startsWith("HOLLOWCAST_")));
   return {
     url: url instanceof URL && url.protocol === "file:" ? fileURLToPath(url) : String(url),
     name,
@@ -139,12 +146,13 @@ function settingsOf(url, options) {
     part: options.part,
     metricsName: options.metricsName,
     version,
-    storageOptions,
-    ring: options.ring ?? HOLLOWCAST_RING,
-    bus: (options.bus ?? supportedBus(HOLLOWCAST_BUS)) || undefined,
-    stateDirectory: (options.stateDirectory ?? HOLLOWCAST_STATE_DIR) || undefined,
-    trust: options.trust || HOLLOWCAST_TRUST || undefined,
-    packed: options.packed ?? isPacked(HOLLOWCAST_PACKED),
+    variables,
+    storageOptions: { ...storageOptions, ...asStorageOptions(options.stateOptions ?? {}) },
+    ring: options.ring,
+    bus: (options.bus ?? supportedBus(variables.HOLLOWCAST_BUS)) || undefined,
+    stateDirectory: options.stateDirectory,
+    trust: options.trust || variables.HOLLOWCAST_TRUST || undefined,
+    packed: options.packed,
     pollInterval: pollInterval && finite(pollInterval),
     pace: finite(options.pace ?? 0),
     wait: finite(wait),

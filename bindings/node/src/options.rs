@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use hollowcast::consumer::{Memory, Meter, PollOptions, Wait};
+use hollowcast::consumer::{ConsumerSettings, Memory, Meter};
 use hollowcast::state::DeclaredIndex;
 use hollowcast::{Consumer, Dataset, Version};
 use hollowcast_nats::NatsBus;
@@ -14,9 +14,6 @@ use serde::Deserialize;
 use crate::failure::{Failure, Result};
 use crate::mailbox::{Outcome, Sender};
 use crate::shortage::collector;
-
-/// A shorter time between two polls would only load the store.
-const SHORTEST_POLL: Duration = Duration::from_millis(10);
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -39,6 +36,7 @@ pub(crate) struct Options {
     storage_options: BTreeMap<String, String>,
     trust: Option<PathBuf>,
     wait: f64,
+    variables: BTreeMap<String, String>,
 }
 
 #[derive(Deserialize)]
@@ -64,44 +62,36 @@ impl Options {
         let storage: Vec<_> =
             self.storage_options.iter().map(|(name, value)| (&name[..], &value[..])).collect();
         let dataset = self.trust.iter().fold(Dataset::open_with(&self.url, &storage)?, Dataset::with_trust);
+        let indexes = self.indexes.iter().map(|Index { name, r#type, fields, kind, ignore_case }| {
+            DeclaredIndex::parse(name, kind, r#type, fields, *ignore_case).map_err(Failure::of)
+        });
+        let settings = ConsumerSettings {
+            name: self.name,
+            ring: self.ring,
+            // An empty path means the user's cache, whatever the variable says.
+            memory: (self.state_directory != Some(PathBuf::new()))
+                .then_some(Memory::Mapped(self.state_directory)),
+            packed: self.packed,
+            types: self.types,
+            part: self.part.map(|part| (part.index, part.count, part.types)),
+            indexes: indexes.collect::<Result<_>>()?,
+            pinned: self.version.map(Version),
+            wait: Some(milliseconds(self.wait)),
+            poll: self.poll_interval.map(milliseconds),
+            pace: Some(milliseconds(self.pace)),
+            variables: self.variables,
+            ..ConsumerSettings::default()
+        };
         let mut builder = Consumer::builder(&dataset)
-            .name(self.name.unwrap_or_default())
-            .memory(Memory::Mapped(self.state_directory))
-            .wait(Wait::AtMost(milliseconds(self.wait)))
-            .pace(milliseconds(self.pace))
+            .settings(settings)
             .listener(meter.clone())
             .listener(collector())
             .listener(Arc::new(sender.clone()));
-        if let Some(ring) = self.ring {
-            builder = builder.ring(ring);
-        }
-        if let Some(types) = self.types {
-            builder = builder.types(types);
-        }
-        if let Some(Part { index, count, types }) = self.part {
-            builder = builder.part(index, count, types);
-        }
-        if let Some(is_packed) = self.packed {
-            builder = builder.packed(is_packed);
-        }
-        if let Some(version) = self.version {
-            builder = builder.pinned(Version(version));
-        }
-        if let Some(interval) = self.poll_interval {
-            let interval = milliseconds(interval).max(SHORTEST_POLL);
-            builder = builder
-                .poll(PollOptions { interval, unprompted: interval.max(PollOptions::default().unprompted) });
-        }
         if let Some(url) = self.bus {
             builder = builder.bus(&bus(&url)?);
         }
         if self.has_tests {
             builder = builder.accept(move |previous, next| sender.test(previous, next));
-        }
-        for Index { name, r#type, fields, kind, ignore_case } in &self.indexes {
-            let index =
-                DeclaredIndex::parse(name, kind, r#type, fields, *ignore_case).map_err(Failure::of)?;
-            builder = builder.declared_index(index);
         }
         Ok(Outcome::Opened(Box::pin(builder.start()).await?, meter))
     }

@@ -17,10 +17,11 @@ def names(given: Names) -> list[str]:
 
 
 def _state_options(given: StateOptions) -> dict[str, str]:
-    known = ("budget", "limit", "directory_mode", "file_mode", "group")
-    options = {name: os.environ.get(f"HOLLOWCAST_STATE_{name.upper()}", "") for name in known}
+    """Returns the options of the store that stand for those of the state directory."""
+    options = {}
     for name, value in (given or {}).items():
-        options[name] = oct(value) if isinstance(value, int) and name.endswith("mode") else str(value)
+        text = oct(value) if isinstance(value, int) and name.endswith("mode") else str(value)
+        options[f"hollowcast.state.{name}"] = text
     return options
 
 
@@ -56,9 +57,8 @@ def location(
 ) -> dict[str, Any]:
     return {
         "url": os.path.expanduser(url),
-        "storage_options": dict(storage_options or {}),
+        "storage_options": dict(storage_options or {}) | _state_options(state_options),
         "state_dir": _path(state_dir, "HOLLOWCAST_STATE_DIR"),
-        "state_options": _state_options(state_options),
         "trust": _path(trust, "HOLLOWCAST_TRUST"),
         "signing_key": _path(signing_key, "HOLLOWCAST_SIGNING_KEY"),
         "bus": _bus(bus),

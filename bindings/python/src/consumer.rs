@@ -5,8 +5,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, SystemTime};
 
 use hollowcast::cache::CacheError;
-use hollowcast::consumer::{ConsumerBuilder, Meter, Packing, PollOptions, Refresh, RefreshListener, Wait};
-use hollowcast::{Dataset, Error, Version};
+use hollowcast::consumer::{ConsumerSettings, Memory, Meter, Packing, Refresh, RefreshListener};
+use hollowcast::{Error, Version};
 use pyo3::prelude::*;
 use tokio::sync::watch;
 use tokio::time::timeout;
@@ -38,29 +38,22 @@ struct Options {
 }
 
 impl Options {
-    fn builder(self, dataset: &Dataset) -> Result<ConsumerBuilder> {
-        let poll = PollOptions { interval: seconds(self.poll), ..PollOptions::default() };
-        let mut builder = hollowcast::Consumer::builder(dataset)
-            .name(self.name)
-            .wait(Wait::AtMost(seconds(self.wait)))
-            .pace(seconds(self.pace))
-            .poll(poll);
-        if let Some(ring) = self.ring {
-            builder = builder.ring(ring);
-        }
-        if let Some(is_packed) = self.packed {
-            builder = builder.packed(is_packed);
-        }
-        if let Some(version) = self.version {
-            builder = builder.pinned(Version(version));
-        }
-        if !self.types.is_empty() {
-            builder = builder.types(self.types);
-        }
-        if let Some((index, count)) = self.part {
-            builder = builder.part(index, count, self.partial_types);
-        }
-        self.indexes.iter().try_fold(builder, |builder, index| index.declare(builder))
+    fn settings(self, location: &Location) -> Result<ConsumerSettings> {
+        Ok(ConsumerSettings {
+            name: Some(self.name),
+            ring: self.ring,
+            // The package has read the variable already, because it must know the directory after a fork.
+            memory: location.state_directory().map(|path| Memory::Mapped(Some(path))),
+            packed: self.packed,
+            types: (!self.types.is_empty()).then_some(self.types),
+            part: self.part.map(|(index, count)| (index, count, self.partial_types)),
+            indexes: self.indexes.iter().map(Definition::parse).collect::<Result<_>>()?,
+            pinned: self.version.map(Version),
+            wait: Some(seconds(self.wait)),
+            poll: Some(seconds(self.poll)),
+            pace: Some(seconds(self.pace)),
+            ..ConsumerSettings::default()
+        })
     }
 }
 
@@ -114,8 +107,8 @@ impl Consumer {
         note_directory(py, location.state_directory());
         let (dataset, last_refresh) = (py.detach(|| location.dataset())?, Arc::<LastRefresh>::default());
         let meter = Meter::new(options.metrics_name.as_deref());
-        let builder = options.builder(&dataset)?.memory(location.memory()).listener(meter.clone());
-        let builder = builder.listener(last_refresh.clone()).state_directory(location.state_options()?);
+        let builder = hollowcast::Consumer::builder(&dataset).settings(options.settings(&location)?);
+        let builder = builder.listener(meter.clone()).listener(last_refresh.clone());
         let bus = wait(py, async { location.bus() })??;
         let started = async { bus.iter().fold(builder, |builder, bus| builder.bus(bus)).start().await };
         let consumer = Arc::new(wait(py, Box::pin(started))??);

@@ -59,7 +59,7 @@ pub(crate) fn diff(
 ) -> Result<Vec<String>> {
     run(py, Duration::ZERO, async |interrupt| {
         let dataset = location.dataset()?;
-        let segments = location.memory().open_for(&dataset, location.state_options()?)?;
+        let segments = location.memory().open_for(&dataset, dataset.store().state_options()?)?;
         let mut loader = VersionLoader::new(&dataset, segments);
         if type_name.is_some() {
             loader = loader.with_types(TypeFilter::only(type_name));

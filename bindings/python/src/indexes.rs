@@ -3,7 +3,6 @@
 use std::ops::Bound::{Excluded, Included, Unbounded};
 
 use hollowcast::State;
-use hollowcast::consumer::ConsumerBuilder;
 use hollowcast::dynamic::KeyValue;
 use hollowcast::schema::{Logical, Schema, StructIndex, Type};
 use hollowcast::state::{DeclaredIndex, Index, IndexError, IndexField, IndexValue, IntervalIndex, Row};
@@ -26,10 +25,9 @@ pub(crate) struct Definition {
 }
 
 impl Definition {
-    pub(crate) fn declare(&self, builder: ConsumerBuilder) -> Result<ConsumerBuilder> {
+    pub(crate) fn parse(&self) -> Result<DeclaredIndex> {
         let Self { name, type_name, fields, kind, ignore_case } = self;
-        let index = DeclaredIndex::parse(name, kind, type_name, fields, *ignore_case).map_err(Failure::of)?;
-        Ok(builder.declared_index(index))
+        DeclaredIndex::parse(name, kind, type_name, fields, *ignore_case).map_err(Failure::of)
     }
 }
 

@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use hollowcast::announce::{Bus, InProcessBus, flush};
-use hollowcast::cache::{StateDirectory, StateSetting};
-use hollowcast::consumer::{Memory, StateDirectoryOptions};
+use hollowcast::cache::StateDirectory;
+use hollowcast::consumer::Memory;
 use hollowcast::{Dataset, Error, ErrorKind, Result};
 use hollowcast_nats::NatsBus;
 use pyo3::prelude::*;
@@ -18,7 +18,6 @@ pub(crate) struct Location {
     url: PathBuf,
     storage_options: BTreeMap<String, String>,
     state_dir: Option<PathBuf>,
-    state_options: BTreeMap<String, String>,
     trust: Option<PathBuf>,
     signing_key: Option<PathBuf>,
     bus: Option<String>,
@@ -27,11 +26,7 @@ pub(crate) struct Location {
 impl Location {
     pub(crate) fn dataset(&self) -> Result<Dataset> {
         let options = self.storage_options.iter().map(|(name, value)| (name.as_str(), value.as_str()));
-        // The options of a state directory have no fields for these.
-        let others = [("limit", "hollowcast.state.limit"), ("packed", "hollowcast.state.packed")].into_iter();
-        let others =
-            others.filter_map(|(name, option)| Some((option, self.state_options.get(name)?.as_str())));
-        let dataset = Dataset::open_with(&self.url, &options.chain(others).collect::<Vec<_>>())?;
+        let dataset = Dataset::open_with(&self.url, &options.collect::<Vec<_>>())?;
         let dataset = self.trust.iter().fold(dataset, Dataset::with_trust);
         Ok(self.signing_key.iter().fold(dataset, Dataset::with_signing_key))
     }
@@ -59,14 +54,6 @@ impl Location {
         let result = Box::pin(work(&bus)).await;
         flush(&*bus).await;
         result
-    }
-
-    pub(crate) fn state_options(&self) -> Result<StateDirectoryOptions> {
-        self.state_options.iter().try_fold(StateDirectoryOptions::default(), |options, (name, text)| {
-            let wrong =
-                |why| Error::new(ErrorKind::Invalid, format!("state_options: {name} = {text:?}: {why}"));
-            Ok(StateSetting::parse(name, text).map_err(wrong)?.applied(options))
-        })
     }
 
     pub(crate) fn state_directory(&self) -> Option<PathBuf> {

@@ -78,7 +78,6 @@ pub(crate) fn rollback(
         let (dataset, bus) = (location.dataset()?, location.writers_bus()?);
         let producer = Producer::builder(&dataset, Schema::default())
             .memory(location.memory())
-            .state_directory(location.state_options()?)
             .break_if_unreadable(accept_break);
         let rollback = Rollback::new(
             &dataset,

@@ -160,8 +160,8 @@ impl Options {
     }
 
     pub(crate) fn producer(&self, location: &Location) -> Result<ProducerBuilder> {
-        let producer = Producer::builder(&location.dataset()?, Schema::default()).memory(location.memory());
-        let mut producer = producer.state_directory(location.state_options()?);
+        let mut producer =
+            Producer::builder(&location.dataset()?, Schema::default()).memory(location.memory());
         if let Some(deltas) = &self.deltas {
             producer = producer.deltas(deltas.parse()?);
         }

@@ -7,9 +7,8 @@ use std::time::Duration;
 
 use anyhow::Result;
 use clap::Args;
-use hollowcast::announce::PollOptions;
 use hollowcast::consumer::{
-    Consumer, HoldReason, Memory, Refresh, RefreshListener, RefreshRoute, StateChange, Wait,
+    Consumer, ConsumerSettings, HoldReason, Memory, Refresh, RefreshListener, RefreshRoute, StateChange,
 };
 use hollowcast::identifiers::Sequence;
 use hollowcast::tools::Difference;
@@ -27,8 +26,10 @@ use crate::output::{bytes, json_line, message, print_to_reader};
 use crate::session::memory;
 use packing::PackingLines;
 
-/// Time between polls without a bus. People watch the output, so it is shorter than that of a fleet.
+/// Time between polls. People watch the output, so it is shorter than that of a fleet.
 const POLL: Duration = Duration::from_secs(2);
+/// The shortest time between two reads of the log without an announcement.
+const POLL_LOG: Duration = Duration::from_secs(5);
 
 /// Follow a dataset and print a line for each new version
 ///
@@ -86,7 +87,6 @@ pub struct Watch {
 impl Watch {
     /// Prints refreshes until the program is interrupted.
     pub async fn run(&self, common: &Common) -> Result<u8> {
-        let memory = if self.heap { Memory::Heap } else { memory(common) };
         let (reached, mut versions) = tokio::sync::watch::channel(0);
         let (end, ended) = oneshot::channel();
         let end = Mutex::new(Some(end));
@@ -99,20 +99,10 @@ impl Watch {
             end,
             packing: PackingLines::default(),
         });
-        let builder = Consumer::builder(&self.dataset.open(common)?).memory(memory);
-        // The variable is for the consumers that share the state directory.
+        let builder = Consumer::builder(&self.dataset.open(common)?).settings(self.settings(common));
         let has_flag = self.packed.apply();
-        let builder = if self.heap && !has_flag { builder.packed(false) } else { builder };
         let builder = if common.bus.is_some() { builder.bus(&*bus::open(common)?) } else { builder };
-        let builder = builder.poll(self.poll(common)).pace(self.pace.unwrap_or_default());
-        let builder = if self.types.is_empty() { builder } else { builder.types(&self.types) };
-        let builder = match self.part {
-            Some(part) => builder.part(part.index(), part.count(), &self.types),
-            None => builder,
-        };
-        let builder =
-            builder.ring(self.ring.clone().unwrap_or_default()).name(self.name.clone().unwrap_or_default());
-        let consumer = builder.wait(Wait::Forever).listener(Arc::clone(&printer) as _).start().await?;
+        let consumer = builder.listener(Arc::clone(&printer) as _).start().await?;
         let consumer = Arc::new(consumer);
         leave_on_signal(&consumer);
         if *printer.reached.borrow() == 0 {
@@ -131,13 +121,18 @@ impl Watch {
         written.map(|()| exit::DONE)
     }
 
-    fn poll(&self, common: &Common) -> PollOptions {
-        match self.poll {
-            None if common.bus.is_some() => PollOptions { interval: POLL, ..PollOptions::default() },
-            poll => {
-                let interval = poll.unwrap_or(POLL);
-                PollOptions { interval, unprompted: interval.max(Duration::from_secs(5)) }
-            }
+    fn settings(&self, common: &Common) -> ConsumerSettings {
+        let poll = self.poll.unwrap_or(POLL);
+        ConsumerSettings {
+            name: self.name.clone(),
+            ring: self.ring.clone(),
+            memory: Some(if self.heap { Memory::Heap } else { memory(common) }),
+            types: (!self.types.is_empty()).then(|| self.types.clone()),
+            part: self.part.map(|part| (part.index(), part.count(), self.types.clone())),
+            poll: Some(poll),
+            poll_log: (self.poll.is_some() || common.bus.is_none()).then_some(poll.max(POLL_LOG)),
+            pace: self.pace,
+            ..ConsumerSettings::default()
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use hollowcast::consumer::{ConsumerBuilder, PollOptions};
+use hollowcast::consumer::ConsumerSettings;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer};
 
@@ -27,14 +27,12 @@ pub struct RefreshTable {
 impl RefreshTable {
     /// The longest time between two reads of the log.
     pub(crate) fn unprompted(&self) -> Duration {
-        self.poll_log.unwrap_or(self.poll.unwrap_or_default().max(PollOptions::default().unprompted))
+        self.settings().poll_options().unwrap_or_default().unprompted
     }
 
-    pub(super) fn apply(&self, builder: ConsumerBuilder) -> ConsumerBuilder {
-        let usual = PollOptions::default();
-        let poll =
-            PollOptions { interval: self.poll.unwrap_or(usual.interval), unprompted: self.unprompted() };
-        builder.poll(poll).pace(self.pace.unwrap_or_default())
+    pub(super) fn settings(&self) -> ConsumerSettings {
+        let Self { poll, poll_log, pace } = *self;
+        ConsumerSettings { poll, poll_log, pace, ..ConsumerSettings::default() }
     }
 }
 

@@ -9,6 +9,7 @@ use futures::future;
 use tokio::sync::{Mutex, Notify};
 use tokio_util::task::AbortOnDropHandle;
 
+use super::settings::Storage;
 use super::{ConsumerBuilder, Wait};
 use crate::announce::{AnnouncementWatcher, watch};
 use crate::cache::SegmentStore;
@@ -41,6 +42,7 @@ impl ConsumerBuilder {
     /// `NotFound` or `Unavailable` if there is no state after the time set with [`ConsumerBuilder::wait`]; at once if a chosen type or the pinned version does
     /// not exist, if data is corrupt, or if the program refuses the target and no rollout names a version before it.
     pub async fn start(mut self) -> Result<Consumer> {
+        let Storage { memory, options, limit, is_packed } = self.resolve()?;
         check_ring_name(&self.identity.ring)?;
         if let Some((index, count, types)) = self.part.take() {
             let part = Part::new(index, count)?;
@@ -50,11 +52,7 @@ impl ConsumerBuilder {
             self.types = self.types.with_part(part, types);
             self.identity.part = Some(part);
         }
-        let options =
-            self.state_directory.clone().map_or_else(|| self.dataset.store().state_options(), Ok)?;
-        let limit = self.state_limit.or(self.dataset.store().state_limit()?);
-        let segments = self.memory.open_with_limit(&self.dataset, options, limit)?;
-        let is_packed = self.packed.map_or_else(|| self.dataset.store().packs_rows(), Ok)?;
+        let segments = memory.open_with_limit(&self.dataset, options, limit)?;
         let packer = is_packed.then(|| Packer::new(&segments)).transpose()?;
         if self.identity.name.is_empty() {
             return self.follow(segments, packer, None).await;

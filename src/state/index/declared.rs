@@ -6,7 +6,7 @@ use super::{IndexDefinition, IndexError, IntervalDefinition};
 /// Follows the last field of an interval whose end is excluded.
 pub const EXCLUSIVE: &str = ":exclusive";
 
-/// An index of any kind, for [`ConsumerBuilder::declared_index`](crate::consumer::ConsumerBuilder::declared_index).
+/// An index of any kind, for [`ConsumerSettings`](crate::consumer::ConsumerSettings).
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub enum DeclaredIndex {

@@ -6,7 +6,8 @@ use std::time::{Duration, SystemTime};
 
 use hollowcast::Consumer;
 use hollowcast::consumer::{
-    Compacted, ConsumerBuilder, ConsumerError, Refresh, RefreshListener, Replacement, StateChange,
+    Compacted, ConsumerBuilder, ConsumerError, ConsumerSettings, Refresh, RefreshListener, Replacement,
+    StateChange,
 };
 use hollowcast::identifiers::ContentHash;
 use hollowcast::state::DeclaredIndex;
@@ -30,9 +31,19 @@ impl Followed {
         let own: Arc<dyn RefreshListener> = Arc::new(Listener(Arc::downgrade(&self)));
         let others = options.listeners.iter().map(|listener| listener(&self.dataset));
         let listeners: Vec<_> = iter::once(own).chain(others).collect();
+        let filter = self.loader.filter();
+        let partial_types = filter.partial_types().map(str::to_owned).collect();
+        let settings = ConsumerSettings {
+            name: Some(options.name.clone()),
+            ring: Some(options.ring.clone()),
+            // Without a path, the consumer must share the default directory with the loader of older versions.
+            memory: options.state_directory.is_some().then(|| self.memory.clone()),
+            part: filter.part().map(|part| (part.index(), part.count(), partial_types)),
+            indexes,
+            ..refresh.settings()
+        };
         let consumer = loop {
-            let builder = refresh.apply(self.consumer(&options, &listeners));
-            match indexes.iter().cloned().fold(builder, ConsumerBuilder::declared_index).start().await {
+            match self.consumer(&options, &listeners).settings(settings.clone()).start().await {
                 Ok(consumer) => break consumer,
                 Err(error) => {
                     self.fail(&error);
@@ -52,15 +63,7 @@ impl Followed {
     }
 
     fn consumer(&self, options: &Options, listeners: &[Arc<dyn RefreshListener>]) -> ConsumerBuilder {
-        let builder = Consumer::builder(&self.dataset)
-            .memory(self.memory.clone())
-            .ring(&options.ring)
-            .name(&options.name);
-        let filter = self.loader.filter();
-        let builder = match filter.part() {
-            Some(part) => builder.part(part.index(), part.count(), filter.partial_types()),
-            None => builder,
-        };
+        let builder = Consumer::builder(&self.dataset);
         let builder = options.bus.iter().fold(builder, |builder, bus| builder.bus(bus));
         listeners.iter().fold(builder, |builder, listener| builder.listener(Arc::clone(listener)))
     }

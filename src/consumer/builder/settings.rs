@@ -1,0 +1,127 @@
+//! Takes the settings of all front ends to a builder, and resolves those that they leave open.
+
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::time::Duration;
+
+use super::{ConsumerBuilder, Wait};
+use crate::announce::PollOptions;
+use crate::cache::{Memory, StateDirectoryOptions, StateSources};
+use crate::error::Result;
+use crate::fleet::Place;
+use crate::identifiers::Version;
+use crate::identity::host;
+use crate::schema::TypeFilter;
+use crate::state::DeclaredIndex;
+
+/// A shorter time between two polls would only load the store.
+const SHORTEST_POLL: Duration = Duration::from_millis(10);
+
+/// What the user of a front end has set explicitly. `None` sets nothing.
+///
+/// Budget, limit, modes and group belong to all users of a state directory, so they are options of the store.
+#[derive(Clone, Default)]
+pub struct ConsumerSettings {
+    /// The name in the fleet.
+    pub name: Option<String>,
+    /// The ring; empty for none.
+    pub ring: Option<String>,
+    /// The name of the host.
+    pub host: Option<String>,
+    /// Where records are kept.
+    pub memory: Option<Memory>,
+    /// Whether rows are packed.
+    pub packed: Option<bool>,
+    /// The only types to load.
+    pub types: Option<Vec<String>>,
+    /// The index and the count of the part, and its types.
+    pub part: Option<(u32, u32, Vec<String>)>,
+    /// Further indexes.
+    pub indexes: Vec<DeclaredIndex>,
+    /// The version to stay at.
+    pub pinned: Option<Version>,
+    /// The longest wait for a first version.
+    pub wait: Option<Duration>,
+    /// The time between two polls of the store.
+    pub poll: Option<Duration>,
+    /// The time after which the log is read without an announcement. By default it follows `poll`.
+    pub poll_log: Option<Duration>,
+    /// The shortest time between two new versions.
+    pub pace: Option<Duration>,
+    /// The time between two reports.
+    pub report_interval: Option<Duration>,
+    /// Environment variables that prevail over those of the process. A worker thread of Node.js has its own.
+    pub variables: BTreeMap<String, String>,
+}
+
+impl ConsumerSettings {
+    /// Returns the times between polls, unless neither is set.
+    #[must_use]
+    pub fn poll_options(&self) -> Option<PollOptions> {
+        self.poll.or(self.poll_log)?;
+        let poll = self.poll.map(|time| PollOptions::every(time.max(SHORTEST_POLL))).unwrap_or_default();
+        Some(PollOptions { unprompted: self.poll_log.unwrap_or(poll.unprompted), ..poll })
+    }
+}
+
+/// How a consumer keeps its records.
+pub(super) struct Storage {
+    pub(super) memory: Memory,
+    pub(super) options: StateDirectoryOptions,
+    pub(super) limit: Option<u64>,
+    pub(super) is_packed: bool,
+}
+
+impl ConsumerBuilder {
+    /// Applies the settings of a front end.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn settings(mut self, given: ConsumerSettings) -> Self {
+        self.poll = given.poll_options().or(self.poll);
+        self.identity.name = given.name.unwrap_or(self.identity.name);
+        self.ring = given.ring.or(self.ring);
+        self.host = given.host.or(self.host);
+        self.memory = given.memory.or(self.memory);
+        self.packed = given.packed.or(self.packed);
+        self.types = given.types.map_or(self.types, TypeFilter::only);
+        self.part = given.part.or(self.part);
+        self.pinned = given.pinned.or(self.pinned);
+        self.wait = given.wait.map_or(self.wait, Wait::AtMost);
+        self.pace = given.pace.unwrap_or(self.pace);
+        self.report_interval = given.report_interval.unwrap_or(self.report_interval);
+        self.variables.extend(given.variables);
+        given.indexes.into_iter().fold(self, |builder, index| match index {
+            DeclaredIndex::Ordinary(index) => builder.index(index),
+            DeclaredIndex::IgnoringCase(index) => builder.index_ignoring_case(index),
+            DeclaredIndex::Intervals(index) => builder.interval_index(index),
+        })
+    }
+
+    /// Completes the identity, and decides on the storage. What the builder was given prevails over all other sources.
+    pub(super) fn resolve(&mut self) -> Result<Storage> {
+        let variable = |name: &str| {
+            let own = self.variables.get(name).map(OsString::from);
+            own.or_else(|| std::env::var_os(name)).filter(|value| !value.is_empty())
+        };
+        let text = |name: &str| variable(name)?.into_string().ok();
+        self.identity.ring = self.ring.take().or_else(|| text("HOLLOWCAST_RING")).unwrap_or_default();
+        self.identity.host = self.host.take().or_else(|| text("HOLLOWCAST_HOST")).unwrap_or_else(host);
+        self.identity.place = Place::of(self.dataset.name(), &self.identity.host);
+
+        let memory = match self.memory.take() {
+            Some(Memory::Mapped(None)) => Memory::Mapped(variable("HOLLOWCAST_STATE_DIR").map(Into::into)),
+            // A variable that is meant for other programs must not move the files of one that has not asked for it.
+            memory => memory.unwrap_or_default(),
+        };
+        // The remaining variables are for the processes that share a state directory.
+        let is_mapped = matches!(memory, Memory::Mapped(_));
+        let variable = |name: &str| text(name).filter(|_| is_mapped);
+        let sources = StateSources { store: self.dataset.store(), variable: &variable };
+        Ok(Storage {
+            memory,
+            options: self.state_directory.take().map_or_else(|| sources.options(), Ok)?,
+            limit: sources.limit(self.state_limit)?,
+            is_packed: self.packed.map_or_else(|| sources.packs_rows(), Ok)?,
+        })
+    }
+}
