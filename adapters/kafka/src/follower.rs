@@ -24,8 +24,10 @@ const EARLIER: i64 = 1000;
 const PAUSE: Duration = Duration::from_millis(500);
 /// Time after which a failed connection counts as lost.
 const PATIENCE: Duration = Duration::from_secs(2);
-/// Time for the first connection, unless it is refused. A login at a distant broker takes many round trips.
+/// Time for an answer while no failure is known. A login at a distant broker takes many round trips.
 const FIRST_PATIENCE: Duration = Duration::from_secs(10);
+/// Time without announcements after which the brokers must confirm the position. A stalled client looks like an idle topic.
+const SILENCE: Duration = Duration::from_secs(60);
 
 /// Reads the announcements for all watchers of a process.
 struct Follower {
@@ -33,8 +35,9 @@ struct Follower {
     watchers: Weak<Watchers>,
     topic: Topic,
     next: Offset,
-    was_connected: bool,
-    /// Time of the first failure since the brokers last answered.
+    /// Time of the last answer of the brokers.
+    confirmed_at: Option<Instant>,
+    /// Time of the first failure or doubt since then.
     failing_since: Option<Instant>,
     /// The kinds of failure that were logged since then.
     logged: HashSet<Discriminant<KafkaError>>,
@@ -47,7 +50,7 @@ pub(crate) fn start(settings: Settings, watchers: &Arc<Watchers>) {
         settings,
         watchers: Arc::downgrade(watchers),
         next: Offset::OffsetTail(EARLIER),
-        was_connected: false,
+        confirmed_at: None,
         failing_since: None,
         logged: HashSet::new(),
     };
@@ -90,12 +93,13 @@ impl Follower {
                 // `Events` notes other errors.
                 Some(Err(_)) | None => {}
             }
-            if events.take_suspicion() && self.failing_since.is_none() {
+            let is_silent = self.confirmed_at.is_some_and(|at| at.elapsed() >= SILENCE);
+            if (events.take_suspicion() || is_silent) && self.failing_since.is_none() {
                 self.begin(consumer);
             }
             let failing_for = self.failing_since.map(|since| since.elapsed()).unwrap_or_default();
-            let is_certain =
-                self.was_connected || events.refusal().is_some() || events.are_all_brokers_down();
+            let is_lost = self.confirmed_at.is_some() && events.failure().is_some();
+            let is_certain = is_lost || events.refusal().is_some() || events.are_all_brokers_down();
             if failing_for < if is_certain { PATIENCE } else { FIRST_PATIENCE } {
                 continue;
             }
@@ -120,12 +124,12 @@ impl Follower {
     }
 
     fn succeed(&mut self, events: &Events, watchers: &Watchers) {
+        self.confirmed_at = Some(Instant::now());
         if self.failing_since.take().is_some() {
             events.succeed();
             if !std::mem::take(&mut self.logged).is_empty() {
                 tracing::info!("Kafka is back: announcements arrive on topic {}", self.settings.topic);
             }
-            self.was_connected = true;
             watchers.set_connection(Connection::Working);
         }
     }
