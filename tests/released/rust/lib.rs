@@ -8,3 +8,6 @@ mod release_3fb6ca2;
 #[rustfmt::skip]
 #[path = "../80de5a93/api.rs"]
 mod release_80de5a93;
+#[rustfmt::skip]
+#[path = "../d1417831/api.rs"]
+mod release_d1417831;
