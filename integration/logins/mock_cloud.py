@@ -79,6 +79,8 @@ class Request(BaseHTTPRequestHandler):
     def answer(self, path: str, form: dict[str, str]) -> tuple[int, object]:
         if "/bucket" in path:
             self.cloud.callers.append("SAS" if "sig" in form else self.caller())
+            if self.caller() == "withdrawn":
+                return 403, xml(Error=xml(Code="InvalidAccessKeyId"))
             if form.get("comp") == "batch":
                 return 403, ""
             if self.command != "GET" or "list-type" in form or "comp" in form:

@@ -340,6 +340,13 @@ RENEWALS = [
             Setup("rotated", PROCESS, "process"),
         ],
     ),
+    (
+        "s3",
+        [
+            Setup("refused keys", PROCESS | {"~/keys.json": process("withdrawn")}, "withdrawn"),
+            Setup("rotated", PROCESS, "process"),
+        ],
+    ),
     ("gs", [Setup("user", adc(USER), "user"), Setup("logged in again", adc(USER | {"refresh_token": "new"}), "new")]),
     (
         "gs",

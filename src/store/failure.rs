@@ -74,11 +74,15 @@ const CODES: &[(&[&str], Failure)] = &[
     (&["NoSuchBucket", "ContainerNotFound"], Failure::NoBucket),
     (
         &["InvalidAccessKeyId", "XAdminUserNotFound"],
-        Failure::Refused("the store does not know the access key; check AWS_ACCESS_KEY_ID and the endpoint"),
+        Failure::Refused(
+            "the store does not know the access key; check the endpoint, and the profile or AWS_ACCESS_KEY_ID",
+        ),
     ),
     (
         &["SignatureDoesNotMatch"],
-        Failure::Refused("the secret key does not belong to the access key; check AWS_SECRET_ACCESS_KEY"),
+        Failure::Refused(
+            "the secret key does not belong to the access key; check the profile or AWS_SECRET_ACCESS_KEY",
+        ),
     ),
     (&["ExpiredToken", "ExpiredTokenException", "TokenRefreshRequired"], Failure::Refused(EXPIRED)),
     (&["InvalidToken"], Failure::Refused(CREDENTIALS)),

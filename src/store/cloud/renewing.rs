@@ -61,6 +61,22 @@ impl<L: Login> Renewing<L> {
         Arc::new(Self { login, source: source.to_owned(), cached, last_failure })
     }
 
+    /// Brings the next renewal forward, because the store has refused a request.
+    #[cfg(feature = "s3")]
+    pub(super) fn renew_early(&self) {
+        /// A missing permission causes refusals too, and must not cause a login for each request.
+        const DELAY: Duration = Duration::from_secs(30);
+        self.cached.rcu(|cached| {
+            let old = cached.as_ref()?;
+            let renewal = old.renewal.min(SystemTime::now() + DELAY);
+            Some(Arc::new(Cached {
+                credential: Arc::clone(&old.credential),
+                lifetime: old.lifetime,
+                renewal,
+            }))
+        });
+    }
+
     fn fresh(&self) -> Option<Arc<L::Credential>> {
         let cached = self.cached.load_full()?;
         (SystemTime::now() < cached.renewal).then(|| Arc::clone(&cached.credential))

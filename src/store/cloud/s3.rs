@@ -2,6 +2,7 @@
 
 mod login;
 mod profiles;
+mod revocation;
 mod sdk;
 mod source;
 
@@ -12,9 +13,9 @@ use object_store::{Certificate, ClientConfigKey as Client, ClientOptions, Static
 
 use self::login::{AwsLogin, credential};
 use self::profiles::{Profile, Profiles};
+use self::revocation::RefusalConnector;
 use self::source::Source;
 use super::Bucket;
-use super::connector::Connector;
 use super::login_client::LoginClient;
 use super::options::{ANONYMOUS, Usual, once, refused};
 use super::renewing::Renewing;
@@ -79,6 +80,17 @@ fn connect(
         .remove(&Key::S3Endpoint)
         .or(settings.remove(&Key::Endpoint))
         .or_else(|| profile.endpoint("s3"));
+    if let (Some(used), Some(own)) = (&endpoint, profile.get("endpoint_url"))
+        && named.as_ref().is_some_and(|named| named.is_option)
+        && used.origin.starts_with("AWS_")
+        && used.value != own.value
+    {
+        tracing::warn!(
+            "{} takes precedence over {}; unset it, or pass the option endpoint",
+            used.origin,
+            own.origin
+        );
+    }
     let endpoint = endpoint.as_ref().map(Setting::endpoint).transpose()?;
     let options = client_options(settings, ca_bundle.or_else(|| profile.get_or_variable("ca_bundle")))?;
 
@@ -94,7 +106,7 @@ fn connect(
             builder = builder.with_allow_http(true);
         }
     }
-    let mut source = ANONYMOUS.to_owned();
+    let (mut source, mut renewing) = (ANONYMOUS.to_owned(), None);
     if !is_anonymous {
         let chosen = Source::choose(settings, profile, named.as_ref())?;
         source = chosen.to_string();
@@ -115,15 +127,14 @@ fn connect(
             _ => {
                 let (settings, client) = (settings.clone(), LoginClient::new(options));
                 let metadata = client.for_metadata();
-                Renewing::new(
-                    AwsLogin { settings, named, source: source.clone(), files, client, metadata },
-                    &source,
-                )
+                let login = AwsLogin { settings, named, source: source.clone(), files, client, metadata };
+                renewing.insert(Renewing::new(login, &source)).clone()
             }
         };
         builder = builder.with_credentials(provider);
     }
-    let client = super::region::build(builder.with_bucket_name(name).with_retry(once()), Connector)?;
+    let client =
+        super::region::build(builder.with_bucket_name(name).with_retry(once()), RefusalConnector(renewing))?;
     Ok(Bucket::new(name, endpoint, "https://s3.amazonaws.com", client, source))
 }
 
