@@ -93,7 +93,7 @@ async fn measure(options: &Options) -> anyhow::Result<()> {
     let is_selected = |part| options.only.is_none_or(|only| only == part);
     let folder = folder.path();
     if is_selected(Part::Cycles) {
-        cycles::measure(options, &folder.join("cycles"), &mut report).await?;
+        Box::pin(cycles::measure(options, &folder.join("cycles"), &mut report)).await?;
     }
     if is_selected(Part::Lookups) {
         lookups::measure(options, &folder.join("lookups"), &mut report).await?;

@@ -11,7 +11,7 @@ use crate::command_line::CommandLine;
 
 /// Runs a command and returns its exit status.
 pub async fn run(arguments: Arguments) -> Result<u8> {
-    Command::from(arguments.verb).run(arguments.common).await
+    Box::pin(Command::from(arguments.verb).run(arguments.common)).await
 }
 
 /// A command line whose command is a [`Verb`].

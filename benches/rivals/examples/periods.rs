@@ -1,4 +1,4 @@
-//! Measures the price of a product on a day: in an index of intervals, beside a sorted index and SQLite.
+//! Measures the price of a product on a day: in an index of intervals, beside a sorted index and `SQLite`.
 //!
 //! The arguments are the number of products, each of which has ten prices, and the number of lookups in a round.
 

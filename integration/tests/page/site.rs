@@ -37,7 +37,7 @@ pub(crate) struct Site {
 
 impl Site {
     pub(crate) async fn start() -> Result<Self> {
-        Self::with_movies(1000).await
+        Box::pin(Self::with_movies(1000)).await
     }
 
     pub(crate) async fn with_movies(movies: u32) -> Result<Self> {

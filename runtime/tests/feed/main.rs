@@ -91,7 +91,7 @@ impl World {
             shutdown: shutdown.clone(),
         };
         let task = tokio::spawn(async move {
-            feed.run(journal).await.unwrap();
+            Box::pin(feed.run(journal)).await.unwrap();
             drop(folder);
         });
         Running { health, metrics, shutdown, task }

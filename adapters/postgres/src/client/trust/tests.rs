@@ -80,7 +80,7 @@ impl Holder {
     fn servers(&self) -> [Self; 4] {
         let plain = Self::new(HOST, Some(self), |it| it.is_ca = IsCa::ExplicitNoCa);
         let named = plain.reissued(Some(self), |it| {
-            it.subject_alt_names = vec![SanType::DnsName(HOST.try_into().unwrap())]
+            it.subject_alt_names = vec![SanType::DnsName(HOST.try_into().unwrap())];
         });
         [named, plain, Self::new(HOST, Some(self), SOUND), Self::version_1(HOST, Some(self))]
     }
