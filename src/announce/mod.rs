@@ -37,8 +37,8 @@ use crate::store::Dataset;
 /// The version is released already, and consumers also poll.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(5);
 
-/// The longest wait for a queued announcement. It leaves a client time to give up on a frozen server and to try another one.
 #[doc(hidden)]
+/// The longest wait for a queued announcement. It leaves a client time to give up on a frozen server and to try another one.
 pub const FLUSH_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Carries announcements from producers to consumers.

@@ -191,7 +191,8 @@ impl Heading {
             Kind::List { element, .. } => element.allow_infinities(),
             Kind::Struct(members) => members.iter_mut().for_each(Self::allow_infinities),
             kind => {
-                self.has_infinities = matches!(kind, Kind::Spelled(Logical::Date | Logical::Timestamp { .. }));
+                self.has_infinities =
+                    matches!(kind, Kind::Spelled(Logical::Date | Logical::Timestamp { .. }));
             }
         }
     }
