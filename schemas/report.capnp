@@ -18,6 +18,10 @@ struct Report {
   intervalMs @8 :UInt64;
   uptimeMs @9 :UInt64;
   signatures @10 :Signatures;
+  attempt @11 :UInt64;
+  # The attempt that created the served version, whose number can repeat. 0 up to release 0.2.0.
+  troubleAttempt @12 :UInt64;
+  # The same for the version of the trouble.
 
   enum Signatures {
     unknown @0;

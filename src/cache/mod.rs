@@ -15,8 +15,8 @@
 //! <state directory>/
 //!   segments/<content hash>-<length>.seg    a section
 //!            <content hash>-<length>.seal   its seal; the time of modification is the last use of the section
-//!   current/<dataset id>                    the last served state of a dataset
-//!           <dataset id>-<hash>             the same for a ring, a place, some of the types, a fallback, or tools
+//!   current/<dataset id>.<hash of a URL>    the last state that was served from that URL; up to release 0.2.0 without the extension
+//!           <dataset id>-<hash>.<the same>  the same for a ring, a place, some of the types, a fallback, or tools
 //!   consumers/<hash>-<number>               the journal of a named consumer, locked by its process
 //!   derived/<recipe>                        the name of a section that the host has computed, such as a run of an index, an expansion of patches or packed rows
 //!   origins/<hash of a URL>                 the id of the dataset at that URL
@@ -59,6 +59,7 @@ pub use options::{StateDirectoryOptions, StateSetting};
 pub(crate) use precedence::StateSources;
 pub use seal::VERIFIER_VERSION;
 pub use section::SectionName;
+pub(crate) use served::{Provenance, Records};
 pub use served::{ServedShard, ServedState, ServedStep, ServedType};
 pub(crate) use slot::Slot;
 pub(crate) use space::{is_shortage, with_room};

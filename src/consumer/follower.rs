@@ -277,7 +277,7 @@ impl Follower {
         let Some(membership) = &self.membership else { return };
         let entry = self.entry.load();
         membership.observe(
-            self.own().map_or(Version::NONE, |loaded| loaded.state.version()),
+            self.own().map(|loaded| loaded.reference),
             entry.as_deref(),
             error,
             if self.pace.is_waiting { self.pace.interval } else { Duration::ZERO },

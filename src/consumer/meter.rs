@@ -152,6 +152,7 @@ fn add_gauges(consumer: &Consumer, samples: &mut Samples<'_>) {
     if let Some(status) = consumer.bus_status() {
         samples.add("bus_failing", &[], (status != BusStatus::Working).into());
     }
+    samples.add("fleet_report_failing", &[], consumer.is_report_failing().into());
     if let Some(Signed { entry, at, key, key_name }) = consumer.signed() {
         samples.add("trust_entry", &[("key", &key_name.unwrap_or(key))], entry.0 as f64);
         samples.add("trust_signed_timestamp_seconds", &[], seconds(at));

@@ -95,6 +95,7 @@ pub struct Consumer {
     bus_status: SharedStatus,
 }
 
+/// What the tasks of a consumer share. A task that needs both locks takes `compactor.turn` first, and then `follower`.
 struct Shared {
     state: ArcSwap<State>,
     /// `None` after a restart, unless a listener needs it.
@@ -227,6 +228,12 @@ impl Consumer {
             Some(reporter) => reporter.membership().note(state.dataset(), trouble),
             None => tracing::warn!("a consumer without a name, which cannot report, {trouble}"),
         }
+    }
+
+    /// Tells whether rollouts cannot see this named consumer: its last report could not be written, or went to a mirror.
+    #[must_use]
+    pub fn is_report_failing(&self) -> bool {
+        self.reporter.as_ref().is_some_and(Reporter::is_failing)
     }
 
     /// Leaves the fleet before the program ends: deletes the report, so that the consumer is not listed as silent, or delivers its trouble.

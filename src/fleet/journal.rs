@@ -79,6 +79,11 @@ impl Journal {
         is_other
     }
 
+    /// Returns the attempt that the number of a remembered version stands for.
+    pub(super) fn attempt_of(&self, version: Version) -> Option<Attempt> {
+        self.attempts.get(&version).copied()
+    }
+
     /// Forgets all versions but those that are `named` by the log of a dataset that was restored from a backup.
     pub(super) fn keep_only(&mut self, named: impl Iterator<Item = ManifestReference>) {
         let is_known = |named: &ManifestReference| self.attempts.get(&named.version) == Some(&named.attempt);

@@ -8,11 +8,11 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::journal::Journal;
 use super::process::{self, Neighbours};
-use super::{Place, Report, Trouble, TroubleKind};
+use super::{Details, Place, Report, Trouble, TroubleKind};
 use crate::cache::{Slot, StateDirectory};
 use crate::environment::{Environment, milliseconds};
 use crate::error::Error;
-use crate::identifiers::{DatasetId, Version};
+use crate::identifiers::{Attempt, DatasetId, Version};
 use crate::log::{LogEntry, Target};
 use crate::part::Part;
 use crate::store::{Dataset, ManifestReference, ObjectName};
@@ -85,6 +85,10 @@ struct Facts {
     served_since: Duration,
     trial_ends: Option<Duration>,
     version: Version,
+    /// The attempt that created that version.
+    attempt: Option<Attempt>,
+    /// Whether the program still sees a version that the store has lost.
+    shows_lost: bool,
     target: Option<Version>,
     last_error: Option<String>,
     trial: Option<Duration>,
@@ -153,9 +157,12 @@ impl Membership {
         }
     }
 
-    /// Notes that the dataset was replaced by that of `entry`.
-    pub(crate) fn change_history(&self, entry: &LogEntry) {
-        self.update(|facts| facts.journal.keep_only(entry.named_versions()));
+    /// Notes that the dataset was replaced by that of `entry`, and whether the served version `is_lost`.
+    pub(crate) fn change_history(&self, entry: &LogEntry, is_lost: bool) {
+        self.update(|facts| {
+            facts.journal.keep_only(entry.named_versions());
+            facts.shows_lost = is_lost;
+        });
     }
 
     /// Blames `version` for a death until the result is dropped, whichever version is on probation.
@@ -181,26 +188,33 @@ impl Membership {
         self.update(|facts| {
             facts.journal.turn_to(dataset);
             facts.journal.begin_probation(version);
+            facts.shows_lost = false;
         });
     }
 
     /// Notes trouble with a version of `dataset`.
     pub(crate) fn note(&self, dataset: DatasetId, trouble: Trouble) {
         self.update(|facts| {
+            // The complaint would count against the new version with that number.
+            if facts.shows_lost && trouble.kind == TroubleKind::Complained {
+                return;
+            }
             facts.journal.turn_to(dataset);
             facts.journal.note(trouble, facts.target);
         });
     }
 
-    /// Notes the result of a refresh: the served `version`, the newest `entry` that was read, the `error`, and the `pace` if it delays the target.
+    /// Notes the result of a refresh: the `served` version, the newest `entry` that was read, the `error`, and the `pace` if it delays the target.
     pub(crate) fn observe(
         &self,
-        version: Version,
+        served: Option<ManifestReference>,
         entry: Option<&LogEntry>,
         error: Option<&Error>,
         pace: Duration,
     ) {
         let Identity { ring, place, .. } = &self.identity;
+        let version = served.map_or(Version::NONE, |served| served.version);
+        let attempt = served.map(|served| served.attempt);
         self.update(|facts| {
             if let Some(entry) = entry {
                 let rollout = entry.rollout.as_ref().filter(|_| entry.is_on_trial(ring, *place));
@@ -210,13 +224,14 @@ impl Membership {
             }
             facts.journal.begin_probation(version);
             facts.journal.trouble.take_if(|trouble| trouble.version < version);
-            if facts.version != version {
+            if (facts.version, facts.attempt) != (version, attempt) {
                 facts.served_since = self.now();
             }
             let wait = facts.trial.filter(|_| facts.target == Some(version));
             facts.trial_ends = wait.map(|wait| facts.served_since.saturating_add(wait));
             facts.loading = None;
             facts.version = version;
+            facts.attempt = attempt;
             facts.pace = pace;
             facts.last_error = error.map(Error::to_string);
         });
@@ -262,7 +277,11 @@ impl Membership {
     }
 
     /// Returns the current report, and the wait of the current stage if a rollout has reached the consumer.
-    pub(super) fn report(&self, interval: Duration) -> (Report, Option<Duration>) {
+    pub(super) fn report(
+        &self,
+        interval: Duration,
+        checks_signatures: bool,
+    ) -> (Report, Details, Option<Duration>) {
         let (Identity { name, host, ring, place, part }, facts) = (self.identity.clone(), self.facts());
         let report = Report {
             name,
@@ -277,7 +296,12 @@ impl Membership {
             interval: interval.max(facts.pace),
             uptime: self.uptime(),
         };
-        (report, facts.trial)
+        let trouble_attempt = report.trouble.as_ref().and_then(|Trouble { version, .. }| {
+            facts.journal.attempt_of(*version).or(facts.attempt.filter(|_| *version == facts.version))
+        });
+        let details =
+            Details { checks_signatures: Some(checks_signatures), attempt: facts.attempt, trouble_attempt };
+        (report, details, facts.trial)
     }
 
     pub(super) fn uptime(&self) -> Duration {

@@ -32,12 +32,14 @@ pub(crate) use membership::{Death, Identity, Loading, Membership, RemoteProgram}
 pub use parts::missing_parts;
 #[doc(hidden)]
 pub use process::{expect_end, expect_no_end};
+pub(crate) use report::Details;
 pub use report::{Report, Trouble, TroubleKind};
 pub(crate) use reporter::Reporter;
 pub use survey::{Standing, Stuck, Survey};
 
 use crate::error::{Error, ErrorKind, Result};
 use crate::identity::variable;
+use crate::log::{Marker, Role};
 use crate::store::{Dataset, ListedObject, ObjectKind, ObjectName, REQUESTS, Store};
 
 /// A consumer that has not reported for this time is gone. One that froze at night is still listed in the morning.
@@ -52,8 +54,8 @@ pub struct Fleet {
     known: BTreeMap<ObjectName, (ListedObject, Option<Stored>)>,
 }
 
-/// A report, and whether its consumer checks signatures.
-type Stored = (Report, Option<bool>);
+/// All fields of a stored report.
+type Stored = (Report, Details);
 
 /// A consumer that has reported.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -88,6 +90,13 @@ impl Fleet {
         &self.home
     }
 
+    /// Tells whether the reports are kept in a mirror. Controllers run at its source, and nothing copies reports there.
+    #[doc(hidden)]
+    pub async fn is_in_mirror(&self) -> Result<bool> {
+        Ok(self.home.is_web()
+            || Marker::read(&self.home).await?.is_some_and(|marker| marker.role != Role::Promoted))
+    }
+
     /// Reads all reports, also those of consumers that are gone. Damaged ones are left out.
     ///
     /// Costs a LIST, and a request for each report that has changed since the last call.
@@ -95,10 +104,11 @@ impl Fleet {
     /// # Errors
     /// Any error of the store. The next call continues with the reports that were not read.
     pub async fn members(&mut self) -> Result<Vec<Member>> {
-        Ok(self.members_with_checks().await?.into_iter().map(|(member, _)| member).collect())
+        Ok(self.named_members().await?.into_iter().map(|(_, member, _)| member).collect())
     }
 
-    async fn members_with_checks(&mut self) -> Result<Vec<(Member, Option<bool>)>> {
+    /// As [`Fleet::members`], with the details and the names of the reports. A name tells the processes of one name and host apart.
+    pub(crate) async fn named_members(&mut self) -> Result<Vec<(ObjectName, Member, Details)>> {
         let listed = self.list().await?;
         self.known.retain(|name, (object, _)| listed.get(name) == Some(object));
         let changed = listed.into_values().filter(|object| !self.known.contains_key(&object.name));
@@ -108,16 +118,11 @@ impl Fleet {
             self.known.insert(object.name, (object, report));
         }
         let members = self.known.values().cloned().filter_map(|(object, stored)| {
-            stored.map(|(report, checks)| (Member { report, written_at: object.modified }, checks))
+            stored.map(|(report, details)| {
+                (object.name, Member { report, written_at: object.modified }, details)
+            })
         });
         Ok(members.collect())
-    }
-
-    /// As [`Fleet::members`], with the names of the reports, which tell the processes of one name and host apart.
-    pub(crate) async fn named_members(&mut self) -> Result<Vec<(ObjectName, Member)>> {
-        let members = self.members().await?;
-        let names = self.known.iter().filter(|(_, (_, report))| report.is_some()).map(|(name, _)| *name);
-        Ok(names.zip(members).collect())
     }
 
     /// Deletes the reports of consumers that are gone. The newest report tells the time, so a wrong clock deletes nothing.

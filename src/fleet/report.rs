@@ -8,9 +8,10 @@ use capnp::serialize::write_message_to_words;
 
 use crate::generated::report_capnp::report::Signatures;
 use crate::generated::report_capnp::{report, trouble};
-use crate::identifiers::{DatasetId, Version};
+use crate::identifiers::{Attempt, DatasetId, Version};
 use crate::log::Place;
 use crate::small_message::read_message;
+use crate::store::ManifestReference;
 
 /// Maximum length of a stored text, in characters.
 const TEXT_LENGTH: usize = 512;
@@ -40,6 +41,16 @@ pub struct Report {
     pub uptime: Duration,
 }
 
+/// The fields of a stored report that older releases do not write. Each is `None` if it is missing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Details {
+    pub(super) checks_signatures: Option<bool>,
+    /// The attempt that created the served version. Numbers repeat after a restore or a promotion, and in copies.
+    pub(super) attempt: Option<Attempt>,
+    /// The same for the version of the trouble.
+    pub(super) trouble_attempt: Option<Attempt>,
+}
+
 /// The trouble of a consumer with a version.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Trouble {
@@ -66,7 +77,17 @@ impl Report {
     /// Maximum length of a stored report, in bytes. A controller reads those of all consumers.
     pub const LIMIT: u64 = 16 << 10;
 
-    pub(crate) fn encode(&self, checks_signatures: bool) -> Vec<u8> {
+    /// Tells whether the consumer serves `version`, and not just one with its number (keeps semantics 35).
+    pub(crate) fn serves(&self, details: &Details, version: &ManifestReference) -> bool {
+        identifies(self.version, details.attempt, version)
+    }
+
+    /// Returns the trouble if it is about `version`, and not just about one with its number.
+    pub(crate) fn trouble_with(&self, details: &Details, version: &ManifestReference) -> Option<&Trouble> {
+        self.trouble.as_ref().filter(|trouble| identifies(trouble.version, details.trouble_attempt, version))
+    }
+
+    pub(super) fn encode(&self, details: &Details) -> Vec<u8> {
         let mut message = Builder::new_default();
         let mut root = message.init_root::<report::Builder<'_>>();
         root.set_name(line(&self.name));
@@ -76,7 +97,13 @@ impl Report {
         root.set_version(self.version.0);
         root.set_interval_ms(self.interval.as_millis() as u64);
         root.set_uptime_ms(self.uptime.as_millis() as u64);
-        root.set_signatures(if checks_signatures { Signatures::Checked } else { Signatures::Unchecked });
+        root.set_signatures(match details.checks_signatures {
+            Some(true) => Signatures::Checked,
+            Some(false) => Signatures::Unchecked,
+            None => Signatures::Unknown,
+        });
+        root.set_attempt(details.attempt.map_or(0, |attempt| attempt.0));
+        root.set_trouble_attempt(details.trouble_attempt.map_or(0, |attempt| attempt.0));
         if let Some(dataset) = self.dataset {
             root.set_dataset(&dataset.0);
         }
@@ -89,8 +116,8 @@ impl Report {
         write_message_to_words(&message)
     }
 
-    /// Decodes a report, and whether its consumer checks signatures, if it says so. Returns `None` if `bytes` are not valid.
-    pub(super) fn decode(bytes: &[u8]) -> Option<(Self, Option<bool>)> {
+    /// Decodes a report. Returns `None` if `bytes` are not valid.
+    pub(super) fn decode(bytes: &[u8]) -> Option<(Self, Details)> {
         let message = read_message(bytes, Self::LIMIT as usize).ok()?;
         let root = message.get_root::<report::Reader<'_>>().ok()?;
         let checks_signatures = match root.get_signatures() {
@@ -110,7 +137,9 @@ impl Report {
             interval: Duration::from_millis(root.get_interval_ms()),
             uptime: Duration::from_millis(root.get_uptime_ms()),
         };
-        Some((report, checks_signatures))
+        let [attempt, trouble_attempt] = [root.get_attempt(), root.get_trouble_attempt()]
+            .map(|stored| (stored != 0).then_some(Attempt(stored)));
+        Some((report, Details { checks_signatures, attempt, trouble_attempt }))
     }
 }
 
@@ -150,6 +179,11 @@ impl fmt::Display for TroubleKind {
             Self::Complained => "complained about",
         })
     }
+}
+
+/// A report without an attempt counts by its number.
+fn identifies(number: Version, attempt: Option<Attempt>, version: &ManifestReference) -> bool {
+    number == version.version && attempt.is_none_or(|attempt| attempt == version.attempt)
 }
 
 fn text(stored: capnp::Result<capnp::text::Reader<'_>>) -> Option<String> {

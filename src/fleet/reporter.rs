@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, Notify};
 use tokio_util::task::AbortOnDropHandle;
 
-use super::{Fleet, Membership, Report};
+use super::{Details, Fleet, Membership, Report};
 use crate::error::{Classify, ErrorKind};
 use crate::store::Dataset;
 
@@ -21,6 +21,8 @@ const RETRY: Duration = Duration::from_secs(5);
 const PATIENCE: Duration = Duration::from_secs(5);
 /// The number of reports in the wait of a stage. They show that the consumer is still alive when the wait ends.
 const REPORTS_ON_TRIAL: u32 = 4;
+/// The longest time until a consumer that reports to a mirror notices its promotion.
+const MIRROR_CHECK: Duration = Duration::from_secs(60);
 
 /// Reports in the background. Dropping it ends the membership.
 pub(crate) struct Reporter {
@@ -30,20 +32,26 @@ pub(crate) struct Reporter {
 
 struct Writer {
     membership: Arc<Membership>,
-    home: Dataset,
+    fleet: Fleet,
     interval: Duration,
     checks_signatures: bool,
     /// Locked during a request, so that reports do not overtake each other.
     last: Mutex<Option<Sent>>,
     /// Set when the report is deleted. An aborted task runs on until it next waits, and must not write the report again.
     has_left: AtomicBool,
+    /// Whether the last report could not be written.
+    has_failed: AtomicBool,
+    /// Whether the reports go to a mirror, where no controller reads them.
+    is_in_mirror: AtomicBool,
+    /// Notified after each report that was written.
+    written: Notify,
 }
 
 /// A report that was sent. Its times are uptimes.
 struct Sent {
     report: Report,
+    details: Details,
     trial: Option<Duration>,
-    has_failed: bool,
     next_at: Duration,
     /// A new version alone is no news before this time, so that data that changes often does not multiply the reports.
     quiet_until: Duration,
@@ -60,11 +68,14 @@ impl Reporter {
         let checks_signatures = dataset.digests().is_some();
         let writer = Arc::new(Writer {
             membership,
-            home: fleet.home,
+            fleet,
             interval,
             checks_signatures,
             last: Mutex::default(),
             has_left: AtomicBool::new(false),
+            has_failed: AtomicBool::new(false),
+            is_in_mirror: AtomicBool::new(false),
+            written: Notify::new(),
         });
         let shared = Arc::clone(&writer);
         let task =
@@ -76,6 +87,11 @@ impl Reporter {
         &self.writer.membership
     }
 
+    /// Tells whether the reports cannot reach a controller.
+    pub(crate) fn is_failing(&self) -> bool {
+        self.writer.has_failed.load(Ordering::Relaxed) || self.writer.is_in_mirror.load(Ordering::Relaxed)
+    }
+
     /// Waits until the store has the current trouble, but no longer than `patience`.
     pub(crate) async fn deliver_trouble(&self, patience: Duration) {
         if self.membership().has_trouble() {
@@ -85,19 +101,19 @@ impl Reporter {
 
     /// Ends the membership and deletes the report. Trouble is delivered instead, because a rollout must learn of it.
     pub(crate) async fn leave(&self) {
-        let Writer { membership, home, last, has_left, .. } = &*self.writer;
+        let Writer { membership, fleet, last, has_left, .. } = &*self.writer;
         membership.close();
         let leave = async {
             let mut sent = last.lock().await;
             self.task.abort();
             if membership.has_trouble() {
-                sent.take_if(|sent| sent.has_failed);
+                sent.take_if(|_| self.writer.has_failed.load(Ordering::Relaxed));
                 drop(sent);
                 self.writer.send_if_due().await;
                 return;
             }
             has_left.store(true, Ordering::Relaxed);
-            if let Err(error) = home.delete(&membership.object()).await {
+            if let Err(error) = fleet.home.delete(&membership.object()).await {
                 tracing::debug!(%error, "the report of this consumer cannot be deleted");
             }
         };
@@ -109,7 +125,7 @@ impl Reporter {
         tokio::select! {
             biased;
             _ = work => (),
-            () = self.writer.home.environment().clock.sleep(patience) => (),
+            () = self.writer.fleet.home.environment().clock.sleep(patience) => (),
         }
     }
 }
@@ -122,13 +138,41 @@ impl Drop for Reporter {
 
 impl Writer {
     async fn run(&self) {
+        futures::join!(self.keep_reporting(), self.watch_for_mirror());
+    }
+
+    /// Warns if the reports go to a mirror. A promotion can end that, and a former source can become a mirror.
+    async fn watch_for_mirror(&self) {
+        let home = &self.fleet.home;
+        self.written.notified().await;
+        while !self.has_left.load(Ordering::Relaxed) {
+            let found = self.fleet.is_in_mirror().await.map_err(|error| error.kind());
+            if let Ok(is_in_mirror) = found
+                && !self.is_in_mirror.swap(is_in_mirror, Ordering::Relaxed)
+                && is_in_mirror
+            {
+                tracing::warn!(
+                    "this consumer reports to the mirror {home}, so rollouts do not see it or its objections; set HOLLOWCAST_FLEET to the store in which the controller reads reports, see docs/mirrors.md"
+                );
+            }
+            let pause = match found {
+                Ok(false) => self.interval.max(MIRROR_CHECK),
+                Ok(true) | Err(ErrorKind::Unavailable) => self.interval.min(MIRROR_CHECK),
+                // A store that is only for reports need not let consumers list.
+                Err(_) => LONGEST_INTERVAL,
+            };
+            home.environment().clock.sleep(pause).await;
+        }
+    }
+
+    async fn keep_reporting(&self) {
         let mut changes = self.membership.changes();
         loop {
             let pause = self.send_if_due().await;
             tokio::select! {
                 biased;
                 _ = changes.changed() => (),
-                () = self.home.environment().clock.sleep(pause) => (),
+                () = self.fleet.home.environment().clock.sleep(pause) => (),
             }
         }
     }
@@ -136,37 +180,45 @@ impl Writer {
     /// Sends a report if it is time or there is news. Returns the time until the next one.
     async fn send_if_due(&self) -> Duration {
         let mut last = self.last.lock().await;
-        let (report, trial) = self.membership.report(self.interval);
+        let (report, details, trial) = self.membership.report(self.interval, self.checks_signatures);
         let is_starting = report.version.is_none() && report.trouble.is_none() && report.last_error.is_none();
         // A mistyped URL must not create a folder.
         if is_starting || report.dataset.is_none() || self.has_left.load(Ordering::Relaxed) {
             return self.interval;
         }
-        if let Some(last) = last.as_ref().filter(|last| !last.is_outdated_by(&report, trial)) {
+        if let Some(last) = last.as_ref().filter(|last| !last.is_outdated_by(&report, &details, trial)) {
             return last.next_at.saturating_sub(report.uptime);
         }
-        *last = Some(self.send(report, trial, last.as_ref()).await);
+        *last = Some(self.send(report, details, trial, last.as_ref()).await);
         Duration::ZERO
     }
 
-    async fn send(&self, report: Report, trial: Option<Duration>, last: Option<&Sent>) -> Sent {
+    async fn send(
+        &self,
+        report: Report,
+        details: Details,
+        trial: Option<Duration>,
+        last: Option<&Sent>,
+    ) -> Sent {
         let mut pause = match trial {
             Some(wait) => (wait / REPORTS_ON_TRIAL).clamp(SHORTEST_INTERVAL, self.interval),
-            None => self.home.environment().jitter(self.interval),
+            None => self.fleet.home.environment().jitter(self.interval),
         };
-        let sent = self.home.put(&self.membership.object(), report.encode(self.checks_signatures)).await;
+        let sent = self.fleet.home.put(&self.membership.object(), report.encode(&details)).await;
+        let is_news = !self.has_failed.swap(sent.is_err(), Ordering::Relaxed);
         if let Err(error) = &sent {
             if error.kind() == ErrorKind::Unavailable {
                 pause = pause.min(RETRY);
             }
-            let is_news = !last.is_some_and(|last| last.has_failed);
-            if is_news && self.home.is_web() {
+            if is_news && self.fleet.home.is_web() {
                 tracing::warn!(
                     "this consumer cannot report to a web server, so `hollowcast fleet` and rollouts do not see it; name a store for reports in HOLLOWCAST_FLEET, see docs/large-fleets.md"
                 );
             } else if is_news {
                 tracing::warn!(%error, "this consumer cannot report, so `hollowcast fleet` and rollouts do not see it; it needs to write below fleet/, see docs/fleet.md");
             }
+        } else {
+            self.written.notify_one();
         }
         let quiet_until = last.map_or(Duration::ZERO, |last| {
             if last.report.version == report.version {
@@ -177,12 +229,12 @@ impl Writer {
         });
         // Counted from the answer, the last report of a wait is at least that wait younger than the first.
         let next_at = self.membership.uptime() + pause;
-        Sent { next_at, quiet_until, has_failed: sent.is_err(), report, trial }
+        Sent { next_at, quiet_until, report, details, trial }
     }
 }
 
 impl Sent {
-    fn is_outdated_by(&self, report: &Report, trial: Option<Duration>) -> bool {
+    fn is_outdated_by(&self, report: &Report, details: &Details, trial: Option<Duration>) -> bool {
         let is_version_news =
             trial.is_some() || self.report.version.is_none() || report.uptime >= self.quiet_until;
         let has_recovered = self.report.last_error.is_some() && report.last_error.is_none();
@@ -190,6 +242,7 @@ impl Sent {
             || (trial, report.dataset, &report.trouble)
                 != (self.trial, self.report.dataset, &self.report.trouble)
             || report.version != self.report.version && is_version_news
+            || report.version == self.report.version && *details != self.details
             || has_recovered
     }
 }

@@ -5,7 +5,7 @@ use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
 
-use super::{Fleet, GONE, Member, Report};
+use super::{Details, Fleet, GONE, Member, Report};
 use crate::error::Result;
 use crate::identifiers::Version;
 use crate::log::LogEntry;
@@ -42,7 +42,8 @@ pub enum Stuck {
     Silent,
     /// Its last refresh failed.
     Failing,
-    /// It reported another version than its target, an interval after the last entry of the log.
+    /// It reported another version than its target, an interval after the last entry of the log. Or its version has the number of the target,
+    /// but belongs to another history.
     Behind,
 }
 
@@ -89,9 +90,9 @@ impl Fleet {
     /// As [`Fleet::survey`]. Also tells for each of its consumers whether it checks signatures; `None` if its release does not report that.
     #[doc(hidden)]
     pub async fn survey_with_checks(&mut self, entry: &LogEntry) -> Result<(Survey, Vec<Option<bool>>)> {
-        let mut members = self.members_with_checks().await?;
-        members.retain(|(member, _)| member.report.dataset == Some(entry.dataset));
-        let Some(newest) = members.iter().map(|(member, _)| member.written_at).max() else {
+        let mut members = self.named_members().await?;
+        members.retain(|(_, member, _)| member.report.dataset == Some(entry.dataset));
+        let Some(newest) = members.iter().map(|(_, member, _)| member.written_at).max() else {
             return Ok((Survey { consumers: Vec::new(), is_by_own_clock: false }, Vec::new()));
         };
         let store_time = self.store_time().await;
@@ -109,22 +110,22 @@ impl Fleet {
 }
 
 fn standings(
-    members: &[(Member, Option<bool>)],
+    members: &[(ObjectName, Member, Details)],
     entry: &LogEntry,
     now: SystemTime,
 ) -> Vec<(Standing, Option<bool>)> {
     // The successor of a pod has another name.
     let mut last_starts = BTreeMap::new();
-    for (Member { report, written_at }, _) in members {
+    for (_, Member { report, written_at }, _) in members {
         let last = last_starts.entry((&report.name, report.host_without_pod())).or_default();
         *last = written_at.checked_sub(report.uptime).max(*last);
     }
-    let present = members.iter().filter_map(|(member, checks)| {
-        let standing = Standing::of(member, entry, now);
+    let present = members.iter().filter_map(|(_, member, details)| {
+        let standing = Standing::of(member, details, entry, now);
         let has_successor =
             last_starts[&(&member.report.name, member.report.host_without_pod())] > Some(member.written_at);
         let is_gone = standing.age > GONE || has_successor && standing.stuck == Some(Stuck::Silent);
-        (!is_gone).then_some((standing, *checks))
+        (!is_gone).then_some((standing, details.checks_signatures))
     });
     let mut standings: Vec<_> = present.collect();
     standings.sort_by_cached_key(|(Standing { stuck, report, .. }, _)| {
@@ -134,18 +135,34 @@ fn standings(
 }
 
 impl Standing {
-    fn of(Member { report, written_at }: &Member, entry: &LogEntry, now: SystemTime) -> Self {
+    fn of(
+        Member { report, written_at }: &Member,
+        details: &Details,
+        entry: &LogEntry,
+        now: SystemTime,
+    ) -> Self {
         let age = now.duration_since(*written_at).unwrap_or_default();
-        let target = entry.target_of(&report.ring, report.place).version();
+        let manifest = entry.target_of(&report.ring, report.place).manifest;
+        let target = manifest.map_or(Version::NONE, |manifest| manifest.version);
+        let has_other_history =
+            report.version == target && manifest.is_some_and(|manifest| !report.serves(details, &manifest));
         let had_time = written_at.duration_since(entry.at).is_ok_and(|time| time > report.interval);
         let ways = [
-            (Stuck::Trouble, report.trouble.as_ref().is_some_and(|trouble| trouble.version == target)),
+            (
+                Stuck::Trouble,
+                manifest.is_some_and(|manifest| report.trouble_with(details, &manifest).is_some()),
+            ),
             (Stuck::Silent, age > report.interval * 3 / 2),
             (Stuck::Failing, report.last_error.is_some()),
-            (Stuck::Behind, report.version != target && had_time),
+            (Stuck::Behind, report.version != target && had_time || has_other_history),
         ];
         let stuck = ways.into_iter().find_map(|(way, applies)| applies.then_some(way));
-        Self { report: report.clone(), age, target, stuck }
+        let mut report = report.clone();
+        if has_other_history && report.last_error.is_none() {
+            report.last_error =
+                Some(format!("its version {target} is from a lost history or a copy of the dataset"));
+        }
+        Self { report, age, target, stuck }
     }
 
     /// Returns the trouble with the target, or else the error of the last refresh, or else an earlier trouble.

@@ -8,7 +8,7 @@ use futures::future::BoxFuture;
 use rayon::prelude::*;
 
 use super::{LoadError, Loaded, VersionLoader};
-use crate::cache::{SectionName, ServedState};
+use crate::cache::{Records, SectionName, ServedState};
 use crate::error::Result;
 use crate::format::ManifestReference;
 use crate::identifiers::{DatasetId, Sequence};
@@ -19,7 +19,7 @@ use crate::workers;
 const LOADED: &str = "\u{1}loaded";
 
 impl VersionLoader {
-    /// Finds the version `target` among the states that the host has recorded, for whatever ring.
+    /// Finds the version `target` among the states that the host has recorded, for whatever ring and URL.
     pub(crate) async fn recorded(&self, dataset: DatasetId, target: &ManifestReference) -> Option<Loaded> {
         let (loader, target) = (self.clone(), *target);
         let find = move || {
@@ -76,9 +76,8 @@ impl VersionLoader {
             let (loaded, origin) = (loaded.clone(), self.dataset.identity());
             let recorded = workers::run_blocking(move || {
                 let served = loaded.state.record(ring, sequence, loaded.reference, confirmed_at);
-                // The note of the dataset comes last, because a start that finds it expects a record.
-                directory.write_served_state(&served, loaded.state.filter())?;
-                directory.note_dataset_at(&origin, loaded.state.dataset())
+                Records { directory: &directory, url: &origin, dataset: served.dataset }
+                    .write(&served, loaded.state.filter())
             });
             Ok(recorded.await?)
         }

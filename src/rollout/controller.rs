@@ -11,7 +11,7 @@ use super::servers::Servers;
 use super::{Assessment, Check, Trial, Verdict};
 use crate::announce::Bus;
 use crate::error::Result;
-use crate::fleet::{Fleet, Member};
+use crate::fleet::{Details, Fleet, Member};
 use crate::identifiers::Sequence;
 use crate::loader::Chain;
 use crate::log::{Announcer, Decide, Decision, Log, LogEntry, LogError, Plan, Rollout};
@@ -193,7 +193,7 @@ impl Controller {
         }
     }
 
-    async fn members(&mut self) -> Result<Vec<(ObjectName, Member)>> {
+    async fn members(&mut self) -> Result<Vec<(ObjectName, Member, Details)>> {
         let fleet = self.fleet.take().map_or_else(|| Fleet::open(self.log.dataset()), Ok)?;
         self.fleet.insert(fleet).named_members().await
     }

@@ -1,7 +1,7 @@
 //! The check `reports`: judges a version by the reports of the consumers.
 
 use super::Verdict;
-use crate::fleet::{Member, Report};
+use crate::fleet::{Details, Member, Report};
 use crate::log::{LogEntry, Place, Rollout, ring_label};
 use crate::store::ObjectName;
 
@@ -9,21 +9,21 @@ use crate::store::ObjectName;
 pub(super) struct Reports<'a> {
     pub(super) entry: &'a LogEntry,
     pub(super) rollout: &'a Rollout,
-    pub(super) members: &'a [(ObjectName, Member)],
+    pub(super) members: &'a [(ObjectName, Member, Details)],
 }
 
 impl Reports<'_> {
     /// The consumers of the current ring that serve the version.
     pub(super) fn serving(&self) -> impl Iterator<Item = (ObjectName, &Member)> {
-        let serves = |report: &Report| {
+        let serves = |report: &Report, details: &Details| {
             self.is_of_dataset(report)
                 && self.is_in_ring(report)
-                && report.version == self.rollout.version.version
+                && report.serves(details, &self.rollout.version)
         };
         self.members
             .iter()
-            .filter(move |(_, member)| serves(&member.report))
-            .map(|(name, member)| (*name, member))
+            .filter(move |(_, member, details)| serves(&member.report, details))
+            .map(|(name, member, _)| (*name, member))
     }
 
     /// Returns the verdict if a consumer objects, or if none serves the version.
@@ -35,9 +35,9 @@ impl Reports<'_> {
     /// Describes trouble with the version in any ring that has it, because harm can show after a ring's wait.
     fn trouble(&self) -> Option<String> {
         let version = self.rollout.version.version;
-        let reports = self.fleet().map(|member| &member.report);
-        reports.filter(|report| self.entry.is_on_trial(&report.ring, report.place)).find_map(|report| {
-            let trouble = report.trouble.as_ref().filter(|trouble| trouble.version == version)?;
+        self.members.iter().find_map(|(_, Member { report, .. }, details)| {
+            let counts = self.is_of_dataset(report) && self.entry.is_on_trial(&report.ring, report.place);
+            let trouble = report.trouble_with(details, &self.rollout.version).filter(|_| counts)?;
             Some(format!(
                 "{} on {} {} version {version}: {}",
                 report.name, report.host, trouble.kind, trouble.message
@@ -55,8 +55,11 @@ impl Reports<'_> {
                 format!("ring {ring} is pinned to version {}; unpin it, {or_skip}", target.version())
             }
             0 => {
-                "no consumer reports; a consumer needs a name and the right to write below fleet/".to_owned()
+                "no consumer reports; a consumer needs a name and the right to write below fleet/, and HOLLOWCAST_FLEET if it reads a mirror".to_owned()
             }
+            _ if self.of_ring().any(|member| member.report.version == version) => format!(
+                "ring {ring} serves another version {version}, from a lost history or a copy of the dataset; move its consumers to this URL"
+            ),
             _ if self.of_ring().next().is_some() => {
                 format!(
                     "no consumer of ring {ring} serves version {version} yet; `hollowcast fleet` lists them"
@@ -71,7 +74,7 @@ impl Reports<'_> {
 
     /// The consumers, without those of an earlier dataset of the same name.
     fn fleet(&self) -> impl Iterator<Item = &Member> {
-        self.members.iter().map(|(_, member)| member).filter(|member| self.is_of_dataset(&member.report))
+        self.members.iter().map(|(_, member, _)| member).filter(|member| self.is_of_dataset(&member.report))
     }
 
     fn is_of_dataset(&self, report: &Report) -> bool {

@@ -153,3 +153,23 @@ fn a_consumer_that_cannot_report_follows_nevertheless_semantics_34() {
         1
     );
 }
+
+#[cfg(feature = "services")]
+#[test]
+fn a_reader_of_a_mirror_warns_unless_it_reports_to_the_source() {
+    use crate::support::service::Service;
+
+    let (east, west) = (published(), Sandbox::new());
+    east.run("mirror", &[west.dataset().to_str().unwrap()]).succeeds();
+    let mut serve = west.command("serve");
+    let unheard = Service::spawn(&west, "unheard", serve.args(["--listen", "127.0.0.1:0"]));
+    unheard.logs("set HOLLOWCAST_FLEET");
+    unheard.measures("hollowcast_fleet_report_failing{dataset=\"airports\"} 1");
+    assert!(west.run("check", &["--read-only"]).stdout.contains("HOLLOWCAST_FLEET"));
+
+    let heard =
+        Service::spawn(&west, "heard", serve.env("HOLLOWCAST_FLEET", east.dataset().parent().unwrap()));
+    first_listed(&mut east.command("fleet"), 1);
+    heard.measures("hollowcast_fleet_report_failing{dataset=\"airports\"} 0");
+    assert!(!heard.log().contains("HOLLOWCAST_FLEET"));
+}

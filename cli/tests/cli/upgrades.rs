@@ -204,6 +204,20 @@ fn patches_continue_the_versions_of_an_older_release() {
 
 #[test]
 #[ignore = "needs an older release"]
+fn since_rollouts_a_canary_vouches_to_a_controller_of_the_other_release() {
+    for [first, second] in both_ways() {
+        publish(&first, 1, &[]).succeeds();
+        publish(&first, 2, &["--plan", "canary:1s,100%"]).succeeds();
+        let mut serve = first.command("serve");
+        let _canary =
+            Service::spawn(&first, "canary", serve.args(["--listen", "127.0.0.1:0", "--ring", "canary"]));
+        second.run("rollout run", &["--until-done"]).succeeds();
+        second.exports(&airports(ROWS, 2), &[]);
+    }
+}
+
+#[test]
+#[ignore = "needs an older release"]
 fn since_rollouts_each_release_continues_the_rollout_of_the_other() {
     for [first, second] in both_ways() {
         publish(&first, 1, &[]).succeeds();

@@ -3,6 +3,8 @@ image: registry.example.com/hollowcast:0.1.0
 trustConfigMap: hollowcast-trust
 env:
   - { name: AWS_REGION, value: us-west-2 }
+  # Rollouts read reports in the source. Readers need the right to write below airports/fleet/ there.
+  - { name: HOLLOWCAST_FLEET, value: "s3://acme-east" }
 mirror:
   enabled: true
   from: s3://acme-east/airports

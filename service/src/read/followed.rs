@@ -135,6 +135,11 @@ impl Followed {
         self.consumer.get()?.packing()
     }
 
+    /// Tells whether the reports cannot reach the controllers of rollouts.
+    pub(crate) fn is_report_failing(&self) -> bool {
+        self.consumer.get().is_some_and(Consumer::is_report_failing)
+    }
+
     /// Returns the stored rules, from memory.
     pub(crate) fn rules(&self) -> super::KnownRules {
         self.past.rules()

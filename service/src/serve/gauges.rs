@@ -25,6 +25,7 @@ pub(super) struct Gauges {
     packed: GaugeVec,
     resident: GaugeVec,
     retired: GaugeVec,
+    report_failing: GaugeVec,
     directory: GaugeVec,
     trusted: GaugeVec,
     signed: GaugeVec,
@@ -75,6 +76,10 @@ impl Gauges {
                 "hollowcast_dataset_retired_states",
                 "Old versions that requests still read. If it grows, memory does too.",
             ),
+            report_failing: gauge(
+                "hollowcast_fleet_report_failing",
+                "1 while rollouts cannot see this named consumer, because its reports cannot be written or go to a mirror. The log has the reason.",
+            ),
             directory: metrics.gauge(
                 "hollowcast_state_directory_bytes",
                 &[],
@@ -100,7 +105,15 @@ impl Gauges {
     /// Shows the current state of all datasets.
     pub(super) fn update(&self, datasets: &Datasets) {
         // Types, holds, keys and datasets can disappear.
-        for gauge in [&self.hold, &self.part, &self.records, &self.trusted, &self.unchecked, &self.bus] {
+        for gauge in [
+            &self.hold,
+            &self.part,
+            &self.records,
+            &self.trusted,
+            &self.unchecked,
+            &self.report_failing,
+            &self.bus,
+        ] {
             gauge.reset();
         }
         if let Some(bytes) = datasets.state_directory_bytes() {
@@ -116,6 +129,7 @@ impl Gauges {
                 self.packed.with_label_values(&[dataset.name()]).set((packing == Packing::Finished).into());
                 self.resident.with_label_values(&[dataset.name()]).set(state.resident_bytes() as f64);
             }
+            self.report_failing.with_label_values(&[dataset.name()]).set(dataset.is_report_failing().into());
             self.unchecked.with_label_values(&[dataset.name()]).set(dataset.ignores_signatures().into());
             if let Some(is_failing) = dataset.is_bus_failing() {
                 self.bus.with_label_values(&[dataset.name()]).set(is_failing.into());

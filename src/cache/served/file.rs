@@ -17,7 +17,7 @@ use crate::identifiers::{ContentHash, DatasetId, Sequence};
 use crate::schema::TypeFilter;
 
 impl StateDirectory {
-    /// Returns the last served states of `dataset`, one for each ring and choice of types, the latest log entry first. Their sections may have been
+    /// Returns the last served states of `dataset`, one for each URL, ring and choice of types, the latest log entry first. Their sections may have been
     /// evicted.
     ///
     /// Damaged files follow as [`CacheError::ServedState`], and unreadable ones with their errors.
@@ -28,12 +28,8 @@ impl StateDirectory {
         &self,
         dataset: DatasetId,
     ) -> Result<Vec<Result<ServedState, CacheError>>, CacheError> {
-        let prefix = dataset.to_string();
         let mut states = Vec::new();
-        for path in self.served_state_paths()? {
-            if !path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(&prefix)) {
-                continue;
-            }
+        for path in self.served_state_paths_of(dataset)? {
             match read(&path) {
                 Err(error) => states.push(Err(error)),
                 // Another dataset can only be found if a file was renamed by hand.
@@ -51,35 +47,16 @@ impl StateDirectory {
     /// # Errors
     /// [`CacheError`] if the file cannot be written. The old state is kept then.
     pub fn write_served_state(&self, state: &ServedState, filter: &TypeFilter) -> Result<(), CacheError> {
-        let path = self.served_state_path(state.dataset, &state.ring, filter);
-        let known = read(&path).ok().flatten();
+        self.write_unless_older(&self.served_state_path(state.dataset, &state.ring, filter), state)
+    }
+
+    pub(super) fn write_unless_older(&self, path: &Path, state: &ServedState) -> Result<(), CacheError> {
+        let known = read(path).ok().flatten();
         if known.is_some_and(|known| known.dataset == state.dataset && known.sequence > state.sequence) {
             return Ok(());
         }
         self.ensure_exists()?;
-        self.write_file(&path, &state.encode())
-    }
-
-    /// Deletes the records of `dataset` for which `is_lost` holds, whatever their ring and types.
-    pub(crate) fn forget_served_states(
-        &self,
-        dataset: DatasetId,
-        is_lost: impl Fn(&ServedState) -> bool,
-    ) -> Result<(), CacheError> {
-        for path in self.served_state_paths()? {
-            if read(&path).ok().flatten().is_some_and(|state| state.dataset == dataset && is_lost(&state))
-                && let Err(source) = fs::remove_file(&path)
-                && source.kind() != io::ErrorKind::NotFound
-            {
-                return Err(CacheError::io("delete", &path, source));
-            }
-        }
-        Ok(())
-    }
-
-    /// Whether a consumer that loads exactly the types of `filter` has recorded a state for `ring`.
-    pub(crate) fn has_served(&self, dataset: DatasetId, ring: &str, filter: &TypeFilter) -> bool {
-        self.served_state_path(dataset, ring, filter).exists()
+        self.write_file(path, &state.encode())
     }
 
     /// Returns the sections that a restart needs, of all datasets.
@@ -95,6 +72,12 @@ impl StateDirectory {
         sections
     }
 
+    pub(super) fn served_state_paths_of(&self, dataset: DatasetId) -> Result<Vec<PathBuf>, CacheError> {
+        let (prefix, mut paths) = (dataset.to_string(), self.served_state_paths()?);
+        paths.retain(|path| path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(&prefix)));
+        Ok(paths)
+    }
+
     fn served_state_paths(&self) -> Result<Vec<PathBuf>, CacheError> {
         let folder = self.path().join("current");
         let entries =
@@ -102,7 +85,8 @@ impl StateDirectory {
         Ok(if_usable("list", &folder, entries)?.unwrap_or_default())
     }
 
-    fn served_state_path(&self, dataset: DatasetId, ring: &str, filter: &TypeFilter) -> PathBuf {
+    /// Returns the path of a record that names no URL.
+    pub(super) fn served_state_path(&self, dataset: DatasetId, ring: &str, filter: &TypeFilter) -> PathBuf {
         let mut choice = String::new();
         if !ring.is_empty() {
             choice.extend(["\0", ring, "\n"]);
@@ -121,7 +105,7 @@ impl StateDirectory {
     }
 }
 
-fn read(path: &Path) -> Result<Option<ServedState>, CacheError> {
+pub(super) fn read(path: &Path) -> Result<Option<ServedState>, CacheError> {
     match fs::read(path) {
         Ok(bytes) => {
             let path = path.to_owned();

@@ -1,11 +1,12 @@
 //! The last served state of a dataset, so that a restart needs no network (keeps semantics 24).
 //!
 //! A [`ServedState`] names the sections of a state. If the state directory still has them, a consumer restores the state without replaying a chain of
-//! deltas. It is written after each refresh, when all sections are sealed. Processes with different rings, types or parts write different files (keeps
+//! deltas. It is written after each refresh, when all sections are sealed. Processes with different URLs, rings, types or parts write different files (keeps
 //! semantics 22).
 
 mod codec;
 mod file;
+mod records;
 
 use std::collections::BTreeMap;
 use std::time::SystemTime;
@@ -13,6 +14,7 @@ use std::time::SystemTime;
 use super::SectionName;
 use crate::identifiers::{DatasetId, Fingerprint, KeySeed, Sequence, Version};
 use crate::store::ManifestReference;
+pub(crate) use records::{Provenance, Records};
 
 /// The last served state of a dataset.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -112,7 +112,7 @@ impl ConsumerBuilder {
             handles: Arc::default(),
         };
         let mut follower = Follower::new(loader, options);
-        if let Err(error) = follower.warm_start().await {
+        if let Err(error) = follower.warm_start(self.first_refresh).await {
             tracing::warn!(%error, "the recorded state cannot be used; starting from the store");
         }
         let (mut watcher, bus_status) = watch(&dataset, self.bus, self.poll, self.spread);

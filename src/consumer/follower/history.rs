@@ -9,6 +9,7 @@ use std::time::Duration;
 use super::super::error::ConsumerError;
 use super::super::listener::Replacement;
 use super::Follower;
+use crate::cache::ServedState;
 use crate::error::Result;
 use crate::format::ManifestReference;
 use crate::identifiers::Sequence;
@@ -33,6 +34,8 @@ pub(super) struct History {
     is_lost: bool,
     /// Whether the state directory may have records of a history that was replaced.
     pub(super) has_lost_records: bool,
+    /// Whether the consumer has started with a state of unknown provenance, and has not followed the log since.
+    pub(super) may_be_of_copy: bool,
 }
 
 impl Follower {
@@ -57,6 +60,26 @@ impl Follower {
         Ok(())
     }
 
+    /// Tells whether the store answers within `patience`, and `record` is neither the target nor one of its ancestors.
+    pub(super) async fn is_ruled_out(&self, record: &ServedState, patience: Duration) -> bool {
+        let mut tail = self.tail.clone();
+        let entry = tokio::select! {
+            biased;
+            found = tail.find() => found.ok().flatten().map(|found| found.entry.clone()),
+            () = self.loader.dataset().environment().clock.sleep(patience) => None,
+        };
+        let Some(entry) = entry else {
+            tracing::warn!(
+                "{}: the store does not answer, and an older release has recorded version {} without its URL; it may come from a copy of the dataset",
+                self.loader.dataset(),
+                record.manifest.version
+            );
+            return false;
+        };
+        record.manifest.version > self.identity.target(&entry).version()
+            || !matches!(self.has_version(&entry, &record.manifest).await, Ok(Some(true)))
+    }
+
     /// Notes that the current state belongs to the history of the store, whose log has numbers of its own.
     pub(super) fn join_history(&mut self) {
         self.history.is_lost = false;
@@ -78,7 +101,7 @@ impl Follower {
             return Ok(true);
         }
         if !self.history.is_lost && entry.sequence < self.position.seen() {
-            // Over HTTP, `Tail` goes back only for a higher generation, and a missing file proves nothing.
+            // Over HTTP, `Tail` never goes back for an old copy, and a missing file proves nothing.
             if !self.is_web() {
                 self.expect_restored(entry, &served).await?;
             }
@@ -89,7 +112,8 @@ impl Follower {
         }
         // Kept states may be newer than the current one, so that it cannot vouch for them.
         self.drop_kept();
-        Ok(!self.history.is_lost && self.has_version(entry, &served).await? == Some(false))
+        let is_presumed_own = !self.history.may_be_of_copy;
+        Ok(!self.history.is_lost && !self.has_version(entry, &served).await?.unwrap_or(is_presumed_own))
     }
 
     /// Fails unless the log ends early because the store has lost its later entries, and not because a LIST was stale.
@@ -151,7 +175,7 @@ impl Follower {
             false => self.join_history(),
         }
         if let Some(membership) = &self.membership {
-            membership.change_history(entry);
+            membership.change_history(entry, is_lost);
         }
         tracing::warn!("{}: {replacement}", self.loader.dataset());
         self.listeners.tell(|listener| listener.replaced(&replacement));

@@ -4,6 +4,7 @@ use std::time::SystemTime;
 
 use super::Follower;
 use crate::cache::ServedState;
+use crate::identifiers::DatasetId;
 use crate::log::{LogEntry, Reached, TailObject};
 use crate::workers;
 
@@ -43,15 +44,26 @@ impl Follower {
         let directory = self.loader.segments().state_directory();
         let generation = directory.and_then(|directory| directory.read_generation(self.loader.dataset()));
         let ServedState { dataset, sequence, confirmed_at, .. } = *record;
-        self.tail.continue_over_http(Reached { dataset, generation, sequence, confirmed_at });
+        self.tail.continue_over_http(Reached {
+            dataset,
+            generation,
+            sequence,
+            confirmed_at,
+            stated_at: confirmed_at,
+        });
         self.mirror.generation = generation;
     }
 
     /// Records the generation beside the state. Without it, a restart could not tell a replaced log from a stale cache.
-    pub(super) async fn record_generation(&self) {
+    pub(super) async fn record_generation(&self, id: DatasetId) {
         let directory = self.loader.segments().state_directory().cloned();
         let (Some(directory), Some(generation)) = (directory, self.mirror.generation) else { return };
         let dataset = self.loader.dataset().clone();
+        // Records of other rings or types that are ahead of the new log would pass for its future.
+        if directory.read_generation(&dataset).is_some_and(|recorded| recorded < generation) {
+            let seen = self.position.seen();
+            self.forget_records(id, move |record| record.sequence > seen).await;
+        }
         if let Err(error) = workers::run(move || directory.write_generation(&dataset, generation)).await {
             tracing::warn!(%error, "the generation of the mirror cannot be recorded in the state directory");
         }

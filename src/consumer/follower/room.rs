@@ -96,6 +96,7 @@ impl Follower {
     }
 
     fn object(&self, entry: &LogEntry, target: &ManifestReference, error: &CacheError) {
+        self.meet(entry.dataset, target);
         if let Some(membership) = &self.membership {
             let (version, message) = (target.version, error.to_string());
             membership.note(entry.dataset, Trouble { version, kind: TroubleKind::Refused, message });

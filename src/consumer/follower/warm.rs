@@ -3,9 +3,12 @@
 //! The key of a record tells which consumers may start from it: all of a ring, or only those at one place while the log tells shares of the fleet
 //! apart. A named consumer also has a *fallback*: the state that it served before its last move forward.
 
+use std::time::Duration;
+
 use super::Follower;
-use crate::cache::ServedState;
+use crate::cache::{Provenance, Records, ServedState};
 use crate::error::Result;
+use crate::identifiers::DatasetId;
 use crate::loader::{Loaded, VersionLoader};
 use crate::log::LogEntry;
 use crate::log::position::LogPosition;
@@ -13,24 +16,28 @@ use crate::workers;
 
 impl Follower {
     /// Loads the state that the host served last, or the fallback if this program refuses that state or died of it.
-    pub(in crate::consumer) async fn warm_start(&mut self) -> Result<()> {
-        let Some((record, last)) = self.reopen(vec![self.identity.ring.clone(), self.place_key()]).await?
-        else {
+    ///
+    /// If the state may come from a copy of the dataset, the store gets the time `patience` to rule it out.
+    pub(in crate::consumer) async fn warm_start(&mut self, patience: Duration) -> Result<()> {
+        let keys = vec![self.identity.ring.clone(), self.place_key()];
+        let Some((record, last, provenance)) = self.reopen(keys).await? else { return Ok(()) };
+        if provenance == Provenance::Unknown && Box::pin(self.is_ruled_out(&record, patience)).await {
             return Ok(());
-        };
+        }
         self.record_key = record.ring.clone();
-        if !self.resume(&record, last).await?
-            && let Some((older, fallback)) = self.reopen(vec![self.fallback_key()]).await?
+        if !self.resume(&record, last, provenance).await?
+            && let Some((older, fallback, provenance)) = self.reopen(vec![self.fallback_key()]).await?
             && older.manifest.version < record.manifest.version
+            && (provenance == Provenance::Own || !Box::pin(self.is_ruled_out(&older, patience)).await)
         {
-            self.resume(&older, fallback).await?;
+            self.resume(&older, fallback, provenance).await?;
         }
         self.tell_fleet(None);
         Ok(())
     }
 
     /// Serves a recorded state if the program accepts it. Returns whether it does.
-    async fn resume(&mut self, record: &ServedState, loaded: Loaded) -> Result<bool> {
+    async fn resume(&mut self, record: &ServedState, loaded: Loaded, provenance: Provenance) -> Result<bool> {
         self.meet(record.dataset, &record.manifest);
         if self.is_fatal(record.dataset, record.manifest.version) {
             return Ok(false);
@@ -49,8 +56,13 @@ impl Follower {
             return Ok(false);
         }
         self.loaded = Some(loaded);
-        self.position = LogPosition::at(record.sequence);
         self.confirmed_at = record.confirmed_at;
+        // The number of an entry in the log of a copy would make the true tail look stale.
+        if provenance == Provenance::Unknown {
+            self.history.may_be_of_copy = true;
+            return Ok(true);
+        }
+        self.position = LogPosition::at(record.sequence);
         self.tail.continue_at(record.sequence);
         if self.is_web() {
             self.resume_over_http(record);
@@ -58,42 +70,65 @@ impl Follower {
         Ok(true)
     }
 
-    async fn reopen(&self, keys: Vec<String>) -> Result<Option<(ServedState, Loaded)>> {
+    async fn reopen(&self, keys: Vec<String>) -> Result<Option<(ServedState, Loaded, Provenance)>> {
         let (loader, prefaulted) = (self.loader.clone(), self.packer.is_none());
-        workers::run(move || last_served(&loader, &keys, prefaulted)).await
+        let find = move || {
+            for provenance in [Provenance::Own, Provenance::Unknown] {
+                if let Some((record, loaded)) = last_served(&loader, provenance, &keys, prefaulted)? {
+                    return Ok(Some((record, loaded, provenance)));
+                }
+            }
+            Ok(None)
+        };
+        workers::run(find).await
     }
 
     /// Records the current state, so that the next start needs no network.
     pub(in crate::consumer) async fn record(&self) {
         if let Some(loaded) = self.own() {
+            self.record_generation(loaded.state.dataset()).await;
             self.record_as(loaded, &self.record_key).await;
-            self.record_generation().await;
         }
     }
 
     /// Deletes the records of a history that was replaced. Their higher numbers would make them prevail over all new ones.
+    ///
+    /// A state of unknown provenance is recorded under its URL, now that `entry` has confirmed it.
     pub(super) async fn replace_lost_records(&mut self, entry: &LogEntry) {
-        if !std::mem::take(&mut self.history.has_lost_records) {
-            return;
+        let has_lost_records = std::mem::take(&mut self.history.has_lost_records);
+        if has_lost_records {
+            let (entries, named) =
+                (self.tail.repaired()..=entry.sequence, entry.named_versions().collect::<Vec<_>>());
+            let is_lost = move |record: &ServedState| {
+                !entries.contains(&record.sequence) || !named.contains(&record.manifest)
+            };
+            self.forget_records(entry.dataset, is_lost).await;
         }
+        if std::mem::take(&mut self.history.may_be_of_copy) || has_lost_records {
+            self.record().await;
+        }
+    }
+
+    /// Deletes the records of this URL for which `is_lost` holds.
+    pub(super) async fn forget_records(
+        &self,
+        dataset: DatasetId,
+        is_lost: impl Fn(&ServedState) -> bool + Send + 'static,
+    ) {
         let Some(directory) = self.loader.segments().state_directory().cloned() else { return };
-        let (entry, repaired) = (entry.clone(), self.tail.repaired());
-        let forgotten = workers::run(move || {
-            directory.forget_served_states(entry.dataset, |record| {
-                !(repaired..=entry.sequence).contains(&record.sequence)
-                    || entry.named_versions().all(|named| named != record.manifest)
-            })
-        });
+        let url = self.loader.dataset().identity();
+        let forgotten =
+            workers::run(move || Records { directory: &directory, url: &url, dataset }.forget(is_lost));
         if let Err(error) = forgotten.await {
             tracing::warn!(%error, "a state that the store has lost stays recorded in the state directory");
         }
-        self.record().await;
     }
 
     /// A consumer's own pin ends with its process, so a state that it led to is not recorded. A failure only costs the next start its shortcut.
     pub(super) async fn record_as(&self, loaded: &Loaded, key: &str) {
         let follows_log = self.pinned.is_none() && !self.position.is_pinned();
         if follows_log
+            && !self.history.may_be_of_copy
             && let Err(error) =
                 self.loader.record(loaded, key, self.position.followed(), self.confirmed_at).await
         {
@@ -120,23 +155,25 @@ impl Follower {
 /// Loads the newest usable record under the most recently used of `keys`. A record under another key may have been taken back long ago.
 fn last_served(
     loader: &VersionLoader,
+    provenance: Provenance,
     keys: &[String],
     prefaulted: bool,
 ) -> Result<Option<(ServedState, Loaded)>> {
     let Some(directory) = loader.segments().state_directory() else { return Ok(None) };
-    let Some(dataset) = directory.dataset_at(&loader.dataset().identity())? else { return Ok(None) };
+    let url = loader.dataset().identity();
+    let Some(dataset) = directory.dataset_at(&url)? else { return Ok(None) };
     if loader.dataset().keys.trusted(loader.dataset().name())?.is_some_and(|trusted| trusted.id != dataset) {
         return Ok(None);
     }
-    let records: Vec<_> = directory.served_states(dataset)?.into_iter().filter_map(usable).collect();
+    let at_url = Records { directory, url: &url, dataset };
+    let records = at_url.states(provenance)?;
     let key = records.iter().map(|record| &record.ring).find(|key| keys.contains(key));
     let mut records = records.iter().filter(|record| Some(&record.ring) == key);
     let types = loader.filter();
     Ok(records.find_map(|record| {
         let loaded = usable(loader.reopen(record, prefaulted))?;
         // Only the store can tell a misspelt type from one that a later version adds. An earlier start with these types has asked it.
-        let are_known = types.unknown_to(loaded.state.schema()).is_empty()
-            || directory.has_served(dataset, &record.ring, types);
+        let are_known = types.unknown_to(loaded.state.schema()).is_empty() || at_url.has(&record.ring, types);
         are_known.then(|| (record.clone(), loaded))
     }))
 }

@@ -23,6 +23,8 @@ pub(crate) struct Reached {
     pub(crate) sequence: Sequence,
     /// When the mirror last compared its log with its source, but not later than the object arrived.
     pub(crate) confirmed_at: SystemTime,
+    /// The same time as the mirror states it, which a slow clock of this host does not lower.
+    pub(crate) stated_at: SystemTime,
 }
 
 impl Reached {
@@ -39,10 +41,14 @@ impl Reached {
 
     /// Tells whether `found` is a copy from before this one.
     ///
+    /// An object that was confirmed clearly later is none, whatever its numbers: the mirror was restored from a backup, or
+    /// the address has served a copy of the dataset for a while.
+    ///
     /// Nobody signs the generation. With keys, a lower one therefore does not hold back a higher entry, on which R12 decides.
     fn supersedes(&self, found: &Self, is_signed: bool) -> bool {
         let known = self.generation.or(found.generation);
-        if found.generation > known {
+        let is_later = milliseconds(found.confirmed_at) > milliseconds(self.stated_at).saturating_add(SKEW);
+        if found.generation > known || is_later {
             false
         } else if found.dataset != self.dataset {
             found.confirmed_at < self.confirmed_at
@@ -74,16 +80,22 @@ impl Tail {
             return Ok(());
         };
         let object = TailObject::decode(&bytes);
-        let TailObject { generation, confirmed_at, sequence, entry } = object.ok_or_else(|| {
-            self.unavailable("the answer is not the tail of a mirror, or only a part of it")
-        })?;
+        let TailObject { generation, confirmed_at: stated_at, sequence, entry } =
+            object.ok_or_else(|| {
+                self.unavailable("the answer is not the tail of a mirror, or only a part of it")
+            })?;
         let stored = match &trusted {
             Some(trusted) => verify(entry, sequence, trusted, &self.dataset.keys)?,
             None => LogEntry::decode(entry, sequence)?,
         };
-        let confirmed_at = confirmed_at.min(self.dataset.environment().clock.now());
-        let mut found =
-            Reached { dataset: stored.entry.dataset, generation: Some(generation), sequence, confirmed_at };
+        let confirmed_at = stated_at.min(self.dataset.environment().clock.now());
+        let mut found = Reached {
+            dataset: stored.entry.dataset,
+            generation: Some(generation),
+            sequence,
+            confirmed_at,
+            stated_at,
+        };
         if let Some(reached) = self.reached {
             // The two count as one, so that the younger mirror does not replace the log each time that it answers.
             if reached.runs_beside(&found) {
@@ -98,6 +110,7 @@ impl Tail {
             }
             if (reached.generation, reached.sequence) == (found.generation, sequence) {
                 found.confirmed_at = confirmed_at.max(reached.confirmed_at);
+                found.stated_at = stated_at.max(reached.stated_at);
             }
         }
         if let Some(trusted) = &trusted {

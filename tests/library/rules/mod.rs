@@ -5,6 +5,7 @@ mod breaks;
 mod collections;
 mod compaction;
 mod consumer;
+mod copies;
 mod damage;
 mod filter;
 pub(crate) mod fixture;

@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use hollowcast::Dataset;
-use hollowcast::fleet::Report;
+use hollowcast::fleet::{Fleet, Report};
 use hollowcast::rollout::{Plan, Status};
 use hollowcast::store::{ObjectKind, ObjectName, StoreError};
 
@@ -15,11 +15,12 @@ const PROBE: ObjectName = ObjectName::Report(0);
 
 /// Tries the rights of named consumers. `trials` are those of the dataset that has the reports.
 pub(super) async fn check_reporting(trials: &mut Trials) -> Result<()> {
-    if trials.dataset.is_web() {
+    // The trials below explain a store that fails.
+    if Fleet::open(&trials.dataset)?.is_in_mirror().await.unwrap_or(false) {
         trials.add(
             &right::WRITE_REPORTS,
             Outcome::Missing,
-            Some("name a store in HOLLOWCAST_FLEET".to_owned()),
+            Some("rollouts read no reports in a mirror; name a store in HOLLOWCAST_FLEET".to_owned()),
         );
         return Ok(());
     }

@@ -1,0 +1,110 @@
+//! Decides which recorded states belong to a URL (keeps semantics 35).
+//!
+//! A copy of a dataset has the same id, but its own history, so the name of a record ends with the hash of its URL.
+//! Releases up to 0.2.0 read these records too, but write theirs without that extension. Such a *legacy* record belongs
+//! to the only URL at which the host has seen the dataset. If there are several, its origin is unknown.
+
+use std::cmp::Reverse;
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+use super::ServedState;
+use super::file::read;
+use crate::cache::{CacheError, StateDirectory};
+use crate::identifiers::{ContentHash, DatasetId};
+use crate::schema::TypeFilter;
+
+/// Where a recorded state comes from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Provenance {
+    /// From the URL that is being read.
+    Own,
+    /// From that URL, or from a copy of the dataset.
+    Unknown,
+}
+
+/// The recorded states of the dataset at one URL.
+pub(crate) struct Records<'a> {
+    pub(crate) directory: &'a StateDirectory,
+    pub(crate) url: &'a str,
+    pub(crate) dataset: DatasetId,
+}
+
+impl Records<'_> {
+    /// Returns the readable states of this provenance, the latest log entry first.
+    pub(crate) fn states(&self, provenance: Provenance) -> Result<Vec<ServedState>, CacheError> {
+        let mut states: Vec<_> = self.paths(provenance)?.iter().filter_map(|path| self.read(path)).collect();
+        states.sort_by_key(|state| Reverse(state.sequence));
+        Ok(states)
+    }
+
+    /// Whether a consumer that loads exactly the types of `filter` has recorded a state for `ring`.
+    pub(crate) fn has(&self, ring: &str, filter: &TypeFilter) -> bool {
+        let legacy = self.directory.served_state_path(self.dataset, ring, filter);
+        with_url(&legacy, self.url).exists() || legacy.exists()
+    }
+
+    /// Records the state of a consumer that loads the types of `filter`, unless that of a later entry is recorded.
+    pub(crate) fn write(&self, state: &ServedState, filter: &TypeFilter) -> Result<(), CacheError> {
+        let Self { directory, url, dataset } = *self;
+        let legacy = directory.served_state_path(dataset, &state.ring, filter);
+        let is_new_url = directory.dataset_at(url)? != Some(dataset);
+        if is_new_url || legacy.exists() {
+            self.migrate_legacy_records()?;
+        }
+        directory.write_unless_older(&with_url(&legacy, url), state)?;
+        // The note of the dataset comes last, because a start that finds it expects a record.
+        if is_new_url { directory.note_dataset_at(url, dataset) } else { Ok(()) }
+    }
+
+    /// Deletes the records of this URL for which `is_lost` holds, whatever their ring and types.
+    pub(crate) fn forget(&self, is_lost: impl Fn(&ServedState) -> bool) -> Result<(), CacheError> {
+        for path in self.paths(Provenance::Own)? {
+            if self.read(&path).is_some_and(|state| is_lost(&state))
+                && let Err(source) = fs::remove_file(&path)
+                && source.kind() != io::ErrorKind::NotFound
+            {
+                return Err(CacheError::io("delete", &path, source));
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds the URL to the names of legacy records, while only one is possible. A file that cannot be moved stays usable.
+    fn migrate_legacy_records(&self) -> Result<(), CacheError> {
+        let Ok([url]) = <[String; 1]>::try_from(self.directory.urls_of(self.dataset)) else { return Ok(()) };
+        let sequence_in = |path: &Path| self.read(path).map(|state| state.sequence);
+        let paths = self.directory.served_state_paths_of(self.dataset)?;
+        for legacy in paths.iter().filter(|path| path.extension().is_none()) {
+            let own = with_url(legacy, &url);
+            let is_newer = sequence_in(legacy) > sequence_in(&own);
+            let _ = if is_newer { fs::rename(legacy, own) } else { fs::remove_file(legacy) };
+        }
+        Ok(())
+    }
+
+    fn paths(&self, provenance: Provenance) -> Result<Vec<PathBuf>, CacheError> {
+        let mut paths = self.directory.served_state_paths_of(self.dataset)?;
+        paths.retain(|path| self.provenance_of(path) == Some(provenance));
+        Ok(paths)
+    }
+
+    /// Returns `None` for the record of another URL.
+    fn provenance_of(&self, path: &Path) -> Option<Provenance> {
+        match path.extension() {
+            Some(_) => (path == with_url(path, self.url)).then_some(Provenance::Own),
+            None if self.directory.urls_of(self.dataset) == [self.url] => Some(Provenance::Own),
+            None => Some(Provenance::Unknown),
+        }
+    }
+
+    fn read(&self, path: &Path) -> Option<ServedState> {
+        let found =
+            read(path).inspect_err(|error| tracing::info!(%error, "a recorded state cannot be used here"));
+        found.ok()?.filter(|state| state.dataset == self.dataset)
+    }
+}
+
+fn with_url(path: &Path, url: &str) -> PathBuf {
+    path.with_extension(ContentHash::of(url.as_bytes()).to_string())
+}
