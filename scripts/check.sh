@@ -62,7 +62,8 @@ suite_long() {
         # With fewer chains, the model test finds that it has missed some cases.
         HOLLOWCAST_MODEL_CHAINS=50 HOLLOWCAST_SIMULATION_REFRESHES=2000 HOLLOWCAST_DATASETS=20 \
             tests "random tests and the demo" --test model --test simulation --test cli -- \
-            states_match all_checks_hold_under_faults all_checks_hold_in_mirrors random_datasets the_tour_reports
+            states_match all_checks_hold_under_faults all_checks_hold_in_mirrors all_checks_hold_with_copies \
+            random_datasets the_tour_reports
         return
     fi
     # Without these variables, each of the two tests runs 1,000 cases.

@@ -39,6 +39,7 @@ for bug; do
     case $bug in
         r12-*) runs=_against_a_writer ;;
         mirror-*) runs=_in_mirrors ;;
+        copies-*) runs=_with_copies ;;
         *) runs=_under_faults ;;
     esac
     if simulate "$runs"; then

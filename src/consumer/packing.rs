@@ -177,13 +177,13 @@ impl Shared {
             packer.is_finished.store(false, Ordering::Release);
         }
         // This waits for the disk, and must not take a thread from the refreshes.
-        let released = tokio::task::spawn_blocking(move || {
+        let released = workers::run_blocking(move || {
             idle.into_iter().for_each(|file| file.release());
             if is_new {
                 prefault(&state);
             }
         });
-        let _ = released.await;
+        released.await;
     }
 }
 

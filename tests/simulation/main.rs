@@ -4,6 +4,7 @@
 //! `HOLLOWCAST_SIMULATION_REFRESHES=<n>` runs seeds from 1 on until consumers have refreshed n times.
 
 mod bus;
+mod copies;
 mod intrusion;
 mod judge;
 mod mirroring;
@@ -80,7 +81,17 @@ fn all_checks_hold_against_a_writer_without_the_key() {
 
 #[test]
 fn all_checks_hold_in_mirrors() {
-    let run = |seed| intrusion::on_simulated_time(seed, "mirrors", mirroring::play);
+    expect_events("mirrors", mirroring::play, &mirroring::EXPECTED);
+}
+
+#[test]
+fn all_checks_hold_with_copies() {
+    expect_events("copies", copies::play, &copies::EXPECTED);
+}
+
+/// Plays some seeds, which together must meet all `expected` events.
+fn expect_events<F: Future<Output = mirroring::Events>>(what: &str, play: fn(u64) -> F, expected: &[&str]) {
+    let run = |seed| intrusion::on_simulated_time(seed, what, play);
     if let Some(seed) = variable("HOLLOWCAST_SIMULATION_SEED") {
         return println!("{:#?}", run(seed));
     }
@@ -89,8 +100,8 @@ fn all_checks_hold_in_mirrors() {
     for (event, times) in (1..=seeds).flat_map(run) {
         *events.entry(event).or_default() += times;
     }
-    println!("{seeds} runs with mirrors: {events:#?}");
-    assert_eq!(mirroring::EXPECTED.iter().find(|event| !events.contains_key(**event)), None, "no run met it");
+    println!("{seeds} runs with {what}: {events:#?}");
+    assert_eq!(expected.iter().find(|event| !events.contains_key(**event)), None, "no run met it");
 }
 
 #[test]

@@ -17,7 +17,7 @@ use tokio::time::{Instant, sleep};
 use super::judge::{Judge, stored};
 use crate::model::choices::Choices;
 
-pub(super) struct Cache {
+pub(crate) struct Cache {
     origin: FaultyStore,
     judge: Judge,
     /// By edge and path: the end of an answer's life, and the answer.
@@ -25,7 +25,7 @@ pub(super) struct Cache {
 }
 
 impl Cache {
-    pub(super) fn new(origin: &FaultyStore, judge: &Judge, seed: u64) -> Self {
+    pub(crate) fn new(origin: &FaultyStore, judge: &Judge, seed: u64) -> Self {
         let kept = Mutex::new((Choices::new(seed), BTreeMap::new()));
         Self { origin: origin.clone(), judge: judge.clone(), kept }
     }

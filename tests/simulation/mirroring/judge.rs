@@ -19,7 +19,7 @@ pub(crate) type Events = BTreeMap<&'static str, u64>;
 
 /// Clones share the findings.
 #[derive(Clone, Default)]
-pub(super) struct Judge {
+pub(crate) struct Judge {
     pub(super) is_signed: bool,
     events: Arc<Mutex<Events>>,
     /// A panic would only end the task of a process.
@@ -27,11 +27,11 @@ pub(super) struct Judge {
 }
 
 impl Judge {
-    pub(super) fn count(&self, event: &'static str) {
+    pub(crate) fn count(&self, event: &'static str) {
         *self.events.lock().unwrap().entry(event).or_default() += 1;
     }
 
-    pub(super) fn events(&self) -> Events {
+    pub(crate) fn events(&self) -> Events {
         self.events.lock().unwrap().clone()
     }
 

@@ -20,9 +20,8 @@ use crate::intrusion::{RINGS, connect};
 use crate::model::choices::Choices;
 use crate::support::cities::cities;
 use crate::world::DATASET;
-use cache::Cache;
-pub(crate) use judge::Events;
-use judge::Judge;
+pub(crate) use cache::Cache;
+pub(crate) use judge::{Events, Judge};
 use owner::Owner;
 use processes::Mirrors;
 

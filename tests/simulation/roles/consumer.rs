@@ -48,6 +48,7 @@ fn builder(process: &Process) -> ConsumerBuilder {
         .name(world.pick(&["", "reader", "reader"]))
         .host(host)
         .ring(ring)
+        .pace(Duration::from_secs(world.pick(&[0, 0, 5, 60])))
         .kept_states(world.below(4))
         .compaction(world.pick(&[often, CompactionThresholds::default()]))
         .listener(Arc::clone(&witness) as _)
