@@ -77,6 +77,8 @@ class Request(BaseHTTPRequestHandler):
         return issuer(login.removeprefix("Bearer ").split(":")[0])
 
     def answer(self, path: str, form: dict[str, str]) -> tuple[int, object]:
+        if "//bucket" in self.requestline:
+            return 400, xml(Error=xml(Code="InvalidBucketName"))
         if "/bucket" in path:
             self.cloud.callers.append("SAS" if "sig" in form else self.caller())
             if self.caller() == "withdrawn":

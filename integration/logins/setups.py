@@ -3,6 +3,7 @@
 import hashlib
 import json
 from dataclasses import dataclass
+from textwrap import indent
 
 from mock_cloud import SECRET
 
@@ -134,6 +135,12 @@ AWS = [
         profile(keys("p") + "aws_session_token = t") | {CREDENTIALS: f"[p]\n{keys('file')}"},
         "file",
     ),
+    Setup("indented keys", profile(indent(keys("p") + "s3 =\n region = a\n", "  ") + "region = b"), "p@b"),
+    Setup("indented SSO", profile(indent(SESSION, "\t")) | sso_cache("s", 2100), "sso(cached)+"),
+    Setup("colons and capitals", {CREDENTIALS: "[default] text\r\n" + keys("k").replace(" =", ":").upper()}, "K"),
+    Setup("quoted profile", {"AWS_PROFILE": "a b", CONFIG: f"[profile 'a b']\n; old\n{keys('quoted')}"}, "quoted"),
+    Setup("profile with a space", {"AWS_PROFILE": "a b", CREDENTIALS: f"[a b]\n{keys('space')}"}, "space"),
+    Setup("two default profiles", {CONFIG: f"[profile default]\n{keys('a')}region = a\n[default]\n{keys('b')}"}, "b"),
     Setup("broken file", {CREDENTIALS: f"[default]\n{SECRET}"}, ERROR, "line 2"),
     Setup("missing profile", DEFAULT | WEB | {"AWS_PROFILE": "typo"}, ERROR, "AWS_PROFILE"),
     Setup("missing profile and keys", KEYS | {"AWS_PROFILE": "typo"}, "env", "typo", (ERROR, "keys come first")),
@@ -164,6 +171,12 @@ AWS = [
     Setup("process", PROCESS, "process", "credential_process"),
     Setup("process and keys", PROCESS | {CREDENTIALS: f"[p]\n{keys('file')}"}, "file"),
     Setup("process that fails", profile(f"credential_process = false {SECRET}"), ERROR, "credential_process"),
+    Setup("process that logs a secret", profile(f"credential_process = cat {SECRET}"), ERROR, "exit status: 1"),
+    Setup("missing process", profile("credential_process = $HOME/gone"), ERROR, "its program exists"),
+    Setup("process on two lines", PROCESS | profile("credential_process = sed 'n ; d'\n $HOME/keys.json"), "process"),
+    Setup("expiry from date", PROCESS | {"~/keys.json": process("p", Expiration="2100-01-01T00:00:00+0100")}, "p"),
+    Setup("expiry from Python", PROCESS | {"~/keys.json": process("p", Expiration="2100-01-01 00:00:00+00:00")}, "p"),
+    Setup("invalid expiry", PROCESS | {"~/keys.json": process("p", Expiration=SECRET)}, ERROR, "Expiration"),
     Setup("process without JSON", PROCESS | {"~/keys.json": SECRET}, ERROR, "credential_process"),
     Setup("assumed role before web identity", ASSUMED | WEB, "writer(base)+", "assumed with"),
     Setup(
@@ -248,6 +261,7 @@ GOOGLE = [
         "machine",
     ),
     Setup("key before gcloud", adc(KEY) | GCLOUD, "account", "key of account"),
+    Setup("endpoint with a slash", {"GOOGLE_BASE_URL": "$URL/"}, "machine"),
     Setup("gcloud", GCLOUD, "user", "authorized_user"),
     Setup("gcloud elsewhere", GCLOUD | {"CLOUDSDK_CONFIG": "$HOME/other"}, "machine"),
     Setup("workforce user", adc(WORKFORCE), "user"),
@@ -300,6 +314,7 @@ AZURE = [
         {STRING: f"BlobEndpoint=$URL/shop;SharedAccessSignature=sv=1&sig={SECRET}"},
         "SAS",
     ),
+    Setup("endpoint with a slash", SHOP | {"AZURE_STORAGE_ENDPOINT": "$URL/shop/"}, "machine"),
     Setup("emulator", {STRING: "UseDevelopmentStorage=true"}, "SharedKey devstoreaccount1"),
     Setup("connection string of another account", SHOP | {STRING: WITH_KEY, "--account_name": "other"}, "machine"),
     Setup("principal before a connection string", PRINCIPAL | {STRING: WITH_KEY}, "principal", "AZURE_CLIENT_SECRET"),
@@ -345,6 +360,14 @@ RENEWALS = [
         [
             Setup("refused keys", PROCESS | {"~/keys.json": process("withdrawn")}, "withdrawn"),
             Setup("rotated", PROCESS, "process"),
+        ],
+    ),
+    (
+        "gs",
+        [
+            Setup("key file", adc(KEY), "account"),
+            Setup("damaged", adc(KEY | {"private_key": SECRET}), "account", "stays as it was"),
+            Setup("rotated", adc(KEY | {"client_email": "new"}), "new"),
         ],
     ),
     ("gs", [Setup("user", adc(USER), "user"), Setup("logged in again", adc(USER | {"refresh_token": "new"}), "new")]),

@@ -83,7 +83,8 @@ fn connect(
         false => settings.get(&Key::Endpoint).map(Setting::endpoint).transpose()?,
     };
     let builder = settings.iter().fold(MicrosoftAzureBuilder::new(), |builder, (key, setting)| {
-        builder.with_config(*key, &setting.value)
+        let value = setting.value.as_str();
+        builder.with_config(*key, if *key == Key::Endpoint { value.trim_end_matches('/') } else { value })
     });
     let mut builder = builder.with_container_name(name).with_http_connector(Connector).with_retry(once());
     if endpoint.is_some_and(|endpoint| endpoint.starts_with("http://")) {

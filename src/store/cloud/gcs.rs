@@ -1,12 +1,16 @@
 //! Google Cloud Storage.
 
+mod key_file;
 mod login;
+
+use std::path::Path;
 
 use arc_swap::ArcSwapOption;
 use object_store::gcp::{GoogleCloudStorageBuilder as Builder, GoogleConfigKey as Key};
 use object_store::{ClientConfigKey as Client, ClientOptions};
 use serde_json::Value;
 
+use self::key_file::KeyFile;
 use self::login::{GoogleLogin, read_json};
 use super::Bucket;
 use super::connector::Connector;
@@ -53,6 +57,9 @@ fn connect(name: &str, settings: &Settings<Key>) -> object_store::Result<Bucket>
         }
     }
     let endpoint = settings.get(&Key::BaseUrl).map(Setting::endpoint).transpose()?;
+    if let Some(endpoint) = endpoint {
+        builder = builder.with_config(Key::BaseUrl, endpoint.trim_end_matches('/'));
+    }
     let (builder, source) = with_credentials(builder, settings, LoginClient::new(options))?;
     let client = builder.with_bucket_name(name).with_http_connector(Connector).with_retry(once()).build()?;
     Ok(Bucket::new(name, endpoint, "https://storage.googleapis.com", client, source))
@@ -88,7 +95,17 @@ fn with_credentials(
             let kind = json["type"].as_str().unwrap_or("service_account");
             let source = format!("{} ({kind})", file.origin);
             let login = match kind {
-                "service_account" => return with_key(builder, &json, &file),
+                // A pipe can be read only once.
+                "service_account" if !Path::new(&file.value).is_file() => {
+                    return with_key(builder, &json, &file);
+                }
+                "service_account" => {
+                    let (builder, source) = with_key(builder, &json, &file)?;
+                    return Ok((
+                        builder.with_credentials(Renewing::new(KeyFile::open(file)?, &source)),
+                        source,
+                    ));
+                }
                 "authorized_user" | "external_account_authorized_user" => GoogleLogin::User { file, client },
                 "external_account" | "impersonated_service_account" => {
                     GoogleLogin::Keyless { file, session: ArcSwapOption::empty() }

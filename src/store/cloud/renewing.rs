@@ -11,6 +11,8 @@ use tokio::sync::Mutex;
 
 use crate::store::login::LoginError;
 
+/// How often keys in a file are read again.
+pub(super) const RELOAD_FILE: Duration = Duration::from_secs(1);
 /// How long before their expiry credentials are renewed. Metadata services have new ones by then.
 const MARGIN: Duration = Duration::from_secs(240);
 /// The shortest time between two renewals, also of credentials that have expired by the clock of this host.
@@ -25,7 +27,6 @@ const LONGEST: Duration = Duration::from_secs(120);
 pub(super) enum Lifetime {
     Until(SystemTime),
     /// They state no expiry, but may be replaced at their source.
-    #[cfg_attr(not(feature = "s3"), allow(dead_code))]
     Unknown {
         reload_after: Duration,
     },

@@ -1,6 +1,8 @@
 //! Amazon S3 and compatible servers.
 
+mod ini;
 mod login;
+mod process;
 mod profiles;
 mod revocation;
 mod sdk;

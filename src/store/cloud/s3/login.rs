@@ -3,28 +3,25 @@
 use std::time::{Duration, SystemTime};
 
 use async_trait::async_trait;
-use aws_config::credential_process::CredentialProcessProvider;
 use aws_config::provider_config::ProviderConfig;
 use aws_config::retry::RetryConfig;
 use aws_config::{BehaviorVersion, Region};
 use aws_credential_types::Credentials;
 use aws_credential_types::provider::{ProvideCredentials, SharedCredentialsProvider};
-use aws_smithy_types::date_time::{DateTime, Format};
 use futures::future::BoxFuture;
 use object_store::aws::{AmazonS3ConfigKey as Key, AwsCredential};
 
+use super::process::{self, expiration};
 use super::profiles::{Profile, Profiles};
 use super::sdk::{check_sso_variables, http_client, login_error};
 use super::source::Source;
 use crate::store::Failure;
 use crate::store::cloud::login_client::{LoginClient, RequestError, member};
-use crate::store::cloud::renewing::{Lifetime, Login};
+use crate::store::cloud::renewing::{Lifetime, Login, RELOAD_FILE};
 use crate::store::cloud::settings::{Setting, Settings};
 use crate::store::failure::how_to_log_in;
 use crate::store::login::LoginError;
 
-/// How often keys in a file are read again.
-const RELOAD_FILE: Duration = Duration::from_secs(1);
 /// How often a `credential_process` is run again if it states no expiry.
 const RELOAD_PROCESS: Duration = Duration::from_secs(900);
 
@@ -117,10 +114,7 @@ impl AwsLogin {
                         },
                     })
                 }
-                Source::Process(command) => CredentialProcessProvider::new(command.value)
-                    .provide_credentials()
-                    .await
-                    .map_err(login_error),
+                Source::Process(command) => process::run(&command.value).await,
                 Source::Container(url) => self.of_container(&url).await,
                 Source::Instance => self.of_instance().await,
             }
@@ -217,6 +211,6 @@ fn of_json(body: &str) -> Result<Credentials, LoginError> {
     // Metadata services sometimes send an incomplete answer with the status 200.
     let get = |name| member(&json, name).map_err(|error| LoginError::transient(error.reason));
     let (id, secret, token) = (get("AccessKeyId")?, get("SecretAccessKey")?, get("Token").ok());
-    let expiry = DateTime::from_str(get("Expiration")?, Format::DateTimeWithOffset).map_err(login_error)?;
-    Ok(Credentials::new(id, secret, token.map(str::to_owned), expiry.try_into().ok(), "metadata"))
+    let expiry = expiration(get("Expiration")?)?;
+    Ok(Credentials::new(id, secret, token.map(str::to_owned), Some(expiry), "metadata"))
 }

@@ -1,22 +1,20 @@
 //! The profiles in `~/.aws/config` and `~/.aws/credentials`.
 
+use std::collections::HashMap;
 use std::io::ErrorKind;
 
-use aws_config::profile::ProfileSet;
-use aws_runtime::env_config::file::{EnvConfigFileKind as Kind, EnvConfigFiles};
-use aws_runtime::env_config::property::PropertiesKey;
-use aws_types::os_shim_internal::{Env, Fs};
-use futures::FutureExt;
-
-use crate::store::cloud::login_client::causes;
+use super::ini::{self, Section, config_header};
 use crate::store::cloud::settings::Setting;
 use crate::store::login::LoginError;
+
+/// The sections of a file by their headers.
+type Sections = HashMap<String, Section>;
 
 /// Both files. They are kept apart, because keys rank higher in one than in the other.
 #[derive(Default)]
 pub(super) struct Profiles {
-    config: ProfileSet,
-    credentials: ProfileSet,
+    config: Sections,
+    credentials: Sections,
 }
 
 /// One profile, which need not exist.
@@ -30,8 +28,8 @@ impl Profiles {
     /// Reads the files, which must have the profile that an option or variable names.
     pub(super) fn read_for(named: Option<&Setting>) -> Result<Self, LoginError> {
         let files = Self {
-            config: read(Kind::Config, "AWS_CONFIG_FILE", "~/.aws/config")?,
-            credentials: read(Kind::Credentials, "AWS_SHARED_CREDENTIALS_FILE", "~/.aws/credentials")?,
+            config: read(config_header, "AWS_CONFIG_FILE", "~/.aws/config")?,
+            credentials: read(str::to_owned, "AWS_SHARED_CREDENTIALS_FILE", "~/.aws/credentials")?,
         };
         match (named, Profile::selected(&files, named).ensure_exists()) {
             (Some(named), Err(error)) => Err(named.error(&format!("is set, but {error}"))),
@@ -40,23 +38,21 @@ impl Profiles {
     }
 }
 
-fn read(kind: Kind, variable: &str, default: &str) -> Result<ProfileSet, LoginError> {
+fn read(header: fn(&str) -> String, variable: &str, default: &str) -> Result<Sections, LoginError> {
     let file = Setting::variable(variable).unwrap_or_else(|| Setting::new(default, default));
     let in_home = file.value.strip_prefix("~/").and_then(|path| Some(std::env::home_dir()?.join(path)));
     let path = in_home.unwrap_or_else(|| file.value.clone().into());
     let text = match std::fs::read(&path) {
         Ok(bytes) => String::from_utf8_lossy(&bytes).into_owned(),
         Err(error) if error.kind() == ErrorKind::NotFound || !path.is_file() => {
-            return Ok(ProfileSet::default());
+            return Ok(Sections::new());
         }
         Err(error) => return Err(file.error(&format!("cannot be read: {error}"))),
     };
-    let files = EnvConfigFiles::builder().with_contents(kind, text.trim_start_matches('\u{feff}')).build();
-    let parsed = aws_config::profile::load(&Fs::real(), &Env::real(), &files, None).now_or_never();
-    parsed.expect("text is parsed without I/O").map_err(|error| {
-        let reason = causes(&error).last().map(ToString::to_string).unwrap_or_default();
-        file.error(&format!("is not valid: {}", reason.split_whitespace().collect::<Vec<_>>().join(" ")))
-    })
+    let sections = ini::parse(&text).map_err(|line| {
+        file.error(&format!("is not valid in line {line}; expected [NAME], or KEY = VALUE below it"))
+    })?;
+    Ok(sections.into_iter().map(|(name, section)| (header(&name), section)).collect())
 }
 
 impl<'a> Profile<'a> {
@@ -66,8 +62,7 @@ impl<'a> Profile<'a> {
     }
 
     pub(super) fn ensure_exists(self) -> Result<(), LoginError> {
-        let found =
-            self.files.credentials.get_profile(self.name).or(self.files.config.get_profile(self.name));
+        let found = self.files.credentials.get(self.name).or(self.section("profile", self.name));
         found
             .map(drop)
             .ok_or_else(|| self.error("does not exist; `aws configure list-profiles` shows those that do"))
@@ -78,11 +73,11 @@ impl<'a> Profile<'a> {
     }
 
     pub(super) fn in_credentials(self, key: &str) -> Option<Setting> {
-        self.setting(key, self.files.credentials.get_profile(self.name)?.get(key)?)
+        self.setting(key, self.files.credentials.get(self.name)?.get(key)?)
     }
 
     pub(super) fn in_config(self, key: &str) -> Option<Setting> {
-        self.setting(key, self.files.config.get_profile(self.name)?.get(key)?)
+        self.setting(key, self.section("profile", self.name)?.get(key)?)
     }
 
     /// A setting that its variable overrides: `AWS_REGION` for `region`.
@@ -96,7 +91,7 @@ impl<'a> Profile<'a> {
 
     /// A required setting of the profile or its `sso-session`.
     pub(super) fn sso(self, key: &str) -> Result<String, LoginError> {
-        let session = self.get("sso_session").and_then(|name| self.files.config.sso_session(&name.value));
+        let session = self.get("sso_session").and_then(|name| self.section("sso-session", &name.value));
         let found =
             session.and_then(|session| self.setting(key, session.get(key)?)).or_else(|| self.get(key));
         found
@@ -107,10 +102,8 @@ impl<'a> Profile<'a> {
     /// The endpoint that variables or the profile set for a service such as `sts`.
     pub(super) fn endpoint(self, service: &str) -> Option<Setting> {
         let in_services = || {
-            let key =
-                PropertiesKey::builder().section_key("services").section_name(self.get("services")?.value);
-            let key = key.property_name(service).sub_property_name("endpoint_url").build().ok()?;
-            self.setting("endpoint_url", self.files.config.other_sections().get(&key)?)
+            let services = self.section("services", &self.get("services")?.value)?;
+            self.setting("endpoint_url", services.get(&format!("{service}.endpoint_url"))?)
         };
         // An address of Amazon S3, such as a VPC endpoint, serves nothing else.
         let applies = |general: &Setting| service == "s3" || !general.value.contains(".amazonaws.com");
@@ -123,6 +116,10 @@ impl<'a> Profile<'a> {
 
     pub(super) fn error(self, problem: &str) -> LoginError {
         LoginError::new(format!("the profile {:?} {problem}", self.name))
+    }
+
+    fn section(self, kind: &str, name: &str) -> Option<&'a Section> {
+        self.files.config.get(&format!("{kind} {name}"))
     }
 
     fn setting(self, key: &str, value: &str) -> Option<Setting> {

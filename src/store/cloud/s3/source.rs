@@ -1,7 +1,7 @@
 //! Chooses the source of AWS credentials, in the order of boto3.
 //!
 //! The default chain of `aws-config` has another order, takes empty variables for values, and falls back from a named profile to the
-//! machine. So only its parser and its single providers are used.
+//! machine. So only its single providers are used.
 
 use std::fmt;
 
