@@ -42,7 +42,9 @@ pub(crate) struct Settings {
 impl Settings {
     /// Parses a URL. `variable` reads an environment variable.
     pub(crate) fn parse(url: &str, variable: impl Fn(&str) -> Option<String>) -> Result<Self, NatsError> {
-        Self::parts(url, |name| variable(name).filter(|value| !value.is_empty()))
+        // A secret that was made from a file often ends in a line break.
+        let line = |value: String| value.trim_end_matches(['\r', '\n']).to_owned();
+        Self::parts(url, |name| variable(name).map(line).filter(|value| !value.is_empty()))
             .map_err(|reason| NatsError::Url { url: without_secrets(url), reason })
     }
 
@@ -244,6 +246,10 @@ mod tests {
         assert_eq!(login("nats://a?nkey=k", &everything), Some(Login::NKey("k".into())));
         assert_eq!(login("nats://a", &everything[..1]), Some(Login::Credentials("/c".into())));
         assert_eq!(login("nats://a", &[("NATS_USER", "u"), ("NATS_PASSWORD", "p")]), password("u", "p"));
+        assert_eq!(
+            login("nats://a", &[("NATS_USER", "u\n"), ("NATS_PASSWORD", "p \r\n")]),
+            password("u", "p ")
+        );
         assert_eq!(login("nats://a", &[("NATS_USER", "")]), None);
     }
 

@@ -4,6 +4,7 @@ use std::process::Stdio;
 use std::time::{Duration, SystemTime};
 
 use anyhow::{Context, Error, Result, bail, ensure};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use reqwest::Url;
 use reqwest::redirect::Policy;
 use serde_json::Value;
@@ -120,10 +121,11 @@ async fn request(url: &Url, id: &str, secret: &str, properties: &Properties) -> 
     for name in ["scope", "audience"] {
         form.extend(properties.get(&format!("sasl.oauthbearer.{name}")).map(|value| (name, value)));
     }
+    let [sent_id, sent_secret] = [id, secret].map(|text| for_header(text, properties));
     let send = || {
         client
             .post(url.clone())
-            .basic_auth(id, Some(secret))
+            .basic_auth(&sent_id, Some(&sent_secret))
             .header("Accept", "application/json")
             .form(&form)
             .send()
@@ -144,8 +146,34 @@ async fn request(url: &Url, id: &str, secret: &str, properties: &Properties) -> 
     let lines =
         ["error", "error_description"].into_iter().filter_map(|name| details[name].as_str()?.lines().next());
     // Some issuers quote the id, which is the secret if the two were swapped.
-    let (longer, shorter) = if id.len() > secret.len() { (id, secret) } else { (secret, id) };
-    let reason: String =
-        lines.map(|line| format!(": {}", line.replace(longer, "…").replace(shorter, "…"))).collect();
+    let mut secrets = [id, secret, sent_id.as_str(), sent_secret.as_str()];
+    secrets.sort_by_key(|text| text.len());
+    let hide = |line: &str| secrets.iter().rfold(line.to_owned(), |line, text| line.replace(*text, "…"));
+    let reason: String = lines.map(|line| format!(": {}", hide(line))).collect();
     bail!("it answers {status}{reason}")
+}
+
+/// Some issuers URL-decode the client's id and secret, as RFC 6749 demands, and others do not.
+fn for_header(text: &str, properties: &Properties) -> String {
+    const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'*');
+    match properties.get("sasl.oauthbearer.header.urlencode") {
+        Some(switch) if switch.eq_ignore_ascii_case("true") => utf8_percent_encode(text, ENCODED).to_string(),
+        _ => text.to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::settings::Settings;
+
+    #[test]
+    fn a_secret_is_url_encoded_on_request() {
+        for (query, expected) in
+            [("", "a-b+c:%"), ("?sasl.oauthbearer.header.urlencode=true", "a-b%2Bc%3A%25")]
+        {
+            let settings = Settings::parse(&format!("kafka://a{query}"), |_| None).unwrap();
+            assert_eq!(for_header("a-b+c:%", &settings.properties().unwrap()), expected);
+        }
+    }
 }

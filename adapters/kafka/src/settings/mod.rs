@@ -47,9 +47,12 @@ impl Settings {
     /// Parses a URL. `variable` reads an environment variable.
     pub(crate) fn parse(url: &str, variable: impl Fn(&str) -> Option<String>) -> Result<Self, KafkaError> {
         let url = Url::parse(url).map_err(|reason| KafkaError::Url { url: without_secrets(url), reason })?;
+        // A secret that was made from a file often ends in a line break.
         let environment: Vec<_> = VARIABLES
             .iter()
-            .filter_map(|(name, property)| Some(Property::new(property, variable(name)?)))
+            .filter_map(|(name, property)| {
+                Some(Property::new(property, variable(name)?.trim_end_matches(['\r', '\n'])))
+            })
             .collect();
         let properties = Properties::load(&url, &environment, &mut |warning| tracing::warn!("{warning}"))
             .map_err(invalid)?;

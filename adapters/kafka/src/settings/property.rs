@@ -22,7 +22,7 @@ const ALIASES: [(&str, &str); 11] = [
 ];
 
 /// Properties that this crate handles, and librdkafka never sees.
-pub(super) const OWN: [&str; 16] = [
+pub(super) const OWN: [&str; 17] = [
     "https.ca.location",
     "https.ca.pem",
     "sasl.jaas.config",
@@ -31,6 +31,7 @@ pub(super) const OWN: [&str; 16] = [
     "sasl.oauthbearer.client.secret",
     "sasl.oauthbearer.extensions",
     "sasl.oauthbearer.grant.type",
+    "sasl.oauthbearer.header.urlencode",
     "sasl.oauthbearer.method",
     "sasl.oauthbearer.scope",
     "sasl.oauthbearer.token.command",

@@ -30,6 +30,7 @@ fn a_login_selects_sasl_plain_and_replaces_that_of_the_environment() {
     assert_eq!(login("kafka://ann:p%40ss/+w@a/b", &environment), plain("ann", "p@ss/+w"));
     assert_eq!(login("kafka://ann@a/b", &environment), plain("ann", "other"));
     assert_eq!(login("kafka://a/b", &environment), plain("eve", "other"));
+    assert_eq!(login("kafka://ann@a", &[("KAFKA_PASSWORD", "p \r\n")]), plain("ann", "p "));
     assert_eq!(login("kafka://a/b", &[("KAFKA_USER", "")]), [""; 4].map(str::to_owned));
 }
 
