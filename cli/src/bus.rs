@@ -33,6 +33,11 @@ pub(crate) async fn flushed_after<T>(command: impl Future<Output = T>) -> T {
 /// Opens the bus of `--bus`. Without this option, returns a bus within the process, where nobody listens.
 pub fn open(common: &Common) -> Result<Arc<dyn Bus>> {
     let Some(url) = &common.bus else { return Ok(Arc::new(InProcessBus::new())) };
+    open_flushed(url)
+}
+
+/// Opens a bus whose queued announcements are awaited when the command ends.
+pub(crate) fn open_flushed(url: &str) -> Result<Arc<dyn Bus>> {
     let bus = open_url(url)?;
     if let Some(buses) = &mut *opened() {
         buses.push(Arc::clone(&bus));

@@ -68,7 +68,7 @@ impl Produce {
         let given = given.map_err(|error| Usage(error.to_string()))?;
         let configuration = self.configuration(&given, common)?;
         log::init_service(common.log.as_deref(), &configuration.log)?;
-        let bus = configuration.bus.as_deref().map(bus::open_url).transpose()?;
+        let bus = configuration.bus.as_deref().map(bus::open_flushed).transpose()?;
         let controller = Controller::new(&configuration.open_dataset()?, "");
         configuration.rollout.add_to(controller).map_err(|error| Usage(error.to_string()))?;
         let action = match (self.check, self.forget.is_some()) {
