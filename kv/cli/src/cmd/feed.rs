@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use clap::Args;
+use hollowcast::announce::flush;
 use hollowcast_cli_common::bus;
 use hollowcast_cli_common::time::positive_time;
 use hollowcast_kv_client::{listed, proto};
@@ -78,7 +79,10 @@ impl Feed {
         }
         metrics::of_certificate(&metrics, &channels);
         let connect = async || common.connect_by(channels.clone()).await;
-        feed(configuration, connect, bus, metrics, shutdown::on_signal()?).await?;
+        feed(configuration, connect, bus.clone(), metrics, shutdown::on_signal()?).await?;
+        if let Some(bus) = bus {
+            flush(&*bus).await;
+        }
         Ok(exit::DONE)
     }
 
