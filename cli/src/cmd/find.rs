@@ -6,7 +6,9 @@ use hollowcast::advice::escaped;
 use hollowcast::schema::Schema;
 use hollowcast::state::Row;
 use hollowcast::tools::json::JsonPrinter;
+use hollowcast::{Dataset, rules};
 use hollowcast_records::filter::{Condition, FilterError, Query, Selection, containing_warning, warning};
+use hollowcast_records::publication::NoOverlap;
 use hollowcast_records::record_json;
 use rayon::prelude::*;
 
@@ -76,7 +78,8 @@ impl Find {
     /// Prints the matches, or their number.
     pub async fn run(&self, common: &Common) -> Result<u8> {
         let conditions = self.filters.iter().map(|text| condition(text)).collect::<Result<Vec<_>>>()?;
-        let session = Session::open(&self.dataset.open(common)?, common)?.of_type(self.type_name.as_deref());
+        let dataset = self.dataset.open(common)?;
+        let session = Session::open(&dataset, common)?.of_type(self.type_name.as_deref());
         let loaded = session.load(self.version).await?;
         let (state, schema) = (&loaded.state, loaded.state.schema());
         let name = table_of(state, self.type_name.as_deref())?.name();
@@ -91,6 +94,7 @@ impl Find {
             message(format!("warning: {warning}"));
         }
         if self.count {
+            self.warn_by_rules(&dataset, name, None).await;
             print_json(&query.limit(0).find()?.matches)?;
         } else {
             let usual = if self.containing.is_some() && !self.all { 1 } else { usize::MAX };
@@ -99,9 +103,24 @@ impl Find {
                 message(format_args!("not found: {}", escaped(question)));
                 return Ok(exit::NOT_FOUND);
             }
+            let hides_matches = usual == 1 && self.limit.is_none() && found.matches > 1;
+            self.warn_by_rules(&dataset, name, hides_matches.then_some(&conditions[..])).await;
             print_rows(schema, name, &found.rows, selection.as_ref())?;
         }
         Ok(exit::DONE)
+    }
+
+    /// Compares a question for a range with the stored rules on periods. The answer does not depend on them, so they need not be readable.
+    async fn warn_by_rules(&self, dataset: &Dataset, type_name: &str, filters: Option<&[Condition]>) {
+        let Some(question) = self.containing.as_ref().filter(|question| question.contains(',')) else {
+            return;
+        };
+        let Ok(Some(revision)) = rules::read(dataset).await else { return };
+        let periods = revision.rules.iter().filter(|rule| rule.kind == "no-overlap");
+        let mut periods = periods.filter_map(|rule| rule.text.parse::<NoOverlap>().ok());
+        if let Some(warning) = periods.find_map(|rule| rule.warning(type_name, question, filters)) {
+            message(format!("warning: {question}: {warning}"));
+        }
     }
 }
 

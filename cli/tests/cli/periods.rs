@@ -126,6 +126,8 @@ async fn a_range_over_text_names_the_type_that_gives_the_right_answer() {
         ("9/2/2025 8:00", "31/12/2025 9:00", "2025-03-15", "timestamp(%d/%m/%Y %H:%M)"),
         ("4 March 2025", "1 June 2025", "2025-04-15", "date(%d %B %Y)"),
         ("8:00:00", "12:00:00", "9:00:00", "time"),
+        ("8:00:00", "25:10:00", "9:00:00", "duration(s)"),
+        ("008", "012", "9", "decimal"),
         ("8", "12", "9", "Int64"),
         ("8", "12.5", "9", "Float64"),
         ("10.0.0.8", "10.0.0.12", "10.0.0.9", "ip"),
@@ -216,4 +218,15 @@ fn a_stored_rule_warns_of_older_writers_and_checks_changes() {
     assert!(said.contains("Spark and older writers") && !said.contains("breaks"), "{said}");
     sandbox.run("set", &["1", "to=2026-01-02"]).fails(3, &["stored rule no-overlap", "2 in all"]);
     sandbox.run("set", &["1", "to=2025-12-31"]).succeeds();
+}
+
+#[test]
+fn find_warns_of_a_question_that_differs_from_the_stored_rule() {
+    let sandbox = Sandbox::new();
+    sandbox.publish("1.csv", "id,sku,from,to\n1,A,1,5\n2,B,2,6\n", &PRICE).succeeds();
+    sandbox.run("rules", &["--no-overlap=sku,from,to:exclusive"]).succeeds();
+    sandbox.run("find", &["sku=A", "--containing=from,to=5"]).fails(0, &["write to:exclusive"]);
+    sandbox.run("find", &["--containing=from,to:exclusive=3"]).fails(0, &["add a filter on sku"]);
+    assert_eq!(ids(&sandbox, "sku=A --containing=from,to:exclusive=3"), [1]);
+    assert_eq!(ids(&sandbox, "--all --containing=from,to:exclusive=3"), [2, 1]);
 }

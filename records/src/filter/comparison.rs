@@ -8,7 +8,7 @@ use super::number::{Number, Ranks, WordTest};
 use super::path::Path;
 use super::route::{Member, Route, Value};
 use super::{Condition, FilterError, Operator};
-use crate::ingest::{Fault, bytes_of_base64, cell_bits};
+use crate::ingest::{Fault, bytes_of_base64, cell_bits, plain_duration};
 
 /// Compares the values at a path with an operand.
 #[derive(Clone, Debug)]
@@ -68,6 +68,11 @@ impl Comparison {
         let label = path.text_label();
         let (ignores_case, has_plain_texts) =
             (condition.ignores_case(schema, record), path.has_plain_texts());
+        let in_units = match (path.label(), &condition.value) {
+            (Some(Logical::Duration(unit)), Some(text)) => plain_duration(text, *unit),
+            _ => None,
+        };
+        let in_units = in_units.map(|count| Condition { value: Some(count), ..condition.clone() });
         let operand = match &condition.value {
             Some(text) if ignores_case && has_plain_texts => {
                 Ok(Operand::Bytes(fold_case(text).as_bytes().into()))
@@ -76,7 +81,7 @@ impl Comparison {
             _ if ignores_case && (value_type != Type::Text || label == Some(Logical::Json)) => {
                 Err("=, because ~= is for text".to_owned())
             }
-            _ => Operand::new(schema, (&value_type, label.as_ref()), condition),
+            _ => Operand::new(schema, (&value_type, label.as_ref()), in_units.as_ref().unwrap_or(condition)),
         };
         let operand = operand.map_err(|expected| FilterError::Misfit {
             condition: condition.clone(),

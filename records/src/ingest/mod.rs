@@ -65,7 +65,7 @@ pub(crate) use partition::observe_partitions;
 pub(crate) use source::BYTE_ORDER_MARK;
 pub use source::Source;
 pub use table::{Delimiter, TextOptions};
-pub(crate) use table::{Expected, Remarks, first_rows};
+pub(crate) use table::{Expected, Remarks, first_rows, is_null_word, plain_duration};
 #[doc(hidden)]
 pub use {encode::ObjectEncoder, encode::encode_with_note, encode::number_bits, observe::ObjectObserver};
 

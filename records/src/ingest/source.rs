@@ -256,6 +256,10 @@ impl Source {
         if self.records_path().is_some() { Format::Json } else { self.format }
     }
 
+    pub(crate) fn expected(&self) -> &Expected {
+        &self.table.expected
+    }
+
     pub(crate) fn is_json(&self) -> bool {
         matches!(self.format, Format::Json | Format::JsonLines)
     }

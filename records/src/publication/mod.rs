@@ -15,6 +15,7 @@ mod draft;
 mod edit;
 mod error;
 mod fed;
+mod fitting_keys;
 mod key_advice;
 mod known;
 mod labels;

@@ -1,6 +1,6 @@
 //! Tells the user where the options do not fit the files: the path of records, omitted columns, and words for null.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use hollowcast::advice::{Advice, Message};
 use hollowcast::schema::Schema;
@@ -8,9 +8,13 @@ use hollowcast::schema::infer::{InferenceError, ObjectShape};
 use hollowcast::{Error, ErrorKind, Result};
 
 use super::column::has_member;
+use super::fitting_keys::fits_key;
 use super::types::TypeInput;
 use super::{InputOptions, OptionsError};
 use crate::ingest::{Format, Source, Suggestion, null_advice};
+
+/// Number of files of an archive in which the key is looked for.
+const EXAMINED_FILES: usize = 64;
 
 impl TypeInput {
     /// Looks for records inside the objects of JSON. Refuses objects without the key that clearly have some.
@@ -43,7 +47,7 @@ impl TypeInput {
     }
 
     /// Adds what the files show to an error of inference. A likely cause comes first, because the error's own advice would hide it.
-    pub(super) fn explain(&self, error: Error, wrapped: Option<&Suggestion>) -> Error {
+    pub(super) fn explain(&self, error: Error, records: &ObjectShape, wrapped: Option<&Suggestion>) -> Error {
         let null = match error.downcast_ref() {
             Some(InferenceError::Value { file, field, .. }) if self.is_json() && wrapped.is_none() => {
                 self.sources.iter().find(|source| source.name() == file).and_then(|it| null_advice(it, field))
@@ -56,21 +60,61 @@ impl TypeInput {
                 wrapped.advice.clone() + "; otherwise: " + error.message()
             }
             (None, Some(wrapped)) => error.message() + "; but " + wrapped.advice.clone(),
-            (None, None) => return self.naming_members(error),
+            (None, None) => match self.nested_key(records) {
+                Some(advice) => error.message() + advice,
+                None => return self.naming_members(error),
+            },
         };
         self.naming_members(error.with_message(message))
     }
 
-    pub(super) fn archive_advice(&self) -> Option<&String> {
-        self.sources.iter().find_map(|source| source.origin.archive_advice.as_ref())
+    /// Returns a note for each column of a new type whose sparse objects have become a struct. `above` is empty, or ends with a dot.
+    pub(super) fn sparse_notes(
+        &self,
+        object: &ObjectShape,
+        above: &str,
+        options: &InputOptions,
+        schema: &Schema,
+    ) -> Vec<Message> {
+        let mut notes = Vec::new();
+        for member in object.members() {
+            let Some(inner) = member.shape.object() else { continue };
+            let column = format!("{above}{}", member.name);
+            let is_labelled = self.field_in(schema, &column).is_some_and(|field| field.label.is_some());
+            if is_labelled || options.columns.iter().any(|given| given.column == column) {
+                continue;
+            }
+            if inner.is_sparse() {
+                let count = inner.members().len();
+                let facts = format!(
+                    "column {column} gets {count} fields that are mostly null; if their names are data, "
+                );
+                notes.push(Message::new(facts) + Advice::ColumnType { column, to: "map".to_owned() });
+            } else {
+                notes.extend(self.sparse_notes(inner, &format!("{column}."), options, schema));
+            }
+        }
+        notes
     }
 
-    /// Adds the files of an archive to an error, because they may be different tables.
+    /// Shows how to read one file of an archive, if possible one that has the key.
+    pub(super) fn archive_advice(&self) -> Option<String> {
+        let files = &self.sources[self.sources.iter().position(|it| it.origin.archive_advice.is_some())?..];
+        let example = files.iter().take(EXAMINED_FILES).find(|file| fits_key(file)).unwrap_or(&files[0]);
+        Some(files[0].origin.archive_advice.clone()? + example.name())
+    }
+
+    /// Adds the files of an archive to an error, because they may be different tables. That comes first if the key fits only some.
     pub(super) fn naming_members(&self, error: Error) -> Error {
-        let Some(advice) = self.archive_advice().filter(|_| error.kind() == ErrorKind::Invalid) else {
+        let Some(advice) = (error.kind() == ErrorKind::Invalid).then(|| self.archive_advice()).flatten()
+        else {
             return error;
         };
-        let message = error.message() + format!("; {advice}");
+        let fitting: BTreeSet<_> = self.sources.iter().take(EXAMINED_FILES).map(fits_key).collect();
+        let message = match fitting.len() {
+            1 => error.message() + format!("; {advice}"),
+            _ => Message::new(advice) + "; otherwise: " + error.message(),
+        };
         error.with_message(message)
     }
 
@@ -93,11 +137,8 @@ pub(super) fn unused_options(
     known: Option<&Schema>,
 ) -> Result<Vec<Message>> {
     let sources = || types.iter().flat_map(|input| &input.sources);
-    let (mut notes, mut omitted) = (Vec::new(), BTreeMap::<_, bool>::new());
-    sources()
-        .flat_map(Source::omitted)
-        .for_each(|(column, is_seen)| *omitted.entry(column).or_default() |= is_seen);
-    for (column, _) in omitted.into_iter().filter(|(_, is_seen)| !is_seen) {
+    let mut notes = Vec::new();
+    for column in missing_omissions(types) {
         let problem = format!("the files have no column `{column}` to omit: check its spelling");
         if types.iter().any(|input| known.is_none_or(|known| known.find_type(&input.name).is_none())) {
             return Err(OptionsError(problem).into());
@@ -115,4 +156,23 @@ pub(super) fn unused_options(
         );
     }
     Ok(notes)
+}
+
+/// Refuses new columns while one to omit is missing, because it may have been renamed.
+pub(super) fn refuse_renamed_omission(types: &[TypeInput], new: &[String]) -> Result<(), OptionsError> {
+    match missing_omissions(types).next().filter(|_| !new.is_empty()) {
+        Some(column) => Err(OptionsError(format!(
+            "the omitted column `{column}` is missing, and may have been renamed to {}: omit the new name instead, or stop omitting `{column}`",
+            new.join(" or ")
+        ))),
+        None => Ok(()),
+    }
+}
+
+fn missing_omissions(types: &[TypeInput]) -> impl Iterator<Item = &str> {
+    let mut omitted = BTreeMap::<_, bool>::new();
+    for (column, is_seen) in types.iter().flat_map(|input| &input.sources).flat_map(Source::omitted) {
+        *omitted.entry(column).or_default() |= is_seen;
+    }
+    omitted.into_iter().filter(|(_, is_seen)| !is_seen).map(|(column, _)| column)
 }

@@ -3,11 +3,11 @@
 use hollowcast::Error;
 use hollowcast::advice::{Advice, Message};
 use hollowcast::producer::ProducerError;
-use hollowcast::schema::{Logical, Schema};
+use hollowcast::schema::{Logical, Schema, TimeUnit};
 
 use super::error::Mismatch;
 use super::types::TypeInput;
-use crate::ingest::InputError;
+use crate::ingest::{Format, InputError, is_null_word, plain_duration};
 
 impl TypeInput {
     /// Converts an error of the second pass.
@@ -23,16 +23,37 @@ impl TypeInput {
                 Some(Message::new("; to clear the host bits of all networks, ") + Advice::MaskHostBits)
             }
             InputError::Refused { source, .. } if is_duplicate(source) => {
-                Some(Message::new("; to keep one of them, ") + Advice::Duplicates)
+                let longer =
+                    self.longer_key(schema).map(|key| Message::new("; to keep all records, try ") + key);
+                Some(
+                    longer.unwrap_or_else(|| Message::new(""))
+                        + "; to keep one of them, "
+                        + Advice::Duplicates,
+                )
             }
-            InputError::Value { field, expected, .. } if !expected.contains('%') => {
-                self.pattern_for(field, schema)
-            }
+            InputError::Value { file, field, expected, found, .. } => self
+                .remedy_for_text(file, field, found, schema)
+                .or_else(|| self.pattern_for(field, schema).filter(|_| !expected.contains('%'))),
             _ => None,
         };
         let error = Error::from(error);
         let message = remedy.into_iter().fold(error.message(), |message, remedy| message + remedy);
         error.with_message(message)
+    }
+
+    /// Advises on a text that no pattern would read: a word for null, or a time after 24:00.
+    fn remedy_for_text(&self, file: &str, path: &str, found: &str, schema: &Schema) -> Option<Message> {
+        let source = self.sources.iter().find(|it| it.name() == file && it.format() != Format::Parquet)?;
+        let (field, text) = (self.field_in(schema, path)?, found.strip_prefix('"')?.strip_suffix('"')?);
+        let text = text.replace(r"\\", r"\");
+        if matches!(field.label?, Logical::Time(_)) && plain_duration(&text, TimeUnit::Second).is_some() {
+            let advice = Advice::ColumnType { column: field.column, to: "duration(s)".to_owned() };
+            return Some(Message::new("; for times after 24:00, ") + advice);
+        }
+        let word = format!("{}={text}", field.column);
+        let advice = if source.is_json() { Advice::JsonNull(word) } else { Advice::NullWord(word) };
+        let is_null = text.is_empty() || text.starts_with("0000-00-00") || is_null_word(&text);
+        is_null.then(|| Message::new("; if it stands for no value, ") + advice)
     }
 
     fn pattern_for(&self, path: &str, schema: &Schema) -> Option<Message> {

@@ -14,7 +14,7 @@ use super::error::Mismatch;
 use super::key_advice::key_advice;
 use super::labels::{label_notes, rounding_notes, zone_note};
 use super::members::Loss;
-use super::reading_advice::unused_options;
+use super::reading_advice::{refuse_renamed_omission, unused_options};
 use super::respelled_keys::respelling_notes;
 use super::summary::{INFERRED, summary};
 use super::types::TypeInput;
@@ -141,7 +141,7 @@ impl SchemaSearch<'_> {
             let own = file.members().iter().map(|column| &column.name).collect();
             let is_table = file.side.seen() && !matches!(source.format(), Format::Json | Format::JsonLines);
             if is_table && let Some(&column) = all.difference(&own).next() {
-                let (file, archive) = (source.name().to_owned(), input.archive_advice().cloned());
+                let (file, archive) = (source.name().to_owned(), input.archive_advice());
                 return Err(Mismatch::NarrowFile { file, column: column.clone(), archive });
             }
         }
@@ -159,7 +159,7 @@ impl SchemaSearch<'_> {
             let is_new = schema.as_ref().is_none_or(|known| known.find_type(&input.name).is_none());
             let wrapped = input.find_wrapped(&input.key_or_known(schema.as_ref()), records, is_new);
             let wrapped = wrapped.map_err(|error| input.naming_members(error))?;
-            let explain = |error| input.explain(error, wrapped.as_ref());
+            let explain = |error| input.explain(error, records, wrapped.as_ref());
             if let (Some(given), Some(_)) = (&schema, &self.options.schema) {
                 self.conform(input, records, given).map_err(explain)?;
             } else if is_new && !records.side.seen() && !declares_types(input, records) {
@@ -169,6 +169,12 @@ impl SchemaSearch<'_> {
                 if let Some(wrapped) = wrapped.filter(|wrapped| wrapped.is_likely) {
                     let facts = format!("a whole document becomes one record of {}; ", input.name);
                     self.tell(Message::new(facts) + wrapped.advice);
+                }
+                if is_new && input.is_json() {
+                    let notes = input.sparse_notes(records, "", self.options, &inference.schema);
+                    for note in notes {
+                        self.tell(note);
+                    }
                 }
                 self.report(&input.name, records, &inference);
                 new_types.extend(is_new.then_some(&input.name));
@@ -228,6 +234,7 @@ impl SchemaSearch<'_> {
         let mut inference =
             infer_with_labels(&observed, schema, &InferenceOptions { columns, widen: *widen }, &labels)?;
         self.refuse_forgotten_key(input, &inference.schema)?;
+        refuse_renamed_omission(self.types, &inference.new_columns)?;
         self.refuse_new(input, &inference.new_columns)?;
         self.refuse_missing(
             input,

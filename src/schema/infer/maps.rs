@@ -98,7 +98,10 @@ impl ObjectShape {
         members.chain(self.values.as_deref()).map(|shape| 1 + shape.columns()).sum()
     }
 
-    fn is_sparse(&self) -> bool {
+    /// Whether the objects have many different members, but each has only a few of them.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_sparse(&self) -> bool {
         let present: u64 = self.members.iter().map(|member| member.shape.count()).sum();
         self.members.len() > FEW_MEMBERS && present * SPARSITY < self.side.count * self.members.len() as u64
     }

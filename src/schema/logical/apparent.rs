@@ -5,7 +5,7 @@ use std::net::IpAddr;
 
 use chrono::{Datelike, NaiveDate, NaiveTime};
 
-use super::time::Moment;
+use super::time::{Moment, parse_time};
 
 /// Common spellings of dates, besides that of ISO 8601.
 const DATES: [&str; 17] = [
@@ -83,6 +83,10 @@ impl ApparentType {
         let (verb, pronoun) = if columns.len() == 1 { ("has", "it is") } else { ("have", "they are") };
         let options: Vec<_> = columns.iter().map(|column| option(column, &self.name)).collect();
         let other = self.day_first.as_ref().map(|name| format!(" (or {name} if the day comes first)"));
+        let other = other.or_else(|| {
+            (self.name == "decimal")
+                .then(|| " (or bytes(utf8) for codes of one length, to keep leading zeros)".to_owned())
+        });
         format!(
             "{} {verb} the type Text, so {pronoun} compared letter by letter, and 9 is above 10; publish with {}{}",
             columns.join(" and "),
@@ -119,6 +123,8 @@ fn types_of(text: &str) -> Vec<String> {
     let is_address = |text: &str| text.parse::<IpAddr>().is_ok();
     let names: &[&str] = match text {
         _ if text.len() > LONGEST_BYTES || !text.bytes().any(|byte| byte.is_ascii_digit()) => &[],
+        // Fields of numbers refuse leading zeros.
+        _ if text.len() > 1 && text.starts_with('0') && has_only(b"") => &["decimal"],
         _ if text.parse::<i64>().is_ok() => &["Int64", "Float64", "decimal"],
         _ if has_only(b"") => &["decimal"],
         _ if text.parse::<f64>().is_ok() || text.contains(',') && has_only(b"-,.") => &["Float64", "decimal"],
@@ -126,6 +132,10 @@ fn types_of(text: &str) -> Vec<String> {
         _ if text.split_once('/').is_some_and(|(address, _)| is_address(address)) => &["network"],
         _ if Moment::parse(text).is_some() && text.contains(':') => &["timestamp"],
         _ if Moment::parse(text).is_some() => &["date", "timestamp", "date(%Y-%m-%d)"],
+        _ if has_only(b":") && text.matches(':').count() == 2 => match parse_time(text) {
+            Some(_) => &["time", "duration(s)"],
+            None => &["duration(s)"],
+        },
         _ if has_only(b":.") && matches!(text.matches(':').count(), 1 | 2) => &["time"],
         _ => return patterns_of(text),
     };

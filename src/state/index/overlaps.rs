@@ -99,8 +99,9 @@ fn is_in_order(plan: &Plan, table: &Table, fields: &[IndexField]) -> bool {
     let first = forms.next().unwrap_or_default();
     let has_offset = first.split_once(':').is_some_and(|(_, time)| time.contains(['+', '-']));
     let apparent = plan.apparent_type(table, fields);
-    apparent.is_some_and(|apparent| matches!(apparent.name(), "date" | "time" | "timestamp" | "Int64"))
-        && first.starts_with('0')
+    apparent.is_some_and(|apparent| {
+        matches!(apparent.name(), "date" | "time" | "timestamp" | "duration(s)" | "Int64" | "decimal")
+    }) && first.starts_with('0')
         && !has_offset
         && !fields.iter().any(IndexField::is_in_list)
         && forms.all(|form| form == first)

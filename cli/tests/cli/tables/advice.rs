@@ -110,3 +110,24 @@ fn an_option_that_would_damage_the_records_is_not_named() {
         assert!(refused.code == 3 && !refused.stderr.contains(harmful), "{refused:?}");
     }
 }
+
+#[test]
+fn the_advice_on_dates_and_times_gives_the_clean_records() {
+    let clean = first("1.csv", "id,to\n1,2026-03-04\n2,\n", &["--column=to=date"]).0;
+    for word in ["N/A", "-", "0000-00-00", r"\N"] {
+        follow(&clean, format!("id,to\n1,2026-03-04\n2,{word}\n").as_bytes(), "");
+    }
+    let times = "id,at\n1,4:44:00\n2,100:15:01\n";
+    let options = advised(&first("1.csv", times, &["--column=at=time"]).1.stderr, "");
+    let sandbox = first("1.csv", times, &[&options[0], &options[1]]).0;
+    publish(&sandbox, "2.csv", times, &[]).succeeds();
+    assert_eq!(records(&sandbox), "{'id':1,'at':17040}{'id':2,'at':360901}");
+    publish(&sandbox, "3.csv", "id,at\n1,3:45\n", &[]).fails(3, &["3:45"]);
+}
+
+#[test]
+fn different_records_with_one_key_get_a_longer_key() {
+    let prices = "id,name,land,until,price\n1,a,DE,May,5\n1,a,DE,,6\n1,a,FR,,7\n";
+    assert_eq!(advised(&first("1.csv", prices, &[]).1.stderr, ""), ["--key", "id,land,until"]);
+    assert_eq!(advised(&first("1.csv", "id,a,b\n1,x,y\n1,x,y\n", &[]).1.stderr, "")[0], "--duplicates");
+}

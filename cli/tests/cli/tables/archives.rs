@@ -68,3 +68,10 @@ fn an_archive_unpacks_to_no_more_than_it_states() {
     let deep = "a/".repeat(512) + "b.csv";
     first("1.zip", zip(&[(&deep, b""), ("c.csv", b"")], Stored), &[]).1.fails(3, &["1024 bytes"]);
 }
+
+#[test]
+fn the_advised_member_has_the_key() {
+    let files: [(&str, &[u8]); 3] =
+        [("a.csv", b"n\n1\n"), ("b.csv", b"id,n\n1,1\n1,2\n"), ("c.csv", b"id\n1\n2\n")];
+    first("1.zip", zip(&files, Stored), &[]).1.fails(3, &["1.zip/c.csv"]);
+}

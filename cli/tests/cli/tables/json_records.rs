@@ -23,6 +23,12 @@ fn the_advised_option_gives_the_records() {
         ("{'meta':{'count':2},'data':{'a':{'n':1},'b':{'n':2}}}", both),
         ("{'de':{'n':[1]},'id':{'n':[2]}}", "{'id':'de','n':[1]}{'id':'id','n':[2]}"),
         ("{'base':'EUR','rates':{'a':1.5,'b':null}}", "{'id':'a','value':1.5}{'id':'b','value':null}"),
+        ("{'pages':[{'in':[{'id':'a','n':1}]},{'in':null},{},{'in':[{'id':'b','n':2}]}]}", both),
+        ("[[{'id':'a','n':1}],[],[{'id':'b','n':2}]]", both),
+        (
+            "{'in':{'a':[{'n':1},{'n':2},{'n':3}],'b':[{'n':4}]}}",
+            "{'id':'a','value':[{'n':1},{'n':2},{'n':3}]}{'id':'b','value':[{'n':4}]}",
+        ),
         ("['a','b']", "{'id':'a'}{'id':'b'}"),
         ("[{'id':1,'n':NaN},{'id':2,'n':3}]", "{'id':1,'n':null}{'id':2,'n':3}"),
         ("[{'id':'NA','n':'NA'},{'id':'b','n':3}]", "{'id':'NA','n':null}{'id':'b','n':3}"),
@@ -79,4 +85,73 @@ fn only_their_own_option_names_the_nulls_of_json() {
 fn strings_with_thousands_separators_fit_fields_of_numbers() {
     let sandbox = json("{'id':'1,000','n':'1,234.50'}", &["--thousands", "--column=n=Float64"]).0;
     assert_eq!(records(&sandbox), "{'id':'1,000','n':1234.5}");
+}
+
+#[test]
+fn advice_names_all_options_that_a_document_needs() {
+    let both = "{'id':'a','n':1}{'id':'b','n':2}";
+    for (content, options, expected) in [
+        ("{'version':3,'a':{'n':1},'b':{'n':2}}", "--records . --omit version", both),
+        ("{'fields':['id','n'],'data':[['a',1],['b',2]]}", "--records data --names id,n", both),
+        ("[['id','n'],['a',1],['b',2]]", "--records . --names id,n", both),
+        (
+            "{'in':{'x':[{'id':1}],'y':[{'id':2}]}}",
+            "--records in.* --records-key group",
+            "{'group':'x','id':1}{'group':'y','id':2}",
+        ),
+    ] {
+        let (said, options) =
+            (json(content, &[]).1.stderr.replace('\'', ""), options.split(' ').collect::<Vec<_>>());
+        for option in options.chunks(2) {
+            assert!(said.contains(option.join(" ").trim_end_matches(" id,n")), "{said}");
+        }
+        assert_eq!(records(&json(content, &options).0), expected);
+    }
+    let nested = "{'in':[{'of':{'id':1}},{'of':{'id':2}}]}";
+    json(nested, &[]).1.fails(3, &["--records in with --key of.id"]);
+    assert!(json(nested, &["--records=in"]).1.stderr.contains("--key of.id"));
+    assert_eq!(records(&json(nested, &["--records=.in[].of"]).0), "{'id':1}{'id':2}");
+}
+
+#[test]
+fn the_name_of_a_group_becomes_the_first_column_of_the_key() {
+    let (sandbox, content) = (Sandbox::new(), r#"{"DE":[{"from":1},{"from":2}],"FR":[{"from":1}]}"#);
+    let options = ["--type=Tea", "--key=land,from", "--records=*"];
+    publish(&sandbox, "1.json", content, &options[..2]).fails(3, &["`*` (3)"]);
+    let deep = r#"{"DE":[{"from":1,"but":[{"x":1},{"x":2}]}],"FR":[{"from":1,"but":[]}]}"#;
+    publish(&sandbox, "1.json", deep, &options[..2]).fails(3, &["`*` (2)"]);
+    publish(&sandbox, "1.json", content, &options).succeeds();
+    assert_eq!(records(&sandbox), "{'land':'DE','from':1}{'land':'DE','from':2}{'land':'FR','from':1}");
+}
+
+#[test]
+fn no_option_loses_values_or_takes_columns_for_records() {
+    for content in ["{'id':{'0':1,'1':2},'n':{'0':3,'1':4}}", "{'id':[1,2],'n':[3,4]}"] {
+        let said = json(content, &[]).1.stderr;
+        assert!(said.contains("are columns") && !said.contains("--records"), "{said}");
+    }
+    json("{'a':{'b':[{'n':1}]}}", &["--records=*.*"]).1.fails(3, &["only one can give a key"]);
+    json("[[1,2],[3,4,5]]", &["--records=.", "--names=id,n"]).1.fails(3, &["2 values", "found 3"]);
+    assert_eq!(records(&json("{'n':{'n':1}}", &["--records=.", "--omit=n"]).0), "{'id':'n'}");
+}
+
+#[test]
+fn strings_can_be_open_ends_and_durations() {
+    let (content, options) = (
+        "{'id':1,'to':'','at':'25:00:01'}",
+        ["--column=to=date", "--column=at=duration(ms)", "--json-null=to="],
+    );
+    assert_eq!(advised(&json(content, &options[..2]).1.stderr, ""), ["--json-null", "to="]);
+    assert_eq!(records(&json(content, &options).0), "{'id':1,'to':null,'at':90001000}");
+}
+
+#[test]
+fn sparse_objects_get_a_note_unless_they_become_maps() {
+    let lines = |count| {
+        (0..count).map(|id| format!("{{'id':{id},'a':{{'b':{{'k{id}':1}}}}}}")).collect::<Vec<_>>().join("\n")
+    };
+    json(&lines(40), &[]).1.fails(0, &["--column a.b=map"]);
+    for (count, options) in [(40, &["--column=a.b=map"][..]), (5, &[]), (600, &[])] {
+        assert!(!json(&lines(count), options).1.succeeds().stderr.contains("mostly null"));
+    }
 }

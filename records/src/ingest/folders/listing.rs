@@ -46,6 +46,7 @@ pub(crate) struct Origin {
     /// Names the skipped files of an archive. Only its first source has it.
     pub(crate) note: Option<String>,
     /// Tells how to read one of several files of an archive. Only its first source has it.
+    /// The name of a file completes it.
     pub(crate) archive_advice: Option<String>,
     /// Only the first source of a listing has it.
     listing: Option<Listing>,

@@ -43,14 +43,18 @@ pub(super) fn open(
     let note =
         (!skipped.is_empty()).then(|| format!("{name}: skipped as documentation: {}", paths(&skipped)));
     let advice = members.get(1).map(|_| {
-        let (all, first) = (paths(&members), escaped(&members[0].0.name));
-        format!("the files of {name} are read as one table ({all}); to read only one, name it, as in {first}")
+        format!(
+            "the files of {name} are read as one table ({}); to read only one, name it, as in ",
+            paths(&members)
+        )
     });
+    let example = members.first().map(|(first, _)| escaped(&first.name).to_string()).unwrap_or_default();
     let (file, mut sources) = (Arc::new(file), Vec::new());
     for (listed, member) in members {
         let source = Source::of_member(escaped(&listed.name).to_string(), Arc::clone(&file), member, format);
-        let mut source = source
-            .map_err(|error| advice.iter().fold(error, |error, it| error.advising(it.clone().into())))?;
+        let mut source = source.map_err(|error| {
+            advice.iter().fold(error, |error, it| error.advising(format!("{it}{example}").into()))
+        })?;
         source.origin.partition = PartitionColumn::all_of(&listed.path, &listed.named);
         sources.push(source);
     }

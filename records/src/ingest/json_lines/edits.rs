@@ -1,4 +1,4 @@
-//! Applies the options of a source to its parsed records: the key of a member, omitted columns, words for null and thousands separators.
+//! Applies the options of a source to its parsed records: the key of a member, omitted columns, words for null, durations and thousands separators.
 //!
 //! The tokens are copied, so only sources with these options pay for it.
 
@@ -10,7 +10,7 @@ use super::{Document, JsonParser};
 use crate::ingest::chunks::Chunk;
 use crate::ingest::error::shown;
 use crate::ingest::json_records::key_field;
-use crate::ingest::table::without_thousands;
+use crate::ingest::table::{plain_duration, without_thousands};
 use crate::ingest::{Fault, Source};
 
 /// The field for a member's value that is no object.
@@ -30,7 +30,10 @@ impl<'s> RecordParser<'s> {
     pub(in crate::ingest) fn new(source: &'s Source) -> Self {
         let (options, mut parser) = (&source.table().options, JsonParser::default());
         parser.bare_nulls.clone_from(&options.json_nulls);
-        let has_edits = options.thousands || !options.omit.is_empty() || !options.json_nulls.is_empty();
+        let has_edits = options.thousands
+            || !options.omit.is_empty()
+            || !options.json_nulls.is_empty()
+            || source.table().expected.given_durations().next().is_some();
         Self { source, parser, has_edits, edited: Vec::new(), column: String::new() }
     }
 
@@ -136,15 +139,20 @@ impl<'s> RecordParser<'s> {
             Token::Text(piece) | Token::Number { piece, .. } if self.is_null(self.text(line, piece)) => {
                 Token::Null
             }
-            Token::Text(piece) if self.has_grouped_numbers() => without_thousands(self.text(line, piece))
+            Token::Text(piece) => self
+                .plain_number(self.text(line, piece))
                 .map_or(token, |plain| Token::Text(self.add_text(&plain))),
             _ => token,
         };
     }
 
-    fn has_grouped_numbers(&self) -> bool {
+    fn plain_number(&self, text: &str) -> Option<String> {
         let settings = self.source.table();
-        settings.options.thousands && !settings.expected.takes_text(&self.column)
+        let duration = settings.expected.given_durations().find(|(column, _)| *column == self.column);
+        let has_groups = settings.options.thousands && !settings.expected.takes_text(&self.column);
+        duration
+            .and_then(|(_, unit)| plain_duration(text, unit))
+            .or_else(|| has_groups.then(|| without_thousands(text))?)
     }
 
     fn is_null(&self, text: &str) -> bool {

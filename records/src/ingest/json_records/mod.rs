@@ -2,6 +2,7 @@
 //!
 //! A `Scanner` walks through the document as a stream. The [`RecordReader`] copies the records into chunks, and a [`Suggestion`] finds their path.
 
+mod outline;
 mod reader;
 mod scanner;
 mod suggestion;

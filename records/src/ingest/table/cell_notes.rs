@@ -79,7 +79,7 @@ impl Cells<'_> {
         if let Some(cell) = seen.thousands(self.header).filter(|_| !is_given && has_numbers) {
             let facts = match kind {
                 None if self.header.has_semicolons() => "stays Text, because the point of",
-                Some(Kind::Integer) if self.header.has_semicolons() => return None,
+                Some(Kind::Integer | Kind::Duration(_)) if self.header.has_semicolons() => return None,
                 Some(Kind::Bool | Kind::Text) => return None,
                 _ => "has numbers, but the point of",
             };
@@ -215,7 +215,7 @@ impl Cells<'_> {
     pub(super) fn problem(&self, cell: &Sample) -> Option<Message> {
         let expected = match self.column.kind? {
             Kind::Bool => "true or false",
-            Kind::Integer => "an integer",
+            Kind::Integer | Kind::Duration(_) => "an integer",
             Kind::Float | Kind::Decimal | Kind::Text => "a number",
         };
         let facts = Message::new(format!("expected {expected}, found {}: ", shown(&cell.text)));

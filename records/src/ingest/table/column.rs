@@ -7,7 +7,8 @@ use super::expected::{Expected, Kind, folded};
 use super::rows::{Cell, Form};
 use super::short_number::ShortNumber;
 use super::spelling::{
-    from_decimal_comma, has_three_decimals, plain_bool, plain_number, whole_length, without_thousands,
+    from_decimal_comma, has_three_decimals, plain_bool, plain_duration, plain_number, whole_length,
+    without_thousands,
 };
 use super::workbook::without_zeros;
 use super::{Dialect, TableSettings};
@@ -110,7 +111,7 @@ impl Column {
     fn respell_number(&self, cell: &mut Cell<'_>, kind: Kind, has_decimal_comma: bool) -> Result<(), Fault> {
         if !has_decimal_comma
             && let Some(number) = ShortNumber::parse(&cell.text)
-            && (kind != Kind::Integer || number.decimals == 0)
+            && (!kind.is_integer() || number.decimals == 0)
         {
             cell.form = Form::Number(number);
             return Ok(());
@@ -124,6 +125,12 @@ impl Column {
         kind: Kind,
         has_decimal_comma: bool,
     ) -> Result<(), Fault> {
+        if let Kind::Duration(unit) = kind
+            && let Some(plain) = plain_duration(&cell.text, unit)
+        {
+            *cell = Cell { text: plain.into(), form: Form::Plain };
+            return Ok(());
+        }
         let plain = match has_decimal_comma {
             true => from_decimal_comma(&cell.text),
             false => plain_number(&cell.text),
@@ -133,7 +140,7 @@ impl Column {
             None if has_decimal_comma => return self.respell_without_comma(cell),
             None => {}
         }
-        if kind == Kind::Integer
+        if kind.is_integer()
             && let Some(length) = whole_length(&cell.text)
             // 1.000 may be a thousand.
             && (has_decimal_comma || !has_three_decimals(&cell.text))

@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use hollowcast::schema::{Field, FieldKind, Logical, Schema, StructDefinition, Type, TypeIndex};
+use hollowcast::schema::{Field, FieldKind, Logical, Schema, StructDefinition, TimeUnit, Type, TypeIndex};
 
 use crate::ingest::DatePattern;
 
@@ -11,6 +11,8 @@ use crate::ingest::DatePattern;
 pub(super) enum Kind {
     Bool,
     Integer,
+    /// An integer that may be spelled as `25:10:00`.
+    Duration(TimeUnit),
     Float,
     /// Numbers that keep all their digits.
     Decimal,
@@ -23,7 +25,14 @@ impl Kind {
         matches!(self, Self::Float | Self::Decimal)
     }
 
+    pub(super) fn is_integer(self) -> bool {
+        matches!(self, Self::Integer | Self::Duration(_))
+    }
+
     fn of<S, E>(value_type: &Type<S, E>, label: Option<&Logical>) -> Self {
+        if let Some(Logical::Duration(unit)) = label {
+            return Self::Duration(*unit);
+        }
         match value_type {
             Type::Text | Type::Float64 if label.is_some_and(Logical::is_decimal) => Self::Decimal,
             Type::Bool => Self::Bool,
@@ -96,7 +105,15 @@ impl Expected {
         matches!(self.kind(column), None | Some(Kind::Text))
     }
 
-    pub(super) fn has_fields(&self) -> bool {
+    /// Returns the columns that the options state to be durations.
+    pub(in crate::ingest) fn given_durations(&self) -> impl Iterator<Item = (&str, TimeUnit)> {
+        self.given.iter().filter_map(|(column, kind)| match kind {
+            Kind::Duration(unit) => Some((column.as_str(), *unit)),
+            _ => None,
+        })
+    }
+
+    pub(crate) fn has_fields(&self) -> bool {
         !self.fields.is_empty()
     }
 

@@ -45,7 +45,8 @@ pub(super) use row_faults::explain_row;
 pub(super) use rows::{Cell, Rows, for_each_row, utf8};
 pub(crate) use sample::first_rows;
 pub(super) use sieve::sifted;
-pub(super) use spelling::{is_null_word, is_too_precise, without_thousands};
+pub(crate) use spelling::{is_null_word, plain_duration};
+pub(super) use spelling::{is_too_precise, without_thousands};
 pub(super) use survey::survey;
 pub(super) use workbook::{MAX_ENTRIES, Sheet, stated_parts};
 

@@ -61,7 +61,7 @@ pub struct TextOptions {
     /// Leave a column out, in any format; can be repeated
     #[cfg_attr(feature = "clap", arg(long, value_name = "[TYPE=]COLUMN"))]
     pub omit: Vec<String>,
-    /// Path of the array or object that holds the records, such as result.items; '.' is the whole document
+    /// Path of the array or object that holds the records, such as result.items or 'pages.*.items'; '.' is the whole document
     #[cfg_attr(feature = "clap", arg(long, value_name = "PATH", help_heading = "JSON"))]
     pub records: Option<String>,
     /// Field for the keys of an object of records, instead of the first column of the key

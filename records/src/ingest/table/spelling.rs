@@ -2,6 +2,8 @@
 //!
 //! The *plain* spelling is that of JSON. Only it makes a new column a number or a bool; others count where such a value is expected.
 
+use hollowcast::schema::TimeUnit;
+
 use super::short_number::ShortNumber;
 use crate::ingest::json_lines::Number;
 
@@ -144,6 +146,16 @@ pub(in crate::ingest) fn without_thousands(cell: &str) -> Option<String> {
     Number::parse(&plain).is_some().then_some(plain)
 }
 
+/// Returns the number of units in a duration such as `25:10:00`. `3:45` is none, because it may begin with hours or with minutes.
+pub(crate) fn plain_duration(cell: &str, unit: TimeUnit) -> Option<String> {
+    let (hours, rest) = cell.trim().split_once(':')?;
+    let (minutes, seconds) = rest.split_once(':')?;
+    let number = |part: &str| part.parse::<u32>().ok().filter(|_| !part.starts_with('+')).map(i64::from);
+    let below_60 = |part: &str| number(part).filter(|number| part.len() == 2 && *number < 60);
+    let seconds = number(hours)? * 3600 + below_60(minutes)? * 60 + below_60(seconds)?;
+    Some(seconds.checked_mul(TimeUnit::Second.nanoseconds() / unit.nanoseconds())?.to_string())
+}
+
 /// Removes the marks between groups of three digits. Returns `None` if a mark is elsewhere.
 fn without_groups(whole: &str, marks: &[char]) -> Option<String> {
     let Some((first, later)) = whole.split_once(marks) else { return Some(whole.to_owned()) };
@@ -177,7 +189,7 @@ pub(super) fn is_dressed_number(text: &str) -> bool {
 }
 
 /// Whether programs or people write this text for a missing value.
-pub(in crate::ingest) fn is_null_word(text: &str) -> bool {
+pub(crate) fn is_null_word(text: &str) -> bool {
     let words = ["NA", "N/A", "n.a.", "<NA>", "NaN", "null", "none", "nil", "\\N", "-", "--", "–", "?", "."];
     // The errors of spreadsheets: #N/A, #DIV/0!, #NAME?
     let is_error = text.starts_with('#') && (text.ends_with(['!', '?']) || text == "#N/A") && text.len() < 12;

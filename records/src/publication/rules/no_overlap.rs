@@ -9,8 +9,8 @@ use hollowcast::{Result, Schema, State};
 
 use super::offenders::{Excerpt, SHOWN_RECORDS};
 use super::rule::{Rule, field_names, rule_as_text, split_type};
-use crate::filter::FilterError;
 use crate::filter::values::FieldReader;
+use crate::filter::{Condition, FilterError};
 
 const NAME: &str = "no-overlap";
 const FORM: &str = "the fields that must be equal, and then the first and the last value, as in sku,from,to or Price:sku,from,until:exclusive";
@@ -27,6 +27,33 @@ pub struct NoOverlap {
 }
 
 rule_as_text!(NoOverlap);
+
+impl NoOverlap {
+    /// Returns a warning if a question of `containing` reads these periods otherwise than this rule.
+    ///
+    /// `filters` is given if only one of several matches is shown.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn warning(&self, type_name: &str, question: &str, filters: Option<&[Condition]>) -> Option<String> {
+        let [equal @ .., first, last] = &self.fields[..] else { return None };
+        let asked = question.split_once('=')?.0;
+        let ends = asked.trim_end_matches(EXCLUSIVE).split(',').map(str::trim);
+        let is_for_type = self.type_name.as_deref().is_none_or(|own| own == type_name);
+        if !is_for_type || ends.ne([first.as_str(), last.trim_end_matches(EXCLUSIVE)]) {
+            return None;
+        }
+        if last.ends_with(EXCLUSIVE) && !asked.ends_with(EXCLUSIVE) {
+            return Some(format!(
+                "this question includes the end, but a stored rule excludes it; write {last} in the question too"
+            ));
+        }
+        let filters = filters?;
+        let free = equal.iter().find(|field| filters.iter().all(|filter| filter.field != **field))?;
+        Some(format!(
+            "several records match, because each {free} has its own periods; add a filter on {free}"
+        ))
+    }
+}
 
 impl FromStr for NoOverlap {
     type Err = FilterError;
