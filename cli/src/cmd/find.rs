@@ -7,7 +7,9 @@ use hollowcast::schema::Schema;
 use hollowcast::state::Row;
 use hollowcast::tools::json::JsonPrinter;
 use hollowcast::{Dataset, rules};
-use hollowcast_records::filter::{Condition, FilterError, Query, Selection, containing_warning, warning};
+use hollowcast_records::filter::{
+    Condition, FilterError, Query, Selection, containing_warning, is_connective, warning,
+};
 use hollowcast_records::publication::NoOverlap;
 use hollowcast_records::record_json;
 use rayon::prelude::*;
@@ -127,6 +129,10 @@ impl Find {
 /// Reads a filter. The shell removes an unquoted `>` together with the value.
 fn condition(text: &str) -> Result<Condition> {
     text.parse().map_err(|error| match error {
+        FilterError::NoOperator { .. } if is_connective(text) => Usage(format!(
+            "{text}: filters have no AND, OR or NOT; pass each condition separately, and all must hold: country=IS 'elevation>1000'"
+        ))
+        .into(),
         FilterError::NoOperator { .. } => Usage(format!(
             "{error}; if you typed > without quotes, the shell has made an empty file of the value: write '{text}>1000'"
         ))

@@ -1,5 +1,7 @@
 //! `rules` shows and changes the checks that a dataset stores for all its writers.
 
+use std::sync::Arc;
+
 use anyhow::Result;
 use clap::Args;
 use hollowcast::advice::escaped;
@@ -8,7 +10,7 @@ use hollowcast::loader::Chain;
 use hollowcast::producer::{CycleOptions, Scope, Writer};
 use hollowcast::rules::{self, Revision, Rule};
 use hollowcast::{Dataset, Error, ErrorKind, Producer, Schema};
-use hollowcast_records::publication::{Checks, Rules, is_fed_unchecked, stored};
+use hollowcast_records::publication::{Checks, Require, Rules, is_fed_unchecked, stored};
 use serde_json::json;
 
 use crate::arguments::{Common, DatasetUrl};
@@ -77,22 +79,18 @@ impl RulesVerb {
         let chain = Chain::open(&dataset).await?;
         let newest = chain.readable(chain.entry().latest).await.into_values().next();
         let adds = !self.remove && !given.is_empty();
+        let mut schema = None;
         if adds && newest.is_some() {
-            let schema =
-                Session::open(&dataset, common)?.without_records().loader.load(&chain, None, None).await;
-            match schema {
-                // Rules can be set before the dataset is repaired.
-                Err(error) if error.is_loss() => {}
-                loaded => stored::refuse_misfits(&self.checks, &self.rules, loaded?.state.schema())?,
-            }
+            schema = newest_schema(&dataset, &chain, common).await?;
+        }
+        if let Some(schema) = &schema {
+            stored::refuse_misfits(&self.checks, &self.rules, schema)?;
+            refuse_joined(&dataset, &self.rules.require, schema).await?;
         }
         if self.dry_run {
-            let before =
-                rules::read(&dataset).await.map(|found| found.map(|found| found.rules).unwrap_or_default());
-            return report_trial(
-                &findings(&dataset, &self.edited(&given, before)?, common).await?,
-                common.json,
-            );
+            let rules = self.edited(&given, stored_rules(&dataset).await)?;
+            warn_of_spelling(&rules, schema, newest_schema(&dataset, &chain, common)).await;
+            return report_trial(&findings(&dataset, &rules, common).await?, common.json);
         }
         let revision = if self.clear || !given.is_empty() {
             let edit = |before| self.edited(&given, before);
@@ -107,6 +105,7 @@ impl RulesVerb {
         show(revision.as_ref(), common.json)?;
         let stored = revision.map(|revision| revision.rules).unwrap_or_default();
         stored.iter().filter_map(obstacle).for_each(message);
+        warn_of_spelling(&stored, schema, newest_schema(&dataset, &chain, common)).await;
         let Some(newest) = newest.filter(|_| !stored.is_empty()) else { return Ok(exit::DONE) };
         if is_fed_unchecked(&newest.tags) {
             message(
@@ -147,6 +146,47 @@ impl RulesVerb {
             }
         }
         Ok(rules)
+    }
+}
+
+async fn stored_rules(dataset: &Dataset) -> hollowcast::Result<Vec<Rule>> {
+    Ok(rules::read(dataset).await?.map(|found| found.rules).unwrap_or_default())
+}
+
+/// Returns `None` if there is no readable version. Rules can be set before the dataset is repaired.
+async fn newest_schema(dataset: &Dataset, chain: &Chain, common: &Common) -> Result<Option<Arc<Schema>>> {
+    let session = Session::open(dataset, common)?.without_records();
+    match Box::pin(session.loader.load(chain, None, None)).await {
+        Err(error) if error.is_loss() => Ok(None),
+        loaded => Ok(Some(Arc::clone(loaded?.state.schema()))),
+    }
+}
+
+fn requirements(rules: &[Rule]) -> Vec<Require> {
+    rules.iter().filter(|rule| rule.kind == "require").filter_map(|rule| rule.text.parse().ok()).collect()
+}
+
+/// Refuses a rule that joins conditions on several fields, unless it is stored already.
+async fn refuse_joined(dataset: &Dataset, given: &[Require], schema: &Schema) -> Result<()> {
+    for rule in given.iter().filter(|rule| rule.compares_another_field(schema)) {
+        let stored = requirements(&stored_rules(dataset).await.unwrap_or_default());
+        if !stored.iter().any(|old| old.to_string() == rule.to_string()) {
+            return Err(Usage(rule.warning(Some(schema)).unwrap_or_default()).into());
+        }
+    }
+    Ok(())
+}
+
+/// Warns of rules that may not mean what they seem to. Loads the schema only if it is needed and not `known`.
+async fn warn_of_spelling(
+    rules: &[Rule],
+    known: Option<Arc<Schema>>,
+    load: impl Future<Output = Result<Option<Arc<Schema>>>>,
+) {
+    let rules = requirements(rules);
+    let schema = if known.is_some() || rules.is_empty() { known } else { load.await.ok().flatten() };
+    for warning in rules.iter().filter_map(|rule| rule.warning(schema.as_deref())) {
+        message(format_args!("warning: {warning}"));
     }
 }
 

@@ -31,6 +31,7 @@ mod generators;
 mod guide;
 mod help;
 mod inspection;
+mod joined_conditions;
 mod json;
 mod killed;
 mod labels;

@@ -7,6 +7,7 @@ use hollowcast::wire::{StructReader, WireError};
 use super::number::{Number, Ranks, WordTest};
 use super::path::Path;
 use super::route::{Member, Route, Value};
+use super::spelling::advice_after_misfit;
 use super::{Condition, FilterError, Operator};
 use crate::ingest::{Fault, bytes_of_base64, cell_bits, plain_duration};
 
@@ -86,7 +87,7 @@ impl Comparison {
         let operand = operand.map_err(|expected| FilterError::Misfit {
             condition: condition.clone(),
             value_type: path.type_name(),
-            expected,
+            expected: expected + &advice_after_misfit(schema, record, condition).unwrap_or_default(),
         })?;
         let by_value = match (label, &operand) {
             (Some(label), Operand::Bytes(text)) => Some((label.clone(), label.sort_key(text).into_owned())),

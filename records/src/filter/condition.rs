@@ -43,7 +43,7 @@ pub enum Operator {
 }
 
 /// Each operator contains one of these characters.
-const SIGNS: [char; 3] = ['=', '<', '>'];
+pub(super) const SIGNS: [char; 3] = ['=', '<', '>'];
 
 impl Operator {
     /// All operators, the longer ones first.
@@ -57,7 +57,7 @@ impl Operator {
         Self::Greater,
     ];
 
-    fn symbol(self) -> &'static str {
+    pub(super) fn symbol(self) -> &'static str {
         match self {
             Self::Equal => "=",
             Self::NotEqual => "!=",
@@ -70,7 +70,7 @@ impl Operator {
     }
 
     /// Splits a text at its first operator outside of quotes.
-    fn split(text: &str) -> Option<(&str, Self, &str)> {
+    pub(super) fn split(text: &str) -> Option<(&str, Self, &str)> {
         let mut quotes = Quotes::default();
         text.char_indices().filter(|(_, letter)| quotes.is_outside(*letter)).find_map(|(at, _)| {
             let (field, rest) = text.split_at(at);
@@ -116,8 +116,8 @@ impl FromStr for Condition {
                 "one of = != < <= > >= ^= ~=, and double quotes around a value that begins with such a sign",
             ));
         }
-        let read =
-            |part| unquoted(part).ok_or_else(|| malformed("a complete JSON string after a double quote"));
+        let complete = "a complete JSON string after a double quote, and nothing after it; write each condition separately";
+        let read = |part| unquoted(part).ok_or_else(|| malformed(complete));
         let field = match field.strip_suffix('~') {
             Some(name) if name.starts_with('"') => read(name.trim_end())? + "~",
             _ => read(field)?,

@@ -31,6 +31,7 @@ mod query;
 mod route;
 mod selection;
 mod sort;
+pub(crate) mod spelling;
 pub(crate) mod values;
 mod warning;
 
@@ -40,5 +41,7 @@ pub use containing::address_fields;
 pub use error::FilterError;
 pub use query::{Found, Query};
 pub use selection::Selection;
+#[doc(hidden)]
+pub use spelling::is_connective;
 #[doc(hidden)]
 pub use warning::{containing_warning, warning, warnings};

@@ -8,12 +8,23 @@ use super::condition::terms;
 use super::containing::{ends, text_of};
 use super::path::Path;
 use super::route::Route;
+use super::spelling::{Context, Misspelling, line_warning};
 use super::{Condition, Operator};
 
-/// Returns a warning if a filter orders times, numbers or addresses in a field of plain text.
+/// Returns a warning if a filter seems to join several conditions, or orders times, numbers or addresses in a field of plain text.
 #[doc(hidden)]
 #[must_use]
 pub fn warning(state: &State, record_type: TypeIndex, filter: &str) -> Option<String> {
+    misspelling(state, record_type, filter, Context::Filter)
+        .or_else(|| order_warning(state, record_type, filter))
+}
+
+fn misspelling(state: &State, record_type: TypeIndex, text: &str, context: Context<'_>) -> Option<String> {
+    let schema = &**state.schema();
+    Some(Misspelling::find(text, Some((schema, schema.record_type(record_type))), context)?.warning(text))
+}
+
+fn order_warning(state: &State, record_type: TypeIndex, filter: &str) -> Option<String> {
     let question =
         Question::new(state, record_type, Some(filter).filter(|filter| filter.contains(['<', '>']))?)?;
     let Condition { field, operator, .. } = &question.condition;
@@ -33,6 +44,9 @@ pub fn warning(state: &State, record_type: TypeIndex, filter: &str) -> Option<St
 #[doc(hidden)]
 #[must_use]
 pub fn containing_warning(state: &State, record_type: TypeIndex, text: &str) -> Option<String> {
+    if let Some(warning) = misspelling(state, record_type, text, Context::Filter) {
+        return Some(warning);
+    }
     let question = Question::new(state, record_type, text)?;
     let problem = match question.path(question.condition.compared(state.schema(), question.record)) {
         Some(path) => question.problem_of_prefix(&path),
@@ -45,7 +59,11 @@ pub fn containing_warning(state: &State, record_type: TypeIndex, text: &str) -> 
 #[doc(hidden)]
 #[must_use]
 pub fn warnings(state: &State, record_type: TypeIndex, line: &str) -> Vec<String> {
-    terms(line).filter_map(|term| warning(state, record_type, term)).collect()
+    let of_term = |term| {
+        misspelling(state, record_type, term, Context::Search)
+            .or_else(|| order_warning(state, record_type, term))
+    };
+    terms(line).filter_map(of_term).chain(line_warning(line)).collect()
 }
 
 /// A filter, or a question of `containing`.

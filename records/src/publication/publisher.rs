@@ -254,7 +254,11 @@ impl Publisher {
         if let Some(warning) = self.checks.idle_warning(schema) {
             (self.notice)(&warning.worded(self.wording).to_string());
         }
-        self.rules.refuse_misfits(schema)
+        self.rules.refuse_misfits(schema)?;
+        for warning in self.rules.require.iter().filter_map(|rule| rule.warning(Some(schema))) {
+            (self.notice)(&format!("warning: {warning}"));
+        }
+        Ok(())
     }
 
     /// Loads the version to build on, and refuses it if it is fed.

@@ -66,12 +66,12 @@ pub fn replaces(new: &Rule, old: &Rule) -> bool {
 /// # Errors
 /// `Invalid` if this release does not understand the rule.
 pub fn validator_of(rule: &Rule) -> Result<Arc<dyn Validator>> {
-    Ok(Arc::new(compile(rule)?))
+    Ok(Arc::new(compile(rule, |_| ())?))
 }
 
-/// Adds the validators of `rules` to `producer`.
+/// Adds the validators of `rules` to `producer`, for a trial. They log no warnings about their spelling.
 pub fn add_all(rules: &[Rule], producer: ProducerBuilder) -> Result<ProducerBuilder> {
-    rules.iter().try_fold(producer, |producer, rule| Ok(producer.validator(compile(rule)?)))
+    rules.iter().try_fold(producer, |producer, rule| Ok(producer.validator(compile(rule, Require::silence)?)))
 }
 
 /// Returns the validator of a stored rule for a task, which knows its name and the text of its check. Returns `None` for any other name.
@@ -80,7 +80,7 @@ pub(super) fn of_task(name: &str, text: &str) -> Option<Result<Arc<dyn Validator
     Some(validator_of(&Rule { kind, text: text.to_owned() }))
 }
 
-fn compile(rule: &Rule) -> Result<Stored> {
+fn compile(rule: &Rule, prepare: fn(&Require)) -> Result<Stored> {
     let check: Box<dyn Validator> = match rule.kind.as_str() {
         "min-count" => {
             let OfType { type_name, value } = parsed(rule)?;
@@ -89,7 +89,7 @@ fn compile(rule: &Rule) -> Result<Stored> {
         "max-shrink" => Box::new(count_change(rule, CountChange::shrinkage)?),
         "max-change" => Box::new(count_change(rule, CountChange::either_way)?),
         "no-dangling" if rule.text.is_empty() => Box::new(KeptReferences::default()),
-        "require" => Box::new(parsed::<Require>(rule)?),
+        "require" => Box::new(parsed::<Require>(rule).inspect(prepare)?),
         "max-field-change" => Box::new(parsed::<MaxFieldChange>(rule)?),
         "unique" => Box::new(parsed::<Unique>(rule)?),
         "no-overlap" => Box::new(parsed::<NoOverlap>(rule)?),

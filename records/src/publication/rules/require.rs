@@ -1,6 +1,8 @@
 //! The rule that a filter holds for every record.
 
 use std::str::FromStr;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use hollowcast::producer::{Candidate, CycleKind, Finding, RangeValidator, Scope, Validator};
 use hollowcast::schema::{RecordType, Type};
@@ -11,6 +13,7 @@ use rayon::prelude::*;
 use super::offenders::{Excerpt, Offenders};
 use super::rule::{Rule, rule_as_text, split_type};
 use super::tally::{Tally, judge_measures, measure};
+use crate::filter::spelling::{Context, Misspelling};
 use crate::filter::values::{FieldReader, Requirement};
 use crate::filter::{Condition, FilterError, Operator};
 use crate::ingest::json_lines::Number;
@@ -38,6 +41,8 @@ pub struct Require {
     text: String,
     type_name: Option<String>,
     condition: Condition,
+    /// Whether the user has been warned of a misspelling.
+    is_warned: Arc<AtomicBool>,
 }
 
 rule_as_text!(Require);
@@ -47,7 +52,12 @@ impl FromStr for Require {
 
     fn from_str(text: &str) -> Result<Self, FilterError> {
         let (type_name, condition) = split_type(text);
-        Ok(Self { text: text.to_owned(), type_name, condition: condition.parse()? })
+        Ok(Self {
+            text: text.to_owned(),
+            type_name,
+            condition: condition.parse()?,
+            is_warned: Arc::default(),
+        })
     }
 }
 
@@ -80,6 +90,7 @@ impl Validator for Require {
         if candidate.kind() != CycleKind::Incremental {
             return self.judge_unchanged(after);
         }
+        self.log_warning(after.schema());
         self.findings(after, |table, requirement| {
             let written = candidate.changes(table.name()).filter_map(|record| record.after());
             Ok(self.finding(self.tally(after, table, search(table, written, requirement)?)?))
@@ -87,6 +98,7 @@ impl Validator for Require {
     }
 
     fn judge_unchanged(&self, newest: &State) -> Vec<Finding> {
+        self.log_warning(newest.schema());
         self.findings(newest, |table, requirement| {
             Ok(self.finding(self.tally_all(newest, table, requirement)?))
         })
@@ -99,6 +111,7 @@ impl Validator for Require {
 
 impl RangeValidator for Require {
     fn scanned_types(&self, schema: &Schema) -> Result<Vec<String>> {
+        self.log_warning(schema);
         Ok(self.for_types(schema).map_err(OptionsError)?.iter().map(|(name, _)| (*name).to_owned()).collect())
     }
 
@@ -112,6 +125,43 @@ impl RangeValidator for Require {
 }
 
 impl Require {
+    /// Returns a warning if the rule seems to join several conditions, or has the quotes of another language. The rule then does not log it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn warning(&self, schema: Option<&Schema>) -> Option<String> {
+        let warning = self.misspelling(schema)?.warning(&self.text);
+        self.silence();
+        Some(format!("the rule {warning}"))
+    }
+
+    /// Tells whether the value has no quotes, and contains a comparison of another field.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn compares_another_field(&self, schema: &Schema) -> bool {
+        self.misspelling(Some(schema)).is_some_and(|found| found.compares_another_field)
+    }
+
+    /// Keeps the rule and its clones from logging a warning.
+    pub(in crate::publication) fn silence(&self) {
+        self.is_warned.store(true, Ordering::Relaxed);
+    }
+
+    fn log_warning(&self, schema: &Schema) {
+        if !self.is_warned.load(Ordering::Relaxed)
+            && let Some(warning) = self.warning(Some(schema))
+        {
+            tracing::warn!("{warning}");
+        }
+    }
+
+    fn misspelling(&self, schema: Option<&Schema>) -> Option<Misspelling> {
+        let find = |of| Misspelling::find(split_type(&self.text).1, of, Context::Rule(self.type_name()));
+        let Some(schema) = schema else { return find(None) };
+        // The second condition may be meant for another type.
+        let found = schema.types().iter().filter_map(|record| find(Some((schema, record))));
+        found.max_by_key(|found| found.compares_another_field)
+    }
+
     /// Whether the value is a number without quotes, and a comparison of texts would let wrong numbers pass.
     fn is_about_numbers(&self) -> bool {
         let Condition { operator, value, .. } = &self.condition;

@@ -1,0 +1,124 @@
+//! Filters, searches and rules that seem to join several conditions.
+
+use hollowcast::Dataset;
+use hollowcast::rules::{self, Rule};
+
+use crate::support::Sandbox;
+
+const ITEMS: &str =
+    "sku,title,price,list price\nA,,0,1\nB,Kettle,3,4\nC,War AND Peace,9,9\nD,x price>0,1,1\n";
+
+fn items() -> Sandbox {
+    let sandbox = Sandbox::new();
+    sandbox.publish("items.csv", ITEMS, &["--type=Item", "--key=sku"]).succeeds();
+    sandbox
+}
+
+#[test]
+fn find_shows_the_right_spelling() {
+    let sandbox = items();
+    let warns = |filter: &str, advice: &str| {
+        let found = sandbox.run("find", &[filter, "--count"]).succeeds();
+        assert!(found.stderr.starts_with("warning: ") && found.stderr.contains(advice), "{found:?}");
+    };
+    for between in [" ", " AND ", " and ", " && ", "&&", "&", ",", ", ", "; ", "\n", " AND ("] {
+        warns(&format!("title=Kettle{between}price>0"), ": 'title=Kettle' 'price>0'.");
+    }
+    for (filter, advice) in [
+        ("title = 'Tea pot' And price >= 1 AND sku <> B", r#": 'title="Tea pot"' 'price>=1' 'sku!=B'."#),
+        ("title~=kettle list price==4", ": 'title~=kettle' 'list price=4'."),
+        ("title!=null AND price IS NOT NULL", ": 'title!=null' 'price!=null'."),
+        ("title=Kettle AND prize>0", ": 'title=Kettle' 'prize>0'."),
+        ("title>=A and <L", ": 'title>=A' 'title<L'."),
+        ("title=Kettle AND sku IN (A, B)", "each with one of ="),
+        ("title=Kettle or title=Pot", "no OR"),
+        ("title=Kettle|price>0", "no OR"),
+        ("title=Kettle AND NOT price=0", "no OR"),
+        ("sku='A' or 'B'", "no OR"),
+        ("title=Kettle PRICE>0", "each condition separately"),
+        ("sku=A OR B", "no OR"),
+        ("title='Kettle'", r#"write title="Kettle"."#),
+        ("title!=NULL", "write title!=null."),
+    ] {
+        warns(filter, advice);
+    }
+    sandbox.run("find", &["price>0 AND title=Kettle"]).fails(2, &["'price>0' 'title=Kettle'"]);
+    sandbox.run("find", &["price>0", "AND", "title=Kettle"]).fails(2, &["each condition separately"]);
+    sandbox.run("find", &[r#"title="Kettle" price>0"#]).fails(2, &["each condition separately"]);
+}
+
+#[test]
+fn values_keep_their_meaning_and_ordinary_ones_get_no_warning() {
+    let sandbox = items();
+    assert_eq!(sandbox.run("find", &["title=x price>0", "--count"]).succeeds().json(), 1);
+    for (filter, count) in [
+        ("title=War AND Peace", 1),
+        (r#"title="x price>0""#, 1),
+        ("title=Why E=mc²", 0),
+        ("title=/search?a=1&b=2", 0),
+        ("title=A price like no other", 0),
+        ("title='s-Hertogenbosch", 0),
+    ] {
+        let found = sandbox.run("find", &[filter, "--count"]).succeeds();
+        assert_eq!((found.json(), &*found.stderr), (count.into(), ""), "{filter}");
+    }
+}
+
+#[test]
+fn only_a_new_stored_rule_on_several_fields_is_refused_and_all_others_warn_once() {
+    let (sandbox, joined) = (items(), "Item:title!=null AND price>0");
+    let advice = "a rule of its own: 'Item:title!=null' 'Item:price>0'";
+    let published = sandbox.publish("items.csv", ITEMS, &["--require", joined]).succeeds();
+    assert_eq!(published.stderr.matches(advice).count(), 1, "{published:?}");
+    sandbox.run("rules", &["--require", joined]).fails(2, &[advice]);
+    assert_eq!(sandbox.run("rules", &[]).stdout, "no rules\n");
+    for (rule, warnings) in [("title!=a AND title!=b", 1), ("title!='a'", 1), (r#"title!="a price>0""#, 0)] {
+        let stored = sandbox.run("rules", &["--clear", "--require", rule]).succeeds();
+        assert_eq!(stored.stderr.lines().count(), warnings, "{stored:?}");
+    }
+
+    // An older release has stored it.
+    let dataset = Dataset::open(sandbox.dataset()).unwrap();
+    let edit = |_| Ok(vec![Rule::from(&*format!("require {joined}"))]);
+    tokio::runtime::Runtime::new().unwrap().block_on(rules::change(&dataset, "ops", "", &edit)).unwrap();
+    for (verb, rest) in [
+        ("rules", &[][..]),
+        ("rules", &["--dry-run"]),
+        ("rules", &["--require", joined, "--unique=sku"]),
+        ("set", &["B", "price=0"]),
+    ] {
+        let result = sandbox.run(verb, rest).succeeds();
+        assert_eq!(result.stderr.matches(advice).count(), 1, "{verb} {rest:?}: {result:?}");
+    }
+    assert!(!sandbox.run("rules", &["--remove", "--require", joined]).succeeds().stderr.contains(advice));
+}
+
+#[cfg(feature = "services")]
+#[test]
+fn a_search_warns_of_connectives() {
+    let sandbox = items();
+    let service = crate::support::service::Service::spawn(
+        &sandbox,
+        "serve",
+        sandbox.command("serve").arg("--listen=127.0.0.1:0"),
+    );
+    service.answers("/api/airports/Item/B", "Kettle");
+    let search = |line: &str| service.get(&format!("/api/airports/Item?q={line}"));
+    for (line, advice) in [
+        ("title=Kettle+AND+price=3", "by spaces: title=Kettle price=3."),
+        ("title=Kettle+and+price=3", "by spaces: title=Kettle price=3."),
+        ("title=Kettle%26price=3", "by spaces: title=Kettle price=3."),
+        ("title=Kettle,+price=3", "write title=Kettle."),
+        ("kettle+OR+pot", "no OR"),
+        ("title='Tea+pot'", r#"write title=\"Tea pot\""#),
+    ] {
+        assert!(search(line).contains(advice), "{}", search(line));
+    }
+    for line in ["title=Kettle+price=3", "price=9+war+and+peace", "War+%22AND%22+Peace"] {
+        assert!(
+            search(line).contains(r#""matches":1"#) && !search(line).contains("warnings"),
+            "{}",
+            search(line)
+        );
+    }
+}
