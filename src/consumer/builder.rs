@@ -142,7 +142,7 @@ impl ConsumerBuilder {
 
     /// Sets the shortest time between two new versions. When it is over, the consumer moves to its target in one step. Default: none.
     ///
-    /// The log is read as often as without it. Pins, take-backs, [waits](Consumer::wait_for_position) and [`Consumer::refresh`] move the consumer at once.
+    /// The log is read as often as without it. Pins, rollbacks, take-backs, [waits](Consumer::wait_for_position) and [`Consumer::refresh`] move the consumer at once.
     #[must_use]
     pub fn pace(mut self, shortest: Duration) -> Self {
         self.pace = shortest;

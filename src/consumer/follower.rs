@@ -351,7 +351,7 @@ impl Follower {
             return Ok(self.report(from, Transfer::default(), started));
         }
         let target = self.target(entry, pin).await?;
-        if is_paced && pin.is_none() && self.is_early() && self.can_wait(entry, &target) {
+        if is_paced && pin.is_none() && self.is_early() && self.can_wait(entry, &target).await {
             self.pace.is_waiting = true;
             self.hold.clone_from(&self.identity.target(entry).hold);
             self.confirm();

@@ -6,7 +6,7 @@ use hollowcast::Version;
 use hollowcast::loader::Chain;
 use hollowcast::log::Target;
 use hollowcast::operator::OperatorOutcome;
-use hollowcast::rollout::parse_ring;
+use hollowcast::rollout::{Staging, parse_ring};
 use serde_json::json;
 
 use super::rollout::StagingArgs;
@@ -95,6 +95,7 @@ impl Unpin {
         let mut operator = operator(&dataset).message(&self.message)?.bus(&bus::open(common)?);
         let (ring, staging) = (self.ring.as_deref().unwrap_or(DEFAULT_RING), self.staging.staging()?);
         let before = Chain::open(&dataset).await?;
+        let is_urgent = staging == Staging::Now;
         let decided = operator.unpin_with(ring, staging).await?;
         bus::warn_if_missing(common, &dataset);
         let who = if ring == DEFAULT_RING { "consumers".to_owned() } else { format!("consumers of {ring}") };
@@ -106,6 +107,7 @@ impl Unpin {
             false => format!("nothing was pinned; {who} follow version {}\n", target.version()),
         });
         advise(before.entry(), &decided.entry);
+        notes::of_pace(&decided.entry).filter(|_| is_urgent).into_iter().for_each(message);
         status
     }
 }

@@ -13,6 +13,7 @@ use hollowcast_records::publication;
 use super::publish::{report, with_holder};
 use crate::arguments::{Common, DatasetUrl, TakeoverArgs};
 use crate::bus;
+use crate::describe::notes;
 use crate::exit;
 use crate::output::message;
 use crate::progress::bars;
@@ -68,6 +69,10 @@ impl Rollback {
             };
         bus::warn_if_missing(common, &dataset);
         report(&receipt.outcome, &receipt.after, started.elapsed(), common.json)?;
+        // Consumers recognise a rollback by its new version.
+        if receipt.before.latest == receipt.after.latest {
+            notes::of_pace(&receipt.after).into_iter().for_each(message);
+        }
         Ok(exit::DONE)
     }
 }

@@ -53,7 +53,7 @@ pub struct Serve {
     /// Time between polls of the store [default: 10s]
     #[arg(long, value_name = "TIME", value_parser = positive_time)]
     poll: Option<Duration>,
-    /// Shortest time between two new versions; pins, take-backs and waits for a position are not paced [default: none]
+    /// Shortest time between two new versions; pins, rollbacks, take-backs and waits for a position are not paced [default: none]
     #[arg(long, value_name = "TIME", value_parser = positive_time)]
     pace: Option<Duration>,
     /// Shell command that runs after each refresh; it gets `HOLLOWCAST_DATASET`, `HOLLOWCAST_VERSION` and `HOLLOWCAST_PREVIOUS_VERSION`, and is repeated until it succeeds

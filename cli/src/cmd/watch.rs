@@ -56,7 +56,7 @@ pub struct Watch {
     /// Time between polls of the store [default: 2s]
     #[arg(long, value_name = "TIME", value_parser = positive_time)]
     poll: Option<Duration>,
-    /// Shortest time between two new versions; pins and take-backs arrive at once [default: none]
+    /// Shortest time between two new versions; pins, rollbacks and take-backs arrive at once [default: none]
     #[arg(long, value_name = "TIME", value_parser = positive_time)]
     pace: Option<Duration>,
     /// Follow only this type; can be repeated

@@ -197,3 +197,13 @@ fn the_spacing_of_snapshots_can_be_chosen() {
     assert_eq!([1, 2, 3, 4].map(has_snapshot), [true, false, true, false]);
     sandbox.publish("items.csv", &rows(5), &["--snapshot-every", "257"]).fails(2, &["1..=256"]);
 }
+
+#[test]
+fn urgent_commands_warn_if_paced_consumers_wait() {
+    let sandbox = crate::support::airports::two_versions();
+    let warns = |verb, rest: &[&str]| sandbox.run(verb, rest).succeeds().stderr.contains("with a pace");
+    assert!(!warns("set", &["EDDF", "name=a"]));
+    assert!(warns("set", &["EDDF", "name=b", "--now"]));
+    assert!(!warns("rollback", &["1"]));
+    assert!(warns("rollback", &["1"]), "it publishes no version");
+}

@@ -78,8 +78,22 @@ pub fn of_rollout(before: &LogEntry, after: &LogEntry) -> Vec<String> {
 pub fn of_publication(receipt: &Receipt, content: Content, staging: &Staging) -> Vec<Message> {
     let Receipt { before, after, .. } = receipt;
     let inherited = inherited(before, after).filter(|_| content != Content::Complete);
-    let notes = of_rollout(before, after).into_iter().chain(inherited).map(Message::new);
+    let pace = of_pace(after).filter(|_| *staging == Staging::Now);
+    let notes = of_rollout(before, after).into_iter().chain(inherited).chain(pace).map(Message::new);
     notes.chain(unused(staging, before, after)).collect()
+}
+
+/// Warns that an urgent release does not reach paced consumers at once. The log does not record the urgency.
+#[doc(hidden)]
+#[must_use]
+pub fn of_pace(entry: &LogEntry) -> Option<String> {
+    let target = entry.target(DEFAULT_RING);
+    let version = target.version();
+    (target.hold.is_none() && version.0 > 1).then(|| {
+        format!(
+            "warning: consumers with a pace, if there are any, still wait for it; `hollowcast pin URL {version}` moves them at once"
+        )
+    })
 }
 
 /// Warns if a change of some records was built on a version that was taken back.

@@ -1,10 +1,15 @@
 //! Keeps a shortest time between two new versions.
 
+use std::ops::RangeInclusive;
 use std::time::Duration;
+
+use futures::FutureExt;
 
 use super::Follower;
 use crate::format::ManifestReference;
-use crate::log::{HoldReason, LogEntry};
+use crate::identifiers::Version;
+use crate::loader::Chain;
+use crate::log::{HoldReason, LogEntry, SnapshotReference};
 
 /// The pace of a consumer. Its times are on the monotonic clock.
 #[derive(Default)]
@@ -15,6 +20,8 @@ pub(super) struct Pace {
     pub(super) due: Duration,
     /// Whether the last refresh has left a new version for that time.
     pub(super) is_waiting: bool,
+    /// The snapshots of delayed versions that are known to be no rollbacks.
+    pub(super) ordinary: Vec<SnapshotReference>,
 }
 
 impl Follower {
@@ -29,7 +36,7 @@ impl Follower {
     }
 
     /// Tells whether `target` is only newer, and the consumer was not told to leave its version.
-    pub(super) fn can_wait(&self, entry: &LogEntry, target: &ManifestReference) -> bool {
+    pub(super) async fn can_wait(&mut self, entry: &LogEntry, target: &ManifestReference) -> bool {
         let Some(served) = self.own().map(|own| own.state.version()) else { return false };
         let hold = self.identity.target(entry).hold.as_ref();
         let is_ordered =
@@ -39,6 +46,29 @@ impl Follower {
             .rollout
             .as_ref()
             .is_some_and(|rollout| rollout.before.version < served && served < rollout.version.version);
-        target.version > served && !is_ordered && !is_skipped && !self.position.is_pinned()
+        target.version > served
+            && !is_ordered
+            && !is_skipped
+            && !self.position.is_pinned()
+            && !self.has_rollback(entry, served.next()..=target.version).boxed().await
+    }
+
+    /// Tells whether one of `versions` is a rollback. Each rollback has a snapshot, so the manifests of other versions are not fetched.
+    async fn has_rollback(&mut self, entry: &LogEntry, versions: RangeInclusive<Version>) -> bool {
+        let chain = Chain::at(self.loader.dataset(), entry.clone());
+        self.pace.ordinary.retain(|known| entry.snapshots.contains(known));
+        for snapshot in &entry.snapshots {
+            if !versions.contains(&snapshot.version) || self.pace.ordinary.contains(snapshot) {
+                continue;
+            }
+            let manifest = async { chain.manifest(&chain.find(Some(snapshot.version)).await?).await };
+            match manifest.await {
+                Ok(manifest) if manifest.restores.is_some() => return true,
+                Ok(_) => self.pace.ordinary.push(*snapshot),
+                // The next refresh asks again.
+                Err(error) => tracing::warn!(%error, "cannot tell whether a delayed version is a rollback"),
+            }
+        }
+        false
     }
 }

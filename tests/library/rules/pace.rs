@@ -63,7 +63,9 @@ async fn a_paced_consumer_skips_versions_and_takes_the_last_one_when_it_is_due()
     let moves = events.refreshes().into_iter().filter(|refresh| refresh.route.is_some());
     assert_eq!(moves.map(|refresh| refresh.to.0).collect::<Vec<_>>(), [1, 21, 41, 46]);
     let manifests = world.store.requests().iter().filter(|request| request.contains("manifests/")).count();
-    assert_eq!((manifests, events.failures()), (4, Vec::new()));
+    // Each later version with a snapshot might be a rollback.
+    let snapshots = newest_entry(&world.dataset).await.snapshots.len() - 1;
+    assert_eq!((manifests, events.failures()), (4 + snapshots, Vec::new()));
 
     // After a quiet time, a version comes at once.
     sleep(Duration::from_secs(30)).await;
@@ -139,4 +141,23 @@ async fn a_paced_consumer_is_neither_stuck_nor_unconfirmed_and_passes_a_rollout(
         decision = decision.or(controller.step().await.unwrap().decision);
     }
     assert_eq!(decision, Some(Decision::Advance));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_rollback_is_not_paced_even_if_later_versions_hide_it() {
+    for later_versions in [0, 2] {
+        let mut world = World::new().await;
+        grow(&mut world.producer, 1).await;
+        let consumer = world.consumer(HOUR).start().await.unwrap();
+        let options = CycleOptions { snapshot: true, ..CycleOptions::default() };
+        world.producer.incremental_with(options, |writer| upsert(writer, &[(1, "other")])).await.unwrap();
+        assert_eq!(version_after(300, &consumer).await, 2, "a snapshot alone is not urgent");
+        assert_eq!(world.store.requests().iter().filter(|request| request.contains("manifests/")).count(), 2);
+        world.producer.rollback(Version(1)).await.unwrap();
+        grow(&mut world.producer, later_versions).await;
+        let newest = newest_entry(&world.dataset).await.latest_version().0;
+        assert_eq!(version_after(1, &consumer).await, newest);
+        grow(&mut world.producer, 1).await;
+        assert_eq!(version_after(5, &consumer).await, newest);
+    }
 }

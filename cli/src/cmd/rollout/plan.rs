@@ -36,7 +36,7 @@ impl PlanArgs {
 pub(in crate::cmd) struct StagingArgs {
     #[command(flatten)]
     plan: PlanArgs,
-    /// Give the version to all rings at once, whatever the policy; ends a rollout
+    /// Give the version to all rings at once, whatever the policy; ends a rollout. Consumers with a pace still wait for it
     #[arg(long, conflicts_with_all = ["plan", "checks"])]
     now: bool,
 }
