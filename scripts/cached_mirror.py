@@ -112,7 +112,7 @@ class Site:
             (folder / "data" / bucket).mkdir(parents=True)
         options = ["--port", f"127.0.0.1:{self.port}", "--keep-alive", "--quiet", f"--access-log={folder}/store.log"]
         keys = {"ROOT_ACCESS_KEY_ID": KEY, "ROOT_SECRET_ACCESS_KEY": SECRET}
-        self.serve([str(SERVERS / "versitygw/versitygw"), *options, "posix", "data"], self.port, keys)
+        self.store = self.serve([str(SERVERS / "versitygw/versitygw"), *options, "posix", "data"], self.port, keys)
         self.allow_reading()
         key = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout tls.key -out tls.crt -subj /CN=cache"
         uses = "-addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=CA:FALSE"

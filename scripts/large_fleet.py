@@ -182,7 +182,7 @@ async def follow(site: Site, seconds: int) -> list[bool]:
 
 
 def start_at_once(site: Site, hosts: int) -> list[bool]:
-    """Starts hosts on an empty cache, with a snapshot of several slices, and then reads a new version over TLS."""
+    """Starts hosts on an empty cache, with a snapshot of several slices, then over TLS, then without the store."""
     values = random.Random(1)
 
     def publish(records: int) -> None:
@@ -220,6 +220,12 @@ def start_at_once(site: Site, hosts: int) -> list[bool]:
     refused = [("GET", "/?list-type=2"), ("GET", "/items/hints/announced"), ("PUT", "/items/mirror/tail")]
     assert [status_of(cache.port, method, path) for method, path in refused] == [404, 404, 403]
     assert records_of(follower) == 4000, "the second version must arrive"
+    assert records_of(site.watch(cache.url("items"), "--until=2")) == 4000, "a new host must warm the cache"
+    for outage in (signal.SIGSTOP, signal.SIGKILL):
+        site.store.send_signal(outage)
+        time.sleep(2)  # The cached tail expires.
+        assert status_of(cache.port, "GET", "/items/mirror/tail") == 200, f"the tail must outlast {outage.name}"
+        assert records_of(site.watch(cache.url("items"), "--until=2")) == 4000, "a new host must start"
     return [loaded == hosts and sent >= size, check("copies of the snapshot", sent / size, 2)]
 
 

@@ -1,5 +1,7 @@
 //! The kept versions of a dataset.
 
+mod adopted;
+
 use std::collections::HashMap;
 
 use futures::FutureExt;
@@ -8,7 +10,7 @@ use futures::{Stream, StreamExt, TryStreamExt, future, stream};
 
 use super::LoadError;
 use super::transfer::fetch_manifest;
-use crate::error::{Error, Result};
+use crate::error::{Error, ErrorKind, Result};
 use crate::format::{Manifest, ManifestLink, ManifestReference};
 use crate::identifiers::{DatasetId, Version};
 use crate::keys::TrustError;
@@ -92,6 +94,19 @@ impl Chain {
     /// # Errors
     /// `NotFound` if there is no such version, or it is no longer kept.
     pub async fn find(&self, version: Option<Version>) -> Result<ManifestReference> {
+        if let Some(version) = version
+            .filter(|version| (self.entry.oldest_version()..self.entry.latest_version()).contains(version))
+            && self.first_mirrored().await?.is_some_and(|first| version < first)
+        {
+            let problem = format!(
+                "version {version} is from before the adoption, and a mirror that is made with a trust file has only signed versions; read it from the source"
+            );
+            return Err(Error::new(ErrorKind::NotFound, problem));
+        }
+        self.follow_links(version).await
+    }
+
+    async fn follow_links(&self, version: Option<Version>) -> Result<ManifestReference> {
         let none = || LoadError::NoVersions { dataset: self.dataset.to_string() };
         let mut found = self.entry.latest.ok_or_else(none)?;
         let version = version.unwrap_or(found.version);
@@ -183,6 +198,7 @@ impl Chain {
     pub(crate) async fn readable_links(&self) -> Result<(Vec<ManifestLink>, Option<Error>)> {
         let mut links: Vec<ManifestLink> = Vec::new();
         let mut next = self.entry.latest;
+        let first = self.first_mirrored().await?.unwrap_or(self.entry.oldest_version());
         while let Some(reference) = next.take() {
             let manifest = match self.manifest(&reference).await {
                 Err(error) if error.is_loss() => return Ok((links, Some(error))),
@@ -191,9 +207,8 @@ impl Chain {
             // The last link is that of this manifest, which is added again.
             links.pop();
             links.push(manifest.link(reference.hash));
-            links.extend(self.kept_links(&manifest).cloned());
-            let oldest =
-                self.kept_links(&manifest).last().filter(|link| link.version > self.entry.oldest_version());
+            links.extend(self.kept_links(&manifest).filter(|link| link.version >= first).cloned());
+            let oldest = self.kept_links(&manifest).last().filter(|link| link.version > first);
             next = oldest.map(ManifestLink::manifest_reference);
         }
         Ok((links, None))

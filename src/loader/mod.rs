@@ -6,6 +6,7 @@
 
 mod blob;
 mod chain;
+mod cold_start;
 mod compaction;
 mod error;
 mod expansion;
@@ -30,6 +31,7 @@ use tempfile::TempDir;
 pub(crate) use blob::Blob;
 pub use blob::BlobError;
 pub use chain::Chain;
+pub(crate) use cold_start::try_cold_start;
 pub(crate) use compaction::{COMPACTION_RETRY, catch_panic};
 pub use error::LoadError;
 pub(crate) use key_change::KeyChange;

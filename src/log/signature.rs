@@ -8,7 +8,7 @@ use ed25519_dalek::{Signer, SigningKey};
 use super::Seal;
 use super::entry::{LogEntry, Signature, StoredEntry};
 use super::error::LogError;
-use crate::digest::{annex_of, with_annex};
+use crate::digest::{annex_of, find_pair, with_annex};
 use crate::identifiers::{ContentHash, Sequence, Version};
 use crate::keys::{Keys, PublicKey, TrustError, Trusted};
 
@@ -48,10 +48,20 @@ impl<'a> Annex<'a> {
         Signature { key: self.key.0.to_vec(), bytes: self.signature.to_vec() }
     }
 
+    /// Whether the object with this hash was written after the adoption.
+    pub(crate) fn has_digest(&self, hash: ContentHash) -> bool {
+        find_pair(self.pairs, hash).is_some()
+    }
+
     /// Makes the digests of the verified `entry` known.
+    pub(crate) fn learn(&self, entry: &LogEntry, keys: &Keys) {
+        keys.digests.learn(references(entry), self.pairs);
+    }
+
+    /// As [`Annex::learn`], for the entry that the process continues from.
     pub(super) fn vouch(&self, entry: &LogEntry, keys: &Keys) {
         keys.digests.forget_below(entry.floor);
-        keys.digests.learn(references(entry), self.pairs);
+        self.learn(entry, keys);
         keys.set_repaired(self.repaired);
     }
 }

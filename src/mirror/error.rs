@@ -1,7 +1,7 @@
 //! Errors of mirrors.
 
 use crate::error::{Classify, Error, ErrorKind};
-use crate::identifiers::{DatasetId, Sequence};
+use crate::identifiers::{DatasetId, Sequence, Version};
 
 /// An error of a mirror.
 #[derive(Debug, thiserror::Error)]
@@ -36,6 +36,15 @@ pub(super) enum MirrorError {
     Damaged { from: String, source: Error },
     #[error("the mirror {to} is damaged: {source}. Delete that object in the mirror, and it is copied again")]
     OwnTail { to: String, source: Error },
+    #[error(
+        "{0}/mirror/tail is missing or damaged, so nobody can read the mirror over HTTP; run `hollowcast mirror FROM TO`, which writes it again"
+    )]
+    TailObject(String),
+    #[error(
+        "{to} lacks objects of version {version}, so it stays a mirror; run `hollowcast mirror FROM TO` to copy them again. If the source is lost, \
+         promote with --accept-loss, and publish all records with --accept-break"
+    )]
+    Incomplete { to: String, version: Version },
     #[error("{0} or its source changed during each try; try again, and run only one mirror process for it")]
     Contention(String),
 }
@@ -64,9 +73,9 @@ impl Classify for MirrorError {
             | Self::NothingToPromote(_)
             | Self::TooHigh(_) => ErrorKind::Invalid,
             Self::Promoted(_) => ErrorKind::Fenced,
-            Self::Empty(_) => ErrorKind::NotFound,
+            Self::Empty(_) | Self::Incomplete { .. } => ErrorKind::NotFound,
             Self::Replaced { .. } | Self::Contention(_) => ErrorKind::Conflict,
-            Self::Damaged { .. } | Self::OwnTail { .. } => ErrorKind::Corrupt,
+            Self::Damaged { .. } | Self::OwnTail { .. } | Self::TailObject(_) => ErrorKind::Corrupt,
         }
     }
 }

@@ -9,6 +9,7 @@ mod error;
 mod promotion;
 mod round;
 mod source;
+mod status;
 mod versions;
 
 use std::sync::Arc;
@@ -20,6 +21,11 @@ use tokio::sync::Mutex;
 
 pub use error::is_refusal;
 pub use promotion::{Promotion, promote};
+#[doc(hidden)]
+pub use {
+    promotion::promote_with,
+    status::{MirrorRole, MirrorStatus},
+};
 
 use crate::announce::{self, AnnouncementWatcher, Bus, PollOptions};
 use crate::environment::Backoff;

@@ -30,12 +30,24 @@ pub struct Promotion {
 /// The new entry is a claim, and in a signed dataset a repair. Its number is above `above`, and above all that a paused mirror process could write.
 ///
 /// # Errors
-/// `Invalid` if the dataset is no mirror, or if it is signed and a key is missing; `NotFound` if its first copy is incomplete.
+/// `Invalid` if the dataset is no mirror, or if it is signed and a key is missing; `NotFound` if its first copy is incomplete, or if it is signed
+/// and lacks objects that a ring needs. It stays a mirror in these cases.
 pub fn promote<'a>(
     dataset: &'a Dataset,
     by: &'a str,
     above: Option<Sequence>,
     bus: &'a Arc<dyn Bus>,
+) -> BoxFuture<'a, Result<Promotion>> {
+    promote_with(dataset, by, above, bus, false)
+}
+
+/// As [`promote`]. If it `accepts_loss`, it also promotes a signed mirror that lacks objects; see [`Signer::accept_loss`].
+pub fn promote_with<'a>(
+    dataset: &'a Dataset,
+    by: &'a str,
+    above: Option<Sequence>,
+    bus: &'a Arc<dyn Bus>,
+    accepts_loss: bool,
 ) -> BoxFuture<'a, Result<Promotion>> {
     async move {
         let (mut tail, above) = (Tail::new(dataset.clone()), above.unwrap_or_default());
@@ -44,14 +56,14 @@ pub fn promote<'a>(
             return Err(MirrorError::TooHigh(above).into());
         }
         dataset.ensure_keys_suffice()?;
-        let limit = end_mirror(dataset).await?;
+        let limit = end_mirror(dataset, accepts_loss).await?;
         // A mirror process deletes only for an entry that it has written before the marker changed, so this tail is that one or a later one.
         let last = Chain::read(&mut tail).await?.entry().clone();
         if last.sequence > limit {
             return Ok(Promotion { entry: last, last_copied: None });
         }
         let (above, why) = (above.max(limit), format!("promotion of a mirror at entry {}", last.sequence));
-        let mut signer = Signer::new(dataset, by).bus(bus).message(&why)?;
+        let mut signer = Signer::new(dataset, by).accept_loss(accepts_loss).bus(bus).message(&why)?;
         let entry = if dataset.signs()? {
             signer.repair(last.sequence, Some(above)).await?
         } else {
@@ -67,12 +79,18 @@ pub fn promote<'a>(
 }
 
 /// Makes the marker say that the mirror is promoted. Returns its limit.
-async fn end_mirror(dataset: &Dataset) -> Result<Sequence> {
+async fn end_mirror(dataset: &Dataset, accepts_loss: bool) -> Result<Sequence> {
     for _ in 0..ROUNDS {
         let marker = Marker::read(dataset).await?;
         let marker = marker.ok_or_else(|| MirrorError::NothingToPromote(dataset.to_string()))?;
         if marker.role == Role::Promoted {
             return Ok(marker.limit);
+        }
+        if dataset.signs()? {
+            Chain::despite_retention(dataset, |chain| {
+                ensure_repairable(dataset, chain.entry().sequence, accepts_loss)
+            })
+            .await?;
         }
         ensure_supported(dataset, Writers::Several).await?;
         let promoted = Marker { role: Role::Promoted, ..marker };
@@ -81,4 +99,14 @@ async fn end_mirror(dataset: &Dataset) -> Result<Sequence> {
         }
     }
     Err(MirrorError::Contention(dataset.to_string()).into())
+}
+
+/// Fails if the repair that promotes a signed mirror would be refused.
+async fn ensure_repairable(dataset: &Dataset, tail: Sequence, accepts_loss: bool) -> Result<()> {
+    match Signer::new(dataset, "").accept_loss(true).plan_repair(tail, None).await?.lost {
+        Some(version) if !accepts_loss => {
+            Err(MirrorError::Incomplete { to: dataset.to_string(), version }.into())
+        }
+        _ => Ok(()),
+    }
 }

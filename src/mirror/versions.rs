@@ -97,6 +97,10 @@ async fn wanted(
         entry.floor = entry.floor.max(own.latest_version().next());
         entry.snapshots.retain(|snapshot| !own.snapshots.contains(snapshot));
     }
+    if let Some(first) = Chain::at(&source.dataset, entry.clone()).first_mirrored().await? {
+        entry.floor = first;
+        entry.snapshots.retain(|snapshot| snapshot.version >= first);
+    }
     for snapshot in &entry.snapshots {
         if source.dataset.digests().is_none_or(|known| known.get(snapshot.hash).is_some()) {
             wanted.push((snapshot.version, Object::Blob(snapshot.blob())));

@@ -6,7 +6,7 @@ use anyhow::Result;
 use clap::Args;
 use hollowcast::identifiers::Sequence;
 use hollowcast::identity::user_and_host;
-use hollowcast::mirror::{Mirror, MirrorReport, Promotion, promote};
+use hollowcast::mirror::{Mirror, MirrorReport, MirrorStatus, Promotion, promote_with};
 use hollowcast::{Dataset, ErrorKind};
 use serde_json::json;
 
@@ -26,6 +26,7 @@ use crate::{bus, exit, progress};
   hollowcast mirror ./data/airports ./www/airports
   hollowcast mirror s3://east/airports s3://west/airports --to-option region=us-west-2 --follow
   hollowcast mirror s3://west/airports --promote")]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub(crate) struct MirrorVerb {
     /// The dataset to copy; with --promote, the mirror
     from: DatasetUrl,
@@ -57,6 +58,9 @@ pub(crate) struct MirrorVerb {
     /// The highest entry that consumers have seen. With --promote, and only if it is more than a million above the log of the mirror
     #[arg(long, value_name = "ENTRY", conflicts_with = "to")]
     above: Option<u64>,
+    /// With --promote: accept that a signed mirror lacks objects. New hosts may not start until all records are published again
+    #[arg(long, conflicts_with = "to")]
+    accept_loss: bool,
 }
 
 impl MirrorVerb {
@@ -88,8 +92,20 @@ impl MirrorVerb {
 
     async fn promote(&self, common: &Common) -> Result<u8> {
         let dataset = open(&self.from, &self.to_option, common)?;
-        let Promotion { entry, last_copied, .. } =
-            promote(&dataset, &user_and_host(), self.above.map(Sequence), &bus::open(common)?).await?;
+        let status = MirrorStatus::read(&dataset, 0).await?.filter(|status| !status.is_only_over_http);
+        let Promotion { entry, last_copied, .. } = promote_with(
+            &dataset,
+            &user_and_host(),
+            self.above.map(Sequence),
+            &bus::open(common)?,
+            self.accept_loss,
+        )
+        .await?;
+        if let Some(error) = status.and_then(|status| status.obstacle) {
+            message(format_args!(
+                "warning: a new host cannot start: {error}. Or publish all records with --accept-break"
+            ));
+        }
         let (number, newest) = (entry.sequence, entry.latest_version());
         notes::of_holds(&entry).into_iter().for_each(message);
         if common.json {

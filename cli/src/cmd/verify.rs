@@ -1,18 +1,18 @@
 //! `verify` checks all objects of a dataset.
 
-use std::time::Duration;
-
 use anyhow::Result;
 use clap::Args;
-use hollowcast::Version;
+use hollowcast::mirror::MirrorStatus;
 use hollowcast::signing::Signed;
 use hollowcast::tools::VerifyOptions;
+use hollowcast::{Dataset, Version};
 use serde_json::{Value, json};
 
 use crate::arguments::{Common, DatasetUrl};
+use crate::describe::mirrors::{TRIAL_BYTES, age_text, judge_mirror, mirror_json, mirror_text};
 use crate::describe::signatures::{key_json, key_text};
 use crate::exit;
-use crate::output::{bytes, counted, print, print_json, time};
+use crate::output::{bytes, counted, message, print, print_json, time};
 use crate::progress::bars;
 
 /// Fetch and check all objects of a dataset
@@ -20,6 +20,8 @@ use crate::progress::bars;
 /// Checks checksums and structure, the stored rules, and the fingerprint of each version along the deltas and reverse deltas. Names each object that is damaged or
 /// missing. With a trust file, it also checks signatures and digests, tells how old the newest signature is, and notes if a key
 /// that the file does not list published a current version.
+///
+/// For a mirror, it also tells its age, and whether a new host could start from it.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast verify ./data/airports
@@ -38,7 +40,22 @@ impl Verify {
     pub async fn run(&self, common: &Common) -> Result<u8> {
         let options = VerifyOptions { version: self.version.map(Version), progress: bars() };
         let dataset = self.dataset.open(common)?;
-        let checked = hollowcast::tools::verify(&dataset, options).await?;
+        let checked = match hollowcast::tools::verify(&dataset, options).await {
+            Err(error) if error.is_loss() => {
+                if let Ok(Some(mirror)) = MirrorStatus::read(&dataset, u64::MAX).await {
+                    message(mirror_text(&mirror).trim_end());
+                }
+                return Err(error.into());
+            }
+            checked => checked?,
+        };
+        let mirror = match self.mirror(&dataset).await? {
+            Some(mirror) if mirror.obstacle.is_some() => {
+                message(mirror_text(&mirror).trim_end());
+                return judge_mirror(mirror).map(|()| exit::CORRUPT);
+            }
+            mirror => mirror,
+        };
         hollowcast::rules::read(&dataset).await?;
         let signed = hollowcast::signing::newest(&dataset).await?;
         let unlisted = hollowcast::signing::unlisted_publishers(&dataset).await?;
@@ -50,6 +67,7 @@ impl Verify {
                 "deltas": checked.deltas,
                 "snapshots": checked.snapshots,
                 "bytes": checked.bytes,
+                "mirror": mirror.as_ref().map(mirror_json),
                 "signatures_checked": signed.is_some(),
                 "signature": signed.as_ref().map(signature_json),
                 "unlisted_publishers": unlisted.iter().map(publisher_json).collect::<Vec<_>>(),
@@ -64,17 +82,26 @@ impl Verify {
                 bytes(checked.bytes),
                 signed.as_ref().map_or_else(|| "signatures not checked".to_owned(), signature_text),
             );
+            let line = line + &mirror.as_ref().map(mirror_text).unwrap_or_default();
             print((line + &unlisted.iter().map(publisher_text).collect::<Vec<_>>().concat()).as_bytes())?;
         }
+        mirror.map_or(Ok(()), judge_mirror)?;
         Ok(exit::DONE)
+    }
+
+    /// Reads the status of a mirror whose verification has succeeded.
+    async fn mirror(&self, dataset: &Dataset) -> Result<Option<MirrorStatus>> {
+        let has_read_all = self.version.is_none();
+        let mut status = MirrorStatus::read(dataset, if has_read_all { 0 } else { TRIAL_BYTES }).await?;
+        if let Some(status) = &mut status {
+            status.is_sampled &= !has_read_all;
+        }
+        Ok(status)
     }
 }
 
 fn signature_text(signed: &Signed) -> String {
-    let age = match signed.at.elapsed().unwrap_or_default().as_secs() {
-        seconds @ ..120 => format!("{seconds} s"),
-        seconds => humantime::format_duration(Duration::from_secs(seconds / 60 * 60)).to_string(),
-    };
+    let age = age_text(signed.at);
     let key = key_text(signed);
     format!("signatures checked: {key} signed entry {} at {}, {age} ago", signed.entry, time(signed.at))
 }

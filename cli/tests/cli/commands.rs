@@ -274,6 +274,7 @@ fn json_output_has_these_members() {
             "clean",
             "deltas",
             "log_entries",
+            "mirror",
             "signature",
             "signatures_checked",
             "snapshots",

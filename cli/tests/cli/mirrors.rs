@@ -2,10 +2,13 @@
 
 use std::fs;
 use std::sync::Arc;
+use std::time::Duration;
 
 use async_trait::async_trait;
 use hollowcast::consumer::{Memory, Wait};
 use hollowcast::dynamic::DynamicValue;
+use hollowcast::log::TailObject;
+use hollowcast::mirror::MirrorStatus;
 use hollowcast::store::WebServer;
 use hollowcast::{Consumer, Dataset, Store};
 use object_store::local::LocalFileSystem;
@@ -134,4 +137,74 @@ fn a_follower_alerts_until_a_person_accepts_the_source_and_ends_with_the_promoti
     mirror(&sandbox, &[both[1], "--promote"]).succeeds();
     publish(&sandbox, "Too late");
     assert_eq!(follower.ends(), Some(5));
+}
+
+/// Runs `check` and `verify` on the mirror.
+fn diagnoses(sandbox: &Sandbox, rest: &[&str]) -> [RunResult; 2] {
+    let copy = sandbox.folder().join("copy/airports");
+    ["check", "verify"].map(|verb| sandbox.program().arg(verb).arg(&copy).args(rest).run_to_end().into())
+}
+
+#[track_caller]
+fn both_say(sandbox: &Sandbox, code: i32, parts: &[&str]) {
+    for result in diagnoses(sandbox, &[]) {
+        let has = |part: &&str| result.stdout.contains(part) || result.stderr.contains(part);
+        assert!(result.code == code && parts.iter().all(has), "{result:?}");
+    }
+}
+
+#[test]
+fn check_and_verify_tell_the_role_and_the_age_of_a_mirror() {
+    let (sandbox, both) = (Sandbox::new(), ["data/airports", "copy/airports"]);
+    publish(&sandbox, "Frankfurt");
+    mirror(&sandbox, &both).succeeds();
+    assert!(sandbox.run("check", &["--json"]).succeeds().json()["mirror"].is_null());
+    both_say(&sandbox, 0, &["is a mirror at entry 2, version 1", "a new host can start"]);
+
+    let path = sandbox.folder().join("copy/airports/mirror/tail");
+    let mut tail = TailObject::decode(&fs::read(&path).unwrap().into()).unwrap();
+    tail.confirmed_at -= Duration::from_secs(7200);
+    fs::write(&path, tail.encode()).unwrap();
+    both_say(&sandbox, 0, &[", 2h ", "warning: the mirror is stale"]);
+    for result in diagnoses(&sandbox, &["--json"]) {
+        let status = &result.json()["mirror"];
+        assert!(status["age_seconds"].as_u64() >= Some(7200) && status["can_start"] == true, "{status}");
+    }
+    fs::write(&path, "").unwrap();
+    both_say(&sandbox, 7, &["mirror/tail is missing or damaged", "cannot start from it over HTTP"]);
+    mirror(&sandbox, &both).succeeds();
+    fs::remove_dir_all(sandbox.dataset()).unwrap();
+    mirror(&sandbox, &both).fails(4, &["has no log"]);
+    both_say(&sandbox, 0, &["refuses its source"]);
+    mirror(&sandbox, &[both[1], "--promote"]).succeeds();
+    both_say(&sandbox, 0, &["is promoted"]);
+}
+
+#[test]
+fn check_and_verify_fail_if_a_new_host_of_any_ring_cannot_start() {
+    let (sandbox, runtime) = (Sandbox::new(), Runtime::new().unwrap());
+    publish(&sandbox, "Frankfurt");
+    publish(&sandbox, "Rhein-Main");
+    sandbox.run("snapshot", &[]).succeeds();
+    sandbox.run("pin", &["1", "--ring=late"]).succeeds();
+    mirror(&sandbox, &["data/airports", "copy/airports"]).succeeds();
+    let copy = sandbox.folder().join("copy/airports");
+    let mut snapshots: Vec<_> =
+        fs::read_dir(copy.join("snapshots")).unwrap().map(|file| file.unwrap().path()).collect();
+    snapshots.sort();
+    // The first snapshot and a delta still lead to version 2.
+    let aside = sandbox.folder().join("aside");
+    fs::rename(&snapshots[1], &aside).unwrap();
+    assert_eq!(diagnoses(&sandbox, &[]).map(|result| result.code), [0, 7]);
+    fs::rename(&aside, &snapshots[1]).unwrap();
+
+    let sample = || runtime.block_on(MirrorStatus::read(&Dataset::open(&copy).unwrap(), 0)).unwrap().unwrap();
+    assert!(sample().is_sampled && sample().obstacle.is_none());
+    let mut bytes = fs::read(&snapshots[0]).unwrap();
+    bytes.iter_mut().rev().take(64).for_each(|byte| *byte ^= 1);
+    for damaged in [&bytes[..], &bytes[..bytes.len() - 1]] {
+        fs::write(&snapshots[0], damaged).unwrap();
+        both_say(&sandbox, 7, &["is a mirror", "a new host cannot start", "snapshots/"]);
+    }
+    assert!(sample().obstacle.is_some());
 }

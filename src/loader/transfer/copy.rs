@@ -113,7 +113,7 @@ fn verifier(remote: &RemoteBlob) -> BatchDecoder<Discard> {
 }
 
 /// Drops the decoded bytes, of which only the hashes matter.
-struct Discard;
+pub(crate) struct Discard;
 
 impl SectionSink for Discard {
     type Writer = io::Sink;

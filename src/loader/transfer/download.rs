@@ -23,7 +23,7 @@ const PIECES: usize = 256;
 /// A blob in the store whose header was fetched and verified.
 pub(crate) struct RemoteBlob {
     pub(super) dataset: Dataset,
-    pub(super) name: ObjectName,
+    pub(in crate::loader) name: ObjectName,
     object: Arc<str>,
     header: Arc<BlobHeader>,
     /// The first bytes of the blob: the header, and possibly some sections.

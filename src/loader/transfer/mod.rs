@@ -22,7 +22,7 @@ mod sink;
 mod tests;
 mod upload;
 
-pub(crate) use copy::copy_blob;
+pub(crate) use copy::{Discard, copy_blob};
 pub(crate) use download::RemoteBlob;
 pub(crate) use error::TransferError;
 pub(crate) use manifest::{fetch_manifest, fetch_stored_manifest, upload_manifest};

@@ -11,11 +11,13 @@ use std::time::Duration;
 use anyhow::Result;
 use clap::Args;
 use hollowcast::fleet::Fleet;
+use hollowcast::mirror::MirrorStatus;
 use hollowcast::store::RetryOptions;
 use serde_json::json;
 
 use self::trials::Trials;
 use crate::arguments::{Common, DatasetUrl};
+use crate::describe::mirrors::{TRIAL_BYTES, judge_mirror, mirror_json, mirror_text};
 use crate::exit;
 use crate::output::{message, print, print_json, print_table};
 
@@ -25,6 +27,8 @@ use crate::output::{message, print, print_json, print_table};
 /// and how long requests and announcements take. Works before
 /// the first publication and at any time after it: the objects that it writes are in a folder of their own, and are deleted at the end. With --bus, the
 /// last announcement is repeated.
+///
+/// For a mirror, it also tells its age, and fails if a new host could not start from it.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast check ./data/airports
@@ -56,10 +60,12 @@ impl Check {
         let has_own_store = reports.dataset.url() != trials.dataset.url();
         trials.extend(reports);
         print_results(&trials, common.json)?;
+        let mirror = trials.mirror.take().map_or(Ok(()), judge_mirror);
         tried?;
         if lacks_right || lacks_reports && (has_own_store || reports::are_awaited(&trials.dataset).await) {
             return Ok(exit::INVALID);
         }
+        mirror?;
         if lacks_reports {
             message("consumers work without reports, but `hollowcast fleet` and rollouts need them");
         }
@@ -69,6 +75,9 @@ impl Check {
     async fn attempt(&self, trials: &mut Trials, reports: &mut Trials, common: &Common) -> Result<()> {
         let bus = common.bus.as_deref().map(crate::bus::open_url).transpose()?;
         store::check_reading(trials).await?;
+        if !trials.is_any_missing() {
+            trials.mirror = MirrorStatus::read(&trials.dataset, TRIAL_BYTES).await?;
+        }
         if !self.read_only {
             trials.dataset.ensure_not_web().map_err(hollowcast::Error::from)?;
             store::check_writing(trials).await?;
@@ -96,6 +105,7 @@ fn print_results(trials: &Trials, is_json: bool) -> Result<()> {
             "rights": trials.results(),
             "request_ms": request,
             "announcement_ms": announcement,
+            "mirror": trials.mirror.as_ref().map(mirror_json),
         }));
     }
     let rows = trials.rows();
@@ -110,7 +120,7 @@ fn print_results(trials: &Trials, is_json: bool) -> Result<()> {
             print(format!("{subject} takes {time} ms\n").as_bytes())?;
         }
     }
-    Ok(())
+    trials.mirror.as_ref().map_or(Ok(()), |mirror| print(mirror_text(mirror).as_bytes()))
 }
 
 /// Milliseconds with one decimal.

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use hollowcast::Dataset;
+use hollowcast::mirror::MirrorStatus;
 use hollowcast::store::StoreError;
 use serde::Serialize;
 
@@ -17,6 +18,8 @@ pub(super) struct Trials {
     pub(super) request: Option<Duration>,
     /// The time from an announcement on the bus to its arrival.
     pub(super) announcement: Option<Duration>,
+    /// Set if the dataset is or was a mirror.
+    pub(super) mirror: Option<MirrorStatus>,
     results: Vec<Trial>,
 }
 
@@ -40,7 +43,7 @@ pub(super) enum Outcome {
 
 impl Trials {
     pub(super) fn new(dataset: Dataset) -> Self {
-        Self { dataset, request: None, announcement: None, results: Vec::new() }
+        Self { dataset, request: None, announcement: None, mirror: None, results: Vec::new() }
     }
 
     /// Does `work`, which needs `right`. Returns `None` if the right is missing, and an error if the work fails for another reason.

@@ -1,6 +1,7 @@
 //! Signed datasets, as users of the programs see them.
 
 mod commands;
+mod mirrors;
 mod page;
 #[cfg(feature = "services")]
 mod readiness;

@@ -277,3 +277,15 @@ fn serve_keeps_its_pace_but_obeys_a_pin() {
         site.sandbox.run("serve", &["--check", "--config", config.to_str().unwrap()]).fails(2, &[text]);
     }
 }
+
+#[test]
+fn check_fails_if_the_server_lacks_what_a_new_host_needs() {
+    let site = Site::of(two_versions());
+    assert_eq!(site.run("check", &["--read-only", "--json"]).succeeds().json()["mirror"]["can_start"], true);
+    for folder in ["snapshots", "manifests"] {
+        fs::remove_dir_all(site.sandbox.folder().join("www/airports").join(folder)).unwrap();
+        let checked = site.run("check", &["--read-only", "--json"]);
+        assert_eq!((checked.code, &checked.json()["mirror"]["can_start"]), (7, &json!(false)));
+        assert!(checked.stderr.contains(folder), "{checked:?}");
+    }
+}

@@ -1,0 +1,89 @@
+//! What `check` and `verify` say about a mirror.
+
+use std::time::{Duration, SystemTime};
+
+use anyhow::Result;
+use hollowcast::mirror::{MirrorRole, MirrorStatus};
+use serde_json::{Value, json};
+
+use crate::output::{message, redacted, time};
+
+/// The most bytes that are downloaded to see whether the hosts of a ring could start.
+pub(crate) const TRIAL_BYTES: u64 = 256 << 20;
+/// A running mirror renews its time every 10 s.
+const STALE: Duration = Duration::from_secs(60);
+
+/// Returns the time since `then`: in seconds, or from two minutes on in whole minutes.
+pub(crate) fn age_text(then: SystemTime) -> String {
+    match then.elapsed().unwrap_or_default().as_secs() {
+        seconds @ ..120 => format!("{seconds} s"),
+        seconds => humantime::format_duration(Duration::from_secs(seconds / 60 * 60)).to_string(),
+    }
+}
+
+pub(crate) fn mirror_text(status: &MirrorStatus) -> String {
+    if status.role == MirrorRole::Promoted {
+        return "this was a mirror, and is promoted; consumers over HTTP get new versions only from a mirror of it\n".to_owned();
+    }
+    let place = status
+        .entry
+        .as_ref()
+        .map(|entry| format!(" at entry {}, version {}", entry.sequence, entry.latest_version()));
+    let age = status.confirmed_at.map_or_else(
+        || "its age is unknown".to_owned(),
+        |at| format!("its source confirmed it at {}, {} ago", time(at), age_text(at)),
+    );
+    let start = match &status.obstacle {
+        Some(_) if status.is_only_over_http => "cannot start from it over HTTP",
+        Some(_) => "cannot start from it",
+        None if !can_start(status) => "has to wait for a first version",
+        None if status.is_sampled => {
+            "finds all its files; they are large, so only `hollowcast verify` checks all their bytes"
+        }
+        None => "can start from it",
+    };
+    format!("this is a mirror{}; {age}\na new host {start}\n", place.unwrap_or_default())
+}
+
+pub(crate) fn mirror_json(status: &MirrorStatus) -> Value {
+    let role = match status.role {
+        MirrorRole::Mirror => "mirror",
+        MirrorRole::Refusing => "refusing",
+        MirrorRole::Promoting => "promoting",
+        MirrorRole::Promoted => return json!({"role": "promoted"}),
+    };
+    json!({
+        "role": role,
+        "entry": status.entry.as_ref().map(|entry| entry.sequence.0),
+        "newest": status.entry.as_ref().map(|entry| entry.latest_version().0),
+        "confirmed_at": status.confirmed_at.map(time),
+        "age_seconds": status.confirmed_at.map(|at| at.elapsed().unwrap_or_default().as_secs()),
+        "can_start": can_start(status),
+        "sampled": status.is_sampled,
+        "error": status.obstacle.as_ref().map(|error| redacted(&error.to_string())),
+    })
+}
+
+/// Warns if a mirror gets no new versions, and fails if a new host could not start from it.
+pub(crate) fn judge_mirror(status: MirrorStatus) -> Result<()> {
+    let is_stale = status.confirmed_at.is_some_and(|at| at.elapsed().is_ok_and(|age| age > STALE));
+    match status.role {
+        MirrorRole::Refusing => {
+            message("warning: the mirror refuses its source; `hollowcast mirror FROM TO` says why")
+        }
+        MirrorRole::Promoting => {
+            message("warning: the promotion is not complete; run `hollowcast mirror URL --promote` again")
+        }
+        MirrorRole::Mirror if is_stale => message(
+            "warning: the mirror is stale, and may lack versions and pins. Its process has stopped, fails or is copying a large snapshot; \
+             over HTTP, a cache may also keep an old mirror/tail, or the mirror was promoted",
+        ),
+        _ => {}
+    }
+    status.obstacle.map_or(Ok(()), |error| Err(error.into()))
+}
+
+fn can_start(status: &MirrorStatus) -> bool {
+    status.obstacle.is_none()
+        && status.entry.as_ref().is_some_and(|entry| entry.target("").manifest.is_some())
+}
