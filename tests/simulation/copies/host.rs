@@ -18,7 +18,7 @@ use crate::model::choices::Choices;
 
 pub(super) const PACE: Duration = Duration::from_secs(300);
 /// Enough for a refresh, but not for all the states that a consumer would like to keep.
-const LIMIT_BYTES: u64 = 640 << 10;
+const LIMIT_BYTES: u64 = 512 << 10;
 
 #[derive(Clone, Copy, Debug)]
 struct Settings {
@@ -44,7 +44,7 @@ impl Host {
         let (part, compacts_often, kept_states) =
             (choices.below(2) as u32, choices.chance(50), *choices.pick(&[0, 3, 20]));
         let mut has = |event| choices.chance(50).then(|| judge.count(event)).is_some();
-        let settings = Settings {
+        let mut settings = Settings {
             ring,
             pace: has("host: pace").then_some(PACE),
             limit_bytes: has("host: disk limit").then_some(LIMIT_BYTES),
@@ -54,6 +54,10 @@ impl Host {
             compacts_often,
             kept_states,
         };
+        // A paced consumer loads many deltas at once, and an index has a second copy of the names.
+        if settings.pace.is_some() || settings.has_index {
+            settings.limit_bytes = settings.limit_bytes.map(|bytes| 2 * bytes);
+        }
         // The usual folder for temporary files may be in memory, where packing is refused.
         let folder =
             if settings.is_packed { env!("CARGO_TARGET_TMPDIR").into() } else { std::env::temp_dir() };
