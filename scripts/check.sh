@@ -22,7 +22,7 @@ slow_tests=(
 )
 # Tests that start many processes or publish real data. Only the suite `features` runs them.
 busy_tests=(access::parts:: killed:: race:: read::tests:: unusual_datasets files_are_published_when_they_change)
-quick_targets=(--lib --test allocations --test library --test cli --test feed --test http --test configurations)
+quick_targets=(--lib --test allocations --test library --test cli --test feed --test http --test tasks --test configurations)
 
 suite_quick() {
     local packages=(-p hollowcast -p hollowcast-records -p hollowcast-runtime -p hollowcast-service -p hollowcast-cli-common -p hollowcast-cli)

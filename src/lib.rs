@@ -145,6 +145,8 @@ pub mod rules;
 #[doc(hidden)]
 pub mod segment;
 #[doc(hidden)]
+pub mod tasks;
+#[doc(hidden)]
 pub mod warnings;
 #[doc(hidden)]
 pub mod wire;

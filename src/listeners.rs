@@ -1,9 +1,9 @@
 //! Calls the listeners of producers and consumers (keeps semantics 13).
 
-use std::any::Any;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+
+use crate::tasks;
 
 /// Listeners of one kind. If one panics, the panic is logged and counted, and the others are still called.
 pub(crate) struct Listeners<L: ?Sized> {
@@ -19,13 +19,8 @@ impl<L: ?Sized> Listeners<L> {
     /// Calls each listener, in the order in which they were added.
     pub(crate) fn tell(&self, tell: impl Fn(&L)) {
         for listener in &self.listeners {
-            if let Err(panic) = catch_unwind(AssertUnwindSafe(|| tell(listener))) {
-                let panics = self.panics.fetch_add(1, Ordering::Relaxed) + 1;
-                tracing::error!(
-                    panic = panic_text(&*panic),
-                    panics,
-                    "a listener panicked; the operation continues"
-                );
+            if tasks::catch_blocking("listener", || tell(listener)).is_err() {
+                self.panics.fetch_add(1, Ordering::Relaxed);
             }
         }
     }
@@ -49,10 +44,4 @@ impl<L: ?Sized> Listeners<L> {
     pub(crate) fn panics(&self) -> u64 {
         self.panics.load(Ordering::Relaxed)
     }
-}
-
-/// Returns the message of a panic.
-pub(crate) fn panic_text(panic: &(dyn Any + Send)) -> &str {
-    let text = panic.downcast_ref::<&str>().copied();
-    text.or_else(|| panic.downcast_ref::<String>().map(String::as_str)).unwrap_or("(no message)")
 }

@@ -24,6 +24,7 @@ use clap::{ArgMatches, CommandFactory, FromArgMatches};
 use hollowcast_cli_common::help;
 #[doc(hidden)]
 pub use hollowcast_cli_common::{signing, state_directory};
+use hollowcast_runtime::log_queue;
 use tokio::runtime::Runtime;
 
 use cmd::Lifetime;
@@ -62,8 +63,11 @@ pub fn run_as_version(version: &'static str) -> ExitCode {
     {
         return end_with(&error.into());
     }
+    if lifetime != Lifetime::UntilDone {
+        log::make_non_blocking();
+    }
     let command = bus::flushed_after(Box::pin(command.run(common)));
-    complete(|runtime| match lifetime {
+    let status = complete(|runtime| match lifetime {
         Lifetime::UntilDone | Lifetime::UntilInterrupted => {
             runtime.block_on(interrupt::unless_interrupted(lifetime == Lifetime::UntilInterrupted, command))
         }
@@ -73,7 +77,9 @@ pub fn run_as_version(version: &'static str) -> ExitCode {
             let command = orphans::collected_during(Box::pin(command));
             runtime.block_on(command)
         }
-    })
+    });
+    log_queue::flush();
+    status
 }
 
 fn parsed<T: FromArgMatches>(matches: &ArgMatches) -> T {
@@ -89,7 +95,7 @@ fn complete(command: impl FnOnce(&Runtime) -> anyhow::Result<u8>) -> ExitCode {
             return ExitCode::from(exit::OTHER);
         }
     };
-    let result = command(&runtime);
+    let (result, _runtime) = exit::on_panic(runtime, command);
     progress::clear();
     match result {
         Ok(code) => ExitCode::from(code),

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use hollowcast::Dataset;
 use hollowcast::announce::{Bus, FLUSH_TIMEOUT};
+use hollowcast::{Dataset, tasks};
 use prometheus::GaugeVec;
 use tokio::time::{sleep, timeout};
 use tokio_util::task::AbortOnDropHandle;
@@ -31,11 +31,13 @@ pub fn watch(
 ) -> Option<AbortOnDropHandle<()>> {
     let bus = Arc::clone(bus?);
     let failing = gauge(metrics).with_label_values(&[dataset.name()]);
-    Some(AbortOnDropHandle::new(tokio::spawn(async move {
-        loop {
-            let is_delivered = matches!(timeout(FLUSH_TIMEOUT, bus.flush()).await, Ok(Ok(())));
-            failing.set((!is_delivered).into());
-            sleep(PAUSE).await;
-        }
-    })))
+    Some(tasks::spawn("bus metric", (bus, failing), |(bus, failing)| {
+        Box::pin(async move {
+            loop {
+                let is_delivered = matches!(timeout(FLUSH_TIMEOUT, bus.flush()).await, Ok(Ok(())));
+                failing.set((!is_delivered).into());
+                sleep(PAUSE).await;
+            }
+        })
+    }))
 }

@@ -1,11 +1,15 @@
 //! Exit statuses and error messages.
 
+use std::time::Duration;
+
 use anyhow::Error;
-use hollowcast::ErrorKind;
 use hollowcast::consumer::ConsumerError;
 use hollowcast::error::Classify;
 use hollowcast::loader::LoadError;
+use hollowcast::{ErrorKind, tasks};
+use tokio::runtime::Runtime;
 
+use crate::log_queue;
 use crate::output::message;
 use hollowcast_records::filter::FilterError;
 use hollowcast_records::ingest::InputError;
@@ -41,6 +45,18 @@ pub struct Usage(pub String);
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub struct NotFound(pub String);
+
+/// Runs the main task of a program, and hands `runtime` back. After a panic, it ends the process with the status 101, as Rust does.
+///
+/// Unwinding would drop the runtime, which waits for blocked threads for ever while the process looks alive.
+#[doc(hidden)]
+pub fn on_panic<T>(runtime: Runtime, main: impl FnOnce(&Runtime) -> T) -> (T, Runtime) {
+    let Ok(result) = tasks::catch_blocking("main", || main(&runtime)) else {
+        runtime.shutdown_timeout(Duration::from_secs(1));
+        log_queue::flush_and_exit(101)
+    };
+    (result, runtime)
+}
 
 /// Returns the exit status for `error`.
 #[must_use]

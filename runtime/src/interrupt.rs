@@ -4,14 +4,14 @@ use std::future::pending;
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
-use hollowcast::Consumer;
 use hollowcast::store::uploads_aborted;
+use hollowcast::{Consumer, tasks};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
-use crate::exit;
 use crate::output::message;
+use crate::{exit, log_queue};
 
 /// The longest time until a command reaches a point where it can be dropped. One that takes longer is computing, and uploads nothing.
 const DROP: Duration = Duration::from_secs(1);
@@ -35,11 +35,12 @@ pub async fn unless_interrupted<T>(follows: bool, command: impl Future<Output = 
     tokio::spawn(async move {
         let status = next_signal().await;
         hollowcast::fleet::expect_end();
+        log_queue::STDERR.start(std::io::stderr());
         if !follows {
             message("interrupted");
         }
         if let Some(consumer) = MEMBER.get().and_then(Weak::upgrade) {
-            consumer.leave().await;
+            let _ = tasks::catch("shutdown", consumer.leave()).await;
         }
         let (dropped, is_dropped) = oneshot::channel();
         // Fails if the command has just ended.
@@ -48,7 +49,7 @@ pub async fn unless_interrupted<T>(follows: bool, command: impl Future<Output = 
             // Without an answer, the store deletes the parts by its own rules.
             let _ = timeout(ABORTS, uploads_aborted()).await;
         }
-        std::process::exit(if follows { exit::DONE.into() } else { status });
+        log_queue::flush_and_exit(if follows { exit::DONE.into() } else { status });
     });
     tokio::select! {
         result = command => result,

@@ -7,6 +7,9 @@
 
 #![forbid(unsafe_code)]
 
+#[doc(hidden)]
+pub mod log_queue;
+
 #[cfg(feature = "terminal")]
 pub mod exit;
 #[cfg(feature = "terminal")]

@@ -1,5 +1,6 @@
 //! The log on standard error.
 
+use std::backtrace::{Backtrace, BacktraceStatus};
 use std::fmt::Display;
 use std::io::{self, IsTerminal, Write, stderr};
 
@@ -8,7 +9,7 @@ use tracing_subscriber::EnvFilter;
 use tracing_subscriber::filter::LevelFilter;
 
 use crate::exit::Usage;
-use crate::progress;
+use crate::{log_queue, output, progress};
 
 /// These libraries report routine work, or repeat errors that their callers report once.
 const QUIET: &str = "async_nats=off,aws_=off,openraft=off,fjall=warn,lsm_tree=warn,pg_walstream=error";
@@ -16,7 +17,7 @@ const QUIET: &str = "async_nats=off,aws_=off,openraft=off,fjall=warn,lsm_tree=wa
 /// Starts the log of a command. `origin` is the option or variable that `filter` comes from, for the error message.
 pub fn init(origin: &str, filter: &str) -> Result<(), Usage> {
     let log = tracing_subscriber::fmt().with_env_filter(parse(origin, QUIET, filter)?).with_writer(writer);
-    log.with_ansi(stderr().is_terminal()).without_time().init();
+    log.log_internal_errors(false).with_ansi(stderr().is_terminal()).without_time().init();
     Ok(())
 }
 
@@ -34,12 +35,28 @@ pub fn init_service(
         Some(filter) => parse("--log or RUST_LOG: ", &quiet, filter)?,
         None => parse("log.level: ", &quiet, &configuration.level)?,
     };
-    let log = tracing_subscriber::fmt().with_env_filter(filter).with_writer(writer);
+    let log =
+        tracing_subscriber::fmt().with_env_filter(filter).with_writer(writer).log_internal_errors(false);
     match configuration.format {
         LogFormat::Text => log.with_target(false).with_ansi(stderr().is_terminal()).init(),
         LogFormat::Json => log.json().flatten_event(true).init(),
     }
+    make_non_blocking();
     Ok(())
+}
+
+/// From now on, drops log lines, messages and reports of panics rather than wait for standard error.
+#[doc(hidden)]
+pub fn make_non_blocking() {
+    log_queue::STDERR.start(stderr());
+    std::panic::set_hook(Box::new(|panic| {
+        let (thread, backtrace) = (std::thread::current(), Backtrace::capture());
+        let mut text = format!("thread '{}' {panic}\n", thread.name().unwrap_or("<unnamed>"));
+        if backtrace.status() == BacktraceStatus::Captured {
+            text += &backtrace.to_string();
+        }
+        output::write_to_stderr(&redact(&text));
+    }));
 }
 
 /// Parses a filter, which prevails over `quiet`.
@@ -67,11 +84,11 @@ struct Redacting;
 
 impl Write for Redacting {
     fn write(&mut self, event: &[u8]) -> io::Result<usize> {
-        stderr().write_all(redact(&String::from_utf8_lossy(event)).as_bytes())?;
+        output::write_to_stderr(&redact(&String::from_utf8_lossy(event)));
         Ok(event.len())
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        stderr().flush()
+        Ok(())
     }
 }

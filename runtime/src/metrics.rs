@@ -5,11 +5,13 @@
 use std::fmt::Write;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use hollowcast::Error;
 use hollowcast::cache::CacheError;
 use hollowcast::producer::ProducerError;
+use hollowcast::{Error, tasks};
 use prometheus::core::Collector;
 use prometheus::{GaugeVec, HistogramOpts, HistogramVec, IntCounterVec, Opts, Registry, TextEncoder};
+
+use crate::log_queue;
 
 /// Upper limits of the buckets of all histograms, in seconds: from a search in memory to the first load of a large dataset.
 const BUCKETS: [f64; 15] =
@@ -45,6 +47,10 @@ impl Metrics {
         let help = "Always 1; the label is the release that runs.";
         let build = metrics.gauge("hollowcast_build_info", &["version"], help);
         build.with_label_values(&[env!("CARGO_PKG_VERSION")]).set(1.0);
+        let help = "Panics of background tasks. Each is a bug, and the log names the task.";
+        metrics.counter_from("hollowcast_task_panics_total", help, tasks::panics);
+        let help = "Lines that are missing in the log, because it was closed, full or not read.";
+        metrics.counter_from("hollowcast_log_dropped_total", help, log_queue::dropped);
         #[cfg(target_os = "linux")]
         let process = prometheus::process_collector::ProcessCollector::for_self();
         #[cfg(target_os = "linux")]
@@ -109,6 +115,12 @@ impl Metrics {
             let _ = writeln!(table, "| `{name}` | {kind} | {} | {help} |", labels.join(", "));
         }
         table
+    }
+
+    /// Registers a counter whose value is kept elsewhere.
+    fn counter_from(&self, name: &'static str, help: &'static str, total: fn() -> u64) {
+        let counter = self.counter(name, &[], help).with_label_values::<&str>(&[]);
+        self.before_reading(move || counter.inc_by(total() - counter.get()));
     }
 
     fn define(&self, definition: Definition) {

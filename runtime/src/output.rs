@@ -10,7 +10,7 @@ use comfy_table::{CellAlignment, Table};
 use hollowcast::advice::escaped;
 use serde::Serialize;
 
-use crate::progress;
+use crate::{log_queue, progress};
 
 /// Error message for a failed write to standard output.
 pub const NOT_WRITTEN: &str = "cannot write to standard output";
@@ -22,6 +22,12 @@ pub fn stdout() -> BufWriter<StdoutLock<'static>> {
     BufWriter::with_capacity(256 << 10, io::stdout().lock())
 }
 
+/// From now on, treats standard output as a log: [`print()`] drops lines rather than wait or fail.
+#[doc(hidden)]
+pub fn use_as_log() {
+    log_queue::STDOUT.start(io::stdout());
+}
+
 /// Prints to standard output. A closed pipe is not an error.
 pub fn print(bytes: &[u8]) -> Result<()> {
     print_to_reader(bytes).map(|_| ())
@@ -30,6 +36,9 @@ pub fn print(bytes: &[u8]) -> Result<()> {
 /// Prints to standard output. Returns whether the output is still open.
 pub fn print_to_reader(bytes: &[u8]) -> Result<bool> {
     progress::clear();
+    if log_queue::STDOUT.offer(bytes) {
+        return Ok(true);
+    }
     let mut out = io::stdout().lock();
     match out.write_all(bytes).and_then(|()| out.flush()) {
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(false),
@@ -42,7 +51,13 @@ pub fn message(text: impl Display) {
     progress::clear();
     let text: String =
         redacted(&text.to_string()).split('\n').map(|line| format!("{}\n", escaped(line))).collect();
-    let _ = io::stderr().write_all(text.as_bytes());
+    write_to_stderr(&text);
+}
+
+pub(crate) fn write_to_stderr(text: &str) {
+    if !log_queue::STDERR.offer(text.as_bytes()) {
+        let _ = io::stderr().write_all(text.as_bytes());
+    }
 }
 
 /// Hides the secrets in a message, which may quote the arguments and variables of this process.

@@ -2,6 +2,7 @@
 
 use std::io;
 
+use hollowcast::tasks;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio_util::sync::CancellationToken;
 
@@ -16,7 +17,7 @@ pub fn on_signal() -> io::Result<CancellationToken> {
     tokio::spawn(async move {
         next(&mut signals).await;
         hollowcast::fleet::expect_end();
-        tracing::info!("shutting down");
+        let _ = tasks::catch_blocking("shutdown", || tracing::info!("shutting down"));
         requested.cancel();
         next(&mut signals).await;
         std::process::exit(1);

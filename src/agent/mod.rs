@@ -29,6 +29,7 @@ use crate::environment::milliseconds;
 use crate::error::{Error, ErrorKind, Result, redact};
 use crate::identifiers::Version;
 use crate::lines::{ABSENT, word};
+use crate::tasks;
 use hello::{Hello, number};
 use lines::{Input, Output, QUEUE};
 use reader::{Answer, Reader};
@@ -94,7 +95,8 @@ async fn conduct(
 ) {
     let mut writing = pin!(writing);
     let talked = tokio::select! {
-        talked = talking => talked,
+        // After a panic, the reader sees only the end, as if its agent had died, and begins a new conversation.
+        talked = tasks::catch("conversation", talking) => talked.unwrap_or(Ok(())),
         () = &mut writing => unreachable!("the output is not closed yet"),
     };
     let closing = async {

@@ -1,10 +1,9 @@
 //! Several conversations over one pair of streams. Each line begins with the number of its conversation.
 
 use std::collections::HashMap;
-use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 
-use futures::{FutureExt, StreamExt, stream};
+use futures::{StreamExt, stream};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
@@ -34,8 +33,7 @@ where
                 let input = stream::poll_fn(move |context| lines.poll_recv(context)).boxed();
                 let (output, writing) = shared.numbered(number);
                 let talking = talk(input, &output, program, move |url: &str| open(url));
-                // After a panic, the reader must still learn of the end.
-                let _ = AssertUnwindSafe(conduct(talking, &output, writing)).catch_unwind().await;
+                conduct(talking, &output, writing).await;
                 shared.send(format!("{number} close\n")).await;
                 number
             });

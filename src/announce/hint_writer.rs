@@ -7,6 +7,7 @@ use tokio_util::task::AbortOnDropHandle;
 
 use super::{Announcement, announce_in_store, within_limit};
 use crate::store::Dataset;
+use crate::tasks;
 
 /// The longest time that a cycle waits for its hint. A healthy store needs less, so that even a producer that is dropped leaves its hint.
 const CYCLE_WAIT: Duration = Duration::from_millis(500);
@@ -34,7 +35,11 @@ impl HintWriter {
     pub(crate) fn start(dataset: &Dataset) -> Self {
         let ((newest, wanted), (reporter, progress)) =
             (watch::channel(None), watch::channel(Progress::default()));
-        let task = AbortOnDropHandle::new(tokio::spawn(run(dataset.clone(), wanted, reporter)));
+        let task = tasks::spawn(
+            "hint writer",
+            (dataset.clone(), wanted, reporter),
+            |(dataset, wanted, reporter)| Box::pin(run(dataset, wanted, reporter)),
+        );
         Self { dataset: dataset.clone(), newest, progress, count: 0, _task: task }
     }
 
@@ -63,14 +68,16 @@ impl HintWriter {
 }
 
 async fn run(
-    dataset: Dataset,
-    mut wanted: watch::Receiver<Option<(u64, Announcement)>>,
-    progress: watch::Sender<Progress>,
+    dataset: &Dataset,
+    wanted: &mut watch::Receiver<Option<(u64, Announcement)>>,
+    progress: &watch::Sender<Progress>,
 ) {
     let (clock, interval) = (&dataset.environment().clock, dataset.store().write_interval);
+    // A panic may have interrupted the last write.
+    wanted.mark_changed();
     while wanted.changed().await.is_ok() {
         let Some((done, announcement)) = wanted.borrow_and_update().clone() else { continue };
-        within_limit(&dataset, &announcement, announce_in_store(&dataset, &announcement)).await;
+        within_limit(dataset, &announcement, announce_in_store(dataset, &announcement)).await;
         progress.send_replace(Progress { done, free_at: clock.monotonic() + interval });
         if !interval.is_zero() {
             clock.sleep(interval).await;

@@ -46,7 +46,7 @@ impl Consumer {
 
 impl Shared {
     /// Compacts the current state whenever it reaches a threshold, and keeps the kept states within the budget.
-    pub(super) async fn keep_compacted(self: Arc<Self>) {
+    pub(super) async fn keep_compacted(&self) {
         loop {
             while !self.compact_while_due(&mut *self.compactor.turn.lock().await).await {
                 self.environment.clock.sleep(self.environment.jitter(COMPACTION_RETRY)).await;

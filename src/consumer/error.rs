@@ -1,12 +1,10 @@
 //! Errors of consumers.
 
-use std::any::Any;
-
 use crate::cache::CacheError;
 use crate::error::{Classify, Error, ErrorKind};
 use crate::identifiers::{Sequence, Version};
-use crate::listeners::panic_text;
 use crate::part::Part;
+use crate::tasks::Panic;
 
 /// An error of a consumer.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -95,8 +93,8 @@ impl ConsumerError {
         ) || matches!(error.downcast_ref(), Some(CacheError::TooSmall { .. }))
     }
 
-    pub(super) fn panicked(panic: &(dyn Any + Send)) -> Self {
-        Self::Panicked { message: panic_text(panic).to_owned() }
+    pub(super) fn panicked(panic: Panic) -> Self {
+        Self::Panicked { message: panic.message }
     }
 }
 

@@ -1,6 +1,5 @@
 //! Refreshes in the background: the first one, one after each announcement, and those after a failure.
 
-use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,7 +9,7 @@ use futures::future::{self, BoxFuture};
 use super::{ConsumerError, Shared};
 use crate::announce::{Announcement, AnnouncementWatcher};
 use crate::environment::Backoff;
-use crate::error::Error;
+use crate::tasks::{self, Panic};
 
 impl Shared {
     /// Refreshes a recorded state until `patience` ends. Returns the refresh, which then has to be continued.
@@ -36,28 +35,31 @@ impl Shared {
 
     /// Refreshes after each announcement, and soon after a failure. A panic counts as a failure.
     ///
-    /// `first` is the refresh of the start, which may not have ended yet.
+    /// `first` is the refresh of the start, which may not have ended yet. It is `None` after a restart of the task.
     pub(super) async fn follow(
-        self: Arc<Self>,
-        first: BoxFuture<'static, bool>,
-        mut watcher: Box<dyn AnnouncementWatcher>,
+        &self,
+        first: Option<BoxFuture<'static, bool>>,
+        watcher: &mut dyn AnnouncementWatcher,
         retry: Backoff,
     ) {
-        let mut is_refreshed = first.await;
+        let mut is_refreshed = match first {
+            Some(first) => first.await,
+            None => false,
+        };
         let (mut after_failure, mut after_panic) = (retry, retry);
         loop {
             if is_refreshed {
                 after_failure.reset();
             }
             let pause = (!is_refreshed).then(|| after_failure.next_pause());
-            let prompted = AssertUnwindSafe(self.prompt(&mut *watcher, pause)).catch_unwind().await;
+            let prompted = tasks::catch("watcher", self.prompt(watcher, pause)).await;
             let announcement = match prompted {
                 Ok(announcement) => {
                     after_panic.reset();
                     announcement
                 }
                 Err(panic) => {
-                    self.tell_failed(&ConsumerError::panicked(&*panic).into());
+                    self.tell_failed(panic);
                     // The watcher may panic again at once, so the next refresh does not wait for it.
                     self.sleep(after_panic.next_pause()).await;
                     None
@@ -69,19 +71,19 @@ impl Shared {
 
     /// Refreshes, and reports a failure to the listeners. Returns whether it succeeded.
     pub(super) async fn try_refresh(&self, announcement: Option<Announcement>) -> bool {
-        match AssertUnwindSafe(self.refresh(announcement, true)).catch_unwind().await {
+        match tasks::catch("refresh", self.refresh(announcement, true)).await {
             Ok(refreshed) => refreshed.is_ok(),
             Err(panic) => {
-                self.tell_failed(&ConsumerError::panicked(&*panic).into());
+                self.tell_failed(panic);
                 false
             }
         }
     }
 
     /// Reports a panic, which no refresh has reported.
-    fn tell_failed(&self, error: &Error) {
-        tracing::error!(%error);
-        self.listeners.tell(|listener| listener.failed(error));
+    fn tell_failed(&self, panic: Panic) {
+        let error = ConsumerError::panicked(panic).into();
+        self.listeners.tell(|listener| listener.failed(&error));
     }
 
     /// Waits for an announcement, but after a failure no longer than `pause`, and else no longer than the pace delays a version.

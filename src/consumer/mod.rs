@@ -68,7 +68,7 @@ pub(crate) use remote::Remote;
 
 use crate::announce::{Announcement, BusStatus, SharedStatus};
 use crate::environment::Environment;
-use crate::error::Result;
+use crate::error::{Error, ErrorKind, Result};
 use crate::fleet::{Identity, Place, Reporter, Trouble, TroubleKind};
 use crate::format::Manifest;
 use crate::identifiers::Version;
@@ -79,6 +79,7 @@ use crate::state::{
     find_type,
 };
 use crate::store::Dataset;
+use crate::tasks;
 use follower::Follower;
 use handles::Handles;
 use reaper::Reaper;
@@ -89,7 +90,7 @@ use reaper::Reaper;
 pub struct Consumer {
     shared: Arc<Shared>,
     /// Follow the log, compact the state, pack it, free retired states.
-    _tasks: [AbortOnDropHandle<()>; 4],
+    tasks: [AbortOnDropHandle<()>; 4],
     /// `None` for a consumer without a name.
     reporter: Option<Reporter>,
     bus_status: SharedStatus,
@@ -172,6 +173,17 @@ impl Consumer {
     #[must_use]
     pub fn confirmed_at(&self) -> SystemTime {
         **self.shared.confirmed_at.load()
+    }
+
+    /// Checks that the background tasks run, for the liveness probe of a program. A store that is down is no failure here.
+    ///
+    /// # Errors
+    /// `Internal` if the Tokio runtime that started this consumer has shut down, or if any background task of this library keeps panicking.
+    pub fn health(&self) -> Result<()> {
+        const STOPPED: &str = "the consumer gets no new versions, because its Tokio runtime has shut down; keep the runtime as long as the consumer";
+        let [follower, ..] = &self.tasks;
+        let failure = if follower.is_finished() { Some(STOPPED.to_owned()) } else { tasks::failures().pop() };
+        failure.map_or(Ok(()), |failure| Err(Error::new(ErrorKind::Internal, failure)))
     }
 
     /// Whether announcements reach this consumer. `None` without a bus.

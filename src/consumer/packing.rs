@@ -117,7 +117,7 @@ impl Packer {
 
 impl Shared {
     /// Packs the shards that are still plain, and releases idle files from time to time.
-    pub(super) async fn keep_packed(self: Arc<Self>) {
+    pub(super) async fn keep_packed(&self) {
         let Some(packer) = &self.compactor.packer else { return };
         let (clock, mut retry_at, mut is_prompted) = (&self.environment.clock, Duration::ZERO, true);
         loop {

@@ -10,6 +10,7 @@ use tokio_util::task::AbortOnDropHandle;
 use super::{Details, Fleet, Membership, Report};
 use crate::error::{Classify, ErrorKind};
 use crate::store::Dataset;
+use crate::tasks;
 
 /// The shortest time between two regular reports. Some stores accept one write of an object a second.
 const SHORTEST_INTERVAL: Duration = Duration::from_secs(1);
@@ -27,7 +28,7 @@ const MIRROR_CHECK: Duration = Duration::from_secs(60);
 /// Reports in the background. Dropping it ends the membership.
 pub(crate) struct Reporter {
     writer: Arc<Writer>,
-    task: AbortOnDropHandle<((), ())>,
+    task: AbortOnDropHandle<()>,
 }
 
 struct Writer {
@@ -77,10 +78,12 @@ impl Reporter {
             is_in_mirror: AtomicBool::new(false),
             written: Notify::new(),
         });
-        let shared = Arc::clone(&writer);
-        let task =
-            tokio::spawn(async move { futures::join!(shared.membership.watch_probations(), shared.run()) });
-        Self { writer, task: AbortOnDropHandle::new(task) }
+        let task = tasks::spawn("reporter", Arc::clone(&writer), |writer| {
+            Box::pin(async {
+                futures::join!(writer.membership.watch_probations(), writer.run());
+            })
+        });
+        Self { writer, task }
     }
 
     pub(crate) fn membership(&self) -> &Arc<Membership> {

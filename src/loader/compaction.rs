@@ -1,16 +1,14 @@
 //! Compactions of loaded states, for consumers and standby producers.
 
-use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::FutureExt;
 use tokio_util::sync::CancellationToken;
 
 use super::VersionLoader;
 use crate::error::Result;
-use crate::listeners::panic_text;
 use crate::state::{Compaction, CompactionError, CompactionThresholds, State};
+use crate::tasks;
 use crate::workers;
 
 /// The delay before a failed compaction is retried. Each try writes all data again, and a full disk rarely has space a moment later.
@@ -35,8 +33,6 @@ impl VersionLoader {
 
 /// Converts a panic of a compaction into an error, because the state can be used without it.
 pub(crate) async fn catch_panic<T>(compaction: impl Future<Output = Result<T>>) -> Result<T> {
-    let panicked = |panic: Box<dyn std::any::Any + Send>| {
-        Err(CompactionError::Panicked { what: panic_text(&*panic).to_owned() }.into())
-    };
-    AssertUnwindSafe(compaction).catch_unwind().await.unwrap_or_else(panicked)
+    let caught = tasks::catch("compaction", compaction).await;
+    caught.unwrap_or_else(|panic| Err(CompactionError::Panicked { what: panic.message }.into()))
 }

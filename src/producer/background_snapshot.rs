@@ -10,7 +10,7 @@ use super::snapshot_builder::{AddedSnapshot, SnapshotBuilder};
 use super::snapshot_policy::SnapshotDue;
 use crate::error::Result;
 use crate::state::CompactionError;
-use crate::workers;
+use crate::{tasks, workers};
 
 /// The task that builds a snapshot, if there is one. Dropping it cancels the task.
 #[derive(Default)]
@@ -21,11 +21,7 @@ impl BackgroundSnapshot {
     async fn join(&mut self) -> Option<Result<AddedSnapshot>> {
         let joined = self.0.as_mut()?.await;
         self.0 = None;
-        match joined {
-            Ok(result) => Some(result),
-            Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),
-            Err(_) => None,
-        }
+        joined.ok()
     }
 
     /// Waits for the task.
@@ -60,7 +56,8 @@ impl Producer {
             loader: self.loader.clone().with_progress(Arc::new(())),
             blobs: self.settings.blobs.clone(),
         };
-        let task = tokio::spawn(async move { builder.build_of(&loaded, None).await });
+        let task =
+            tokio::spawn(async move { tasks::catch("snapshot", builder.build_of(&loaded, None)).await? });
         self.background_snapshot.0 = Some(AbortOnDropHandle::new(task));
     }
 

@@ -6,6 +6,7 @@ use std::sync::{Arc, Weak};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use hollowcast::tasks;
 use rdkafka::consumer::{BaseConsumer, Consumer};
 use rdkafka::error::KafkaError::PartitionEOF;
 use rdkafka::{Message, Offset, TopicPartitionList};
@@ -45,7 +46,7 @@ struct Follower {
 
 /// Starts a thread that reads announcements until `watchers` are dropped.
 pub(crate) fn start(settings: Settings, watchers: &Arc<Watchers>) {
-    let follower = Follower {
+    let mut follower = Follower {
         topic: Topic::new(settings.clone()),
         settings,
         watchers: Arc::downgrade(watchers),
@@ -54,15 +55,14 @@ pub(crate) fn start(settings: Settings, watchers: &Arc<Watchers>) {
         failing_since: None,
         logged: HashSet::new(),
     };
-    if let Err(error) = thread::Builder::new().name("kafka-follows".to_owned()).spawn(move || follower.run())
-    {
+    if let Err(error) = tasks::spawn_thread("kafka-follows", move || follower.run()) {
         tracing::error!(%error, "no announcements are read, only the store is polled");
         watchers.set_connection(Connection::Broken(format!("no thread: {error}")));
     }
 }
 
 impl Follower {
-    fn run(mut self) {
+    fn run(&mut self) {
         while self.watchers.strong_count() > 0 {
             match self.settings.client::<BaseConsumer<Events>>() {
                 Ok(consumer) => self.follow(&consumer),

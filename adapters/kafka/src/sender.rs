@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use hollowcast::tasks;
 use rdkafka::error::RDKafkaErrorCode;
 use rdkafka::producer::{BaseProducer, BaseRecord};
 use tokio::sync::watch;
@@ -64,7 +65,7 @@ impl Sender {
     pub(crate) fn start(settings: Settings) -> Result<Arc<Self>, KafkaError> {
         let sender = Arc::new(Self { settings, state: Mutex::default() });
         let served = Arc::clone(&sender);
-        let started = thread::Builder::new().name("kafka-announces".to_owned()).spawn(move || served.serve());
+        let started = tasks::spawn_thread("kafka-announces", move || served.serve());
         started.map_err(|error| KafkaError::Properties { reason: format!("no thread: {error}") })?;
         Ok(sender)
     }

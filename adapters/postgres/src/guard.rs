@@ -2,11 +2,11 @@
 //!
 //! The guard is a task with its own connection, because it is needed most while the feed is stuck: when the store is down, or versions are refused.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
+use hollowcast::tasks;
 use hollowcast_runtime::feed::Health;
 use hollowcast_runtime::metrics::Metrics;
 use prometheus::{Gauge, IntCounter};
@@ -58,7 +58,11 @@ pub(crate) struct Guard {
 }
 
 impl Guard {
-    pub(crate) async fn run(mut self) -> Infallible {
+    pub(crate) fn run(self) -> impl Future<Output = ()> {
+        tasks::supervise("slot guard", self, |guard| Box::pin(guard.keep_measuring()))
+    }
+
+    async fn keep_measuring(&mut self) {
         let mut connection = None;
         loop {
             let measured = timeout(PATIENCE, self.measure(connection.take())).await;

@@ -2,12 +2,12 @@
 //!
 //! Each takes a shared advisory lock whose key is the hash of the slot's name. That blocks nobody, and shows them to a successor.
 
-use std::convert::Infallible;
 use std::ops::Deref;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
+use hollowcast::tasks;
 use serde::Deserialize;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
@@ -27,7 +27,7 @@ pub(crate) struct Marked(Arc<Connection>);
 
 /// Shows the server that the producer is not frozen, until it is dropped.
 pub(crate) struct Pings {
-    _task: JoinSet<Infallible>,
+    _task: JoinSet<()>,
 }
 
 #[derive(Deserialize, PartialEq)]
@@ -49,16 +49,18 @@ impl Marked {
 
     pub(crate) fn keep_alive(&self) -> Pings {
         let (connection, mut task) = (Arc::downgrade(&self.0), JoinSet::new());
-        task.spawn(async move {
-            loop {
-                sleep(PING_EVERY).await;
-                let ping = connection.upgrade().map(|connection| connection.query("SELECT 1".to_owned()));
-                if let Some(ping) = ping {
-                    // The next real query reports the error.
-                    let _ = ping.await;
+        task.spawn(tasks::supervise("postgres pings", connection, |connection| {
+            Box::pin(async move {
+                loop {
+                    sleep(PING_EVERY).await;
+                    let ping = connection.upgrade().map(|connection| connection.query("SELECT 1".to_owned()));
+                    if let Some(ping) = ping {
+                        // The next real query reports the error.
+                        let _ = ping.await;
+                    }
                 }
-            }
-        });
+            })
+        }));
         Pings { _task: task }
     }
 }

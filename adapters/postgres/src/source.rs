@@ -1,6 +1,5 @@
 //! A publication as the source of a feed.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::time::{Duration, Instant};
@@ -57,7 +56,7 @@ pub struct PostgresSource {
     metrics: SlotMetrics,
     /// The name of the slot; empty until the dataset exists.
     slot: String,
-    guard: JoinSet<Infallible>,
+    guard: JoinSet<()>,
     /// Whether this is the active producer, and has ended the sessions of the one before.
     is_active: bool,
     /// The cluster and the database that were last allowed to continue the dataset.

@@ -2,7 +2,6 @@
 //!
 //! This runs on a thread of its own, so the server gets its status messages also while the feed uploads a version.
 
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
@@ -10,6 +9,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Result, anyhow, bail, ensure};
 use futures::stream::{BoxStream, try_unfold};
 use futures::{FutureExt, StreamExt};
+use hollowcast::tasks;
 use hollowcast_runtime::feed::Batch;
 use pg_walstream::{LogicalReplicationParser, parse_keepalive_message};
 use prometheus::Gauge;
@@ -58,8 +58,8 @@ impl Stream {
         let (mailbox, stop) = (Arc::new(Mailbox::default()), CancellationToken::new());
         let (filled, stopped, until) = (Arc::clone(&mailbox), stop.clone(), self.until);
         let thread = std::thread::Builder::new().name("postgres stream".to_owned()).spawn(move || {
-            let ended = catch_unwind(AssertUnwindSafe(|| self.run(&filled, &stopped)));
-            if let Err(error) = ended.unwrap_or_else(|_| Err(anyhow!("the stream has panicked"))) {
+            let ended = tasks::catch_blocking("postgres stream", || self.run(&filled, &stopped));
+            if let Err(error) = ended.unwrap_or_else(|panic| Err(anyhow!(panic))) {
                 filled.fail(error);
             }
         });

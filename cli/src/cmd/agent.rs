@@ -14,7 +14,8 @@ use hollowcast::announce::Bus;
 use hollowcast::cache::StateDirectory;
 use hollowcast::consumer::{Consumer, ConsumerBuilder};
 use hollowcast::error::without_secrets;
-use hollowcast::{Dataset, Error, ErrorKind, Store, fleet};
+use hollowcast::{Dataset, Error, ErrorKind, Store, fleet, tasks};
+use hollowcast_runtime::log_queue;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::task::JoinSet;
 
@@ -70,10 +71,11 @@ impl Agent {
         if self.stdio {
             let parent = Program::with_id(i32::try_from(parent_id()).ok());
             let open = move |url: &str| Ok(consumers.of(&consumers.open(&OsString::from(url).into())?));
-            tokio::spawn(signals.expect_end_of_parent());
+            let _signals =
+                tasks::spawn("signals", signals, |signals| Box::pin(signals.expect_end_of_parent()));
             converse_with_parent(parent, tokio::io::stdin(), tokio::io::stdout(), open).await;
             // The runtime would wait for the thread that reads standard input.
-            std::process::exit(exit::DONE.into());
+            log_queue::flush_and_exit(exit::DONE.into());
         }
 
         let datasets = self.datasets.iter().map(|url| Ok((url.to_string(), consumers.open(url)?)));
@@ -110,7 +112,7 @@ impl Signals {
     }
 
     /// A signal for the parent often reaches its children too. The agent lives on, because the parent needs it to leave the fleet.
-    async fn expect_end_of_parent(mut self) {
+    async fn expect_end_of_parent(&mut self) {
         loop {
             self.next().await;
             fleet::expect_end();

@@ -146,6 +146,7 @@ async fn follow(
     common: &Common,
     observe: impl Fn(&hollowcast::Result<MirrorReport>),
 ) -> Result<u8> {
+    crate::output::use_as_log();
     let (mut is_first, mut failure) = (true, None);
     loop {
         let result = mirror.copy().await;

@@ -156,7 +156,8 @@ impl Printer {
         if refresh.route.is_none() && !is_first {
             return;
         }
-        self.end_unless_open(self.print_version(refresh));
+        // A full pipe must not block the thread that receives signals.
+        self.end_unless_open(tokio::task::block_in_place(|| self.print_version(refresh)));
         self.end_unless_open(self.packing.print(self.json));
     }
 

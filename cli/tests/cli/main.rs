@@ -7,6 +7,8 @@ mod addresses;
 mod agent;
 mod breaks;
 #[cfg(all(feature = "nats", feature = "services"))]
+#[cfg(all(feature = "services", target_os = "linux"))]
+mod broken_log;
 mod bus;
 mod check;
 mod checks;

@@ -8,6 +8,8 @@
 mod access;
 mod control;
 mod node;
+#[allow(dead_code, unreachable_pub, reason = "the library shares this file")]
+mod panic;
 mod raft;
 mod replica;
 mod server;

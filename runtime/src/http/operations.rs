@@ -8,6 +8,7 @@ use axum::Router;
 use axum::http::StatusCode;
 use axum::http::header::CONTENT_TYPE;
 use axum::routing::get;
+use hollowcast::tasks;
 use prometheus::TEXT_FORMAT;
 use serde::Deserialize;
 use tokio_util::sync::CancellationToken;
@@ -27,19 +28,20 @@ pub struct MonitoringConfiguration {
 
 /// Returns `/metrics`, `/healthz` and `/readyz`, which need no token.
 ///
-/// `/healthz` answers as long as the process can. `/readyz` answers 503 with the reasons that `obstacles` returns, or 200 if there are none.
+/// `/healthz` answers 503 while a background task keeps panicking. So does `/readyz`, and also with the reasons that `obstacles` returns.
 pub fn operations(metrics: Metrics, obstacles: impl Fn() -> Vec<String> + Send + Sync + 'static) -> Router {
     let obstacles = Arc::new(obstacles);
     Router::new()
         .route("/metrics", get(async move || ([(CONTENT_TYPE, TEXT_FORMAT)], metrics.text())))
-        .route("/healthz", get(async || "alive\n"))
-        .route(
-            "/readyz",
-            get(async move || match obstacles().as_slice() {
-                [] => (StatusCode::OK, "ready\n".to_owned()),
-                found => (StatusCode::SERVICE_UNAVAILABLE, found.join("\n") + "\n"),
-            }),
-        )
+        .route("/healthz", get(async || verdict("alive", &tasks::failures())))
+        .route("/readyz", get(async move || verdict("ready", &[tasks::failures(), obstacles()].concat())))
+}
+
+fn verdict(success: &str, failures: &[String]) -> (StatusCode, String) {
+    match failures {
+        [] => (StatusCode::OK, format!("{success}\n")),
+        _ => (StatusCode::SERVICE_UNAVAILABLE, failures.join("\n") + "\n"),
+    }
 }
 
 /// Answers only [`operations`], until the handle is dropped.
@@ -49,5 +51,7 @@ pub async fn monitor(
     obstacles: impl Fn() -> Vec<String> + Send + Sync + 'static,
 ) -> Result<AbortOnDropHandle<()>, ConfigurationError> {
     let (server, router) = (Server::bind(address).await?, operations(metrics.clone(), obstacles));
-    Ok(AbortOnDropHandle::new(tokio::spawn(server.serve(router, CancellationToken::new(), Duration::ZERO))))
+    // A panic closes the port, which fails the health check.
+    let serving = tasks::catch("monitoring", server.serve(router, CancellationToken::new(), Duration::ZERO));
+    Ok(AbortOnDropHandle::new(tokio::spawn(async { drop(serving.await) })))
 }

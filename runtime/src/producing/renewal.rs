@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use hollowcast::identity::user_and_host;
 use hollowcast::signing::Signer;
-use hollowcast::{Dataset, Result};
+use hollowcast::{Dataset, Result, tasks};
 use tokio_util::task::AbortOnDropHandle;
 
 /// The age at which a signature is renewed.
@@ -14,16 +14,17 @@ const PAUSE: Duration = Duration::from_secs(5 * 60);
 
 /// Starts to renew the signature whenever it is an hour old, until the returned handle is dropped. An unsigned dataset costs no request.
 pub fn begin(dataset: &Dataset) -> AbortOnDropHandle<()> {
-    let dataset = dataset.clone();
-    AbortOnDropHandle::new(tokio::spawn(async move {
-        let mut signer = Signer::new(&dataset, user_and_host());
-        loop {
-            if let Err(error) = renew(&mut signer, &dataset).await {
-                tracing::warn!("renewing the signature fails: {error}");
+    tasks::spawn("signature renewal", dataset.clone(), |dataset| {
+        Box::pin(async move {
+            let mut signer = Signer::new(dataset, user_and_host());
+            loop {
+                if let Err(error) = renew(&mut signer, dataset).await {
+                    tracing::warn!("renewing the signature fails: {error}");
+                }
+                dataset.environment().clock.sleep(PAUSE).await;
             }
-            dataset.environment().clock.sleep(PAUSE).await;
-        }
-    }))
+        })
+    })
 }
 
 async fn renew(signer: &mut Signer, dataset: &Dataset) -> Result<()> {

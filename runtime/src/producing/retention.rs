@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hollowcast::identity::user_and_host;
-use hollowcast::{Dataset, Result, Retention, RetentionPolicy};
+use hollowcast::{Dataset, Result, Retention, RetentionPolicy, tasks};
 use humantime_serde::Serde;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer};
@@ -46,21 +46,22 @@ pub fn begin(
     metrics: &Arc<ProducerMetrics>,
 ) -> Option<AbortOnDropHandle<()>> {
     let every = configuration.every?.into_inner();
-    let mut outage = Outage::new("deleting old versions", dataset);
-    let (dataset, configuration, metrics) = (dataset.clone(), configuration.clone(), Arc::clone(metrics));
-    let task = tokio::spawn(async move {
-        loop {
-            let pause = match run(&dataset, &configuration, &metrics).await {
-                Ok(()) => {
-                    outage.ends();
-                    every
-                }
-                Err(error) => outage.fails(&error),
-            };
-            sleep(pause).await;
-        }
-    });
-    Some(AbortOnDropHandle::new(task))
+    let state = (dataset.clone(), configuration.clone(), Arc::clone(metrics), every);
+    Some(tasks::spawn("retention", state, |(dataset, configuration, metrics, every)| {
+        Box::pin(async move {
+            let mut outage = Outage::new("deleting old versions", dataset);
+            loop {
+                let pause = match run(dataset, configuration, metrics).await {
+                    Ok(()) => {
+                        outage.ends();
+                        *every
+                    }
+                    Err(error) => outage.fails(&error),
+                };
+                sleep(pause).await;
+            }
+        })
+    }))
 }
 
 /// Deletes old versions now, unless all are to be kept. A failure is logged.

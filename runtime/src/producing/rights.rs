@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use hollowcast::Dataset;
 use hollowcast::identifiers::Attempt;
 use hollowcast::store::{ObjectKind, ObjectName, StoreError};
+use hollowcast::{Dataset, tasks};
 use parking_lot::Mutex;
 use tokio_util::task::AbortOnDropHandle;
 
@@ -21,19 +21,20 @@ impl StoreRights {
     /// Tries the rights until they are proven, or until the handle is dropped.
     pub fn try_on(&self, dataset: &Dataset) -> AbortOnDropHandle<()> {
         *self.0.lock() = Some(format!("the rights on {dataset} are being tried"));
-        let (rights, dataset) = (self.clone(), dataset.clone());
-        AbortOnDropHandle::new(tokio::spawn(async move {
-            let mut outage = Outage::new("trying the rights on the store", &dataset);
-            while let Err(error) = attempt(&dataset).await {
-                match &mut *rights.0.lock() {
-                    Some(obstacle) => *obstacle = error.to_string(),
-                    None => return,
+        tasks::spawn("store rights", (self.clone(), dataset.clone()), |(rights, dataset)| {
+            Box::pin(async move {
+                let mut outage = Outage::new("trying the rights on the store", dataset);
+                while let Err(error) = attempt(dataset).await {
+                    match &mut *rights.0.lock() {
+                        Some(obstacle) => *obstacle = error.to_string(),
+                        None => return,
+                    }
+                    tokio::time::sleep(outage.fails(&error)).await;
                 }
-                tokio::time::sleep(outage.fails(&error)).await;
-            }
-            outage.ends();
-            rights.are_proven();
-        }))
+                outage.ends();
+                rights.are_proven();
+            })
+        })
     }
 
     /// Notes that the instance has written to the store, for example its claim.

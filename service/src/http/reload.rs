@@ -2,11 +2,12 @@
 
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::thread::{self, sleep};
+use std::thread::sleep;
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use hollowcast::reload::Reloadable;
+use hollowcast::tasks;
 use prometheus::GaugeVec;
 
 use crate::configuration::ConfigurationError;
@@ -53,8 +54,7 @@ impl Reloader {
                 }
             };
             // Each setting has a thread of its own, since a file system can hang.
-            let started = thread::Builder::new().name("reload".to_owned()).spawn(watch);
-            started.map_err(|error| ConfigurationError::new(setting, error))?;
+            tasks::spawn_thread("reload", watch).map_err(|error| ConfigurationError::new(setting, error))?;
         }
         Ok(value)
     }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use hollowcast_runtime::log_queue;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
@@ -72,7 +73,7 @@ impl Shutdown {
             self.limit
         );
         // The runtime would wait for a blocked thread.
-        std::process::exit(1);
+        log_queue::flush_and_exit(1);
     }
 
     /// Returns the flag that stops the reading of files.

@@ -27,6 +27,7 @@ use hollowcast::identity::user_and_host;
 use hollowcast::log::LogError;
 use hollowcast::producer::{DEFAULT_SNAPSHOT_EVERY, Memory, Producer, Standby, StandbyListener};
 use hollowcast::store::{StoreError, uploads_aborted};
+use hollowcast::tasks;
 use hollowcast::{Dataset, ErrorKind, Result, Schema};
 use hollowcast_records::publication::Publisher;
 use hollowcast_runtime::bus_metric;
@@ -110,9 +111,11 @@ impl ProducerService {
         let shutdown = Shutdown::begin(shutdown, self.configuration.shutdown_timeout);
         let (runtime, deadline) = (Handle::current(), shutdown.clone());
         // Reading files blocks its thread, which must not delay heartbeats and metrics.
-        let turns = tokio::task::spawn_blocking(move || runtime.block_on(self.take_turns(&shutdown)));
+        let turns = tokio::task::spawn_blocking(move || {
+            runtime.block_on(tasks::catch("producer", self.take_turns(&shutdown)))?
+        });
         tokio::select! {
-            ended = turns => ended.expect("the producer does not panic"),
+            ended = turns => ended.expect("its panic is caught"),
             never = deadline.exit_when_over() => match never {},
         }
     }

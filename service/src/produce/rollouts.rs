@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use hollowcast::announce::Bus;
 use hollowcast::rollout::{Controller, Rollout, RolloutState};
-use hollowcast::{Dataset, ErrorKind, Operator};
+use hollowcast::{Dataset, ErrorKind, Operator, tasks};
 use tokio::time::sleep;
 use tokio_util::task::AbortOnDropHandle;
 
@@ -29,33 +29,35 @@ pub(super) fn operator(dataset: &Dataset, bus: Option<&Arc<dyn Bus>>) -> Operato
 /// Runs a controller until the returned handle is dropped.
 pub(super) fn begin(
     dataset: &Dataset,
-    mut controller: Controller,
+    controller: Controller,
     metrics: Arc<RolloutMetrics>,
 ) -> AbortOnDropHandle<()> {
-    let mut outage = Outage::new("controlling rollouts", dataset);
-    AbortOnDropHandle::new(tokio::spawn(async move {
-        let mut known = None;
-        loop {
-            let step = controller.step().await;
-            metrics.stepped(&step);
-            if let Ok(step) = &step
-                && step.entry.rollout != known
-            {
-                known = step.entry.rollout.clone();
-                known.iter().for_each(report);
-            }
-            match step {
-                // The first claim creates the dataset.
-                Err(error) if error.kind() != ErrorKind::NotFound => {
-                    sleep(outage.fails(&error.worded(wording::settings))).await;
+    let outage = Outage::new("controlling rollouts", dataset);
+    tasks::spawn("rollout controller", (controller, metrics, outage), |(controller, metrics, outage)| {
+        Box::pin(async move {
+            let mut known = None;
+            loop {
+                let step = controller.step().await;
+                metrics.stepped(&step);
+                if let Ok(step) = &step
+                    && step.entry.rollout != known
+                {
+                    known = step.entry.rollout.clone();
+                    known.iter().for_each(report);
                 }
-                _ => {
-                    outage.ends();
-                    controller.pause().await;
+                match step {
+                    // The first claim creates the dataset.
+                    Err(error) if error.kind() != ErrorKind::NotFound => {
+                        sleep(outage.fails(&error.worded(wording::settings))).await;
+                    }
+                    _ => {
+                        outage.ends();
+                        controller.pause().await;
+                    }
                 }
             }
-        }
-    }))
+        })
+    })
 }
 
 fn report(rollout: &Rollout) {

@@ -14,6 +14,7 @@ use hollowcast::consumer::{Memory, RefreshListener, StateDirectoryOptions};
 use hollowcast::environment::Environment;
 use hollowcast::schema::TypeFilter;
 use hollowcast::state::{DeclaredIndex, IndexDefinition};
+use hollowcast::tasks::supervise;
 use hollowcast::{Dataset, Error, ErrorKind, Store};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
@@ -184,11 +185,16 @@ impl Datasets {
         for source in &shared.options.sources {
             match source {
                 Source::Dataset(dataset) => shared.add(dataset)?,
-                Source::All(store) => shared.spawn(add_all(Arc::downgrade(&shared), store.clone())),
+                Source::All(store) => {
+                    let state = (Arc::downgrade(&shared), store.clone(), false);
+                    shared.spawn(supervise("dataset search", state, |(shared, store, is_listed)| {
+                        Box::pin(add_all(shared, store, is_listed))
+                    }));
+                }
             }
         }
         let older = Arc::clone(&shared.older);
-        shared.spawn(async move { older.free_idle().await });
+        shared.spawn(supervise("older versions", older, |older| Box::pin(older.free_idle())));
         Ok(Self(shared))
     }
 
@@ -300,7 +306,10 @@ impl Shared {
         followed.insert(name.to_owned(), Arc::clone(&new));
         self.followed.store(Arc::new(followed));
         let indexes = self.indexes.iter().filter(|(of, _)| of == name).map(|(_, index)| index.clone());
-        tasks.spawn(new.follow(self.options.clone(), indexes.collect(), self.refresh));
+        let state = (new, self.options.clone(), indexes.collect::<Vec<_>>(), self.refresh);
+        tasks.spawn(supervise("dataset", state, |(new, options, indexes, refresh)| {
+            Box::pin(new.follow(options, indexes, *refresh))
+        }));
         Ok(())
     }
 
@@ -314,13 +323,12 @@ impl Shared {
 }
 
 /// Follows all datasets below a path, and looks for new ones until the service ends.
-async fn add_all(shared: Weak<Shared>, store: Store) {
+async fn add_all(shared: &Weak<Shared>, store: &Store, is_listed: &mut bool) {
     let mut refused = Vec::new();
     let first = timeout(FIRST_SEARCH, store.datasets()).await.ok().and_then(Result::ok);
     let mut pause = if first.is_some() { SEARCH } else { Duration::ZERO };
-    let recorded = || Some(shared.upgrade()?.memory.state_directory()?.datasets_in(&store));
+    let recorded = || Some(shared.upgrade()?.memory.state_directory()?.datasets_in(store));
     let mut found = first.or_else(|| recorded().filter(|datasets| !datasets.is_empty()));
-    let mut is_listed = false;
     while let Some(shared) = shared.upgrade() {
         for dataset in found.iter().flatten().filter(|dataset| !shared.follows(dataset)) {
             if let Err(error) = shared.add(dataset)
@@ -330,7 +338,7 @@ async fn add_all(shared: Weak<Shared>, store: Store) {
                 refused.push(dataset.url());
             }
         }
-        if found.is_some() && !std::mem::replace(&mut is_listed, true) {
+        if found.is_some() && !std::mem::replace(is_listed, true) {
             shared.unlisted.fetch_sub(1, Ordering::Release);
         }
         drop(shared);

@@ -3,6 +3,7 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use hollowcast::tasks;
 use tokio::sync::OnceCell;
 
 use super::prepared::Prepared;
@@ -103,6 +104,7 @@ fn lease_one(older: &mut Vec<Older>, dataset: &str, version: u64) -> Result<Arc<
 /// Frees versions on another thread, since this can unmap gigabytes.
 fn free(versions: Vec<Older>) {
     if !versions.is_empty() {
-        rayon::spawn(move || drop(versions));
+        // Rayon aborts the process after a panic.
+        rayon::spawn(move || _ = tasks::catch_blocking("freeing", || drop(versions)));
     }
 }

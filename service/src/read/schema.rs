@@ -7,6 +7,7 @@ use hollowcast::State;
 use hollowcast::identifiers::ContentHash;
 use hollowcast::schema::{Field, FieldKind, RecordType, Schema, StructIndex, Type, TypeIndex};
 use hollowcast::state::Table;
+use hollowcast::tasks;
 use hollowcast::tools::TypeStats;
 
 use super::answers::{FieldSchema, SchemaAnswer, TypeSchema};
@@ -26,7 +27,11 @@ impl Sizes {
         let is_current = last.as_ref().is_some_and(|(measured, _)| *measured == content);
         if !is_current && !self.is_measuring.swap(true, Ordering::AcqRel) {
             let (sizes, state) = (Arc::clone(self), Arc::clone(state));
-            rayon::spawn(move || sizes.measure(&state, content));
+            rayon::spawn(move || {
+                // Rayon aborts the process after a panic.
+                let _ = tasks::catch_blocking("field sizes", || sizes.measure(&state, content));
+                sizes.is_measuring.store(false, Ordering::Release);
+            });
         }
         last.map(|(_, stats)| stats).unwrap_or_default()
     }
@@ -41,7 +46,6 @@ impl Sizes {
                 tracing::warn!(%error, "the sizes of version {} cannot be measured", state.version());
             }
         }
-        self.is_measuring.store(false, Ordering::Release);
     }
 }
 

@@ -14,6 +14,7 @@ use axum::Router;
 use axum::extract::{ConnectInfo, MatchedPath, Request};
 use axum::middleware::{Next, from_fn};
 use axum::response::Response;
+use hollowcast::tasks;
 use percent_encoding::percent_decode_str;
 use prometheus::IntCounter;
 use serde::Serialize;
@@ -75,14 +76,15 @@ impl AccessLog {
                 format_args!("cannot write {}: {error}", path.display()),
             )
         };
-        let writer =
+        let mut writer =
             Writer { file: open(path).map_err(refuse)?, path: path.to_owned(), dropped: dropped.clone() };
         let ((queue, lines), (end, ended)) = (sync_channel(QUEUE), oneshot::channel());
+        let mut end = Some(end);
         let write = move || {
             writer.run(&lines);
-            let _ = end.send(());
+            drop(end.take());
         };
-        thread::Builder::new().name("access log".to_owned()).spawn(write).map_err(refuse)?;
+        tasks::spawn_thread("access log", write).map_err(refuse)?;
         Ok((Self { queue, dropped, token, datasets }, ended))
     }
 
@@ -148,12 +150,14 @@ struct Writer {
 }
 
 impl Writer {
-    fn run(mut self, lines: &Receiver<Line>) {
+    fn run(&mut self, lines: &Receiver<Line>) {
         let (mut opened, mut is_failing) = (Instant::now(), false);
         while let Ok(first) = lines.recv() {
             if opened.elapsed() >= REOPENING {
                 // The old file is better than none.
-                self.file = open(&self.path).unwrap_or(self.file);
+                if let Ok(file) = open(&self.path) {
+                    self.file = file;
+                }
                 opened = Instant::now();
             }
             let batch: Vec<_> = [first].into_iter().chain(lines.try_iter()).take(BATCH).collect();

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hollowcast::consumer::{Refresh, RefreshListener};
-use hollowcast::{Dataset, Error};
+use hollowcast::{Dataset, Error, tasks};
 use hollowcast_runtime::producing::Outage;
 use prometheus::{IntCounter, IntCounterVec};
 use tokio::sync::watch;
@@ -59,6 +59,8 @@ struct Runner {
     limit: Duration,
     dataset: String,
     trust_file: Option<PathBuf>,
+    /// The version of the last run that succeeded.
+    previous: u64,
     outage: Outage,
     succeeded: IntCounter,
     failed: IntCounter,
@@ -85,6 +87,7 @@ impl Runner {
             limit,
             dataset: dataset.name().to_owned(),
             trust_file,
+            previous: 0,
             outage: Outage::new("the command of `exec`", dataset),
             succeeded: counter("succeeded"),
             failed: counter("failed"),
@@ -92,17 +95,25 @@ impl Runner {
         }
     }
 
-    async fn follow(mut self, mut versions: watch::Receiver<u64>) {
-        // The version of the last run that succeeded.
-        let mut previous = 0;
+    fn follow(self, versions: watch::Receiver<u64>) -> impl Future<Output = ()> {
+        tasks::supervise("exec", (self, versions), |(runner, versions)| {
+            Box::pin(runner.run_for_each(versions))
+        })
+    }
+
+    async fn run_for_each(&mut self, versions: &mut watch::Receiver<u64>) {
+        // A panic may have interrupted the last run.
+        if *versions.borrow() != self.previous {
+            versions.mark_changed();
+        }
         let mut changed = versions.changed().await;
         while changed.is_ok() {
             let version = *versions.borrow_and_update();
-            changed = match self.run(previous, version).await {
+            changed = match self.run(self.previous, version).await {
                 Ok(()) => {
                     self.succeeded.inc();
                     self.outage.ends();
-                    previous = version;
+                    self.previous = version;
                     versions.changed().await
                 }
                 Err(error) => {

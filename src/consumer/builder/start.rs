@@ -7,7 +7,6 @@ use arc_swap::{ArcSwap, ArcSwapOption};
 use futures::FutureExt;
 use futures::future;
 use tokio::sync::{Mutex, Notify};
-use tokio_util::task::AbortOnDropHandle;
 
 use super::settings::Storage;
 use super::{ConsumerBuilder, Wait};
@@ -28,6 +27,7 @@ use crate::loader::VersionLoader;
 use crate::log::{LogError, check_ring_name};
 use crate::part::Part;
 use crate::state::Indexer;
+use crate::tasks;
 
 /// The pause after the first failed refresh. Most failures are short.
 const FIRST_RETRY: Duration = Duration::from_millis(500);
@@ -127,13 +127,16 @@ impl ConsumerBuilder {
         } else {
             future::ready(true).boxed()
         };
-        let retry = Backoff::new(FIRST_RETRY, LONGEST_RETRY);
-        let following = tokio::spawn(Arc::clone(&shared).follow(first, watcher, retry));
-        let compaction = tokio::spawn(Arc::clone(&shared).keep_compacted());
-        let packing = tokio::spawn(Arc::clone(&shared).keep_packed());
-        let reaper = tokio::spawn(Arc::clone(&shared.reaper).run());
-        let tasks = [following, compaction, packing, reaper].map(AbortOnDropHandle::new);
-        Ok(Consumer { shared, _tasks: tasks, reporter: None, bus_status })
+        let following = (Arc::clone(&shared), Some(first), watcher);
+        let tasks = [
+            tasks::spawn("follower", following, |(shared, first, watcher)| {
+                shared.follow(first.take(), &mut **watcher, Backoff::new(FIRST_RETRY, LONGEST_RETRY)).boxed()
+            }),
+            tasks::spawn("compactor", Arc::clone(&shared), |shared| shared.keep_compacted().boxed()),
+            tasks::spawn("packer", Arc::clone(&shared), |shared| shared.keep_packed().boxed()),
+            tasks::spawn("reaper", Arc::clone(&shared.reaper), |reaper| Arc::clone(reaper).run().boxed()),
+        ];
+        Ok(Consumer { shared, tasks, reporter: None, bus_status })
     }
 }
 

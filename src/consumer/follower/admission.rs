@@ -10,10 +10,10 @@ use crate::error::{Error, Result};
 use crate::fleet::{Loading, Trouble, TroubleKind};
 use crate::format::ManifestReference;
 use crate::identifiers::{DatasetId, Version};
-use crate::listeners::panic_text;
 use crate::loader::Loaded;
 use crate::log::LogEntry;
 use crate::state::State;
+use crate::tasks::panic_text;
 use crate::workers;
 
 /// The number of refused versions that are remembered.

@@ -4,14 +4,15 @@ use std::time::SystemTime;
 
 use bytes::Bytes;
 use tokio::sync::oneshot;
-use tokio::task::JoinHandle;
+use tokio_util::task::AbortOnDropHandle;
 
-use super::HEARTBEAT_INTERVAL;
 use super::heartbeat::Heartbeat;
 use super::process::ProcessIdentity;
+use super::{HEARTBEAT_INTERVAL, HEARTBEAT_TIMEOUT};
 use crate::environment::{milliseconds, time_of};
 use crate::identifiers::{Epoch, Nonce};
 use crate::store::{Dataset, ObjectName, RetryOptions, StoreError};
+use crate::tasks;
 
 /// Writes `hints/heartbeat` every [`HEARTBEAT_INTERVAL`] until it is stopped or dropped.
 ///
@@ -21,7 +22,7 @@ use crate::store::{Dataset, ObjectName, RetryOptions, StoreError};
 pub struct HeartbeatTask {
     stop: Option<oneshot::Sender<()>>,
     first: Option<oneshot::Receiver<()>>,
-    task: JoinHandle<()>,
+    task: AbortOnDropHandle<()>,
 }
 
 impl HeartbeatTask {
@@ -37,11 +38,11 @@ impl HeartbeatTask {
         let at = dataset.environment().clock.now();
         let heartbeat =
             Heartbeat { holder, epoch, process: ProcessIdentity::own(), at, counter: 0, stopped: false };
-        Self {
-            stop: Some(stop),
-            first: Some(first),
-            task: tokio::spawn(run(dataset, heartbeat, attempted, stopped)),
-        }
+        let state = (dataset, heartbeat, at, Some(attempted), stopped);
+        let task = tasks::spawn("heartbeat", state, |(dataset, heartbeat, claimed_at, attempted, stop)| {
+            Box::pin(run(dataset, heartbeat, *claimed_at, attempted.take(), stop))
+        });
+        Self { stop: Some(stop), first: Some(first), task }
     }
 
     /// Waits until the first heartbeat was written, or could not be written. With it, other producers recognise that this process has ended.
@@ -60,28 +61,20 @@ impl HeartbeatTask {
             // Fails if the task has ended by itself.
             let _ = stop.send(());
         }
-        if let Err(error) = (&mut self.task).await {
-            assert!(!error.is_panic(), "the heartbeat panicked: {error}");
-        }
-    }
-}
-
-impl Drop for HeartbeatTask {
-    fn drop(&mut self) {
-        self.task.abort();
+        // A task in a crash loop never ends. By this time, others take over without the last heartbeat.
+        let _ = tokio::time::timeout(HEARTBEAT_TIMEOUT, self.task).await;
     }
 }
 
 async fn run(
-    dataset: Dataset,
-    mut heartbeat: Heartbeat,
-    attempted: oneshot::Sender<()>,
-    mut stop: oneshot::Receiver<()>,
+    dataset: &Dataset,
+    heartbeat: &mut Heartbeat,
+    claimed_at: SystemTime,
+    mut attempted: Option<oneshot::Sender<()>>,
+    stop: &mut oneshot::Receiver<()>,
 ) {
-    let mut attempted = Some(attempted);
-    let claimed_at = heartbeat.at;
     loop {
-        match write(&dataset, &mut heartbeat, claimed_at).await {
+        match write(dataset, heartbeat, claimed_at).await {
             Ok(true) => {}
             Ok(false) => {
                 tracing::debug!(epoch = %heartbeat.epoch, "the heartbeat ends: another producer owns the dataset");
@@ -103,7 +96,7 @@ async fn run(
         tokio::select! {
             biased;
             // If the sender was dropped without a message, this task is about to be aborted.
-            _ = &mut stop => heartbeat.stopped = true,
+            _ = &mut *stop => heartbeat.stopped = true,
             () = clock.sleep(HEARTBEAT_INTERVAL) => {}
         }
         // The store would refuse an earlier write, and the retries would take longer than this.

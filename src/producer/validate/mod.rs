@@ -15,8 +15,8 @@ use rayon::prelude::*;
 
 use super::CycleKind;
 use super::compare::Changes;
-use crate::listeners::panic_text;
 use crate::state::State;
+use crate::tasks::panic_text;
 use crate::workers;
 
 pub use candidate::{Candidate, ChangedRecord};

@@ -13,6 +13,7 @@ use std::thread;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Result, ensure};
+use hollowcast::tasks;
 use rdkafka::bindings::rd_kafka_oauthbearer_set_token;
 use rdkafka::types::RDKafkaRespErr;
 
@@ -47,8 +48,7 @@ pub(crate) fn supply_tokens(client: &Arc<impl KafkaClient>, settings: Settings) 
             thread::sleep(PAUSE);
         }
     };
-    let started = thread::Builder::new().name("kafka-tokens".to_owned()).spawn(renew);
-    started.map(drop).map_err(|error| failed(error.into()))
+    tasks::spawn_thread("kafka-tokens", renew).map_err(|error| failed(error.into()))
 }
 
 #[allow(unsafe_code)]

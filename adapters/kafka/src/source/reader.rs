@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Result, bail, ensure};
 use futures::StreamExt;
 use futures::stream::BoxStream;
+use hollowcast::tasks;
 use hollowcast_runtime::feed::CopyAgain;
 use rdkafka::consumer::{BaseConsumer, Consumer};
 use rdkafka::error::{KafkaError, RDKafkaErrorCode};
@@ -62,7 +63,13 @@ pub(super) fn read(
         while sender.blocking_send(Ok(reader.read()?)).is_ok() {}
         Ok(())
     };
-    let run = move || drop(send_all().map_err(|error: anyhow::Error| failures.blocking_send(Err(error))));
+    let run = move || {
+        if let Err(error) =
+            tasks::catch_blocking("kafka-reads", send_all).map_err(anyhow::Error::from).flatten()
+        {
+            let _ = failures.blocking_send(Err(error));
+        }
+    };
     match std::thread::Builder::new().name("kafka-reads".to_owned()).stack_size(STACK_BYTES).spawn(run) {
         Ok(_) => futures::stream::poll_fn(move |context| receiver.poll_recv(context)).boxed(),
         Err(error) => futures::stream::iter([Err(error.into())]).boxed(),

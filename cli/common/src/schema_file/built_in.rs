@@ -21,7 +21,9 @@ pub(super) fn compile(file: String, imports: &Path, text: &Path) -> Result<Vec<u
     match result {
         Ok(compiled) => {
             // Other threads may have written there.
-            eprint!("{printed}");
+            if !printed.is_empty() {
+                hollowcast_runtime::output::message(printed.trim_end());
+            }
             Ok(compiled)
         }
         Err(error) if printed.is_empty() => {

@@ -76,6 +76,9 @@ impl Run {
         common: &Common,
         mut step: impl AsyncFnMut(&mut Controller) -> hollowcast::Result<Step>,
     ) -> Result<u8> {
+        if !self.until_done {
+            crate::output::use_as_log();
+        }
         let (mut journal, mut outcome) = (Journal::default(), Outcome::default());
         loop {
             match step(&mut controller).await {

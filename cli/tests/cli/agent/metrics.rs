@@ -76,8 +76,10 @@ fn a_reader_that_asks_gets_the_metrics_of_each_refresh() {
 
 /// The series and comments of a text, with their values.
 fn series(text: &str) -> BTreeMap<String, &str> {
-    let lines =
-        text.lines().filter(|line| line.contains("hollowcast_") && !line.contains("hollowcast_http_"));
+    let of_services = ["hollowcast_http_", "hollowcast_log_", "hollowcast_task_"];
+    let lines = text.lines().filter(|line| {
+        line.contains("hollowcast_") && !of_services.iter().any(|prefix| line.contains(prefix))
+    });
     let parse = |line| match line {
         comment if str::starts_with(comment, '#') => (comment.to_owned(), ""),
         sample => {
@@ -130,7 +132,8 @@ fn a_meter_defines_all_metrics_of_the_page() {
     let definitions = include_str!("../../../../src/consumer/meter/definitions.rs");
     let (page, _) = include_str!("../../../../docs/metrics.md").split_once("## Producer service").unwrap();
     let rows = page.lines().filter_map(|line| line.strip_prefix("| `hollowcast_")?.strip_suffix(" |"));
-    let rows: Vec<_> = rows.filter(|row| !row.starts_with("http_") && !row.starts_with("exec_")).collect();
+    let of_services = ["http_", "exec_", "log_", "task_"];
+    let rows: Vec<_> = rows.filter(|row| !of_services.iter().any(|prefix| row.starts_with(prefix))).collect();
     for row in &rows {
         let cells: Vec<_> = row.split(" | ").collect();
         let expected =

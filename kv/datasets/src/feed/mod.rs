@@ -5,12 +5,12 @@ mod metrics;
 mod records;
 mod source;
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Result;
 use hollowcast::announce::Bus;
+use hollowcast::tasks;
 use hollowcast_kv_client::Client;
 use hollowcast_runtime::bus_metric;
 use hollowcast_runtime::feed::{DEFAULT_SNAPSHOT_EVERY, Feed, Health};
@@ -19,7 +19,6 @@ use hollowcast_runtime::metrics::Metrics;
 use hollowcast_runtime::producing::Outage;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
-use tokio_util::task::AbortOnDropHandle;
 
 pub use configuration::FeedConfiguration;
 use metrics::FeedMetrics;
@@ -60,7 +59,10 @@ pub async fn feed(
     let Some(client) = feed.shutdown.run_until_cancelled(reach(&feed, connect)).await.transpose()? else {
         return Ok(());
     };
-    let _probe = AbortOnDropHandle::new(tokio::spawn(probe(client.clone(), Arc::clone(&feed.health))));
+    let _probe =
+        tasks::spawn("cluster probe", (client.clone(), Arc::clone(&feed.health)), |(client, health)| {
+            Box::pin(probe(client, health))
+        });
     Box::pin(feed.run(ClusterSource::new(client, configuration, dataset, counters))).await
 }
 
@@ -78,7 +80,7 @@ async fn reach(feed: &Feed, connect: impl AsyncFn() -> Result<Client>) -> Result
 }
 
 /// Keeps the topology of the client up to date, and reports a cluster that does not answer. A watch would only wait for it.
-async fn probe(client: Client, health: Arc<Health>) -> Infallible {
+async fn probe(client: &Client, health: &Health) {
     loop {
         health.probed(client.current_topology().await.err().map(|error| error.to_string()));
         sleep(PROBE).await;

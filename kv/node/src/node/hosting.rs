@@ -72,14 +72,17 @@ impl Hosting {
         let network = Network { client, to: own, throttle, snapshots: TaskTracker::new() };
         let replica = Arc::new(Replica::start(log, machine, network, host.settings.election_timeout).await?);
         host.replicas.write().insert(own.group, Arc::clone(&replica));
-        let task = tokio::spawn(async move {
+        let task = tokio::spawn(Arc::clone(&host).end_on_panic("replica", async move {
             tokio::select! {
                 reason = Upkeep::new(&replica, founders, host.settings.snapshot_entries).run() => {
                     host.fail(format_args!("the replica of {} has stopped: {reason}", group_name(own.group)));
                 }
                 () = Leadership::new(&host, &replica).run() => {}
+                () = replica.proposer_ended() => {
+                    host.crash(format_args!("the task that proposes writes to {} has ended", group_name(own.group)));
+                }
             }
-        });
+        }));
         self.tasks.insert(own.group, AbortOnDropHandle::new(task));
         Ok(())
     }

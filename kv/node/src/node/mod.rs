@@ -19,6 +19,7 @@ use parking_lot::RwLock;
 use tokio::sync::{Mutex, SetOnce};
 use tokio_util::sync::CancellationToken;
 
+use crate::panic::catch;
 use crate::replica::Replica;
 use crate::server::{Server, Services};
 use crate::store::Store;
@@ -80,6 +81,7 @@ impl Node {
         if host.shutdown.is_cancelled() {
             obstacles.push("the node is shutting down".to_owned());
         }
+        obstacles.extend(host.end.get().cloned().and_then(Result::err));
         obstacles
     }
 
@@ -108,7 +110,7 @@ impl Host {
             let mut hosting = Hosting::new(Arc::clone(&host));
             hosting.adjust().await?;
             services.open(Arc::clone(&host));
-            tokio::spawn(Arc::clone(&host).run(hosting, server));
+            tokio::spawn(Arc::clone(&host).end_on_panic("node", Arc::clone(&host).run(hosting, server)));
             Ok(host)
         })
     }
@@ -138,9 +140,11 @@ impl Host {
         }
     }
 
-    async fn run(self: Arc<Self>, hosting: Hosting, server: Server) {
+    async fn run(self: Arc<Self>, hosting: Hosting, mut server: Server) {
         tokio::select! {
             error = hosting.run() => return self.fail(format_args!("{error:#}")),
+            error = server.failed() => return self.crash(error),
+            () = self.store.log_writer_ended() => return self.crash("the thread that writes the Raft logs has ended"),
             () = self.client.follow_topology() => {}
             () = control::supervise(&self) => {}
             () = self.hand_over_at_shutdown() => {}
@@ -161,6 +165,18 @@ impl Host {
         };
         join_all(self.replicas().into_iter().map(hand_over)).await;
         tokio::time::sleep(FAREWELL).await;
+    }
+
+    /// Runs a task that the node needs. It is not restarted, because after a panic only the state on disk can be trusted.
+    async fn end_on_panic(self: Arc<Self>, task: &'static str, work: impl Future<Output = ()>) {
+        if let Err(panic) = catch(task, work).await {
+            self.crash(panic);
+        }
+    }
+
+    /// Ends the node, because one of its tasks has died.
+    fn crash(&self, reason: impl std::fmt::Display) {
+        let _ = self.end.set(Err(format!("{reason}. Start the node again; no acknowledged write is lost")));
     }
 
     /// Ends the node, because a replica cannot go on.

@@ -70,6 +70,11 @@ impl Replica {
         outcome.map_err(|error| if error.kind() == ErrorKind::NotLeader { self.refusal() } else { error })
     }
 
+    /// Waits until no command can be proposed any more.
+    pub(crate) async fn proposer_ended(&self) {
+        self.proposer.ended().await;
+    }
+
     /// Confirms with a majority that this replica leads, and waits until it has applied all acknowledged writes.
     pub(crate) async fn linearize(&self) -> Result<()> {
         if !self.has_majority() {

@@ -8,6 +8,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::time::timeout;
 
 use super::DEADLINE;
+use crate::panic::catch;
 use crate::proto::command::Action;
 use crate::raft::{Commands, Raft};
 use crate::store::PAGE_BYTES;
@@ -22,8 +23,12 @@ pub(super) struct Proposer(mpsc::UnboundedSender<(Commands, Answer)>);
 impl Proposer {
     pub(super) fn start(raft: Raft) -> Self {
         let (commands, queue) = mpsc::unbounded_channel();
-        tokio::spawn(gather(raft, queue));
+        tokio::spawn(catch("proposer", gather(raft, queue)));
         Self(commands)
+    }
+
+    pub(super) async fn ended(&self) {
+        self.0.closed().await;
     }
 
     pub(super) async fn propose(&self, action: Action) -> Result<Written> {

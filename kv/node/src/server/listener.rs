@@ -3,10 +3,10 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use anyhow::Context;
+use anyhow::{Context, anyhow};
 use async_stream::stream;
 use futures::stream::FuturesUnordered;
-use futures::{Stream, StreamExt};
+use futures::{FutureExt, Stream, StreamExt};
 use hollowcast_kv_client::CONNECTION_WINDOW;
 use tokio::net::{TcpListener, TcpStream};
 use tokio_util::sync::CancellationToken;
@@ -15,6 +15,7 @@ use tonic::service::Routes;
 
 use super::connection::Connection;
 use super::gate::Gate;
+use crate::panic::catch;
 
 /// The time for running requests at the end. Watches never end by themselves.
 const GRACE: Duration = Duration::from_secs(2);
@@ -24,7 +25,7 @@ const MAX_HANDSHAKES: usize = 512;
 /// A running server.
 pub(crate) struct Server {
     closing: CancellationToken,
-    task: AbortOnDropHandle<Result<(), tonic::transport::Error>>,
+    task: AbortOnDropHandle<anyhow::Result<()>>,
 }
 
 impl Server {
@@ -46,7 +47,16 @@ impl Server {
                 connections(listener, gate, closing.clone()),
                 std::future::pending(),
             );
+        let server = catch("gRPC server", server).map(|served| Ok(served??));
         Self { closing, task: AbortOnDropHandle::new(tokio::spawn(server)) }
+    }
+
+    /// Waits until the server ends by itself. It must not be closed afterwards.
+    pub(crate) async fn failed(&mut self) -> anyhow::Error {
+        match (&mut self.task).await {
+            Ok(Err(error)) => error,
+            _ => anyhow!("the gRPC server has stopped"),
+        }
     }
 
     pub(crate) async fn close(self) {

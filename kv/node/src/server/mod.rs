@@ -100,8 +100,11 @@ pub async fn serve_proxy(
     shutdown: CancellationToken,
 ) -> anyhow::Result<()> {
     let gate = Gate::new(&client.options().channels, access)?;
-    let server = Server::start(listen, gate, proxy_routes(client.clone())).await?;
-    shutdown.run_until_cancelled(client.follow_topology()).await;
+    let mut server = Server::start(listen, gate, proxy_routes(client.clone())).await?;
+    tokio::select! {
+        error = server.failed() => return Err(error),
+        _ = shutdown.run_until_cancelled(client.follow_topology()) => {}
+    }
     server.close().await;
     Ok(())
 }

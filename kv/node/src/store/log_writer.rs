@@ -5,7 +5,10 @@ use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, mpsc};
 
+use tokio_util::sync::CancellationToken;
+
 use super::database::Database;
+use crate::panic::catch_blocking;
 
 /// Keys with their new values; `None` removes a key.
 pub(super) type Edits = Vec<(Vec<u8>, Option<Vec<u8>>)>;
@@ -19,16 +22,22 @@ struct Job {
 pub(super) struct LogWriter {
     jobs: mpsc::Sender<Job>,
     syncs: Arc<AtomicU64>,
+    /// Cancelled when the thread has ended.
+    pub(super) ended: CancellationToken,
 }
 
 impl LogWriter {
     pub(super) fn start(database: Arc<Database>) -> io::Result<Self> {
         let (jobs, queue) = mpsc::channel();
-        let writer = Self { jobs, syncs: Arc::default() };
-        let syncs = Arc::clone(&writer.syncs);
+        let writer = Self { jobs, syncs: Arc::default(), ended: CancellationToken::new() };
+        let (syncs, ended) = (Arc::clone(&writer.syncs), writer.ended.clone());
         std::thread::Builder::new().name("raft-log".to_owned()).spawn(move || {
+            let _ended = ended.drop_guard();
             while let Ok(first) = queue.recv() {
-                write_together(&database, std::iter::once(first).chain(queue.try_iter()).collect());
+                let jobs = std::iter::once(first).chain(queue.try_iter()).collect();
+                if catch_blocking("raft-log", || write_together(&database, jobs)).is_err() {
+                    return;
+                }
                 syncs.fetch_add(1, Relaxed);
             }
         })?;

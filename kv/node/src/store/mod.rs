@@ -115,6 +115,11 @@ impl Store {
         rustix::fs::statvfs(&self.folder).map_or(0, |disk| disk.f_bavail * disk.f_frsize)
     }
 
+    /// Waits until no Raft log can be written any more.
+    pub(crate) async fn log_writer_ended(&self) {
+        self.writer.ended.cancelled().await;
+    }
+
     /// The figures of the disk.
     pub(crate) fn status(&self) -> NodeStatus {
         let [logs, records] = [&self.logs, &self.records].map(|database| database.sizes());

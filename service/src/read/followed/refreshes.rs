@@ -4,13 +4,13 @@ use std::iter;
 use std::sync::{Arc, PoisonError, Weak};
 use std::time::{Duration, SystemTime};
 
-use hollowcast::Consumer;
 use hollowcast::consumer::{
     Compacted, ConsumerBuilder, ConsumerError, ConsumerSettings, Refresh, RefreshListener, Replacement,
     StateChange,
 };
 use hollowcast::identifiers::ContentHash;
 use hollowcast::state::DeclaredIndex;
+use hollowcast::{Consumer, tasks};
 
 use super::Followed;
 use crate::read::answers::{Problem, Refreshed, Time};
@@ -23,12 +23,34 @@ const RETRY: Duration = Duration::from_secs(30);
 impl Followed {
     /// Loads and follows the dataset until the task is dropped.
     pub(in crate::read) async fn follow(
-        self: Arc<Self>,
-        options: Options,
-        indexes: Vec<DeclaredIndex>,
+        self: &Arc<Self>,
+        options: &Options,
+        indexes: &[DeclaredIndex],
         refresh: RefreshTable,
     ) {
-        let own: Arc<dyn RefreshListener> = Arc::new(Listener(Arc::downgrade(&self)));
+        // The consumer outlasts a restart of this task.
+        if self.consumer.get().is_none() {
+            let consumer = self.start(options, indexes, refresh).await;
+            self.consumer.get_or_init(|| consumer);
+        }
+        self.show();
+        let mut told = self.tell(None);
+        loop {
+            if tasks::catch("version list", self.past.update()).await.is_err() {
+                tokio::time::sleep(RETRY).await;
+            }
+            told = self.tell(told);
+        }
+    }
+
+    /// Tries to start a consumer until it succeeds.
+    async fn start(
+        self: &Arc<Self>,
+        options: &Options,
+        indexes: &[DeclaredIndex],
+        refresh: RefreshTable,
+    ) -> Consumer {
+        let own: Arc<dyn RefreshListener> = Arc::new(Listener(Arc::downgrade(self)));
         let others = options.listeners.iter().map(|listener| listener(&self.dataset));
         let listeners: Vec<_> = iter::once(own).chain(others).collect();
         let filter = self.loader.filter();
@@ -39,26 +61,18 @@ impl Followed {
             // Without a path, the consumer must share the default directory with the loader of older versions.
             memory: options.state_directory.is_some().then(|| self.memory.clone()),
             part: filter.part().map(|part| (part.index(), part.count(), partial_types)),
-            indexes,
+            indexes: indexes.to_vec(),
             ..refresh.settings()
         };
-        let consumer = loop {
-            match self.consumer(&options, &listeners).settings(settings.clone()).start().await {
+        loop {
+            let builder = self.consumer(options, &listeners).settings(settings.clone());
+            match tasks::catch("first load", builder.start()).await.map_err(Into::into).flatten() {
                 Ok(consumer) => break consumer,
                 Err(error) => {
                     self.fail(&error);
                     tokio::time::sleep(RETRY).await;
                 }
             }
-        };
-        if self.consumer.set(consumer).is_err() {
-            unreachable!("a dataset is followed by one task");
-        }
-        self.show();
-        let mut told = self.tell(None);
-        loop {
-            self.past.update().await;
-            told = self.tell(told);
         }
     }
 
@@ -68,8 +82,14 @@ impl Followed {
         listeners.iter().fold(builder, |builder, listener| builder.listener(Arc::clone(listener)))
     }
 
-    /// Shows the consumer's state to readers.
+    /// Shows the consumer's state to readers. A panic becomes the problem of the dataset, because readers then keep the old state.
     pub(super) fn show(&self) {
+        if let Err(panic) = tasks::catch_blocking("version switch", || self.switch()) {
+            self.fail(&panic.into());
+        }
+    }
+
+    fn switch(&self) {
         let Some(consumer) = self.consumer.get() else { return };
         // Taken first, so that two calls show their states in the right order.
         let mut replaced = self.replaced.lock().unwrap_or_else(PoisonError::into_inner);

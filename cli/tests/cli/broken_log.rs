@@ -1,0 +1,95 @@
+//! A log that is closed, full or not read stops neither the work nor SIGTERM.
+
+use std::fs::File;
+use std::io::{PipeReader, Read, Write, pipe};
+use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::os::fd::OwnedFd;
+use std::process::Command;
+
+use rustix::process::{Pid, Signal, kill_process};
+
+use crate::support::Sandbox;
+use crate::support::stopped::{full_pipe, wait_until_stopped};
+use crate::support::waiting::{PATIENCE, Running, WithDeadline, until};
+
+fn start(command: &mut Command, log: &OwnedFd) -> Running {
+    command.stdout(log.try_clone().unwrap()).stderr(log.try_clone().unwrap()).start()
+}
+
+fn terminate(mut program: Running) -> Option<i32> {
+    kill_process(Pid::from_child(&program), Signal::TERM).unwrap();
+    program.status().code()
+}
+
+fn answers(address: SocketAddr, path: &str, holds: impl Fn(&str) -> bool) {
+    until(|| {
+        let mut connection = TcpStream::connect(address).map_err(|error| error.to_string())?;
+        connection.set_read_timeout(Some(PATIENCE)).unwrap();
+        write!(connection, "GET {path} HTTP/1.0\r\n\r\n").unwrap();
+        let mut answer = String::new();
+        connection.read_to_string(&mut answer).unwrap();
+        holds(&answer).then_some(()).ok_or(answer)
+    });
+}
+
+/// Sends versions through a producer, a mirror and a reader, which all write to `log`.
+fn services_work_with(log: OwnedFd, unread: Option<PipeReader>) {
+    let sandbox = Sandbox::new();
+    sandbox.publish("1.csv", "icao,name\nEDDF,first\n", &["--type", "Airport", "--key", "icao"]).succeeds();
+    sandbox.file(
+        "produce.toml",
+        "dataset = 'data/airports'\nsource.files = ['1.csv']\nhttp.listen = '127.0.0.1:0'",
+    );
+    let address = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let programs = [
+        "produce --config=produce.toml",
+        "mirror data/airports copy/airports --follow",
+        &format!("serve copy/airports --poll=1s --listen={address}"),
+        "rollout run data/airports",
+        "agent data/airports",
+    ]
+    .map(|line| {
+        start(sandbox.program().current_dir(sandbox.folder()).args(line.split(' ')).arg("--log=debug"), &log)
+    });
+    for name in ["first", "second", "the third"] {
+        sandbox.file("1.csv", format!("icao,name\nEDDF,{name}\n"));
+        answers(address, "/api/airports/Airport/EDDF", |answer| answer.ends_with(&format!("\"{name}\"}}")));
+    }
+    answers(address, "/healthz", |answer| answer.ends_with("alive\n"));
+    answers(address, "/metrics", |answer| answer.contains("hollowcast_task_panics_total 0\n"));
+    answers(address, "/metrics", |answer| {
+        answer.contains("hollowcast_log_dropped_total 0\n") == unread.is_some()
+    });
+    assert!(sandbox.program().args(["agent", "--check"]).run_to_end().status.success());
+    assert_eq!(programs.map(terminate), [Some(0); 5]);
+}
+
+#[test]
+fn services_work_with_a_closed_log() {
+    let (reader, writer) = pipe().unwrap();
+    drop(reader);
+    services_work_with(writer.into(), None);
+}
+
+#[test]
+fn services_work_with_a_log_on_a_full_disk() {
+    services_work_with(File::options().write(true).open("/dev/full").unwrap().into(), None);
+}
+
+#[test]
+fn services_work_with_a_log_that_is_not_read() {
+    let (reader, writer) = full_pipe();
+    services_work_with(writer.into(), Some(reader));
+}
+
+#[test]
+fn sigterm_ends_commands_whose_output_is_not_read() {
+    let sandbox = Sandbox::new();
+    sandbox.publish("1.csv", "icao\nEDDF\n", &["--type", "Airport", "--key", "icao"]).succeeds();
+    for (verb, status) in [("export", 143), ("watch", 0)] {
+        let (_unread, full) = full_pipe();
+        let mut program = start(&mut sandbox.command(verb), &full.into());
+        wait_until_stopped(&mut program);
+        assert_eq!(terminate(program), Some(status));
+    }
+}
