@@ -14,6 +14,7 @@ mod orphans;
 mod released;
 pub mod schema_file;
 pub mod session;
+mod wording;
 
 use std::env;
 use std::process::ExitCode;
@@ -99,7 +100,7 @@ fn complete(command: impl FnOnce(&Runtime) -> anyhow::Result<u8>) -> ExitCode {
     progress::clear();
     match result {
         Ok(code) => ExitCode::from(code),
-        Err(error) => end_with(&error),
+        Err(error) => end_with(&wording::reword(error)),
     }
 }
 

@@ -15,6 +15,8 @@ pub mod ingest;
 mod order;
 pub mod publication;
 mod released;
+#[doc(hidden)]
+pub mod shell;
 
 pub use fields::{Field, RecordKey, record_json};
 pub use order::sort_key;

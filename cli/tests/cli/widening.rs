@@ -57,7 +57,7 @@ fn nested_values_are_widened_without_a_loss_of_digits() {
     sandbox.publish("2.jsonl", line, &["--widen"]).succeeds();
     let expected = json!({"id": 1, "at": {"zips": ["90210", "01234"]}, "sizes": [1.0, 1.5], "large": ["0.50", "9007199254740993"]});
     assert_eq!(sandbox.run("get", &["1"]).json(), expected);
-    sandbox.publish("2.jsonl", line, &[]).fails(3, &["--column at.zips[]=Text"]);
+    sandbox.publish("2.jsonl", line, &[]).fails(3, &["--column 'at.zips[]=Text'"]);
     sandbox.publish("2.jsonl", line, &["--column", "at.zips[]=Text", "--widen"]).succeeds();
     assert_eq!(sandbox.versions(), [2, 1]);
 }

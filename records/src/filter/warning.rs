@@ -36,7 +36,7 @@ fn order_warning(state: &State, record_type: TypeIndex, filter: &str) -> Option<
     let apparent = question.apparent_type(&paths)?;
     let is_right =
         apparent.is_iso_date() && question.type_of_value().is_some_and(|asked| asked.is_iso_date());
-    let problem = question.or_quotes(apparent.range_warning(&paths.map(|path| path.column())));
+    let problem = question.range_warning(&apparent, &paths.map(|path| path.column()));
     (!is_right).then(|| format!("{}: {problem}", question.condition))
 }
 
@@ -94,7 +94,7 @@ impl<'s> Question<'s> {
         };
         if let Some(apparent) = self.apparent_type(&paths) {
             let columns: Vec<_> = paths.iter().filter(|path| is_plain(path)).map(Path::column).collect();
-            Some(self.or_quotes(apparent.range_warning(&columns)))
+            Some(self.range_warning(&apparent, &columns))
         } else if excludes_end {
             None
         } else if self.state.interval_indexes().iter().any(is_half_open) {
@@ -142,6 +142,17 @@ impl<'s> Question<'s> {
 
     fn path(&self, field: &str) -> Option<Path<'s>> {
         Path::find(self.state.schema(), self.record, field).ok()
+    }
+
+    /// A key cannot have floats, so it is advised to have decimals.
+    fn range_warning(&self, apparent: &ApparentType, columns: &[String]) -> String {
+        let mut key =
+            self.record.key.iter().map(|field| Path::of_key(self.state.schema(), self.record, field));
+        let warning = apparent.range_warning(columns);
+        self.or_quotes(match key.any(|path| columns.contains(&path.column())) {
+            true => warning.replace("=Float64", "=decimal"),
+            false => warning,
+        })
     }
 
     /// Adds the way to turn a warning off.

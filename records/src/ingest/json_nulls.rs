@@ -1,5 +1,7 @@
 //! Finds the words in JSON that may stand for null, to explain an error.
 
+use std::collections::BTreeSet;
+
 use hollowcast::advice::{Advice, Message};
 
 use super::chunks::{Chunk, process};
@@ -8,44 +10,78 @@ use super::observe::for_each_line;
 use super::table::is_null_word;
 use super::{InputError, Source};
 
-/// Reads a source again, and advises on the first word for null in a column.
-pub(crate) fn null_advice(source: &Source, column: &str) -> Option<Message> {
+/// The largest number of words for null that are advised for a column.
+const MAX_WORDS: usize = 8;
+
+/// Reads a source again, and returns the words for null in each column. A column that has mixed types even without them gets none.
+pub(crate) fn null_words(source: &Source, columns: &[&str]) -> Option<Vec<BTreeSet<String>>> {
     let work = |parser: &mut RecordParser<'_>, chunk: &Chunk| {
-        let mut found = None;
+        let mut found = vec![Values::default(); columns.len()];
         for_each_line(source, chunk, |_, bytes| {
-            if found.is_none()
-                && let Some(document) = parser.parse(chunk, bytes)?
-            {
-                found = null_word(Value::Object(document.members()), column).map(str::to_owned);
+            if let Some(document) = parser.parse(chunk, bytes)? {
+                for (values, column) in found.iter_mut().zip(columns) {
+                    values.add(Value::Object(document.members()), column);
+                }
             }
             Ok(())
         })?;
         Ok(found)
     };
-    let mut first: Option<String> = None;
-    let keep = |found| {
-        first = first.take().or(found);
+    let mut all = vec![Values::default(); columns.len()];
+    let merge = |found: Vec<Values>| {
+        for (values, later) in all.iter_mut().zip(found) {
+            values.words.extend(later.words);
+            values.kinds.extend(later.kinds);
+        }
         Ok(())
     };
-    process(source, &|_| {}, || RecordParser::new(source), work, keep).ok()?;
-    let word = first?;
-    Some(
-        Message::new(format!("{}: if {word:?} in {column} stands for no value, ", source.name()))
-            + Advice::JsonNull(format!("{column}={word}")),
-    )
+    process(source, &|_| {}, || RecordParser::new(source), work, merge).ok()?;
+    let helps = |values: &Values| values.kinds.len() <= 1 && values.words.len() <= MAX_WORDS;
+    Some(all.into_iter().map(|values| if helps(&values) { values.words } else { BTreeSet::new() }).collect())
 }
 
-fn null_word<'a>(value: Value<'a>, path: &str) -> Option<&'a str> {
-    let path = path.strip_prefix('.').unwrap_or(path);
-    match value {
-        Value::Text(text) => (path.is_empty() && (text.is_empty() || is_null_word(text))).then_some(text),
-        Value::Object(members) => {
-            members.into_iter().find_map(|(name, value)| null_word(value, path.strip_prefix(name)?))
+/// The words for null in a column, and the kinds of its other values.
+#[derive(Clone, Default)]
+struct Values {
+    words: BTreeSet<String>,
+    kinds: BTreeSet<&'static str>,
+}
+
+impl Values {
+    fn add(&mut self, value: Value<'_>, path: &str) {
+        let path = path.strip_prefix('.').unwrap_or(path);
+        match value {
+            _ if path.is_empty() => self.add_own(value),
+            Value::Object(members) => {
+                for (name, value) in members {
+                    if let Some(rest) = path.strip_prefix(name) {
+                        self.add(value, rest);
+                    }
+                }
+            }
+            Value::List(elements) => {
+                if let Some(rest) = path.strip_prefix("[].") {
+                    elements.into_iter().for_each(|value| self.add(value, rest));
+                }
+            }
+            _ => {}
         }
-        Value::List(elements) => {
-            elements.into_iter().find_map(|value| null_word(value, path.strip_prefix("[].")?))
-        }
-        _ => None,
+    }
+
+    fn add_own(&mut self, value: Value<'_>) {
+        let kind = match value {
+            Value::Null => return,
+            Value::Text(text) if text.is_empty() || is_null_word(text) => {
+                self.words.insert(text.to_owned());
+                return;
+            }
+            Value::Text(_) => "text",
+            Value::Bool(_) => "bool",
+            Value::List(_) => "list",
+            Value::Object(_) => "object",
+            _ => "number",
+        };
+        self.kinds.insert(kind);
     }
 }
 

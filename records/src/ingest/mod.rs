@@ -54,7 +54,7 @@ pub use error::{Fault, InputError, MissingFields};
 #[doc(hidden)]
 pub use folders::{FileSearch, Listing};
 pub use format::Format;
-pub(crate) use json_nulls::null_advice;
+pub(crate) use json_nulls::null_words;
 pub(crate) use json_records::Suggestion;
 pub(crate) use keys::cell_bits;
 pub use keys::{KeyParser, read_keys};

@@ -15,7 +15,7 @@ use crate::ingest::{EncodeOptions, Order, encode_with};
 /// The number of records that are examined, which bounds time and memory.
 const MAX_RECORDS: usize = 100_000;
 
-/// Describes the columns of `input` whose values are unique. `schema` has its type, without a key.
+/// Describes the columns of `input` whose values are unique. `schema` has its type.
 pub(super) fn key_advice(input: &TypeInput, schema: &Schema) -> Result<String> {
     if input.has_only_types() {
         return Ok("a key can have several columns".to_owned());

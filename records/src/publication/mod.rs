@@ -40,6 +40,7 @@ mod summary;
 mod tests;
 mod typed;
 mod types;
+mod untyped_columns;
 
 use std::path::PathBuf;
 

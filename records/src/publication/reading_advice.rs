@@ -4,14 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use hollowcast::advice::{Advice, Message};
 use hollowcast::schema::Schema;
-use hollowcast::schema::infer::{InferenceError, ObjectShape};
+use hollowcast::schema::infer::ObjectShape;
 use hollowcast::{Error, ErrorKind, Result};
 
 use super::column::has_member;
 use super::fitting_keys::fits_key;
 use super::types::TypeInput;
+use super::untyped_columns::null_advice;
 use super::{InputOptions, OptionsError};
-use crate::ingest::{Format, Source, Suggestion, null_advice};
+use crate::ingest::{Format, Source, Suggestion};
+use crate::shell::quoted;
 
 /// Number of files of an archive in which the key is looked for.
 const EXAMINED_FILES: usize = 64;
@@ -48,12 +50,8 @@ impl TypeInput {
 
     /// Adds what the files show to an error of inference. A likely cause comes first, because the error's own advice would hide it.
     pub(super) fn explain(&self, error: Error, records: &ObjectShape, wrapped: Option<&Suggestion>) -> Error {
-        let null = match error.downcast_ref() {
-            Some(InferenceError::Value { file, field, .. }) if self.is_json() && wrapped.is_none() => {
-                self.sources.iter().find(|source| source.name() == file).and_then(|it| null_advice(it, field))
-            }
-            _ => None,
-        };
+        let null =
+            (self.is_json() && wrapped.is_none()).then(|| null_advice(&error, &self.sources)).flatten();
         let message = match (null, wrapped) {
             (Some(null), _) => null + "; otherwise: " + error.message(),
             (None, Some(wrapped)) if wrapped.is_likely => {
@@ -101,7 +99,7 @@ impl TypeInput {
     pub(super) fn archive_advice(&self) -> Option<String> {
         let files = &self.sources[self.sources.iter().position(|it| it.origin.archive_advice.is_some())?..];
         let example = files.iter().take(EXAMINED_FILES).find(|file| fits_key(file)).unwrap_or(&files[0]);
-        Some(files[0].origin.archive_advice.clone()? + example.name())
+        Some(files[0].origin.archive_advice.clone()? + quoted(example.name()).as_str())
     }
 
     /// Adds the files of an archive to an error, because they may be different tables. That comes first if the key fits only some.
@@ -169,7 +167,7 @@ pub(super) fn refuse_renamed_omission(types: &[TypeInput], new: &[String]) -> Re
     }
 }
 
-fn missing_omissions(types: &[TypeInput]) -> impl Iterator<Item = &str> {
+pub(super) fn missing_omissions(types: &[TypeInput]) -> impl Iterator<Item = &str> {
     let mut omitted = BTreeMap::<_, bool>::new();
     for (column, is_seen) in types.iter().flat_map(|input| &input.sources).flat_map(Source::omitted) {
         *omitted.entry(column).or_default() |= is_seen;

@@ -6,6 +6,7 @@ use hollowcast::producer::ProducerError;
 use hollowcast::schema::{Logical, Schema, TimeUnit};
 
 use super::error::Mismatch;
+use super::key_advice::key_advice;
 use super::types::TypeInput;
 use crate::ingest::{Format, InputError, is_null_word, plain_duration};
 
@@ -25,10 +26,14 @@ impl TypeInput {
             InputError::Refused { source, .. } if is_duplicate(source) => {
                 let longer =
                     self.longer_key(schema).map(|key| Message::new("; to keep all records, try ") + key);
+                let is_new = self.sources.iter().all(|source| !source.expected().has_fields());
+                let other = (is_new && self.is_json()).then(|| key_advice(self, schema).ok()).flatten();
+                let other = other.map(|advice| format!("; to keep all, choose another key: {advice}"));
                 Some(
                     longer.unwrap_or_else(|| Message::new(""))
                         + "; to keep one of them, "
-                        + Advice::Duplicates,
+                        + Advice::Duplicates
+                        + Message::new(other.unwrap_or_default()).on_one_line(),
                 )
             }
             InputError::Value { file, field, expected, found, .. } => self

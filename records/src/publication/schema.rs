@@ -14,10 +14,11 @@ use super::error::Mismatch;
 use super::key_advice::key_advice;
 use super::labels::{label_notes, rounding_notes, zone_note};
 use super::members::Loss;
-use super::reading_advice::{refuse_renamed_omission, unused_options};
+use super::reading_advice::{missing_omissions, refuse_renamed_omission, unused_options};
 use super::respelled_keys::respelling_notes;
 use super::summary::{INFERRED, summary};
 use super::types::TypeInput;
+use super::untyped_columns::naming_all;
 use super::{ColumnType, Content, InputOptions, OptionsError, reading};
 use crate::ingest::{
     Format, InputError, Outlook, Remarks, Restater, joined, observe_each, observe_partitions,
@@ -110,10 +111,22 @@ impl SchemaSearch<'_> {
             Ok((input, joined(files)))
         });
         let shapes = shapes.collect::<Result<Vec<_>>>()?;
-        unused_options(self.types, self.options, known)?.into_iter().for_each(|note| self.tell(note));
         let is_unused =
             |given: &&ColumnType| !shapes.iter().any(|(input, records)| given.is_in(&input.name, records));
-        if let Some(ColumnType { column, .. }) = self.options.columns.iter().find(is_unused) {
+        let unused = self.options.columns.iter().find(is_unused);
+        if unused.is_some() || missing_omissions(self.types).next().is_some() {
+            // Without the path of the records, all their columns seem to be misspelled.
+            for (input, records) in &shapes {
+                let wrapped = input
+                    .find_wrapped(&input.key_or_known(known), records, true)
+                    .map_err(|error| input.naming_members(error))?;
+                if let Some(wrapped) = wrapped.filter(|_| unused.is_some()) {
+                    self.tell(wrapped.advice);
+                }
+            }
+        }
+        unused_options(self.types, self.options, known)?.into_iter().for_each(|note| self.tell(note));
+        if let Some(ColumnType { column, .. }) = unused {
             let problem = Message::from(Term::ColumnOption)
                 + format!(" names `{column}`, but the ")
                 + Term::Files
@@ -231,8 +244,11 @@ impl SchemaSearch<'_> {
             texts.retain(|text| columns.iter().all(|(given, _)| given != text));
             columns.extend(texts.into_iter().map(|column| (column, DeclaredType::Text)));
         }
-        let mut inference =
-            infer_with_labels(&observed, schema, &InferenceOptions { columns, widen: *widen }, &labels)?;
+        let options = InferenceOptions { columns, widen: *widen };
+        let mut inference = match infer_with_labels(&observed, schema, &options, &labels) {
+            Err(error) if is_new => return Err(naming_all(error, &observed, schema, options, labels)),
+            inference => inference?,
+        };
         self.refuse_forgotten_key(input, &inference.schema)?;
         refuse_renamed_omission(self.types, &inference.new_columns)?;
         self.refuse_new(input, &inference.new_columns)?;

@@ -18,6 +18,7 @@ use crate::describe::notes;
 use crate::output::message;
 use crate::progress::bars;
 use crate::session::memory;
+use crate::wording::{for_shell, with_joined_options};
 use crate::{bus, exit};
 
 /// The number of log entries that are searched for the name of a live producer.
@@ -92,7 +93,8 @@ impl VersionArgs {
             .skip_rules(self.skip_rules.then(|| self.message.clone()))
             .takeover(self.takeover.policy())
             .progress(bars())
-            .notices(|text| message(text))
+            .wording(for_shell)
+            .notices(|text| message(with_joined_options(text)))
             .fed_advice(FED_ADVICE)
     }
 

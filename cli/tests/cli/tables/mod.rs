@@ -10,6 +10,7 @@ mod limits;
 mod messages;
 mod numbers;
 mod omitted;
+mod pasted;
 mod shipped;
 mod workbooks;
 

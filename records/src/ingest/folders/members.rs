@@ -19,6 +19,7 @@ use crate::ingest::format::may_be_packed;
 use crate::ingest::partition::PartitionColumn;
 use crate::ingest::table::MAX_ENTRIES;
 use crate::ingest::{Format, Source};
+use crate::shell::quoted;
 
 /// The longest path in an archive. It bounds the depth of its folders.
 const MAX_PATH_BYTES: usize = 1024;
@@ -48,7 +49,7 @@ pub(super) fn open(
             paths(&members)
         )
     });
-    let example = members.first().map(|(first, _)| escaped(&first.name).to_string()).unwrap_or_default();
+    let example = members.first().map(|(first, _)| quoted(&escaped(&first.name))).unwrap_or_default();
     let (file, mut sources) = (Arc::new(file), Vec::new());
     for (listed, member) in members {
         let source = Source::of_member(escaped(&listed.name).to_string(), Arc::clone(&file), member, format);

@@ -18,6 +18,9 @@ const NAME_LENGTH: usize = 256;
 /// Number of paths that a message shows.
 const SHOWN: usize = 4;
 
+/// Number of members from which the names in an object are taken for keys, even if its entries differ.
+const MANY_MEMBERS: u64 = 16;
+
 /// A place that could be read as records.
 #[derive(Clone, Default)]
 pub(super) struct Candidate {
@@ -173,6 +176,9 @@ impl Entries {
                 found.extend(self.joined(container).filter(|inner| inner.has_key && !has_key && !is_object));
                 return found;
             }
+        } else if is_object && count >= MANY_MEMBERS && !is_key_an_entry && self.are_containers_without_key()
+        {
+            return vec![table(Form::Members)];
         } else if self.kinds.len() == 1 {
             found.extend(
                 (count > 1 || self.are_all(b'{')).then(|| Candidate { count, ..Candidate::default() }),
@@ -206,6 +212,11 @@ impl Entries {
 
     fn are_all(&self, kind: u8) -> bool {
         self.kinds.len() == 1 && self.kinds.contains(&kind)
+    }
+
+    fn are_containers_without_key(&self) -> bool {
+        (self.are_all(b'[') || self.are_all(b'{'))
+            && !self.first.iter().flat_map(|(_, inner)| &inner.candidates).any(|it| it.has_key)
     }
 
     /// Records repeat their names; the parts of a wrapper do not.

@@ -44,7 +44,9 @@ impl Suggestion {
                 "if the entries of {place} are columns, write an object for each record instead (in pandas, with orient=\"records\")"
             )),
         };
-        for other in others.iter().filter(|other| other.is_table || !best.is_table) {
+        for other in
+            others.iter().filter(|other| other.is_table || !best.is_table || other.count > best.count)
+        {
             advice = advice + format!("; `{}` has {}", escaped(other.path()), other.size());
         }
         Some(Self {

@@ -29,6 +29,7 @@ mod sieve;
 mod skipped_rows;
 mod spelling;
 mod stray_rows;
+mod subheader;
 mod survey;
 mod workbook;
 

@@ -12,6 +12,7 @@ use super::column::Column;
 use super::expected::folded;
 use super::header_faults::{if_no_header, is_record, note_on_header};
 use super::inline_comments::InlineComments;
+use super::subheader::Subheader;
 use super::survey::{Sample, Survey};
 use crate::ingest::encoding::utf8_sample;
 use crate::ingest::error::shown;
@@ -109,6 +110,10 @@ impl Remarks {
         survey: &Survey,
     ) -> Result<(), InputError> {
         let (file, settings) = (source.name(), source.table());
+        let subheader = Subheader::find(source, header, &survey.columns);
+        if let Some(subheader) = &subheader {
+            self.note("another header", "", subheader.note(source, header, &survey.columns));
+        }
         for (topic, note) in
             survey.stray_rows.notes(source, header, (survey.records.side.count, &survey.columns))?
         {
@@ -162,9 +167,13 @@ impl Remarks {
             }
         }
         for (column, seen) in header.columns.iter().zip(&survey.columns) {
+            let is_explained = subheader.as_ref().is_some_and(|it| it.has_first_text_of(seen));
             let cells = Cells { source, header, column, seen };
             let notes = [
-                ("type", cells.note_on_type().or_else(|| cells.note_on_changed_digits())),
+                (
+                    "type",
+                    cells.note_on_type().filter(|_| !is_explained).or_else(|| cells.note_on_changed_digits()),
+                ),
                 ("null word", cells.note_on_null_word()),
                 ("error cell", cells.note_on_error_cell()),
                 ("shortened", cells.note_on_shortened_number()),

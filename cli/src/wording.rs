@@ -1,0 +1,33 @@
+//! Words advice so that its options can be pasted into a shell.
+
+use hollowcast::advice::{Advice, Term, command_line};
+use hollowcast_records::shell::quoted;
+
+/// Quotes the columns that [`command_line`] prints as they are.
+pub(crate) fn for_shell(advice: &Advice) -> String {
+    let mut advice = advice.clone();
+    match &mut advice {
+        Advice::ColumnAsText(column) => {
+            return command_line(&Advice::ColumnType { column: column.clone(), to: "Text".to_owned() });
+        }
+        Advice::ExportAndWiden(column) | Advice::Widen { column, .. } => *column = quoted(column),
+        Advice::Term(Term::Key { columns, .. }) => *columns = vec![quoted(&columns.join(","))],
+        _ => {}
+    }
+    command_line(&advice)
+}
+
+/// Removes the words between options that belong together.
+pub(crate) fn with_joined_options(message: &str) -> String {
+    message.replace(" and pass --", " --").replace(" and name the columns with --names ", " --names ")
+}
+
+/// Words the advice in an error of the library.
+pub(crate) fn reword(mut error: anyhow::Error) -> anyhow::Error {
+    if let Some(inner) = error.downcast_mut::<hollowcast::Error>() {
+        let text = with_joined_options(&inner.message().worded(for_shell).to_string());
+        let placeholder = hollowcast::Error::new(inner.kind(), "");
+        *inner = std::mem::replace(inner, placeholder).with_message(text.into());
+    }
+    error
+}
