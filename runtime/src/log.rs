@@ -31,7 +31,7 @@ pub fn init_service(
 
     // The producer service reports the result of each publication, so that its phases are of interest only if a filter names them.
     let quiet = format!("{QUIET},hollowcast::phase=warn");
-    let filter = match filter {
+    let filter = match filter.filter(|text| !text.is_empty()) {
         Some(filter) => parse("--log or RUST_LOG: ", &quiet, filter)?,
         None => parse("log.level: ", &quiet, &configuration.level)?,
     };
@@ -71,7 +71,8 @@ fn parse(origin: &str, quiet: &str, filter: &str) -> Result<EnvFilter, Usage> {
     if is_word && filter.parse::<LevelFilter>().is_err() {
         return Err(refuse(&"there is no such level"));
     }
-    EnvFilter::try_new(format!("{quiet},{filter}")).map_err(|error| refuse(&error))
+    // `RUST_LOG` may be empty, or meant for another program. A level in the filter replaces this default.
+    EnvFilter::try_new(format!("warn,{quiet},{filter}")).map_err(|error| refuse(&error))
 }
 
 fn writer() -> Redacting {

@@ -9,6 +9,7 @@ use std::process::Command;
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::support::Sandbox;
+use crate::support::service::Service;
 use crate::support::stopped::{full_pipe, wait_until_stopped};
 use crate::support::waiting::{PATIENCE, Running, WithDeadline, until};
 
@@ -80,6 +81,17 @@ fn services_work_with_a_log_on_a_full_disk() {
 fn services_work_with_a_log_that_is_not_read() {
     let (reader, writer) = full_pipe();
     services_work_with(writer.into(), Some(reader));
+}
+
+#[test]
+fn a_log_filter_that_is_empty_or_for_another_program_hides_no_warnings() {
+    let sandbox = Sandbox::new();
+    sandbox.publish("1.csv", "icao\nEDDF\n", &["--type", "Airport", "--key", "icao"]).succeeds();
+    for (filter, expected) in [("", "INFO listening on"), ("shop=debug", "WARN without a token")] {
+        let mut command = sandbox.command("serve");
+        command.arg("--listen=127.0.0.1:0").env("RUST_LOG", filter);
+        Service::spawn(&sandbox, "serve", &mut command).logs(expected);
+    }
 }
 
 #[test]
