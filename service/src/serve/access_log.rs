@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::fs::OpenOptions;
 use std::io::{self, Write};
 use std::net::SocketAddr;
-use std::os::unix::fs::OpenOptionsExt;
+use std::os::unix::fs::{FileTypeExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::thread;
@@ -17,6 +17,8 @@ use axum::response::Response;
 use hollowcast::tasks;
 use percent_encoding::percent_decode_str;
 use prometheus::IntCounter;
+use rustix::fs::{Mode, OFlags};
+use rustix::io::Errno;
 use serde::Serialize;
 use tokio::sync::oneshot;
 
@@ -76,8 +78,11 @@ impl AccessLog {
                 format_args!("cannot write {}: {error}", path.display()),
             )
         };
-        let mut writer =
-            Writer { file: open(path).map_err(refuse)?, path: path.to_owned(), dropped: dropped.clone() };
+        let mut writer = Writer {
+            file: open_without_waiting(path).map_err(refuse)?,
+            path: path.to_owned(),
+            dropped: dropped.clone(),
+        };
         let ((queue, lines), (end, ended)) = (sync_channel(QUEUE), oneshot::channel());
         let mut end = Some(end);
         let write = move || {
@@ -145,7 +150,8 @@ impl AccessLog {
 
 struct Writer {
     path: PathBuf,
-    file: Box<dyn Write + Send>,
+    /// `None` until a named pipe has its first reader.
+    file: Option<Box<dyn Write + Send>>,
     dropped: IntCounter,
 }
 
@@ -156,7 +162,7 @@ impl Writer {
             if opened.elapsed() >= REOPENING {
                 // The old file is better than none.
                 if let Ok(file) = open(&self.path) {
-                    self.file = file;
+                    self.file = Some(file);
                 }
                 opened = Instant::now();
             }
@@ -181,8 +187,22 @@ impl Writer {
             serde_json::to_writer(&mut text, line)?;
             text.push(b'\n');
         }
-        self.file.write_all(&text)
+        let file = self.file.take().map_or_else(|| open(&self.path), Ok)?;
+        self.file.insert(file).write_all(&text)
     }
+}
+
+/// Returns `None` for a named pipe without a reader, for which [`open`] would wait.
+fn open_without_waiting(path: &Path) -> io::Result<Option<Box<dyn Write + Send>>> {
+    let is_pipe = path.metadata().is_ok_and(|metadata| metadata.file_type().is_fifo());
+    let flags = OFlags::WRONLY | OFlags::NONBLOCK | OFlags::CLOEXEC;
+    // The probe stays open until the end of this function, or a reader would see the end of the file.
+    let probe = is_pipe.then(|| rustix::fs::open(path, flags, Mode::empty()));
+    if matches!(probe, Some(Err(Errno::NXIO))) {
+        tracing::warn!("the access log {} is a named pipe that has no reader yet", path.display());
+        return Ok(None);
+    }
+    open(path).map(Some)
 }
 
 fn open(path: &Path) -> io::Result<Box<dyn Write + Send>> {

@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::io::{BufRead, BufReader, Write};
-use std::process::Stdio;
+use std::process::{Command, Stdio};
 use std::thread;
 
 use serde_json::{Value, json};
@@ -132,6 +132,23 @@ fn the_access_log_tells_who_read_what_but_no_tokens_keys_or_queries() {
     port.get("/api/prices/schema", "shop");
     assert_eq!(service.terminate(), Some(0));
     assert!(read(&log).contains("/api/{dataset}/schema"), "the last line is written before the end");
+}
+
+#[test]
+fn an_access_log_in_a_named_pipe_without_a_reader_blocks_neither_start_nor_shutdown() {
+    let sandbox = prices();
+    let pipe = sandbox.folder().join("pipe");
+    assert!(Command::new("mkfifo").arg(&pipe).run_to_end().status.success());
+    for is_read_later in [false, true] {
+        let (service, port) = start(&sandbox, &["data/prices", "--access-log=pipe"]);
+        service.logs("has no reader yet");
+        port.awaits(LOOKUP, "", 200);
+        if is_read_later {
+            let first = RunResult::from(Command::new("head").arg("-n1").arg(&pipe).run_to_end());
+            assert_eq!(first.json()["route"], "/api/{dataset}/{type}/{key}");
+        }
+        assert_eq!(service.terminate(), Some(0));
+    }
 }
 
 #[test]
