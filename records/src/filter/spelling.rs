@@ -25,6 +25,9 @@ const OTHER_OPERATORS: [(&str, Option<&str>); 9] = [
     (" like ", None),
     (" between ", None),
 ];
+/// Operators of other languages that count only after a connective and the name of a field.
+const WORD_OPERATORS: [&str; 10] =
+    ["eq", "ne", "gt", "ge", "lt", "le", "contains", "matches", "ilike", "regexp"];
 /// The largest number of operators that are examined in a value, and of words in the name before each.
 const MOST: usize = 16;
 const NO_OR: &str = "filters have no OR and no NOT, and all of them must hold";
@@ -78,8 +81,10 @@ impl Misspelling {
             || value.ends_with([',', ';'])
         {
             context.advice(parts.iter().map(|part| respelled(part, &condition.field)).collect())
+        } else if is_or_not(connective_before_expression(value, &field_of)?) {
+            NO_OR.to_owned()
         } else {
-            return None;
+            context.advice(None)
         };
         let compares_another_field = later.iter().any(|(_, field)| field.is_some() && *field != own);
         Some(Self { advice, compares_another_field, condition })
@@ -206,6 +211,27 @@ fn later_conditions(
         }
     }
     found
+}
+
+/// Returns the connective before a condition that has no spelling as a filter, as in `a AND len(name)>0` or `a && !sold`.
+fn connective_before_expression<'a>(
+    value: &'a str,
+    field_of: &dyn Fn(&str) -> Option<String>,
+) -> Option<&'a str> {
+    let words: Vec<&str> = value.split_whitespace().take(MOST).collect();
+    let joins = |at: &usize| {
+        let rest = words[*at + 1..].join(" ");
+        let names = rest.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
+        // The field may follow `not` or the name of a function.
+        let names: Vec<&str> = names.filter(|name| !name.is_empty()).take(2).collect();
+        // Prose can name a field too, as in "Value and price".
+        let is_code = matches!(words[*at], "AND" | "&&")
+            || rest.contains(['(', '[', ':', '~', '=', '<', '>'])
+            || names.iter().any(|name| WORD_OPERATORS.iter().any(|word| word.eq_ignore_ascii_case(name)));
+        words[*at - 1] == "null" || is_code && names.into_iter().any(|name| field_of(name).is_some())
+    };
+    let at = (1..words.len().saturating_sub(1)).filter(|at| is_connective(words[*at])).find(joins)?;
+    Some(words[at])
 }
 
 /// Splits the separators and connectives off the end of a text.
