@@ -6,9 +6,9 @@ mod accessors;
 mod addresses;
 mod agent;
 mod breaks;
-#[cfg(all(feature = "nats", feature = "services"))]
 #[cfg(all(feature = "services", target_os = "linux"))]
 mod broken_log;
+#[cfg(all(feature = "nats", feature = "services"))]
 mod bus;
 mod check;
 mod checks;
