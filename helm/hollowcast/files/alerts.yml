@@ -180,13 +180,17 @@ groups:
           description: The source or the store gives errors. Readers keep the previous version.
 
       # Does the source hang? No metric tells its schedule, so the limit is an hour if it was read often, and else a good day.
-      # A feed without writes has nothing to read, and failed cycles have their own alerts.
+      # A feed without writes has nothing to read, and failed cycles have their own alerts. Without any read, the time counts from the start.
       - alert: HollowcastSourceStale
         expr: |
           (
             time() - max by (dataset) (max_over_time(hollowcast_producer_checked_timestamp_seconds[2d])) > 26 * 3600
               or time() - max by (dataset) (max_over_time(hollowcast_producer_checked_timestamp_seconds[2d])) > 3600
                 and sum by (dataset) (changes(hollowcast_producer_checked_timestamp_seconds[2d])) > 100
+              or time() - max by (dataset) (
+                (hollowcast_producer_active == 1) * on (job, instance) group_left max by (job, instance) (process_start_time_seconds)
+              ) > 26 * 3600
+                unless on (dataset) last_over_time(hollowcast_producer_checked_timestamp_seconds[2d])
           )
             and on (dataset) hollowcast_producer_active == 1
             unless on (dataset) (hollowcast_kv_feed_lag_seconds or hollowcast_cycle_failing == 1)
@@ -208,10 +212,14 @@ groups:
           description: Readers lack the newest writes.
 
       # Does a slot fill the disk of PostgreSQL? The producer empties it beyond its limit, which would end the first condition each time.
+      # A producer that drops the slot at its start has no sample of 0.
       - alert: HollowcastPostgresWalRetained
         expr: |
           max by (dataset) (hollowcast_postgres_retained_wal_bytes) > 2^30
-            or sum by (dataset) (increase(hollowcast_postgres_dropped_slots_total[1h])) > 0
+            or sum by (dataset) (
+              increase(hollowcast_postgres_dropped_slots_total[1h]) > 0
+                or (hollowcast_postgres_dropped_slots_total > 0 unless last_over_time(hollowcast_postgres_dropped_slots_total[1h] offset 1h))
+            )
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -227,9 +235,10 @@ groups:
           summary: Old versions of {{ $labels.dataset }} are not deleted
           description: The dataset takes more and more space in the store.
 
-      # Does a rollout need a decision?
+      # Does a rollout need a decision? Without a controller, only the readers know of it.
       - alert: HollowcastRolloutHalted
-        expr: max by (dataset) (hollowcast_rollout_state{state="halted"}) == 1
+        expr: |
+          (max by (dataset) (hollowcast_rollout_state{state="halted"}) or max by (dataset) (hollowcast_dataset_hold_info{reason="halted"})) == 1
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -237,10 +246,14 @@ groups:
           description: All rings keep their versions until somebody promotes the rollout or takes it back.
 
       # Was a version bad? The next rollout may begin before Prometheus has seen the state.
+      # A controller that decides at its start has no sample of 0. Without a controller, only the readers know of it.
       - alert: HollowcastRolloutTakenBack
         expr: |
-          max by (dataset) (hollowcast_rollout_state{state="taken_back"}) == 1
-            or sum by (dataset) (increase(hollowcast_rollout_decisions_total{decision="back"}[15m])) > 0
+          (max by (dataset) (hollowcast_rollout_state{state="taken_back"}) or max by (dataset) (hollowcast_dataset_hold_info{reason="taken_back"})) == 1
+            or sum by (dataset) (
+              increase(hollowcast_rollout_decisions_total{decision="back"}[15m]) > 0
+                or (hollowcast_rollout_decisions_total{decision="back"} > 0 unless last_over_time(hollowcast_rollout_decisions_total{decision="back"}[15m] offset 15m))
+            )
         labels: { severity: warning }
         annotations:
           summary: A version of {{ $labels.dataset }} was taken back

@@ -337,6 +337,20 @@ tests:
         eval_time: 27h
         exp_samples: [{ labels: '{dataset="files"}', value: 1 }, { labels: '{dataset="daily"}', value: 1 }]
 
+  - name: one source hangs from the start of its producer, another is read
+    interval: 1m
+    input_series:
+      - { series: 'process_start_time_seconds{instance="a"}', values: 0+0x1620 }
+      - { series: 'hollowcast_producer_active{dataset="hanging", instance="a"}', values: 1+0x1620 }
+      - { series: 'process_start_time_seconds{instance="b"}', values: 0+0x1620 }
+      - { series: 'hollowcast_producer_active{dataset="files", instance="b"}', values: 1+0x1620 }
+      - { series: 'hollowcast_producer_checked_timestamp_seconds{dataset="files", instance="b"}', values: 0+60x1620 }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertname="HollowcastSourceStale"}', eval_time: 25h }
+      - expr: count by (dataset) (ALERTS{alertname="HollowcastSourceStale", alertstate="firing"})
+        eval_time: 27h
+        exp_samples: [{ labels: '{dataset="hanging"}', value: 1 }]
+
   - name: a group has lost its majority, another all its nodes, a third only one
     interval: 1m
     input_series:
@@ -549,6 +563,33 @@ tests:
               description: Consumers have the version before it, which gets old until a good version follows.
       - alertname: HollowcastRolloutTakenBack
         eval_time: 40m
+
+  - name: readers reveal a halt and a take-back without a controller, but a lagging reader does not overrule one
+    interval: 1m
+    input_series:
+      - { series: 'hollowcast_dataset_hold_info{dataset="airports", reason="halted"}', values: 1+0x20 }
+      - { series: 'hollowcast_dataset_hold_info{dataset="flags", reason="taken_back"}', values: 1+0x20 }
+      - { series: 'hollowcast_dataset_hold_info{dataset="prices", reason="halted"}', values: 1+0x20 }
+      - { series: 'hollowcast_rollout_state{dataset="prices", state="halted"}', values: 0+0x20 }
+    promql_expr_test:
+      - expr: count by (alertname, dataset) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="HollowcastRolloutHalted", dataset="airports"}', value: 1 }
+          - { labels: '{alertname="HollowcastRolloutTakenBack", dataset="flags"}', value: 1 }
+
+  - name: a version is taken back and a slot is dropped before the first scrape
+    interval: 1m
+    input_series:
+      - { series: 'hollowcast_rollout_decisions_total{dataset="flags", decision="back"}', values: _x20 1+0x70 }
+      - { series: 'hollowcast_postgres_dropped_slots_total{dataset="shop"}', values: _x20 1+0x70 }
+    promql_expr_test:
+      - expr: count by (alertname, dataset) (ALERTS{alertstate="firing"})
+        eval_time: 32m
+        exp_samples:
+          - { labels: '{alertname="HollowcastRolloutTakenBack", dataset="flags"}', value: 1 }
+          - { labels: '{alertname="HollowcastPostgresWalRetained", dataset="shop"}', value: 1 }
+      - { expr: ALERTS, eval_time: 85m }
 
   - name: rollouts wait for a check or lack a controller, while a long plan is no reason for any alert
     interval: 1m
