@@ -74,13 +74,17 @@ async fn a_refused_rollout_has_advice_that_each_front_end_words() {
 #[test]
 fn only_the_wording_of_the_command_line_names_its_flags() {
     // Flags of other programs, a note about a flag that only the command line has, and the end of a whole command.
-    let allowed = ["--features", "--format env", "--now", "--above"];
+    let allowed = ["--features", "--format env", "--profile", "--now", "--above"];
     let mut found = Vec::new();
     for (path, text) in ["src", "records/src"].into_iter().flat_map(texts) {
         let name = path.display().to_string();
         if path.extension() != Some("rs".as_ref())
             || name.contains("test")
             || path.ends_with("command_line.rs")
+            // It tells a reader what the publisher must do, whose front end is unknown.
+            || path.ends_with("apparent.rs")
+            // Only the command line promotes mirrors.
+            || path.ends_with("mirror/error.rs")
         {
             continue;
         }
