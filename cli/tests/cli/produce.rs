@@ -314,7 +314,9 @@ fn data_that_looks_like_advice_stays_as_it_is() {
     sandbox.file("airports.csv", "icao,--widen\nA,1\nB,2\nC,none\n");
     let service = start(&sandbox, "producer", &airports(&sandbox));
     service.logs("column --widen has mostly numbers");
-    service.logs("if that cell stands for no value, add it to source.nulls");
+    service.logs("if that cell stands for no value, add ");
+    service.logs("--widen=none");
+    service.logs(" to source.nulls");
     service.logs("published version 1");
     for (file, reason) in [
         (

@@ -6,7 +6,9 @@ use crate::support::Sandbox;
 #[test]
 fn a_missing_value_is_no_reason_to_widen() {
     let sandbox = dataset("id,stock\n1,40\n");
-    for (cell, advice) in [("NA", "--null NA"), ("#N/A", "--null '#N/A'"), ("-", "--null=-")] {
+    for (cell, advice) in
+        [("NA", "--null stock=NA"), ("#N/A", "--null 'stock=#N/A'"), ("-", "--null stock=-")]
+    {
         let refused = publish(&sandbox, "2.csv", format!("id,stock\n1,40\n2,{cell}\n"), &[]);
         refused.fails(3, &["2.csv:3: field stock", &format!("\"{cell}\""), advice]);
         assert!(!refused.stderr.contains("--widen"), "{refused:?}");

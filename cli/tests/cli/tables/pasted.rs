@@ -95,3 +95,12 @@ fn a_key_with_fractions_is_advised_to_be_a_decimal() {
     records_with(&sandbox, "1.csv", content, &options);
     assert_eq!(sandbox.run("find", &["id>10"]).stdout, "{\"id\":\"10.5\",\"n\":2}\n");
 }
+
+#[test]
+fn a_word_for_null_is_advised_for_its_column_only() {
+    let content = "id,name,n\n1,a,2\n2,-,3\n3,c,-\n";
+    let options = pasted(&first("1.csv", content, &[]).1, "no value, pass ");
+    assert_eq!(options, ["--null", "n=-"]);
+    let found = records_with(&Sandbox::new(), "1.csv", content, &options);
+    assert!(found.contains("'name':'-'") && found.contains("'n':null"), "{found}");
+}

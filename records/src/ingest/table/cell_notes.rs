@@ -60,15 +60,9 @@ impl Cells<'_> {
         advice.into_iter().flatten().reduce(|likely, other| likely + "; " + other)
     }
 
-    /// Advises a word for null. One such as NA is limited to this column if a column of texts may have it as a value.
+    /// Advises a word for null in this column only, because it may be a value in others.
     fn null(&self, word: &str) -> Advice {
-        let may_be_text = word.chars().all(char::is_alphanumeric)
-            && self
-                .header
-                .columns
-                .iter()
-                .any(|it| it.name != self.column.name && matches!(it.kind, None | Some(Kind::Text)));
-        Advice::NullWord(if may_be_text { format!("{}={word}", self.column.name) } else { word.to_owned() })
+        Advice::NullWord(format!("{}={word}", self.column.name))
     }
 
     pub(super) fn note_on_type(&self) -> Option<Message> {
@@ -138,7 +132,9 @@ impl Cells<'_> {
                 return Some(facts + "that suits codes; to get numbers, write them without leading zeros");
             }
             return Some(
-                facts + "write a plain number there, or if that cell stands for no value, " + Advice::Null,
+                facts
+                    + "write a plain number there, or if that cell stands for no value, "
+                    + self.null(&cell.text),
             );
         }
         // Telephone numbers and long codes are digits too.
