@@ -65,8 +65,9 @@ impl Containing {
                         condition: asked.clone(),
                         value_type: path.type_name(),
                         expected: format!(
-                            "fields of the type ip, because texts are not in the order of addresses: publish with \
-                         --column {first}=ip --column {last}=ip, or put the value in double quotes to compare texts"
+                            "fields of the type ip, because texts are not in the order of addresses: run \
+                             `hollowcast publish DATASET FILE --column {first}=ip --column {last}=ip`, \
+                             or put the value in double quotes to compare texts"
                         ),
                     })
                 }

@@ -104,3 +104,9 @@ fn a_word_for_null_is_advised_for_its_column_only() {
     let found = records_with(&Sandbox::new(), "1.csv", content, &options);
     assert!(found.contains("'name':'-'") && found.contains("'n':null"), "{found}");
 }
+
+#[test]
+fn ends_of_different_types_get_a_whole_command() {
+    let refused = first("1.csv", "id,a,b\n1,2,x\n", &["--no-overlap=a,b"]).1;
+    assert!(refused.stderr.contains("`hollowcast publish DATASET FILE --column"), "{refused:?}");
+}
