@@ -52,12 +52,15 @@ impl TypeInput {
     pub(super) fn explain(&self, error: Error, records: &ObjectShape, wrapped: Option<&Suggestion>) -> Error {
         let null =
             (self.is_json() && wrapped.is_none()).then(|| null_advice(&error, &self.sources)).flatten();
+        let needs_key = error.message().advice().any(|advice| *advice == Advice::NoKey);
+        let advice_of =
+            |it: &Suggestion| if needs_key { it.advice_with_key.clone() } else { it.advice.clone() };
         let message = match (null, wrapped) {
             (Some(null), _) => null + "; otherwise: " + error.message(),
             (None, Some(wrapped)) if wrapped.is_likely => {
-                wrapped.advice.clone() + "; otherwise: " + error.message()
+                advice_of(wrapped) + "; otherwise: " + error.message()
             }
-            (None, Some(wrapped)) => error.message() + "; but " + wrapped.advice.clone(),
+            (None, Some(wrapped)) => error.message() + "; but " + advice_of(wrapped),
             (None, None) => match self.nested_key(records) {
                 Some(advice) => error.message() + advice,
                 None => return self.naming_members(error),

@@ -110,3 +110,12 @@ fn ends_of_different_types_get_a_whole_command() {
     let refused = first("1.csv", "id,a,b\n1,2,x\n", &["--no-overlap=a,b"]).1;
     assert!(refused.stderr.contains("`hollowcast publish DATASET FILE --column"), "{refused:?}");
 }
+
+#[test]
+fn an_object_of_records_is_advised_with_its_key() {
+    let (sandbox, content) = (Sandbox::new(), r#"{"a":"x","b":"y"}"#);
+    let refused = publish(&sandbox, "1.json", content, &["--type=Tea"]);
+    assert!(refused.stderr.contains("pass --records . with --key key"), "{refused:?}");
+    publish(&sandbox, "1.json", content, &["--type=Tea", "--records=.", "--key=key"]).succeeds();
+    assert_eq!(records(&sandbox), "{'key':'a','value':'x'}{'key':'b','value':'y'}");
+}

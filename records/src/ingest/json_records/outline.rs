@@ -180,9 +180,12 @@ impl Entries {
         {
             return vec![table(Form::Members)];
         } else if self.kinds.len() == 1 {
-            found.extend(
-                (count > 1 || self.are_all(b'{')).then(|| Candidate { count, ..Candidate::default() }),
-            );
+            let form = if is_object { Form::Members } else { Form::Plain };
+            found.extend((count > 1 || self.are_all(b'{')).then(|| Candidate {
+                count,
+                form,
+                ..Candidate::default()
+            }));
         } else if is_object && !is_key_an_entry && self.are_records_with_metadata(count) {
             return vec![Candidate {
                 count: count - others.len() as u64,

@@ -2,6 +2,7 @@
 
 use hollowcast::advice::{Advice, Message, Term, escaped};
 
+use super::key_field;
 use super::outline::{Form, Outline};
 use super::reader::{A_CONTAINER, NO_OBJECT};
 use super::scanner::Scanner;
@@ -17,6 +18,8 @@ pub(crate) struct Suggestion {
     /// Whether they are the whole document.
     pub(crate) is_root: bool,
     pub(crate) advice: Message,
+    /// The advice for a type that needs a key. It names the key if the records are the members of an object.
+    pub(crate) advice_with_key: Message,
 }
 
 impl Suggestion {
@@ -29,7 +32,7 @@ impl Suggestion {
         let place = if path == "." { "the document".to_owned() } else { format!("`{}`", escaped(path)) };
         let records = Message::new(format!("if the records are the entries of {place} ({}), ", best.size()))
             + Advice::Records(path.to_owned());
-        let mut advice = match &best.form {
+        let advice = match &best.form {
             Form::Groups if best.has_key => records + " and " + Advice::RecordsKey("group".to_owned()),
             Form::Plain | Form::Members | Form::Groups => records,
             Form::Rows => records + " and " + Advice::Names,
@@ -44,16 +47,23 @@ impl Suggestion {
                 "if the entries of {place} are columns, write an object for each record instead (in pandas, with orient=\"records\")"
             )),
         };
+        let mut with_key = advice.clone();
+        if matches!(best.form, Form::Members | Form::Beside(_)) {
+            let columns = [key_field(source).to_owned()].into();
+            with_key = with_key + " with " + Term::Key { type_name: None, columns };
+        }
+        let mut rest = Message::default();
         for other in
             others.iter().filter(|other| other.is_table || !best.is_table || other.count > best.count)
         {
-            advice = advice + format!("; `{}` has {}", escaped(other.path()), other.size());
+            rest = rest + format!("; `{}` has {}", escaped(other.path()), other.size());
         }
         Some(Self {
             is_likely: best.is_table || best.count >= 32,
             has_key: best.has_key,
             is_root: path == ".",
-            advice,
+            advice: advice + rest.clone(),
+            advice_with_key: with_key + rest,
         })
     }
 }
