@@ -119,3 +119,12 @@ fn an_object_of_records_is_advised_with_its_key() {
     publish(&sandbox, "1.json", content, &["--type=Tea", "--records=.", "--key=key"]).succeeds();
     assert_eq!(records(&sandbox), "{'key':'a','value':'x'}{'key':'b','value':'y'}");
 }
+
+#[test]
+fn entries_with_too_many_members_are_not_offered_as_records() {
+    let members: Vec<_> = (0..600).map(|at| format!(r#""m{at}":true"#)).collect();
+    let content = format!(r#"{{"a":{{{0}}},"b":{{{0}}}}}"#, members.join(","));
+    let options = pasted(&first("1.json", &content, &[]).1, "only the members of `a`, pass ");
+    assert_eq!(options, ["--records", "a"]);
+    assert!(records_with(&Sandbox::new(), "1.json", &content, &options).contains("{'id':'m0','value':true}"));
+}

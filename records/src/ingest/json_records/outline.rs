@@ -21,6 +21,9 @@ const SHOWN: usize = 4;
 /// Number of members from which the names in an object are taken for keys, even if its entries differ.
 const MANY_MEMBERS: u64 = 16;
 
+/// Number of members that inference accepts in a record.
+const RECORD_MEMBERS: u64 = 512;
+
 /// A place that could be read as records.
 #[derive(Clone, Default)]
 pub(super) struct Candidate {
@@ -44,6 +47,8 @@ pub(super) enum Form {
     Members,
     /// A wildcard matches the members of an object, whose names need a field.
     Groups,
+    /// This entry has too many members for a record, but they can be records themselves.
+    TooWide(String),
     /// The records are arrays.
     Rows,
     /// These members are no records.
@@ -167,7 +172,7 @@ impl Entries {
         if self.are_all(b'{') && (self.repeat_names() || !is_object) {
             let holder = self.first.iter().find_map(|(_, inner)| inner.key_holder.clone());
             let form = if is_object {
-                Form::Members
+                self.form_of_members()
             } else {
                 holder.filter(|_| !has_key).map_or(Form::Plain, Form::KeyInside)
             };
@@ -178,7 +183,7 @@ impl Entries {
             }
         } else if is_object && count >= MANY_MEMBERS && !is_key_an_entry && self.are_containers_without_key()
         {
-            return vec![table(Form::Members)];
+            return vec![table(self.form_of_members())];
         } else if self.kinds.len() == 1 {
             let form = if is_object { Form::Members } else { Form::Plain };
             found.extend((count > 1 || self.are_all(b'{')).then(|| Candidate {
@@ -211,6 +216,11 @@ impl Entries {
             form: Form::Plain,
             ..*first
         })
+    }
+
+    fn form_of_members(&self) -> Form {
+        let wide = self.first.iter().find(|(_, inner)| self.are_all(b'{') && inner.count > RECORD_MEMBERS);
+        wide.map_or(Form::Members, |(name, _)| Form::TooWide(name.clone()))
     }
 
     fn are_all(&self, kind: u8) -> bool {

@@ -35,6 +35,15 @@ impl Suggestion {
         let advice = match &best.form {
             Form::Groups if best.has_key => records + " and " + Advice::RecordsKey("group".to_owned()),
             Form::Plain | Form::Members | Form::Groups => records,
+            Form::TooWide(name) => {
+                let facts = format!(
+                    "the entries of {place} ({}) have too many members to be records; to read only the members of `{}`, ",
+                    best.size(),
+                    escaped(name)
+                );
+                let inner = if path == "." { name.clone() } else { format!("{path}.{name}") };
+                Message::new(facts) + Advice::Records(inner)
+            }
             Form::Rows => records + " and " + Advice::Names,
             Form::Beside(names) => {
                 names.iter().fold(records, |all, name| all + " and " + Advice::Omit(name.clone()))
@@ -48,7 +57,7 @@ impl Suggestion {
             )),
         };
         let mut with_key = advice.clone();
-        if matches!(best.form, Form::Members | Form::Beside(_)) {
+        if matches!(best.form, Form::Members | Form::Beside(_) | Form::TooWide(_)) {
             let columns = [key_field(source).to_owned()].into();
             with_key = with_key + " with " + Term::Key { type_name: None, columns };
         }
