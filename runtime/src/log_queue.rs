@@ -45,7 +45,7 @@ impl LogQueue {
         self.is_started.get_or_init(|| {
             let started = tasks::spawn_thread("log", move || self.drain(&mut output));
             let warn = |error| {
-                warnings::warn(&format!("writes to the log can block, because it has no thread: {error}"))
+                warnings::warn(&format!("writes to the log can block, because it has no thread: {error}"));
             };
             started.map_err(warn).is_ok()
         });

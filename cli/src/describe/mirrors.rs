@@ -69,10 +69,10 @@ pub(crate) fn judge_mirror(status: MirrorStatus) -> Result<()> {
     let is_stale = status.confirmed_at.is_some_and(|at| at.elapsed().is_ok_and(|age| age > STALE));
     match status.role {
         MirrorRole::Refusing => {
-            message("warning: the mirror refuses its source; `hollowcast mirror FROM TO` says why")
+            message("warning: the mirror refuses its source; `hollowcast mirror FROM TO` says why");
         }
         MirrorRole::Promoting => {
-            message("warning: the promotion is not complete; run `hollowcast mirror URL --promote` again")
+            message("warning: the promotion is not complete; run `hollowcast mirror URL --promote` again");
         }
         MirrorRole::Mirror if is_stale => message(
             "warning: the mirror is stale, and may lack versions and pins. Its process has stopped, fails or is copying a large snapshot; \

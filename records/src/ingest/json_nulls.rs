@@ -79,7 +79,7 @@ impl Values {
             Value::Bool(_) => "bool",
             Value::List(_) => "list",
             Value::Object(_) => "object",
-            _ => "number",
+            Value::Number(_) => "number",
         };
         self.kinds.insert(kind);
     }

@@ -11,7 +11,7 @@ use crate::ingest::{Duplicates, Encoding};
 #[allow(clippy::struct_excessive_bools)]
 pub struct TextOptions {
     /// Read numbers with a decimal comma: 1.249,90 and 1 249,90 are 1249.9
-    #[cfg_attr(feature = "clap", arg(long))]
+    #[cfg_attr(feature = "clap", arg(long, help_heading = "Columns and values"))]
     pub decimal_comma: bool,
     /// Encoding of text files without a byte order mark, such as windows-1252 or shift-jis; UTF-8 and UTF-16 need no option
     #[cfg_attr(feature = "clap", arg(long, value_name = "NAME"))]
@@ -44,27 +44,36 @@ pub struct TextOptions {
     #[cfg_attr(feature = "clap", arg(long))]
     pub escapes: bool,
     /// Keep one record of a repeated key: the first or the last; the others are counted
-    #[cfg_attr(feature = "clap", arg(long, value_enum, value_name = "WHICH"))]
+    #[cfg_attr(
+        feature = "clap",
+        arg(long, value_enum, value_name = "WHICH", help_heading = "Columns and values")
+    )]
     pub duplicates: Option<Duplicates>,
-    /// Decode escaped quotes and backslashes only inside quotes, as in Spark's CSV
+    /// Decode escaped quotes and backslashes only inside quotes; Spark writes CSV this way
     #[cfg_attr(feature = "clap", arg(long, conflicts_with_all = ["escapes", "no_quotes"]))]
     pub quoted_escapes: bool,
     /// Remove comments after a value too: a space or tab, then the prefix of --comment or '#'
     #[cfg_attr(feature = "clap", arg(long))]
     pub inline_comments: bool,
     /// Read numbers with thousands separators: 1,234.50 and 1'234.50 are 1234.5
-    #[cfg_attr(feature = "clap", arg(long, conflicts_with = "decimal_comma"))]
+    #[cfg_attr(
+        feature = "clap",
+        arg(long, conflicts_with = "decimal_comma", help_heading = "Columns and values")
+    )]
     pub thousands: bool,
     /// Clear the host bits in columns of networks: 192.0.2.67/24 is 192.0.2.0/24
-    #[cfg_attr(feature = "clap", arg(long))]
+    #[cfg_attr(feature = "clap", arg(long, help_heading = "Columns and values"))]
     pub mask_host_bits: bool,
     /// Leave a column out, in any format; can be repeated
-    #[cfg_attr(feature = "clap", arg(long, value_name = "[TYPE=]COLUMN"))]
+    #[cfg_attr(
+        feature = "clap",
+        arg(long, value_name = "[TYPE=]COLUMN", help_heading = "Columns and values")
+    )]
     pub omit: Vec<String>,
     /// Path of the array or object that holds the records, such as result.items or 'pages.*.items'; '.' is the whole document
     #[cfg_attr(feature = "clap", arg(long, value_name = "PATH", help_heading = "JSON"))]
     pub records: Option<String>,
-    /// Field for the keys of an object of records, instead of the first column of the key
+    /// Field for the keys of an object of records; the default is the first column of the key
     #[cfg_attr(
         feature = "clap",
         arg(long, value_name = "FIELD", requires = "records", help_heading = "JSON")
