@@ -47,7 +47,7 @@ pub async fn measure(options: &Options, folder: &Path, report: &mut Report) -> a
     let mut sizes = None;
     for round in 0..options.rounds {
         let folder = folder.join(round.to_string());
-        sizes = Some(figures.round(options.records, &folder).await?);
+        sizes = Some(Box::pin(figures.round(options.records, &folder)).await?);
         std::fs::remove_dir_all(&folder)?;
     }
     let sizes = sizes.context("there was no round")?;

@@ -232,7 +232,7 @@ impl Writer {
         });
         // Counted from the answer, the last report of a wait is at least that wait younger than the first.
         let next_at = self.membership.uptime() + pause;
-        Sent { next_at, quiet_until, report, details, trial }
+        Sent { report, details, trial, next_at, quiet_until }
     }
 }
 

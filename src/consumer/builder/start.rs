@@ -55,7 +55,7 @@ impl ConsumerBuilder {
         let segments = memory.open_with_limit(&self.dataset, options, limit)?;
         let packer = is_packed.then(|| Packer::new(&segments)).transpose()?;
         if self.identity.name.is_empty() {
-            return self.follow(segments, packer, None).await;
+            return Box::pin(self.follow(segments, packer, None)).await;
         }
         let fleet = Fleet::open(&self.dataset)?;
         let membership = Membership::open(
@@ -67,7 +67,7 @@ impl ConsumerBuilder {
         let reporter = Reporter::start(Arc::clone(&membership), &self.dataset, fleet, self.report_interval);
         // The program may die again as soon as it has a state.
         reporter.deliver_trouble(self.first_refresh).await;
-        let started = self.follow(segments, packer, Some(membership)).await;
+        let started = Box::pin(self.follow(segments, packer, Some(membership))).await;
         if started.is_err() {
             reporter.leave().await;
         }
