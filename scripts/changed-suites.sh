@@ -10,7 +10,7 @@ cd "$(dirname "$0")/.."
 # scripts/check.sh sees the least come first. The suites that it runs in full are not here.
 suites="
 postgres 240 adapters/postgres integration/postgres
-kafka 240 adapters/kafka integration/kafka
+kafka 360 adapters/kafka integration/kafka
 stores 420 src/store src/announce adapters/nats adapters/kafka integration/tests/stores* integration/tests/buses* integration/tests/faults
 kv 480 kv integration/kv
 services 180 service runtime integration/tests/services

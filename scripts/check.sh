@@ -140,7 +140,8 @@ suite_spark() {
 suite_readers() {
     programs
     if is_short; then local -x SEEDS=1 HISTORIES=seed; fi
-    tests "addon for Node.js" --test addon
+    # Without the command line, Cargo would build some macros with other settings, and then the library again.
+    tests "addon for Node.js" --test addon --test cli -- node_loads_the_addon
     step "readers for Go, Java and Node.js" scripts/readers.sh
     local options=("$target/debug")
     if is_short; then options+=(--short); fi
