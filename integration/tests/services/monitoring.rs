@@ -74,6 +74,11 @@ fn alerts_fire_and_resolve_and_the_dashboard_has_data() {
         ensure!(queries.len() > 10, "the dashboard has {} queries", queries.len());
         reqwest::get(format!("{}/api/airports/Airport/0001", reader.url())).await?.error_for_status()?;
         for query in &queries {
+            // A refresh has failed only if the reader found the dataset before its first version.
+            if query.contains("hollowcast_refresh_failures_total") {
+                prometheus.query(query).await?;
+                continue;
+            }
             let has_data = POLLING.until(async || {
                 ensure!(
                     !prometheus.query(query).await?.is_empty(),
