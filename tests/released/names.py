@@ -88,7 +88,7 @@ def configuration(built: Path) -> Iterator[str]:
             for key, _ in leaves(tomllib.loads((ROOT / defaults).read_text())):
                 file.write_text(f"{key} = [{{ wrong = 1 }}]")
                 error = run(built, command, "--check", "--config", str(file))
-                if f"{key} = " in error or f"{key} is a table" in error:
+                if any(key + rest in error for rest in (" = ", " is a table", ": unknown field `wrong`")):
                     yield f"{command} {key}"
                 elif "unknown" not in error:
                     # The values of [postgres] and [kafka] are read later, but a misspelled key is refused now.

@@ -50,6 +50,12 @@ unpack() {
     git -C "$root" archive "$commit" bindings/{corpus,go,java} | tar -x
     old=$PWD/bindings code=$1/code
     "$root/bindings/corpus/accessors/publish.sh" "$old/corpus/accessors" 2
+    # The programs of 0.2.0 and later also read a second dataset, and compare Jackson's output with an export.
+    local inputs=$old/corpus/accessors
+    if [ -e "$inputs/films.capnp" ]; then
+        "$HOLLOWCAST_PROGRAM" publish films "Item=$inputs/Film.jsonl" "Host=$inputs/Host.jsonl" --schema "$inputs/films.capnp" --allow-missing
+        "$HOLLOWCAST_PROGRAM" export shop --version 2 --type Item >exported
+    fi
 }
 
 # corpus READER...: compares a released reader, which starts today's agent, with today's `export`.
@@ -76,12 +82,16 @@ go_programs() {
 # The generated code is compiled with the released reader, so today's reader must also fit its class files.
 java_programs() {
     local compile=(javac "${brief[@]/#/-J}" -encoding utf8 -proc:none)
-    "${compile[@]}" -d old "$old"/java/src/main/java/hollowcast/*.java "$old"/java/src/test/java/hollowcast/{Corpus,Json}.java
+    "${compile[@]}" -d old -sourcepath "$old/java/src/test/java" "$old"/java/src/{main/java/hollowcast/*,test/java/hollowcast/Corpus}.java
     "${compile[@]}" -d today "$root"/bindings/java/src/main/java/hollowcast/*.java
-    "${compile[@]}" -d generated -cp old "$code"/java/{com/example/shop,tables}/Tables.java "$old/corpus/accessors/Accessors.java"
+    if [ -e "$old/corpus/accessors/jackson.xml" ]; then
+        mvn -B -q org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies -f "$old/corpus/accessors/jackson.xml" \
+            -DoutputDirectory="$PWD/lib" -DmarkersDirectory="$PWD/markers"
+    fi
+    "${compile[@]}" -d generated -cp "old:lib/*" "$code"/java/{com/example/shop,tables}/*Tables.java "$old/corpus/accessors/Accessors.java"
     corpus java "${brief[@]}" -cp "$PWD/old" hollowcast.Corpus
     for reader in old today; do
-        java "${brief[@]}" -cp "$reader:generated" Accessors
+        java "${brief[@]}" -cp "$reader:generated:lib/*" Accessors
     done
 }
 

@@ -83,6 +83,12 @@ public final class Tables {
         public java.util.Iterator<Wild> iterator() {
             return stream().iterator();
         }
+
+        /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
+        @com.fasterxml.jackson.annotation.JsonValue
+        public java.lang.Object jsonValue() {
+            return hollowcast.Json.tree(table);
+        }
     }
 
     /** Reads the struct Wild. */
@@ -469,6 +475,12 @@ public final class Tables {
             return !struct.isNull(ALL_FIELDS[26]);
         }
 
+        /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
+        @com.fasterxml.jackson.annotation.JsonValue
+        public java.lang.Object jsonValue() {
+            return hollowcast.Json.tree(struct);
+        }
+
         @java.lang.Override
         public java.lang.String toString() {
             return java.lang.String.valueOf(struct);
@@ -492,6 +504,12 @@ public final class Tables {
         /** Tells whether the field "b" has a value. */
         public boolean hasB() {
             return !struct.isNull(ALL_FIELDS[0]);
+        }
+
+        /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
+        @com.fasterxml.jackson.annotation.JsonValue
+        public java.lang.Object jsonValue() {
+            return hollowcast.Json.tree(struct);
         }
 
         @java.lang.Override

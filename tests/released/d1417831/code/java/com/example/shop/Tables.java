@@ -164,6 +164,12 @@ public final class Tables {
         public java.util.Iterator<Sale> iterator() {
             return stream().iterator();
         }
+
+        /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
+        @com.fasterxml.jackson.annotation.JsonValue
+        public java.lang.Object jsonValue() {
+            return hollowcast.Json.tree(table);
+        }
     }
 
     /** The records of the type State in one version. */
@@ -207,6 +213,12 @@ public final class Tables {
         @java.lang.Override
         public java.util.Iterator<State> iterator() {
             return stream().iterator();
+        }
+
+        /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
+        @com.fasterxml.jackson.annotation.JsonValue
+        public java.lang.Object jsonValue() {
+            return hollowcast.Json.tree(table);
         }
     }
 
@@ -252,6 +264,12 @@ public final class Tables {
         public java.util.Iterator<Item> iterator() {
             return stream().iterator();
         }
+
+        /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
+        @com.fasterxml.jackson.annotation.JsonValue
+        public java.lang.Object jsonValue() {
+            return hollowcast.Json.tree(table);
+        }
     }
 
     /** The records of the type String in one version. */
@@ -296,6 +314,12 @@ public final class Tables {
         public java.util.Iterator<String> iterator() {
             return stream().iterator();
         }
+
+        /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
+        @com.fasterxml.jackson.annotation.JsonValue
+        public java.lang.Object jsonValue() {
+            return hollowcast.Json.tree(table);
+        }
     }
 
     /** The records of the type Tables in one version. */
@@ -329,6 +353,12 @@ public final class Tables {
         public java.util.Iterator<Tables_> iterator() {
             return stream().iterator();
         }
+
+        /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
+        @com.fasterxml.jackson.annotation.JsonValue
+        public java.lang.Object jsonValue() {
+            return hollowcast.Json.tree(table);
+        }
     }
 
     /** Reads the struct Buffer. */
@@ -338,6 +368,12 @@ public final class Tables {
         /** Reads the field "x". */
         public boolean x() {
             return struct.getBoolean(ALL_FIELDS[0]);
+        }
+
+        /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
+        @com.fasterxml.jackson.annotation.JsonValue
+        public java.lang.Object jsonValue() {
+            return hollowcast.Json.tree(struct);
         }
 
         @java.lang.Override
@@ -358,6 +394,12 @@ public final class Tables {
         /** Tells whether the field "inner.bytes" has a value. */
         public boolean hasInnerBytes() {
             return !struct.isNull(ALL_FIELDS[0]);
+        }
+
+        /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
+        @com.fasterxml.jackson.annotation.JsonValue
+        public java.lang.Object jsonValue() {
+            return hollowcast.Json.tree(struct);
         }
 
         @java.lang.Override
@@ -730,6 +772,12 @@ public final class Tables {
             return !struct.isNull(ALL_FIELDS[39]);
         }
 
+        /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
+        @com.fasterxml.jackson.annotation.JsonValue
+        public java.lang.Object jsonValue() {
+            return hollowcast.Json.tree(struct);
+        }
+
         @java.lang.Override
         public java.lang.String toString() {
             return java.lang.String.valueOf(struct);
@@ -753,6 +801,12 @@ public final class Tables {
         /** Reads the field "value". */
         public long value() {
             return struct.getLong(ALL_FIELDS[1]);
+        }
+
+        /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
+        @com.fasterxml.jackson.annotation.JsonValue
+        public java.lang.Object jsonValue() {
+            return hollowcast.Json.tree(struct);
         }
 
         @java.lang.Override
@@ -783,6 +837,12 @@ public final class Tables {
         /** Tells whether the field "next" has a value. */
         public boolean hasNext() {
             return !struct.isNull(ALL_FIELDS[1]);
+        }
+
+        /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
+        @com.fasterxml.jackson.annotation.JsonValue
+        public java.lang.Object jsonValue() {
+            return hollowcast.Json.tree(struct);
         }
 
         @java.lang.Override
@@ -820,6 +880,12 @@ public final class Tables {
             return !struct.isNull(ALL_FIELDS[2]);
         }
 
+        /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
+        @com.fasterxml.jackson.annotation.JsonValue
+        public java.lang.Object jsonValue() {
+            return hollowcast.Json.tree(struct);
+        }
+
         @java.lang.Override
         public java.lang.String toString() {
             return java.lang.String.valueOf(struct);
@@ -833,6 +899,12 @@ public final class Tables {
         /** Reads the field "x". */
         public boolean x() {
             return struct.getBoolean(ALL_FIELDS[0]);
+        }
+
+        /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
+        @com.fasterxml.jackson.annotation.JsonValue
+        public java.lang.Object jsonValue() {
+            return hollowcast.Json.tree(struct);
         }
 
         @java.lang.Override
@@ -850,6 +922,12 @@ public final class Tables {
             return struct.getBoolean(ALL_FIELDS[0]);
         }
 
+        /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
+        @com.fasterxml.jackson.annotation.JsonValue
+        public java.lang.Object jsonValue() {
+            return hollowcast.Json.tree(struct);
+        }
+
         @java.lang.Override
         public java.lang.String toString() {
             return java.lang.String.valueOf(struct);
@@ -865,6 +943,12 @@ public final class Tables {
             return struct.getBoolean(ALL_FIELDS[0]);
         }
 
+        /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
+        @com.fasterxml.jackson.annotation.JsonValue
+        public java.lang.Object jsonValue() {
+            return hollowcast.Json.tree(struct);
+        }
+
         @java.lang.Override
         public java.lang.String toString() {
             return java.lang.String.valueOf(struct);
@@ -878,6 +962,12 @@ public final class Tables {
         /** Reads the field "x". */
         public boolean x() {
             return struct.getBoolean(ALL_FIELDS[0]);
+        }
+
+        /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
+        @com.fasterxml.jackson.annotation.JsonValue
+        public java.lang.Object jsonValue() {
+            return hollowcast.Json.tree(struct);
         }
 
         @java.lang.Override
@@ -1010,6 +1100,12 @@ public final class Tables {
             return !struct.isNull(ALL_FIELDS[12]);
         }
 
+        /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
+        @com.fasterxml.jackson.annotation.JsonValue
+        public java.lang.Object jsonValue() {
+            return hollowcast.Json.tree(struct);
+        }
+
         @java.lang.Override
         public java.lang.String toString() {
             return java.lang.String.valueOf(struct);
@@ -1040,6 +1136,12 @@ public final class Tables {
             return struct.getBoolean(ALL_FIELDS[2]);
         }
 
+        /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
+        @com.fasterxml.jackson.annotation.JsonValue
+        public java.lang.Object jsonValue() {
+            return hollowcast.Json.tree(struct);
+        }
+
         @java.lang.Override
         public java.lang.String toString() {
             return java.lang.String.valueOf(struct);
@@ -1053,6 +1155,12 @@ public final class Tables {
         /** Reads the field "x". */
         public boolean x() {
             return struct.getBoolean(ALL_FIELDS[0]);
+        }
+
+        /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
+        @com.fasterxml.jackson.annotation.JsonValue
+        public java.lang.Object jsonValue() {
+            return hollowcast.Json.tree(struct);
         }
 
         @java.lang.Override
@@ -1080,6 +1188,12 @@ public final class Tables {
             return struct.getInt(ALL_FIELDS[2]);
         }
 
+        /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
+        @com.fasterxml.jackson.annotation.JsonValue
+        public java.lang.Object jsonValue() {
+            return hollowcast.Json.tree(struct);
+        }
+
         @java.lang.Override
         public java.lang.String toString() {
             return java.lang.String.valueOf(struct);
@@ -1093,6 +1207,12 @@ public final class Tables {
         /** Reads the field "code". */
         public java.lang.String code() {
             return hollowcast.Decoder.TEXT.read(struct, ALL_FIELDS[0]);
+        }
+
+        /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
+        @com.fasterxml.jackson.annotation.JsonValue
+        public java.lang.Object jsonValue() {
+            return hollowcast.Json.tree(struct);
         }
 
         @java.lang.Override
@@ -1165,6 +1285,12 @@ public final class Tables {
             return hollowcast.Decoder.of(byte[].class).read(struct, ALL_FIELDS[10]);
         }
 
+        /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
+        @com.fasterxml.jackson.annotation.JsonValue
+        public java.lang.Object jsonValue() {
+            return hollowcast.Json.tree(struct);
+        }
+
         @java.lang.Override
         public java.lang.String toString() {
             return java.lang.String.valueOf(struct);
@@ -1183,6 +1309,12 @@ public final class Tables {
         /** Tells whether the field "word" has a value. */
         public boolean hasWord() {
             return !struct.isNull(ALL_FIELDS[0]);
+        }
+
+        /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
+        @com.fasterxml.jackson.annotation.JsonValue
+        public java.lang.Object jsonValue() {
+            return hollowcast.Json.tree(struct);
         }
 
         @java.lang.Override
@@ -1213,6 +1345,12 @@ public final class Tables {
         /** Tells whether the field "value" has a value. */
         public boolean hasValue() {
             return !struct.isNull(ALL_FIELDS[1]);
+        }
+
+        /** Returns what Jackson writes, which is spelled as by {@code hollowcast export}. */
+        @com.fasterxml.jackson.annotation.JsonValue
+        public java.lang.Object jsonValue() {
+            return hollowcast.Json.tree(struct);
         }
 
         @java.lang.Override
