@@ -75,8 +75,20 @@ go_programs() {
     cp "$old/corpus/accessors/accessors_test.go" .
     for bindings in "$old" "$root/bindings"; do
         printf 'module trial\ngo 1.24\nrequire hollowcast v0.0.0\nreplace hollowcast => "%s"\n' "$bindings/go" >go.mod
-        go test -vet=off -count 1 .
+        go test -vet=off -c -o trial.test .
+        ./trial.test -test.skip AllocateNothing
+        lookups_allocate_nothing
     done
+}
+
+# The released test counts the allocations of all goroutines, so it also sees a message from the agent that arrives meanwhile.
+# A lookup that allocates would fail in every run.
+lookups_allocate_nothing() {
+    for _ in 1 2 3 4 5; do
+        if ./trial.test -test.run AllocateNothing >allocations.log; then return; fi
+    done
+    cat allocations.log >&2
+    fail "lookups with released Go code allocate"
 }
 
 # The generated code is compiled with the released reader, so today's reader must also fit its class files.
