@@ -63,15 +63,33 @@ const { errorOf } = require("./error.js");
 /** @type {(event: Event) => void} */
 let receive;
 
+/** @returns {string} */
+function findAddon() {
+  if (process.env.HOLLOWCAST_ADDON) {
+    const named = resolve(process.env.HOLLOWCAST_ADDON);
+    if (existsSync(named)) return named;
+    throw new Error(`the addon ${named} is missing; correct the variable HOLLOWCAST_ADDON, or unset it`);
+  }
+  // A bundle has another folder than this file, or none at all if it is an ES module.
+  if (typeof __dirname === "string") {
+    const file = resolve(__dirname, "..", "hollowcast.node");
+    if (existsSync(file)) return file;
+    if (existsSync(join(__dirname, "addon.js"))) {
+      throw new Error(`the addon ${file} is missing; run \`node build.js\` in bindings/node of a clone of Hollowcast`);
+    }
+  }
+  throw new Error(
+    "hollowcast was bundled without its native addon; keep the package out of the bundle (esbuild: " +
+      "--external:hollowcast; webpack: externals; Rollup: external; Next.js: serverExternalPackages), " +
+      "or ship its file hollowcast.node and set HOLLOWCAST_ADDON to that path",
+  );
+}
+
 /** @returns {Addon} */
 function load() {
-  const file = resolve(process.env.HOLLOWCAST_ADDON || join(__dirname, "..", "hollowcast.node"));
-  if (!existsSync(file)) {
-    throw new Error(`the addon ${file} is missing; run \`node build.js\` in bindings/node of a clone of Hollowcast`);
-  }
   /** @type {{exports: any}} */
   const loaded = { exports: {} };
-  process.dlopen(loaded, file);
+  process.dlopen(loaded, findAddon());
   /** @type {Function[]} */
   const functions = loaded.exports(
     () => JSON.parse(addon.events()).forEach(receive),
