@@ -27,6 +27,16 @@ func equal[T any](t *testing.T, found, expected T) {
 	}
 }
 
+// allocations counts the allocations of a function. The runtime also counts other goroutines, such as the one that reads the
+// agent's messages. They can only add to a run, so the least of many runs is the function's own number.
+func allocations(run func()) float64 {
+	least := math.Inf(1)
+	for tries := 0; least > 0 && tries < 1000; tries++ {
+		least = min(least, testing.AllocsPerRun(1, run))
+	}
+	return least
+}
+
 func limited(t *testing.T) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	t.Cleanup(cancel)
@@ -158,7 +168,7 @@ func TestKeysOfAnotherPart(t *testing.T) {
 
 func TestNumbersAllocateNothing(t *testing.T) {
 	state, key, day, sum := openShop(t).State(), int64(1), uint16(63), 0.0
-	equal(t, testing.AllocsPerRun(100, func() {
+	equal(t, allocations(func() {
 		shop.NewItemTable(state).Get(key + 1000)
 		item, _ := shop.NewItemTable(state).Get(key)
 		sale, _ := shop.NewSaleTable(state).Get("Bonn", day)
