@@ -13,6 +13,7 @@ corpus() {
 
 go_reader() {
     go -C bindings/go test ${HOLLOWCAST_SOAK:+-v} -race -count 1 -timeout "${HOLLOWCAST_SOAK:-}10m" ./...
+    go -C bindings/go/internal/libraries test -count 1 .
     CGO_ENABLED=0 go -C bindings/go build -buildvcs=false -o "$target/go-corpus" ./internal/corpus
     corpus "$target/go-corpus"
     corpus --packed "$target/go-corpus"

@@ -160,7 +160,7 @@ func (v Value) search(key any, path []*slot) (int, bool) {
 	if path != nil {
 		typ, keyAt = path[len(path)-1].typ, func(index int) Value { return v.At(index).Record().follow(path) }
 	}
-	if typ.isPointer() {
+	if key = converted(key, typ); typ.isPointer() {
 		defer runtime.KeepAlive(v.file)
 		var buffer [keyOnStack]byte
 		wanted, fits := appendBytes(buffer[:0], key, typ)

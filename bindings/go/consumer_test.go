@@ -89,7 +89,7 @@ func TestLookupsDoNotAllocate(t *testing.T) {
 	state := movies(t).Open(hollowcast.UniqueIndex("by_title", "Movie", "title")).State()
 	table, field, buffer := state.Table("Movie"), hollowcast.NewField("title"), make([]byte, 0, 20)
 	id, name := int64(1000), strings.Clone("Stalker")
-	allocations := testing.AllocsPerRun(100, func() {
+	allocations := hollowcast.Allocations(func() {
 		table.Get(id)
 		table.Get(uint32(id))
 		record, _ := state.Index("by_title").Get(name)
@@ -280,4 +280,22 @@ func TestReadersSeeWholeVersionsWhileAgentsAreKilled(t *testing.T) {
 		return consumer.Status().MappedBytes < 80_000
 	})
 	equal(t, first.Field("title").Text(), "version 1")
+}
+
+// libraryUUID is like the UUIDs of other modules.
+type libraryUUID [16]byte
+
+func (u libraryUUID) MarshalText() ([]byte, error) { return hollowcast.UUID(u).MarshalText() }
+func (u *libraryUUID) UnmarshalText(text []byte) error {
+	return (*hollowcast.UUID)(u).UnmarshalText(text)
+}
+
+func TestKeysStayOnTheStack(t *testing.T) {
+	id := libraryUUID{7}
+	table := hollowcasttest.New(t).Publish("Shop", "id", map[string]any{"id": id}).Open().State().Table("Shop")
+	equal(t, hollowcast.Allocations(func() {
+		_, ok := table.Get(id)
+		_, other := table.Get(string(id[:9]))
+		equal(t, ok && !other, true)
+	}), 0)
 }

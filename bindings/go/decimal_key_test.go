@@ -64,7 +64,7 @@ func TestSearchesForDecimalsAgreeWithFind(t *testing.T) {
 	for _, misfit := range []any{"cheap", "", "-", "1.2.3", "1e", "1e1000", true} {
 		contains(t, panicOf(func() { one.Get(misfit) }), "does not fit")
 	}
-	equal(t, testing.AllocsPerRun(10, func() { one.Get(hollowcast.Decimal("-19.90")) }), 0)
+	equal(t, hollowcast.Allocations(func() { one.Get(hollowcast.Decimal("-19.90")) }), 0)
 }
 
 func idLines(records iter.Seq[hollowcast.Record]) (lines string) {

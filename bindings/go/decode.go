@@ -2,183 +2,245 @@ package hollowcast
 
 import (
 	"cmp"
+	"encoding"
 	"encoding/json"
-	"fmt"
 	"reflect"
-	"slices"
-	"strings"
-	"time"
+	"strconv"
+
+	"hollowcast/internal/jsonfields"
+	"hollowcast/internal/scalar"
 )
 
-// Decode copies the record into a struct, by the rules of [json.Unmarshal]. That takes microseconds.
+// Decode copies the record into a struct or map, by the rules of [json.Unmarshal]. A null field leaves its target as it is.
 //
 // A [time.Time] or [time.Duration] gets what [Value.Time] or [Value.Duration] returns, if the field has such a logical
-// type. A float can get NaN and the infinities, and a map can get a list with the logical type map(entries).
+// type. A float can get NaN and the infinities, and a map can get a list with the logical type map(entries). Types such
+// as sql.NullString, those of pgx, UUIDs and decimals are read as the producer writes them.
 func (r Record) Decode(target any) error {
-	var tree any = r.copy(func(v Value) any { return v })
-	var fill filler
-	if target != nil {
-		tree, fill = prepare(tree, reflect.TypeOf(target))
+	pointer := reflect.ValueOf(target)
+	if pointer.Kind() != reflect.Pointer || pointer.IsNil() || r.layout == nil {
+		return json.Unmarshal([]byte("null"), target)
 	}
-	text, err := json.Marshal(tree)
-	if err == nil {
-		err = json.Unmarshal(text, target)
+	if r.isPacked() {
+		buffer := rowBuffers.Get().(*RowBuffer)
+		defer buffer.release()
+		r = r.Unpack(buffer)
 	}
-	if err == nil && fill != nil {
-		fill(reflect.ValueOf(target))
-	}
-	return err
+	value := pointer.Elem()
+	plan := r.layout.planFor(value.Type())
+	return plan.decode(r.asValue(&plan.stored), value)
 }
 
-// filler sets the values that JSON cannot carry.
-type filler func(target reflect.Value)
+// decoder copies a value that is not null into an addressable target. Like encoding/json, it goes on after an error,
+// and returns the first.
+type decoder func(v Value, target reflect.Value) error
 
-// prepare returns the part of a tree that encoding/json decodes into a type, and a filler for the rest, or nil.
-// The tree is a [Value], or a map of trees.
-func prepare(tree any, typ reflect.Type) (any, filler) {
-	if typ.Kind() == reflect.Pointer {
-		rest, fill := prepare(tree, typ.Elem())
-		if fill == nil {
-			return rest, nil
-		}
-		return rest, func(target reflect.Value) {
-			if target.IsNil() {
-				target.Set(reflect.New(typ.Elem()))
-			}
-			fill(target.Elem())
-		}
+// throughJSON decodes all that has no direct way, and words the errors for values that do not fit.
+func throughJSON(v Value, target reflect.Value) error {
+	text, err := v.MarshalJSON()
+	if err != nil {
+		return err
 	}
-	value, _ := tree.(Value)
-	decodesItself := reflect.PointerTo(typ).Implements(reflect.TypeFor[json.Unmarshaler]())
-	if exact := value.exactly(typ, decodesItself); exact != nil {
-		return nil, func(target reflect.Value) { target.Set(reflect.ValueOf(exact).Convert(typ)) }
+	return json.Unmarshal(text, target.Addr().Interface())
+}
+
+func decoderOf(stored *valueType, typ reflect.Type) decoder {
+	if stored.kind != kindStruct {
+		return newDecoder(stored, typ)
 	}
-	var fillers []filler
+	// A struct may contain itself, so its plan is made at the first use.
+	return func(v Value, target reflect.Value) error { return stored.layout.planFor(typ).decode(v, target) }
+}
+
+func newDecoder(stored *valueType, typ reflect.Type) decoder {
+	if stored.kind == kindText && stored.label == "json" {
+		return func(v Value, target reflect.Value) error { return json.Unmarshal(v.Bytes(), target.Addr().Interface()) }
+	} else if decode := logicalDecoder(stored, typ); decode != nil {
+		return decode
+	} else if decode := formDecoder(stored, typ, scalar.Of(typ)); decode != nil {
+		return decode
+	}
 	switch kind := typ.Kind(); {
-	case decodesItself:
-	case kind == reflect.Struct || kind == reflect.Map:
-		if members := membersOf(tree, kind); members != nil {
-			tree, fillers = members, prepareMembers(members, typ)
-		}
-	case (kind == reflect.Slice || kind == reflect.Array) && value.Len() > 0 && !value.IsNull() && !value.isMap("map"):
-		elements := make([]any, value.Len())
-		for at := range elements {
-			var fill filler
-			if elements[at], fill = prepare(value.At(at), typ.Elem()); fill != nil && (kind == reflect.Slice || at < typ.Len()) {
-				fillers = append(fillers, func(target reflect.Value) { fill(target.Index(at)) })
-			}
-		}
-		tree = elements
-	}
-	if fillers == nil {
-		return tree, nil
-	}
-	return tree, func(target reflect.Value) {
-		for _, fill := range fillers {
-			fill(target)
-		}
+	case kind == reflect.Pointer:
+		return pointerDecoder(decoderOf(stored, typ.Elem()))
+	case jsonfields.Implements[json.Unmarshaler](typ):
+		return decodeOwnJSON
+	case stored.kind == kindStruct && (kind == reflect.Struct || kind == reflect.Map) && !isOnlyText(typ):
+		return recordDecoder(stored.layout, typ)
+	case jsonfields.Implements[encoding.TextUnmarshaler](typ):
+		return decodeText
+	case kind == reflect.Interface && typ.NumMethod() == 0:
+		return anyDecoder(stored)
+	case stored.isMap("map") && kind == reflect.Struct || kind == reflect.Map && (stored.isMap("map") || stored.isMap("map(entries)")):
+		return entriesDecoder(stored.element.layout, typ)
+	case stored.kind == kindList && !stored.isMap("map") && (kind == reflect.Slice || kind == reflect.Array):
+		return listDecoder(orNull(decoderOf(stored.element, typ.Elem())))
+	default:
+		return plainDecoder(stored, typ)
 	}
 }
 
-// exactly returns a value that would not reach a type through JSON, or else nil.
-func (v Value) exactly(typ reflect.Type, decodesItself bool) any {
-	if v.IsNull() || v.kind() == kindList {
+// isOnlyText tells a type such as netip.Addr from a record that has UnmarshalText beside its fields.
+func isOnlyText(typ reflect.Type) bool {
+	return jsonfields.Implements[encoding.TextUnmarshaler](typ) && (typ.Kind() != reflect.Struct || jsonfields.HidesAll(typ))
+}
+
+// orNull extends a decoder to the nulls in lists and maps, whose targets are zero.
+func orNull(decode decoder) decoder {
+	return func(v Value, target reflect.Value) error {
+		if !v.IsNull() {
+			return decode(v, target)
+		} else if own, ok := target.Addr().Interface().(json.Unmarshaler); ok {
+			return own.UnmarshalJSON([]byte("null"))
+		}
 		return nil
 	}
-	switch label, _, _ := strings.Cut(v.typ.label, "("); {
-	case typ == reflect.TypeFor[time.Time]() && (label == "timestamp" || label == "date"):
-		return v.Time()
-	case typ == reflect.TypeFor[time.Duration]() && (label == "duration" || label == "time"):
-		return v.Duration()
-	case v.kind() == kindFloat && !decodesItself && (typ.Kind() == reflect.Float32 || typ.Kind() == reflect.Float64):
-		if _, isName := v.anyFloat().(string); isName {
-			return v.Float()
-		}
-	}
-	return nil
 }
 
-// membersOf returns what a tree has for a struct or a map, or nil if it is no object.
-func membersOf(tree any, kind reflect.Kind) map[string]any {
-	value, _ := tree.(Value)
-	switch {
-	case value.IsNull():
-		members, _ := tree.(map[string]any)
-		return members
-	case value.isMap("map") || kind == reflect.Map && value.isMap("map(entries)"):
-		return MapOf(value, Value.String, func(v Value) any { return v })
-	default:
-		return value.Record().copy(func(v Value) any { return v })
+func pointerDecoder(decode decoder) decoder {
+	return func(v Value, target reflect.Value) error {
+		if target.IsNil() {
+			target.Set(reflect.New(target.Type().Elem()))
+		}
+		return decode(v, target.Elem())
 	}
 }
 
-func prepareMembers(members map[string]any, typ reflect.Type) (fillers []filler) {
-	fields := fieldsInJSON(typ)
-	for name, member := range members {
-		var fill filler
-		if typ.Kind() == reflect.Map {
-			if members[name], fill = prepare(member, typ.Elem()); fill != nil {
-				fillers = append(fillers, func(target reflect.Value) { fillEntry(target, name, fill) })
-			}
-			continue
+func listDecoder(decode decoder) decoder {
+	return func(v Value, target reflect.Value) (first error) {
+		count := v.Len()
+		switch {
+		case target.Kind() == reflect.Array:
+			target.SetZero()
+		case count == 0:
+			target.Set(reflect.MakeSlice(target.Type(), 0, 0))
+		case count <= target.Cap():
+			target.SetLen(count)
+			target.Clear()
+		default:
+			target.SetZero()
+			target.Grow(count)
+			target.SetLen(count)
 		}
-		at := slices.IndexFunc(fields, func(field reflect.StructField) bool { return field.Name == name })
-		if at < 0 {
-			at = slices.IndexFunc(fields, func(field reflect.StructField) bool { return strings.EqualFold(field.Name, name) })
-		}
-		if at < 0 {
-			continue
-		}
-		if members[name], fill = prepare(member, fields[at].Type); fill != nil {
-			fillers = append(fillers, func(target reflect.Value) {
-				if field, err := target.FieldByIndexErr(fields[at].Index); err == nil {
-					fill(field)
-				}
-			})
-		}
-	}
-	return fillers
-}
-
-// fillEntry lets encoding/json convert the name to a key, as it has done for the entry.
-func fillEntry(target reflect.Value, name string, fill filler) {
-	keys := reflect.New(reflect.MapOf(target.Type().Key(), reflect.TypeFor[bool]()))
-	quoted, _ := json.Marshal(name)
-	_ = json.Unmarshal(fmt.Appendf(nil, "{%s:true}", quoted), keys.Interface())
-	for _, key := range keys.Elem().MapKeys() {
-		element := reflect.New(target.Type().Elem()).Elem()
-		if decoded := target.MapIndex(key); decoded.IsValid() {
-			element.Set(decoded)
-		}
-		fill(element)
-		target.SetMapIndex(key, element)
-	}
-}
-
-// fieldsInJSON returns the fields of a struct under their names in JSON. Those of embedded structs come last.
-func fieldsInJSON(typ reflect.Type) (fields []reflect.StructField) {
-	seen := map[reflect.Type]bool{}
-	for open := []reflect.StructField{{Type: typ}}; len(open) > 0; open = open[1:] {
-		outer := open[0]
-		if outer.Type.Kind() != reflect.Struct || seen[outer.Type] {
-			continue
-		}
-		seen[outer.Type] = true
-		for at := range outer.Type.NumField() {
-			field := outer.Type.Field(at)
-			field.Index = append(slices.Clone(outer.Index), at)
-			name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
-			inner := field.Type
-			if inner.Kind() == reflect.Pointer {
-				inner = inner.Elem()
-			}
-			if field.Anonymous && name == "" && inner.Kind() == reflect.Struct {
-				open = append(open, reflect.StructField{Type: inner, Index: field.Index})
-			} else if field.IsExported() && field.Tag.Get("json") != "-" {
-				field.Name = cmp.Or(name, field.Name)
-				fields = append(fields, field)
+		for at := range min(count, target.Len()) {
+			if err := decode(v.At(at), target.Index(at)); first == nil {
+				first = err
 			}
 		}
+		return first
 	}
-	return fields
+}
+
+// anyDecoder chooses the Go type as encoding/json does.
+func anyDecoder(stored *valueType) decoder {
+	typ := reflect.TypeFor[map[string]any]()
+	if stored.kind == kindList && !stored.isMap("map") {
+		typ = reflect.TypeFor[[]any]()
+	}
+	decode := decoderOf(stored, typ)
+	return func(v Value, target reflect.Value) error {
+		var result any
+		var err error
+		switch kind := stored.kind; {
+		case target.Elem().Kind() == reflect.Pointer:
+			return throughJSON(v, target)
+		case kind == kindList || kind == kindStruct:
+			inner := reflect.New(typ).Elem()
+			err = decode(v, inner)
+			result = inner.Interface()
+		case kind == kindInt || kind == kindUint:
+			result = v.Float()
+		case kind == kindBool || kind == kindText || kind == kindFloat && stored.width == 64:
+			result = v.Any()
+		default:
+			return throughJSON(v, target)
+		}
+		target.Set(reflect.ValueOf(result))
+		return err
+	}
+}
+
+// entriesDecoder reads a stored map into a map or struct.
+func entriesDecoder(entry *layout, typ reflect.Type) decoder {
+	if len(entry.slots) < 2 {
+		return throughJSON
+	}
+	key, value := entry.slots[0], entry.slots[1]
+	if typ.Kind() == reflect.Map {
+		decode, setKey := orNull(decoderOf(value.typ, typ.Elem())), keyDecoder(typ.Key())
+		return func(v Value, target reflect.Value) error {
+			filler := newMapFiller(target, v.Len(), setKey)
+			for at := range v.Len() {
+				entry := v.At(at).Record()
+				filler.add(entry.read(key).String(), entry.read(value), decode)
+			}
+			return filler.err
+		}
+	}
+	fields := jsonfields.Visible(typ)
+	decoders := make([]fieldDecoder, len(fields))
+	for at, field := range fields {
+		decoders[at] = newFieldDecoder(member{slot: value}, field)
+	}
+	return func(v Value, target reflect.Value) (first error) {
+		for entry := range v.All() {
+			if at := fieldNamed(fields, entry.Record().read(key).Text()); at >= 0 {
+				first = cmp.Or(first, decodeFields(decoders[at:at+1], entry.Record(), target))
+			}
+		}
+		return first
+	}
+}
+
+// mapFiller adds entries to a map, and keeps the first error.
+type mapFiller struct {
+	target, key, element reflect.Value
+	setKey               func(string, reflect.Value) error
+	err                  error
+}
+
+func newMapFiller(target reflect.Value, size int, setKey func(string, reflect.Value) error) mapFiller {
+	typ := target.Type()
+	if target.IsNil() {
+		target.Set(reflect.MakeMapWithSize(typ, size))
+	}
+	return mapFiller{target, reflect.New(typ.Key()).Elem(), reflect.New(typ.Elem()).Elem(), setKey, nil}
+}
+
+func (m *mapFiller) add(name string, v Value, decode decoder) {
+	err := m.setKey(name, m.key)
+	if err == nil {
+		m.element.SetZero()
+		err = decode(v, m.element)
+		m.target.SetMapIndex(m.key, m.element)
+	}
+	if m.err == nil {
+		m.err = err
+	}
+}
+
+// keyDecoder converts a name to the key of a map.
+func keyDecoder(typ reflect.Type) func(string, reflect.Value) error {
+	hasText := jsonfields.Implements[encoding.TextUnmarshaler](typ)
+	return func(name string, key reflect.Value) error {
+		switch {
+		case hasText:
+			key.SetZero()
+			return key.Addr().Interface().(encoding.TextUnmarshaler).UnmarshalText([]byte(name))
+		case key.Kind() == reflect.String:
+			key.SetString(name)
+			return nil
+		case key.CanInt():
+			if number, err := strconv.ParseInt(name, 10, typ.Bits()); err == nil {
+				key.SetInt(number)
+				return nil
+			}
+		case key.CanUint():
+			if number, err := strconv.ParseUint(name, 10, typ.Bits()); err == nil {
+				key.SetUint(number)
+				return nil
+			}
+		}
+		return &json.UnmarshalTypeError{Value: "key " + name, Type: typ}
+	}
 }

@@ -15,7 +15,7 @@ func (r Record) Equal(other Record) bool {
 	if r == other || r.layout == nil || other.layout == nil {
 		return r.layout == other.layout
 	}
-	r, other = r.unpacked(), other.unpacked()
+	r, other = r.Unpack(nil), other.Unpack(nil)
 	for _, field := range r.layout.slots {
 		twin := field
 		if r.layout != other.layout {

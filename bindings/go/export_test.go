@@ -1,6 +1,20 @@
 package hollowcast
 
-import "time"
+import (
+	"math"
+	"testing"
+	"time"
+)
+
+// Allocations counts the allocations of a function. The runtime also counts other goroutines, such as the one that reads the
+// agent's messages. They can only add to a run, so the least of many runs is the function's own number.
+func Allocations(run func()) float64 {
+	least := math.Inf(1)
+	for tries := 0; least > 0 && tries < 1000; tries++ {
+		least = min(least, testing.AllocsPerRun(1, run))
+	}
+	return least
+}
 
 // Tick shortens the second in which the silence of an agent is counted.
 func Tick(tick time.Duration) Option { return func(all *options) { all.tick = tick } }

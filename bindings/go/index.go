@@ -130,7 +130,7 @@ func (x *Index) pattern(key []byte, values []any, isOpen bool) (pattern, bool) {
 	}
 	for at, value := range values {
 		var ok bool
-		key, ok = appendIndexField(key, value, x.fields[at], at == len(x.fields)-1, isOpen && at == len(values)-1)
+		key, ok = appendIndexField(key, converted(value, x.fields[at]), x.fields[at], at == len(x.fields)-1, isOpen && at == len(values)-1)
 		if !ok {
 			x.reportMisfit(at, reflect.TypeOf(value))
 			return pattern{}, false
@@ -152,12 +152,27 @@ func (x *Index) find(values []any, yield func(Record) bool) {
 	var buffer [keyOnStack]byte
 	wanted, ok := x.pattern(buffer[:0], values, false)
 	switch {
+	case ok && x.isSorted && !wanted.isPrefix && !x.isBackward:
+		x.findSorted(wanted.bytes, yield)
 	case ok && x.isSorted:
 		x.scan(wanted, wanted, true, yield)
 	case ok && !wanted.isPrefix:
 		x.findHashed(wanted.bytes, yield)
 	case ok:
 		x.reportCount(len(values))
+	}
+}
+
+// findSorted finds a whole key. It searches a run only if the earlier ones have not ended the search.
+func (x *Index) findSorted(wanted []byte, yield func(Record) bool) {
+	defer runtime.KeepAlive(x)
+	for at := range x.runs {
+		run := &x.runs[at]
+		if bucket := run.below(wanted); bucket < run.buckets {
+			if key, rows, _ := cutGroup(run.bucket(bucket)); bytes.Equal(key, wanted) && !run.visit(rows, yield) {
+				return
+			}
+		}
 	}
 }
 

@@ -102,7 +102,7 @@ func (x *Intervals) probe(buffer []byte, values []any) (probe []byte, excludesEn
 		equal, ok = x.index.pattern(buffer, values[:last], false)
 		buffer = equal.bytes
 	}
-	value, typ, hasFraction := values[last], x.index.fields[last], false
+	value, typ, hasFraction := converted(values[last], x.index.fields[last]), x.index.fields[last], false
 	switch {
 	case !ok || isNull(value):
 		return nil, false

@@ -80,7 +80,7 @@ func TestFirstMatchAllocatesNothing(t *testing.T) {
 	ends, names := state.IntervalIndex("ends"), state.IntervalIndex("name")
 	addresses, text := []netip.Addr{addr("10.1.2.3"), addr("ffff::"), addr("9.0.0.0")}, fmt.Sprint("σίσυφος", 1)
 	equal(t, name(names.Get(text)), "ΣΊΣΥΦΟΣ")
-	equal(t, testing.AllocsPerRun(100, func() {
+	equal(t, hollowcast.Allocations(func() {
 		for at, address := range addresses {
 			if _, ok := ends.Get(address); ok != (at < 2) {
 				t.Fail()
@@ -119,7 +119,7 @@ func TestIndexesReadTimesInOtherSpellings(t *testing.T) {
 	for beginning, count := range map[string]int{"2026-03": 3, "2026-03-07": 2, "2026-03-07T12:00": 1, "2026-03-07T23:00:00+23:00": 1} {
 		equal(t, len(slices.Collect(sorted.StartingWith(beginning))), count)
 	}
-	equal(t, testing.AllocsPerRun(100, func() { at.Get(stored) }), 0)
+	equal(t, hollowcast.Allocations(func() { at.Get(stored) }), 0)
 }
 
 func TestNaNIsInNoInterval(t *testing.T) {
@@ -139,7 +139,7 @@ func TestBandsFollowEqualFields(t *testing.T) {
 	contains(t, panicOf(func() { bands.Get(3) }), "got 1 values")
 	contains(t, panicOf(func() { bands.GetFor("EU", true) }), "in field 2")
 	zone := strings.ToUpper("eu")
-	equal(t, testing.AllocsPerRun(100, func() { bands.GetFor(zone, 2.5) }), 0)
+	equal(t, hollowcast.Allocations(func() { bands.GetFor(zone, 2.5) }), 0)
 }
 
 func TestRangesOverPlainTextsWarnOnce(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"encoding/json"
+	"fmt"
 	"math"
 	"net"
 	"net/netip"
@@ -12,9 +13,12 @@ import (
 	"runtime"
 	"slices"
 	"sort"
+	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"hollowcast/internal/scalar"
 )
 
 // integer is a number from -2^63 to 2^64-1.
@@ -109,6 +113,9 @@ func appendBytes(buffer []byte, given any, typ *valueType) ([]byte, bool) {
 	case UUID:
 		return value.appendTo(buffer), typ.kind == kindText
 	case Decimal:
+		if typ.isLongDecimal() && strings.ContainsAny(string(value), "eE+") {
+			value = Decimal(scalar.PlainDecimal(strings.Clone(string(value))))
+		}
 		return value.appendTo(buffer, typ.places()), true
 	case string:
 		return append(buffer, value...), true
@@ -132,13 +139,21 @@ func appendBytes(buffer []byte, given any, typ *valueType) ([]byte, bool) {
 	}
 	if value := reflect.ValueOf(given); value.Kind() == reflect.String {
 		return append(buffer, value.String()...), true
+	} else if isRawUUID(value) {
+		var id UUID
+		for at := range id {
+			id[at] = byte(value.Index(at).Uint())
+		}
+		return id.appendTo(buffer), typ.kind == kindText
 	}
 	return buffer, false
 }
 
 // appendKeyField appends the bytes that a value has in a primary key.
 func appendKeyField(key []byte, given any, typ *valueType) ([]byte, bool) {
-	if typ.isPointer() {
+	if text, ok := given.(string); ok && typ.isPointer() {
+		return append(binary.LittleEndian.AppendUint32(key, uint32(len(text))), text...), true
+	} else if given = converted(given, typ); typ.isPointer() {
 		start := len(key)
 		key, ok := appendBytes(append(key, 0, 0, 0, 0), given, typ)
 		binary.LittleEndian.PutUint32(key[start:], uint32(len(key)-start-4))
@@ -147,6 +162,16 @@ func appendKeyField(key []byte, given any, typ *valueType) ([]byte, bool) {
 	number, ok := toInteger(given, typ)
 	end := len(key) + (typ.width+7)/8
 	return binary.LittleEndian.AppendUint64(key, number.bits)[:end], ok && number.fits(typ)
+}
+
+// fitsKeyField tells whether a field of a primary key can have a value of this type. An integer may be out of range.
+func fitsKeyField(given any, typ *valueType) (ok bool) {
+	if typ.isPointer() {
+		_, ok = appendBytes(make([]byte, 0, keyOnStack), given, typ)
+	} else {
+		_, ok = toInteger(given, typ)
+	}
+	return ok
 }
 
 // cutKeyField tells whether the bytes of a primary key begin with a stored value, and returns the rest.
@@ -183,13 +208,13 @@ func appendIndexField(key []byte, given any, typ *valueType, isLast, isOpen bool
 			return appendIndexText(key, text, isLast, false), ok
 		}
 		text, ok := appendBytes(buffer[:0], given, typ)
-		if strings.HasPrefix(typ.label, "timestamp") {
+		if typ.isTime() {
 			if spelled, isText := given.(string); isText && strings.Contains(typ.label, ",") && !isAsStored(spelled, typ.label) {
 				if moment, err := time.Parse(time.RFC3339, spelled); err == nil {
 					text, _ = appendTime(buffer[:0], moment.Unix(), moment.Nanosecond(), typ.label)
 				}
 			}
-			text = bytes.TrimSuffix(text, []byte("Z"))
+			text = sortableTime(bytes.TrimSuffix(text, []byte("Z")))
 		} else if typ.folding != nil {
 			text = appendFolded(make([]byte, 0, keyOnStack), text, typ.folding)
 		}
@@ -200,6 +225,22 @@ func appendIndexField(key []byte, given any, typ *valueType, isLast, isOpen bool
 	default:
 		number, ok := toInteger(given, typ)
 		return appendIndexInteger(key, number), ok
+	}
+}
+
+// sortableTime rewrites a date or timestamp that begins with a sign as an index has it.
+func sortableTime(text []byte) []byte {
+	if len(text) == 0 || text[0] != '-' && text[0] != '+' {
+		return text
+	}
+	rest := bytes.TrimLeft(text[1:], "0123456789")
+	switch year, err := strconv.Atoi(string(text[:len(text)-len(rest)])); {
+	case err != nil:
+		return []byte("!")
+	case year < 0:
+		return append(fmt.Appendf(nil, "-%06d", 1_000_000+year), rest...)
+	default:
+		return append(fmt.Appendf(nil, ":%06d", year), rest...)
 	}
 }
 

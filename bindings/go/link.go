@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"hollowcast/internal/launch"
 	"hollowcast/internal/lines"
 )
 
@@ -44,6 +45,8 @@ type link struct {
 	askedAt *atomic.Pointer[time.Time]
 	// kill closes the socket, or ends the child.
 	kill func()
+	// cannotRun is set by kill if the dynamic loader has ended the child.
+	cannotRun atomic.Pointer[failure]
 	// written wakes the writer, and drained is closed after the last line of the agent.
 	written, drained chan struct{}
 
@@ -129,13 +132,16 @@ func (l *link) startChild(all *options) (io.Reader, io.WriteCloser, error) {
 		return nil, nil, err
 	}
 	if err := child.Start(); err != nil {
-		return nil, nil, fmt.Errorf("cannot start the agent: %w; install hollowcast, or set HOLLOWCAST_PROGRAM to its path", err)
+		return nil, nil, fmt.Errorf("cannot start the agent: %w", launch.Explain(child, err))
 	}
 	l.kill = func() {
 		_ = child.Process.Kill()
 		reaped := make(chan struct{})
 		go func() {
-			_ = child.Wait()
+			if _ = child.Wait(); child.ProcessState.ExitCode() == launch.LoaderStatus {
+				text := child.Path + " exists but cannot run: a shared library or command is missing (see standard error); " + launch.LoaderAdvice
+				l.cannotRun.Store(&failure{errAgentLost, errAgentLost.text + ": " + text})
+			}
 			close(reaped)
 		}()
 		// A process that waits for a dead disk outlives SIGKILL.
@@ -186,6 +192,9 @@ func (l *link) fail(reason error) {
 	if conversations != nil {
 		l.kill()
 		close(l.written)
+	}
+	if cause := l.cannotRun.Load(); cause != nil {
+		reason = cause
 	}
 	for _, conversation := range conversations {
 		conversation.end(reason)

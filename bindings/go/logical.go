@@ -25,6 +25,9 @@ var timeForms = map[string]string{"date": "0000-00-00", "time": "00:00:00.000000
 // Time returns a timestamp or a date. One without a zone is taken as UTC. The infinities are in the years ±999999.
 func (v Value) Time() time.Time {
 	text := v.Text()
+	if parsed, ok := parseUsualTime(text); ok {
+		return parsed
+	}
 	if sign, ok := strings.CutSuffix(text, "infinity"); ok {
 		text = sign + strconv.Itoa(infiniteYear) + "-01-01"
 	}
@@ -42,10 +45,25 @@ func (v Value) Time() time.Time {
 	return time.Time{}
 }
 
+// parseUsualTime reads a stored time whose year has four digits. The package time is fastest with RFC 3339.
+func parseUsualTime(text string) (time.Time, bool) {
+	if len(text) == len(time.DateOnly) {
+		text += "T00:00:00Z"
+	} else if !strings.HasSuffix(text, "Z") {
+		text += "Z"
+	}
+	parsed, err := time.Parse(time.RFC3339, text)
+	return parsed, err == nil
+}
+
+func parseClock(text string) (time.Duration, error) {
+	return time.ParseDuration(strings.Replace(strings.Replace(text, ":", "h", 1), ":", "m", 1) + "s")
+}
+
 // Duration returns a duration, or for a time of day the time since midnight. It ends at about ±292 years.
 func (v Value) Duration() time.Duration {
 	if v.kind() == kindText && strings.HasPrefix(v.typ.label, "time(") {
-		clock, _ := time.ParseDuration(strings.Replace(strings.Replace(v.Text(), ":", "h", 1), ":", "m", 1) + "s")
+		clock, _ := parseClock(v.Text())
 		return clock
 	}
 	if v.kind() != kindInt {

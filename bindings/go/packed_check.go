@@ -46,15 +46,31 @@ func (v Value) check(budget int64, depth int) int64 {
 		return v.Record().check(budget, depth)
 	}
 	for at := 0; at < count && budget >= 0; at++ {
-		budget = v.At(at).check(budget, depth+1)
+		if v.typ.element.kind >= kindList {
+			budget = v.At(at).check(budget, depth+1)
+		} else {
+			budget = v.file.checkBytes(int(v.bits)+8*at, budget)
+		}
 	}
 	return budget
 }
 
+// checkBytes is the short form of [Value.check] for the pointer to a Text or Data, which most pointers are.
+func (m *mapping) checkBytes(at int, budget int64) int64 {
+	pointer := m.word(at)
+	start, bytes := int64(at)+8+8*int64(int32(pointer)>>2), int64(pointer>>35)
+	if start < 0 || start+bytes > int64(len(m.bytes)) {
+		return -1
+	}
+	return budget - (bytes+7)/8
+}
+
 func (r Record) check(budget int64, depth int) int64 {
 	for at := 0; r.pointers > 0 && at < len(r.layout.slots) && budget >= 0; at++ {
-		if field := r.layout.slots[at]; field.typ.isPointer() {
+		if field := r.layout.slots[at]; field.typ.kind >= kindList || field.typ.isPointer() && field.conditions != nil {
 			budget = r.read(field).check(budget, depth+1)
+		} else if field.typ.isPointer() && field.offset < int(r.pointers) {
+			budget = r.file.checkBytes(r.at+8*(int(r.words)+field.offset), budget)
 		}
 	}
 	return budget

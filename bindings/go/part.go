@@ -69,14 +69,7 @@ func (t *Table) checkKey(key []any) error {
 		return &failure{ErrInvalid, fmt.Sprintf("the key of %s has %d fields, found %d values", t.name, len(t.key), len(key))}
 	}
 	for at, path := range t.key {
-		var buffer [keyOnStack]byte
-		var ok bool
-		if typ := path[len(path)-1].typ; typ.isPointer() {
-			_, ok = appendBytes(buffer[:0], key[at], typ)
-		} else {
-			_, ok = toInteger(key[at], typ)
-		}
-		if !ok {
+		if typ := path[len(path)-1].typ; !fitsKeyField(converted(key[at], typ), typ) {
 			return &failure{ErrInvalid, fmt.Sprintf("value %d does not fit its field in the key of %s", at+1, t.name)}
 		}
 	}

@@ -132,8 +132,8 @@ func TestTheSampleOfAPart(t *testing.T) {
 	contains(t, err, "belongs to part 0/2 of Sale")
 	misfit, _ := sales.PartOf(64, uint64(1<<63))
 	equal(t, misfit, 25) // What the C library of xxHash gives for no bytes and this seed.
-	equal(t, testing.AllocsPerRun(10, func() { _, _, _ = sales.Lookup(4) }), 0)
-	equal(t, testing.AllocsPerRun(10, func() { _, _ = sales.PartOf(2, 1000) }), 0)
+	equal(t, hollowcast.Allocations(func() { _, _, _ = sales.Lookup(4) }), 0)
+	equal(t, hollowcast.Allocations(func() { _, _ = sales.PartOf(2, 1000) }), 0)
 
 	_, answer := replay(t, "sample-part", "", "")
 	contains(t, answer, "refuse it%20has%20only%20a%20part")

@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -20,7 +21,8 @@ func TestTheReadmeEndsWithAMistypedPath(t *testing.T) {
 
 func TestTheProducerInTheReadme(t *testing.T) {
 	blocks := codeIn(t, "README.md", "go")
-	contains(t, runReadme(t, blocks[len(blocks)-1]), "\nversion 1\nversion 2\nrefused by minimum count\n")
+	at := slices.IndexFunc(blocks, func(block string) bool { return strings.Contains(block, "producer.Publish(") })
+	contains(t, runReadme(t, blocks[at]), "\nversion 1\nversion 2\nrefused by minimum count\n")
 }
 
 func TestTheLookupInTheMainReadme(t *testing.T) {

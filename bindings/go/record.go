@@ -38,15 +38,16 @@ func (r Record) Field(name string) Value {
 	return r.follow(r.layout.named(name))
 }
 
-// Map copies all fields that are not null, in the forms of [Value.Any].
-func (r Record) Map() map[string]any { return r.copy(Value.Any) }
-
-// copy returns the converted fields that are not null, with a map for each group.
-func (r Record) copy(convert func(Value) any) map[string]any {
+// Map copies all fields that are not null, in the forms of [Value.Any]. Each group is a map.
+func (r Record) Map() map[string]any {
 	if r.layout == nil {
 		return nil
 	}
-	r = r.unpacked()
+	if r.isPacked() {
+		buffer := rowBuffers.Get().(*RowBuffer)
+		defer buffer.release()
+		r = r.Unpack(buffer)
+	}
 	fields := map[string]any{}
 	for _, field := range r.layout.slots {
 		value := r.read(field)
@@ -62,7 +63,7 @@ func (r Record) copy(convert func(Value) any) map[string]any {
 			}
 			group = inner
 		}
-		group[field.steps[last]] = convert(value)
+		group[field.steps[last]] = value.Any()
 	}
 	return fields
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"hollowcast/internal/lines"
 )
@@ -79,6 +80,8 @@ func (t *valueType) isSpelled(text string) bool {
 type layout struct {
 	slots  []*slot
 	byName map[string]*slot
+	// plans has a []*plan, with one for each Go type that records were decoded into.
+	plans atomic.Value
 }
 
 // slot is a field of a struct.
@@ -195,6 +198,22 @@ func (l *layout) path(word string) []*slot {
 		l = l.slots[number].typ.layout
 	}
 	return found
+}
+
+// labelOf returns the label of the field at a dotted name, which may lead through lists.
+func (l *layout) labelOf(name string) string {
+	for _, field := range l.slots {
+		inner := field.typ
+		for inner.element != nil {
+			inner = inner.element
+		}
+		if rest, ok := strings.CutPrefix(name, field.name+"."); ok && inner.layout != nil {
+			return inner.layout.labelOf(rest)
+		} else if name == field.name {
+			return inner.label
+		}
+	}
+	return ""
 }
 
 // named returns the fields along a dotted name, or nil.

@@ -2,8 +2,11 @@ package hollowcast
 
 import (
 	"encoding/binary"
+	"fmt"
 	"iter"
+	"reflect"
 	"runtime"
+	"strings"
 
 	"hollowcast/internal/xxh3"
 )
@@ -97,7 +100,9 @@ func (t *Table) Len() int {
 
 // Get finds a record by its key, which has a value for each field of the key: an integer, a bool, a string, a []byte,
 // the form of its logical type, or a [Value]. An enumerant is its name or number.
-// A key that does not fit these fields finds nothing. A text must be spelled as it is stored.
+// It also takes the types that the producer stores as one value, such as the UUIDs and decimals of other libraries.
+// A key that does not fit these fields finds nothing, and a wrong type is logged once.
+// A text must be spelled as it is stored.
 //
 // Get panics with a [*ForeignKeyError] for a key of another [Part]. [Table.Lookup] returns that error.
 func (t *Table) Get(key ...any) (Record, bool) {
@@ -124,9 +129,21 @@ func (t *Table) Get(key ...any) (Record, bool) {
 	var buffer [keyOnStack]byte
 	bytes, ok := t.appendKey(buffer[:0], key)
 	if !ok {
+		t.warnOfMisfit(key)
 		return t.absent(t.hashOfMisfit())
 	}
 	return t.find(xxh3.Hash(bytes, t.seed), bytes)
+}
+
+// warnOfMisfit logs a value whose type its field cannot have. Nulls and unknown enumerants are no mistakes.
+func (t *Table) warnOfMisfit(key []any) {
+	for at, path := range t.key {
+		typ := path[len(path)-1].typ
+		if value := converted(key[at], typ); !isNull(value) && typ.kind != kindEnum && !fitsKeyField(value, typ) {
+			t.misuses.logOnce(fmt.Sprintf("hollowcast: the key %s.%s is %s, but a lookup got a %v that does not fit, so it finds nothing",
+				t.name, nameOf(path), strings.TrimSpace(typ.name+" "+typ.label), reflect.TypeOf(key[at])))
+		}
+	}
 }
 
 // GetMany finds the records of many keys of one field, and skips the keys that have none. That is faster than one

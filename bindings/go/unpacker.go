@@ -73,22 +73,6 @@ func (r Record) packedPointer(field *slot) Value {
 	return pointerAt(field.typ, file, 0).checked()
 }
 
-// unpacked returns a plain record. Reading all fields of a packed one would skip the first ones again and again.
-func (r Record) unpacked() Record {
-	if !r.isPacked() {
-		return r
-	}
-	u := unpacker{packedRows: r.file.packed, bit: r.packedStart()}
-	data, pointers := uint64(u.shape.words), uint64(u.pointers)
-	plain := Record{u.begin(data + pointers), r.layout, 0, u.shape}
-	u.elements(&u.fields[0], 0, 1, data, pointers, 0)
-	runtime.KeepAlive(r.file)
-	if plain.file.bytes = u.out; u.words > mostRowWords || plain.check(mostCheckedWords, 0) < 0 {
-		plain.shape = shape{}
-	}
-	return plain
-}
-
 // begin ends the skipping. Small values take one allocation.
 func (u *unpacker) begin(words uint64) *mapping {
 	both := new(struct {
@@ -199,7 +183,12 @@ func (u *unpacker) copySubtree(kind, index uint64) uint64 {
 	} else if u.out == nil {
 		words = 0
 	}
-	for at := u.allocate(words); 8*at < uint64(len(u.out)); at++ {
+	at := u.allocate(words)
+	if from := bit/8 + 8; kind != packedVerbatim && 8*at < uint64(len(u.out)) && from <= uint64(len(area)) {
+		copy(u.out[8*at:], area[from:])
+		return lead &^ 0xFFFFFFFC
+	}
+	for ; 8*at < uint64(len(u.out)); at++ {
 		bit += 64
 		u.set(at, peek(area, bit)|peek(area, bit+32)<<32)
 	}

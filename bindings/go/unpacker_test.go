@@ -71,7 +71,11 @@ func TestThePackedSampleHasItsInput(t *testing.T) {
 		var expected map[string]any
 		_ = json.Unmarshal(line, &expected)
 		record, _ := items.Get(int(expected["id"].(float64)))
-		for _, copied := range []any{record, byField(record)} {
+		var decoded any
+		if err := record.Decode(&decoded); err != nil {
+			t.Error(err)
+		}
+		for _, copied := range []any{record, byField(record), decoded} {
 			var found map[string]any
 			text, _ := json.Marshal(copied)
 			if _ = json.Unmarshal(text, &found); !reflect.DeepEqual(found, expected) || !record.isPacked() {
@@ -94,11 +98,13 @@ func TestPackedNumbersAndTextsNeedNoAllocation(t *testing.T) {
 	state, _ := read(section)
 	const name = "teapot 7919 größer"
 	buffer := bytes.Repeat([]byte("."), len(name)+1)
-	allocations := testing.AllocsPerRun(10, func() {
+	var row RowBuffer
+	allocations := Allocations(func() {
 		record, _ := state.Table("Item").Get(-8)
 		if record.Field("price").Float() != 1.01 {
 			t.Error(record)
 		}
+		record.Unpack(&row).Field("name").AppendTo(buffer[:0])
 		record.Field("name").AppendTo(buffer[:0])
 	})
 	if allocations != 0 || string(buffer) != name+"." {
@@ -116,10 +122,11 @@ func TestPackedRowsHaveTheWordsOfPlainOnes(t *testing.T) {
 		packed, plain := readFile(t, path), &mapping{bytes: readFile(t, path[:len(path)-len("packed")]+"rows")}
 		count, size := binary.LittleEndian.Uint32(packed[20:]), shapeOf(binary.LittleEndian.Uint32(packed[24:]))
 		file := &mapping{bytes: packed, packed: openPacked(packed, 8, uint64(count), size)}
+		var buffer RowBuffer
 		for row := range int(count) {
 			record := Record{file, &layout{}, firstPacked, shape{pointers: 1}}.next(row)
-			expected, found := Record{plain, nil, 40, size}.next(row), record.unpacked()
-			if found.shape != size || !sameWords(expected, found) {
+			expected, found := Record{plain, nil, 40, size}.next(row), record.Unpack(nil)
+			if found.shape != size || !sameWords(expected, found) || !bytes.Equal(record.Unpack(&buffer).file.bytes, found.file.bytes) {
 				t.Fatalf("%s: row %d differs", path, row)
 			}
 			skipped := unpacker{packedRows: file.packed, bit: record.packedStart()}
@@ -175,10 +182,12 @@ func readAll(t *testing.T, read func([]byte) (*State, error), section []byte) bo
 		metrics.Read(sample)
 		return sample[0].Value.Uint64()
 	}
+	var buffer RowBuffer
 	before := allocated()
 	for record := range state.Table("Item").All() {
 		found, _ := state.Table("Item").Get(record.Field("id"))
 		_, _, _ = record.Map(), byField(record), record.Equal(found)
+		_, _ = record.Decode(new(map[string]any)), byField(record.Unpack(&buffer))
 		// A damaged code can make each row as large as the format allows. One of them is enough.
 		if used := allocated() - before; used > 1<<29 {
 			t.Fatalf("copies of a record have taken %d bytes", used)
@@ -226,6 +235,21 @@ func TestUnsafePointersReadAsNull(t *testing.T) {
 		value := pointerAt(state.Table("Item").layout.byName["tree"].typ, &mapping{bytes: message}, 0)
 		if value.checked().IsNull() != (name != "") {
 			t.Errorf("the check is wrong about %q", name)
+		}
+	}
+}
+
+func TestTextsOutsideTheRowReadAsNull(t *testing.T) {
+	text := &valueType{kind: kindText}
+	for pointer, typ := range map[uint64]*valueType{
+		1 | 6<<32 | 1<<35: {kind: kindList, element: text},
+		1 << 48:           {kind: kindStruct, layout: &layout{slots: []*slot{{typ: text}}}},
+	} {
+		for word, isSafe := range map[uint64]bool{8 << 35: true, 9 << 35: false, 1<<35 | 4: false, 1<<35 | 0xFFFFFFF4: false} {
+			message, _ := binary.Append(nil, binary.LittleEndian, []uint64{pointer, 1 | 2<<32 | word, 0})
+			if pointerAt(typ, &mapping{bytes: message}, 0).checked().IsNull() == isSafe {
+				t.Errorf("the check is wrong about %x behind %x", word, pointer)
+			}
 		}
 	}
 }

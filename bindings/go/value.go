@@ -234,7 +234,7 @@ func (v Value) anyFloat() any {
 }
 
 func (v Value) anyList() any {
-	if v.isMap("map") {
+	if v.typ.isMap("map") {
 		entries := make(map[string]any, v.Len())
 		for entry := range v.All() {
 			entries[entry.Record().Field("key").Text()] = entry.Record().Field("value").Any()
@@ -248,9 +248,9 @@ func (v Value) anyList() any {
 	return elements
 }
 
-// isMap tells whether the value is a list of entries with a label.
-func (v Value) isMap(label string) bool {
-	return v.kind() == kindList && v.typ.label == label && v.typ.element.kind == kindStruct
+// isMap tells whether the type is a list of entries with a label.
+func (t *valueType) isMap(label string) bool {
+	return t.kind == kindList && t.label == label && t.element.kind == kindStruct
 }
 
 // MarshalJSON writes [Value.Any] as JSON.

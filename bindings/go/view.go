@@ -112,6 +112,10 @@ func (v *viewReader) tableLine(line lines.Line) {
 		if line.Word(4) == "folded" {
 			field.folding = v.folding
 		}
+		// The line has no unit, since that does not change the order. A search by a time.Duration needs it.
+		if label := v.table.layout.labelOf(line.Text(1)); field.label == "" && durationUnits[label] != 0 {
+			field.label = label
+		}
 		v.index.fields = append(v.index.fields, field)
 	case "warning":
 		v.warning(line.Text(1))

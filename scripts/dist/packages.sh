@@ -155,7 +155,7 @@ pack_go() {
     local folder module=$GO_MODULE@v$VERSION import='^(import |[[:space:]]+)"hollowcast([/"])' file
     folder=$(go_folder)
     mkdir -p "$folder" "$module" && cd "$module" || exit
-    copy_sources bindings/go '*.go' go.mod README.md ':!*_test.go' ':!internal/corpus' ':!internal/rivals'
+    copy_sources bindings/go '*.go' go.mod README.md ':!*_test.go' ':!internal/corpus' ':!internal/rivals' ':!internal/libraries'
     edit go.mod '^module .*' "module $GO_MODULE"
     grep -rlE "$import" . | while read -r file; do edit "$file" "$import" "\\1\"$GO_MODULE\\2"; done
     cp go.mod "$folder/v$VERSION.mod"

@@ -97,12 +97,13 @@ func (d *Dataset) Publish(typeName, key string, records ...any) *Dataset {
 	return d.refresh()
 }
 
-// Produce publishes structs or changes as [producer.Publish] does, such as producer.All(items). Types may shrink or
-// become empty. When Produce returns, all consumers of [Dataset.Open] have seen the new version.
+// Produce publishes structs or changes as [producer.Publish] does, such as producer.All(items). Types may shrink, lose
+// fields or become empty. When Produce returns, all consumers of [Dataset.Open] have seen the new version.
 func (d *Dataset) Produce(options ...producer.Option) *Dataset {
 	d.test.Helper()
 	own := []producer.Option{
 		producer.StateDirectory(d.stateDirectory), producer.Like(d.expected), producer.AllowShrink(), producer.AllowEmpty(),
+		producer.AllowMissing(),
 	}
 	if _, err := producer.Publish(d.test.Context(), d.URL, append(own, options...)...); err != nil {
 		d.test.Fatalf("cannot publish: %v", err)

@@ -14,6 +14,9 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"hollowcast"
+	"hollowcast/internal/jsonfields"
 )
 
 // encoder writes an addressable value as JSON. encoding/json would refuse NaN and replace invalid UTF-8.
@@ -97,12 +100,16 @@ func decimal(out *output, value reflect.Value) error {
 	return out.text(value.String())
 }
 
+func isWithoutZone(label string) bool {
+	return strings.HasPrefix(label, "timestamp(") && !strings.Contains(label, ",")
+}
+
 // moment writes a time. A date is its day in its own zone, and a timestamp without a zone is taken as UTC.
 func moment(label string) encoder {
 	form := time.RFC3339Nano
 	if label == "date" {
 		form = time.DateOnly
-	} else if strings.HasPrefix(label, "timestamp(") && !strings.Contains(label, ",") {
+	} else if isWithoutZone(label) {
 		form = strings.TrimSuffix(form, "Z07:00")
 	}
 	return func(out *output, value reflect.Value) error {
@@ -138,6 +145,10 @@ func marshalText(out *output, value reflect.Value) error {
 	return cmp.Or(err, out.text(string(text)))
 }
 
+func bareUUID(out *output, value reflect.Value) error {
+	return out.text(hollowcast.UUID(value.Bytes()).String())
+}
+
 // address writes a [netip.Addr] or a [netip.Prefix]. The zero value is null.
 func address(out *output, value reflect.Value) error {
 	if value.IsZero() {
@@ -149,7 +160,7 @@ func address(out *output, value reflect.Value) error {
 func marshalJSON(out *output, value reflect.Value) error {
 	text, err := json.Marshal(value.Addr().Interface())
 	// encoding/json uses this escape only in place of invalid bytes.
-	if !implements[json.Marshaler](value.Type()) && bytes.Contains(bytes.ReplaceAll(text, []byte(`\\`), nil), []byte(`\ufffd`)) {
+	if !jsonfields.Implements[json.Marshaler](value.Type()) && bytes.Contains(bytes.ReplaceAll(text, []byte(`\\`), nil), []byte(`\ufffd`)) {
 		return errNoUTF8
 	}
 	return cmp.Or(err, out.set(append(out.bytes, text...)))
@@ -203,7 +214,7 @@ func list(element encoder) encoder {
 // keyText returns the encoder for the keys of a map, or nil if encoding/json has none.
 func keyText(typ reflect.Type) encoder {
 	switch kind := typ.Kind(); {
-	case kind != reflect.String && implements[encoding.TextMarshaler](typ):
+	case kind != reflect.String && jsonfields.Implements[encoding.TextMarshaler](typ):
 		return marshalText
 	case kind == reflect.String:
 		return plain[kind].encode
@@ -215,8 +226,7 @@ func keyText(typ reflect.Type) encoder {
 }
 
 // entries writes a map in any order, since the program sorts it.
-func entries(typ reflect.Type, element encoder) encoder {
-	name := keyText(typ.Key())
+func entries(typ reflect.Type, name, element encoder) encoder {
 	return func(out *output, value reflect.Value) error {
 		key, member := reflect.New(typ.Key()).Elem(), reflect.New(typ.Elem()).Elem()
 		out.add("{")
@@ -238,7 +248,7 @@ func entries(typ reflect.Type, element encoder) encoder {
 func object(fields []field) encoder {
 	names := make([]output, len(fields))
 	for at, field := range fields {
-		_ = names[at].text(field.name)
+		_ = names[at].text(field.Name)
 	}
 	return func(out *output, value reflect.Value) error {
 		if out.depth++; out.depth > deepest {
@@ -247,7 +257,7 @@ func object(fields []field) encoder {
 		out.add("{")
 		for at := range fields {
 			member, err := value, error(nil)
-			if index := fields[at].index; index != nil {
+			if index := fields[at].Index; index != nil {
 				member, err = value.FieldByIndexErr(index)
 			}
 			if err != nil {
@@ -255,7 +265,7 @@ func object(fields []field) encoder {
 			}
 			out.bytes = append(append(out.bytes, names[at].bytes...), ':')
 			if err := fields[at].encode(out, member); err != nil {
-				return fmt.Errorf("%s: %w", fields[at].name, err)
+				return fmt.Errorf("%s: %w", fields[at].Name, err)
 			}
 			out.add(",")
 		}

@@ -67,9 +67,9 @@ func (c *cycle) write(ctx context.Context) error {
 	if slices.ContainsFunc(c.inputs, isComplete) == slices.ContainsFunc(c.inputs, isChange) {
 		return invalid("a version needs either all records of some types, or changes")
 	}
-	declarations, tables, files := c.expected.String()+"\n", map[string]*table{}, map[string]*os.File{}
+	declarations, tables, files := "", map[string]*table{}, map[string]*os.File{}
 	for _, in := range c.inputs {
-		t, err := newTable(in.record, c.expected)
+		t, err := newTable(in.record, c)
 		if err != nil {
 			return err
 		} else if known := tables[t.name]; known == nil {
@@ -90,9 +90,13 @@ func (c *cycle) write(ctx context.Context) error {
 			return err
 		}
 	}
+	expected, err := c.expectedLines()
+	if err != nil {
+		return err
+	}
 	file, err := c.newFile("--declare=", "schema")
 	if err == nil {
-		_, err = file.WriteString(declarations)
+		_, err = file.WriteString(expected + declarations)
 	}
 	// On macOS, the program gets the position of each file too.
 	for _, file := range c.files {
@@ -100,6 +104,19 @@ func (c *cycle) write(ctx context.Context) error {
 		err = errors.Join(err, other)
 	}
 	return err
+}
+
+// expectedLines returns the declarations of [Like], in which the fields that no struct writes are marked.
+func (c *cycle) expectedLines() (string, error) {
+	text := c.expected.String() + "\n"
+	marked := c.like.withUnwritten(text)
+	if marked != text {
+		// An old program would refuse the marks.
+		if _, err := c.stored(); err != nil || c.hasOldProgram {
+			return text, err
+		}
+	}
+	return marked, nil
 }
 
 // write writes the values as JSON lines.
@@ -111,6 +128,9 @@ func (in input) write(ctx context.Context, name string, encode encoder, file *os
 		} else if err := ctx.Err(); err != nil {
 			return err
 		} else if err := encode(out, value); err != nil {
+			if failed := (storeError{}); errors.As(err, &failed) {
+				return failed.error
+			}
 			return invalid("record %d of %s: %w", count, name, err)
 		}
 		if out.add("\n"); len(out.bytes) >= 1<<18 {

@@ -2,9 +2,11 @@ package producer
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 
 	"hollowcast"
+	"hollowcast/internal/jsonfields"
 )
 
 // Option gives [Publish] records or a setting. Most settings are flags of `hollowcast publish`, whose help has more.
@@ -32,6 +34,12 @@ func StateDirectory(path string) Option { return func(c *cycle) { c.stateDirecto
 
 // Like takes the schema of the types that generated code reads from that code, and not from the structs.
 func Like(expected *hollowcast.Expectation) Option { return func(c *cycle) { c.expected = expected } }
+
+// Key sets the key of the type T, for structs that cannot get a tag: Key[User]("ID"). It takes the stored names of the
+// fields or their names in Go, and prevails over tags.
+func Key[T any](field string, further ...string) Option {
+	return func(c *cycle) { c.keys[jsonfields.Pointee(reflect.TypeFor[T]())] = append([]string{field}, further...) }
+}
 
 // Message says why the version is published.
 func Message(why string) Option { return flag("--message=" + why) }
@@ -64,6 +72,15 @@ func AllowShrink() Option { return flag("--allow-shrink") }
 
 // AllowEmpty allows [All] to remove all records of a type, and a first version without records.
 func AllowEmpty() Option { return flag("--allow-empty") }
+
+// AllowMissing allows structs to lack stored fields that then read as 0 or false, as HOLLOWCAST_ALLOW_MISSING=1 does.
+func AllowMissing() Option { return flag("--allow-missing") }
+
+// KeepType ends the warning about a stored type that this call does not write, because another one does.
+func KeepType(name string) Option { return flag("--keep-type=" + name) }
+
+// DropType removes a stored type with its records.
+func DropType(name string) Option { return flag("--drop-type=" + name) }
 
 // AcceptBreak allows structs that do not fit the stored schema. Such a version keeps no records, so it needs all types.
 func AcceptBreak() Option { return flag("--accept-break") }

@@ -5,6 +5,7 @@
 //	key              the field is a part of the key; the parts have the order of their fields
 //	references=Type  the field holds keys of that type
 //	set              the slice is stored sorted, without duplicates
+//	text, json       the value is stored by MarshalText or as JSON, and is not checked by reading it back
 //	date, uuid, …    a logical type, such as decimal(9,2) or timestamp(us,utc)
 //
 // A type has the name of its struct, with a capital letter. On a field _, name=Type gives it another one, and nokey
@@ -18,13 +19,19 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"reflect"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"hollowcast"
+	"hollowcast/internal/launch"
 )
 
 // Result describes the newest version after [Publish], or the one that a [DryRun] would make.
@@ -32,7 +39,8 @@ type Result struct {
 	Version uint64
 	// Changed is false if the dataset had these records already, so that there is no new version.
 	Changed bool
-	// Notes has what the program has to say, such as that consumers are held at another version.
+	// Notes has what the program has to say, such as that consumers are held at another version. Its lines
+	// that begin with "warning: " are also logged with log/slog.
 	Notes string
 }
 
@@ -70,6 +78,13 @@ type cycle struct {
 	expected                *hollowcast.Expectation
 	arguments               []string
 	inputs                  []input
+	keys                    map[reflect.Type][]string
+	// like has the types of expected. stored asks the program for those of the dataset, once, and sets hasOldProgram.
+	like          *storedTypes
+	stored        func() (*storedTypes, error)
+	hasOldProgram bool
+	// warnings has a problem for each name of a field.
+	warnings map[string]string
 	// files are the open files of the program, from descriptor 3 on, and names what they are called in errors.
 	files []*os.File
 	names []string
@@ -78,11 +93,12 @@ type cycle struct {
 // Publish makes one version of the dataset at url, which it creates if need be. The options have the records: either
 // [All] of some types, or changes by [Upsert] and [Delete]. Other types stay as they are.
 //
-// All records are read before the dataset is touched. After [hollowcast.ErrUnavailable] or the end of ctx, the version
+// All records are read before the dataset is changed. After [hollowcast.ErrUnavailable] or the end of ctx, the version
 // may have been published all the same; it is safe to call Publish again. An interrupted cycle can hold the dataset for
 // 15 s, during which the error is [hollowcast.ErrConflict].
 func Publish(ctx context.Context, url string, options ...Option) (Result, error) {
 	c := &cycle{program: cmp.Or(os.Getenv("HOLLOWCAST_PROGRAM"), "hollowcast"), expected: hollowcast.Expect("")}
+	c.keys, c.warnings = map[reflect.Type][]string{}, map[string]string{}
 	for _, option := range options {
 		option(c)
 	}
@@ -97,14 +113,39 @@ func Publish(ctx context.Context, url string, options ...Option) (Result, error)
 			_ = file.Close()
 		}
 	}()
-	if err := c.write(ctx); err != nil {
-		return Result{}, err
-	}
 	if c.stateDirectory != "" {
 		c.arguments = append(c.arguments, "--state-dir="+c.stateDirectory)
 	}
+	question := append(slices.Clone(c.arguments), "--stored-types")
+	c.like, c.stored = parseStored(c.expected.String()), sync.OnceValues(func() (*storedTypes, error) {
+		output, _, err := c.run(ctx, url, question)
+		if err != nil && strings.Contains(err.Error(), "unexpected argument '--stored-types'") {
+			c.hasOldProgram, err = true, nil
+		}
+		return parseStored(string(output)), err
+	})
+	if err := c.write(ctx); err != nil {
+		return Result{}, err
+	}
+	output, notes, err := c.run(ctx, url, c.arguments)
+	if err != nil {
+		return Result{}, err
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.warnings)) {
+		notes += "\nwarning: " + name + " " + c.warnings[name]
+	}
+	for line := range strings.SplitSeq(notes, "\n") {
+		if warning, ok := strings.CutPrefix(line, "warning: "); ok {
+			slog.WarnContext(ctx, "hollowcast: "+warning)
+		}
+	}
+	return resultOf(output, strings.TrimSpace(notes))
+}
+
+// run runs `hollowcast publish`, and returns its standard output and its messages.
+func (c *cycle) run(ctx context.Context, url string, arguments []string) ([]byte, string, error) {
 	var output, notes bytes.Buffer
-	command := exec.CommandContext(ctx, c.program, append([]string{"publish", url, "--json", "--format=jsonl"}, c.arguments...)...)
+	command := exec.CommandContext(ctx, c.program, append([]string{"publish", url, "--json", "--format=jsonl"}, arguments...)...)
 	command.Stdout, command.Stderr, command.ExtraFiles = &output, &notes, c.files
 	// An interrupted program aborts its uploads, whose parts would stay in the store.
 	command.Cancel, command.WaitDelay = func() error { return command.Process.Signal(os.Interrupt) }, 10*time.Second
@@ -115,13 +156,15 @@ func Publish(ctx context.Context, url string, options ...Option) (Result, error)
 	}
 	switch {
 	case status == 0 || status == 3 && output.Len() > 0:
-		return resultOf(output.Bytes(), text)
+		return output.Bytes(), text, nil
 	case ctx.Err() != nil:
-		return Result{}, ctx.Err()
+		return nil, "", ctx.Err()
 	case command.Process == nil:
-		return Result{}, fmt.Errorf("cannot start the program: %w; install hollowcast, or set HOLLOWCAST_PROGRAM to its path", err)
+		return nil, "", fmt.Errorf("cannot start the program: %w", launch.Explain(command, err))
+	case status == launch.LoaderStatus:
+		return nil, "", fmt.Errorf("%s exists but cannot run: %s; %s (%w)", command.Path, text, launch.LoaderAdvice, err)
 	default:
-		return Result{}, fmt.Errorf("%w: %s", cmp.Or(kinds[status], err), strings.Replace(text, "error: ", "", 1))
+		return nil, "", fmt.Errorf("%w: %s", cmp.Or(kinds[status], err), strings.Replace(text, "error: ", "", 1))
 	}
 }
 

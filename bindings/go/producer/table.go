@@ -2,7 +2,6 @@ package producer
 
 import (
 	"cmp"
-	"encoding"
 	"encoding/json"
 	"fmt"
 	"net/netip"
@@ -14,6 +13,8 @@ import (
 	"time"
 
 	"hollowcast"
+	"hollowcast/internal/jsonfields"
+	"hollowcast/internal/scalar"
 )
 
 // deepest is the number of levels that a record can have.
@@ -30,6 +31,12 @@ type table struct {
 	expected map[string]string
 	structs  map[reflect.Type]*shape
 	names    []string
+	cycle    *cycle
+	record   reflect.Type
+	// unmarshaler is the struct with UnmarshalJSON whose fields are being declared, or nil.
+	unmarshaler reflect.Type
+	// storedFields is nil until a field depends on the stored types.
+	storedFields map[fieldID]storedField
 }
 
 // shape tells how the values of a Go type are declared and written.
@@ -43,10 +50,11 @@ type shape struct {
 type place struct {
 	column string
 	depth  int
+	id     fieldID
 	tag
 }
 
-func (p place) within(suffix string) place { return place{p.column + suffix, p.depth + 1, p.tag} }
+func (p place) within(suffix string) place { return place{p.column + suffix, p.depth + 1, p.id, p.tag} }
 
 var (
 	notInNames = regexp.MustCompile(`\[.*|^[^A-Za-z]+|[^A-Za-z0-9]`)
@@ -63,8 +71,8 @@ func word(text string) string {
 	return cmp.Or(strings.NewReplacer(".", "%2E", "-", "%2D").Replace(url.PathEscape(text)), "-")
 }
 
-func newTable(record reflect.Type, expected *hollowcast.Expectation) (*table, error) {
-	typ, own := pointee(record), tag{}
+func newTable(record reflect.Type, c *cycle) (*table, error) {
+	typ, own := jsonfields.Pointee(record), tag{}
 	if typ.Kind() != reflect.Struct {
 		return nil, invalid("records must be structs, not %v", record)
 	}
@@ -73,46 +81,67 @@ func newTable(record reflect.Type, expected *hollowcast.Expectation) (*table, er
 			own = tagOf(field)
 		}
 	}
-	t := &table{name: cmp.Or(own.typeName, capitalised(typ.Name())), structs: map[reflect.Type]*shape{}}
-	t.expected, t.lines = expected.Columns(t.name), "table "+t.name+" "+t.name
-	for _, field := range fieldsOf(typ) {
-		if field.isKey {
-			t.key, t.lines = append(t.key, field), t.lines+" "+word(field.name)
-		}
+	t := &table{name: cmp.Or(own.typeName, capitalised(typ.Name())), structs: map[reflect.Type]*shape{}, cycle: c, record: typ}
+	t.expected, t.lines = c.expected.Columns(t.name), "table "+t.name+" "+t.name
+	if len(t.expected) > 0 {
+		t.storedFields = c.like.match(typ, t.name)
+	}
+	fields := fieldsOf(typ)
+	key, err := keyOf(typ, fields, c.keys[typ])
+	if err != nil {
+		return nil, err
+	}
+	for _, field := range key {
+		t.key, t.lines = append(t.key, field), t.lines+" "+word(field.Name)
 	}
 	if t.lines += "\n"; own.typeName+typ.Name() == "" {
 		return nil, invalid("a struct without a name needs a field _ with the tag hollowcast:\"name=Type\"")
 	} else if len(t.key) == 0 && !own.hasNoKey && len(t.expected) == 0 {
-		return nil, invalid("%v needs a key: give a field the tag hollowcast:\"key\", or a field _ hollowcast:\"nokey\"", typ)
+		return nil, invalid("%v needs a key: pass the option Key, give a field the tag hollowcast:\"key\", or a field _ hollowcast:\"nokey\"", typ)
 	}
-	root, err := t.structure(typ, t.name, place{})
+	t.warnOfOwnJSON(typ)
+	root, err := t.structure(typ, fields, t.name, place{})
 	if t.encode = required(root.encode); len(t.expected) > 0 {
 		t.lines = ""
 	}
 	return t, err
 }
 
+// stored returns the type that a field already has, in generated code or else in the dataset.
+func (t *table) stored(at place) (storedField, error) {
+	if t.storedFields == nil {
+		all, err := t.cycle.stored()
+		if err != nil {
+			return storedField{}, err
+		}
+		t.storedFields = all.match(t.record, t.name)
+	}
+	return t.storedFields[at.id], nil
+}
+
 // keys returns the encoder for keys of a Go type: structs with the fields of the key, or the values of its only field.
 func (t *table) keys(typ reflect.Type) (encoder, error) {
-	key, isStruct := slices.Clone(t.key), pointee(typ).Kind() == reflect.Struct
+	key, isStruct := slices.Clone(t.key), jsonfields.Pointee(typ).Kind() == reflect.Struct
+	form := scalar.Of(jsonfields.Pointee(typ))
+	isSingle := form != nil && jsonfields.Pointee(typ) != t.record
 	if len(key) == 0 {
-		return nil, invalid("no field of %s has the tag hollowcast:\"key\", so its records cannot be deleted", t.name)
+		return nil, invalid("no field of %s has the tag hollowcast:\"key\", so its records cannot be deleted; pass the option Key", t.name)
 	}
 	for at := range key {
-		if len(key) == 1 && (!isStruct || pointee(typ) == pointee(key[at].typ)) {
-			key[at].typ, key[at].index = pointee(typ), nil
+		if len(key) == 1 && (!isStruct || jsonfields.Pointee(typ) == jsonfields.Pointee(key[at].Type) || isSingle) {
+			key[at].Type, key[at].Index = jsonfields.Pointee(typ), nil
 		} else if !isStruct {
 			return nil, invalid("the key of %s has several fields; pass structs that have them, not %v", t.name, typ)
 		} else {
-			all := fieldsOf(pointee(typ))
-			found := slices.IndexFunc(all, func(own field) bool { return own.name == key[at].name })
+			all := fieldsOf(jsonfields.Pointee(typ))
+			found := slices.IndexFunc(all, func(own field) bool { return own.Name == key[at].Name })
 			if found < 0 {
-				return nil, invalid("%v lacks the field %s of the key of %s", typ, key[at].name, t.name)
+				return nil, invalid("%v lacks the field %s of the key of %s", typ, key[at].Name, t.name)
 			}
-			key[at].typ, key[at].index = all[found].typ, all[found].index
+			key[at].Type, key[at].Index = all[found].Type, all[found].Index
 		}
 	}
-	_, err := t.declare(key, place{})
+	_, err := t.declare(t.record, key, place{})
 	return required(object(key)), err
 }
 
@@ -126,31 +155,41 @@ func (t *table) nested(wanted string) string {
 	return name
 }
 
-func (t *table) structure(typ reflect.Type, name string, at place) (shape, error) {
-	fields := fieldsOf(typ)
-	if err := lost(typ, fields, name, at.column == ""); err != nil {
+func (t *table) structure(typ reflect.Type, fields []field, name string, at place) (shape, error) {
+	if err := lost(typ, fields, name, at.column == "" && len(t.cycle.keys[typ]) == 0); err != nil {
 		return shape{}, err
+	}
+	t.warnOfEmbedded(typ, at)
+	if t.unmarshaler == nil && jsonfields.Implements[json.Unmarshaler](typ) {
+		t.unmarshaler = typ
+		defer func() { t.unmarshaler = nil }()
 	}
 	// A field may lead back to this struct.
 	t.structs[typ] = &shape{stored: "Struct(" + name + ")", encode: object(fields)}
-	lines, err := t.declare(fields, at)
+	lines, err := t.declare(typ, fields, at)
 	t.lines += "struct " + name + "\n" + lines
 	return *t.structs[typ], err
 }
 
 // declare gives fields their encoders, and returns their lines.
-func (t *table) declare(fields []field, parent place) (lines string, err error) {
+func (t *table) declare(owner reflect.Type, fields []field, parent place) (lines string, err error) {
 	for at, field := range fields {
-		value, err := t.shape(field.typ, place{strings.TrimPrefix(parent.column+"."+field.name, "."), 0, field.tag})
+		own := place{strings.TrimPrefix(parent.column+"."+field.Name, "."), 0, fieldID{owner, field.Name}, field.tag}
+		value, err := t.shape(field.Type, own)
 		if err != nil {
 			return "", err
 		}
-		if kind := pointee(field.typ).Kind(); field.isQuoted && !isMarshaler(pointee(field.typ)) &&
-			(kind <= reflect.Float64 || kind == reflect.String) {
+		if kind := jsonfields.Pointee(field.Type).Kind(); field.IsQuoted && !jsonfields.IsMarshaler(jsonfields.Pointee(field.Type)) && (kind <= reflect.Float64 || kind == reflect.String) {
 			value = shape{stored: "Text", encode: quoted(value.encode)}
+			if field.isKey {
+				t.warn(own, "is stored as text because of the option string in its tag json; look it up by that text, or remove the option")
+			}
 		}
-		value.isOptional = value.isOptional || field.mayLack
-		fields[at].encode, lines = value.encode, lines+value.line(field.name, field.tag)
+		if field.isKey && field.Type.Kind() == reflect.Interface {
+			t.warn(own, "is an interface, so a lookup needs its JSON text; give the key a concrete type")
+		}
+		value.isOptional = value.isOptional || field.MayLack
+		fields[at].encode, lines = value.encode, lines+value.line(field.Name, field.tag)
 	}
 	return lines, nil
 }
@@ -169,14 +208,6 @@ func (s shape) line(name string, of tag) string {
 	return fmt.Sprintln("field", word(name), s.stored, presence, word(s.label), collection, word(of.references))
 }
 
-func implements[I any](typ reflect.Type) bool {
-	return reflect.PointerTo(typ).Implements(reflect.TypeFor[I]())
-}
-
-func isMarshaler(typ reflect.Type) bool {
-	return implements[json.Marshaler](typ) || implements[encoding.TextMarshaler](typ)
-}
-
 func (t *table) shape(typ reflect.Type, at place) (shape, error) {
 	text := func(label string, encode encoder) (shape, error) {
 		return shape{stored: "Text", label: cmp.Or(at.label, label), encode: encode}, nil
@@ -186,9 +217,13 @@ func (t *table) shape(typ reflect.Type, at place) (shape, error) {
 		return shape{}, invalid("%s has the type %v, which contains itself; put a struct in between", t.name, typ)
 	case kind == reflect.Pointer:
 		inner, err := t.shape(typ.Elem(), at.within(""))
-		return shape{inner.stored, inner.label, true, nullable(indirect(inner.encode))}, err
+		return shape{inner.stored, inner.label, true, nullable(indirect(t.notNull(inner.encode, at)))}, err
 	case typ == reflect.TypeFor[time.Time]():
-		return text("timestamp(ns,utc)", moment(cmp.Or(t.expected[at.column], at.label, "timestamp(ns,utc)")))
+		label := cmp.Or(t.expected[at.column], at.label, "timestamp(ns,utc)")
+		if at.isKey && isWithoutZone(label) {
+			return text("timestamp(ns,utc)", t.watched(moment(label), at, zonedKey))
+		}
+		return text("timestamp(ns,utc)", moment(label))
 	case typ == reflect.TypeFor[time.Duration]():
 		label := cmp.Or(t.expected[at.column], at.label, "duration(ns)")
 		if strings.HasPrefix(label, "time(") {
@@ -200,15 +235,23 @@ func (t *table) shape(typ reflect.Type, at place) (shape, error) {
 	case typ == reflect.TypeFor[hollowcast.UUID]():
 		return text("uuid", marshalText)
 	case typ == reflect.TypeFor[netip.Addr]():
-		return text("ip", address)
+		return text("ip", t.watched(address, at, mappedAddress))
 	case typ == reflect.TypeFor[netip.Prefix]():
 		return text("network", address)
-	case implements[encoding.TextMarshaler](typ) && at.label != "json" &&
-		(at.label != "" || at.isKey || !implements[json.Marshaler](typ)):
-		return text("", marshalText)
-	case kind == reflect.Interface || isMarshaler(typ) || at.label == "json":
-		return text("json", marshalJSON)
-	case kind == reflect.Slice && typ.Elem().Kind() == reflect.Uint8 && !isMarshaler(typ.Elem()):
+	case scalar.IsBareUUID(typ) && (at.label == "uuid" || at.label == "" && at.isKey && at.id.owner == t.record):
+		return text("uuid", bareUUID)
+	case kind == reflect.String && at.label == "uuid" && !jsonfields.IsMarshaler(typ):
+		return text("uuid", t.watched(plain[kind].encode, at, respelledUUID))
+	}
+	if single, err := t.scalarShape(typ, at); err != nil || single.encode != nil {
+		return single, err
+	}
+	switch kind := typ.Kind(); {
+	case writesText(typ, at):
+		return text("", t.readBack(marshalText, typ, at, false))
+	case kind == reflect.Interface || jsonfields.IsMarshaler(typ) || at.label == "json":
+		return text("json", t.readBack(marshalJSON, typ, at, true))
+	case kind == reflect.Slice && typ.Elem().Kind() == reflect.Uint8 && !jsonfields.IsMarshaler(typ.Elem()):
 		return shape{stored: "Data", label: at.label, encode: nullable(data)}, nil
 	case kind == reflect.Slice || kind == reflect.Array:
 		element, err := t.shape(typ.Elem(), at.within("[]"))
@@ -217,14 +260,16 @@ func (t *table) shape(typ reflect.Type, at place) (shape, error) {
 		name := t.nested(at.column[strings.LastIndexByte(at.column, '.')+1:] + "Entry")
 		value, err := t.shape(typ.Elem(), at.within("[].value"))
 		t.lines += "struct " + name + "\nfield key Text optional\n" + value.line("value", tag{references: at.references})
-		return shape{stored: "List(Struct(" + name + "))", label: "map", encode: nullable(entries(typ, value.encode))}, err
+		return shape{stored: "List(Struct(" + name + "))", label: "map", encode: nullable(entries(typ, t.mapKeys(typ.Key(), at), value.encode))}, err
 	case t.structs[typ] != nil:
 		return *t.structs[typ], nil
-	case kind == reflect.Struct && !hidesAll(typ):
-		return t.structure(typ, t.nested(typ.Name()), at)
+	case kind == reflect.Struct && !jsonfields.HidesAll(typ):
+		return t.structure(typ, fieldsOf(typ), t.nested(typ.Name()), at)
+	case plain[kind].encode != nil && readsItself(typ):
+		return shape{stored: plain[kind].stored, label: at.label, encode: t.readBack(plain[kind].encode, typ, at, false)}, nil
 	case plain[kind].encode != nil:
 		return shape{stored: plain[kind].stored, label: at.label, encode: plain[kind].encode}, nil
 	default:
-		return shape{}, invalid("%s.%s has the type %v, which cannot be stored; give it the tag json:\"-\"", t.name, at.column, typ)
+		return shape{}, invalid("%s.%s has the type %v, which cannot be stored; give that type MarshalText and UnmarshalText, or the field the tag json:\"-\"", t.name, at.column, typ)
 	}
 }

@@ -1,0 +1,181 @@
+package hollowcast
+
+import (
+	"encoding"
+	"encoding/json"
+	"math"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"hollowcast/internal/jsonfields"
+	"hollowcast/internal/scalar"
+)
+
+func (t *valueType) isNumber() bool {
+	return t.kind == kindInt || t.kind == kindUint || t.kind == kindFloat
+}
+
+func (t *valueType) isTime() bool {
+	return t.kind == kindText && (t.label == "date" || strings.HasPrefix(t.label, "timestamp"))
+}
+
+// plainDecoder reads into a bool, number, string or []byte that has no methods for that.
+func plainDecoder(stored *valueType, typ reflect.Type) decoder {
+	switch zero := reflect.Zero(typ); {
+	case stored.kind == kindBool && typ.Kind() == reflect.Bool:
+		return func(v Value, target reflect.Value) error { target.SetBool(v.Bool()); return nil }
+	case stored.kind == kindText && stored.label == "uuid" && scalar.IsBareUUID(typ):
+		return func(v Value, target reflect.Value) error { *(*UUID)(target.Bytes()) = v.UUID(); return nil }
+	case stored.kind == kindData && typ.Kind() == reflect.Slice && typ.Elem().Kind() == reflect.Uint8:
+		return func(v Value, target reflect.Value) error { target.SetBytes(v.AppendTo([]byte{})); return nil }
+	case (stored.kind == kindText || stored.kind == kindEnum) && typ.Kind() == reflect.String && typ != reflect.TypeFor[json.Number]():
+		return decodeString
+	case (stored.kind == kindInt || stored.kind == kindUint) && (zero.CanInt() || zero.CanUint()):
+		return decodeInteger
+	case stored.kind == kindFloat && zero.CanFloat() && stored.width == typ.Bits(),
+		stored.isNumber() && stored.kind != kindFloat && typ.Kind() == reflect.Float64:
+		return func(v Value, target reflect.Value) error { target.SetFloat(v.Float()); return nil }
+	case stored.kind == kindFloat && zero.CanFloat():
+		return decodeResizedFloat
+	default:
+		return throughJSON
+	}
+}
+
+func decodeString(v Value, target reflect.Value) error {
+	text := v.Text()
+	if text == "" && v.typ.kind == kindEnum {
+		return throughJSON(v, target)
+	}
+	target.SetString(text)
+	return nil
+}
+
+func decodeInteger(v Value, target reflect.Value) error {
+	switch number, isSigned := v.Int(), v.typ.kind == kindInt; {
+	case target.CanInt() && (isSigned || number >= 0) && !target.OverflowInt(number):
+		target.SetInt(number)
+	case target.CanUint() && (!isSigned || number >= 0) && !target.OverflowUint(uint64(number)):
+		target.SetUint(uint64(number))
+	default:
+		return throughJSON(v, target)
+	}
+	return nil
+}
+
+// decodeResizedFloat goes through the digits, so that a Float32 of 0.1 does not become 0.10000000149.
+func decodeResizedFloat(v Value, target reflect.Value) error {
+	digits := strconv.AppendFloat(make([]byte, 0, 32), v.Float(), 'e', -1, v.typ.width)
+	number, err := strconv.ParseFloat(string(digits), target.Type().Bits())
+	if err != nil {
+		return throughJSON(v, target)
+	}
+	target.SetFloat(number)
+	return nil
+}
+
+func decodeText(v Value, target reflect.Value) error {
+	if v.kind() != kindText {
+		return throughJSON(v, target)
+	}
+	return target.Addr().Interface().(encoding.TextUnmarshaler).UnmarshalText(v.AppendTo([]byte{}))
+}
+
+// decodeOwnJSON calls UnmarshalJSON. If that fails, the text may be from MarshalText, by which keys are stored.
+func decodeOwnJSON(v Value, target reflect.Value) error {
+	text, err := v.MarshalJSON()
+	pointer := target.Addr().Interface()
+	if err == nil {
+		err = pointer.(json.Unmarshaler).UnmarshalJSON(text)
+	}
+	if _, hasText := pointer.(encoding.TextUnmarshaler); err != nil && hasText && v.kind() == kindText && decodeText(v, target) == nil {
+		return nil
+	}
+	return err
+}
+
+// logicalDecoder returns the decoder for a Go type that [Value] has a method for, or nil.
+func logicalDecoder(stored *valueType, typ reflect.Type) decoder {
+	switch name, _, _ := strings.Cut(stored.label, "("); {
+	case typ == reflect.TypeFor[time.Time]() && stored.isTime():
+		return func(v Value, target reflect.Value) error {
+			*target.Addr().Interface().(*time.Time) = v.Time()
+			return nil
+		}
+	case typ == reflect.TypeFor[time.Time]():
+		return decodeText
+	case typ == reflect.TypeFor[time.Duration]() && stored.kind != kindList && (name == "duration" || name == "time"):
+		return func(v Value, target reflect.Value) error { target.SetInt(int64(v.Duration())); return nil }
+	case typ == reflect.TypeFor[Decimal]() && (stored.kind == kindText || stored.isNumber()):
+		return func(v Value, target reflect.Value) error { target.SetString(v.digits()); return nil }
+	default:
+		return nil
+	}
+}
+
+// digits returns a text, or the shortest spelling of a number without an exponent.
+func (v Value) digits() string {
+	if number := v.Float(); v.kind() == kindFloat && !math.IsInf(number, 0) {
+		return strconv.FormatFloat(number, 'f', -1, v.typ.width)
+	}
+	return v.String()
+}
+
+// formDecoder returns the decoder for a type of another library, or nil if it is not stored as a single value.
+func formDecoder(stored *valueType, typ reflect.Type, form *scalar.Form) decoder {
+	var direct decoder
+	switch hasText := jsonfields.Implements[encoding.TextUnmarshaler](typ); {
+	case form == nil:
+		return nil
+	case form.Content != nil:
+		direct = wrapperDecoder(stored, form)
+	case stored.kind >= kindList, hasText && stored.kind == kindText && !stored.isTime() && form.Label != "decimal":
+	case form.Type == reflect.TypeFor[time.Time]() && !stored.isTime() && jsonfields.Implements[json.Unmarshaler](typ):
+	default:
+		direct = scanDecoder(stored, form)
+	}
+	if direct == nil || !jsonfields.Implements[json.Unmarshaler](typ) && !jsonfields.Implements[encoding.TextUnmarshaler](typ) {
+		return direct
+	}
+	// The type may know further spellings.
+	return func(v Value, target reflect.Value) error {
+		if direct(v, target) != nil {
+			return throughJSON(v, target)
+		}
+		return nil
+	}
+}
+
+func wrapperDecoder(stored *valueType, form *scalar.Form) decoder {
+	isValid := func(field *slot) bool { return strings.EqualFold(field.name, form.Valid.Name) }
+	isContent := func(field *slot) bool { return strings.EqualFold(field.steps[0], form.Content.Name) }
+	if stored.kind == kindStruct && slices.ContainsFunc(stored.layout.slots, isContent) &&
+		(form.Type.Kind() != reflect.Struct || slices.ContainsFunc(stored.layout.slots, isValid)) {
+		return nil
+	}
+	decode := decoderOf(stored, form.Type)
+	return func(v Value, target reflect.Value) error {
+		err := decode(v, target.FieldByIndex(form.Content.Index))
+		target.FieldByIndex(form.Valid.Index).SetBool(err == nil)
+		return err
+	}
+}
+
+func scanDecoder(stored *valueType, form *scalar.Form) decoder {
+	if form.Label == "decimal" || stored.kind == kindText && form.Type.Kind() == reflect.String {
+		return func(v Value, target reflect.Value) error { return form.Set(target, v.digits()) }
+	}
+	decode := decoderOf(stored, form.Type)
+	return func(v Value, target reflect.Value) error {
+		single := reflect.New(form.Type)
+		if err := decode(v, single.Elem()); err != nil {
+			return err
+		} else if moment, ok := single.Interface().(*time.Time); ok && max(moment.Year(), -moment.Year()) == infiniteYear {
+			return form.Set(target, v.Text())
+		}
+		return form.Set(target, single.Elem().Interface())
+	}
+}

@@ -1,0 +1,126 @@
+package hollowcast_test
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/netip"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"hollowcast"
+)
+
+type shouted string
+
+func (s *shouted) UnmarshalJSON(text []byte) error {
+	*s = shouted(strings.ToUpper(string(text)))
+	return nil
+}
+
+func mixedRecords(t *testing.T) *hollowcast.Table {
+	h := newHistory(t)
+	h.publish(`{"id":1,"flag":true,"small":-3,"huge":18446744073709551615,"narrow":0.1,"wide":1e300,"text":"dGVh","data":"AAE=",`+
+		`"kind":"fancy","texts":["a",null,"<b>"],"grid":[[1,300],[],null],"tree":{"a":1,"kids":[{"a":2}]},"box":{"a":5,"in":{"b":"x"}},`+
+		`"byName":{"a":1,"B":2},"extra":{"a":[1,null]},"numbers":[1,2,3]}
+		{"id":300,"narrow":16777216,"wide":-2,"text":"12","data":"","texts":[],"byName":{"7":-1},"extra":"WARN","rare":{"b":"y"}}
+		{"id":9007199254740993,"wide":0.3,"text":"2026-03-04T05:06:07+01:00","byName":{"10.0.0.1":3},"extra":1.5}
+		{"id":-1,"text":"10.0.0.1","byName":{}}
+		{"id":0,"text":"WARN"}`,
+		h.schema(`flag @1 :Bool; small @2 :Int8; huge @3 :UInt64; narrow @4 :Float32; wide @5 :Float64; text @6 :Text; data @7 :Data;
+		kind @8 :Kind; texts @9 :List(Text); grid @10 :List(List(Int16)); tree @11 :Tree;
+		box :group { a @12 :Int32; in :group { b @13 :Text; } } rare :group { b @14 :Text; }
+		byName @15 :List(Entry) $H.logical("map"); extra @16 :Text $H.logical("json"); nothing @17 :Void; numbers @18 :List(UInt8);
+		preset @19 :Text = "tea";
+		enum Kind { plain @0; fancy @1; } struct Tree { a @0 :Int32; kids @1 :List(Tree); } struct Entry { key @0 :Text; value @1 :Int32; }`))
+	return h.open().State().Table("Item")
+}
+
+// decodesLikeJSON compares Decode with encoding/json, and tells whether the record fits the target.
+func decodesLikeJSON(t *testing.T, record hollowcast.Record, text []byte, target func() any) bool {
+	t.Helper()
+	found, expected := target(), target()
+	err, expectedErr := record.Decode(found), json.Unmarshal(text, expected)
+	if (err == nil) != (expectedErr == nil) || err == nil && !reflect.DeepEqual(found, expected) {
+		t.Errorf("%T of record %v: found %+v (%v), expected %+v (%v)", found, record.Field("id"), found, err, expected, expectedErr)
+	}
+	return err == nil
+}
+
+func TestEachFieldDecodesIntoEachTypeLikeJSON(t *testing.T) {
+	type tree struct {
+		A, B int
+		Kids []*tree
+		In   map[string]string
+	}
+	types := []reflect.Type{reflect.TypeFor[any](), reflect.TypeFor[fmt.Stringer]()}
+	for _, zero := range []any{
+		false, int8(0), 0, uint8(0), uint64(0), float32(0), 0.0, "", json.Number(""), json.RawMessage{}, []byte{}, shouted(""),
+		time.Time{}, time.Second, netip.Addr{}, slog.LevelInfo, hollowcast.Decimal(""), hollowcast.UUID{}, tree{}, struct{}{},
+		[2]int{}, [4]string{}, []int16{}, new(string), map[int8]int{}, map[uint]any{}, map[netip.Addr]int{},
+	} {
+		types = append(types, reflect.TypeOf(zero))
+	}
+	for _, typ := range types {
+		types = append(types, reflect.PointerTo(typ), reflect.SliceOf(typ), reflect.MapOf(reflect.TypeFor[string](), typ))
+	}
+	names := "id FLAG small huge narrow wide text data kind texts grid tree box rare byName extra nothing numbers preset text,string id,string"
+	fitting := 0
+	for record := range mixedRecords(t).All() {
+		text := []byte(asJSON(t, record))
+		for _, typ := range types {
+			decodesLikeJSON(t, record, text, func() any { return reflect.New(typ).Interface() })
+			for name := range strings.FieldsSeq(names) {
+				// The producer ignores the option for a type that writes itself, and so Decode is more lenient.
+				if strings.HasSuffix(name, ",string") && strings.Contains(typ.String(), "slog.Level") {
+					continue
+				}
+				holder := reflect.StructOf([]reflect.StructField{{Name: "Field", Type: typ, Tag: reflect.StructTag(`json:"` + name + `"`)}})
+				if decodesLikeJSON(t, record, text, func() any { return reflect.New(holder).Interface() }) {
+					fitting++
+				}
+			}
+		}
+	}
+	equal(t, fitting > 1000, true)
+}
+
+func TestDecodeKeepsAndEmbedsLikeJSON(t *testing.T) {
+	type Left struct{ Small, Wide, ID float64 }
+	type right struct {
+		Small int
+		Other float64 `json:"Wide"`
+	}
+	type box struct{ A int }
+	type filled struct {
+		*Left
+		right
+		box     `json:"box"`
+		Text    any
+		Preset  string
+		ByName  map[string]int
+		Numbers []int
+		Flag    bool `json:"-"`
+	}
+	table := mixedRecords(t)
+	for record := range table.All() {
+		text := []byte(asJSON(t, record))
+		equal(t, decodesLikeJSON(t, record, text, func() any {
+			return &filled{Text: new(string), Preset: "kept", ByName: map[string]int{"kept": 1}, Numbers: []int{9, 9, 9, 9}}
+		}), true)
+		equal(t, decodesLikeJSON(t, record, text, func() any { return new(struct{ *right }) }), false)
+	}
+	var partly struct {
+		Box  struct{ A string }
+		Text string
+	}
+	var misfit *json.UnmarshalTypeError
+	record, _ := table.Get(1)
+	equal(t, errors.As(record.Decode(&partly), &misfit), true)
+	equal(t, misfit.Field+" "+partly.Text, "Box.A dGVh")
+	var numbers struct{ ID, Small int }
+	equal(t, hollowcast.Allocations(func() { _ = record.Decode(&numbers) }), 0)
+}

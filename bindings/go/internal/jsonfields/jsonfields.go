@@ -1,0 +1,90 @@
+// Package jsonfields finds the fields of a struct by the rules of encoding/json, for the producer and for Decode.
+package jsonfields
+
+import (
+	"cmp"
+	"encoding"
+	"encoding/json"
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// Field is a field of a struct, or of one that is embedded in it.
+type Field struct {
+	// Name is the name in JSON.
+	Name     string
+	Type     reflect.Type
+	Index    []int
+	Declared reflect.StructField
+	// Rank is lower for the field that hides others of its name.
+	Rank int
+	// MayLack is set behind an embedded pointer, and IsQuoted where the option string applies.
+	MayLack, IsQuoted bool
+	// IsSkipped marks a field that encoding/json leaves out, and IsOpaque an embedded value without access.
+	IsSkipped, IsOpaque bool
+}
+
+// Visible returns the fields that encoding/json reads and writes, in their order.
+func Visible(typ reflect.Type) []Field {
+	all := slices.DeleteFunc(All(typ), func(own Field) bool { return own.IsSkipped })
+	return slices.DeleteFunc(slices.Clone(all), func(own Field) bool {
+		return slices.ContainsFunc(all, func(other Field) bool {
+			return other.Name == own.Name && other.Rank <= own.Rank && !slices.Equal(other.Index, own.Index)
+		})
+	})
+}
+
+// All also returns the fields that are skipped or hidden.
+func All(typ reflect.Type) []Field { return within(typ, Field{}, nil) }
+
+// within returns the fields of a struct that lies at parent, within the outer structs.
+func within(typ reflect.Type, parent Field, outer []reflect.Type) (all []Field) {
+	if slices.Contains(outer, typ) {
+		return nil
+	}
+	for at := range typ.NumField() {
+		declared := typ.Field(at)
+		words, inner := strings.Split(declared.Tag.Get("json"), ","), Pointee(declared.Type)
+		own := Field{
+			Name: cmp.Or(words[0], declared.Name), Type: declared.Type, Index: append(slices.Clone(parent.Index), at),
+			Declared: declared, Rank: 2*len(outer) - min(len(words[0]), 1), MayLack: parent.MayLack,
+			IsQuoted: slices.Contains(words[1:], "string") && (inner.Kind() <= reflect.Float64 || inner.Kind() == reflect.String),
+		}
+		switch isEmbedded := declared.Anonymous && inner.Kind() == reflect.Struct; {
+		case declared.Tag.Get("json") == "-" || !isEmbedded && !declared.IsExported():
+			own.Name, own.IsSkipped = declared.Name, true
+		case isEmbedded && IsMarshaler(inner) && (words[0] == "" && HidesAll(inner) || words[0] != "" && !declared.IsExported()):
+			own.IsOpaque = true
+		case isEmbedded && words[0] == "":
+			own.MayLack = own.MayLack || own.Type.Kind() == reflect.Pointer
+			all = append(all, within(inner, own, append(outer, typ))...)
+			continue
+		}
+		all = append(all, own)
+	}
+	return all
+}
+
+// HidesAll tells whether a struct has content, but no exported field.
+func HidesAll(typ reflect.Type) bool {
+	return typ.Size() > 0 && !slices.ContainsFunc(reflect.VisibleFields(typ), reflect.StructField.IsExported)
+}
+
+// Pointee returns the type that a pointer leads to, and any other type unchanged.
+func Pointee(typ reflect.Type) reflect.Type {
+	if typ.Kind() == reflect.Pointer {
+		return typ.Elem()
+	}
+	return typ
+}
+
+// Implements tells whether an addressable value of a type has the methods of an interface.
+func Implements[I any](typ reflect.Type) bool {
+	return reflect.PointerTo(typ).Implements(reflect.TypeFor[I]())
+}
+
+// IsMarshaler tells whether encoding/json lets a type write itself.
+func IsMarshaler(typ reflect.Type) bool {
+	return Implements[json.Marshaler](typ) || Implements[encoding.TextMarshaler](typ)
+}

@@ -1,0 +1,178 @@
+package producer_test
+
+import (
+	"bytes"
+	"database/sql"
+	"encoding/json"
+	"fmt"
+	"log"
+	"math/big"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"hollowcast"
+	"hollowcast/hollowcasttest"
+	"hollowcast/producer"
+)
+
+type holder[T any] struct {
+	ID    int `hollowcast:"key"`
+	Value T
+}
+
+func holding[T any](value T) producer.Option { return producer.All([]holder[T]{{1, value}}) }
+
+func warns(t *testing.T, url, part string, options ...producer.Option) {
+	t.Helper()
+	var logged bytes.Buffer
+	log.SetOutput(&logged)
+	defer log.SetOutput(os.Stderr)
+	result, err := publish(t, url, options...)
+	if err != nil || !strings.Contains(result.Notes, part) || !strings.Contains(logged.String(), part) {
+		t.Errorf("expected a warning with %q, found %v, the notes %q and the log %q", part, err, result.Notes, &logged)
+	}
+}
+
+func TestALostFieldIsRefusedUntilItIsAllowed(t *testing.T) {
+	type renamed struct {
+		_     struct{} `hollowcast:"name=Item"`
+		SKU   string   `json:"sku" hollowcast:"key"`
+		Price float64
+	}
+	dataset, next := hollowcasttest.New(t).Produce(producer.All([]item{teapot})), producer.All([]renamed{{SKU: "T-1", Price: 19.5}})
+	_, err := publish(t, dataset.URL, next)
+	fails(t, err, hollowcast.ErrInvalid, "Item.price")
+	_, err = publish(t, dataset.URL, next, producer.AllowMissing())
+	equal(t, err, nil)
+	equal(t, decoded[renamed](t, dataset.Open().State(), "Item", "T-1").Price, 19.5)
+}
+
+func TestGeneratedCodeDoesNotHideALostField(t *testing.T) {
+	type full struct {
+		_     struct{} `hollowcast:"name=Item"`
+		ID    int      `json:"id"`
+		Stock int      `json:"stock"`
+		Size  struct {
+			CM float32 `json:"cm"`
+		} `json:"size"`
+	}
+	type item struct {
+		ID int `json:"id"`
+	}
+	record := full{Stock: 3}
+	record.Size.CM = 2
+	url := hollowcasttest.New(t).Like(expected).Produce(producer.All([]full{record})).URL
+	again, err := publish(t, url, producer.Like(expected), producer.All([]full{record}))
+	equal(t, []any{again, err}, []any{producer.Result{Version: 1}, nil})
+	_, err = publish(t, url, producer.Like(expected), producer.All([]item{{}}))
+	fails(t, err, hollowcast.ErrInvalid, "Item.stock")
+}
+
+func TestATypeThatIsNoLongerWrittenGetsAWarning(t *testing.T) {
+	dataset, brands := hollowcasttest.New(t).Produce(holding(1)), producer.All([]brand{{"Acme"}})
+	warns(t, dataset.URL, "Holder", brands)
+	kept, err := publish(t, dataset.URL, brands, producer.KeepType("Holder"))
+	equal(t, []any{kept.Notes, err}, []any{"", nil})
+	equal(t, dataset.Produce(brands, producer.DropType("Holder")).Open().State().Table("Holder").Len(), 0)
+}
+
+func TestAKeyByAnOption(t *testing.T) {
+	type Model struct{ ID uint }
+	type user struct {
+		Model
+		Tenant string `json:"tenant"`
+		Mail   string `hollowcast:"key"`
+	}
+	users, key := []*user{{Model{1}, "a", ""}, {Model{1}, "b", ""}}, producer.Key[user]("Tenant", "ID")
+	dataset := hollowcasttest.New(t).Produce(producer.All(users), key).Produce(key, producer.Delete[user](users[:1]))
+	state := dataset.Open().State()
+	equal(t, []any{state.Table("User").Len(), decoded[*user](t, state, "User", "b", 1)}, []any{1, users[1]})
+	_, err := publish(t, dataset.URL, producer.All(users), producer.Key[*user]("Id"))
+	fails(t, err, hollowcast.ErrInvalid, "stores only ID, tenant, Mail")
+}
+
+type writeOnly int
+
+func (writeOnly) MarshalText() ([]byte, error) { return []byte("red"), nil }
+
+type readOnly int
+
+func (*readOnly) UnmarshalText([]byte) error { return nil }
+
+type defaulted struct{ City sql.NullString }
+
+func (d *defaulted) UnmarshalJSON(text []byte) error {
+	type plain defaulted
+	return json.Unmarshal(text, (*plain)(d))
+}
+
+func TestUnmarshalJSONGetsWhatItExpects(t *testing.T) {
+	dataset, given := hollowcasttest.New(t), defaulted{sql.NullString{String: "Oslo", Valid: true}}
+	warns(t, dataset.URL, "Value.City is stored as encoding/json writes it", holding(given))
+	equal(t, decoded[holder[defaulted]](t, dataset.Open().State(), "Holder", 1).Value, given)
+}
+
+func TestWhatCannotBeReadBackIsRefusedInANewField(t *testing.T) {
+	url := filepath.Join(t.TempDir(), "dataset")
+	for _, option := range []producer.Option{holding(writeOnly(1)), holding[fmt.Stringer](time.Second), holding(map[writeOnly]int{1: 1}), holding(readOnly(1))} {
+		_, err := publish(t, url, option)
+		fails(t, err, hollowcast.ErrInvalid, "Value: it cannot be read back")
+	}
+	type holder struct {
+		ID    int       `hollowcast:"key"`
+		Value writeOnly `hollowcast:"text"`
+	}
+	intended, err := publish(t, url, producer.All([]holder{{1, 1}}))
+	equal(t, []any{intended.Notes, err}, []any{"", nil})
+	warns(t, url, "Holder.Value cannot be read back", holding(writeOnly(1)))
+}
+
+func TestWhatReturnsChangedGetsAWarning(t *testing.T) {
+	type noted struct {
+		time.Time
+		Note string
+	}
+	type visit struct {
+		Quoted int       `json:",string" hollowcast:"key"`
+		Local  time.Time `hollowcast:"key,timestamp(s)"`
+		Code   string    `hollowcast:"key,uuid"`
+	}
+	odd := producer.All([]visit{{1, time.Unix(0, 0).In(time.FixedZone("", 3600)), "AAAAAAAA-2222-4333-8444-555555555555"}})
+	for part, option := range map[string]producer.Option{
+		`Holder.Value does not return equal from "0001`: holding(noted{Note: "lost"}),
+		"Holder.Value[] does not return equal from 7":   holding([]any{"a", 7}),
+		"Holder.Value holds a null within":              holding(&sql.NullBool{}),
+		"Holder.Value has an IPv4-mapped":               holding(netip.MustParseAddr("::ffff:10.0.0.1")),
+		"which Decode cannot create":                    holding(struct{ *brand }{}),
+		"does not sort by value":                        holding(big.NewRat(1, 3)),
+		"Visit.Quoted is stored as text":                odd,
+		"Visit.Local is stored in UTC":                  odd,
+		"Visit.Code is stored and found in lower":       odd,
+	} {
+		warns(t, filepath.Join(t.TempDir(), "dataset"), part, option)
+	}
+}
+
+func TestAStructKeepsItsStoredTypesInANewPlace(t *testing.T) {
+	type before struct {
+		Shipping struct {
+			City struct {
+				String string
+				Valid  bool
+			}
+		}
+	}
+	type address struct{ City, Street sql.NullString }
+	type after struct{ Billing, Shipping address }
+	home := address{sql.NullString{String: "Oslo", Valid: true}, sql.NullString{String: "Storgata", Valid: true}}
+	dataset := hollowcasttest.New(t).Produce(holding(before{}))
+	warns(t, dataset.URL, "City keeps its stored type", holding(after{home, home}))
+	state := dataset.Open().State()
+	equal(t, decoded[holder[after]](t, state, "Holder", 1).Value, after{home, home})
+	record, _ := state.Table("Holder").Get(1)
+	equal(t, record.Field("Value.Shipping").Record().String(), `{"City":{"String":"Oslo","Valid":true},"Street":"Storgata"}`)
+}

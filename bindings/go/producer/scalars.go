@@ -1,0 +1,109 @@
+package producer
+
+import (
+	"cmp"
+	"encoding"
+	"encoding/json"
+	"fmt"
+	"math/big"
+	"reflect"
+	"strings"
+	"time"
+
+	"hollowcast/internal/jsonfields"
+	"hollowcast/internal/scalar"
+)
+
+// writesText tells whether a type without a form is stored by MarshalText, rather than as JSON or by its structure.
+func writesText(typ reflect.Type, at place) bool {
+	return jsonfields.Implements[encoding.TextMarshaler](typ) && at.label != "json" &&
+		(at.label != "" || at.isKey || at.isText || !jsonfields.Implements[json.Marshaler](typ))
+}
+
+// scalarShape returns the shape of a type of another library as a single value. It has no encoder if the type has no
+// such form, or if the field must keep the type that a producer of release 0.2 gave it.
+func (t *table) scalarShape(typ reflect.Type, at place) (shape, error) {
+	form := scalar.Of(typ)
+	if form == nil || at.label == "json" || at.isText && writesText(typ, at) ||
+		at.label != "" && form.Label == "" && form.Content == nil && jsonfields.IsMarshaler(typ) {
+		return shape{}, nil
+	}
+	stored, err := t.stored(at)
+	if err != nil {
+		return shape{}, err
+	} else if t.cycle.hasOldProgram {
+		t.warn(at, "is not stored as a single value of its type, because the program hollowcast is older than this library; upgrade it")
+		return shape{}, nil
+	}
+	if t.unmarshaler != nil && stored.typ == "" && at.label == "" && !writesText(typ, at) {
+		t.warn(at, "is stored as encoding/json writes it, for the method UnmarshalJSON of %v; publish a struct without that method", t.unmarshaler)
+		return shape{}, nil
+	} else if typ == reflect.TypeFor[big.Float]() && at.label == "" {
+		t.warn(at, "returns with its digits, but another precision; use a decimal type, or accept that with the tag hollowcast:\"decimal\"")
+	}
+	single := methodShape(form, at.label, stored)
+	if form.Content != nil && !stored.isWrapper {
+		if single, err = t.shape(form.Type, at.within("")); err != nil {
+			return shape{}, err
+		}
+		single.encode = whenValid(form, t.notNull(single.encode, at))
+	}
+	// A list has no null numbers or structs, and JSON would not tell the wrapper from its content.
+	canBeNull := single.stored == "Text" || single.stored == "Data" || strings.HasPrefix(single.stored, "List(")
+	if single.label == "json" || strings.HasSuffix(at.column, "[]") && form.Content != nil && !canBeNull {
+		return shape{}, nil
+	}
+	const remedy = "; to store it as a single value of its type, rename the field"
+	switch {
+	case stored.label == "json" && !writesText(typ, at):
+		t.warn(at, "keeps its stored type json, which only Decode reads as a %v, and which sorts as text"+remedy, typ)
+	case stored.isWrapper || stored.typ == "Struct" && form.Content == nil:
+		t.warn(at, "keeps its stored type, a struct that is never null"+remedy)
+	case stored.typ == "Text" && stored.label == "" && at.label == "" && writesText(typ, at) && (single.stored != "Text" || form.Content == nil):
+		if form.Label != "uuid" && (form.Label != "" || single.stored != "Text") {
+			t.warn(at, "keeps its stored type Text, which does not sort by value"+remedy)
+		}
+	case at.label != "" && jsonfields.IsMarshaler(typ) && !canBeNull && form.Content != nil:
+	default:
+		single.isOptional = true
+		return single, nil
+	}
+	return shape{}, nil
+}
+
+// methodShape returns the shape of a form whose value a method returns. A stored text keeps its label.
+func methodShape(form *scalar.Form, label string, stored storedField) shape {
+	single := shape{stored: cmp.Or(plain[form.Type.Kind()].stored, "Text"), label: cmp.Or(label, form.Label)}
+	if form.Type.Kind() == reflect.Slice {
+		single.stored = "Data"
+	} else if stored.typ == "Text" && stored.label != "json" && label == "" {
+		single.label = stored.label
+	}
+	writeTime := moment(single.label)
+	single.encode = func(out *output, value reflect.Value) error {
+		result, err := form.Get(value)
+		switch result := result.(type) {
+		case nil:
+			out.add("null")
+			return err
+		case time.Time:
+			return cmp.Or(err, writeTime(out, reflect.ValueOf(&result).Elem()))
+		case []byte:
+			return cmp.Or(err, data(out, reflect.ValueOf(result)))
+		case bool, int64, float64, string:
+			return cmp.Or(err, plain[reflect.TypeOf(result).Kind()].encode(out, reflect.ValueOf(result)))
+		default:
+			return cmp.Or(err, fmt.Errorf("its method Value returns a %T, but must return a %v", result, form.Type))
+		}
+	}
+	return single
+}
+
+func whenValid(form *scalar.Form, content encoder) encoder {
+	return func(out *output, value reflect.Value) error {
+		if !value.FieldByIndex(form.Valid.Index).Bool() {
+			return out.set(append(out.bytes, "null"...))
+		}
+		return content(out, value.FieldByIndex(form.Content.Index))
+	}
+}
