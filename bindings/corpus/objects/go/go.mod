@@ -1,0 +1,7 @@
+module objects
+
+go 1.24
+
+require hollowcast v0.0.0
+
+replace hollowcast => ../../../go
