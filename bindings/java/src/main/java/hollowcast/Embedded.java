@@ -71,7 +71,7 @@ final class Embedded {
                 + reasons;
         String path = Objects.requireNonNullElse(Programs.variable("PATH"), "");
         if (Stream.of(path.split(":")).noneMatch(folder -> new File(folder, NAME).canExecute())) {
-            throw new IOException(message + ", and the PATH has none");
+            throw new IOException(message + ", and the PATH has none; set HOLLOWCAST_PROGRAM to one that runs");
         }
         System.getLogger(NAME).log(System.Logger.Level.WARNING, message + "; using the one in the PATH");
         return NAME;
@@ -115,8 +115,10 @@ final class Embedded {
                     }
                     Files.move(Files.setPosixFilePermissions(partial, PRIVATE), copy, StandardCopyOption.ATOMIC_MOVE);
                     // It may be built for another C library.
-                    if (new ProcessBuilder(copy.toString(), "--version").redirectOutput(Redirect.DISCARD)
-                            .redirectError(Redirect.DISCARD).start().onExit().join().exitValue() != 0) {
+                    Process trial = Launcher.start(new ProcessBuilder(copy.toString(), "--version")
+                            .redirectOutput(Redirect.DISCARD).redirectError(Redirect.DISCARD));
+                    if (trial.onExit().join().exitValue() != 0) {
+                        Launcher.check(copy.toString(), trial);
                         throw new IOException(copy + " does not run on this system");
                     }
                 }

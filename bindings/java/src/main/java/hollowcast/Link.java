@@ -16,11 +16,13 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
  * A socket or a child, which carries the conversations with one agent and ends with the last of them.
@@ -50,6 +52,8 @@ final class Link {
     private final BlockingQueue<String> unsent = new LinkedBlockingQueue<>();
     private final CompletableFuture<Void> written = new CompletableFuture<>();
     private long lastNumber;
+    /** Tells why a child that has ended without a word cannot run. */
+    private Supplier<Optional<String>> obstacle = Optional::empty;
 
     private Link(Path folder, boolean isShared, Reader input, Writer output, Closeable agent) {
         this.folder = folder;
@@ -83,9 +87,11 @@ final class Link {
             synchronized (SHARED) {
                 Link link = isShared ? SHARED.get(command) : null;
                 if (link == null) {
-                    Process child = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+                    Process child = Launcher.start(
+                            new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT));
                     link = new Link(null, isShared, child.inputReader(US_ASCII), child.outputWriter(US_ASCII),
                             () -> kill(child.toHandle()));
+                    link.obstacle = () -> Launcher.obstacle(command.get(0), child);
                 }
                 if (isShared) {
                     SHARED.put(command, link);
@@ -93,9 +99,12 @@ final class Link {
                 return link.begin(hello);
             }
         } catch (IOException cause) {
-            throw new HollowcastException(Kind.INVALID, "cannot start the agent: " + cause.getMessage()
-                    + "; install hollowcast, or set HOLLOWCAST_PROGRAM to its path", cause);
+            throw notStarted(cause.getMessage(), cause);
         }
+    }
+
+    private static HollowcastException notStarted(String reason, Throwable cause) {
+        return new HollowcastException(Kind.INVALID, "cannot start the agent: " + reason, cause);
     }
 
     /** Sends lines. If the agent is gone, its conversations learn of that when they read. */
@@ -157,6 +166,7 @@ final class Link {
         Throwable cause = null;
         try (var lines = new BufferedReader(input)) {
             for (String text = lines.readLine(); text != null; text = lines.readLine()) {
+                obstacle = Optional::empty;
                 String prefix = isShared ? text.substring(0, text.indexOf(' ') + 1) : "";
                 Connection conversation = conversations.get(prefix);
                 if (conversation != null) {
@@ -167,7 +177,7 @@ final class Link {
         } catch (IOException | RuntimeException | Error broken) {
             cause = broken;
         }
-        end(Connection.lost(cause));
+        end(obstacle.get().map(reason -> notStarted(reason, null)).orElse(Connection.lost(cause)));
     }
 
     private void write() {

@@ -76,7 +76,7 @@ final class Workspace implements Closeable {
 
     /** Runs {@code program}, or for null the one that {@link Programs} finds. */
     Outcome run(Path program, List<String> arguments) throws IOException, InterruptedException {
-        var command = new ArrayList<>(List.of(program == null ? Programs.hollowcast() : program.toString()));
+        var command = new ArrayList<>(List.of(program == null ? Programs.hollowcast(arguments) : program.toString()));
         command.addAll(arguments);
         // Java would silently pass question marks.
         var encoder = Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8")).newEncoder();
@@ -89,16 +89,15 @@ final class Workspace implements Closeable {
         Path errors = folder.resolve("errors");
         var builder = new ProcessBuilder(command).redirectOutput(output.toFile()).redirectError(errors.toFile());
         builder.environment().put("TMPDIR", folder.toString());
-        Process process;
-        try {
-            process = builder.start();
-        } catch (IOException failure) {
-            throw new IOException(failure.getMessage() + "; put hollowcast in the PATH, or set HOLLOWCAST_PROGRAM");
-        }
+        Process process = Launcher.start(builder);
         try {
             process.getOutputStream().close();
-            return new Outcome(process.waitFor(), Files.readString(output),
+            var outcome = new Outcome(process.waitFor(), Files.readString(output),
                     new String(Files.readAllBytes(errors), UTF_8).replace(folder + "/", "").strip());
+            if (outcome.output().isEmpty() && outcome.errors().lines().noneMatch(line -> line.startsWith("error: "))) {
+                Launcher.check(command.get(0), process);
+            }
+            return outcome;
         } finally {
             process.destroy();
         }
