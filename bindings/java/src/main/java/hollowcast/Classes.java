@@ -3,88 +3,66 @@ package hollowcast;
 import hollowcast.Internal.Form;
 import hollowcast.Internal.Member;
 import hollowcast.Internal.Type;
-import java.lang.annotation.Annotation;
-import java.lang.reflect.AnnotatedElement;
-import java.lang.reflect.Array;
+import hollowcast.JavaType.Property;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
-import java.lang.reflect.ParameterizedType;
-import java.lang.reflect.WildcardType;
-import java.time.Duration;
-import java.time.Instant;
-import java.time.LocalDate;
-import java.time.LocalDateTime;
-import java.time.LocalTime;
-import java.time.OffsetDateTime;
-import java.time.ZoneOffset;
 import java.util.Collection;
-import java.util.Date;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 import java.util.function.Function;
-import java.util.stream.IntStream;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** Describes the classes of a producer as types. It does not change after its constructor, so threads can share it. */
+/** Describes the classes of a producer as types. It does not change after {@link #of}, so threads can share it. */
 final class Classes {
-    private static final String HOLLOW = "com.netflix.hollow.core.write.objectmapper.";
-    /** Hollow copies the private fields of these classes, which Java keeps from reflection. */
-    private static final Map<Class<?>, List<Hidden>> HIDDEN = Map.of(
-            Date.class, List.of(hidden("value", long.class, Date::getTime)),
-            UUID.class, List.of(hidden("mostSigBits", long.class, UUID::getMostSignificantBits),
-                    hidden("leastSigBits", long.class, UUID::getLeastSignificantBits)),
-            Instant.class, List.of(hidden("seconds", long.class, Instant::getEpochSecond),
-                    hidden("nanos", int.class, Instant::getNano)),
-            Duration.class, List.of(hidden("seconds", long.class, Duration::getSeconds),
-                    hidden("nanos", int.class, Duration::getNano)),
-            LocalDate.class, List.of(hidden("year", int.class, LocalDate::getYear),
-                    hidden("month", int.class, LocalDate::getMonthValue),
-                    hidden("day", int.class, LocalDate::getDayOfMonth)),
-            LocalTime.class, List.of(hidden("hour", int.class, LocalTime::getHour),
-                    hidden("minute", int.class, LocalTime::getMinute),
-                    hidden("second", int.class, LocalTime::getSecond), hidden("nano", int.class, LocalTime::getNano)),
-            LocalDateTime.class, List.of(hidden("date", LocalDate.class, LocalDateTime::toLocalDate),
-                    hidden("time", LocalTime.class, LocalDateTime::toLocalTime)),
-            OffsetDateTime.class, List.of(hidden("dateTime", LocalDateTime.class, OffsetDateTime::toLocalDateTime),
-                    hidden("offset", ZoneOffset.class, OffsetDateTime::getOffset)),
-            ZoneOffset.class, List.of(hidden("totalSeconds", int.class, ZoneOffset::getTotalSeconds)));
+    /** Only a class that contains itself, or ever larger arguments of itself, has more nested type arguments. */
+    private static final int DEEPEST_ARGUMENT = 40;
 
     final boolean likeHollow;
     /** The classes whose objects the program adds. */
     final Map<Class<?>, Type> roots = new LinkedHashMap<>();
     private final ProducerBuilder options;
-    private final Map<List<Object>, Type> objects = new LinkedHashMap<>();
-    private final Map<String, Class<?>> owners = new HashMap<>();
+    private final StoredTypes stored;
+    private final Losses losses;
+    private final Map<String, Type> objects = new LinkedHashMap<>();
+    private final Map<String, JavaType> owners = new HashMap<>();
     private boolean hasHollowAnnotation;
     private RecordMapping mapping;
 
-    private record Hidden(String name, Class<?> type, Function<Object, Object> getter) { }
+    /** Names a field in messages. {@code path} leads to it in the stored schema, as in {@link StoredTypes}. */
+    private record Place(String text, List<String> path) {
+        Place then(String nextText, String step) {
+            return new Place(nextText, Stream.concat(path.stream(), Stream.of(step)).toList());
+        }
 
-    private Classes(Collection<Class<?>> classes, ProducerBuilder options, boolean likeHollow) {
-        this.options = options;
-        this.likeHollow = likeHollow;
-        classes.forEach(root -> roots.put(root, type(root, null, null, root.getName())));
+        @Override
+        public String toString() {
+            return text;
+        }
     }
 
-    static Classes of(Collection<Class<?>> roots, ProducerBuilder options) {
-        var classes = new Classes(roots, options, Boolean.TRUE.equals(options.likeHollow));
-        if (options.likeHollow == null && classes.hasHollowAnnotation) {
-            classes = new Classes(roots, options, true);
-        }
-        for (Class<?> root : roots) {
-            if (!classes.likeHollow && classes.key(root) == null) {
-                throw new IllegalArgumentException(root.getName() + " has no key; name its fields with @PrimaryKey or"
-                        + " the builder's key, or name none there for records that are never looked up by a key");
-            }
-        }
+    private Classes(ProducerBuilder options, StoredTypes stored, Warnings warnings, boolean likeHollow) {
+        this.options = options;
+        this.stored = stored;
+        this.likeHollow = likeHollow;
+        losses = new Losses(warnings);
+    }
+
+    static Classes of(Collection<Class<?>> roots, ProducerBuilder options, StoredTypes stored, Warnings warnings) {
+        boolean likeHollow = options.likeHollow != null ? options.likeHollow
+                : new Classes(options, stored, warnings, false).findsHollowAnnotation(roots);
+        var classes = new Classes(options, stored, warnings, likeHollow);
+        roots.forEach(root -> classes.roots.put(root, classes.root(root)));
+        roots.forEach(classes::checkRoot);
         var tables = new LinkedHashSet<>(classes.roots.values());
         classes.objects.values().stream().filter(type -> !type.key.isEmpty()).forEach(tables::add);
-        classes.mapping = new RecordMapping(tables, classes.owners.keySet(), classes.likeHollow);
+        classes.mapping = new RecordMapping(tables, classes.owners.keySet(), likeHollow);
         return classes;
     }
 
@@ -94,220 +72,212 @@ final class Classes {
 
     /** Prints a part of a key, as the producer prints a field that holds it. */
     void printKey(Object value, JsonLine out) {
-        Class<?> type = value instanceof Enum<?> constant ? constant.getDeclaringClass() : value.getClass();
-        Scalar scalar = Scalar.of(new Classes(List.of(type), options, likeHollow).roots.get(type));
-        if (scalar == null) {
-            throw new IllegalArgumentException("a " + type.getName() + " is no part of a key; pass its fields");
+        Member member = Scalars.member("value", value.getClass(), null, self -> self, likeHollow);
+        if (member == null) {
+            throw new IllegalArgumentException(
+                    "a " + value.getClass().getName() + " is no part of a key; pass its fields");
         }
-        scalar.print(value, false, out);
+        Scalar.of(member).print(value, false, out);
     }
 
-    /** {@code field} has annotations for the type, or is null. {@code place} is for errors. */
-    private Type type(java.lang.reflect.Type generic, String givenName, Field field, String place) {
-        Class<?> raw = raw(generic, place);
-        String name = givenName != null ? givenName : name(generic, place);
-        if (Map.class.isAssignableFrom(raw)) {
+    private boolean findsHollowAnnotation(Collection<Class<?>> classes) {
+        try {
+            classes.forEach(this::root);
+            return hasHollowAnnotation;
+        } catch (IllegalArgumentException refused) {
+            // Hollow's rules take more classes, so they may reach an annotation behind the refused field.
+            return hasHollowAnnotation || !likeHollow
+                    && new Classes(options, stored, losses.warnings(), true).findsHollowAnnotation(classes);
+        }
+    }
+
+    private Type root(Class<?> root) {
+        return type(JavaType.of(root), null, null, new Place(root.getName(), List.of(className(root))));
+    }
+
+    private void checkRoot(Class<?> root) {
+        if (!likeHollow && roots.get(root).key.isEmpty() && declaredKey(root) == null) {
+            throw new IllegalArgumentException(root.getName() + " has no key; name its fields with @PrimaryKey or"
+                    + " the builder's key, or name none there for records that are never looked up by a key");
+        } else if (!options.types.contains(root)) {
+            Annotations.lineage(root).skip(1).filter(this::mayHaveRecords).findFirst()
+                    .ifPresent(parent -> losses.separateType(root, parent));
+        }
+    }
+
+    private boolean mayHaveRecords(Class<?> type) {
+        return roots.containsKey(type) || Annotations.hasJpa(type, "Entity")
+                || declaredKey(type) != null && !Modifier.isAbstract(type.getModifiers());
+    }
+
+    /** {@code field} has annotations for the type, or is null. */
+    private Type type(JavaType type, String givenName, Field field, Place place) {
+        Class<?> raw = type.known(place);
+        String name = Objects.requireNonNullElse(givenName, name(type, place, 0));
+        if (type.isMap()) {
             return new Type(name, Form.MAP, List.of(), map -> ((Map<?, ?>) map).entrySet())
-                    .add(reference("key", argument(generic, 0, place), given(field, "HollowMapTypeName", "keyTypeName"),
-                            null, entry -> ((Map.Entry<?, ?>) entry).getKey(), place))
-                    .add(reference("value", argument(generic, 1, place),
-                            given(field, "HollowMapTypeName", "valueTypeName"), null,
-                            entry -> ((Map.Entry<?, ?>) entry).getValue(), place));
-        } else if (isList(raw)) {
+                    .add(reference("key", type.element(0, place),
+                            Annotations.hollowName(field, "HollowMapTypeName", "keyTypeName"), null,
+                            entry -> ((Map.Entry<?, ?>) entry).getKey(), place.then(place.text, "key")))
+                    .add(reference("value", type.element(1, place),
+                            Annotations.hollowName(field, "HollowMapTypeName", "valueTypeName"), null,
+                            entry -> ((Map.Entry<?, ?>) entry).getValue(), place.then(place.text, "value")));
+        } else if (type.isList()) {
             return new Type(name, Set.class.isAssignableFrom(raw) ? Form.SET : Form.LIST, List.of(),
-                    all -> all instanceof Collection<?> collection ? collection
-                            : IntStream.range(0, Array.getLength(all)).mapToObj(at -> Array.get(all, at)).toList())
-                    .add(reference("element", argument(generic, 0, place),
-                            given(field, "HollowCollectionTypeName", "elementTypeName"), null, value -> value, place));
+                    Containers::elements).add(reference("element", type.element(0, place),
+                            Annotations.hollowName(field, "HollowCollectionTypeName", "elementTypeName"), null,
+                            value -> value, place));
         }
-        Member value = hasFields(raw) ? null : Scalars.member("value", raw, null, self -> self, likeHollow);
-        return value != null ? new Type(name, Form.OBJECT, List.of(), null).add(value) : object(raw, name, place);
+        boolean hasFields = likeHollow && raw.isEnum() || hollowFields(raw) != null;
+        Member value = hasFields ? null : Scalars.member("value", raw, null, self -> self, likeHollow);
+        return value != null ? new Type(name, Form.OBJECT, List.of(), null).add(value)
+                : object(type.withoutUnusedArguments(), name, place);
     }
 
-    private Type object(Class<?> raw, String name, String place) {
-        Type type = objects.get(List.of(raw, name));
-        if (type != null) {
-            return type;
-        } else if (owners.computeIfAbsent(name, absent -> raw) != raw) {
-            throw new IllegalArgumentException(place + ": " + raw.getName() + " and " + owners.get(name).getName()
+    private Type object(JavaType owner, String name, Place place) {
+        Class<?> raw = owner.raw();
+        if (!owners.computeIfAbsent(name, absent -> owner).equals(owner)) {
+            throw new IllegalArgumentException(place + ": " + raw.getName() + " and " + owners.get(name).raw().getName()
                     + " would both be called " + name + "; rename one with the builder's typeName");
+        } else if (objects.containsKey(name)) {
+            return objects.get(name);
         }
-        refuseProxy(raw);
-        List<String> key = key(raw);
-        type = new Type(name, Form.OBJECT, key == null ? List.of() : key, null);
-        objects.put(List.of(raw, name), type);
-        if (HIDDEN.containsKey(raw) && likeHollow) {
-            for (Hidden field : HIDDEN.get(raw)) {
-                type.add(field.type.isPrimitive() ? Scalars.member(field.name, field.type, null, field.getter, true)
-                        : reference(field.name, field.type, null, null, field.getter, place));
+        Proxies.refuse(raw);
+        hasHollowAnnotation |= Annotations.isOfHollow(raw);
+        var type = new Type(name, Form.OBJECT, key(owner, name, place), null);
+        objects.put(name, type);
+        Converter hidden = hollowFields(raw);
+        if (hidden != null) {
+            for (Property part : JavaType.of(hidden.stored).properties()) {
+                Function<Object, Object> getter = value -> part.get(hidden.write(value));
+                type.add(part.type().raw().isPrimitive()
+                        ? Scalars.member(part.name(), part.type().raw(), null, getter, true)
+                        : Member.reference(part.name(), type(part.type(), null, null, place), getter));
             }
         } else if (raw.isInterface() || raw.isAnonymousClass() || raw.isHidden() || raw == Object.class
                 || !likeHollow && Modifier.isAbstract(raw.getModifiers())) {
             throw new IllegalArgumentException(place + " is a " + raw.getName() + ", which does not tell its fields;"
-                    + " use a record or a concrete class, or make the field transient");
-        } else if (!likeHollow && raw.getName().startsWith("java.")) {
+                    + " use a record or a concrete class, give the builder a converter, or make the field transient");
+        } else if (!likeHollow && owner.isOfJdk()) {
             throw new IllegalArgumentException(place + " is a " + raw.getName() + ", for which Hollowcast has no type;"
-                    + " convert it to a text or number, or make the field transient");
+                    + " give the builder a converter, or make the field transient");
         } else {
-            addFields(type, raw, place);
+            addFields(type, owner, place);
         }
         return type;
     }
 
-    /** Hollow's order is kept, because it decides the order of sets. */
-    private void addFields(Type type, Class<?> raw, String outer) {
-        var variables = new HashMap<java.lang.reflect.Type, java.lang.reflect.Type>();
-        for (Class<?> owner = raw; owner != Object.class && owner != Enum.class; owner = owner.getSuperclass()) {
-            for (Field field : owner.getDeclaredFields()) {
-                String place = raw.getName() + "." + field.getName();
-                if ((field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) != 0
-                        || field.isSynthetic() && !likeHollow || field.getName().equals("__assigned_ordinal")
-                        || annotation(field, "HollowTransient") != null) {
+    private void addFields(Type type, JavaType owner, Place outer) {
+        for (Property property : likeHollow ? owner.properties() : owner.declaredProperties()) {
+            String name = property.name();
+            Place place = outer.then(owner.raw().getName() + "." + name, name);
+            if (Annotations.isTransient(owner, property) && !type.key.contains(name)) {
+                if (!stored.hasField(outer.path, type.name, name)) {
                     continue;
-                } else if (!field.trySetAccessible()) {
-                    throw new IllegalArgumentException(outer + ": cannot read " + place + "; use another class, make"
-                            + " the field transient, or open its package to the module hollowcast");
-                } else if (type.members.stream().anyMatch(member -> member.name().equals(field.getName()))) {
-                    throw new IllegalArgumentException(place + " is also a field of " + owner.getName()
-                            + "; rename one, or make it transient");
                 }
-                type.add(member(field, variables.getOrDefault(field.getGenericType(), field.getGenericType()), place));
+                losses.warnings().once(place + " is published in spite of @Transient, because the dataset has the"
+                        + " field; to stop that, add the keyword transient");
             }
-            if (owner.getGenericSuperclass() instanceof ParameterizedType parent) {
-                for (int at = 0; at < parent.getActualTypeArguments().length; at++) {
-                    var argument = parent.getActualTypeArguments()[at];
-                    variables.put(owner.getSuperclass().getTypeParameters()[at],
-                            variables.getOrDefault(argument, argument));
-                }
+            if (!property.field().trySetAccessible()) {
+                throw new IllegalArgumentException(outer + ": cannot read " + place + "; give the builder a converter,"
+                        + " make the field transient, or open its package to the module hollowcast");
+            } else if (type.members.stream().anyMatch(member -> member.name().equals(name))) {
+                throw new IllegalArgumentException(place + " is also a field of "
+                        + property.field().getDeclaringClass().getName() + "; rename one, or make it transient");
             }
+            type.add(member(property, place));
         }
-        if (raw.isEnum()) {
-            type.add(Scalars.member("_name", raw, null, self -> self, likeHollow));
+        if (owner.raw().isEnum()) {
+            type.add(Scalars.member("_name", owner.raw(), null, self -> self, likeHollow));
+        } else if (owner.isOfJdk() && type.members.isEmpty()) {
+            losses.warnings().once(outer + " is stored empty, as Hollow stores a " + owner.raw().getName()
+                    + "; give the builder a converter");
         }
     }
 
-    private Member member(Field field, java.lang.reflect.Type generic, String place) {
-        Function<Object, Object> getter = owner -> {
-            try {
-                return field.get(owner);
-            } catch (IllegalAccessException impossible) {
-                throw new AssertionError(impossible);
-            }
-        };
-        Class<?> raw = raw(generic, place);
-        String name = given(field, "HollowTypeName", "name");
+    private Member member(Property property, Place place) {
+        Field field = property.field();
+        Function<Object, Object> getter = property::get;
+        Class<?> raw = property.type().known(place);
         Member inline = null;
-        if (raw.getName().equals(HOLLOW + "NullablePrimitiveBoolean")) {
+        if (raw.getName().equals(Annotations.HOLLOW + "NullablePrimitiveBoolean")) {
             inline = Scalars.member(field.getName(), Boolean.class, field,
                     getter.andThen(value -> value == null ? null : value.toString().equals("TRUE")), likeHollow);
-        } else if (annotation(field, "HollowInline") != null || !likeHollow || raw.isPrimitive() || raw.isArray()) {
-            inline = Scalars.member(field.getName(), raw, field, getter, likeHollow);
+        } else if (Annotations.hollow(field, "HollowInline") != null || !likeHollow || raw.isPrimitive()
+                || raw.isArray()) {
+            Source source = converted(property.type(), getter, place);
+            inline = Scalars.member(field.getName(), source.type.raw(), field, source.getter, likeHollow);
         }
-        return inline != null ? inline : reference(field.getName(), generic, name, field, getter, place);
+        return inline != null ? inline : reference(field.getName(), property.type(),
+                Annotations.hollowName(field, "HollowTypeName", "name"), field, getter, place);
     }
 
-    private Member reference(String name, java.lang.reflect.Type generic, String typeName, Field field,
-            Function<Object, Object> getter, String place) {
-        if (raw(generic, place) == Optional.class) {
-            return reference(name, argument(generic, 0, place), typeName, field,
+    private Member reference(String name, JavaType declared, String typeName, Field field,
+            Function<Object, Object> getter, Place place) {
+        if (declared.known(place) == Optional.class) {
+            return reference(name, declared.element(0, place), typeName, field,
                     getter.andThen(value -> value == null ? null : ((Optional<?>) value).orElse(null)), place);
         }
-        Class<?> raw = raw(generic, place);
-        Type type = type(generic, typeName, field, place);
-        boolean mayBeProxy = type.form == Form.OBJECT && !Modifier.isFinal(raw.getModifiers());
-        return Member.reference(name, type, !mayBeProxy ? getter : getter.andThen(value -> {
-            if (value != null && value.getClass() != raw) {
-                refuseProxy(value.getClass());
-            }
-            return value;
-        }));
+        Source source = converted(declared, getter, place);
+        Type type = type(source.type, typeName, field, place);
+        boolean isWrapper = !likeHollow && objects.get(type.name) == type && type.key.isEmpty()
+                && Scalar.of(type) != null;
+        return Member.reference(name, type,
+                isWrapper ? losses.watchWrapper(type, place.text, source.getter) : source.getter);
     }
 
-    /** A proxy passes calls on to another object. Its own fields are null or 0. */
-    private static void refuseProxy(Class<?> actual) {
-        for (Class<?> marker : actual.getInterfaces()) {
-            if (marker.getName().endsWith("HibernateProxy") || marker.getName().endsWith("SpringProxy")) {
-                throw new IllegalArgumentException(actual.getName() + " is a proxy, whose fields are empty; use the"
-                        + " object behind it, such as that from Hibernate.unproxy");
-            }
+    /** The type and the getter of what is stored for a field. */
+    private record Source(JavaType type, Function<Object, Object> getter) { }
+
+    private Source converted(JavaType declared, Function<Object, Object> getter, Place place) {
+        Converter own = options.converters.forClass(declared.raw());
+        var source = own == null ? new Source(declared, losses.watch(declared, place.text, getter))
+                : new Source(JavaType.of(own.stored), getter.andThen(own::write));
+        Class<?> raw = source.type.raw();
+        Converter builtIn = hollowFields(raw) != null ? null : JdkValues.CONVERTERS.forClass(raw);
+        return builtIn == null ? source
+                : new Source(JavaType.of(builtIn.stored), source.getter.andThen(builtIn::write));
+    }
+
+    private Converter hollowFields(Class<?> raw) {
+        return likeHollow ? HollowFields.CONVERTERS.forClass(raw) : null;
+    }
+
+    private List<String> key(JavaType owner, String name, Place place) {
+        List<String> key = declaredKey(owner.raw());
+        if (key != null) {
+            return key;
         }
+        key = Annotations.jpaKey(owner);
+        return key == null || stored.lacksKey(place.path, name) ? List.of() : key;
     }
 
-    /** Tells whether Hollow stores the fields of a class that is otherwise one value. */
-    private boolean hasFields(Class<?> raw) {
-        return likeHollow && (raw.isEnum() || HIDDEN.containsKey(raw));
-    }
-
-    /** Returns null if nothing says whether the class has a key. */
-    private List<String> key(Class<?> raw) {
-        PrimaryKey ours = raw.getAnnotation(PrimaryKey.class);
-        String[] fields = (String[]) valueOf(annotation(raw, "HollowPrimaryKey"), "fields");
-        fields = ours != null ? ours.value() : fields;
-        return options.keys.getOrDefault(raw, fields == null ? null : List.of(fields));
+    /** Returns null if neither the builder nor an annotation of the class says whether it has a key. */
+    private List<String> declaredKey(Class<?> raw) {
+        return options.keys.getOrDefault(raw, Annotations.key(raw));
     }
 
     /** Returns the name that Hollow gives a type. That of a map appears in the struct for its entries. */
-    private String name(java.lang.reflect.Type generic, String place) {
-        Class<?> raw = raw(generic, place);
-        if (Map.class.isAssignableFrom(raw)) {
-            return "MapOf" + name(argument(generic, 0, place), place) + "To" + name(argument(generic, 1, place), place);
-        } else if (isList(raw) || raw == Optional.class) {
+    private String name(JavaType type, Place place, int depth) {
+        Class<?> raw = type.raw();
+        if (depth > DEEPEST_ARGUMENT) {
+            throw new IllegalArgumentException(place + " has a type that never ends; give the builder a converter");
+        } else if (options.converters.forClass(raw) != null) {
+            return className(raw);
+        } else if (type.isMap()) {
+            return "MapOf" + name(type.element(0, place), place, depth + 1)
+                    + "To" + name(type.element(1, place), place, depth + 1);
+        } else if (type.isList() || raw == Optional.class) {
             return (raw == Optional.class ? "" : Set.class.isAssignableFrom(raw) ? "SetOf" : "ListOf")
-                    + name(argument(generic, 0, place), place);
+                    + name(type.element(0, place), place, depth + 1);
         }
-        String given = given(raw, "HollowTypeName", "name");
-        return options.typeNames.getOrDefault(raw, given != null ? given : raw.getSimpleName());
+        hasHollowAnnotation |= Annotations.isAnnotatedByHollow(raw);
+        List<JavaType> arguments = raw.isArray() ? List.of() : type.withoutUnusedArguments().arguments();
+        return className(raw) + (arguments.isEmpty() ? "" : "Of") + arguments.stream()
+                .map(argument -> name(argument, place, depth + 1)).collect(Collectors.joining("And"));
     }
 
-    private String given(AnnotatedElement element, String annotation, String attribute) {
-        String value = element == null ? null : (String) valueOf(annotation(element, annotation), attribute);
-        return value == null || value.isEmpty() ? null : value;
-    }
-
-    /** Finds an annotation of Hollow by its name, so that the library need not depend on Hollow. */
-    private Annotation annotation(AnnotatedElement element, String name) {
-        Annotation found = null;
-        for (Annotation annotation : element.getAnnotations()) {
-            hasHollowAnnotation |= annotation.annotationType().getName().startsWith(HOLLOW);
-            found = annotation.annotationType().getName().equals(HOLLOW + name) ? annotation : found;
-        }
-        return found;
-    }
-
-    private static Object valueOf(Annotation annotation, String attribute) {
-        try {
-            return annotation == null ? null : annotation.annotationType().getMethod(attribute).invoke(annotation);
-        } catch (ReflectiveOperationException failure) {
-            throw new IllegalArgumentException("cannot read " + attribute + " of " + annotation, failure);
-        }
-    }
-
-    private static boolean isList(Class<?> raw) {
-        return Collection.class.isAssignableFrom(raw) || raw.isArray() && raw != byte[].class && raw != char[].class;
-    }
-
-    private static Class<?> raw(java.lang.reflect.Type generic, String place) {
-        if (generic instanceof ParameterizedType parameterized) {
-            return (Class<?>) parameterized.getRawType();
-        } else if (generic instanceof Class<?> raw) {
-            return raw;
-        }
-        throw new IllegalArgumentException(place + " has the type " + generic + "; name a class in its place");
-    }
-
-    private static java.lang.reflect.Type argument(java.lang.reflect.Type generic, int at, String place) {
-        if (generic instanceof ParameterizedType parameterized && at < parameterized.getActualTypeArguments().length) {
-            var argument = parameterized.getActualTypeArguments()[at];
-            return argument instanceof WildcardType wildcard ? wildcard.getUpperBounds()[0] : argument;
-        } else if (generic instanceof Class<?> array && array.isArray()) {
-            return array.getComponentType();
-        }
-        throw new IllegalArgumentException(place + " does not tell the class of its elements; add the objects one by"
-                + " one, or give a field a type such as List<String>");
-    }
-
-    @SuppressWarnings("unchecked")
-    private static <T> Hidden hidden(String name, Class<?> type, Function<T, Object> getter) {
-        return new Hidden(name, type, (Function<Object, Object>) getter);
+    private String className(Class<?> raw) {
+        return options.typeNames.getOrDefault(raw, Annotations.typeName(raw));
     }
 }

@@ -14,11 +14,13 @@ import java.util.stream.Stream;
 
 /** The options of a {@link Consumer}. Checks and listeners run on the consumer's thread, and delay the next version. */
 public final class ConsumerBuilder {
+    Converters converters = Converters.NONE;
     private final StringBuilder hello = new StringBuilder("hello 1\nknows addresses\n");
     private final List<Consumer.Check> checks = new ArrayList<>();
     private final List<BiConsumer<State, State>> changeListeners = new ArrayList<>();
     private final List<java.util.function.Consumer<HollowcastException>> failureListeners = new ArrayList<>();
     private long pinned;
+    private boolean likeHollow;
     private boolean hasName;
     private boolean hasPart;
     private Boolean isPacked;
@@ -207,6 +209,26 @@ public final class ConsumerBuilder {
         });
     }
 
+    /** Refuses versions whose schema {@link State#table(Class)} cannot read into a class. It reads no records. */
+    public ConsumerBuilder require(Class<?> type) {
+        return accept((old, next) -> next.table(type));
+    }
+
+    /** Reads fields and takes keys of a class that the producer has stored with this converter. */
+    public ConsumerBuilder converter(Converter converter) {
+        converters = converters.with(converter);
+        return this;
+    }
+
+    /**
+     * Reads null into a primitive field of your classes as Netflix Hollow does: as MIN_VALUE or NaN. A class with an
+     * annotation of Hollow does not need this.
+     */
+    public ConsumerBuilder likeHollow(boolean isLikeHollow) {
+        likeHollow = isLikeHollow;
+        return this;
+    }
+
     /** Calls a listener with the old and the new state after each move to another version. At first, old is null. */
     public ConsumerBuilder onChange(BiConsumer<State, State> listener) {
         changeListeners.add(Objects.requireNonNull(listener));
@@ -274,9 +296,10 @@ public final class ConsumerBuilder {
             all.addAll(List.of(Programs.STATE_DIR, stateDirectory));
         }
         String lines = hello + metricsLine + Line.format("knows", ViewReader.PACKED_ROWS) + packedLines();
+        var classes = new ClassReader(converters, likeHollow);
         return new Consumer(new Follower.Options(lines, pinned, hasName, hasPart, socket, program, all,
-                List.copyOf(checks), List.copyOf(changeListeners), List.copyOf(failureListeners), forcesCollections),
-                timeout);
+                List.copyOf(checks), List.copyOf(changeListeners), List.copyOf(failureListeners), forcesCollections,
+                classes::withoutPlans), timeout);
     }
 
     /** Reads the variable here, because a sidecar has other variables than this program. */

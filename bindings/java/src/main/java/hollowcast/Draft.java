@@ -7,6 +7,7 @@ import hollowcast.RecordMapping.Target;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +23,12 @@ final class Draft {
     private final Workspace workspace;
     private final Map<Place, Change> changes = new ConcurrentHashMap<>();
     private final AtomicInteger running = new AtomicInteger();
+    private final Collection<Class<?>> knownRoots;
+    private final Warnings warnings;
+    private final StoredTypes stored;
+    /** The outlines of the large referenced objects that a complete cycle has written. */
+    private final Fingerprints outlines = new Fingerprints();
+    /** Is null until it is needed, because reading the stored types may take the arguments of this cycle. */
     private volatile Classes classes;
     private volatile boolean hasEnded;
     /** A version would lack a record if the populator, or one of its threads, swallowed this. */
@@ -29,10 +36,31 @@ final class Draft {
 
     private record Place(String type, String key) { }
 
-    /** Without a line, it removes the record. It is implied if another record only refers to this one. */
-    private record Change(byte[] line, boolean isImplied) { }
+    /** Why a record changes. A change does not replace one with a later constant. */
+    private enum Cause { STUB, REFERENCE, CALL }
+
+    /** Without a line, it removes the record. {@code stamp} is that of {@link Visit}. */
+    private record Change(byte[] line, Cause cause, long stamp) {
+        static final Change REMOVAL = new Change(null, Cause.CALL, 0);
+    }
 
     private record Found(Type type, Object object) { }
+
+    /** An object with its outline. It is implied if another record only refers to it. */
+    private record Visit(Target target, Found found, boolean isImplied, byte[] outline, JsonLine out) {
+        byte[] line() {
+            return out.isAbridged ? out.of(target.printer(), found.object) : outline;
+        }
+
+        int identity() {
+            return System.identityHashCode(found.object);
+        }
+
+        /** Recognises the same object in the same state, without keeping it alive. */
+        long stamp() {
+            return Xxh3.hash(outline, identity());
+        }
+    }
 
     private interface Step {
         void run() throws IOException;
@@ -40,41 +68,55 @@ final class Draft {
 
     private interface Visitor {
         /** Returns whether to go on to the objects that the record refers to. */
-        boolean visit(Target target, Object object, byte[] line, boolean isImplied) throws IOException;
+        boolean visit(Visit visit) throws IOException;
     }
 
-    Draft(Classes classes, ProducerBuilder options, Workspace workspace) {
-        this.classes = classes;
+    Draft(Collection<Class<?>> knownRoots, ProducerBuilder options, Warnings warnings, Workspace workspace) {
+        this.knownRoots = knownRoots;
         this.options = options;
+        this.warnings = warnings;
         this.workspace = workspace;
+        stored = new StoredTypes(() -> new PublishCommand(options, arguments, workspace).storedTypes(warnings));
     }
 
     void add(Object record) {
-        guarded(() -> walk(record,
-                (target, object, line, isImplied) -> workspace.file(null, target.name()).addOnce(line)));
+        guarded(() -> walk(record, visit -> (!visit.out.isAbridged || outlines.add(visit.outline, visit.identity()))
+                && workspace.file(null, visit.target.name()).addOnce(visit.line())));
     }
 
     void upsert(Object record) {
         var visited = new HashSet<Place>();
-        guarded(() -> walk(record, (target, object, line, isImplied) -> {
-            Place place = place(target, target.keyPrinter(), object);
-            var change = new Change(line, isImplied);
-            return visited.add(place)
-                    && changes.merge(place, change, (old, next) -> isImplied && !old.isImplied ? old : next) == change;
+        guarded(() -> walk(record, visit -> {
+            Place place = place(visit.target, visit.target.keyPrinter(), visit.found.object);
+            Change known = changes.get(place);
+            if (visit.isImplied && known != null && (known.cause == Cause.CALL || known.stamp == visit.stamp())) {
+                return false;
+            } else if (visit.isImplied && Stubs.isStub(visit.found.type, visit.found.object, warnings)) {
+                byte[] line = visit.out.of(visit.target.stubPrinter(), visit.found.object);
+                return change(place, new Change(line, Cause.STUB, visit.stamp()));
+            }
+            Cause cause = visit.isImplied ? Cause.REFERENCE : Cause.CALL;
+            return visited.add(place) && change(place, new Change(visit.line(), cause, visit.stamp()));
         }));
     }
 
-    void delete(Object record) {
+    private boolean change(Place place, Change change) {
+        return changes.merge(place, change, (old, next) -> next.cause.compareTo(old.cause) < 0 ? old : next) == change;
+    }
+
+    void delete(Object given) {
         guarded(() -> {
+            Object record = unwrapped(given);
             Target target = target(classOf(record));
-            changes.put(place(target, target.keyPrinter(), record), new Change(null, false));
+            changes.put(place(target, target.keyPrinter(), record), Change.REMOVAL);
         });
     }
 
-    void delete(Class<?> type, Object[] key) {
+    void delete(Class<?> type, Object[] values) {
         guarded(() -> {
             Target target = target(type);
             Type root = classes.roots.get(type);
+            Object[] key = KeyValues.spread(values, target.key());
             changes.put(place(target, (none, out) -> {
                 if (key.length != target.key().size()) {
                     throw new IllegalArgumentException("the key of " + target.name() + " has the fields " + target.key()
@@ -83,12 +125,14 @@ final class Draft {
                 for (int at = 0; at < key.length; at++) {
                     String field = target.key().get(at);
                     String name = target.name() + "." + field;
-                    Object value = Scalars.asKey(Scalar.ofKey(root, root.key.get(at)).last(), name,
-                            Objects.requireNonNull(key[at], () -> name + " is null"));
+                    Internal.Member member = Scalar.ofKey(root, root.key.get(at)).last();
+                    Object value = KeyValues.stored(key[at], field,
+                            ValueType.plain(member.stored(), Objects.toString(member.label(), "")), options.converters);
+                    value = Scalars.asKey(member, name, Objects.requireNonNull(value, () -> name + " is null"));
                     classes.printKey(value, out.raw((at == 0 ? "{\"" : ",\"") + field + "\":"));
                 }
                 out.raw("}");
-            }, null), new Change(null, false));
+            }, null), Change.REMOVAL);
         });
     }
 
@@ -103,12 +147,16 @@ final class Draft {
             throw new IllegalStateException("a thread is still adding records; let the populator wait for it");
         } else if (failure != null) {
             throw failure;
-        } else if (classes.roots.isEmpty()) {
+        } else if (classes == null && knownRoots.isEmpty()) {
             throw new IllegalStateException("the cycle has no objects; pass their classes to the builder's types");
+        } else if (classes == null) {
+            learn(knownRoots.iterator().next());
         }
+        // A stub must be merged, and the program takes only one kind of file. Merging all fields replaces them.
+        boolean hasStub = changes.values().stream().anyMatch(change -> change.cause == Cause.STUB);
         for (var entry : changes.entrySet()) {
             byte[] line = entry.getValue().line;
-            workspace.file(line == null ? "delete" : "upsert", entry.getKey().type)
+            workspace.file(line == null ? "delete" : hasStub ? "merge" : "upsert", entry.getKey().type)
                     .add(line == null ? entry.getKey().key.getBytes(UTF_8) : line);
         }
         if (!isIncremental) {
@@ -144,7 +192,8 @@ final class Draft {
     }
 
     /** Prints a record and those that it refers to. It does not recurse, because a chain can be long. */
-    private void walk(Object record, Visitor visitor) throws IOException {
+    private void walk(Object given, Visitor visitor) throws IOException {
+        Object record = unwrapped(given);
         Classes known = with(classOf(record));
         var found = new ArrayList<Found>();
         found.add(new Found(known.roots.get(classOf(record)), record));
@@ -153,7 +202,7 @@ final class Draft {
             int before = found.size();
             Found next = found.get(at);
             Target target = known.mapping().target(next.type);
-            if (!visitor.visit(target, next.object, out.of(target.printer(), next.object), at > 0)) {
+            if (!visitor.visit(new Visit(target, next, at > 0, out.of(target.printer(), next.object, at > 0), out))) {
                 found.subList(before, found.size()).clear();
             }
         }
@@ -173,14 +222,17 @@ final class Draft {
 
     private Classes with(Class<?> type) {
         Classes known = classes;
-        return known.roots.containsKey(type) ? known : learn(type);
+        return known != null && known.roots.containsKey(type) ? known : learn(type);
     }
 
     private synchronized Classes learn(Class<?> type) {
+        if (classes == null) {
+            classes = Classes.of(knownRoots, options, stored, warnings);
+        }
         if (!classes.roots.containsKey(type)) {
             var all = new ArrayList<>(classes.roots.keySet());
             all.add(type);
-            Classes more = Classes.of(all, options);
+            Classes more = Classes.of(all, options, stored, warnings);
             if (more.likeHollow != classes.likeHollow && all.size() > 1) {
                 throw new IllegalArgumentException(type.getName() + " has annotations of Hollow, but the classes before"
                         + " it have none; call the builder's likeHollow, or pass all classes to its types");
@@ -190,8 +242,11 @@ final class Draft {
         return classes;
     }
 
+    private static Object unwrapped(Object record) {
+        return Proxies.unwrap(Objects.requireNonNull(record, "a record cannot be null"));
+    }
+
     private static Class<?> classOf(Object record) {
-        Objects.requireNonNull(record, "a record cannot be null");
         return record instanceof Enum<?> constant ? constant.getDeclaringClass() : record.getClass();
     }
 }

@@ -51,6 +51,22 @@ public final class Expectation implements Consumer.Check {
                 .map(line -> line.from(3).stream().map(Line::decode).toList()).findAny().orElse(null);
     }
 
+    /** Returns the struct of a type, or else the struct with that name, or null. */
+    String struct(String name) {
+        return tables.stream().filter(line -> line.word(1).equals(name)).map(line -> line.word(2)).findAny()
+                .orElse(structs.containsKey(name) ? name : null);
+    }
+
+    boolean hasKey(String struct) {
+        return tables.stream().anyMatch(line -> line.word(2).equals(struct) && !line.from(3).isEmpty());
+    }
+
+    /** Returns the line of a field, or null. The struct can be null. */
+    Line field(String struct, String name) {
+        return structs.getOrDefault(struct, List.of()).stream().filter(line -> line.text(1).equals(name)).findAny()
+                .orElse(null);
+    }
+
     /** Returns the columns of a type with their kinds, as {@code --column} spells both. */
     Map<String, String> columns(String type) {
         var columns = new HashMap<String, String>();

@@ -10,6 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 
 /** The thread of a consumer, which talks to one agent after the other. */
 final class Follower {
@@ -42,7 +43,8 @@ final class Follower {
     /** What a builder has collected. {@code hello} has the lines that each agent gets. */
     record Options(String hello, long pinned, boolean hasName, boolean hasPart, Path socket, Path program,
             List<String> arguments, List<Consumer.Check> checks, List<BiConsumer<State, State>> changeListeners,
-            List<java.util.function.Consumer<HollowcastException>> failureListeners, boolean forcesCollections) { }
+            List<java.util.function.Consumer<HollowcastException>> failureListeners, boolean forcesCollections,
+            Supplier<ClassReader> classes) { }
 
     Follower(Options options) {
         this.options = options;
@@ -252,7 +254,7 @@ final class Follower {
         try {
             refusal = ViewReader.obstacle(view, options.hasPart);
             if (refusal == null) {
-                next = ViewReader.read(view, old, agent.link.folder, mappings);
+                next = ViewReader.read(view, old, agent.link.folder, mappings, options.classes);
             }
         } catch (IOException | RuntimeException cause) {
             String what = cause instanceof IOException ? "cannot map a file: " : "the view is malformed: ";

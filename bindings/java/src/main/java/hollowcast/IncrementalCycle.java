@@ -8,7 +8,8 @@ public final class IncrementalCycle extends Cycle {
 
     /**
      * Adds an object as it is now, or replaces the record with its key. So it does with the objects with a key that it
-     * refers to, unless this cycle adds or deletes them itself.
+     * refers to, unless this cycle adds or deletes them itself. One of those that has only its key, and otherwise
+     * nulls, leaves its stored record as it is.
      */
     @Override
     public void add(Object record) {

@@ -19,8 +19,8 @@ public final class Index {
     /** Only null lies below these bytes. */
     private static final byte[] AFTER_NULL = {1};
 
+    final Table table;
     private final Line line;
-    private final Table table;
     private final String name;
     private final boolean isSorted;
     private final boolean isReversed;
@@ -28,7 +28,11 @@ public final class Index {
     private final List<Run> runs;
 
     /** An indexed field, with its name for errors. {@code folding} is null unless letter case is ignored. */
-    record Column(String name, ValueType type, String label, IntBuffer folding, String warning) { }
+    record Column(String name, ValueType type, String label, IntBuffer folding, String warning, Converters converters) {
+        Object stored(Object value) {
+            return KeyValues.stored(value, name, type, converters);
+        }
+    }
 
     /** Matches one key, or all keys that begin with its bytes. */
     private record Bound(byte[] bytes, boolean isPrefix) { }
@@ -102,7 +106,7 @@ public final class Index {
         if (!type.equals(table.name())) {
             throw new IllegalArgumentException("the index " + name + " is on " + table.name() + ", not on " + type);
         }
-        return new TypedIndex<>(this, wrap);
+        return new TypedIndex<>(this, () -> wrap);
     }
 
     private Cursor between(Bound from, Bound to, boolean includesTo) {
@@ -122,7 +126,7 @@ public final class Index {
         }
         var key = new ByteArrayOutputStream();
         for (int at = 0; at < values.length; at++) {
-            Keys.appendIndexed(key, columns.get(at), values[at], at == columns.size() - 1,
+            Keys.appendIndexed(key, columns.get(at), columns.get(at).stored(values[at]), at == columns.size() - 1,
                     isOpen && at == values.length - 1);
         }
         // A decimal is no prefix of those with more places.

@@ -76,6 +76,18 @@ public final class Internal {
     /** How the program has ended. */
     public record Outcome(int status, String output, String errors) { }
 
+    /** Returns those arguments of {@code publish} that other commands need to reach the same store. */
+    public static List<String> storeOptions(List<String> arguments) {
+        var found = new ArrayList<String>();
+        for (int at = 0; at < arguments.size(); at++) {
+            if (arguments.get(at).matches("--(store-option|state-).*")) {
+                int words = arguments.get(at).contains("=") ? 1 : 2;
+                found.addAll(arguments.subList(at, Math.min(at + words, arguments.size())));
+            }
+        }
+        return found;
+    }
+
     /** Runs the program {@code hollowcast}. */
     public static Outcome run(List<String> arguments) throws IOException, InterruptedException {
         try (var workspace = new Workspace(null)) {

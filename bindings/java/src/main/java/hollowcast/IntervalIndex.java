@@ -14,8 +14,8 @@ import java.util.function.Function;
  * or in a {@link List}.
  */
 public final class IntervalIndex {
+    final String type;
     private final String name;
-    private final String type;
     private final List<Index.Column> equal;
     private final Index.Column column;
     private final boolean excludesEnd;

@@ -6,15 +6,23 @@ import hollowcast.Internal.Type;
 import hollowcast.RecordMapping.Printer;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collection;
 import java.util.function.BiConsumer;
 
 /** Prints records as lines of JSON, one after the other and in one thread. */
 final class JsonLine {
+    /** An outline has no longer collections, and none after so many characters. */
+    private static final int OUTLINE_ELEMENTS = 16;
+    private static final int OUTLINE_CHARACTERS = 1024;
+
+    /** Whether the last line is an outline that lacks something. */
+    boolean isAbridged;
     /** The number of objects that are open. */
     int depth;
     private final StringBuilder text = new StringBuilder(512);
     private final BiConsumer<Type, Object> referenced;
     private int sorting;
+    private boolean isOutline;
 
     /** {@code referenced} gets the objects with a key that a record refers to. It can be null. */
     JsonLine(BiConsumer<Type, Object> referenced) {
@@ -23,9 +31,34 @@ final class JsonLine {
 
     /** Returns the line for a record, with its line feed. */
     byte[] of(Printer printer, Object record) {
+        return of(printer, record, false);
+    }
+
+    /** An outline has only the sizes of long collections and the hashes of long texts, so its cost is bounded. */
+    byte[] of(Printer printer, Object record, boolean asOutline) {
+        isOutline = asOutline;
+        isAbridged = false;
         text.setLength(0);
         printer.print(record, this);
         return text.append('\n').toString().getBytes(UTF_8);
+    }
+
+    /** Prints a short substitute if this is an outline and the value is long, and tells whether it has. */
+    boolean abridges(Object value) {
+        if (!isOutline) {
+            return false;
+        } else if (value instanceof Collection<?> all
+                && (all.size() > OUTLINE_ELEMENTS || text.length() > OUTLINE_CHARACTERS)) {
+            text.append(all.size());
+        } else if (value instanceof String string && string.length() > OUTLINE_CHARACTERS) {
+            text.append(string.hashCode());
+        } else if (value instanceof byte[] bytes && bytes.length > OUTLINE_CHARACTERS) {
+            text.append(System.identityHashCode(bytes));
+        } else {
+            return false;
+        }
+        isAbridged = true;
+        return true;
     }
 
     void refer(Type type, Object object) {
@@ -40,7 +73,9 @@ final class JsonLine {
     }
 
     void value(Object value) {
-        if (value instanceof String string) {
+        if (abridges(value)) {
+            return;
+        } else if (value instanceof String string) {
             string(string);
         } else if (value instanceof Integer || value instanceof Long) {
             integer(((Number) value).longValue());

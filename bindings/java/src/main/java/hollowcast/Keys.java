@@ -30,10 +30,12 @@ final class Keys {
         boolean isPossible = true;
         for (int at = 0; at < fields.length; at++) {
             ValueType type = fields[at].type();
+            Object value = KeyValues.stored(values[at], fields[at].steps().get(0), type,
+                    fields[at].owner().reader.converters);
             if (type.isPointer()) {
-                key.writeBytes(withLength(bytes(fields[at], type, values[at])));
+                key.writeBytes(withLength(bytes(fields[at], type, value)));
             } else {
-                BigInteger number = integer(fields[at], type, values[at]);
+                BigInteger number = integer(fields[at], type, value);
                 isPossible &= number.equals(type.toBigInteger(type.truncate(number.longValue())));
                 for (int bit = 0; bit < type.width(); bit += 8) {
                     key.write((int) (number.longValue() >>> bit));

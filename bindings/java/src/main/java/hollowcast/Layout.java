@@ -10,6 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 /** The fields of a struct. */
 final class Layout {
     final String name;
+    final ClassReader reader;
     final List<Slot> slots = new ArrayList<>();
     /** The line of the view for each slot. */
     final List<Line> lines = new ArrayList<>();
@@ -18,7 +19,8 @@ final class Layout {
     private final Map<List<String>, Slot> bySteps = new HashMap<>();
     private final Map<List<String>, int[]> unions = new ConcurrentHashMap<>();
 
-    Layout(String name) {
+    Layout(String name, ClassReader reader) {
+        this.reader = reader;
         this.name = name;
     }
 
@@ -59,6 +61,21 @@ final class Layout {
     Slot find(String field) {
         Slot found = byName.get(field);
         return found != null ? found : findNested(field);
+    }
+
+    /** Returns the field for one of a class, or null. If no name is equal, the only similar one counts. */
+    Slot match(String field) {
+        List<Slot> similar = slots.stream().filter(slot -> isSimilar(slot.name(), field)).toList();
+        return similar.size() == 1 ? similar.get(0) : find(field);
+    }
+
+    /** Compares names without case and separators, so that {@code unit_price} is {@code unitPrice}. */
+    static boolean isSimilar(String one, String other) {
+        return withoutSeparators(one).equalsIgnoreCase(withoutSeparators(other));
+    }
+
+    private static String withoutSeparators(String name) {
+        return name.replace("_", "").replace("-", "").replace(" ", "");
     }
 
     Slot get(String field) {

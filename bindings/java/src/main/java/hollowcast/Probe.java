@@ -17,7 +17,8 @@ record Probe(byte[] bytes, boolean excludesEnd) {
     /** Lies beyond all stored integers. */
     private static final BigDecimal LIMIT = BigDecimal.TEN.pow(21);
 
-    static Probe of(Index.Column column, Object value, boolean excludesEnd) {
+    static Probe of(Index.Column column, Object given, boolean excludesEnd) {
+        Object value = column.stored(given);
         boolean isFloat = value instanceof Double || value instanceof Float;
         if (!isFloat && !(value instanceof BigDecimal) || column.type().isPointer()
                 || column.type().kind() == Kind.FLOAT) {
@@ -40,7 +41,7 @@ record Probe(byte[] bytes, boolean excludesEnd) {
     Probe after(List<Index.Column> equal, Object[] values) {
         var key = new ByteArrayOutputStream();
         for (int at = 0; at < equal.size(); at++) {
-            Keys.appendIndexed(key, equal.get(at), values[at], false, false);
+            Keys.appendIndexed(key, equal.get(at), equal.get(at).stored(values[at]), false, false);
         }
         key.writeBytes(bytes);
         // An inverted end begins with such a byte for each leading null.

@@ -1,14 +1,10 @@
 package hollowcast;
 
 import hollowcast.HollowcastException.Kind;
-import hollowcast.Internal.Outcome;
-import hollowcast.RefusedException.Finding;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.lang.System.Logger.Level;
-import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 
 /**
  * Publishes the program's own objects as versions of a dataset. The schema comes from their classes.
@@ -25,7 +21,9 @@ import java.util.Map;
 public final class Producer {
     private final ProducerBuilder options;
     private final Object turn = new Object();
-    private Classes classes;
+    private final Warnings warnings;
+    /** The classes of the builder and of all cycles so far. */
+    private Collection<Class<?>> roots;
 
     /** Fills a cycle. Other threads may help, if they have finished when it returns. */
     @FunctionalInterface
@@ -34,9 +32,10 @@ public final class Producer {
         void populate(C cycle) throws Exception;
     }
 
-    Producer(ProducerBuilder options, Classes classes) {
+    Producer(ProducerBuilder options) {
         this.options = options;
-        this.classes = classes;
+        warnings = new Warnings(options.warningListener);
+        roots = options.types;
     }
 
     /** Begins a producer for a dataset, which its first version creates. */
@@ -46,7 +45,7 @@ public final class Producer {
 
     /**
      * Replaces the records of all types that this producer knows: those of {@link ProducerBuilder#types}, of its cycles
-     * so far, and those that they refer to. Other types of the dataset stay as they are.
+     * so far, and those that they refer to. Other types of the dataset stay as they are, with a warning.
      *
      * @return the new version, or the old one if no record has changed
      * @throws RefusedException if checks refuse the version
@@ -65,7 +64,7 @@ public final class Producer {
     private long run(Populator<Draft> populator, boolean isIncremental) {
         synchronized (turn) {
             try (var workspace = new Workspace(options.stateDirectory)) {
-                var draft = new Draft(classes, options, workspace);
+                var draft = new Draft(roots, options, warnings, workspace);
                 try {
                     populator.populate(draft);
                 } catch (RuntimeException | InterruptedException failure) {
@@ -76,17 +75,8 @@ public final class Producer {
                     draft.end();
                 }
                 Classes used = draft.finish(isIncremental);
-                var arguments = new ArrayList<>(List.of(options.url, "--json"));
-                if (options.stateDirectory != null) {
-                    arguments.add("--state-dir=" + options.stateDirectory);
-                }
-                arguments.addAll(options.arguments);
-                arguments.addAll(draft.arguments);
-                boolean isLike = options.like != null && used.mapping().targets().stream()
-                        .allMatch(target -> target.key().equals(options.like.key(target.name())));
-                long version = version(workspace.publish(options.program,
-                        isLike ? options.like.text() : used.mapping().declarations(), arguments), used);
-                classes = used;
+                long version = new PublishCommand(options, draft.arguments, workspace).publish(used);
+                roots = List.copyOf(used.roots.keySet());
                 return version;
             } catch (IOException | UncheckedIOException failure) {
                 throw new HollowcastException(Kind.UNAVAILABLE, "cannot publish: " + failure, failure);
@@ -94,43 +84,5 @@ public final class Producer {
                 throw HollowcastException.interrupted(interrupt);
             }
         }
-    }
-
-    private static long version(Outcome outcome, Classes used) {
-        if (outcome.status() != 0) {
-            throw failure(outcome, used);
-        } else if (!outcome.errors().isEmpty()) {
-            System.getLogger("hollowcast").log(Level.INFO, outcome.errors());
-        }
-        return (Long) ((Map<?, ?>) Json.parse(outcome.output())).get("version");
-    }
-
-    private static HollowcastException failure(Outcome outcome, Classes used) {
-        String message = outcome.errors().replaceFirst("(?m)^error: ", "");
-        if (outcome.output().contains("\"outcome\":\"refused\"")) {
-            List<?> findings = (List<?>) ((Map<?, ?>) Json.parse(outcome.output())).get("findings");
-            return new RefusedException(message.isEmpty() ? "the version was refused: " + findings : message,
-                    findings.stream().map(Producer::finding).toList());
-        } else if (message.contains("--accept-break") && !used.likeHollow) {
-            message += "\n  to continue a dataset of the bridge from Netflix Hollow, call likeHollow(true)";
-        }
-        Kind kind = switch (outcome.status()) {
-            case 2, 3 -> Kind.INVALID;
-            case 4 -> Kind.NOT_FOUND;
-            case 5 -> Kind.CONFLICT;
-            case 6 -> Kind.UNAVAILABLE;
-            case 7 -> Kind.CORRUPT;
-            default -> Kind.INTERNAL;
-        };
-        return new HollowcastException(kind, "hollowcast ended with status " + outcome.status() + ": " + message, null);
-    }
-
-    /** A dry run prints texts. */
-    private static Finding finding(Object json) {
-        if (json instanceof Map<?, ?> found) {
-            return new Finding((String) found.get("check"), (String) found.get("message"));
-        }
-        String[] parts = json.toString().split(": ", 2);
-        return new Finding(parts[0], parts[parts.length - 1]);
     }
 }

@@ -16,6 +16,8 @@ public final class ProducerBuilder {
     final Map<Class<?>, List<String>> keys = new HashMap<>();
     final Map<Class<?>, String> typeNames = new HashMap<>();
     final List<String> arguments = new ArrayList<>();
+    Converters converters = Converters.NONE;
+    java.util.function.Consumer<String> warningListener = Warnings::log;
     Boolean likeHollow;
     Path stateDirectory;
     Path program;
@@ -53,6 +55,18 @@ public final class ProducerBuilder {
         return this;
     }
 
+    /** Stores the fields of a class as another class. */
+    public ProducerBuilder converter(Converter converter) {
+        converters = converters.with(converter);
+        return this;
+    }
+
+    /** Passes warnings to a listener instead of the logger {@code hollowcast}. Any thread of a cycle may call it. */
+    public ProducerBuilder onWarning(java.util.function.Consumer<String> listener) {
+        warningListener = Objects.requireNonNull(listener);
+        return this;
+    }
+
     /** Refuses a version in which a type has fewer records. */
     public ProducerBuilder minCount(String type, long records) {
         return arguments("--min-count=" + type + "=" + records);
@@ -86,6 +100,14 @@ public final class ProducerBuilder {
     /** Allows a complete cycle to remove more than half of the keys of a type, or all of them. */
     public ProducerBuilder allowShrink() {
         return arguments("--allow-shrink", "--allow-empty");
+    }
+
+    /**
+     * Allows a class to lack a stored field, although readers then get 0 or false for it. Setting
+     * HOLLOWCAST_ALLOW_MISSING=1 does the same.
+     */
+    public ProducerBuilder allowMissing() {
+        return arguments.contains("--allow-missing") ? this : arguments("--allow-missing");
     }
 
     /** Releases each version in a rollout, such as {@code canary:10m,10%:20m,100%}. */
@@ -142,6 +164,23 @@ public final class ProducerBuilder {
         copy.arguments.addAll(arguments);
         copy.likeHollow = likeHollow;
         copy.like = like;
-        return new Producer(copy, Classes.of(types, copy));
+        copy.types.addAll(types);
+        copy.converters = converters;
+        copy.warningListener = warningListener;
+        // Only a cycle learns whether JPA's annotations count, so the classes must fit one of both cases.
+        IllegalArgumentException refusal = refusal(StoredTypes.NONE);
+        if (refusal != null && refusal(StoredTypes.UNKNOWN) != null) {
+            throw refusal;
+        }
+        return new Producer(copy);
+    }
+
+    private IllegalArgumentException refusal(StoredTypes stored) {
+        try {
+            Classes.of(types, this, stored, new Warnings(message -> { }));
+            return null;
+        } catch (IllegalArgumentException refusal) {
+            return refusal;
+        }
     }
 }

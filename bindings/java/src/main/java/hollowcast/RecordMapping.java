@@ -27,8 +27,8 @@ final class RecordMapping {
         void print(Object value, JsonLine out);
     }
 
-    /** A type of the dataset, with printers for a whole record and for an object with only its key. */
-    record Target(String name, List<String> key, Printer printer, Printer keyPrinter) { }
+    /** A type of the dataset, with printers for a record, for its key, and for the key with its source fields. */
+    record Target(String name, List<String> key, Printer printer, Printer keyPrinter, Printer stubPrinter) { }
 
     /** The words of a line {@code field}. The last three can be null. */
     private record Declared(String type, boolean isOptional, String label, String collection, String references) {
@@ -44,15 +44,6 @@ final class RecordMapping {
     /** How a value is declared and printed. */
     private record Shape(Declared declared, Printer printer) { }
 
-    /** A failure that names its field already. */
-    private static final class Misfit extends IllegalArgumentException {
-        private static final long serialVersionUID = 1;
-
-        Misfit(String field, RuntimeException cause) {
-            super(field + ": " + (cause instanceof IllegalArgumentException ? cause.getMessage() : cause), cause);
-        }
-    }
-
     /** Maps the types that have records. {@code all} also names those that are only nested. */
     RecordMapping(Collection<Type> roots, Collection<String> all, boolean likeHollow) {
         this.likeHollow = likeHollow;
@@ -60,7 +51,12 @@ final class RecordMapping {
         for (Type type : roots) {
             String name = names.struct(type.name);
             Map<String, Shape> key = key(type);
-            targets.put(type, new Target(name, List.copyOf(key.keySet()), struct(type).printer, object(name, key)));
+            Printer whole = struct(type).printer;
+            var stub = new LinkedHashMap<>(key);
+            type.members.stream().filter(member -> Stubs.isInKey(type, member))
+                    .forEach(member -> stub.putIfAbsent(member.name(), member(member, true, 0)));
+            targets.put(type,
+                    new Target(name, List.copyOf(key.keySet()), whole, object(name, key), object(name, stub)));
         }
     }
 
@@ -203,10 +199,13 @@ final class RecordMapping {
     /** The order of a set or map can change while its content stays. Equal records must get equal lines. */
     private static Printer elements(Type type, Printer element, boolean needsSorting) {
         return (collection, out) -> {
-            if (needsSorting) {
-                out.sorted(type.elements.apply(collection), element);
+            Iterable<?> elements = type.elements.apply(collection);
+            if (out.abridges(elements)) {
+                return;
+            } else if (needsSorting) {
+                out.sorted(elements, element);
             } else {
-                out.list(type.elements.apply(collection), element);
+                out.list(elements, element);
             }
         };
     }

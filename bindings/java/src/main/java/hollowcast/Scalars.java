@@ -82,7 +82,7 @@ final class Scalars {
      * @param field the field that {@code getter} reads; null if it reads an element
      */
     static Member member(String name, Class<?> type, Field field, Function<Object, Object> getter, boolean likeHollow) {
-        String stored = STORED.get(MethodType.methodType(type).wrap().returnType());
+        String stored = STORED.get(boxed(type));
         String label = LABELS.get(type);
         Function<Object, Object> convert;
         if (stored != null) {
@@ -95,7 +95,7 @@ final class Scalars {
         } else if (label != null) {
             Logical logical = Logical.of(label);
             stored = type == Duration.class ? "Int64" : "Text";
-            convert = value -> value instanceof Duration duration ? (Object) duration.toNanos()
+            convert = value -> value instanceof Duration duration ? (Object) nanos(duration)
                     : logical.spell(value instanceof Date date ? Instant.ofEpochMilli(date.getTime()) : value);
         } else {
             return null;
@@ -105,6 +105,19 @@ final class Scalars {
                 : type.isPrimitive() ? Presence.REQUIRED : Presence.OPTIONAL;
         return new Member(name, null, stored, label, presence,
                 field != null && type.isPrimitive() ? new Primitive(field, boxed) : boxed);
+    }
+
+    static Class<?> boxed(Class<?> type) {
+        return MethodType.methodType(type).wrap().returnType();
+    }
+
+    private static long nanos(Duration duration) {
+        try {
+            return duration.toNanos();
+        } catch (ArithmeticException overflow) {
+            throw new IllegalArgumentException(
+                    duration + " is longer than 292 years; use null, or give the builder a converter", overflow);
+        }
     }
 
     /** Converts a text or number to the class of a key's field, so that two changes of one key are spelled alike. */

@@ -11,10 +11,12 @@ import java.util.Map;
 /** The enums and structs of a view. States share it for as long as its hash stays the same. */
 final class Schema {
     final String hash;
+    private final ClassReader reader;
     private final Map<String, Layout> layouts = new HashMap<>();
     private final Map<String, List<String>> enums = new HashMap<>();
 
-    Schema(String hash, List<Line> view) {
+    Schema(String hash, List<Line> view, ClassReader reader) {
+        this.reader = reader;
         this.hash = hash;
         Layout current = null;
         for (Line line : view) {
@@ -29,7 +31,7 @@ final class Schema {
 
     /** Returns the struct of a name, whose fields may follow later. */
     Layout layout(String name) {
-        return layouts.computeIfAbsent(name, Layout::new);
+        return layouts.computeIfAbsent(name, absent -> new Layout(name, reader));
     }
 
     ValueType type(String word, String label, String collection) {

@@ -8,12 +8,21 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * One version of a dataset. It never changes, so all that is read from it belongs together. Any thread may use it, and
  * there is nothing to close: the garbage collector unmaps its files.
  */
 public final class State {
+    private static final ClassValue<String> TYPE_NAMES = new ClassValue<>() {
+        @Override
+        protected String computeValue(Class<?> type) {
+            return StructNames.of(Annotations.typeName(type));
+        }
+    };
+
     final String dataset;
     /** Names the version, also if a restored dataset uses its number again. */
     final String content;
@@ -62,6 +71,36 @@ public final class State {
         return table;
     }
 
+    /**
+     * Returns the records of the type with the name of a class, as objects of that class. Fields are matched by name.
+     *
+     * @throws IllegalArgumentException if there is no such type, or a field of the class does not fit it
+     */
+    public <T> TypedTable<T> table(Class<T> wanted) {
+        return table(TYPE_NAMES.get(wanted), wanted);
+    }
+
+    /** Like {@link #table(Class)}, for a type with another name. */
+    public <T> TypedTable<T> table(String type, Class<T> wanted) {
+        return new TypedTable<>(table(type), readers(table(type).layout, wanted));
+    }
+
+    /** Reads a struct of this state into a class, as {@link #table(Class)} does. It returns null for null. */
+    public <T> T read(Struct struct, Class<T> wanted) {
+        return struct == null ? null : readers(struct.layout, wanted).get().apply(struct);
+    }
+
+    /** Like {@link #index(String)}, with objects of your class as results. */
+    public <T> TypedIndex<T> index(String name, Class<T> wanted) {
+        return new TypedIndex<>(index(name), readers(index(name).table.layout, wanted));
+    }
+
+    /** Like {@link #intervalIndex(String)}, with objects of your class as results. */
+    public <T> TypedIntervalIndex<T> intervalIndex(String name, Class<T> wanted) {
+        Supplier<Function<Struct, T>> readers = readers(table(intervalIndex(name).type).layout, wanted);
+        return new TypedIntervalIndex<>(intervalIndex(name), struct -> readers.get().apply(struct));
+    }
+
     /** Returns an index. It throws {@link IllegalArgumentException} unless the builder has declared it. */
     public Index index(String name) {
         Index index = indexes.get(name);
@@ -108,6 +147,10 @@ public final class State {
         return record.getList(slot, keyClass(slot.type().element())).stream().map(key -> find(slot, key)).toList();
     }
 
+    private <T> Supplier<Function<Struct, T>> readers(Layout layout, Class<T> wanted) {
+        return layout.reader.readers(this, layout, wanted);
+    }
+
     private static Slot reference(Struct record, String field, boolean isList) {
         Slot slot = record.layout.get(field);
         if (slot.references().isEmpty()) {
@@ -119,11 +162,11 @@ public final class State {
     }
 
     /** Returns the class of a value as it is stored, since a reference need not have the label of its key. */
-    private static Class<?> keyClass(ValueType type) {
+    static Class<?> keyClass(ValueType type) {
         return type.kind() == Kind.TEXT ? String.class : type.isInteger() ? Long.class : Object.class;
     }
 
-    private Struct find(Slot reference, Object key) {
+    Struct find(Slot reference, Object key) {
         Table table = table(reference.references());
         if (key instanceof Struct fields) {
             Object[] values = new Object[table.key.length];

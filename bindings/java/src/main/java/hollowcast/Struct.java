@@ -30,6 +30,9 @@ import java.util.NoSuchElementException;
  * <tr><td>ip; network<td>InetAddress; String
  * </table>
  *
+ * <p>What a {@link Producer} has stored can also be read as your enum, as a value type such as Currency, or through a
+ * {@link Converter}. {@link State#read} reads the whole struct into your class.
+ *
  * <p>A logical type also has the classes of the type that stores it. Structs and their lists and maps are equal if
  * their content is, also that of byte arrays. {@link Json} writes all of them.
  */
@@ -238,7 +241,9 @@ public final class Struct {
 
     <T> T get(Slot slot, Class<T> wanted) {
         ValueType type = slot.type();
-        Values.check(slot, type, wanted);
+        if (!Values.fits(type, wanted)) {
+            return wanted.cast(converted(slot, type, wanted, JavaType.of(wanted)));
+        }
         Struct holder = holder(slot);
         if (holder == null) {
             return null;
@@ -253,11 +258,20 @@ public final class Struct {
     <T> List<T> getList(Slot slot, Class<T> element) {
         if (slot.type().kind() != Kind.LIST) {
             throw Values.misfit(slot, slot.type(), List.class);
+        } else if (!Values.fits(slot.type().element(), element)) {
+            Object all = converted(slot, slot.type().element(), element, JavaType.of(List.class, JavaType.of(element)));
+            return all == null ? List.of() : ((List<?>) all).stream().map(element::cast).toList();
         }
-        Values.check(slot, slot.type().element(), element);
         Struct holder = holder(slot);
         long target = holder == null ? Values.NULL : holder.targetOrDefault(slot);
         return target == Values.NULL ? List.of() : Values.list(slot, slot.type(), holder.source(slot), target, element);
+    }
+
+    private Object converted(Slot slot, ValueType stored, Class<?> wanted, JavaType whole) {
+        if (!layout.reader.converts(wanted)) {
+            throw Values.misfit(slot, stored, wanted);
+        }
+        return layout.reader.field(this, slot, whole);
     }
 
     /** Returns a plain struct. Reading all fields of a packed one would skip the first ones again and again. */

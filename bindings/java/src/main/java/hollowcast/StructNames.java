@@ -19,6 +19,11 @@ final class StructNames {
         types = all.stream().map(StructNames::capitalised).collect(Collectors.toSet());
     }
 
+    /** Returns the name of the struct for a type, if no other type is in its way. */
+    static String of(String type) {
+        return new StructNames(Set.of()).struct(type);
+    }
+
     /** Returns the name of the struct for a type. */
     String struct(String type) {
         String name = capitalised(type);

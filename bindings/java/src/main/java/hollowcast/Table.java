@@ -104,7 +104,8 @@ public final class Table implements Records {
     /**
      * Returns the record with a key, or null.
      *
-     * @param values one for each field of the key, of a class that {@link Struct} lists for its type
+     * @param values one for each field of the key, of a class that {@link Struct} lists for its type or that
+     *     a producer has published; or one object with all these fields
      * @throws IllegalArgumentException if the number or the classes of the values do not fit the key
      */
     public Struct get(Object... values) {
@@ -188,7 +189,9 @@ public final class Table implements Records {
         return Arrays.asList(found);
     }
 
-    private byte[] bytesOf(Object[] values) {
+    private byte[] bytesOf(Object[] given) {
+        Object[] values = given.length == key.length ? given
+                : KeyValues.spread(given, Arrays.stream(key).map(Slot::name).toList());
         if (key.length == 0) {
             throw new IllegalArgumentException(name + " has no key; scan it, or declare an index");
         } else if (values.length != key.length) {

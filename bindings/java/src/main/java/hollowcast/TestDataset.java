@@ -32,6 +32,7 @@ public final class TestDataset implements AutoCloseable {
     private final Map<String, List<String>> unused = new HashMap<>();
     private final Set<String> published = new HashSet<>();
     private Expectation expected = Expectation.of();
+    private Converters converters = Converters.NONE;
     private boolean hasDeclared;
     /** Whether the test has published a type in another form than it is expected. */
     private boolean hasDeparted;
@@ -53,6 +54,12 @@ public final class TestDataset implements AutoCloseable {
     /** Gives later versions all types and fields that generated code expects: {@code Tables.SCHEMA_CHECK}. */
     public TestDataset like(Expectation generated) {
         expected = generated;
+        return this;
+    }
+
+    /** Uses a converter for later versions and consumers. */
+    public TestDataset converter(Converter converter) {
+        converters = converters.with(converter);
         return this;
     }
 
@@ -94,10 +101,11 @@ public final class TestDataset implements AutoCloseable {
                 command.add("--drop-type=" + type);
             }
             command.addAll(columnOptions(type, isDeclared, records));
-            Process publish = new ProcessBuilder(command)
-                    .redirectErrorStream(true).redirectOutput(output.toFile()).start();
+            Process publish = Launcher.start(new ProcessBuilder(command)
+                    .redirectErrorStream(true).redirectOutput(output.toFile()));
             try {
                 if (publish.waitFor() != 0) {
+                    Launcher.check(command.get(0), publish);
                     throw new HollowcastException(Kind.INVALID, "cannot publish: " + Files.readString(output), null);
                 }
                 published.add(type);
@@ -127,9 +135,10 @@ public final class TestDataset implements AutoCloseable {
     }
 
     private TestDataset publish(ProducerBuilder producer, Collection<?> objects) {
+        producer.converters = converters;
         producer.like = hasDeparted ? null : expected;
         objects.forEach(object -> producer.types(object.getClass()));
-        producer.stateDirectory(Path.of(stateDirectory())).allowShrink().build()
+        producer.stateDirectory(Path.of(stateDirectory())).allowShrink().allowMissing().build()
                 .runCycle(cycle -> objects.forEach(cycle::add));
         return refreshed();
     }
@@ -155,7 +164,9 @@ public final class TestDataset implements AutoCloseable {
         if (!Files.exists(Path.of(url()))) {
             throw new IllegalStateException("the dataset has no version to open; call publish first");
         }
-        Consumer consumer = options.apply(Consumer.builder(url()).agent(null, "--state-dir", stateDirectory())).start();
+        ConsumerBuilder builder = Consumer.builder(url()).agent(null, "--state-dir", stateDirectory());
+        builder.converters = converters;
+        Consumer consumer = options.apply(builder).start();
         consumers.add(consumer);
         return consumer;
     }

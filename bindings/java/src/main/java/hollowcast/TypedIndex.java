@@ -1,17 +1,18 @@
 package hollowcast;
 
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
- * An {@link Index} that returns the classes of generated code.
+ * An {@link Index} that returns the classes of generated code, or your own.
  *
  * @param <T> the class of the records
  */
 public final class TypedIndex<T> {
     private final Index index;
-    private final Function<Struct, T> wrap;
+    private final Supplier<Function<Struct, T>> wrap;
 
-    TypedIndex(Index index, Function<Struct, T> wrap) {
+    TypedIndex(Index index, Supplier<Function<Struct, T>> wrap) {
         this.index = index;
         this.wrap = wrap;
     }
@@ -19,7 +20,7 @@ public final class TypedIndex<T> {
     /** Like {@link Index#get}. */
     public T get(Object... values) {
         Struct found = index.get(values);
-        return found == null ? null : wrap.apply(found);
+        return found == null ? null : wrap.get().apply(found);
     }
 
     /** Like {@link Index#find}. */
@@ -43,6 +44,6 @@ public final class TypedIndex<T> {
     }
 
     private Results<T> typed(Records records) {
-        return () -> records.stream().map(wrap).iterator();
+        return () -> records.stream().map(wrap.get()).iterator();
     }
 }

@@ -57,6 +57,13 @@ record ValueType(Kind kind, int width, String name, Logical logical, ValueType e
         return new ValueType(Kind.LIST, 0, name, null, element, null, null, mapKey, isEntry, natural);
     }
 
+    /** Returns the stored name of a constant. An enum of Cap'n Proto spells SOLD_OUT as soldOut. */
+    String enumerant(Enum<?> constant) {
+        String own = constant.name();
+        return kind != Kind.ENUM || enumerants.contains(own) ? own
+                : enumerants.stream().filter(stored -> Layout.isSimilar(stored, own)).findFirst().orElse(own);
+    }
+
     boolean isPointer() {
         return kind.compareTo(Kind.TEXT) >= 0;
     }

@@ -45,8 +45,14 @@ final class Values {
 
     /** Throws unless the values of a type can be read as a class. */
     static void check(Slot slot, ValueType type, Class<?> wanted) {
+        if (!fits(type, wanted)) {
+            throw misfit(slot, type, wanted);
+        }
+    }
+
+    static boolean fits(ValueType type, Class<?> wanted) {
         Kind kind = type.kind();
-        boolean fits = wanted == Object.class || wanted == type.natural()
+        return wanted == Object.class || wanted == type.natural()
                 || wanted == String.class && (kind == Kind.TEXT || kind == Kind.ENUM)
                 || (wanted == Long.class || wanted == Integer.class) && type.isInteger()
                 || wanted == BigInteger.class && type.isInteger()
@@ -54,9 +60,6 @@ final class Values {
                 || wanted == byte[].class && kind == Kind.TEXT
                 || wanted == List.class && kind == Kind.LIST
                 || wanted == Map.class && type.mapKey() != null;
-        if (!fits) {
-            throw misfit(slot, type, wanted);
-        }
     }
 
     static IllegalArgumentException misfit(Slot slot, ValueType type, Class<?> wanted) {

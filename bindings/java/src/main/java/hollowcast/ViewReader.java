@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 
 /** Turns the lines of a view into a state. */
 final class ViewReader {
@@ -52,7 +53,8 @@ final class ViewReader {
      * @param before the state whose schema is used again; null at the start
      * @param socketFolder replaces the folder that the view names, unless it is null
      */
-    static State read(List<Line> view, State before, Path socketFolder, Mappings mappings) throws IOException {
+    static State read(List<Line> view, State before, Path socketFolder, Mappings mappings,
+            Supplier<ClassReader> classes) throws IOException {
         var reader = new ViewReader();
         var byName = new HashMap<String, ByteBuffer>();
         var tags = new HashMap<String, String>();
@@ -68,7 +70,7 @@ final class ViewReader {
                 case "tag" -> tags.put(line.text(1), line.text(2));
                 case "folding" -> reader.folding = reader.range(line.word(1), 8 * line.number(2)).asIntBuffer();
                 case "schema" -> reader.schema = before != null && before.schema.hash.equals(line.word(1))
-                        ? before.schema : new Schema(line.word(1), view);
+                        ? before.schema : new Schema(line.word(1), view, classes.get());
                 default -> { }
             }
         }
@@ -125,7 +127,7 @@ final class ViewReader {
             }
             ValueType type = schema.type(line.word(2), line.text(3), "");
             columns.add(new Index.Column(table.name() + "." + line.text(1), type, line.text(3),
-                    line.word(4).equals("folded") ? folding : null, warning));
+                    line.word(4).equals("folded") ? folding : null, warning, table.layout.reader.converters));
         }
         List<Run> runs = sections(lines, "run").stream().filter(section -> section.get(0).count(3) > 0)
                 .map(section -> run(section, parts)).toList();

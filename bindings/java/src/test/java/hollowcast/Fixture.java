@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Timeout;
@@ -25,6 +26,7 @@ abstract class Fixture {
     @TempDir
     Path folder;
     TestDataset dataset;
+    final List<String> warnings = new CopyOnWriteArrayList<>();
 
     @BeforeEach
     void begin() {
@@ -34,6 +36,10 @@ abstract class Fixture {
     @AfterEach
     void end() {
         dataset.close();
+    }
+
+    ProducerBuilder builder() {
+        return Producer.builder(dataset.url()).stateDirectory(folder.resolve("producer")).onWarning(warnings::add);
     }
 
     TestDataset movies() {

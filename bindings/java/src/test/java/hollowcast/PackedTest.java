@@ -65,7 +65,7 @@ class PackedTest extends Fixture {
             int shape = file.getInt(24);
             var section = new PackedRows(file, 8, file.getInt(20), shape);
             for (int row = 0; row < file.getInt(20); row++) {
-                Struct found = new Unpacker(section, section.positionOf(row)).record(new Layout("Row"));
+                Struct found = new Unpacker(section, section.positionOf(row)).record(new Layout("Row", null));
                 assertSameWords(plain, 40 + row * Struct.bytesOf(shape), found.file, 0, shape);
             }
         }
@@ -210,7 +210,7 @@ class PackedTest extends Fixture {
     private State read(Path from) throws IOException {
         List<Line> view = Files.readAllLines(from.resolve("view.txt")).stream().map(Line::parse).toList();
         assertNull(ViewReader.obstacle(view, false));
-        return ViewReader.read(view, null, from, mappings);
+        return ViewReader.read(view, null, from, mappings, () -> new ClassReader(Converters.NONE, false));
     }
 
     private static ByteBuffer bytesOf(Path path) throws IOException {

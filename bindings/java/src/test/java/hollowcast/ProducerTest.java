@@ -16,7 +16,6 @@ import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
-import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -87,9 +86,7 @@ class ProducerTest extends Fixture {
 
     record Vague(int id, Runnable task) { }
 
-    record Foreign(int id, Locale locale) { }
-
-    record Zoned(int id, ZoneId zone) { }
+    record Foreign(int id, Thread thread) { }
 
     @PrimaryKey({"number", "price", "id", "at", "name"})
     record Keyed(long number, BigDecimal price, UUID id, Instant at, String name) { }
@@ -329,17 +326,12 @@ class ProducerTest extends Fixture {
         rejects("key of Item has the field di", () -> builder().types(Item.class).key(Item.class, "di").build());
         rejects("$Holder.value has the type T", () -> builder().types(Holder.class).build());
         rejects("$Vague.task is a java.lang.Runnable", () -> builder().types(Vague.class).build());
-        rejects("$Zoned.zone is a java.time.ZoneId", () -> builder().types(Zoned.class).build());
-        rejects("$Foreign.locale is a java.util.Locale", () -> builder().types(Foreign.class).build());
+        rejects("$Foreign.thread is a java.lang.Thread", () -> builder().types(Foreign.class).build());
         rejects("both be called Item",
                 () -> builder().types(Item.class, Wider.class).typeName(Wider.class, "Item").build());
         rejects("Sale.shop: a key", () -> dataset.publish(List.of(new Sale(null, LocalDate.EPOCH, null))));
         rejects("Arrayed.points: an element",
                 () -> dataset.publish(List.of(new Arrayed("a", null, null, Arrays.asList((Point) null)))));
-    }
-
-    private ProducerBuilder builder() {
-        return Producer.builder(dataset.url()).stateDirectory(folder.resolve("producer"));
     }
 
     private static List<String> column(Table table, String field) {

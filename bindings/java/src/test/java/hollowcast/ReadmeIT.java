@@ -42,6 +42,12 @@ class ReadmeIT extends Fixture {
                 outputOf(program, "TMPDIR=absent java -Djava.io.tmpdir=absent -cp \"$JARS.jar\" Shop.java 2>errors"));
     }
 
+    @Test
+    void aFileIsReadIntoARecord() throws Exception {
+        contains("\nItem[sku=T-1, price=19.5]\n",
+                outputOf(codeIn("README.md", "java").get(1), "java -cp \"$JARS.jar\" Shop.java"));
+    }
+
     private static List<String> codeIn(String page, String language) throws Exception {
         return Pattern.compile("(?s)```" + language + "\n(.*?)```").matcher(Files.readString(Path.of(page)))
                 .results().map(block -> block.group(1)).toList();

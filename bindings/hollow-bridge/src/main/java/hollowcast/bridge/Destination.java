@@ -24,19 +24,14 @@ final class Destination {
     private final String url;
     private final boolean acceptsBreak;
     private final List<String> publishOptions;
-    private final List<String> storeOptions = new ArrayList<>();
+    private final List<String> storeOptions;
 
     Destination(String url, List<String> options) {
         this.url = url;
         acceptsBreak = options.contains(ACCEPT_BREAK);
         publishOptions = options.stream()
                 .filter(option -> !option.equals(ACCEPT_BREAK) && !ALLOWANCES.contains(option)).toList();
-        for (int at = 0; at < options.size(); at++) {
-            if (options.get(at).matches("--(store-option|state-).*")) {
-                int words = options.get(at).contains("=") ? 1 : 2;
-                storeOptions.addAll(options.subList(at, Math.min(at + words, options.size())));
-            }
-        }
+        storeOptions = Internal.storeOptions(options);
     }
 
     /** Returns the versions of Hollow that were published, the last one first. */

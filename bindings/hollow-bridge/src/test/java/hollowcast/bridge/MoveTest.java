@@ -16,15 +16,25 @@ import hollowcast.Producer;
 import hollowcast.ProducerBuilder;
 import hollowcast.bridge.SameAnswersTest.Actor;
 import hollowcast.bridge.SameAnswersTest.Movie;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Timestamp;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDateTime;
+import java.time.MonthDay;
 import java.time.OffsetDateTime;
+import java.time.OffsetTime;
+import java.time.Period;
+import java.time.Year;
+import java.time.YearMonth;
+import java.time.ZoneId;
 import java.util.ArrayList;
+import java.util.Currency;
 import java.util.Date;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
@@ -94,6 +104,13 @@ class MoveTest extends Fixture {
         Duration span = Duration.ofMillis(-1500);
         LocalDateTime local = LocalDateTime.of(2026, 3, 4, 0, 6, 7, 8);
         OffsetDateTime offset = OffsetDateTime.parse("2026-03-04T05:06:07+01:00");
+        Currency currency = Currency.getInstance("EUR");
+        URI link = URI.create("urn:isbn:1");
+        Year year = Year.of(2026);
+        YearMonth month = YearMonth.of(2026, 3);
+        MonthDay annual = MonthDay.of(3, 4);
+        Period period = Period.of(1, 2, 3);
+        OffsetTime opens = OffsetTime.parse("05:06:07+01:00");
         List<Short> shorts = List.of(Short.MIN_VALUE, (short) 1);
         Set<Weighted> weights = Set.of(new Weighted(0.7f, "名"), new Weighted(0.7f, "\uD83C\uDFAC"),
                 new Weighted(0.69999f, "g"), new Weighted(1e10f, "g"), new Weighted(1e10f, "g"));
@@ -110,6 +127,44 @@ class MoveTest extends Fixture {
 
     @PrimaryKey("id")
     record Plain(int id, Date at) { }
+
+    abstract static class Shape {
+        int corners = 3;
+    }
+
+    @HollowPrimaryKey(fields = "id")
+    static class Lossy {
+        int id = 1;
+        char letter;
+        Planet planet = Planet.MARS;
+        Locale locale = Locale.UK;
+        ZoneId zone = ZoneId.of("Asia/Tokyo");
+        Timestamp at = new Timestamp(1234);
+
+        List<Object> values() {
+            return List.of(letter, planet, locale, zone, at);
+        }
+    }
+
+    @HollowPrimaryKey(fields = "id")
+    static class Drawn {
+        int id = 1;
+        Shape shape = new Shape() { };
+    }
+
+    @Test
+    void theProducerAddsTheValuesThatHollowLoses() throws Exception {
+        produce(producer(), new Lossy(), new Drawn());
+        bridge().catchUp();
+        contains(assertThrows(IllegalArgumentException.class, () -> newest().table(Lossy.class).get(1)).getMessage(),
+                "Lossy.locale: Hollow has not stored");
+        var lossy = new Lossy();
+        lossy.locale = Locale.JAPAN;
+        lossy.zone = ZoneId.of("Europe/Oslo");
+        lossy.at = new Timestamp(-5678);
+        assertEquals(2, ours().build().runCycle(cycle -> List.of(new Drawn(), lossy).forEach(cycle::add)));
+        assertEquals(lossy.values(), newest().table(Lossy.class).get(1).values());
+    }
 
     @Test
     void theProducerContinuesWhatTheBridgeHasPublished() throws Exception {

@@ -1,0 +1,87 @@
+package hollowcast;
+
+import java.lang.reflect.Array;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.util.AbstractList;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.LinkedList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+
+/** Takes arrays and collections apart, and builds those of a declared class. */
+final class Containers {
+    /** An interface gets the first of these that implements it. */
+    private static final List<Class<?>> DEFAULTS = List.of(ArrayList.class, LinkedHashSet.class, TreeSet.class,
+            LinkedList.class, LinkedHashMap.class, TreeMap.class, ConcurrentHashMap.class, ConcurrentSkipListMap.class);
+
+    private Containers() { }
+
+    /** Returns a collection itself, or a view of an array. */
+    static Collection<?> elements(Object container) {
+        return container instanceof Collection<?> collection ? collection : new AbstractList<Object>() {
+            @Override
+            public int size() {
+                return Array.getLength(container);
+            }
+
+            @Override
+            public Object get(int at) {
+                return Array.get(container, at);
+            }
+        };
+    }
+
+    /** Returns a function that turns an ArrayList, or for a map a LinkedHashMap, into the declared class. */
+    @SuppressWarnings({"unchecked", "rawtypes"})
+    static UnaryOperator<Object> builder(JavaType type, String place) {
+        Class<?> raw = type.raw();
+        Class element = type.element(0, place).raw();
+        if (raw.isArray()) {
+            return list -> array(element, (List<?>) list);
+        } else if (raw.isAssignableFrom(type.isMap() ? LinkedHashMap.class : ArrayList.class)) {
+            return UnaryOperator.identity();
+        }
+        Class<?> chosen = DEFAULTS.stream().filter(raw::isAssignableFrom).findFirst().orElse(raw);
+        try {
+            if (Modifier.isAbstract(chosen.getModifiers()) && raw != EnumSet.class) {
+                // Guava's immutable collections have this method.
+                Method copy = raw.getMethod("copyOf", type.isMap() ? Map.class : Collection.class);
+                return content -> Instances.call(() -> copy.invoke(null, content));
+            }
+            Supplier<Object> empty = raw == EnumSet.class ? () -> EnumSet.noneOf(element)
+                    : raw == EnumMap.class ? () -> new EnumMap(element) : Instances.constructed(chosen);
+            return content -> {
+                Object container = empty.get();
+                if (container instanceof Map map) {
+                    map.putAll((Map) content);
+                } else {
+                    ((Collection) container).addAll((Collection) content);
+                }
+                return container;
+            };
+        } catch (NoSuchMethodException missing) {
+            throw new IllegalArgumentException(place + " is a " + raw.getName() + ", which has no constructor without"
+                    + " arguments; declare it as List, Set or Map, or give the builder a converter", missing);
+        }
+    }
+
+    private static Object array(Class<?> element, List<?> values) {
+        Object array = Array.newInstance(element, values.size());
+        for (int at = 0; at < values.size(); at++) {
+            Array.set(array, at, values.get(at));
+        }
+        return array;
+    }
+}

@@ -1,0 +1,78 @@
+package hollowcast;
+
+import hollowcast.ValueType.Kind;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.net.InetAddress;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.LocalTime;
+import java.time.OffsetDateTime;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.util.Date;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Function;
+
+/** Reads the classes that {@link Scalars} stores. */
+final class ScalarReadings {
+    /** The classes that {@link Struct} does not offer, or not for all types that can hold them. */
+    private static final Map<Class<?>, Reading> DERIVED = Map.of(
+            Byte.class, Reading.of(BigInteger.class, BigInteger::byteValueExact),
+            Short.class, Reading.of(BigInteger.class, BigInteger::shortValueExact),
+            Character.class, Reading.of(Integer.class, ScalarReadings::letter),
+            char[].class, Reading.of(String.class, String::toCharArray),
+            BigInteger.class, Reading.of(BigDecimal.class, BigDecimal::toBigIntegerExact),
+            Date.class, Reading.of(Instant.class, Date::from),
+            OffsetDateTime.class, Reading.of(Instant.class, ScalarReadings::inUtc),
+            ZonedDateTime.class, Reading.of(Instant.class, moment -> inUtc(moment).toZonedDateTime()));
+    /** The classes that are also read from a text without a logical type, as a CSV file has it. */
+    private static final Map<Class<?>, Function<String, Object>> PARSERS = Map.of(Instant.class, Instant::parse,
+            LocalDate.class, LocalDate::parse, LocalTime.class, LocalTime::parse, UUID.class, UUID::fromString,
+            LocalDateTime.class, LocalDateTime::parse, BigDecimal.class, BigDecimal::new);
+
+    private ScalarReadings() { }
+
+    /** Returns null if the type cannot be read as the class. */
+    static Reading of(Class<?> declared, ValueType stored) {
+        Class<?> wanted = Scalars.boxed(declared);
+        Reading reading = wanted.isEnum() ? enumeration(wanted, stored)
+                : InetAddress.class.isAssignableFrom(wanted) ? Reading.of(InetAddress.class, wanted::cast)
+                : DERIVED.getOrDefault(wanted, Reading.of(wanted));
+        if (Values.fits(stored, reading.asked())) {
+            return reading;
+        }
+        Function<String, Object> parser = PARSERS.get(reading.asked());
+        return parser == null || stored.kind() != Kind.TEXT || stored.logical() != null ? null
+                : Reading.of(String.class, text -> reading.read(parser.apply(text), null));
+    }
+
+    private static Reading enumeration(Class<?> type, ValueType stored) {
+        var constants = new HashMap<String, Object>();
+        for (Object constant : type.getEnumConstants()) {
+            constants.put(stored.enumerant((Enum<?>) constant), constant);
+        }
+        Function<String, Object> find = name -> Optional.ofNullable(constants.get(name)).orElseThrow(
+                () -> new IllegalArgumentException(
+                        type.getName() + " has no constant " + name + "; add it, or read a String"));
+        boolean isBoolean = type.getName().equals(Annotations.HOLLOW + "NullablePrimitiveBoolean");
+        return isBoolean ? Reading.of(Boolean.class, truth -> find.apply(truth ? "TRUE" : "FALSE"))
+                : Reading.of(String.class, find);
+    }
+
+    private static Object letter(int code) {
+        if (!Character.isBmpCodePoint(code)) {
+            throw new IllegalArgumentException(code + " does not fit a char; read an int");
+        }
+        return (char) code;
+    }
+
+    private static OffsetDateTime inUtc(Instant moment) {
+        return moment.isBefore(OffsetDateTime.MAX.toInstant()) ? moment.isAfter(OffsetDateTime.MIN.toInstant())
+                ? moment.atOffset(ZoneOffset.UTC) : OffsetDateTime.MIN : OffsetDateTime.MAX;
+    }
+}

@@ -1,0 +1,117 @@
+package hollowcast;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import jakarta.persistence.EmbeddedId;
+import jakarta.persistence.Id;
+import jakarta.persistence.Transient;
+import java.math.BigDecimal;
+import java.sql.Timestamp;
+import java.time.Instant;
+import java.util.Date;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Annotations, renames and subclasses never lose or invent a value in silence. */
+class EvolutionTest extends Fixture {
+    static class Brand {
+        long number = 5;
+        String cache = "x";
+
+        @Id
+        long getNumber() {
+            return number;
+        }
+
+        @Transient
+        String getCache() {
+            return cache;
+        }
+    }
+
+    record Article(@Id int id, Brand brand, @Transient int views) { }
+
+    record Seat(String row, int number) { }
+
+    record Ticket(@EmbeddedId Seat seat, String guest) { }
+
+    @PrimaryKey("id")
+    static class Product {
+        int id;
+    }
+
+    static final class Lamp extends Product {
+        int watts = 40;
+    }
+
+    @Test
+    void jpaCountsForNewTypes() throws Exception {
+        var ticket = new Ticket(new Seat("A", 2), "guest");
+        List<Object> objects = List.of(new Article(1, new Brand(), 9), ticket);
+        State state = dataset.publish(objects).publish(objects).open().state();
+        assertEquals(1, state.version());
+        assertEquals("{\"id\":1,\"brand\":5}\n", run("export", "--type=Article"));
+        assertEquals("{\"number\":5}\n", run("export", "--type=Brand"));
+        assertEquals("x", state.table(Article.class).get(1).brand.cache);
+        assertEquals(ticket, state.table(Ticket.class).get(ticket.seat));
+        builder().build().runIncrementalCycle(changes -> changes.deleteByKey(Ticket.class, ticket.seat));
+        assertEquals(0, dataset.open().state().table(Ticket.class).size());
+    }
+
+    @Test
+    void storedTypesStayInSpiteOfJpaAndARenamedNestedClass() {
+        record Label(long number, String cache) { }
+        @PrimaryKey("id")
+        record Plain(int id, Label brand, int views) { }
+
+        builder().typeName(Plain.class, "Article").build()
+                .runCycle(cycle -> cycle.add(new Plain(1, new Label(5, "x"), 9)));
+        assertEquals(1, builder().build().runCycle(cycle -> cycle.add(new Article(1, new Brand(), 9))));
+        contains("Article.views is published in spite of @Transient", warnings);
+    }
+
+    @Test
+    void aLostFieldOrTypeIsReported() {
+        @PrimaryKey("id")
+        record Item(int id, double price, String title) { }
+        @PrimaryKey("id")
+        record Untitled(int id, double price) { }
+        @PrimaryKey("id")
+        record Renamed(int id, double amount) { }
+
+        dataset.publish(List.of(new Item(1, 19.5, "Tea")));
+        builder().typeName(Untitled.class, "Item").build().runCycle(cycle -> cycle.add(new Untitled(1, 19.5)));
+        contains("title", warnings);
+        ProducerBuilder renamed = builder().typeName(Renamed.class, "Item");
+        Producer.Populator<Cycle> records = cycle -> cycle.add(new Renamed(1, 19.5));
+        var refusal = assertThrows(HollowcastException.class, () -> renamed.build().runCycle(records));
+        contains("Item.price", refusal);
+        contains("allowMissing()", refusal);
+        assertEquals(3, renamed.allowMissing().build().runCycle(records));
+
+        warnings.clear();
+        builder().build().runCycle(records);
+        contains("Item", warnings);
+    }
+
+    @Test
+    void whatWillNotReturnEqualGetsOneWarning() {
+        record Name(String value) { }
+        @PrimaryKey({ })
+        record Offer(List<Product> products, BigDecimal price, Date at, Name name) { }
+
+        Producer producer = builder().allowShrink().build();
+        producer.runCycle(cycle -> cycle.add(
+                new Offer(List.of(new Product()), BigDecimal.TEN, new Timestamp(1), new Name(""))));
+        assertEquals(List.of(), warnings);
+        producer.runCycle(cycle -> Stream.of(new Lamp(), new Offer(List.of(new Lamp(), new Lamp()),
+                new BigDecimal("1.50"), Timestamp.from(Instant.ofEpochSecond(0, 1)), new Name(null)))
+                .forEach(cycle::add));
+        List<String> expected = List.of("Lamp is stored as a type of its own", "as a Product without [watts]",
+                "1.50 is read back as 1.5;", "Offer.at holds a java.sql.Timestamp", "Offer.name holds a Name");
+        expected.forEach(part -> contains(part, warnings));
+        assertEquals(expected.size(), warnings.size(), warnings::toString);
+    }
+}
