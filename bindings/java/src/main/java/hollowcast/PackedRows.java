@@ -20,6 +20,8 @@ final class PackedRows {
     final long[] codes;
     /** The first one is the record. */
     final Path[] fields;
+    /** For each data word of a row, and for their end, the position of its first lane in {@link #codes}. */
+    final int[] firstLanes;
     private final ByteBuffer blocks;
     private final ByteBuffer offsets;
     private final int offsetBits;
@@ -45,6 +47,13 @@ final class PackedRows {
         codes = new long[words.capacity()];
         words.get(codes);
         fields = readFields();
+        firstLanes = new int[(char) shape + 1];
+        for (int word = 0, lane = fields[0].header + CODE; word < firstLanes.length; word++) {
+            while (lane < fields[0].end && codes[lane] >> 6 < word) {
+                lane += LANE;
+            }
+            firstLanes[word] = lane;
+        }
     }
 
     private Path[] readFields() {

@@ -44,6 +44,9 @@ public final class Struct {
     private final int shape;
     /** Is null unless this is a packed row. */
     private final PackedRows packed;
+    /** Where the fields of a packed row begin; see {@link Unpacker}. A race only loses what is remembered. */
+    private int[] starts;
+    private boolean wasRead;
 
     Struct(ByteBuffer file, Layout layout, int at, int shape) {
         this(file, layout, at, shape, null);
@@ -196,7 +199,7 @@ public final class Struct {
 
     private boolean isNull(Slot slot) {
         if (packed != null && slot != null && slot.type().isPointer() && isOwn(slot)) {
-            return new Unpacker(packed, at).isNull(slot);
+            return unpacker().isNull(slot);
         }
         Struct holder = slot == null || slot.type().kind() == Kind.UNKNOWN ? null : holder(slot);
         return holder == null || slot.type().isPointer() && holder.target(slot) == Values.NULL;
@@ -222,6 +225,9 @@ public final class Struct {
         if (!fits) {
             throw Values.misfit(slot, slot.type(), wanted);
         }
+        if (packed == null && slot.outer() == null && slot.conditions() == null) {
+            return slot.type().truncate(plainWord(file, at, shape, slot.offset()) ^ slot.defaultBits());
+        }
         Struct holder = holder(slot);
         if (holder == null) {
             throw new NoSuchElementException(slot + " is null; ask isNull first, or use get");
@@ -231,7 +237,7 @@ public final class Struct {
 
     private String getString(Slot slot) {
         if (packed != null && slot.type().kind() == Kind.TEXT && isOwn(slot)) {
-            String text = new Unpacker(packed, at).text(slot);
+            String text = unpacker().text(slot);
             return text != null ? text : get(slot, String.class);
         }
         Struct holder = slot.type().kind() == Kind.TEXT ? holder(slot) : null;
@@ -243,6 +249,13 @@ public final class Struct {
         ValueType type = slot.type();
         if (!Values.fits(type, wanted)) {
             return wanted.cast(converted(slot, type, wanted, JavaType.of(wanted)));
+        }
+        if (packed != null && type.kind() == Kind.TEXT && isOwn(slot)
+                && (wanted == String.class || wanted == Object.class && type.logical() == null)) {
+            String text = unpacker().text(slot);
+            if (text != null) {
+                return wanted.cast(text);
+            }
         }
         Struct holder = holder(slot);
         if (holder == null) {
@@ -262,6 +275,11 @@ public final class Struct {
             Object all = converted(slot, slot.type().element(), element, JavaType.of(List.class, JavaType.of(element)));
             return all == null ? List.of() : ((List<?>) all).stream().map(element::cast).toList();
         }
+        if (packed != null && slot.defaultMessage() == null && isOwn(slot)) {
+            ByteBuffer value = unpacker().value(slot);
+            long list = Values.target(value, 0);
+            return list == Values.NULL ? List.of() : Values.list(slot, slot.type(), value, list, element);
+        }
         Struct holder = holder(slot);
         long target = holder == null ? Values.NULL : holder.targetOrDefault(slot);
         return target == Values.NULL ? List.of() : Values.list(slot, slot.type(), holder.source(slot), target, element);
@@ -274,9 +292,18 @@ public final class Struct {
         return layout.reader.field(this, slot, whole);
     }
 
-    /** Returns a plain struct. Reading all fields of a packed one would skip the first ones again and again. */
+    /** Returns a plain struct. It has one buffer for all fields of a packed one. */
     Struct unpacked() {
-        return packed == null ? this : new Unpacker(packed, at).record(layout);
+        return packed == null ? this : new Unpacker(packed, at, null).record(layout);
+    }
+
+    /** A lookup of one field allocates nothing for later ones. */
+    private Unpacker unpacker() {
+        if (wasRead && starts == null) {
+            starts = new int[bytesOf(packed.shape) / 8 + 1];
+        }
+        wasRead = true;
+        return new Unpacker(packed, at, starts);
     }
 
     private boolean isOwn(Slot slot) {
@@ -289,7 +316,7 @@ public final class Struct {
      */
     Struct holder(Slot slot) {
         if (packed != null && slot.type().isPointer() && isOwn(slot)) {
-            return new Unpacker(packed, at).holder(slot, layout);
+            return unpacker().holder(slot, layout);
         }
         Struct holder = slot.outer() == null ? this : get(slot.outer(), Struct.class);
         int[] conditions = slot.conditions();
@@ -299,7 +326,7 @@ public final class Struct {
     /** Tests conditions in the form of {@link Slot#conditions}. */
     boolean meets(int[] conditions) {
         for (int pair = 0; pair < conditions.length; pair += 2) {
-            if ((char) word(file, at, shape, packed, 8 * conditions[pair], 16) != conditions[pair + 1]) {
+            if ((char) word(8 * conditions[pair], 16) != conditions[pair + 1]) {
                 return false;
             }
         }
@@ -307,20 +334,25 @@ public final class Struct {
     }
 
     long bits(Slot slot) {
-        return bits(file, at, shape, packed, slot);
+        ValueType type = slot.type();
+        return type.truncate(word(slot.offset(), type.width()) ^ slot.defaultBits());
     }
 
+    /** Reads a number of a row without making a struct of it. */
     static long bits(ByteBuffer file, int at, int shape, PackedRows packed, Slot slot) {
         ValueType type = slot.type();
-        return type.truncate(word(file, at, shape, packed, slot.offset(), type.width()) ^ slot.defaultBits());
+        long word = packed == null ? plainWord(file, at, shape, slot.offset())
+                : new Unpacker(packed, at, null).bits(slot.offset(), type.width());
+        return type.truncate(word ^ slot.defaultBits());
     }
 
     /** Returns a word of the data section from a bit on. A row from before a field was added is narrower. */
-    private static long word(ByteBuffer file, int at, int shape, PackedRows packed, int bit, int width) {
-        if (bit >>> 6 < (char) shape) {
-            return file.getLong(at + 8 * (bit >>> 6)) >>> bit;
-        }
-        return packed == null ? 0 : new Unpacker(packed, at).bits(bit, width);
+    private long word(int bit, int width) {
+        return packed == null ? plainWord(file, at, shape, bit) : unpacker().bits(bit, width);
+    }
+
+    private static long plainWord(ByteBuffer file, int at, int shape, int bit) {
+        return bit >>> 6 < (char) shape ? file.getLong(at + 8 * (bit >>> 6)) >>> bit : 0;
     }
 
     long target(Slot slot) {

@@ -24,26 +24,42 @@ final class Unpacker {
     private static final VarHandle WORDS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
     private final PackedRows section;
+    private final long rowStart;
+    /**
+     * For each data word and pointer of the row, the bits before it, or 0 if they are not known. It can be null.
+     * Threads may share it without locks, because all of them would write the same numbers.
+     */
+    private final int[] starts;
     private long bit;
     /** Counts the words that were skipped or written. */
     private int words;
     /** Is null while values are skipped. */
     private byte[] out;
 
-    Unpacker(PackedRows section, int position) {
+    Unpacker(PackedRows section, int position, int[] starts) {
         this.section = section;
-        bit = 8L * (position - section.rowsAt);
+        this.starts = starts;
+        rowStart = 8L * (position - section.rowsAt);
+        bit = rowStart;
     }
 
     /** Returns a number of the record in the lowest bits. */
     long bits(int offset, int width) {
-        Path record = section.fields[0];
+        int place = offset >>> 6;
+        if (place >= (char) section.shape) {
+            return 0;
+        }
+        skipWords(resume(place), place);
         long word = 0;
-        int lane = skipLanes(record, offset >>> 6);
-        for (; lane < record.end() && section.codes[lane] < offset + width; lane += LANE) {
+        int lane = section.firstLanes[place];
+        int end = section.firstLanes[place + 1];
+        for (; lane < end && section.codes[lane] < offset + width; lane += LANE) {
             word |= number(lane + 1) << section.codes[lane];
         }
-        return offset >>> 6 < (char) section.shape ? word >>> offset : 0;
+        if (lane == end) {
+            remember(place + 1);
+        }
+        return word >>> offset;
     }
 
     boolean isNull(Slot slot) {
@@ -61,25 +77,33 @@ final class Unpacker {
             insist(length >= 0 && length <= 8 * MOST_WORDS && 8L * count + 8 + length <= section.tables.capacity());
             out = new byte[length];
             section.tables.get(8 * count + 8, out);
+            rememberEnd(slot);
             return new String(out, UTF_8);
         } else if (header >>> 29 != TEXT) {
             return null;
         }
-        out = new byte[48];
+        out = new byte[8 + 7 * Math.min(count, 64)];
         int length = tokens(field, count, 0);
+        rememberEnd(slot);
         return new String(out, 0, length, UTF_8);
     }
 
     /** Returns a plain struct in which only one pointer can be read. */
     Struct holder(Slot slot, Layout layout) {
+        return new Struct(value(slot), layout, -8 * slot.offset(), slot.offset() + 1 << 16);
+    }
+
+    /** Returns a checked message with the value of a pointer at its root. */
+    ByteBuffer value(Slot slot) {
         Path field = seek(slot);
         begin(1);
         if (field != null) {
             pointer(field, 0, 1);
+            rememberEnd(slot);
         }
         ByteBuffer file = ByteBuffer.wrap(out).order(ByteOrder.LITTLE_ENDIAN);
         new PointerCheck(file).value(slot.type(), Values.target(file, 0), 0);
-        return new Struct(file, layout, -8 * slot.offset(), slot.offset() + 1 << 16);
+        return file;
     }
 
     /** Returns the whole row as a plain struct. */
@@ -97,22 +121,58 @@ final class Unpacker {
         if (slot.offset() >= section.shape >>> 16) {
             return null;
         }
-        skipLanes(section.fields[0], (char) section.shape);
-        for (int at = 1; at <= slot.offset(); at++) {
+        int data = (char) section.shape;
+        int place = resume(data + slot.offset());
+        skipWords(place, data);
+        for (int at = Math.max(place - data, 0) + 1; at <= slot.offset(); at++) {
             pointer(section.fields[at], 0, 1);
+            remember(data + at);
         }
         return section.fields[1 + slot.offset()];
     }
 
-    /** Skips some data words, and returns the lane after them. */
-    private int skipLanes(Path field, int count) {
-        long[] codes = section.codes;
-        int lane = field.header() + CODE;
-        for (; lane < field.end() && codes[lane] >> 6 < count; lane += LANE) {
-            long form = codes[lane + 2 + 2 * (int) (peek(section.rows, bit) & 7)];
-            bit += (form & 3) + (form >> 8 & 0xFF);
+    /** Goes to the last data word or pointer, up to a wanted one, whose start is known. Returns its number. */
+    private int resume(int wanted) {
+        for (int place = starts == null ? 0 : wanted; place > 0; place--) {
+            int start = starts[place];
+            if (start != 0) {
+                bit = rowStart + start;
+                return place;
+            }
         }
-        return lane;
+        return 0;
+    }
+
+    private void remember(int place) {
+        if (starts != null && bit - rowStart <= Integer.MAX_VALUE) {
+            starts[place] = (int) (bit - rowStart);
+        }
+    }
+
+    private void rememberEnd(Slot slot) {
+        remember((char) section.shape + slot.offset() + 1);
+    }
+
+    /** Skips data words of the record. */
+    private void skipWords(int from, int to) {
+        for (int place = from; place < to; place++) {
+            for (int lane = section.firstLanes[place]; lane < section.firstLanes[place + 1]; lane += LANE) {
+                skipLane(lane);
+            }
+            remember(place + 1);
+        }
+    }
+
+    /** Skips the first data words of a nested struct. */
+    private void skipLanes(Path field, int count) {
+        for (int lane = field.header() + CODE; lane < field.end() && section.codes[lane] >> 6 < count; lane += LANE) {
+            skipLane(lane);
+        }
+    }
+
+    private void skipLane(int lane) {
+        long form = section.codes[lane + 2 + 2 * (int) (peek(section.rows, bit) & 7)];
+        bit += (form & 3) + (form >> 8 & 0xFF);
     }
 
     private long number(int code) {
@@ -120,11 +180,16 @@ final class Unpacker {
         long number = peek(section.rows, start);
         int bin = code + 2 * (int) (number & 7);
         int form = (int) section.codes[bin + 1];
+        bit = start + (form & 3) + (form >> 8 & 0xFF);
+        return decoded(number, start, form, section.codes[bin]);
+    }
+
+    /** Decodes the number at the bit {@code start}. Unless it is very wide, {@code ahead} has all its bits. */
+    private long decoded(long ahead, long start, int form, long base) {
         int width = form >> 8 & 0xFF;
         int tag = form & 3;
-        bit = start + tag + width;
-        number = width <= 54 ? number >>> tag & (1L << width) - 1 : wide(section.rows, start + tag) & -1L >>> -width;
-        number += section.codes[bin];
+        long number = base
+                + (width <= 54 ? ahead >>> tag & (1L << width) - 1 : wide(section.rows, start + tag) & -1L >>> -width);
         int kind = form >> 16;
         return kind == 0 ? number
                 : kind == 1 ? peek(section.tables, 64 * number) : Double.doubleToRawLongBits(number / TENS[kind - 2]);
@@ -159,20 +224,53 @@ final class Unpacker {
 
     private void elements(Path field, int first, int count, int data, int pointers, int depth) {
         insist(pointers <= field.children() && depth <= MOST_DEPTH);
-        long[] codes = section.codes;
+        if (pointers == 0 && out != null) {
+            dataWords(field, first, count, data);
+            return;
+        }
         for (int at = first; at < first + count * (data + pointers); at += data + pointers) {
-            int lane = out == null ? skipLanes(field, data) : field.header() + CODE;
-            long word = 0;
-            for (int last = 0; lane < field.end() && codes[lane] >> 6 < data; lane += LANE) {
-                long position = codes[lane];
-                word = (position >> 6 == last ? word : 0) | number(lane + 1) << position;
-                last = (int) position >> 6;
-                WORDS.set(out, 8 * (at + last), word);
+            if (out == null) {
+                skipLanes(field, data);
+            } else {
+                dataWords(field, at, 1, data);
             }
             for (int child = 0; child < pointers; child++) {
                 pointer(section.fields[field.firstChild() + child], at + data + child, depth + 1);
             }
         }
+    }
+
+    /** Writes data sections that follow each other. One read of the row often has the bits of several numbers. */
+    private void dataWords(Path field, int start, int count, int data) {
+        long[] codes = section.codes;
+        ByteBuffer rows = section.rows;
+        byte[] bytes = out;
+        long next = bit;
+        long ahead = 0;
+        int available = 0;
+        int end = field.end();
+        for (int at = start; at < start + count * data; at += data) {
+            long word = 0;
+            for (int lane = field.header() + CODE, last = 0; lane < end && codes[lane] >> 6 < data; lane += LANE) {
+                int bin = lane + 1 + 2 * (int) (ahead & 7);
+                int form = (int) codes[bin + 1];
+                if (3 + (form >> 8 & 0xFF) > available) {
+                    ahead = peek(rows, next);
+                    available = 64 - (int) (next & 7);
+                    bin = lane + 1 + 2 * (int) (ahead & 7);
+                    form = (int) codes[bin + 1];
+                }
+                int position = (int) codes[lane];
+                word = (position >> 6 == last ? word : 0) | decoded(ahead, next, form, codes[bin]) << position;
+                last = position >> 6;
+                WORDS.set(bytes, 8 * (at + last), word);
+                int taken = (form & 3) + (form >> 8 & 0xFF);
+                next += taken;
+                ahead >>>= taken;
+                available -= taken;
+            }
+        }
+        bit = next;
     }
 
     private void pointer(Path field, int at, int depth) {
@@ -216,7 +314,7 @@ final class Unpacker {
         long lead = wide(area, from);
         for (int at = allocate((int) lead >>> 2); at < words; at++) {
             from += 64;
-            set(at, wide(area, from));
+            set(at, kind == SHARED ? peek(area, from) : wide(area, from));
         }
         bit = kind == SHARED ? bit : from + 64;
         return lead & ~0xFFFFFFFCL;

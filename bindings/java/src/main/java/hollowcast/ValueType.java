@@ -65,7 +65,7 @@ record ValueType(Kind kind, int width, String name, Logical logical, ValueType e
     }
 
     boolean isPointer() {
-        return kind.compareTo(Kind.TEXT) >= 0;
+        return kind == Kind.TEXT || kind == Kind.LIST || kind == Kind.STRUCT || kind == Kind.DATA;
     }
 
     boolean isInteger() {

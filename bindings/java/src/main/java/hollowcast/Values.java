@@ -38,7 +38,9 @@ final class Values {
 
     static String text(ValueType type, ByteBuffer file, long stored) {
         if (type.kind() != Kind.ENUM) {
-            return new String(bytes(type, file, stored), UTF_8);
+            // Only unpacked values are on the heap.
+            return file.hasArray() ? new String(file.array(), (int) stored, length(type, stored), UTF_8)
+                    : new String(bytes(type, file, stored), UTF_8);
         }
         return stored < type.enumerants().size() ? type.enumerants().get((int) stored) : Long.toString(stored);
     }
@@ -200,9 +202,15 @@ final class Values {
         }
 
         @Override
+        @SuppressWarnings("unchecked") // The class was checked for the whole list.
         public T get(int index) {
             Objects.checkIndex(index, size);
             long stored = element(type, file, at, index);
+            if (type.kind() == Kind.STRUCT) {
+                return (T) new Struct(file, type.layout(), (int) stored, (int) (stored >>> 32));
+            } else if (wanted == String.class && stored != NULL) {
+                return (T) text(type, file, stored);
+            }
             return type.isPointer() && stored == NULL ? null : wanted.cast(read(slot, type, file, stored, wanted));
         }
 

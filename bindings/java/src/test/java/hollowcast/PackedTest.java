@@ -51,6 +51,20 @@ class PackedTest extends Fixture {
         assertNull(items.get(0));
     }
 
+    @Test
+    void fieldsCanBeReadInAnyOrderAndAgain() throws Exception {
+        var random = new Random(2);
+        for (Struct record : read(SAMPLE).table("Item")) {
+            Struct plain = record.unpacked();
+            random.ints(60, 0, record.layout.slots.size()).mapToObj(record.layout.slots::get).forEach(slot -> {
+                assertEquals(Json.of(plain.get(slot, Object.class)), Json.of(record.get(slot, Object.class)));
+                if (slot.type().kind() == ValueType.Kind.LIST) {
+                    assertEquals(plain.getList(slot, Object.class), record.getList(slot, Object.class));
+                }
+            });
+        }
+    }
+
     /** The writer's samples have every kind of pointer and code, each beside the plain rows. */
     @Test
     void packedRowsHaveTheWordsOfPlainOnes() throws Exception {
@@ -65,7 +79,8 @@ class PackedTest extends Fixture {
             int shape = file.getInt(24);
             var section = new PackedRows(file, 8, file.getInt(20), shape);
             for (int row = 0; row < file.getInt(20); row++) {
-                Struct found = new Unpacker(section, section.positionOf(row)).record(new Layout("Row", null));
+                Struct found = new Unpacker(section, section.positionOf(row), null)
+                        .record(new Layout("Row", null));
                 assertSameWords(plain, 40 + row * Struct.bytesOf(shape), found.file, 0, shape);
             }
         }
@@ -100,6 +115,7 @@ class PackedTest extends Fixture {
                         record.isNull(slot.name());
                         String.valueOf(record.get(slot, Object.class));
                     }
+                    String.valueOf(record.getList("words", Object.class));
                     List.of(Json.of(record), record.hashCode(), record.toMap(), "" + record.getString("country"),
                             "" + record.getString("name"), items.getMany(record.getLong("id")).size());
                 } catch (HollowcastException damage) {
