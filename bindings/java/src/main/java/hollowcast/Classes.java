@@ -231,12 +231,13 @@ final class Classes {
 
     private Source converted(JavaType declared, Function<Object, Object> getter, Place place) {
         Converter own = options.converters.forClass(declared.raw());
-        var source = own == null ? new Source(declared, losses.watch(declared, place.text, getter))
-                : new Source(JavaType.of(own.stored), getter.andThen(own::write));
-        Class<?> raw = source.type.raw();
-        Converter builtIn = hollowFields(raw) != null ? null : JdkValues.CONVERTERS.forClass(raw);
-        return builtIn == null ? source
-                : new Source(JavaType.of(builtIn.stored), source.getter.andThen(builtIn::write));
+        JavaType type = own == null ? declared : JavaType.of(own.stored);
+        Function<Object, Object> value = own == null ? getter : getter.andThen(own::write);
+        // A converter is the remedy for a lost scale, but what it returns may still be of a subclass.
+        value = own != null && type.isOfJdk() ? value : losses.watch(type, place.text, value);
+        Converter builtIn = hollowFields(type.raw()) != null ? null : JdkValues.CONVERTERS.forClass(type.raw());
+        return builtIn == null ? new Source(type, value)
+                : new Source(JavaType.of(builtIn.stored), value.andThen(builtIn::write));
     }
 
     private Converter hollowFields(Class<?> raw) {

@@ -108,7 +108,9 @@ record Logical(String label, Class<?> javaClass, ChronoUnit unit, int scale) {
     /** Returns the stored spelling of a value, or null if it has another class than this type. */
     String spell(Object value) {
         if (javaClass == Instant.class && value instanceof OffsetDateTime moment) {
-            return spell(moment.toInstant());
+            // PostgreSQL's driver returns these two for the infinities.
+            return moment.equals(OffsetDateTime.MAX) ? LATEST
+                    : moment.equals(OffsetDateTime.MIN) ? EARLIEST : spell(moment.toInstant());
         } else if (javaClass == Instant.class && value instanceof ZonedDateTime moment) {
             return spell(moment.toInstant());
         } else if (javaClass == BigDecimal.class && value instanceof Number && !(value instanceof BigDecimal)) {

@@ -67,6 +67,8 @@ final class PublishCommand {
     private String advice(String errors, Classes used) {
         if (errors.contains("--allow-missing")) {
             return "\n  in Java, --allow-missing is the builder's allowMissing()";
+        } else if (errors.contains("--column")) {
+            return "\n  a producer has no --column; use null for such a value, or give the builder a converter";
         }
         return errors.contains("--accept-break") && !used.likeHollow && isBridged()
                 ? "\n  to continue a dataset of the bridge from Netflix Hollow, call likeHollow(true)" : "";

@@ -72,7 +72,7 @@ final class ScalarReadings {
     }
 
     private static OffsetDateTime inUtc(Instant moment) {
-        return moment.isBefore(OffsetDateTime.MAX.toInstant()) ? moment.isAfter(OffsetDateTime.MIN.toInstant())
-                ? moment.atOffset(ZoneOffset.UTC) : OffsetDateTime.MIN : OffsetDateTime.MAX;
+        return moment.equals(Instant.MAX) ? OffsetDateTime.MAX
+                : moment.equals(Instant.MIN) ? OffsetDateTime.MIN : moment.atOffset(ZoneOffset.UTC);
     }
 }

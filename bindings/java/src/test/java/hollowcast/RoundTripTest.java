@@ -241,7 +241,8 @@ class RoundTripTest extends Fixture {
         Instant at = Instant.ofEpochSecond(random.nextInt(), pick(0, random.nextInt(1_000_000_000)));
         OffsetDateTime utc = at.atOffset(ZoneOffset.UTC);
         ZoneOffset shift = ZoneOffset.ofTotalSeconds(random.nextInt(-60_000, 60_000));
-        return new Times(any(at, Instant.MIN, Instant.MAX), any(utc), any(Date.from(at)), any(Timestamp.from(at)),
+        return new Times(any(at, Instant.MIN, Instant.MAX), any(utc, OffsetDateTime.MIN, OffsetDateTime.MAX),
+                any(Date.from(at)), any(Timestamp.from(at)),
                 any(utc.toLocalDate()), any(utc.toLocalTime(), LocalTime.MAX), any(utc.toLocalDateTime()),
                 any(Duration.ofNanos(random.nextLong())), any(Period.of(1, -14, random.nextInt(99))),
                 any(Year.from(utc)), any(YearMonth.from(utc)), any(MonthDay.from(utc)),
