@@ -1,13 +1,12 @@
-//! Turns the events of a producer and a consumer into metrics: `cargo run --example metrics`.
+//! Prints the metrics of a consumer and a producer for Prometheus: `cargo run --example metrics`.
 //!
-//! Counters come from a listener that hears of each cycle and each refresh. Gauges are read from the consumer when
-//! somebody asks for them. The program prints both in the text format of Prometheus.
+//! A consumer keeps its own metrics, which the alerts of the Helm chart use. For a producer, a listener counts the cycles.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 use anyhow::Result;
-use hollowcast::consumer::{Memory, Refresh, RefreshListener};
+use hollowcast::consumer::Memory;
 use hollowcast::producer::{ChangedRecords, CycleEvent, CycleListener, CycleStep, Writer};
 use hollowcast::{Consumer, Producer, Schema, Store};
 
@@ -32,8 +31,7 @@ async fn main() -> Result<()> {
         .start()
         .await?;
     producer.cycle(|writer| write_items(writer, 100)).await?;
-    let consumer =
-        Consumer::builder(&dataset).memory(Memory::Heap).listener(counters.clone()).start().await?;
+    let consumer = Consumer::builder(&dataset).memory(Memory::Heap).start().await?;
 
     // The first of these cycles changes a price, the second changes nothing, and the validator refuses the third.
     for cents in [120, 120, 0] {
@@ -44,12 +42,13 @@ async fn main() -> Result<()> {
     }
 
     counters.print();
-    print_gauges(&consumer)?;
+    // A service returns this text at /metrics.
+    print!("{}", consumer.metrics());
     producer.stop().await;
     Ok(())
 }
 
-/// Stands for the registry of your metrics library. A cycle or refresh waits for its listeners, so they only count.
+/// Stands for the registry of your metrics library. A cycle waits for its listeners, so they only count.
 #[derive(Default)]
 struct Counters(Mutex<BTreeMap<String, u64>>);
 
@@ -82,37 +81,6 @@ impl CycleListener for Counters {
             _ => (),
         }
     }
-}
-
-impl RefreshListener for Counters {
-    fn refreshed(&self, refresh: &Refresh) {
-        // A refresh that finds no other version has no route.
-        if let Some(route) = refresh.route {
-            self.add(&format!("refreshes_total{{route=\"{route}\"}}"), 1);
-            self.add("fetched_bytes_total", refresh.fetched_bytes);
-        }
-    }
-
-    fn failed(&self, error: &hollowcast::Error) {
-        self.add(&format!("refreshes_failed_total{{kind=\"{:?}\"}}", error.kind()), 1);
-    }
-}
-
-fn print_gauges(consumer: &Consumer) -> Result<()> {
-    // Alert on the age. It grows while the store is out of reach, and the consumer goes on serving its last version.
-    println!("age_seconds {}", consumer.confirmed_at().elapsed().unwrap_or_default().as_secs());
-    println!("held_by_a_pin {}", u8::from(consumer.hold().is_some()));
-    // Old states that readers still hold take memory.
-    println!("retired_states {}", consumer.retired().count);
-
-    // Figures that are computed from one state all belong to the same version.
-    let items = consumer.table::<item::Owned, u32>()?;
-    let state = consumer.read();
-    let cents = items.iter(&state).map(|item| u64::from(item.get_cents()) * u64::from(item.get_stock()));
-    println!("version {}", state.version());
-    println!("items {}", items.len(&state));
-    println!("stock_value_cents {}", cents.sum::<u64>());
-    Ok(())
 }
 
 /// Writes a thousand items, with five of each in stock. All but the first cost 100 cents.

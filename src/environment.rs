@@ -74,6 +74,12 @@ pub trait Random: Send + Sync {
     /// Returns 64 random bits.
     fn next_u64(&self) -> u64;
 
+    /// Whether another source may return the same numbers, as those of tests do.
+    #[doc(hidden)]
+    fn is_reproducible(&self) -> bool {
+        true
+    }
+
     /// Returns 16 random bytes.
     fn next_bytes(&self) -> [u8; 16] {
         let mut bytes = [0; 16];
@@ -150,6 +156,10 @@ impl Clock for PausableClock {
 pub struct SystemRandom;
 
 impl Random for SystemRandom {
+    fn is_reproducible(&self) -> bool {
+        false
+    }
+
     fn next_u64(&self) -> u64 {
         let mut bytes = [0; 8];
         getrandom::fill(&mut bytes).expect("the operating system provides random numbers");

@@ -35,11 +35,6 @@ impl<L: ?Sized> Listeners<L> {
         self.listeners.iter().find_map(|listener| ask(listener))
     }
 
-    /// Tells whether there are no listeners.
-    pub(crate) fn is_empty(&self) -> bool {
-        self.listeners.is_empty()
-    }
-
     /// Returns the number of panics.
     pub(crate) fn panics(&self) -> u64 {
         self.panics.load(Ordering::Relaxed)

@@ -97,6 +97,7 @@ fn name(term: &Term) -> String {
         Term::Files => "files".into(),
         Term::ColumnOption => "--column".into(),
         Term::DeleteOption => "--delete".into(),
+        Term::WidenOption => "--widen".into(),
         Term::ReferenceOption => "--reference".into(),
         Term::KeyOption => "--key".into(),
         Term::Key { type_name: Some(name), columns } => format!("--key {name}={}", columns.join(",")),

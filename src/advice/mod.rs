@@ -191,4 +191,6 @@ pub enum Term {
     PlanOption,
     /// The option that names the type, with this value.
     Type(String),
+    /// The option that widens fields.
+    WidenOption,
 }

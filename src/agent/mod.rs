@@ -22,9 +22,7 @@ pub use program::Program;
 
 use crate::announce::BusStatus;
 use crate::cache::is_shortage;
-use crate::consumer::{
-    Consumer, ConsumerBuilder, Family, HoldReason, Meter, Packing, Refresh, RefreshListener,
-};
+use crate::consumer::{Consumer, ConsumerBuilder, Family, Meter, Packing, Refresh, RefreshListener};
 use crate::environment::milliseconds;
 use crate::error::{Error, ErrorKind, Result, redact};
 use crate::identifiers::Version;
@@ -237,13 +235,7 @@ async fn carry_out(consumer: &Consumer, line: &[String]) -> Option<Result<()>> {
 }
 
 fn status_line(consumer: &Consumer) -> String {
-    let hold = consumer.hold().map_or(ABSENT, |hold| match hold.reason {
-        HoldReason::Pinned => "pinned",
-        HoldReason::HeldBack => "held-back",
-        HoldReason::RollingOut => "rolling-out",
-        HoldReason::Halted => "halted",
-        HoldReason::TakenBack => "taken-back",
-    });
+    let hold = consumer.hold().map_or(ABSENT, |hold| hold.reason.name());
     let confirmed_at = milliseconds(consumer.confirmed_at());
     let packing = consumer.packing().map_or("", |packing| match packing {
         Packing::Running => " packing",

@@ -16,7 +16,7 @@ use crate::segment::SegmentError;
 pub enum CacheError {
     /// There is no default path for the state directory.
     #[error(
-        "no default state directory: neither XDG_CACHE_HOME nor HOME is an absolute path; configure a state directory"
+        "no default state directory: neither XDG_CACHE_HOME nor HOME is an absolute path; set HOLLOWCAST_STATE_DIR to a writable folder"
     )]
     NoDefaultPath,
     /// A file is where a directory is needed.

@@ -75,6 +75,7 @@ pub struct ConsumerBuilder {
     compaction: CompactionThresholds,
     bus: Option<Box<dyn AnnouncementWatcher>>,
     listeners: Vec<Arc<dyn RefreshListener>>,
+    metrics_name: Option<String>,
     progress: Arc<dyn Progress>,
 }
 
@@ -122,6 +123,7 @@ impl ConsumerBuilder {
             compaction: CompactionThresholds::default(),
             bus: None,
             listeners: Vec::new(),
+            metrics_name: None,
             progress: Arc::new(()),
         }
     }
@@ -361,6 +363,13 @@ impl ConsumerBuilder {
     #[must_use]
     pub fn listener(mut self, listener: Arc<dyn RefreshListener>) -> Self {
         self.listeners.push(listener);
+        self
+    }
+
+    /// Sets the label `dataset` of the [metrics](Consumer::metrics). Default: the name of the dataset.
+    #[must_use]
+    pub fn metrics_name(mut self, name: impl Into<String>) -> Self {
+        self.metrics_name = Some(name.into());
         self
     }
 

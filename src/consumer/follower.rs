@@ -267,10 +267,6 @@ impl Follower {
 
     fn tell_failed(&self, error: &Error) {
         self.listeners.tell(|listener| listener.failed(error));
-        // Without listeners, nobody else reports it.
-        if self.listeners.is_empty() {
-            tracing::warn!(%error, "the refresh failed");
-        }
     }
 
     fn tell_fleet(&self, error: Option<&Error>) {

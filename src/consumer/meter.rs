@@ -1,19 +1,20 @@
-//! The metrics of a consumer, for the readers in other languages (docs/metrics.md).
+//! The metrics of a consumer (docs/metrics.md).
 
 mod definitions;
 mod family;
 
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime};
 
 pub use family::{Family, Sample};
 
-use super::{Consumer, HoldReason, Packing, Refresh, RefreshListener, Replacement, Signed};
+use super::{Consumer, Packing, Refresh, RefreshListener, Replacement, Signed};
 use crate::announce::BusStatus;
 use crate::cache::CacheError;
 use crate::environment::milliseconds;
-use crate::error::Error;
+use crate::error::{Error, redact};
 use definitions::{BUCKETS, METRICS};
 
 /// The state directory is listed at most this often, because it can have thousands of files.
@@ -26,6 +27,9 @@ const COUNTING_PAUSE: u32 = 100;
 #[derive(Default)]
 pub struct Meter {
     label: Option<String>,
+    logs_failures: bool,
+    /// Only a program that reads its metrics pays for the manifest after a restart.
+    is_read: AtomicBool,
     counts: Mutex<Counts>,
     /// The monotonic time of the last listing, and the size that it has found.
     listed: Mutex<Option<(Duration, u64)>>,
@@ -37,7 +41,7 @@ pub struct Meter {
 struct Counts {
     routes: BTreeMap<&'static str, u64>,
     failures: BTreeMap<String, u64>,
-    is_failing: bool,
+    last_error: Option<String>,
     /// The refreshes that took at most the time of each bucket.
     buckets: [u64; BUCKETS.len()],
     seconds: f64,
@@ -64,12 +68,22 @@ impl Meter {
     /// Creates a meter. Without `dataset_label`, the label `dataset` is the name of the dataset.
     #[must_use]
     pub fn new(dataset_label: Option<&str>) -> Arc<Self> {
-        Arc::new(Self { label: dataset_label.map(str::to_owned), ..Self::default() })
+        Arc::new(Self { label: dataset_label.map(str::to_owned), is_read: true.into(), ..Self::default() })
+    }
+
+    /// Creates the meter that each consumer has. It `logs_failures` if the program has no listener that would.
+    pub(super) fn built_in(label: Option<String>, logs_failures: bool) -> Arc<Self> {
+        Arc::new(Self { label, logs_failures, ..Self::default() })
+    }
+
+    pub(super) fn last_error(&self) -> Option<String> {
+        locked(&self.counts).last_error.clone()
     }
 
     /// Returns the metrics that have samples. It waits neither for the store nor for a refresh, and needs no runtime.
     #[must_use]
     pub fn families(&self, consumer: &Consumer) -> Vec<Family> {
+        self.is_read.store(true, Ordering::Relaxed);
         let dataset = self.label.as_deref().unwrap_or(consumer.shared.compactor.loader.dataset().name());
         let labels = vec![("version", env!("CARGO_PKG_VERSION").to_owned())];
         let mut all = vec![Sample { name: "hollowcast_build_info".to_owned(), labels, value: 1.0 }];
@@ -132,14 +146,8 @@ fn add_gauges(consumer: &Consumer, samples: &mut Samples<'_>) {
     }
     samples.add("dataset_confirmed_timestamp_seconds", &[], seconds(consumer.confirmed_at()));
     if let Some(hold) = consumer.hold() {
-        let reason = match hold.reason {
-            HoldReason::Pinned => "pinned",
-            HoldReason::HeldBack => "held_back",
-            HoldReason::RollingOut => "rolling_out",
-            HoldReason::Halted => "halted",
-            HoldReason::TakenBack => "taken_back",
-        };
-        samples.add("dataset_hold_info", &[("reason", reason), ("by", &hold.by)], 1.0);
+        let reason = hold.reason.name().replace('-', "_");
+        samples.add("dataset_hold_info", &[("reason", &reason), ("by", &hold.by)], 1.0);
     }
     if let Some(part) = state.filter().part() {
         samples.add("dataset_part_info", &[("part", &part.to_string())], 1.0);
@@ -172,7 +180,7 @@ impl Counts {
         for (kind, count) in &self.failures {
             samples.add("refresh_failures_total", &[("kind", kind)], *count as f64);
         }
-        samples.add("refresh_failing", &[], self.is_failing.into());
+        samples.add("refresh_failing", &[], self.last_error.is_some().into());
         let moves = self.routes.values().sum::<u64>() as f64;
         for (limit, count) in BUCKETS.iter().zip(self.buckets) {
             samples.add("refresh_duration_seconds_bucket", &[("le", &limit.to_string())], count as f64);
@@ -189,7 +197,7 @@ impl Counts {
 impl RefreshListener for Meter {
     fn refreshed(&self, refresh: &Refresh) {
         let mut counts = locked(&self.counts);
-        (counts.is_failing, counts.needed_bytes) = (false, 0);
+        (counts.last_error, counts.needed_bytes) = (None, 0);
         counts.fetched_bytes += refresh.fetched_bytes;
         if let Some(route) = refresh.route {
             let seconds = refresh.elapsed.as_secs_f64();
@@ -206,8 +214,11 @@ impl RefreshListener for Meter {
     }
 
     fn failed(&self, error: &Error) {
+        if self.logs_failures {
+            tracing::warn!(%error, "the refresh failed");
+        }
         let mut counts = locked(&self.counts);
-        counts.is_failing = true;
+        counts.last_error = Some(redact(&error.to_string()));
         *counts.failures.entry(format!("{:?}", error.kind()).to_lowercase()).or_default() += 1;
         counts.needed_bytes = match error.downcast_ref() {
             Some(CacheError::TooSmall { needed_bytes, .. }) => *needed_bytes,
@@ -216,7 +227,7 @@ impl RefreshListener for Meter {
     }
 
     fn needs_manifest(&self) -> bool {
-        true
+        self.is_read.load(Ordering::Relaxed)
     }
 }
 

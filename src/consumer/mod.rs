@@ -34,6 +34,7 @@ mod packing;
 mod reaper;
 mod remote;
 mod source_position;
+mod status;
 mod waiting;
 
 use std::any::type_name;
@@ -65,6 +66,7 @@ pub use meter::{Family, Meter, Sample};
 pub use packing::Packing;
 pub use reaper::RetiredStates;
 pub(crate) use remote::Remote;
+pub use status::Status;
 
 use crate::announce::{Announcement, BusStatus, SharedStatus};
 use crate::environment::Environment;
@@ -84,16 +86,18 @@ use follower::Follower;
 use handles::Handles;
 use reaper::Reaper;
 
-/// Keeps the current version of a dataset in memory. Share it behind an `Arc`.
+/// Keeps the current version of a dataset in memory. Clones are cheap, and share everything.
 ///
-/// Dropping a consumer ends its background tasks. States that readers still hold stay valid.
+/// Dropping the last clone ends the background tasks. States that readers still hold stay valid.
+#[derive(Clone)]
 pub struct Consumer {
     shared: Arc<Shared>,
     /// Follow the log, compact the state, pack it, free retired states.
-    tasks: [AbortOnDropHandle<()>; 4],
+    tasks: Arc<[AbortOnDropHandle<()>; 4]>,
     /// `None` for a consumer without a name.
-    reporter: Option<Reporter>,
+    reporter: Option<Arc<Reporter>>,
     bus_status: SharedStatus,
+    meter: Arc<Meter>,
 }
 
 /// What the tasks of a consumer share. A task that needs both locks takes `compactor.turn` first, and then `follower`.
@@ -181,7 +185,7 @@ impl Consumer {
     /// `Internal` if the Tokio runtime that started this consumer has shut down, or if any background task of this library keeps panicking.
     pub fn health(&self) -> Result<()> {
         const STOPPED: &str = "the consumer gets no new versions, because its Tokio runtime has shut down; keep the runtime as long as the consumer";
-        let [follower, ..] = &self.tasks;
+        let [follower, ..] = &*self.tasks;
         let failure = if follower.is_finished() { Some(STOPPED.to_owned()) } else { tasks::failures().pop() };
         failure.map_or(Ok(()), |failure| Err(Error::new(ErrorKind::Internal, failure)))
     }
@@ -245,7 +249,7 @@ impl Consumer {
     /// Tells whether rollouts cannot see this named consumer: its last report could not be written, or went to a mirror.
     #[must_use]
     pub fn is_report_failing(&self) -> bool {
-        self.reporter.as_ref().is_some_and(Reporter::is_failing)
+        self.reporter.as_deref().is_some_and(Reporter::is_failing)
     }
 
     /// Leaves the fleet before the program ends: deletes the report, so that the consumer is not listed as silent, or delivers its trouble.

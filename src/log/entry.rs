@@ -169,6 +169,18 @@ pub enum HoldReason {
 }
 
 impl HoldReason {
+    /// The name in the status of a consumer, such as `held-back`.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Pinned => "pinned",
+            Self::HeldBack => "held-back",
+            Self::RollingOut => "rolling-out",
+            Self::Halted => "halted",
+            Self::TakenBack => "taken-back",
+        }
+    }
+
     /// Whether a rollout holds the ring.
     #[must_use]
     pub fn is_of_rollout(self) -> bool {

@@ -8,6 +8,7 @@
 //! | what is known about the owner | result |
 //! |---|---|
 //! | Its last heartbeat says that it has stopped. | gone |
+//! | It was a producer of this process, and was dropped. | gone |
 //! | Its process ran on this host and has ended. | gone |
 //! | Its last heartbeat is at most [`HEARTBEAT_TIMEOUT`] old, by the clocks of both hosts. | alive |
 //! | Its last heartbeat is older, or from the future. | alive if log or heartbeat change within [`HEARTBEAT_WATCH`] |
@@ -18,6 +19,7 @@
 //! for [`HEARTBEAT_TIMEOUT`] by its own monotonic clock.
 
 mod admit;
+mod ended;
 mod heartbeat;
 mod heartbeat_task;
 mod process;

@@ -46,7 +46,7 @@ impl Ownership {
     }
 
     /// Ends the ownership and says so in the heartbeat, so that the next producer need not wait. If an ownership is dropped instead, the producer
-    /// looks like one that died.
+    /// looks to other processes like one that died.
     pub async fn stop(self) {
         self.heartbeat.stop().await;
     }

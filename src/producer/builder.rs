@@ -51,6 +51,8 @@ pub(super) struct Settings {
     pub(super) blobs: BlobWriterOptions,
     pub(super) validators: Vec<Arc<dyn Validator>>,
     pub(super) rules: StoredRules,
+    /// The list of fields that the next versions leave out, for their manifests.
+    pub(super) unwritten_fields: Option<String>,
     /// Whether any change of the schema justifies a version.
     pub(super) publishes_schema: bool,
     pub(super) announcer: Announcer,
@@ -83,6 +85,7 @@ impl ProducerBuilder {
             blobs: BlobWriterOptions::default(),
             validators: Vec::new(),
             rules: StoredRules::default(),
+            unwritten_fields: None,
             publishes_schema: false,
             announcer: Announcer::new(&dataset),
             listeners: Vec::new(),
@@ -121,6 +124,7 @@ impl ProducerBuilder {
     #[must_use]
     pub fn skip_stored_rules(mut self, why: &str) -> Self {
         (self.settings.rules.compiler, self.skips_rules) = (None, Some(why.to_owned()));
+        self.settings.rules.skips_knowingly = true;
         self
     }
 

@@ -189,7 +189,10 @@ impl Producer {
             let (due, due_later) = self.snapshot_due(options.snapshot);
             let preparation =
                 Preparation::new(&self.settings, &self.loader, &self.newest, baseline, &options, due);
-            let rules = self.settings.rules.update(kind, self.log.tail(), &self.newest);
+            let rules = async {
+                self.settings.rules.warn_if_skipped(kind, self.log.tail()).await;
+                self.settings.rules.update(kind, self.log.tail(), &self.newest).await
+            };
             let (prepared, rules) = join(workers::run(move || preparation.run(records)), rules).await;
             rules?;
             let Some((prepared, changes)) = prepared? else {

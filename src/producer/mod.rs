@@ -214,7 +214,8 @@ impl Producer {
     /// Stops the producer and releases the dataset, so that the next producer need not wait.
     ///
     /// Waits until a [background snapshot](ProducerBuilder::background_snapshots) is finished, and until the newest version is announced in the
-    /// store. If a producer is dropped instead, one on another host waits until its last heartbeat is old.
+    /// store. If a producer is dropped instead, the next one of this process starts at once, but other processes may have to wait until its last
+    /// heartbeat is old.
     pub async fn stop(self) {
         let Self { background_snapshot, mut log, mut hints, ownership, .. } = self;
         background_snapshot.finish().await;

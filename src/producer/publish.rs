@@ -10,7 +10,8 @@ use crate::environment::milliseconds;
 use crate::error::{Error, ErrorKind, Result};
 use crate::format::sections::changes::ChangeCounts;
 use crate::format::{
-    BlobReference, FinishedBlob, Manifest, ManifestLink, ManifestReference, PartSums, Patching, TypeSummary,
+    BlobReference, FinishedBlob, MAX_TAGS, MAX_TEXT_LENGTH, Manifest, ManifestLink, ManifestReference,
+    PartSums, Patching, Tags, TypeSummary,
 };
 use crate::identifiers::{Attempt, ContentHash, Version};
 use crate::loader::Loaded;
@@ -111,7 +112,7 @@ impl Producer {
             schema_hash: ContentHash::of(&state.schema().stored_bytes()),
             key_seed: state.seed(),
             types: types.collect(),
-            tags: self.settings.rules.tagged(state.tags().clone(), &self.newest),
+            tags: self.manifest_tags(state.tags()),
             delta: uploaded.delta.clone(),
             reverse_delta: uploaded.reverse.clone(),
             links: self.links(),
@@ -121,6 +122,18 @@ impl Producer {
             patching: Patching::default(),
             parts: PartSums::default(),
         }
+    }
+
+    /// Adds the notes for later producers to the tags of a version. Those producers can do without a list that does not fit.
+    fn manifest_tags(&self, own: &Tags) -> Tags {
+        let mut tags = self.settings.rules.tagged(own.clone(), &self.newest);
+        let list = self
+            .settings
+            .unwritten_fields
+            .clone()
+            .filter(|list| list.len() <= MAX_TEXT_LENGTH && tags.len() < MAX_TAGS);
+        tags.extend(list.map(|list| (Manifest::UNWRITTEN_TAG.to_owned(), list)));
+        tags
     }
 
     /// Returns the current time. If the previous version has a later date, one of two clocks is wrong, and the one nearer to the store's counts.

@@ -15,6 +15,7 @@ use super::tracker::CycleTracker;
 use crate::announce::{AnnouncementWatcher, HintWriter, PollOptions, StoreWatcher};
 use crate::environment::{Backoff, Environment};
 use crate::error::{Classify, Error, ErrorKind, Result};
+use crate::format::Manifest;
 use crate::identifiers::Version;
 use crate::loader::{COMPACTION_RETRY, Loaded, VersionLoader, catch_panic};
 use crate::log::liveness::TakeoverPolicy;
@@ -76,6 +77,19 @@ pub trait StandbyListener: Send + Sync {
 }
 
 impl Standby {
+    /// The list of fields that the producer of the loaded version left out, if it made one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn unwritten_fields(&self) -> Option<&str> {
+        self.loaded.as_ref()?.manifest.as_ref()?.tags.get(Manifest::UNWRITTEN_TAG).map(String::as_str)
+    }
+
+    /// Stores such a list with the next versions.
+    #[doc(hidden)]
+    pub fn set_unwritten_fields(&mut self, list: String) {
+        self.settings.unwritten_fields = Some(list);
+    }
+
     /// Waits until no other producer is live, then claims the dataset and restores its newest version.
     ///
     /// The wait continues while the store does not answer. It can be cancelled at any time.

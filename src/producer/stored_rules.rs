@@ -24,6 +24,10 @@ pub(super) struct StoredRules {
     seal: Option<Seal>,
     /// Whether the current cycle obeys the rules.
     are_obeyed: bool,
+    /// Whether the program has chosen to skip the rules, or was warned that it does.
+    pub(super) skips_knowingly: bool,
+    /// The number of cycles that have skipped them otherwise.
+    skipping_cycles: u64,
 }
 
 impl StoredRules {
@@ -41,6 +45,26 @@ impl StoredRules {
         }
         self.are_obeyed = true;
         Ok(())
+    }
+
+    /// Warns once if the dataset has rules that the cycles skip. A look costs a request, so only the cycles 1, 2, 4, 8 and so on take one.
+    pub(super) async fn warn_if_skipped(&mut self, kind: CycleKind, tail: &Tail) {
+        if self.compiler.is_some() || self.skips_knowingly || matches!(kind, CycleKind::Rollback(_)) {
+            return;
+        }
+        self.skipping_cycles += 1;
+        if !self.skipping_cycles.is_power_of_two() || !tracing::event_enabled!(tracing::Level::WARN) {
+            return;
+        }
+        let dataset = tail.dataset();
+        if matches!(self.reader.newest(dataset, &[]).await, Ok(Some((revision, _))) if !revision.rules.is_empty())
+        {
+            self.skips_knowingly = true;
+            tracing::warn!(
+                "{dataset} has stored rules, which this producer does not check; a Rust program can pass its builder to \
+                 `hollowcast_records::publication::obey_stored_rules`"
+            );
+        }
     }
 
     /// Tells whether the store has other rules than the last cycle has obeyed.

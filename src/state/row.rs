@@ -12,10 +12,16 @@ use crate::wire::{KeyError, StructReader, WireError};
 /// [`Row::typed`] reads the record through generated code. Without generated code, pass the row to
 /// [`DynamicTable::record`](super::DynamicTable::record) to read fields by name. All of these read the plain row; a
 /// [`RowBuffer`](super::RowBuffer) reads the packed one.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub struct Row<'s> {
     records: &'s Records,
     row: u32,
+}
+
+impl std::fmt::Debug for Row<'_> {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        out.debug_struct("Row").field("row", &self.row).finish_non_exhaustive()
+    }
 }
 
 impl<'s> Row<'s> {

@@ -14,7 +14,7 @@ use super::{Pointer, StructReader, WireError};
 ///
 /// Fields are found by name and read in place, without allocation. An optional field of an inferred schema is a group with the members `none` and
 /// `value`: `get("height.value")` returns its value or [`DynamicValue::Null`]. [`DynamicStruct::as_optional`] recognises such groups.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub struct DynamicStruct<'a> {
     schema: &'a Schema,
     structure: StructIndex,
@@ -120,6 +120,12 @@ impl<'a> DynamicStruct<'a> {
             DynamicValue::Struct(at) => at.value(&at.definition().fields[usize::from(*step)]),
             _ => Ok(DynamicValue::Null),
         })
+    }
+
+    /// Returns the logical type of a field of this struct or group.
+    #[cfg(feature = "serde")]
+    pub(crate) fn label(self, field: &Field) -> Option<&'a crate::schema::Logical> {
+        self.schema.logical(self.definition(), field)
     }
 
     /// Returns the value if this is the group of an optional field. The value is null if the field has none.

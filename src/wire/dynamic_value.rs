@@ -61,7 +61,7 @@ impl<'a> EnumValue<'a> {
 }
 
 /// A list of a record, read by a schema.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub struct DynamicList<'a> {
     schema: &'a Schema,
     element: &'a Type,

@@ -31,6 +31,7 @@ mod builder;
 mod canonical;
 mod copy_error;
 mod dynamic;
+mod dynamic_debug;
 mod dynamic_value;
 mod error;
 mod gather;

@@ -128,16 +128,14 @@ async fn metrics() {
         cycles_failed_total{stage="validate"} 1
         cycles_published_total 2
         cycles_unchanged_total 1
-        fetched_bytes_total *
-        refreshes_total{route="delta"} 1
-        refreshes_total{route="snapshot"} 1
-        age_seconds *
-        held_by_a_pin 0
-        retired_states *
-        version 2
-        items 1000
-        stock_value_cents 500100"#;
-    assert_lines(&run("metrics", &[]).await, expected);
+        hollowcast_dataset_version{dataset="stock"} 2
+        hollowcast_refreshes_total{dataset="stock",route="delta"} 1
+        hollowcast_refreshes_total{dataset="stock",route="snapshot"} 1"#;
+    let output = run("metrics", &[]).await;
+    let starts = ["changed", "cycle", "hollowcast_dataset_version", "hollowcast_refreshes"];
+    let lines: Vec<_> =
+        output.lines().filter(|line| starts.iter().any(|start| line.starts_with(start))).collect();
+    assert_lines(&lines.join("\n"), expected);
 }
 
 #[tokio::test]

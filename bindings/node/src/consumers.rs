@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::SyncSender;
 use std::time::{Duration, UNIX_EPOCH};
 
-use hollowcast::consumer::{Family, HoldReason, Meter, Packing};
+use hollowcast::consumer::{Family, Meter, Packing};
 use hollowcast::{Consumer, State, Version};
 use serde::Deserialize;
 use serde_json::json;
@@ -202,13 +202,7 @@ fn is_same_version(one: &State, other: &State) -> bool {
 pub(crate) fn status<'c>(addon: &Addon, env: Env<'c>, [consumer, ..]: Arguments<'c>) -> Result<Value<'c>> {
     let consumers = addon.consumers.borrow();
     let consumer = consumers.get(env.handle(consumer)?)?;
-    let hold = consumer.hold().map(|hold| match hold.reason {
-        HoldReason::Pinned => "pinned",
-        HoldReason::HeldBack => "held-back",
-        HoldReason::RollingOut => "rolling-out",
-        HoldReason::Halted => "halted",
-        HoldReason::TakenBack => "taken-back",
-    });
+    let hold = consumer.hold().map(|hold| hold.reason.name());
     let status = json!({
         "confirmedAt": consumer.confirmed_at().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis() as u64,
         "newest": consumer.newest().0,

@@ -39,7 +39,7 @@ fn version_json(manifest: &Manifest, target: &Target) -> Value {
         "time": manifest.created_at_ms,
         "writer": manifest.writer,
         "message": manifest.message,
-        "tags": manifest.tags,
+        "tags": manifest.listed_tags(),
         "records": records.collect::<Map<_, _>>(),
         "changes": changes_json(manifest),
         "restores": manifest.restores.map(|version| version.0),

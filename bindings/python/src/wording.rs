@@ -76,7 +76,7 @@ fn name(term: &Term) -> Option<String> {
         },
         Term::PlanOption => "`plan`".into(),
         Term::Type(name) => format!("type={name:?}"),
-        Term::DeleteOption => return None,
+        Term::DeleteOption | Term::WidenOption => return None,
         _ => return None,
     })
 }

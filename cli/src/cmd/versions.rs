@@ -207,7 +207,7 @@ impl<'m> Row<'m> {
             "pinned": self.default_target().is_some_and(Target::is_pinned),
             "rings": self.targets.iter().map(ring).collect::<Vec<_>>(),
             "rollout": self.rollout.map(rollout_json),
-            "tags": self.manifest.tags,
+            "tags": self.manifest.listed_tags(),
             "unchecked": self.evades_rules,
             "refusals": self.refusals.iter().map(|refusal| refusal_json(refusal)).collect::<Vec<_>>(),
         })
@@ -215,7 +215,8 @@ impl<'m> Row<'m> {
 
     fn cells(&self) -> Vec<String> {
         let size = |length: Option<u64>| length.map_or_else(|| "-".to_owned(), bytes);
-        let tags = self.manifest.tags.iter().filter(|(name, _)| *name != rules::TAG);
+        let tags = self.manifest.listed_tags();
+        let tags = tags.iter().filter(|(name, _)| *name != rules::TAG);
         let tags: Vec<String> = tags.map(|(name, value)| format!("{name}={value}")).collect();
         vec![
             self.manifest.version.to_string(),

@@ -37,6 +37,7 @@ mod joined_conditions;
 mod json;
 mod killed;
 mod labels;
+mod library;
 mod loads;
 mod lookups;
 mod mirrors;

@@ -343,3 +343,23 @@ mod services {
         service.answers("/airports", "Not checked by the rules");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_producer_that_skips_the_rules_warns_once() {
+    hollowcast::warnings::collect(|| ());
+    let sandbox = with_rules(&PRICED);
+    let dataset = Dataset::open(sandbox.dataset()).unwrap();
+    for (producer, expected) in [(builder(&dataset).skip_stored_rules("a repair"), 0), (builder(&dataset), 1)]
+    {
+        let (mut producer, mut warnings) = (producer.start().await.unwrap(), Vec::new());
+        for price in 1..=2 {
+            // Makes room, whatever other tests have logged.
+            warnings.extend(hollowcast::warnings::take());
+            set_price(&mut producer, price).await.unwrap();
+        }
+        warnings.extend(hollowcast::warnings::take());
+        let own = format!("{dataset} has stored rules");
+        assert_eq!(warnings.iter().filter(|text| text.contains(&own)).count(), expected, "{warnings:?}");
+        producer.stop().await;
+    }
+}

@@ -85,7 +85,7 @@ fn name(term: &Term) -> Option<String> {
         }
         Term::PlanOption => "rollout.plan".into(),
         Term::Type(name) => format!("source.type = {name:?}"),
-        Term::DeleteOption | Term::File | Term::Files => return None,
+        Term::DeleteOption | Term::File | Term::Files | Term::WidenOption => return None,
         _ => return None,
     })
 }

@@ -197,7 +197,7 @@ fn summary(manifest: &Manifest) -> VersionSummary {
         created_at: Some(Time::from_millis(manifest.created_at_ms)),
         writer: manifest.writer.clone(),
         message: manifest.message.clone(),
-        tags: manifest.tags.clone(),
+        tags: manifest.listed_tags(),
         is_break: manifest.parent.is_some() && manifest.is_break(),
         types: types.collect(),
         delta_bytes: manifest.delta.as_ref().map(|delta| delta.length),

@@ -17,7 +17,7 @@ use crate::consumer::follower::{Follower, FollowerOptions};
 use crate::consumer::kept::KeptStates;
 use crate::consumer::packing::Packer;
 use crate::consumer::reaper::Reaper;
-use crate::consumer::{Consumer, ConsumerError, RefreshListener, Shared, StateChange};
+use crate::consumer::{Consumer, ConsumerError, Meter, RefreshListener, Shared, StateChange};
 use crate::environment::{Backoff, Environment};
 use crate::error::{ErrorKind, Result};
 use crate::fleet::{Fleet, Membership, Reporter};
@@ -71,18 +71,20 @@ impl ConsumerBuilder {
         if started.is_err() {
             reporter.leave().await;
         }
-        Ok(Consumer { reporter: Some(reporter), ..started? })
+        Ok(Consumer { reporter: Some(Arc::new(reporter)), ..started? })
     }
 
     /// Loads a first state, and starts the tasks that keep it current.
     async fn follow(
-        self,
+        mut self,
         segments: SegmentStore,
         packer: Option<Arc<Packer>>,
         membership: Option<Arc<Membership>>,
     ) -> Result<Consumer> {
         let environment = self.dataset.environment().clone();
         let dataset = self.dataset.reading_ahead_alone();
+        let meter = Meter::built_in(self.metrics_name, self.listeners.is_empty());
+        self.listeners.insert(0, meter.clone());
         let listeners = Arc::new(Listeners::new(self.listeners));
         let indexer = Indexer::new(self.indexes, segments.clone())?;
         let loader = VersionLoader::new(&dataset, segments)
@@ -136,7 +138,7 @@ impl ConsumerBuilder {
             tasks::spawn("packer", Arc::clone(&shared), |shared| shared.keep_packed().boxed()),
             tasks::spawn("reaper", Arc::clone(&shared.reaper), |reaper| Arc::clone(reaper).run().boxed()),
         ];
-        Ok(Consumer { shared, tasks, reporter: None, bus_status })
+        Ok(Consumer { shared, tasks: Arc::new(tasks), reporter: None, bus_status, meter })
     }
 }
 

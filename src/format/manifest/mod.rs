@@ -167,6 +167,18 @@ pub(crate) fn ensure_storable(what: &str, text: &str) -> Result<(), FormatError>
 }
 
 impl Manifest {
+    /// The tag that tells the next producer which fields this one has left out. The state lacks it.
+    pub(crate) const UNWRITTEN_TAG: &'static str = "hollowcast.unwritten";
+
+    /// Returns the tags to show in a list of versions.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn listed_tags(&self) -> Tags {
+        let mut tags = self.tags.clone();
+        tags.remove(Self::UNWRITTEN_TAG);
+        tags
+    }
+
     /// Tells whether no delta leads to this version, so that it is only reached by snapshot. True for the first version.
     #[must_use]
     pub fn is_break(&self) -> bool {

@@ -4,7 +4,7 @@ use std::time::{Duration, SystemTime};
 
 use super::heartbeat::Heartbeat;
 use super::process::ProcessIdentity;
-use super::{HEARTBEAT_TIMEOUT, HEARTBEAT_WATCH};
+use super::{HEARTBEAT_TIMEOUT, HEARTBEAT_WATCH, ended};
 use crate::identifiers::Nonce;
 use crate::log::entry::{EntryKind, LogEntry};
 use crate::log::error::LogError;
@@ -42,7 +42,7 @@ pub(in crate::log) async fn admit(
     loop {
         let (found, heartbeat) = tokio::join!(tail.find(), Heartbeat::find(&dataset));
         let Some(entry) = found?.map(|found| found.entry.clone()) else { return Ok(None) };
-        if policy == TakeoverPolicy::TakeOver {
+        if policy == TakeoverPolicy::TakeOver || ended::contains(entry.holder) {
             return Ok(Some(entry.holder));
         }
         let heartbeat = match heartbeat? {

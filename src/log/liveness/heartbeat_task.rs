@@ -6,6 +6,7 @@ use bytes::Bytes;
 use tokio::sync::oneshot;
 use tokio_util::task::AbortOnDropHandle;
 
+use super::ended::ClaimGuard;
 use super::heartbeat::Heartbeat;
 use super::process::ProcessIdentity;
 use super::{HEARTBEAT_INTERVAL, HEARTBEAT_TIMEOUT};
@@ -23,6 +24,8 @@ pub struct HeartbeatTask {
     stop: Option<oneshot::Sender<()>>,
     first: Option<oneshot::Receiver<()>>,
     task: AbortOnDropHandle<()>,
+    /// `None` if the nonce is not unique, as in a simulation of several processes.
+    _claim: Option<ClaimGuard>,
 }
 
 impl HeartbeatTask {
@@ -38,11 +41,12 @@ impl HeartbeatTask {
         let at = dataset.environment().clock.now();
         let heartbeat =
             Heartbeat { holder, epoch, process: ProcessIdentity::own(), at, counter: 0, stopped: false };
+        let claim = (!dataset.environment().random.is_reproducible()).then(|| ClaimGuard(holder));
         let state = (dataset, heartbeat, at, Some(attempted), stopped);
         let task = tasks::spawn("heartbeat", state, |(dataset, heartbeat, claimed_at, attempted, stop)| {
             Box::pin(run(dataset, heartbeat, *claimed_at, attempted.take(), stop))
         });
-        Self { stop: Some(stop), first: Some(first), task }
+        Self { stop: Some(stop), first: Some(first), task, _claim: claim }
     }
 
     /// Waits until the first heartbeat was written, or could not be written. With it, other producers recognise that this process has ended.

@@ -126,7 +126,7 @@ impl Driver {
                 manifest.key_seed,
                 Arc::clone(&schema),
             );
-            let mut tags = manifest.tags.clone();
+            let mut tags = manifest.listed_tags();
             tags.remove(rules::TAG);
             newest.state = Arc::new(empty.outlined(tags, sums));
         }

@@ -22,6 +22,8 @@
 mod compare;
 mod compile;
 mod print;
+#[cfg(feature = "serde")]
+mod serialize;
 #[cfg(test)]
 mod tests;
 
