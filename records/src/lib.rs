@@ -9,6 +9,7 @@
 pub mod describe;
 pub mod export;
 mod field_lines;
+mod field_values;
 mod fields;
 pub mod filter;
 pub mod ingest;

@@ -15,7 +15,7 @@ use rayon::prelude::*;
 
 use crate::arguments::{Common, DatasetUrl};
 use crate::exit::{self, Usage};
-use crate::output::{NOT_WRITTEN, stdout};
+use crate::output::{NOT_WRITTEN, message, stdout};
 use crate::session::{Session, table_of};
 
 /// Print all records of a version as JSON lines, CSV or Parquet, in any order
@@ -180,7 +180,12 @@ impl Export {
         let exporter = Exporter::new(state.schema(), table);
         match self.format() {
             Format::Jsonl => exporter.json_lines(rows, out)?,
-            Format::Parquet => exporter.parquet(rows, out)?,
+            Format::Parquet => {
+                exporter.parquet(rows, out)?;
+                for note in exporter.parquet_notes() {
+                    message(format!("note: {}", hollowcast::advice::escaped(&note)));
+                }
+            }
             Format::Csv => {
                 let delimiter = self.delimiter.unwrap_or(Delimiter::COMMA);
                 let options = CsvOptions { delimiter, byte_order_mark: self.bom };

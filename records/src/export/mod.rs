@@ -8,6 +8,8 @@ mod arrow;
 mod csv;
 #[cfg(feature = "parquet")]
 mod parquet;
+#[cfg(feature = "parquet")]
+mod time_range;
 
 use std::io::{self, Write};
 
@@ -52,6 +54,11 @@ pub struct Exporter<'s> {
     printer: JsonPrinter,
     /// Prints a field with any JSON as a string, so that its cell has the quotes of a string in it.
     cell_printer: JsonPrinter,
+    /// It is only read, so an exporter stays unwind safe.
+    #[cfg(feature = "parquet")]
+    table: std::panic::AssertUnwindSafe<Table>,
+    #[cfg(feature = "parquet")]
+    time_tallies: std::sync::OnceLock<Vec<time_range::TimeTally>>,
 }
 
 impl<'s> Exporter<'s> {
@@ -73,6 +80,10 @@ impl<'s> Exporter<'s> {
             structure,
             printer: JsonPrinter::new(schema),
             cell_printer: JsonPrinter::new(&of_cells),
+            #[cfg(feature = "parquet")]
+            table: std::panic::AssertUnwindSafe(table.clone()),
+            #[cfg(feature = "parquet")]
+            time_tallies: std::sync::OnceLock::new(),
         }
     }
 
@@ -101,6 +112,14 @@ impl<'s> Exporter<'s> {
         _: &mut dyn Write,
     ) -> Result<(), ExportError> {
         Err(ExportError::WithoutParquet)
+    }
+
+    /// Returns no notes, because the feature `parquet` is off.
+    #[cfg(not(feature = "parquet"))]
+    #[doc(hidden)]
+    #[must_use]
+    pub fn parquet_notes(&self) -> Vec<String> {
+        Vec::new()
     }
 
     fn print(&self, row: Row<'_>, text: &mut Vec<u8>) -> hollowcast::Result<()> {

@@ -22,14 +22,17 @@ impl Exporter<'_> {
     /// Writes a Parquet file, compressed with zstd. A labelled field gets the type that its label stands for.
     ///
     /// Lists and structs stay nested; a struct that is empty or inside itself becomes JSON.
+    /// Timestamps in nanoseconds are rounded down to microseconds if the table has one outside the years 1677 to 2262 in that field.
     pub fn parquet(
         &self,
         rows: &mut dyn Iterator<Item = Row<'_>>,
         out: &mut dyn Write,
     ) -> Result<(), ExportError> {
         let positions: Vec<_> = (0..self.schema.structure(self.structure).fields.len()).collect();
-        let convert =
-            |batch: &[Row<'_>]| Ok::<_, ExportError>(self.batches(Receiver::Parquet, &positions, batch)?);
+        let wide: Vec<_> = self.wide_ranges().iter().map(|field| field.label).collect();
+        let convert = |batch: &[Row<'_>]| {
+            Ok::<_, ExportError>(self.batches(Receiver::Parquet(&wide), &positions, batch)?)
+        };
         let first: Vec<_> = (&mut *rows).take(BATCH).collect();
         let mut file = writer(&convert(&first)?[0]).map_err(io::Error::from)?;
         in_batches(&mut first.into_iter().chain(rows), convert, |batches| {

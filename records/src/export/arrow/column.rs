@@ -24,7 +24,7 @@ use super::{Receiver, unfit};
 pub(super) struct Layout<'s> {
     pub(super) schema: &'s Schema,
     pub(super) printer: &'s JsonPrinter,
-    pub(super) receiver: Receiver,
+    pub(super) receiver: Receiver<'s>,
 }
 
 /// An array that is being built.
@@ -72,7 +72,7 @@ impl<'s> Column<'s> {
     ) -> Self {
         let (text, data) = match layout.receiver {
             Receiver::Frame => (DataType::LargeUtf8, DataType::LargeBinary),
-            Receiver::Parquet => (DataType::Utf8, DataType::Binary),
+            Receiver::Parquet(_) => (DataType::Utf8, DataType::Binary),
         };
         let conversion = label.and_then(|label| Conversion::new(label, value_type, layout.receiver));
         let (data_type, content) = match (value_type, conversion) {
@@ -119,7 +119,7 @@ impl<'s> Column<'s> {
                 DataType::Map(elements.field("entries").with_nullable(false).into(), false)
             }
             (.., Receiver::Frame) => DataType::LargeList(elements.field("item").into()),
-            (.., Receiver::Parquet) => DataType::List(elements.field("item").into()),
+            (.., Receiver::Parquet(_)) => DataType::List(elements.field("item").into()),
         };
         Self::new(data_type, Content::List(Box::new(elements), element_size(layout.schema, element)))
     }

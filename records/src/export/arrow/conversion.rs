@@ -20,19 +20,23 @@ pub(super) struct Conversion {
     stored: Type,
     /// In bytes.
     width: usize,
+    /// Whether the column has microseconds, although the label has nanoseconds.
+    drops_nanoseconds: bool,
 }
 
 impl Conversion {
     /// Returns the conversion for a label, and the type of its column. `None` if the values need none.
-    pub(super) fn new(label: &Logical, stored: &Type, receiver: Receiver) -> Option<(Self, DataType)> {
+    pub(super) fn new(label: &Logical, stored: &Type, receiver: Receiver<'_>) -> Option<(Self, DataType)> {
+        let drops_nanoseconds = matches!(receiver, Receiver::Parquet(wide) if wide.iter().any(|known| std::ptr::eq(*known, label)));
         let mut label = label.clone();
-        if let (Logical::Timestamp { unit, .. } | Logical::Time(unit), Receiver::Parquet) =
+        if let (Logical::Timestamp { unit, .. } | Logical::Time(unit), Receiver::Parquet(_)) =
             (&mut label, receiver)
         {
             *unit = (*unit).max(TimeUnit::Millisecond);
         }
         let data_type = match label {
             Logical::Timestamp { unit, ref zone } => {
+                let unit = if drops_nanoseconds { TimeUnit::Microsecond } else { unit };
                 DataType::Timestamp(arrow_unit(unit), zone.as_deref().map(Into::into))
             }
             Logical::Date => DataType::Date32,
@@ -60,7 +64,7 @@ impl Conversion {
             DataType::FixedSizeBinary(length) => length as usize,
             _ => data_type.primitive_width()?,
         };
-        Some((Self { label, stored: stored.clone(), width }, data_type))
+        Some((Self { label, stored: stored.clone(), width, drops_nanoseconds }, data_type))
     }
 
     pub(super) fn push_null(&self, out: &mut MutableBuffer) {
@@ -113,6 +117,13 @@ impl Conversion {
             Logical::Decimal { .. } if self.width > 16 => {
                 let digits = self.label.normalized(text()?).map_err(unfit)?.replace('.', "");
                 out.push(i256::from_string(&digits).ok_or_else(|| self.out_of_range(&digits))?);
+            }
+            _ if self.drops_nanoseconds => {
+                let count = self.label.count(text()?).map_err(unfit)?.div_euclid(1000);
+                out.push(
+                    i64::try_from(count)
+                        .map_err(|_| unfit("a time is too far from 1970 for 64 bits of microseconds"))?,
+                );
             }
             _ => self.push_count(self.label.count(text()?).map_err(unfit)?, out)?,
         }

@@ -5,6 +5,7 @@ mod conversion;
 mod member;
 
 use arrow_array::{RecordBatch, StructArray};
+use hollowcast::schema::Logical;
 use hollowcast::state::Row;
 use hollowcast::{Error, ErrorKind, Result};
 
@@ -17,12 +18,12 @@ const CACHED_RECORDS: usize = 128;
 
 /// The reader of the batches.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Receiver {
+pub(super) enum Receiver<'s> {
     /// A data frame gets offsets of 64 bits.
     Frame,
-    /// Parquet has no times in seconds.
+    /// Parquet has no times in seconds. The fields with these very labels get microseconds instead of nanoseconds.
     #[cfg_attr(not(feature = "parquet"), allow(dead_code))]
-    Parquet,
+    Parquet(&'s [&'s Logical]),
 }
 
 impl Exporter<'_> {
@@ -35,7 +36,7 @@ impl Exporter<'_> {
     /// After an error, the halves are converted one by one. That finds the record to name, and splits a batch that is too large for its offsets.
     pub(super) fn batches(
         &self,
-        receiver: Receiver,
+        receiver: Receiver<'_>,
         positions: &[usize],
         rows: &[Row<'_>],
     ) -> Result<Vec<RecordBatch>> {
@@ -57,7 +58,7 @@ impl Exporter<'_> {
         }
     }
 
-    fn batch(&self, receiver: Receiver, positions: &[usize], rows: &[Row<'_>]) -> Result<RecordBatch> {
+    fn batch(&self, receiver: Receiver<'_>, positions: &[usize], rows: &[Row<'_>]) -> Result<RecordBatch> {
         let fields: Vec<_> =
             positions.iter().map(|at| &self.schema.structure(self.structure).fields[*at]).collect();
         let layout = Layout { schema: self.schema, printer: &self.printer, receiver };

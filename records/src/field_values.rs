@@ -1,0 +1,40 @@
+//! Visits the values of chosen fields, at any depth of a record.
+
+use hollowcast::dynamic::{DynamicStruct, DynamicValue};
+use hollowcast::schema::{Field, Type};
+
+/// Calls `visit` for each occurrence of a `chosen` field, with its position in `chosen` and the struct that holds it.
+///
+/// The fields must be borrowed from the schema of the record. Damaged values are skipped.
+pub(crate) fn for_each<'s>(
+    record: DynamicStruct<'s>,
+    chosen: &[&'s Field],
+    visit: &mut dyn FnMut(usize, DynamicStruct<'s>),
+) {
+    descend(DynamicValue::Struct(record), chosen, 0, visit);
+}
+
+fn descend<'s>(
+    value: DynamicValue<'s>,
+    chosen: &[&'s Field],
+    depth: u32,
+    visit: &mut dyn FnMut(usize, DynamicStruct<'s>),
+) {
+    match value {
+        DynamicValue::List(list) => {
+            list.iter().flatten().for_each(|element| descend(element, chosen, depth, visit))
+        }
+        DynamicValue::Struct(holder) if depth <= hollowcast::wire::MAX_NESTING => {
+            for field in &holder.definition().fields {
+                if let Some(at) = chosen.iter().position(|known| std::ptr::eq(*known, field)) {
+                    visit(at, holder);
+                } else if matches!(field.value_type().map(Type::innermost), None | Some(Type::Struct(_)))
+                    && let Ok(inner) = holder.value(field)
+                {
+                    descend(inner, chosen, depth + u32::from(field.value_type().is_some()), visit);
+                }
+            }
+        }
+        _ => {}
+    }
+}
