@@ -40,7 +40,7 @@ fn fields_keep_their_places_whatever_the_order_of_the_lines() {
         r#"{"id":1,"name":null,"in EUR":2.5,"ID":true,"size":{"cm":3},"size.mm":30}"#
     );
     assert_eq!(items(&sandbox, later, record, &["--json"]).json()["outcome"], "unchanged");
-    items(&sandbox, ITEM, r#"{"id":1,"colour":"red"}"#, &[]).fails(3, &["0.jsonl:1", "colour"]);
+    items(&sandbox, later, r#"{"id":1,"colour":"red"}"#, &[]).fails(3, &["0.jsonl:1", "colour"]);
 }
 
 #[test]
@@ -53,7 +53,7 @@ fn other_differences_are_breaks() {
         (" - set", "", "collection changed"),
         ("(ms)", "(ns)", "logical type changed"),
         ("Item id", "Item id name", "key changed"),
-        ("user_id", "userId", "`userId` twice"),
+        ("user_id", "userId", "spells it `user_id`"),
     ] {
         let (sandbox, record) = (Sandbox::new(), r#"{"id":1,"name":"Lamp"}"#);
         items(&sandbox, &stored, record, &[]).succeeds();
@@ -218,4 +218,147 @@ struct Mark $key([]) { noFields @0 :Void; }
     assert!(
         items(&sandbox, &lines, &next(1), &["--no-dangling", "--json"]).json()["bytes"]["delta"].is_u64()
     );
+}
+
+const PRICE: &str = "field price Float64 required\n";
+const PRICED: &str = r#"{"id":1,"name":"Lamp","price":19.5}"#;
+
+#[test]
+fn a_lost_field_that_would_be_invented_is_refused_until_that_is_allowed() {
+    let nested = "field parts List(Struct(Part)) optional\nstruct Part\n";
+    for (kept, lost, record, problem) in [
+        ("", PRICE, PRICED, "Item.price would read as 0"),
+        (
+            "",
+            "field blocked Bool required\n",
+            r#"{"id":1,"blocked":false}"#,
+            "Item.blocked would read as false",
+        ),
+        ("", "field size.cm Int8 required\n", r#"{"id":1,"size":{"cm":3}}"#, "Item.size.cm"),
+        (
+            "enum Kind new used\n",
+            "field kind Enum(Kind) required\n",
+            r#"{"id":1,"kind":"used"}"#,
+            "Item.kind",
+        ),
+        (nested, PRICE, r#"{"id":1,"parts":[{"price":2}]}"#, "Part.price"),
+    ] {
+        let (sandbox, later) = (Sandbox::new(), format!("{ITEM}{kept}"));
+        items(&sandbox, &format!("{later}{lost}"), record, &[]).succeeds();
+        let upsert = |id: u8, rest| {
+            publish(&sandbox, &later, &[("--upsert=", "Item", &json!({"id": id}).to_string())], rest)
+        };
+        items(&sandbox, &later, r#"{"id":1}"#, &["--accept-break"]).fails(3, &[problem, "--allow-missing"]);
+        upsert(2, &[][..]).fails(3, &[problem]);
+        upsert(2, &["--allow-missing"]).succeeds();
+        assert_eq!(upsert(3, &[]).succeeds().stderr, "");
+        assert!(!sandbox.run("versions", &["--json"]).succeeds().stdout.contains("unwritten"));
+    }
+}
+
+#[test]
+fn the_variable_allows_an_unwritten_field() {
+    let sandbox = Sandbox::new();
+    items(&sandbox, &format!("{ITEM}{PRICE}"), PRICED, &[]).succeeds();
+    let lines = sandbox.file("lines", format!("{ITEM}{PRICE}unwritten price\n"));
+    let run = |value| {
+        let mut command = sandbox.command("publish");
+        command.arg(sandbox.file("1.jsonl", r#"{"id":1}"#)).arg("--declare").arg(&lines);
+        RunResult::from(command.env("HOLLOWCAST_ALLOW_MISSING", value).run_to_end())
+    };
+    run("0").fails(3, &["Item.price"]);
+    run("perhaps").fails(2, &["HOLLOWCAST_ALLOW_MISSING"]);
+    assert!(run("1").succeeds().stderr.starts_with("warning: "));
+}
+
+#[test]
+fn a_lost_field_that_reads_as_null_gets_one_warning() {
+    let sandbox = Sandbox::new();
+    sandbox.publish("1.jsonl", PRICED, &["--type=Item", "--key=id"]).succeeds();
+    let warnings = items(&sandbox, ITEM, r#"{"id":1}"#, &[]).succeeds().stderr;
+    assert!(
+        warnings.starts_with("warning: ") && warnings.contains("Item.price, so it reads as null"),
+        "{warnings}"
+    );
+    assert_eq!(items(&sandbox, ITEM, r#"{"id":1,"name":"Desk"}"#, &[]).succeeds().stderr, "");
+}
+
+#[test]
+fn after_a_version_of_another_program_the_values_tell_whether_a_field_is_lost() {
+    let sandbox = Sandbox::new();
+    items(&sandbox, &format!("{ITEM}{PRICE}"), PRICED, &[]).succeeds();
+    sandbox.publish("2.jsonl", PRICED.replace("19.5", "3").as_str(), &[]).succeeds();
+    items(&sandbox, ITEM, r#"{"id":1}"#, &[]).fails(3, &["Item.price"]);
+    sandbox.publish("3.jsonl", PRICED.replace("19.5", "0").as_str(), &[]).succeeds();
+    assert_eq!(items(&sandbox, ITEM, r#"{"id":1}"#, &[]).succeeds().stderr, "");
+}
+
+#[test]
+fn a_type_that_is_no_longer_written_gets_a_warning() {
+    let (sandbox, renamed, record) = (Sandbox::new(), ITEM.replace("Item", "Article"), r#"{"id":1}"#);
+    items(&sandbox, ITEM, record, &[]).succeeds();
+    let warnings = |flag, rest: &[&str]| {
+        publish(&sandbox, &renamed, &[(flag, "Article", record)], rest).succeeds().stderr
+    };
+    assert!(warnings("--upsert=", &[]).contains("does not write the type Item"));
+    assert_eq!(warnings("--upsert=", &[]), "");
+    assert!(warnings("", &[]).contains("--drop-type=Item"));
+    assert_eq!(warnings("", &["--keep-type=Item"]), "");
+    assert!(!warnings("", &["--drop-type=Item"]).contains("warning"));
+}
+
+#[test]
+fn nested_structs_and_enums_can_be_renamed() {
+    let lines = format!(
+        "{ITEM}field at List(Struct(Address)) optional\nstruct Address\nfield kind Enum(Kind) required\nenum Kind home work\n"
+    );
+    let (sandbox, record) = (Sandbox::new(), r#"{"id":1,"at":[{"kind":"work"}]}"#);
+    assert_eq!(sandbox.run("publish", &["--stored-types"]).succeeds().stdout, "");
+    items(&sandbox, &lines, record, &[]).succeeds();
+    let renamed = lines.replace("Address", "Place").replace("Kind", "Use");
+    assert_eq!(items(&sandbox, &renamed, record, &["--json"]).json()["outcome"], "unchanged");
+    let sorted = |text: &str| text.lines().map(str::to_owned).collect::<std::collections::BTreeSet<_>>();
+    assert_eq!(sorted(&sandbox.run("publish", &["--stored-types"]).succeeds().stdout), sorted(&lines));
+}
+
+#[test]
+fn fields_are_widened_on_request_and_stay_wide() {
+    let narrow = format!("{ITEM}field in_stock Int32 required\n{}", ITEM.replace("Item", "Shop"));
+    let (sandbox, small) = (Sandbox::new(), r#"{"id":1,"in_stock":2}"#);
+    publish(&sandbox, &narrow, &[("", "Item", small), ("", "Shop", r#"{"id":7}"#)], &[]).succeeds();
+    let (wide, large) = (
+        narrow.replace("stock Int32 required", "stock Int64 optional"),
+        "{\"id\":1,\"in_stock\":5000000000}\n{\"id\":2}",
+    );
+    items(&sandbox, &wide, large, &[]).fails(3, &["--widen", "Item.in_stock"]);
+    publish(&sandbox, &wide, &[("", "Shop", r#"{"id":7}"#)], &["--widen"]).fails(3, &["all records"]);
+    items(&sandbox, &wide, large, &["--widen"]).succeeds();
+    let stock: Vec<_> = exported(&sandbox, "Item").iter().map(|item| item["in_stock"].clone()).collect();
+    assert_eq!(stock, [json!(5_000_000_000_u64), Value::Null]);
+    assert_eq!(exported(&sandbox, "Shop").len(), 1);
+    assert!(items(&sandbox, &narrow, small, &["--json"]).succeeds().json()["bytes"]["delta"].is_u64());
+}
+
+#[cfg(feature = "parquet")]
+#[test]
+fn only_columns_with_distant_times_are_exported_in_microseconds() {
+    let (sandbox, copy, time) = (Sandbox::new(), Sandbox::new(), "optional timestamp(ns,utc)");
+    let lines = format!(
+        "{ITEM}field near Text {time}\nfield from Text {time}\nfield term Struct(Term) optional\nstruct Term\nfield ends List(Text) {time}\n"
+    );
+    let record = |digits: &str| {
+        json!({
+            "id": 1, "name": "Lamp", "near": "2026-03-04T05:06:07.123456789Z", "from": "0001-01-01T00:00:00Z",
+            "term": {"ends": [format!("9999-12-31T23:59:59.{digits}Z"), format!("1969-12-31T23:59:59.{digits}Z")]},
+        })
+    };
+    items(&sandbox, &lines, &record("999999999").to_string(), &[]).succeeds();
+    let file = sandbox.folder().join("items.parquet").display().to_string();
+    let notes = sandbox.run("export", &["--out", &file]).succeeds().stderr;
+    assert!(
+        notes.starts_with("note: Term.ends") && notes.contains("from 2 of") && !notes.contains("Item."),
+        "{notes}"
+    );
+    copy.run("publish", &[&file, "--type=Item", "--key=id"]).succeeds();
+    assert_eq!(exported(&copy, "Item"), [record("999999")]);
 }

@@ -32,6 +32,8 @@ pub(super) enum Mismatch {
     OnlySchema { files: String },
     MergedTwice { key: String },
     SchemaBreak { reasons: Vec<String> },
+    WiderFields { reasons: Vec<String> },
+    LostFields { fields: Vec<String> },
 }
 
 impl Classify for Mismatch {
@@ -70,6 +72,22 @@ impl Classify for Mismatch {
             }
             Self::MergedTwice { key } => {
                 format!("an earlier record of the merge has the key {key} too; join the two records").into()
+            }
+            Self::WiderFields { reasons } => {
+                let facts = Message::new("the schema is incompatible with the dataset; ");
+                let widen = facts
+                    + "pass "
+                    + Term::WidenOption
+                    + " in a cycle with all records of the types that have these fields, or ";
+                widen + Advice::AcceptBreak + " to replace the schema of the dataset:" + lines(reasons)
+            }
+            Self::LostFields { fields } => {
+                let facts =
+                    Message::new(format!("the producer no longer writes some fields: {}", fields.join(", ")));
+                facts
+                    + "; restore them, or if no reader needs them, "
+                    + Advice::AllowMissing
+                    + " (AllowMissing in Go, allowMissing in Java) or set HOLLOWCAST_ALLOW_MISSING=1 for one version"
             }
             Self::SchemaBreak { reasons } => {
                 let facts = Message::new("the schema is incompatible with the dataset; ");

@@ -186,11 +186,20 @@ impl Input {
         progress: &dyn Progress,
         notice: &dyn Fn(Message),
     ) -> Result<Records> {
-        let schema =
-            declarations.continuing(known_schema(stored, options)?.as_ref(), options.accept_break)?;
+        let infers = options.new_column || !options.keys.is_empty() || !options.columns.is_empty();
+        let may_widen = |name: &String| {
+            let is_of_type =
+                |file: &Typed<Source>| file.type_name.as_ref().or(options.type_name.as_ref()) == Some(name);
+            options.widen && !infers && self.sources.iter().any(is_of_type)
+        };
+        let (schema, widened) = declarations.continuing(
+            known_schema(stored, options)?.as_ref(),
+            options.accept_break,
+            &may_widen,
+        )?;
+        let infers = infers || options.widen && widened.is_empty();
+        // Records leave out their nulls, so the declarations tell which fields are lost, not the files.
         let mut options = InputOptions { new_type: true, allow_missing: true, ..options.clone() };
-        let infers =
-            options.new_column || options.widen || !options.keys.is_empty() || !options.columns.is_empty();
         let files = Self { sources: self.sources, deletes: Vec::new() };
         let mut records = if infers {
             files.prepare_known(&options, Some(schema), (stored, newest), progress, notice)?
@@ -203,6 +212,7 @@ impl Input {
                 input.choose_partitions(&options, Some(&schema), notice);
             }
             refuse_references(&schema, &options.drop_types)?;
+            options.drop_types.extend(widened);
             Records { types, schema, options }
         };
         let is_empty = |source: &Source| source.size().is_ok_and(|size| size == 0);

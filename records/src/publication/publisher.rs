@@ -164,6 +164,12 @@ impl Publisher {
         if let Some(newest) = newest.filter(|_| records.schema().types().is_empty()) {
             self.fit_checks(newest.schema())?;
         }
+        if let Some(declarations) = &self.declarations {
+            let newest = newest.cloned();
+            let before = (newest.as_ref(), standby.unwritten_fields());
+            let unwritten = declarations.guard_fields(&records, &self.options, before, &*self.notice)?;
+            standby.set_unwritten_fields(unwritten);
+        }
         Ok(Draft { standby, records, progress: Arc::clone(&self.progress) })
     }
 

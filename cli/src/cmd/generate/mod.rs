@@ -76,6 +76,11 @@ enum Language {
     Ts,
 }
 
+/// Returns the lines that declare all types of a schema.
+pub(super) fn declaration_lines(schema: &Schema) -> Result<Vec<String>> {
+    Ok(expectation::lines(&Model::new(schema, &[], "", "")?))
+}
+
 impl Generate {
     /// Writes the one file of the language.
     pub(crate) async fn run(&self, common: &Common) -> Result<u8> {

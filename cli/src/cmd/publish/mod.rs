@@ -1,19 +1,19 @@
 //! `publish` publishes files as a version.
 
+mod declared;
 mod report;
 mod version;
 
 use std::path::{Path, PathBuf};
-use std::{fs, io};
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use clap::builder::{OsStringValueParser, TypedValueParser};
 use clap::{ArgGroup, Args};
 use hollowcast::producer::CycleOptions;
 use hollowcast::{Dataset, Schema};
 use hollowcast_records::ingest::{Delimiter, FileSearch, Format, Source, TextOptions};
 use hollowcast_records::publication::{
-    ColumnType, Content, Declarations, Draft, Input, InputOptions, Reference, Typed, TypedKey, TypedPath,
+    ColumnType, Content, Draft, Input, InputOptions, Reference, Typed, TypedKey, TypedPath,
 };
 
 use crate::arguments::{Common, DatasetUrl};
@@ -45,7 +45,7 @@ const CHECKS: &str = "Checks before anything is published";
 #[command(
     // The usage that clap derives from the group shows the files before the URL.
     override_usage = "hollowcast publish [OPTIONS] <URL> [[TYPE=]FILE]...",
-    group = ArgGroup::new("what").required(true).multiple(true).args(["files", "upsert", "merge", "delete", "drop_type", "reference"]),
+    group = ArgGroup::new("what").required(true).multiple(true).args(["files", "upsert", "merge", "delete", "drop_type", "reference", "stored_types"]),
     after_help = "Examples:
   hollowcast publish ./data/airports airports.csv --type Airport --key icao
   hollowcast publish ./data/airports airports-march.csv.zst --tag release=20260304
@@ -133,6 +133,12 @@ pub struct Publish {
     /// Take types and fields from the lines that producers in other languages write (docs/internals/agent.md)
     #[arg(long, value_name = "FILE", conflicts_with = "schema", hide = true)]
     declare: Option<PathBuf>,
+    /// Only print the types of the dataset as such lines
+    #[arg(long, hide = true)]
+    stored_types: bool,
+    /// With --declare, do not warn that this type is not written
+    #[arg(long, value_name = "TYPE", value_delimiter = ',', hide = true)]
+    keep_type: Vec<String>,
     /// Records to add or replace by key; all other records stay
     ///
     /// A record is replaced as a whole, so it needs all top-level fields, unless --allow-missing is passed.
@@ -183,16 +189,12 @@ fn typed_path() -> impl TypedValueParser<Value = TypedPath> {
     OsStringValueParser::new().map(TypedPath::from)
 }
 
-fn read_declarations(path: &Path) -> Result<Declarations> {
-    let text =
-        if path == Path::new("-") { io::read_to_string(io::stdin()) } else { fs::read_to_string(path) };
-    let name = path.display().to_string();
-    Ok(Declarations::parse(&name, &text.with_context(|| format!("cannot read {name}"))?)?)
-}
-
 impl Publish {
     /// Infers or extends the schema and publishes the files.
     pub async fn run(&self, common: &Common) -> Result<u8> {
+        if self.stored_types {
+            return Box::pin(self.print_stored_types(common)).await;
+        }
         let Self { allow_empty, accept_break, .. } = *self;
         let options = CycleOptions { allow_empty, accept_break, ..self.version.cycle_options()? };
         self.version.publish(Box::pin(self.prepare(common)), options, common).await
@@ -205,13 +207,25 @@ impl Publish {
         let given = self.schema.as_deref().map(read_schema).transpose().map_err(hollowcast::Error::from)?;
         let (files, options) = (self.record_files().cloned(), common.borrowed_store_options());
         let search = FileSearch::new(files, self.marker.clone(), self.dataset.as_os_str(), &options)?;
-        let (dataset, publisher) = (
-            search.open_dataset()?,
-            self.version.publisher(self.input_options(given)).references(self.reference.clone()),
-        );
-        let publisher = publisher.declarations(self.declare.as_deref().map(read_declarations).transpose()?);
-        let draft =
-            publisher.draft(self.version.producer(&dataset, common)?, |_| self.input(&search)).await?;
+        let (dataset, mut options) = (search.open_dataset()?, self.input_options(given));
+        let declarations = self.declare.as_deref().map(declared::read_declarations).transpose()?;
+        options.allow_missing |= declarations.is_some() && declared::variable_allows_missing()?;
+        let publisher = self
+            .version
+            .publisher(options)
+            .references(self.reference.clone())
+            .declarations(declarations.clone());
+        let mut unwritten = None;
+        let draft = publisher.draft(self.version.producer(&dataset, common)?, |newest| {
+            unwritten =
+                declarations.as_ref().zip(newest).map(|(all, newest)| self.unwritten_types(all, newest));
+            self.input(&search)
+        });
+        let draft = draft.await?;
+        for name in unwritten.iter().flatten().filter(|name| draft.records.schema().find_type(name).is_some())
+        {
+            declared::warn_of_unwritten_type(name);
+        }
         Ok((dataset, draft))
     }
 

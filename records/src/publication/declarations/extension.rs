@@ -8,6 +8,7 @@ use hollowcast::schema::{
     DeclaredType, Logical, Schema, SchemaDeclaration, SchemaError, StructIndex, Type, TypeDeclaration,
 };
 
+use super::widening::{copy_labels, is_wider, make_optional};
 use super::{Declarations, Field};
 
 /// A copy of the stored schema that takes the declared types and fields. What differs is overwritten, so that a
@@ -18,17 +19,35 @@ pub(super) struct Extension<'d> {
     schema: SchemaDeclaration,
     /// Structs to extend: the name in the schema, and the declared one.
     open: Vec<(String, &'d str)>,
-    /// Differences that the comparison would not find.
+    /// Whether stored fields take wider declared types. Otherwise they keep theirs.
+    widens: bool,
     breaks: Vec<String>,
+    wider: Vec<String>,
+}
+
+/// The result of an [`Extension`].
+pub(super) struct Extended {
+    pub(super) schema: Schema,
+    /// The reasons for a break that a comparison would not find.
+    pub(super) breaks: Vec<String>,
+    /// Describes the declared fields that hold more values than the stored ones.
+    pub(super) wider: Vec<String>,
 }
 
 impl<'d> Extension<'d> {
-    pub(super) fn new(declared: &'d Declarations, stored: &'d Schema) -> Self {
-        Self { declared, stored, schema: stored.to_declaration(), open: Vec::new(), breaks: Vec::new() }
+    pub(super) fn new(declared: &'d Declarations, stored: &'d Schema, widens: bool) -> Self {
+        Self {
+            declared,
+            stored,
+            schema: stored.to_declaration(),
+            open: Vec::new(),
+            widens,
+            breaks: Vec::new(),
+            wider: Vec::new(),
+        }
     }
 
-    /// Returns the schema, and the reasons for a break that it does not show.
-    pub(super) fn finish(mut self) -> Result<(Schema, Vec<String>), SchemaError> {
+    pub(super) fn finish(mut self) -> Result<Extended, SchemaError> {
         let declared = self.declared;
         for table in &declared.tables {
             let is_named = |name: &str| name.rsplit('.').next() == Some(table.name.as_str());
@@ -50,12 +69,15 @@ impl<'d> Extension<'d> {
             }
         }
         let mut schema = Schema::from_declaration(&self.schema)?;
+        if self.widens {
+            copy_labels(self.stored, &mut schema);
+        }
         for (name, path, label) in labels {
             if let Some(index) = schema.structs().iter().position(|known| known.name == name) {
                 schema.set_logical(StructIndex(index as u32), path, label)?;
             }
         }
-        Ok((schema, self.breaks))
+        Ok(Extended { schema, breaks: self.breaks, wider: self.wider })
     }
 
     fn extend(&mut self, name: &str, fields: &'d [Field]) {
@@ -69,24 +91,37 @@ impl<'d> Extension<'d> {
                 && !matches!(field.value_type, Type::Void | Type::Text | Type::Data)
                 && !matches!(field.value_type, Type::List(_) | Type::Struct(_));
             let is_new = find(&mut members, &field.name, false).is_none();
+            let place = format!("field `{name}.{}`", field.name);
             if is_new {
+                if let Some(stored) = members.iter().find_map(|member| other_spelling(member, &field.name)) {
+                    self.breaks.push(format!("{place}: the dataset spells it `{stored}`, and cannot have both names; keep that spelling"));
+                    continue;
+                }
                 self.add(&mut members, field, fields, is_optional);
             }
-            let Some((Member::Field { value_type, collection, references, .. }, is_in_union)) =
-                find(&mut members, &field.name, false)
-            else {
-                self.breaks.push(format!("field `{name}.{}`: a group has this name", field.name));
+            let next_ordinal = count(&members) as u16;
+            let Some((member, is_in_union)) = find(&mut members, &field.name, false) else {
+                self.breaks.push(format!("{place}: a group has this name"));
                 continue;
             };
-            *value_type = self.resolved(&field.value_type, (!is_new).then_some(&*value_type));
-            if is_optional && !is_in_union && *value_type != Type::Text {
-                self.breaks.push(format!("field `{name}.{}`: changed from required to optional", field.name));
+            let Member::Field { value_type, collection, references, .. } = &mut *member else { continue };
+            let declared = self.resolved(&field.value_type, (!is_new).then_some(&*value_type));
+            if is_wider(&declared, value_type) && !self.widens {
+                self.wider.push(format!("{place}: type changed from {value_type} to {declared}"));
+            } else if !is_wider(value_type, &declared) {
+                *value_type = declared;
             }
             // Generated code states no collection beside this label.
             if field.collection.is_some() || field.label != Some(Logical::Map) {
                 collection.clone_from(&field.collection);
             }
             *references = field.references.clone().or(references.take());
+            if is_optional && !is_in_union && *value_type != Type::Text {
+                self.wider.push(format!("{place}: changed from required to optional"));
+                if self.widens {
+                    make_optional(member, next_ordinal);
+                }
+            }
         }
         if members.is_empty() {
             members.push(Member::field("noFields", 0, Type::Void));
@@ -146,8 +181,16 @@ impl<'d> Extension<'d> {
     /// Returns the type in the schema for a declared one, and extends its struct or enum.
     fn resolved(&mut self, declared: &'d DeclaredType, stored: Option<&DeclaredType>) -> DeclaredType {
         // The names of nested structs are made up, by inference or by a producer, so they do not count.
+        // Neither does the old name of a renamed class.
+        let is_renamed = match (declared, stored) {
+            (Type::Struct(_), Some(Type::Struct(name))) => !self.declared.structs.contains_key(name),
+            (Type::Enum(_), Some(Type::Enum(name))) => !self.declared.enums.contains_key(name),
+            _ => false,
+        };
         let name_of = |own: &String| match stored {
-            Some(Type::Struct(name) | Type::Enum(name)) if name.contains('.') || own.contains('.') => {
+            Some(Type::Struct(name) | Type::Enum(name))
+                if is_renamed || name.contains('.') || own.contains('.') =>
+            {
                 name.clone()
             }
             _ => own.clone(),
@@ -191,6 +234,16 @@ fn names(member: &Member) -> Vec<&String> {
             std::iter::once(name).chain(original_name).collect()
         }
         Union { members } => members.iter().flat_map(names).collect(),
+    }
+}
+
+/// Returns the name in files of a member that the schema calls `identifier`, if the two differ.
+fn other_spelling<'m>(member: &'m Member, identifier: &str) -> Option<&'m String> {
+    match member {
+        Member::Field { name, original_name, .. } | Group { name, original_name, .. } => {
+            original_name.as_ref().filter(|_| name == identifier)
+        }
+        Union { .. } => None,
     }
 }
 

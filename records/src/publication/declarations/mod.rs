@@ -1,6 +1,8 @@
 //! A schema as the lines that producers in other languages write (docs/internals/agent.md).
 
 mod extension;
+mod losses;
+mod widening;
 
 use std::collections::BTreeMap;
 
@@ -13,7 +15,7 @@ use hollowcast::{Error, ErrorKind, Result};
 use percent_encoding::percent_decode_str;
 
 use super::error::Mismatch;
-use extension::Extension;
+use extension::{Extended, Extension};
 
 /// Types whose fields have names, but no ordinals. The stored schema gives them their places.
 #[derive(Clone, Debug, Default)]
@@ -41,6 +43,8 @@ struct Field {
     name: String,
     value_type: DeclaredType,
     is_optional: bool,
+    /// False for a field of generated code that the records lack.
+    is_written: bool,
     label: Option<Logical>,
     collection: Option<CollectionDeclaration>,
     references: Option<String>,
@@ -119,6 +123,13 @@ impl Declarations {
                 fields.push(field);
                 format!("`{owner}.{}", identifiers.join("."))
             }
+            ["unwritten", name] => {
+                let (name, fields) =
+                    (decoded(name)?, current.as_ref().and_then(|owner| self.structs.get_mut(owner)));
+                let field = fields.into_iter().flatten().find(|field| field.name == name);
+                field.ok_or_else(|| format!("the line `field {name}` must come first"))?.is_written = false;
+                return Ok(());
+            }
             _ => {
                 let forms = "`table TYPE STRUCT`, `enum NAME`, `struct NAME` or `field NAME TYPE PRESENCE`";
                 return Err(format!("expected {forms}, found `{:.80}`", words.join(" ")));
@@ -130,22 +141,57 @@ impl Declarations {
 
     /// Returns the schema of a dataset that has no other types and fields.
     fn alone(&self) -> Result<Schema, SchemaError> {
-        Extension::new(self, &Schema::default()).finish().map(|(schema, _)| schema)
+        Extension::new(self, &Schema::default(), false).finish().map(|extended| extended.schema)
     }
 
     /// Returns the `stored` schema with the new types and fields. An incompatible one is replaced if that is accepted.
-    pub(super) fn continuing(&self, stored: Option<&Schema>, accept_break: bool) -> Result<Schema> {
-        let Some(stored) = stored else { return Ok(self.alone()?) };
-        let reasons = match Extension::new(self, stored).finish() {
-            Ok((_, reasons)) if !reasons.is_empty() => reasons,
-            Ok((extended, _)) => match stored.compatibility(&extended) {
-                Compatibility::Same => return Ok(stored.clone()),
-                Compatibility::Extends(both) => return Ok(both),
-                Compatibility::Break(reasons) => reasons,
+    ///
+    /// Also returns the types with widened fields, which must be stated anew.
+    pub(super) fn continuing(
+        &self,
+        stored: Option<&Schema>,
+        accept_break: bool,
+        may_widen: &dyn Fn(&String) -> bool,
+    ) -> Result<(Schema, Vec<String>)> {
+        let Some(stored) = stored else { return Ok((self.alone()?, Vec::new())) };
+        let mismatch = match Extension::new(self, stored, false).finish() {
+            Ok(Extended { breaks, wider, .. }) if !breaks.is_empty() => {
+                Mismatch::SchemaBreak { reasons: [breaks, wider].concat() }
+            }
+            Ok(Extended { schema, wider, .. }) => match stored.compatibility(&schema) {
+                Compatibility::Break(reasons) => Mismatch::SchemaBreak { reasons: [reasons, wider].concat() },
+                _ if !wider.is_empty() => match self.widened(stored) {
+                    Ok((schema, types)) if types.iter().all(may_widen) => return Ok((schema, types)),
+                    Ok(_) => Mismatch::WiderFields { reasons: wider },
+                    Err(_) => Mismatch::SchemaBreak { reasons: wider },
+                },
+                Compatibility::Same => return Ok((stored.clone(), Vec::new())),
+                Compatibility::Extends(both) => return Ok((both, Vec::new())),
             },
-            Err(error) => vec![format!("the schemas cannot be combined: {error}")],
+            Err(error) => {
+                Mismatch::SchemaBreak { reasons: vec![format!("the schemas cannot be combined: {error}")] }
+            }
         };
-        if accept_break { Ok(self.alone()?) } else { Err(Mismatch::SchemaBreak { reasons }.into()) }
+        if accept_break { Ok((self.alone()?, Vec::new())) } else { Err(mismatch.into()) }
+    }
+
+    /// Returns the `stored` schema with wider fields, and the types that contain them.
+    fn widened(&self, stored: &Schema) -> Result<(Schema, Vec<String>), SchemaError> {
+        let (schema, mut types) = (Extension::new(self, stored, true).finish()?.schema, Vec::new());
+        let names = || stored.types().iter().map(|known| known.name.clone());
+        for name in names() {
+            let others: Vec<_> = names().filter(|other| *other != name).collect();
+            if matches!(stored.without_types(&others)?.compatibility(&schema), Compatibility::Break(_)) {
+                types.push(name);
+            }
+        }
+        Ok((schema, types))
+    }
+
+    /// Tells whether a type is declared.
+    #[must_use]
+    pub fn has_type(&self, name: &str) -> bool {
+        self.tables.iter().any(|table| table.name == name)
     }
 }
 
@@ -174,6 +220,7 @@ impl Field {
                 "required" => false,
                 _ => return Err(format!("expected `required` or `optional`, found `{presence}`")),
             },
+            is_written: true,
             label: text(0)?.map(|it| it.parse::<Logical>().map_err(|error| error.to_string())).transpose()?,
             collection: collection.transpose()?,
             references: text(2)?,
