@@ -141,7 +141,8 @@ final class Planner {
         if (keySlot == null) {
             throw misfit(type, stored, place);
         }
-        Reading key = value(type.element(0, place), keySlot, keySlot.type(), place).inField(keySlot);
+        Reading key = ScalarReadings.ofTextKey(type.element(0, place).raw(), keySlot.type())
+                .orElseGet(() -> value(type.element(0, place), keySlot, keySlot.type(), place)).inField(keySlot);
         Reading value = valueSlot == null ? value(type.element(1, place), slot, stored.element(), place)
                 : value(type.element(1, place), valueSlot, valueSlot.type(), place).inField(valueSlot);
         return new Reading(List.class, (list, graph) -> {

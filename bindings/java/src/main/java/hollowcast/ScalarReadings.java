@@ -34,8 +34,16 @@ final class ScalarReadings {
     private static final Map<Class<?>, Function<String, Object>> PARSERS = Map.of(Instant.class, Instant::parse,
             LocalDate.class, LocalDate::parse, LocalTime.class, LocalTime::parse, UUID.class, UUID::fromString,
             LocalDateTime.class, LocalDateTime::parse, BigDecimal.class, BigDecimal::new);
+    private static final Map<Class<?>, Function<String, Object>> KEY_PARSERS = Map.of(Byte.class, Byte::valueOf,
+            Short.class, Short::valueOf, Integer.class, Integer::valueOf, Long.class, Long::valueOf);
 
     private ScalarReadings() { }
+
+    /** Reads the integer keys of a map from texts, as JSON and Go store them. It is empty for other keys. */
+    static Optional<Reading> ofTextKey(Class<?> wanted, ValueType stored) {
+        return Optional.ofNullable(stored.kind() == Kind.TEXT ? KEY_PARSERS.get(wanted) : null)
+                .map(parser -> Reading.of(String.class, parser));
+    }
 
     /** Returns null if the type cannot be read as the class. */
     static Reading of(Class<?> declared, ValueType stored) {

@@ -211,6 +211,14 @@ class RoundTripTest extends Fixture {
         rejects("Narrow.id", () -> state.read(state.table("Item").get(300), Narrow.class));
     }
 
+    @Test
+    void theKeysOfAJsonObjectCanBeIntegers() {
+        record Item(Map<Integer, String> names) { }
+
+        dataset.columns("Item", "names=map").publish("Item", "id", "{\"id\": 1, \"names\": {\"-7\": \"tea\"}}");
+        assertEquals(Map.of(-7, "tea"), dataset.open().state().table(Item.class).get(1).names);
+    }
+
     private static void inTwoZones(Runnable test) {
         TimeZone before = TimeZone.getDefault();
         try {
