@@ -14,7 +14,7 @@ use hollowcast::{Consumer, Dataset, Producer, Schema, Store};
 use hollowcast_measure::dataset::consumer_builder;
 use hollowcast_measure::generator::Stream;
 use hollowcast_measure::report::{Samples, digits};
-use rusqlite::Connection;
+use rusqlite::{Connection, StatementStatus};
 use serde_json::json;
 
 const MONTHS: u64 = 10;
@@ -26,6 +26,7 @@ struct Price {
     since: String,
     until: String,
     day: String,
+    day_number: i64,
     cents: i64,
 }
 
@@ -35,13 +36,20 @@ fn price(number: u64) -> Price {
     let (product, month) = (number / MONTHS, 1 + number % MONTHS);
     let date = |month: u64, day: u64| format!("2026-{month:02}-{day:02}");
     let first = 1 + product % 14;
+    let day = date(month, first + number % 13);
     Price {
         sku: format!("P{product:06}"),
         since: date(month, first),
         until: date(month + 1, first),
-        day: date(month, first + number % 13),
+        day_number: as_number(&day),
+        day,
         cents: number.cast_signed(),
     }
+}
+
+/// `SQLite` gets dates as integers, which are smaller than texts and compare faster.
+fn as_number(date: &str) -> i64 {
+    date.replace('-', "").parse().expect("a date has only digits and hyphens")
 }
 
 async fn publish_and_follow(dataset: &Dataset, prices: u64, folder: &Path) -> Result<Consumer> {
@@ -69,17 +77,19 @@ async fn publish_and_follow(dataset: &Dataset, prices: u64, folder: &Path) -> Re
 }
 
 /// The table is clustered by product and first day, so a lookup descends one mapped B-tree. It takes no lock, because one transaction stays open.
+///
+/// With the statistics of `ANALYZE`, `SQLite` would compile the statement again for each new value of its parameters.
 fn sqlite(prices: u64, file: &Path) -> Result<Connection> {
     let database = Connection::open(file)?;
     database.execute_batch(
-        "CREATE TABLE prices (sku TEXT, since TEXT, until TEXT, cents INTEGER, PRIMARY KEY (sku, since)) WITHOUT ROWID; BEGIN",
+        "CREATE TABLE prices (sku TEXT, since INTEGER, until INTEGER, cents INTEGER, PRIMARY KEY (sku, since)) WITHOUT ROWID; BEGIN",
     )?;
     let mut insert = database.prepare("INSERT INTO prices VALUES (?1, ?2, ?3, ?4)")?;
     for Price { sku, since, until, cents, .. } in (0..prices).map(price) {
-        insert.execute((sku, since, until, cents))?;
+        insert.execute((sku, as_number(&since), as_number(&until), cents))?;
     }
     drop(insert);
-    database.execute_batch("COMMIT; VACUUM; ANALYZE")?;
+    database.execute_batch("COMMIT; VACUUM")?;
     database.pragma_update(None, "mmap_size", 1_i64 << 30)?;
     database.execute_batch("BEGIN")?;
     Ok(database)
@@ -112,7 +122,7 @@ fn main() -> Result<()> {
             let key = [asked.sku.as_str().into(), asked.day.as_str().into()];
             cents(sorted.range(Included(&key[..1]), Included(&key[..]))?.next_back())
         }),
-        ("SQLite", &mut |asked| Ok(select.query_row([&asked.sku, &asked.day], |row| row.get(0))?)),
+        ("SQLite", &mut |asked| Ok(select.query_row((&asked.sku, asked.day_number), |row| row.get(0))?)),
     ];
     let (mut random, mut times) = (Stream::new(7), <[Samples; 4]>::default());
     for _ in 0..ROUNDS {
@@ -130,10 +140,14 @@ fn main() -> Result<()> {
             times.push(1e9 * begun.elapsed().as_secs_f64() / lookups as f64);
         }
     }
+    let names = ways.map(|(name, _)| name);
+    let waste = [StatementStatus::RePrepare, StatementStatus::FullscanStep, StatementStatus::Sort];
+    let counts = waste.map(|waste| select.get_status(waste));
+    ensure!(counts == [0; 3], "SQLite wastes time on recompilations, scans or sorts: {counts:?}");
     let machine = hollowcast_measure::machine::description();
     println!("{prices} prices of {products} products, medians of {ROUNDS} rounds. {machine}.\n");
     println!("| lookup | ns | intervals / this |\n|---|--:|--:|");
-    for ((name, _), own) in ways.iter().zip(&times) {
+    for (name, own) in names.iter().zip(&times) {
         println!("| {name} | {} | {} |", digits(own.median()), digits(times[0].median() / own.median()));
     }
     Ok(())
