@@ -207,8 +207,9 @@ bench-uploads: ## Count the bytes that 2,000 small versions upload with a snapsh
 	cargo bench --profile examples --locked -p hollowcast-benches --bench sizes -- --uploads $(or $(RECORDS),1000000)
 
 rivals: ## Measure Hollowcast beside its rivals, and write docs/performance.md; PARTS="files releases" chooses parts, OPTIONS=--help lists them and the options
-	scripts/servers.sh hollow sparkey duckdb releases $(if $(filter addresses,$(or $(PARTS),addresses)),geoip maxmind)
-	cargo build --release --locked -p hollowcast-rivals -p hollowcast-cli --no-default-features --features hollowcast-cli/parquet
+	scripts/servers.sh hollow sparkey duckdb releases $(if $(filter addresses,$(or $(PARTS),addresses)),geoip maxmind) \
+		$(if $(filter network,$(or $(PARTS),network)),versitygw) $(if $(filter service,$(or $(PARTS),service)),redis)
+	cargo build --release --locked -p hollowcast-rivals -p hollowcast-cli --no-default-features --features hollowcast-cli/parquet,hollowcast-cli/services
 	$(if $(filter languages,$(or $(PARTS),languages)),cargo rustc --release --locked -p hollowcast-node --crate-type cdylib)
 	target/release/hollowcast-rivals --program target/release/hollowcast --addon target/release/libhollowcast_node.$(if $(filter Darwin,$(shell uname)),dylib,so) \
 		--hollow $(SERVERS)/hollow/hollow.jar --sparkey $(SERVERS)/sparkey --duckdb $(SERVERS)/duckdb \

@@ -238,7 +238,7 @@ for release in 15 18; do
     if [[ "$wanted" = *" postgres-$release "* ]]; then install "postgres-$release" "$release" "" "" postgres_install "$release" "postgresql=$release" & installs+=($!); fi
 done
 install mdbook 0.5.2 cargo "install Rust" mdbook_install 0.5.2 & installs+=($!)
-# For scripts/from_redis.py.
+# For scripts/from_redis.py and `make rivals`.
 install redis any "" "" redis_install & installs+=($!)
 # Only `make kv-bench` needs it.
 if [[ "$wanted" = *" etcd "* ]]; then from_system etcd etcd-server etcd & installs+=($!); fi

@@ -39,6 +39,11 @@ abstract class Harness<M> {
     /** Returns the version, both times to publish, the time to refresh, and the time to go back. */
     abstract long[] change(List<M> upserts, int[] removed, List<String> oldTitles) throws Exception;
 
+    /** Replaces the reader by one of downloaded files, and returns the time. No change may follow. */
+    long open(Path download) throws Exception {
+        throw new UnsupportedOperationException("only rivals start from downloaded files");
+    }
+
     abstract int year(int id) throws IOException;
 
     abstract String title(int id) throws IOException;
@@ -53,6 +58,7 @@ abstract class Harness<M> {
             long[] reply = switch (command) {
                 case "begin" -> begin(Path.of(readText()), readList(INPUT.readInt(), this::readMovie));
                 case "change" -> change(readList(INPUT.readInt(), this::readMovie), readIds(), readTexts());
+                case "open" -> new long[] {open(Path.of(readText()))};
                 default -> answer(command, readIds(), readTexts());
             };
             for (long number : reply) {

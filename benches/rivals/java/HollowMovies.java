@@ -48,6 +48,17 @@ final class HollowMovies extends Harness<HollowMovies.Movie> {
         return new long[] {version, build.elapsed(), build.cpu(), start, bytes, byTitle.approxHeapFootprintInBytes()};
     }
 
+    @Override
+    long open(Path download) throws Exception {
+        // The collector of a new host would not have to visit these.
+        producer = null;
+        consumer = null;
+        movies = null;
+        byId = null;
+        byTitle = null;
+        return time(() -> startConsumer(download)).elapsed();
+    }
+
     private HollowProducer.Builder<?> producerIn(Path folder) {
         return HollowProducer.withPublisher(new HollowFilesystemPublisher(folder))
             .withBlobStagingDir(folder.resolve("staged").toFile())

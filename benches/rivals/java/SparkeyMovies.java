@@ -69,6 +69,12 @@ final class SparkeyMovies extends Harness<SparkeyMovies.Movie> {
     }
 
     @Override
+    long open(Path download) throws Exception {
+        stores.close();
+        return time(() -> stores = Stores.open(download)).elapsed();
+    }
+
+    @Override
     long[] change(List<Movie> upserts, int[] removed, List<String> oldTitles) throws Exception {
         Time publish = time(() -> {
             SparkeyWriter movies = Sparkey.append(store("movies"));

@@ -6,7 +6,7 @@
 use std::fs;
 use std::hint::black_box;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
-use std::path::{Path, absolute};
+use std::path::Path;
 use std::process::Command;
 use std::time::Instant;
 
@@ -23,7 +23,7 @@ use crate::command_line::CommandLine;
 use crate::cost;
 use crate::program::compressed_bytes;
 use crate::programs::{Process, Tools, java_with_reader};
-use crate::table::line;
+use crate::table::{header, line};
 
 const SOURCES: &str = env!("CARGO_MANIFEST_DIR");
 const FAMILIES: [&str; 2] = ["IPv4", "IPv6"];
@@ -48,8 +48,7 @@ pub(crate) fn measure(tools: &Tools, lookups: u32, rounds: u32) -> Result<String
     )?;
     let command_line = CommandLine::new(tools.program()?, folder);
 
-    let mut table = line("", ["Hollowcast", "MaxMind", "ratio"].map(str::to_owned).into());
-    table += &line("---", vec!["--:".to_owned(); 3]);
+    let mut table = header(&["Hollowcast", "MaxMind", "ratio"]);
     let mut add = |label: &str, [own, rival]: [f64; 2]| {
         table += &line(label, [own, rival, own / rival].map(digits).into());
     };
@@ -141,11 +140,8 @@ fn start_others(tools: &Tools, go: &Path, dataset: &Path, file: &Path) -> Result
         (go.with_file_name("others"), tools.maxmind.as_ref().context("this part needs --maxmind")?);
     let source = Path::new(SOURCES).join("java/Addresses.java");
     let java = java_with_reader(&folder.join("classes"), &source, &[jar], "Addresses")?;
-    let start = |mut command: Command| {
-        command.arg(dataset).arg(file).env("HOLLOWCAST_STATE_DIR", folder.join("state"));
-        command.env("HOLLOWCAST_PROGRAM", absolute(tools.program()?)?);
-        Process::start(command.env_remove("HOLLOWCAST_AGENT").env_remove("HOLLOWCAST_BUS"), "Go and a JDK")
-    };
+    let start =
+        |mut command: Command| tools.start_reader(command.arg(dataset).arg(file), &folder.join("state"));
     Ok([start(Command::new(go))?, start(java)?])
 }
 

@@ -45,6 +45,14 @@ pub(crate) fn own_cpu_time() -> Duration {
     cpu_time(libc::RUSAGE_SELF)
 }
 
+/// Returns the CPU time of a running process, in steps of 10 ms. Only Linux tells it.
+pub(crate) fn cpu_time_of(process: i32) -> Option<Duration> {
+    let status = std::fs::read_to_string(format!("/proc/{process}/stat")).ok()?;
+    // The fields `utime` and `stime`, counted from the end of the name.
+    let ticks = status.rsplit(')').next()?.split_whitespace().skip(11).take(2);
+    ticks.map(|ticks| Some(Duration::from_millis(10 * ticks.parse::<u64>().ok()?))).sum()
+}
+
 /// Adds the time in the program and in the kernel.
 fn cpu_time(whose: libc::c_int) -> Duration {
     let mut usage = MaybeUninit::<libc::rusage>::zeroed();

@@ -11,11 +11,14 @@ mod deltas;
 mod figure;
 mod files;
 mod memory;
+mod network;
 mod packed;
 mod program;
 mod programs;
 mod releases;
+mod service;
 mod table;
+mod versions;
 mod workload;
 
 use std::fs;
@@ -40,7 +43,7 @@ struct Arguments {
     /// Number of records; each round looks up a tenth as many keys or addresses
     #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u32).range(1000..))]
     records: u32,
-    /// Number of measured versions of movies, languages and producers, and of rounds of memory and addresses
+    /// Number of measured versions of movies, languages and producers, and of rounds of network, versions, service, memory and addresses
     #[arg(long, default_value_t = 7, value_parser = clap::value_parser!(u32).range(1..))]
     rounds: u32,
     /// How often files and first versions are published, and readers are started
@@ -73,6 +76,12 @@ enum Part {
     Producers,
     /// Publish and follow them with both forms of deltas
     Deltas,
+    /// Start their readers from an S3 server behind a slow link
+    Network,
+    /// Look them up in the read service, beside Redis
+    Service,
+    /// Search sorted and interval indexes after 31 versions, in Rust, Go and Java
+    Versions,
     /// Publish CSV and Parquet
     Files,
     /// Compare the sizes of --releases
@@ -99,6 +108,17 @@ fn main() -> Result<()> {
     }
     if arguments.has(Part::Deltas) {
         arguments.report("deltas", deltas::measure(tools, *records, *repeats)?)?;
+    }
+    if arguments.has(Part::Network) {
+        let table = network::measure(tools, *records, *rounds)?;
+        arguments.show("network", &network::setting(*records, *rounds), &table)?;
+    }
+    let setting = format!("{records} records, medians of {rounds} rounds");
+    if arguments.has(Part::Service) {
+        arguments.show("service", &setting, &service::measure(tools, *records, *rounds)?)?;
+    }
+    if arguments.has(Part::Versions) {
+        arguments.show("versions", &setting, &versions::measure(tools, *records, *rounds)?)?;
     }
     if arguments.has(Part::Files) {
         arguments.report("files", files::measure(tools, *records, *repeats)?)?;

@@ -41,6 +41,15 @@ pub(crate) trait Program {
     }
 }
 
+/// A rival whose reader starts from downloaded files.
+pub(crate) trait Downloaded: Program {
+    /// Returns the files of the first version.
+    fn files(&self) -> Vec<PathBuf>;
+
+    /// Replaces the reader by one of the copies in `folder`, and returns the time until that was ready. No change may follow.
+    fn open(&mut self, folder: &Path) -> Result<Duration>;
+}
+
 /// The sum of all answers, and the time that they took.
 pub(crate) struct Answer {
     pub(crate) sum: u64,

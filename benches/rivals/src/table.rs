@@ -91,6 +91,12 @@ pub(crate) fn without_links(text: &str) -> String {
     text.split("<a id").map(|part| part.split_once("</a>").map_or(part, |(_, rest)| rest)).collect()
 }
 
+/// Returns the first two lines of a table.
+pub(crate) fn header(columns: &[&str]) -> String {
+    let names = line("", columns.iter().copied().map(str::to_owned).collect());
+    names + &line("---", vec!["--:".to_owned(); columns.len()])
+}
+
 pub(crate) fn line(label: &str, cells: Vec<String>) -> String {
     format!("| {label:<42} |{}\n", cells.into_iter().map(|cell| format!(" {cell:>18} |")).collect::<String>())
 }

@@ -99,9 +99,13 @@ impl Workload {
 
     /// Draws new questions, about a tenth of the records.
     pub(crate) fn questions(&mut self, kind: Question) -> Questions {
+        self.sample(kind, self.movies.len() / 10)
+    }
+
+    /// Draws `count` new questions.
+    pub(crate) fn sample(&mut self, kind: Question, count: usize) -> Questions {
         let all = self.live.ids();
-        let ids: Vec<_> =
-            (0..all.len() / 10).map(|_| all[self.random.below(all.len() as u64) as usize]).collect();
+        let ids: Vec<_> = (0..count).map(|_| all[self.random.below(all.len() as u64) as usize]).collect();
         let titles = ids.iter().map(|id| self.movies[id].title.clone()).collect();
         Questions { kind, ids, titles, all_records: all.len() }
     }

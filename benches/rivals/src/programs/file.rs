@@ -3,13 +3,16 @@
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::slice;
+use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use hollowcast_measure::generator::Movie;
 
 use crate::figure::Figure;
-use crate::program::{Answer, Column, Program};
+use crate::program::{Answer, Column, Downloaded, Program};
 use crate::workload::{Changes, Questions};
+
+const FILE: &str = "movies";
 
 /// A database in a single file, opened for reading.
 pub(super) trait Database: Sized {
@@ -67,7 +70,7 @@ impl<D: Database> Program for FileInBucket<D> {
     }
 
     fn begin(&mut self, folder: &Path, movies: &[Movie], column: &mut Column) -> Result<()> {
-        self.original = folder.join("movies");
+        self.original = folder.join(FILE);
         self.writer = D::Writer::default();
         column.time(Figure::Build, || D::create(&mut self.writer, &self.original, movies))?;
         let bytes = self.fetch(Figure::Start, column)?;
@@ -86,6 +89,19 @@ impl<D: Database> Program for FileInBucket<D> {
 
     fn answer(&mut self, questions: &Questions) -> Result<Option<Answer>> {
         self.reader.as_ref().expect("the program has begun").answer(questions)
+    }
+}
+
+impl<D: Database> Downloaded for FileInBucket<D> {
+    fn files(&self) -> Vec<PathBuf> {
+        vec![self.original.clone()]
+    }
+
+    fn open(&mut self, folder: &Path) -> Result<Duration> {
+        self.reader = None;
+        let begun = Instant::now();
+        self.reader = Some(D::open(&folder.join(FILE))?);
+        Ok(begun.elapsed())
     }
 }
 

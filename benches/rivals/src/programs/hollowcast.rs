@@ -5,9 +5,10 @@ use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use anyhow::{Context, Result};
+use hollowcast::consumer::ConsumerBuilder;
 use hollowcast::segment::Words;
 use hollowcast::state::{IndexDefinition, SortedIndex, TypedIndex, TypedTable};
-use hollowcast::{Consumer, Operator, State};
+use hollowcast::{Consumer, Dataset, Operator, State};
 use hollowcast_measure::dataset::{Setup, consumer_builder, published};
 use hollowcast_measure::generator::Movie;
 use hollowcast_measure::movies_capnp::movie;
@@ -28,7 +29,7 @@ pub(super) fn dataset_beside(folder: &Path) -> PathBuf {
 }
 
 /// The kind of the index.
-pub(super) enum Order {
+pub(crate) enum Order {
     Hashed,
     Sorted,
 }
@@ -63,10 +64,7 @@ impl Program for Hollowcast {
             column.add_megabytes(figure, publication.bytes.snapshot.context("there is no snapshot")?);
         }
 
-        let builder = consumer_builder(&setup.dataset, &folder.join("consumer")).index(match self.order {
-            Order::Hashed => IndexDefinition::hash(INDEX, "Movie", ["title"]),
-            Order::Sorted => IndexDefinition::sorted(INDEX, "Movie", ["title"]),
-        });
+        let builder = indexed_consumer(&setup.dataset, folder, &self.order);
         let consumer = column.time(Figure::Start, || self.runtime.block_on(builder.start()))?;
         let state = consumer.state();
         let (records, index) = (state.tables()[0].memory_bytes(), state.indexes()[0].memory_bytes());
@@ -102,9 +100,7 @@ impl Program for Hollowcast {
 
     fn answer(&mut self, questions: &Questions) -> Result<Option<Answer>> {
         let (_, consumer) = self.parts.as_ref().expect("the program has begun");
-        let (movies, by_title, sorted) =
-            (consumer.table()?, consumer.index(INDEX)?, consumer.sorted_index(INDEX).ok());
-        Ok(View { state: &consumer.state(), movies, by_title, sorted }.answer(questions))
+        answer_from(consumer, questions)
     }
 
     fn scan_raw_words(&self) -> Option<Answer> {
@@ -121,6 +117,21 @@ impl Program for Hollowcast {
         let begun = Instant::now();
         Some(Answer { sum: black_box(scan()), time: begun.elapsed(), allocated_bytes: None })
     }
+}
+
+/// Configures a consumer with an index of titles, and a state directory in `folder`.
+pub(crate) fn indexed_consumer(dataset: &Dataset, folder: &Path, order: &Order) -> ConsumerBuilder {
+    consumer_builder(dataset, &folder.join("consumer")).index(match order {
+        Order::Hashed => IndexDefinition::hash(INDEX, "Movie", ["title"]),
+        Order::Sorted => IndexDefinition::sorted(INDEX, "Movie", ["title"]),
+    })
+}
+
+/// Answers from an [`indexed_consumer`].
+pub(crate) fn answer_from(consumer: &Consumer, questions: &Questions) -> Result<Option<Answer>> {
+    let (movies, by_title, sorted) =
+        (consumer.table()?, consumer.index(INDEX)?, consumer.sorted_index(INDEX).ok());
+    Ok(View { state: &consumer.state(), movies, by_title, sorted }.answer(questions))
 }
 
 struct View<'s> {

@@ -9,7 +9,7 @@ use hollowcast_measure::generator::Movie;
 use super::jvm::Jvm;
 use crate::figure::Figure;
 use crate::packed;
-use crate::program::{Answer, Column, Program};
+use crate::program::{Answer, Column, Downloaded, Program};
 use crate::workload::{Changes, Question, Questions};
 
 pub(crate) const HOLLOW: &str = "Netflix Hollow";
@@ -94,6 +94,17 @@ impl Program for Java {
         let input = [ids(&questions.ids), list(&questions.titles, |title| text(title))];
         let [sum, nanoseconds, bytes] = self.call(&format!("{:?}", questions.kind), &input)?;
         Ok(Some(Answer { sum, time: Duration::from_nanos(nanoseconds), allocated_bytes: Some(bytes) }))
+    }
+}
+
+impl Downloaded for Java {
+    fn files(&self) -> Vec<PathBuf> {
+        self.download("snapshot-1")
+    }
+
+    fn open(&mut self, folder: &Path) -> Result<Duration> {
+        let [nanoseconds] = self.call("open", &[text(&folder.to_string_lossy())])?;
+        Ok(Duration::from_nanos(nanoseconds))
     }
 }
 

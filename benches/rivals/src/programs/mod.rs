@@ -11,17 +11,19 @@ mod process;
 mod rkyv;
 mod sqlite;
 
-use std::path::{Path, PathBuf};
+use std::path::{Path, PathBuf, absolute};
+use std::process::Command;
 
 use anyhow::{Context, Result};
 use clap::Args;
 
-use self::hollowcast::{Hollowcast, Order};
-use crate::program::Program;
+use self::hollowcast::Hollowcast;
+use crate::program::{Downloaded, Program};
 use file::FileInBucket;
 use java::{Java, Library};
 use language::{Follower, Language};
 
+pub(crate) use self::hollowcast::{Order, answer_from, indexed_consumer};
 pub(crate) use java::HOLLOW;
 pub(crate) use jvm::Jvm;
 pub(crate) use language::java_with_reader;
@@ -30,7 +32,7 @@ pub(crate) use process::Process;
 /// The programs and libraries that are not linked into this one.
 #[derive(Args, Default)]
 pub(crate) struct Tools {
-    /// The built program hollowcast; only movies and Node do without it
+    /// The built program hollowcast; only movies, network and Node do without it
     #[arg(long, value_name = "PROGRAM")]
     program: Option<PathBuf>,
     /// Another program hollowcast, such as an older one, as a column of deltas, files and releases that the page does not get
@@ -80,6 +82,30 @@ impl Tools {
             programs.push(Box::new(hash_map::Maps::default()));
         }
         Ok(programs)
+    }
+
+    /// Returns the rivals that can start from a bucket.
+    pub(crate) fn downloaded(&self) -> Result<Vec<Box<dyn Downloaded>>> {
+        let mut programs: Vec<Box<dyn Downloaded>> = vec![
+            Box::new(FileInBucket::<sqlite::Sqlite>::new()),
+            Box::new(FileInBucket::<lmdb::Lmdb>::new()),
+            Box::new(FileInBucket::<rkyv::Rkyv>::new()),
+        ];
+        if let Some(folder) = &self.sparkey {
+            programs.push(Box::new(Java::start(Library::Sparkey, &folder.join("*"), &[])?));
+        }
+        if let Some(jar) = &self.hollow {
+            programs.push(Box::new(Java::start(Library::Hollow, jar, &[])?));
+        }
+        Ok(programs)
+    }
+
+    /// Starts a reader in Go or Java, which runs an agent of its own.
+    pub(crate) fn start_reader(&self, command: &mut Command, state_directory: &Path) -> Result<Process> {
+        command
+            .env("HOLLOWCAST_STATE_DIR", state_directory)
+            .env("HOLLOWCAST_PROGRAM", absolute(self.program()?)?);
+        Process::start(command.env_remove("HOLLOWCAST_AGENT").env_remove("HOLLOWCAST_BUS"), "Go and a JDK")
     }
 
     /// Returns the producers for Java: Hollowcast's, and Hollow's.
