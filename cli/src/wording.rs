@@ -1,21 +1,6 @@
 //! Words advice so that its options can be pasted into a shell.
 
-use hollowcast::advice::{Advice, Term, command_line};
-use hollowcast_records::shell::quoted;
-
-/// Quotes the columns that [`command_line`] prints as they are.
-pub(crate) fn for_shell(advice: &Advice) -> String {
-    let mut advice = advice.clone();
-    match &mut advice {
-        Advice::ColumnAsText(column) => {
-            return command_line(&Advice::ColumnType { column: column.clone(), to: "Text".to_owned() });
-        }
-        Advice::ExportAndWiden(column) | Advice::Widen { column, .. } => *column = quoted(column),
-        Advice::Term(Term::Key { columns, .. }) => *columns = vec![quoted(&columns.join(","))],
-        _ => {}
-    }
-    command_line(&advice)
-}
+use hollowcast_records::shell::for_shell;
 
 /// Removes the words between options that belong together.
 pub(crate) fn with_joined_options(message: &str) -> String {

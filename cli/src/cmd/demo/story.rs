@@ -4,6 +4,7 @@ use std::path::Path;
 use std::process::Stdio;
 
 use anyhow::{Result, bail, ensure};
+use hollowcast_records::shell::quoted;
 use rustix::process::Signal;
 use tokio::process::Command;
 
@@ -129,12 +130,6 @@ fn program() -> Result<String> {
         Err(_) => program,
     };
     Ok(quoted(&path.display().to_string()))
-}
-
-/// Quotes a word for a shell.
-fn quoted(word: &str) -> String {
-    let is_plain = |letter: char| letter.is_alphanumeric() || "/._-".contains(letter);
-    if word.chars().all(is_plain) { word.to_owned() } else { format!("'{}'", word.replace('\'', "'\\''")) }
 }
 
 pub(super) async fn publish(tour: &Tour, release: &str, options: &[&str]) -> Result<()> {

@@ -10,6 +10,7 @@ use hollowcast::log::{EntryKind, LogError, last_entries};
 use hollowcast::producer::{CycleOptions, DEFAULT_SNAPSHOT_EVERY, Deltas, Producer, ProducerBuilder};
 use hollowcast::{Dataset, Schema};
 use hollowcast_records::publication::{Checks, Draft, InputOptions, Publisher, Rules};
+use hollowcast_records::shell::for_shell;
 
 use super::report::{report, report_dry_run, report_refusal};
 use crate::arguments::{Common, TakeoverArgs, number_of_parts};
@@ -18,7 +19,7 @@ use crate::describe::notes;
 use crate::output::message;
 use crate::progress::bars;
 use crate::session::memory;
-use crate::wording::{for_shell, with_joined_options};
+use crate::wording::with_joined_options;
 use crate::{bus, exit};
 
 /// The number of log entries that are searched for the name of a live producer.
