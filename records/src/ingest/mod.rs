@@ -55,7 +55,7 @@ pub use error::{Fault, InputError, MissingFields};
 pub use folders::{FileSearch, Listing};
 pub use format::Format;
 pub(crate) use json_nulls::null_words;
-pub(crate) use json_records::Suggestion;
+pub(crate) use json_records::{ENTRIES, Suggestion, key_field, row_names};
 pub(crate) use keys::cell_bits;
 pub use keys::{KeyParser, read_keys};
 pub(crate) use long_numbers::LongNumbers;
@@ -65,7 +65,9 @@ pub(crate) use partition::observe_partitions;
 pub(crate) use source::BYTE_ORDER_MARK;
 pub use source::Source;
 pub use table::{Delimiter, TextOptions};
-pub(crate) use table::{Expected, Remarks, first_rows, is_null_word, plain_duration};
+pub(crate) use table::{
+    Expected, IDENTIFIERS, Layout, Remarks, first_rows, has_word, is_null_word, plain_duration,
+};
 #[doc(hidden)]
 pub use {encode::ObjectEncoder, encode::encode_with_note, encode::number_bits, observe::ObjectObserver};
 

@@ -21,6 +21,8 @@ mod known;
 mod labels;
 mod members;
 mod partitions;
+#[doc(hidden)]
+pub mod proposal;
 mod publisher;
 mod reading_advice;
 mod records;

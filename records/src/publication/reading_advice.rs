@@ -18,6 +18,9 @@ use crate::shell::quoted;
 /// Number of files of an archive in which the key is looked for.
 const EXAMINED_FILES: usize = 64;
 
+/// A longer error about a whole document is left out if the records are likely to be inside it.
+const UNLIKELY_ERROR_BYTES: usize = 160;
+
 impl TypeInput {
     /// Looks for records inside the objects of JSON. Refuses objects without the key that clearly have some.
     pub(super) fn find_wrapped(
@@ -58,7 +61,13 @@ impl TypeInput {
         let message = match (null, wrapped) {
             (Some(null), _) => null + "; otherwise: " + error.message(),
             (None, Some(wrapped)) if wrapped.is_likely => {
-                advice_of(wrapped) + "; otherwise: " + error.message()
+                let problem =
+                    if needs_key { format!("{} needs a key", self.name).into() } else { error.message() };
+                if problem.to_string().len() > UNLIKELY_ERROR_BYTES {
+                    Message::new("the document cannot be read as one record; ") + advice_of(wrapped)
+                } else {
+                    advice_of(wrapped) + "; otherwise: " + problem
+                }
             }
             (None, Some(wrapped)) => error.message() + "; but " + advice_of(wrapped),
             (None, None) => match self.nested_key(records) {

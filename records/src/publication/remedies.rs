@@ -6,7 +6,7 @@ use hollowcast::producer::ProducerError;
 use hollowcast::schema::{Logical, Schema, TimeUnit};
 
 use super::error::Mismatch;
-use super::key_advice::key_advice;
+use super::key_advice::better_key;
 use super::types::TypeInput;
 use crate::ingest::{Format, InputError, is_null_word, plain_duration};
 
@@ -24,17 +24,9 @@ impl TypeInput {
                 Some(Message::new("; to clear the host bits of all networks, ") + Advice::MaskHostBits)
             }
             InputError::Refused { source, .. } if is_duplicate(source) => {
-                let longer =
-                    self.longer_key(schema).map(|key| Message::new("; to keep all records, try ") + key);
                 let is_new = self.sources.iter().all(|source| !source.expected().has_fields());
-                let other = (is_new && self.is_json()).then(|| key_advice(self, schema).ok()).flatten();
-                let other = other.map(|advice| format!("; to keep all, choose another key: {advice}"));
-                Some(
-                    longer.unwrap_or_else(|| Message::new(""))
-                        + "; to keep one of them, "
-                        + Advice::Duplicates
-                        + Message::new(other.unwrap_or_default()).on_one_line(),
-                )
+                let better = is_new.then(|| better_key(self, schema)).flatten();
+                Some(better.unwrap_or_default() + "; to keep one of them, " + Advice::Duplicates)
             }
             InputError::Value { file, field, expected, found, .. } => self
                 .remedy_for_text(file, field, found, schema)

@@ -5,10 +5,14 @@ use hollowcast::advice::{Advice, Message};
 use hollowcast::schema::infer::{ColumnLabel, InferenceError, InferenceOptions, Observed, infer_with_labels};
 use hollowcast::schema::{DeclaredType, Schema};
 
+use super::column::has_member;
 use crate::ingest::{Source, null_words};
 
 /// The largest number of columns that an error names.
 const MAX_COLUMNS: usize = 128;
+
+/// If more columns of one object need a type, the whole object is advised as JSON.
+const MAX_NESTED_COLUMNS: usize = 8;
 
 /// Repeats the inference of a new type with the advice of each error, and adds all that advice to the first one.
 pub(super) fn naming_all(
@@ -19,8 +23,18 @@ pub(super) fn naming_all(
     mut labels: Vec<(String, ColumnLabel)>,
 ) -> Error {
     let (mut found, mut message) = (Vec::<(String, String)>::new(), error.message());
+    let mut has_whole_object = false;
     while found.len() < MAX_COLUMNS {
-        let Some((column, to)) = advised_types(&message).into_iter().next() else { break };
+        let Some((mut column, mut to)) = advised_types(&message).into_iter().next() else { break };
+        let object = column.split_once('.').map(|(object, _)| object.to_owned()).unwrap_or_default();
+        let is_inside = |name: &String| name.starts_with(&format!("{object}."));
+        if found.iter().filter(|(name, _)| is_inside(name)).count() == MAX_NESTED_COLUMNS
+            && !observed.key.iter().any(is_inside)
+            && has_member(observed.records, &object)
+        {
+            found.retain(|(name, _)| !is_inside(name));
+            (column, to, has_whole_object) = (object, "json".to_owned(), true);
+        }
         if options.columns.iter().any(|(given, _)| *given == column) {
             break;
         }
@@ -41,8 +55,9 @@ pub(super) fn naming_all(
             message = message + "; to compare the keys as numbers, " + decimal;
         }
     }
-    if found.len() > 1 {
-        let facts = format!("{} columns need a type; to keep all their values, ", found.len());
+    if found.len() > 1 || has_whole_object {
+        let count = if has_whole_object { "many".to_owned() } else { found.len().to_string() };
+        let facts = format!("{count} columns need a type; to keep all their values, ");
         let advice = found.into_iter().map(|(column, to)| Advice::ColumnType { column, to });
         message = Message::new(facts) + all_of(advice) + "; the first is in " + message;
     }

@@ -1,6 +1,7 @@
 //! `publish` publishes files as a version.
 
 mod declared;
+mod proposal;
 mod report;
 mod version;
 
@@ -197,7 +198,10 @@ impl Publish {
         }
         let Self { allow_empty, accept_break, .. } = *self;
         let options = CycleOptions { allow_empty, accept_break, ..self.version.cycle_options()? };
-        self.version.publish(Box::pin(self.prepare(common)), options, common).await
+        match self.version.publish(Box::pin(self.prepare(common)), options, common).await {
+            Err(error) => Err(Box::pin(self.with_proposal(error, common)).await),
+            done => done,
+        }
     }
 
     /// Prepares a producer and its input.

@@ -51,7 +51,7 @@ fn members_are_named_by_paths_and_patterns() {
     for other in [&b"id,n\n2,3\n"[..], b"code\nx\n", b"id\n1\n", b"\0\0\0"] {
         let refused = read(&[files[0], ("b.txt", other)], "feed.zip").1;
         refused.fails(3, &["(a/1.txt, b.txt)", "feed.zip/a/1.txt"]);
-        assert!(!refused.stderr.contains(" --"), "{refused:?}");
+        assert!(!refused.stderr.lines().next().unwrap().contains(" --"), "{refused:?}");
     }
 }
 

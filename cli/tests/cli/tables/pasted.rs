@@ -7,7 +7,7 @@ use crate::support::{RunResult, Sandbox};
 
 /// Returns the arguments that a shell makes of the text between `after` and the end of that clause.
 #[track_caller]
-fn pasted(result: &RunResult, after: &str) -> Vec<String> {
+pub(super) fn pasted(result: &RunResult, after: &str) -> Vec<String> {
     let (_, rest) = result.stderr.split_once(after).unwrap_or_else(|| panic!("{result:?}"));
     let script = format!(r"printf '%s\n' {}", rest.split([';', '\n']).next().unwrap());
     let output = Command::new("sh").args(["-c", &script]).output().unwrap();
@@ -54,10 +54,10 @@ fn one_refusal_names_all_columns_of_mixed_types() {
 }
 
 #[test]
-fn a_repeated_key_in_json_shows_the_unique_columns() {
+fn a_repeated_key_in_json_gets_a_longer_key() {
     first("1.json", r#"[{"id":1,"a":"x","b":"y"},{"id":1,"a":"x","b":"z"}]"#, &[])
         .1
-        .fails(3, &["unique values: b"]);
+        .fails(3, &["try --key id,b"]);
 }
 
 #[test]
@@ -121,10 +121,12 @@ fn an_object_of_records_is_advised_with_its_key() {
 }
 
 #[test]
-fn entries_with_too_many_members_are_not_offered_as_records() {
+fn entries_with_too_many_members_are_offered_as_maps() {
     let members: Vec<_> = (0..600).map(|at| format!(r#""m{at}":true"#)).collect();
     let content = format!(r#"{{"a":{{{0}}},"b":{{{0}}}}}"#, members.join(","));
-    let options = pasted(&first("1.json", &content, &[]).1, "only the members of `a`, pass ");
-    assert_eq!(options, ["--records", "a"]);
-    assert!(records_with(&Sandbox::new(), "1.json", &content, &options).contains("{'id':'m0','value':true}"));
+    let options = pasted(&first("1.json", &content, &[]).1, "pass ");
+    assert_eq!(options, ["--records", ".:entries"]);
+    assert!(
+        records_with(&Sandbox::new(), "1.json", &content, &options).contains("{'id':'b','value':{'m0':true,")
+    );
 }

@@ -4,9 +4,12 @@
 
 mod outline;
 mod reader;
+mod row_names;
 mod scanner;
 mod suggestion;
 
-pub(super) use reader::{RecordReader, key_field};
+pub(super) use reader::RecordReader;
+pub(crate) use reader::{ENTRIES, key_field};
+pub(crate) use row_names::row_names;
 pub(crate) use suggestion::Suggestion;
 pub(super) use suggestion::with_suggestion;

@@ -3,8 +3,10 @@
 use std::cmp::Reverse;
 use std::collections::HashSet;
 
+use hollowcast::schema::infer::MAX_MEMBERS;
+
 use super::scanner::{Container, Scanner};
-use crate::ingest::InputError;
+use crate::ingest::{InputError, has_word};
 
 /// Number of levels that are searched.
 const LEVELS: usize = 8;
@@ -21,8 +23,21 @@ const SHOWN: usize = 4;
 /// Number of members from which the names in an object are taken for keys, even if its entries differ.
 const MANY_MEMBERS: u64 = 16;
 
-/// Number of members that inference accepts in a record.
-const RECORD_MEMBERS: u64 = 512;
+/// Words in the names of members that describe a document.
+const METADATA: [&str; 12] = [
+    "version",
+    "date",
+    "updated",
+    "generated",
+    "timestamp",
+    "count",
+    "total",
+    "status",
+    "comment",
+    "description",
+    "source",
+    "license",
+];
 
 /// A place that could be read as records.
 #[derive(Clone, Default)]
@@ -36,6 +51,10 @@ pub(super) struct Candidate {
     pub(super) is_table: bool,
     pub(super) has_key: bool,
     pub(super) form: Form,
+    /// The number of entries within the entries, if these are groups of one kind.
+    grouped: u64,
+    /// The alphabetically first member of the entries, which tells different tables apart.
+    first_name: Option<String>,
 }
 
 /// What a candidate needs besides its path.
@@ -47,8 +66,8 @@ pub(super) enum Form {
     Members,
     /// A wildcard matches the members of an object, whose names need a field.
     Groups,
-    /// This entry has too many members for a record, but they can be records themselves.
-    TooWide(String),
+    /// The entries have too many different members for fields, or differ in type.
+    Whole,
     /// The records are arrays.
     Rows,
     /// These members are no records.
@@ -114,7 +133,9 @@ impl Outline {
             entries.first.push((name, inner));
         }
         let mut candidates = entries.candidates(&container, key, level == 0);
-        candidates.sort_by_key(|it| Reverse((it.has_key, it.count * if it.is_table { 8 } else { 1 })));
+        candidates.sort_by_key(|it| {
+            Reverse((it.has_key, it.count.max(it.grouped) * if it.is_table { 8 } else { 1 }))
+        });
         candidates.truncate(SHOWN);
         let has_only_objects = entries.kinds.iter().all(|kind| *kind == b'{');
         let names = match container.is_object {
@@ -143,7 +164,14 @@ impl Entries {
         let column = key.first().and_then(|column| column.split('.').next());
         let has_key = column.is_some_and(|column| self.names.contains(column));
         let is_key_an_entry = self.first.iter().any(|(name, _)| Some(name.as_str()) == column);
-        let table = |form| Candidate { count, is_table: true, has_key, form, ..Candidate::default() };
+        let table = |form| Candidate {
+            count,
+            is_table: true,
+            has_key,
+            form,
+            first_name: self.names.iter().min().cloned(),
+            ..Candidate::default()
+        };
         if is_key_an_entry && self.are_columns() {
             return vec![table(Form::Columns)];
         }
@@ -164,7 +192,13 @@ impl Entries {
                     groups
                 }];
             } else if !is_object {
-                return self.have_one_length().then(|| table(Form::Rows)).into_iter().collect();
+                return vec![Candidate { is_table: self.have_one_length(), ..table(Form::Rows) }];
+            } else if !is_key_an_entry
+                && self.first.iter().filter(|(_, inner)| inner.count > 0).count() > 1
+                && !self.inner_candidates().any(|it| it.is_table || it.form == Form::Rows)
+            {
+                let is_table = count >= MANY_MEMBERS;
+                return vec![Candidate { is_table, ..table(Form::Members) }];
             }
         }
         let mut found = Vec::new();
@@ -177,7 +211,8 @@ impl Entries {
                 holder.filter(|_| !has_key).map_or(Form::Plain, Form::KeyInside)
             };
             found.extend((is_object || !is_root).then(|| table(form)));
-            if count > 1 {
+            // The coordinates of a single geographic feature are no table.
+            if count > 1 || self.names.contains("geometry") {
                 found.extend(self.joined(container).filter(|inner| inner.has_key && !has_key && !is_object));
                 return found;
             }
@@ -196,12 +231,38 @@ impl Entries {
                 count: count - others.len() as u64,
                 ..table(Form::Beside(others.clone()))
             }];
+        } else if count >= MANY_MEMBERS
+            && !is_key_an_entry
+            && self.inner_candidates().all(|it| !it.has_key && !(it.is_table && it.count > count))
+        {
+            return vec![Candidate { count, form: Form::Whole, ..Candidate::default() }];
+        }
+        if let Some(groups) = self.groups(container).filter(|_| !is_key_an_entry) {
+            found = vec![groups];
         }
         for (name, inner) in &self.first {
             let below = |it: &Candidate| Candidate { path: format!(".{name}{}", it.path), ..it.clone() };
             found.extend(inner.candidates.iter().map(below));
         }
         found
+    }
+
+    /// Returns the container if its entries are groups of one kind, and none has most of the data.
+    fn groups(&self, container: &Container) -> Option<Candidate> {
+        let all: Vec<_> = self.first.iter().filter_map(|(_, inner)| inner.candidates.first()).collect();
+        let largest = all.iter().max_by_key(|it| it.count)?;
+        let grouped = container.count + all.iter().map(|it| it.count.saturating_sub(1)).sum::<u64>();
+        let are_alike = all
+            .iter()
+            .all(|it| !it.has_key && it.form == largest.form && it.first_name == largest.first_name);
+        let is_wrapper = all.len() == 1 && (container.is_object || largest.is_table);
+        (are_alike && !is_wrapper && 3 * largest.count < 2 * grouped).then(|| Candidate {
+            count: container.count,
+            is_table: largest.is_table,
+            form: Form::Whole,
+            grouped,
+            ..Candidate::default()
+        })
     }
 
     /// Returns the path with a wildcard for the tables that all elements of an array have in one place.
@@ -214,13 +275,18 @@ impl Entries {
                 .try_fold(first.count, |count, it| (it.path == first.path).then_some(count + it.count))?,
             has_more: first.has_more || container.count > SAMPLE,
             form: Form::Plain,
-            ..*first
+            ..first.clone()
         })
     }
 
     fn form_of_members(&self) -> Form {
-        let wide = self.first.iter().find(|(_, inner)| self.are_all(b'{') && inner.count > RECORD_MEMBERS);
-        wide.map_or(Form::Members, |(name, _)| Form::TooWide(name.clone()))
+        let is_wide = self.names.len() > MAX_MEMBERS
+            || self.first.iter().any(|(_, inner)| inner.count > MAX_MEMBERS as u64);
+        if is_wide && self.are_all(b'{') { Form::Whole } else { Form::Members }
+    }
+
+    fn inner_candidates(&self) -> impl Iterator<Item = &Candidate> {
+        self.first.iter().flat_map(|(_, inner)| &inner.candidates)
     }
 
     fn are_all(&self, kind: u8) -> bool {
@@ -228,8 +294,7 @@ impl Entries {
     }
 
     fn are_containers_without_key(&self) -> bool {
-        (self.are_all(b'[') || self.are_all(b'{'))
-            && !self.first.iter().flat_map(|(_, inner)| &inner.candidates).any(|it| it.has_key)
+        (self.are_all(b'[') || self.are_all(b'{')) && !self.inner_candidates().any(|it| it.has_key)
     }
 
     /// Records repeat their names; the parts of a wrapper do not.
@@ -250,7 +315,12 @@ impl Entries {
     /// Whether a few plain values, such as a version, are among similar objects.
     fn are_records_with_metadata(&self, count: u64) -> bool {
         let plain = self.other_than_objects.len();
-        plain < SHOWN && count > 2 * plain as u64 && !self.kinds.contains(&b'[') && self.repeat_names()
+        let is_metadata = |name: &String| name.starts_with(['$', '_', '/', '@']) || has_word(name, &METADATA);
+        self.other_than_objects.iter().all(is_metadata)
+            && plain < SHOWN
+            && count > 2 * plain as u64
+            && !self.kinds.contains(&b'[')
+            && self.repeat_names()
     }
 }
 

@@ -1,5 +1,7 @@
 //! Copies the records at a path into chunks.
 
+use hollowcast::advice::{Advice, Message};
+
 use super::scanner::{Container, Scanner};
 use crate::ingest::chunks::Chunk;
 use crate::ingest::json_objects::{AN_OBJECT, Object};
@@ -11,8 +13,11 @@ pub(super) const A_CONTAINER: &str = "one array or object at";
 /// What is expected of a record if the first one is no object.
 pub(super) const NO_OBJECT: &str = "no object, because the entries before it are plain values";
 
+/// The suffix of a path whose entries are stored whole, in the field `value`.
+pub(crate) const ENTRIES: &str = ":entries";
+
 /// Returns the field for the keys of an object, and for the elements of an array that are no objects.
-pub(in crate::ingest) fn key_field(source: &Source) -> &str {
+pub(crate) fn key_field(source: &Source) -> &str {
     let settings = source.table();
     let of_key = settings.expected.key.first().filter(|column| !column.contains('.'));
     settings.options.records_key.as_ref().or(of_key).map_or("key", String::as_str)
@@ -22,6 +27,8 @@ pub(in crate::ingest) fn key_field(source: &Source) -> &str {
 pub(in crate::ingest) struct RecordReader<'a> {
     scanner: Scanner<'a>,
     path: &'a str,
+    /// Whether the path had the suffix [`ENTRIES`].
+    keeps_entries: bool,
     above: Vec<Level<'a>>,
     records: Option<Container>,
     /// Whether the scanner is at a record that is not copied yet.
@@ -54,12 +61,14 @@ impl<'a> RecordReader<'a> {
         path: &'a str,
         bytes_read: &'a BytesRead<'a>,
     ) -> Result<Self, InputError> {
+        let (path, keeps_entries) = path.strip_suffix(ENTRIES).map_or((path, false), |path| (path, true));
         // jq spells it `.items[]`.
         let path = path.strip_prefix('.').unwrap_or(path);
         let quoted = |name: &str| serde_json::Value::from(name).to_string();
         Ok(Self {
             scanner: Scanner::new(source, bytes_read)?,
             path: path.strip_suffix("[]").unwrap_or(path),
+            keeps_entries,
             above: Vec::new(),
             records: None,
             is_at_record: false,
@@ -113,14 +122,14 @@ impl<'a> RecordReader<'a> {
 
     fn copy_record(&mut self, chunk: &mut Chunk) -> Result<(), InputError> {
         let first = self.scanner.peek()?;
-        let is_row = first == Some(b'[') && !self.names.is_empty();
-        let is_object = is_row || first == Some(b'{');
+        let is_row = first == Some(b'[') && !self.names.is_empty() && !self.keeps_entries;
+        let is_object = self.keeps_entries || is_row || first == Some(b'{');
         // The id of a record may be the name of an omitted column.
-        if !is_object && self.is_omitted() {
+        if (!is_object || self.keeps_entries) && self.is_omitted() {
             return self.scanner.pass_value(None);
         }
         let is_odd = first != Some(b'n') && *self.has_objects.get_or_insert(is_object) != is_object;
-        if is_odd || (first == Some(b'[') && !is_row && !chunk.has_members) {
+        if is_odd || (first == Some(b'[') && !is_object && !chunk.has_members) {
             return Err(self.scanner.unexpected(if is_object { NO_OBJECT } else { AN_OBJECT }));
         }
         let (start, is_wrapped) = (chunk.bytes.len(), chunk.has_members || !is_object);
@@ -129,6 +138,9 @@ impl<'a> RecordReader<'a> {
             chunk.bytes.extend(self.key().unwrap_or(self.key_field.as_bytes()));
             chunk.bytes.push(b':');
         }
+        if self.keeps_entries {
+            chunk.bytes.extend(br#"{"value":"#);
+        }
         let (line, column, added) = (self.scanner.line, self.scanner.column, chunk.bytes.len() - start);
         if !is_row {
             self.scanner.pass_value(Some(&mut chunk.bytes))?;
@@ -136,6 +148,7 @@ impl<'a> RecordReader<'a> {
             chunk.bytes.truncate(start);
             return Ok(());
         }
+        chunk.bytes.extend(self.keeps_entries.then_some(b'}'));
         chunk.bytes.extend(is_wrapped.then_some(b'}'));
         self.last_number = line.max(self.last_number + 1);
         chunk.objects.push(Object {
@@ -164,10 +177,16 @@ impl<'a> RecordReader<'a> {
             is_header &= copy[start..].eq_ignore_ascii_case(name.as_bytes());
         }
         copy.push(b'}');
+        let is_short = (1..self.names.len() as u64).contains(&row.count);
+        if is_short && self.scanner.source.table().options.short_rows {
+            return Ok(false);
+        }
         if row.count != self.names.len() as u64 {
             let expected = format!("{} values, one for each name", self.names.len());
             let fault = Fault::syntax(self.scanner.column, expected, row.count.to_string());
-            return Err(self.scanner.source.error(self.scanner.line, fault));
+            let error = self.scanner.source.error(self.scanner.line, fault);
+            let advice = Message::new("if rows leave out their last values, ") + Advice::ShortRows;
+            return Err(if is_short { error.advising(advice) } else { error });
         }
         Ok(is_header)
     }

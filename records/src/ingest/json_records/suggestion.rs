@@ -2,10 +2,10 @@
 
 use hollowcast::advice::{Advice, Message, Term, escaped};
 
-use super::key_field;
 use super::outline::{Form, Outline};
 use super::reader::{A_CONTAINER, NO_OBJECT};
 use super::scanner::Scanner;
+use super::{ENTRIES, key_field};
 use crate::ingest::json_objects::AN_OBJECT;
 use crate::ingest::{InputError, Source};
 
@@ -31,19 +31,10 @@ impl Suggestion {
         let path = best.path();
         let place = if path == "." { "the document".to_owned() } else { format!("`{}`", escaped(path)) };
         let records = Message::new(format!("if the records are the entries of {place} ({}), ", best.size()))
-            + Advice::Records(path.to_owned());
+            + Advice::Records(format!("{path}{}", if best.form == Form::Whole { ENTRIES } else { "" }));
         let advice = match &best.form {
             Form::Groups if best.has_key => records + " and " + Advice::RecordsKey("group".to_owned()),
-            Form::Plain | Form::Members | Form::Groups => records,
-            Form::TooWide(name) => {
-                let facts = format!(
-                    "the entries of {place} ({}) have too many members to be records; to read only the members of `{}`, ",
-                    best.size(),
-                    escaped(name)
-                );
-                let inner = if path == "." { name.clone() } else { format!("{path}.{name}") };
-                Message::new(facts) + Advice::Records(inner)
-            }
+            Form::Plain | Form::Members | Form::Groups | Form::Whole => records,
             Form::Rows => records + " and " + Advice::Names,
             Form::Beside(names) => {
                 names.iter().fold(records, |all, name| all + " and " + Advice::Omit(name.clone()))
@@ -57,13 +48,14 @@ impl Suggestion {
             )),
         };
         let mut with_key = advice.clone();
-        if matches!(best.form, Form::Members | Form::Beside(_) | Form::TooWide(_)) {
+        if matches!(best.form, Form::Members | Form::Beside(_) | Form::Whole) {
             let columns = [key_field(source).to_owned()].into();
             with_key = with_key + " with " + Term::Key { type_name: None, columns };
         }
         let mut rest = Message::default();
-        for other in
-            others.iter().filter(|other| other.is_table || !best.is_table || other.count > best.count)
+        for other in others
+            .iter()
+            .filter(|other| other.is_table || (!best.is_table && other.count > 2) || other.count > best.count)
         {
             rest = rest + format!("; `{}` has {}", escaped(other.path()), other.size());
         }

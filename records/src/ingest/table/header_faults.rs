@@ -50,7 +50,10 @@ pub(super) fn explain(source: &Source, expected: &Expected) -> Option<InputError
 }
 
 /// Returns the prefix of the comments with which a text begins, and the first row below them, which is empty if there is none.
-fn comments_above<'t>(text: &'t str, has_key: impl Fn(&'t str) -> bool) -> Option<(&'static str, &'t str)> {
+pub(super) fn comments_above<'t>(
+    text: &'t str,
+    has_key: impl Fn(&'t str) -> bool,
+) -> Option<(&'static str, &'t str)> {
     let mut lines = text.split(['\n', '\r']).filter(|line| cells(line).next().is_some());
     let first = lines.next()?;
     let prefix = comment_prefix(first.trim_start_matches('"'))?;
@@ -84,7 +87,11 @@ pub(super) fn note_on_header(source: &Source, header: &Header, columns: &[Seen])
     if header.has_given_names || header.first_record.is_none() || expected.has_fields() {
         return None;
     }
-    let is_year = |name: &str| matches!(name.parse(), Ok(1900..=2100_u16));
+    let is_series =
+        |(at, cell): &(usize, &String)| header.name_at(*at).is_some_and(is_year) && !is_year(cell);
+    if header.first_cells.iter().enumerate().filter(is_series).count() > 1 {
+        return None;
+    }
     let is_value = |(at, cell): (usize, &String)| {
         header.name_at(at).is_some_and(|name| is_like(name, cell) && (at == 0 || !is_year(name)))
     };
@@ -106,6 +113,10 @@ pub(super) fn note_on_header(source: &Source, header: &Header, columns: &[Seen])
         header.line
     );
     Some(Message::new(facts) + if_no_header())
+}
+
+pub(super) fn is_year(text: &str) -> bool {
+    matches!(text.parse(), Ok(1900..=2100_u16))
 }
 
 /// Whether a name and a cell below it are both numbers, dates, addresses or host names.

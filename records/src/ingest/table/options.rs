@@ -71,6 +71,8 @@ pub struct TextOptions {
     )]
     pub omit: Vec<String>,
     /// Path of the array or object that holds the records, such as result.items or 'pages.*.items'; '.' is the whole document
+    ///
+    /// With the suffix :entries, as in .:entries, each entry is stored whole in the field `value`.
     #[cfg_attr(feature = "clap", arg(long, value_name = "PATH", help_heading = "JSON"))]
     pub records: Option<String>,
     /// Field for the keys of an object of records; the default is the first column of the key

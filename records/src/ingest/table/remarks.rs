@@ -156,7 +156,7 @@ impl Remarks {
         if settings.expected.key.is_empty() {
             self.about_keyless(file, header, survey);
         }
-        if let Some(note) = note_on_header(source, header, &survey.columns) {
+        if let Some(note) = note_on_header(source, header, &survey.columns).filter(|_| subheader.is_none()) {
             self.note("header", "", note);
         }
         for (column, word) in settings.nulls.iter().filter_map(|null| null.split_once('=')) {

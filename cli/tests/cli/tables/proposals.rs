@@ -1,0 +1,105 @@
+//! The first refusal of a file ends with a command that publishes it.
+
+use zip::CompressionMethod::Stored;
+
+use super::pasted::pasted;
+use super::shipped::zip;
+use super::{dataset, first, publish, records};
+use crate::support::waiting::WithDeadline;
+use crate::support::{RunResult, Sandbox};
+
+/// Runs the proposed command, and checks its end and its records.
+#[track_caller]
+fn proposes(name: &str, content: impl AsRef<[u8]>, given: &[&str], end: &str, expected: &str) {
+    let sandbox = Sandbox::new();
+    let refused = publish(&sandbox, name, content, given);
+    assert!(refused.code != 0 && refused.stderr.trim_end().ends_with(end), "{refused:?}");
+    RunResult::from(sandbox.program().args(pasted(&refused, "\n  hollowcast ")).run_to_end()).succeeds();
+    let found = records(&sandbox);
+    assert_eq!(found, expected);
+    assert!(refused.stderr.contains(&format!("publishes {} ", found.split("}{").count())), "{refused:?}");
+}
+
+#[test]
+fn tables_get_their_layout() {
+    let named = "{'id':'a','n':1}{'id':'b','n':2}";
+    for (content, end, expected) in [
+        ("Prices\nof March\n\nid;n\na;1\nb;2\n", "--skip-lines 3 --key id", named),
+        ("# Prices\n#id\tn\na\t1\nb\t2\n", "--comment '#' --names id,n --key id", named),
+        ("id n\na 1\nb 2\n", "--delimiter ' ' --key id", named),
+        ("id,n\na,1\nb,2\n(2 rows)\n", "--skip-footer 1 --key id", named),
+        ("id,n\na,1\nb,2\na,1\n", "--key id --duplicates first", named),
+        ("a,1\nb,2\n", "--key column1", "{'column1':'a','column2':1}{'column1':'b','column2':2}"),
+        ("id,n\na,1\nb,NA\nc\n", "--key id", "{'id':'a','n':1}{'id':'b','n':null}{'id':'c','n':null}"),
+        ("id,w,h\nunit,kg,cm\na,1,2\n", "--skip-lines 2 --key id", "{'id':'a','w':1,'h':2}"),
+        ("\"w\",\"h\"\n\"a\",1,2\n", "--names row,w,h --key row", "{'row':'a','w':1,'h':2}"),
+        ("w,n\n0.5,7\n", "--no-key", "{'w':0.5,'n':7}"),
+    ] {
+        proposes("1.csv", content, &[], end, expected);
+    }
+}
+
+#[test]
+fn a_key_is_made_of_names_and_periods_and_not_of_amounts() {
+    let content = "land,year,people\na,1,7\na,2,8\nb,1,9\n";
+    let expected =
+        "{'land':'a','year':1,'people':7}{'land':'a','year':2,'people':8}{'land':'b','year':1,'people':9}";
+    for given in [&["--type=T"][..], &["--type=T", "--key", "land"], &["--key=id", "--type=T"]] {
+        proposes("1.csv", content, given, "1.csv --type=T --key land,year", expected);
+    }
+    publish(&Sandbox::new(), "1.csv", content, &["--type=T"]).fails(2, &["try --key land,year"]);
+}
+
+#[test]
+fn documents_get_their_path_and_types() {
+    for (content, end, expected) in [
+        (
+            "{'a':{'w':1,'x':2},'b':{'y':3,'z':4}}",
+            "value=map --key key",
+            "{'key':'a','value':{'w':1,'x':2}}{'key':'b','value':{'y':3,'z':4}}",
+        ),
+        ("[{'id':1,'n':false},{'id':2,'n':'x'}]", "n=json --key id", "{'id':1,'n':false}{'id':2,'n':'x'}"),
+        ("['a','b']", "--key key", "{'key':'a'}{'key':'b'}"),
+        ("{'a':[1,2,3],'b':[4]}", "--key key", "{'key':'a','value':[1,2,3]}{'key':'b','value':[4]}"),
+        ("[['id','n'],['a',1],['b']]", "--short-rows --key id", "{'id':'a','n':1}{'id':'b','n':null}"),
+        ("[['a',1],['b',2]]", "--key column1", "{'column1':'a','column2':1}{'column1':'b','column2':2}"),
+        ("{'in':[{'id':1,'n':[1]},{'id':2,'n':3}]}", "n=json --key id", "{'id':1,'n':[1]}{'id':2,'n':3}"),
+        (
+            "{'features':[{'type':'F','properties':{'code':'a'},'geometry':[[1,2],[3,4]]}]}",
+            "--records features --key properties.code",
+            "{'type':'F','properties':{'code':'a'},'geometry':[[1,2],[3,4]]}",
+        ),
+    ] {
+        proposes("1.json", content.replace('\'', "\""), &[], end, expected);
+    }
+    let (mixed, expected) =
+        (r#"{"a":{"n":1},"b":"x"}"#, "{'key':'a','value':{'n':1}}{'key':'b','value':'x'}");
+    proposes("1.json", mixed, &["--records=."], "'.:entries' --column value=json --key key", expected);
+}
+
+#[test]
+fn many_mixed_members_of_an_object_get_one_option() {
+    let members: Vec<_> = (0..20).map(|at| format!(r#""m{at}":[1,"x"]"#)).collect();
+    let refused = first("1.json", format!(r#"[{{"id":1,"o":{{{}}}}},{{"id":2}}]"#, members.join(",")), &[]).1;
+    assert_eq!(pasted(&refused, "pass "), ["--column", "o=json"]);
+}
+
+#[test]
+fn one_of_the_different_tables_of_an_archive_is_chosen() {
+    let files: [(&str, &[u8]); 2] = [("a.csv", b"n\n1\n"), ("b.csv", b"id,m\n1,2\n")];
+    proposes("1.zip", zip(&files, Stored), &[], "1.zip/b.csv --type Item --key id", "{'id':1,'m':2}");
+}
+
+#[test]
+fn later_versions_and_failed_checks_get_no_command() {
+    let later = publish(&dataset("id,n\n1,2\n"), "2.csv", "code,n\n1,2\n", &[]);
+    for refused in [later, first("1.csv", "id,n\n1,2\n", &["--min-count=5"]).1] {
+        assert!(refused.code != 0 && !refused.stderr.contains("command below"), "{refused:?}");
+    }
+}
+
+#[test]
+fn years_are_names_of_columns() {
+    let result = publish(&Sandbox::new(), "1.csv", "land,1990,1991\na,0.5,\n", &["--type=T", "--no-key"]);
+    assert!(!result.succeeds().stderr.contains("header"));
+}

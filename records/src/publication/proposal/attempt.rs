@@ -1,0 +1,145 @@
+//! The options of one attempt to read a file, and how they differ from the user's.
+
+use hollowcast::advice::{Advice, Message, Term};
+
+use crate::ingest::{Delimiter, Duplicates, IDENTIFIERS, TextOptions, has_word};
+use crate::publication::{InputOptions, Typed};
+
+/// An option that the user has not given.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Amendment {
+    /// The option that this advice names.
+    Advised(Advice),
+    /// The names of the columns.
+    Names(Vec<String>),
+    /// Spaces separate the cells.
+    Spaces,
+    /// Only this file of an archive is read.
+    File(String),
+}
+
+/// All options that settle how a file is read.
+#[derive(Clone, Debug)]
+pub struct Attempt {
+    pub(super) options: InputOptions,
+    pub(super) text: TextOptions,
+    pub(super) delimiter: Option<Delimiter>,
+    pub(super) file: Option<String>,
+    pub(super) amendments: Vec<Amendment>,
+}
+
+impl Attempt {
+    /// Begins with the options of the user.
+    #[must_use]
+    pub fn new(options: InputOptions, text: TextOptions, delimiter: Option<Delimiter>) -> Self {
+        Self { options, text, delimiter, file: None, amendments: Vec::new() }
+    }
+
+    pub(super) fn key(&self) -> &[String] {
+        self.options.keys.first().map_or(&[], |key| &key.value)
+    }
+
+    /// Follows the first advice of a message, and that for further columns. Returns `None` if nothing changes.
+    pub(super) fn follow(&mut self, message: &Message) -> Option<()> {
+        let mut all = message.advice();
+        let first = all.next()?;
+        self.advise(first.clone())?;
+        let mut columns = vec![column_of(first)];
+        for advice in all.take_while(|it| column_of(first).is_some() && column_of(it).is_some()) {
+            // A second type for a column is an alternative.
+            if matches!(advice, Advice::JsonNull(_)) || !columns.contains(&column_of(advice)) {
+                columns.push(column_of(advice));
+                self.advise(advice.clone());
+            }
+        }
+        Some(())
+    }
+
+    pub(super) fn advise(&mut self, advice: Advice) -> Option<()> {
+        let advice = match advice {
+            // Text would turn `false` into "false". Only a key needs it.
+            Advice::ColumnAsText(column)
+                if !self.key().contains(&column) && !has_word(&column, &IDENTIFIERS) =>
+            {
+                Advice::ColumnType { column, to: "json".to_owned() }
+            }
+            other => other,
+        };
+        self.amend(Amendment::Advised(advice))
+    }
+
+    /// Adds an option. Returns `None` if it was added before, or if only the user can decide on it.
+    pub(super) fn amend(&mut self, amendment: Amendment) -> Option<()> {
+        match &amendment {
+            _ if self.amendments.contains(&amendment) => return None,
+            Amendment::Advised(advice) => self.apply(advice.clone())?,
+            Amendment::Names(names) if names.is_empty() => return None,
+            Amendment::Names(names)
+                if names.iter().any(|name| name.contains([',', '\n', char::REPLACEMENT_CHARACTER])) =>
+            {
+                return None;
+            }
+            Amendment::Names(names) => self.text.names.clone_from(names),
+            Amendment::Spaces => self.delimiter = " ".parse().ok(),
+            Amendment::File(name) => self.file = Some(name.clone()),
+        }
+        self.amendments.push(amendment);
+        Some(())
+    }
+
+    /// Sets the key, which is empty for a type without one.
+    pub(super) fn set_key(&mut self, columns: Vec<String>) {
+        self.amendments
+            .retain(|it| !matches!(it, Amendment::Advised(Advice::NoKey | Advice::Term(Term::Key { .. }))));
+        self.options.no_key = columns.is_empty();
+        self.options.keys = vec![Typed { type_name: None, value: columns.clone() }];
+        let advice = if columns.is_empty() {
+            Advice::NoKey
+        } else {
+            Advice::Term(Term::Key { type_name: None, columns })
+        };
+        self.amendments.push(Amendment::Advised(advice));
+    }
+
+    fn apply(&mut self, advice: Advice) -> Option<()> {
+        let Self { options, text, .. } = self;
+        let has_type =
+            column_of(&advice).is_some_and(|column| options.columns.iter().any(|it| it.column == column));
+        let has_plain_quotes = !(text.escapes || text.quoted_escapes || text.no_quotes);
+        match advice {
+            Advice::ColumnAsText(column) if !has_type => {
+                options.columns.push(format!("{column}=Text").parse().ok()?)
+            }
+            Advice::ColumnType { column, to } if !has_type => {
+                options.columns.push(format!("{column}={to}").parse().ok()?)
+            }
+            Advice::Comment(prefix) if text.comment.is_none() => text.comment = Some(prefix),
+            Advice::Duplicates => text.duplicates = Some(Duplicates::First),
+            Advice::Encoding(name) => text.encoding = Some(name.parse().ok()?),
+            Advice::Escapes if has_plain_quotes => text.escapes = true,
+            Advice::InlineComments => text.inline_comments = true,
+            Advice::JsonNull(word) => text.json_nulls.push(word),
+            Advice::NoQuotes if has_plain_quotes => text.no_quotes = true,
+            Advice::NullWord(word) => options.nulls.push(word),
+            Advice::Omit(column) => text.omit.push(column),
+            Advice::QuotedEscapes if has_plain_quotes => text.quoted_escapes = true,
+            Advice::Records(path) => text.records = Some(path),
+            Advice::RecordsKey(field) => text.records_key = Some(field),
+            Advice::ShortRows => text.short_rows = true,
+            Advice::SkipFooter(lines) => text.skip_footer = lines,
+            Advice::SkipLines(lines) => text.skip_lines = lines,
+            Advice::Term(Term::Type(name)) => options.type_name = Some(name),
+            _ => return None,
+        }
+        Some(())
+    }
+}
+
+/// Returns the column whose type some advice concerns.
+fn column_of(advice: &Advice) -> Option<&str> {
+    match advice {
+        Advice::ColumnAsText(column) | Advice::ColumnType { column, .. } => Some(column),
+        Advice::JsonNull(word) => Some(word.split_once('=')?.0),
+        _ => None,
+    }
+}

@@ -1,0 +1,259 @@
+//! Finds all options that a refused file needs, by following the advice of each error until the file can be read.
+//!
+//! Nothing is published. The options include guesses, so the user gets them together with their result.
+
+mod attempt;
+
+use std::cell::RefCell;
+use std::sync::Arc;
+
+use hollowcast::Result;
+use hollowcast::advice::{Advice, Message, Term};
+use hollowcast::schema::{Field, Type};
+use hollowcast::tools::json::JsonPrinter;
+use hollowcast::wire::StructReader;
+
+use super::fitting_keys::fits_key;
+use super::key_advice::KeySample;
+use super::{Input, Records, Typed};
+use crate::ingest::{
+    ENTRIES, Expected, Format, Layout, Source, Suggestion, is_null_word, key_field, row_names,
+};
+pub use attempt::{Amendment, Attempt};
+
+/// The largest number of attempts with one choice of files.
+const MAX_ATTEMPTS: usize = 12;
+
+/// A file with more records gets no proposal, which bounds time and memory.
+const MAX_RECORDS: usize = 500_000;
+
+/// Opens a file, or the files of an archive.
+type Open<'a> = &'a dyn Fn() -> Result<Vec<Typed<Source>>>;
+
+/// Options with which all records of a file were read as a first version.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Proposal {
+    /// The options to add. Of two values for one option, the later one counts.
+    pub amendments: Vec<Amendment>,
+    /// The number of different records.
+    pub records: usize,
+    /// The number of rows that equal an earlier one.
+    pub repeated: usize,
+    /// The first record, as JSON.
+    pub first: String,
+    /// A note on a further option, on which only the user can decide.
+    pub note: Option<Message>,
+}
+
+impl Proposal {
+    /// Returns `None` if the `given` options read the file, or if no others were found. Blocks.
+    #[must_use]
+    pub fn find(mut given: Attempt, open: Open<'_>) -> Option<Self> {
+        let sources = given.sources(open).ok()?;
+        let first = sources.first().filter(|first| first.value.format() != Format::Parquet)?;
+        if given.options.type_name.is_none() && first.type_name.is_none() {
+            given.advise(Advice::Term(Term::Type("Item".to_owned())));
+        } else if given.options.no_key || !given.key().is_empty() {
+            let sample = given.prepare(open).and_then(|(records, _)| sample_of(&records));
+            let fits = |it: KeySample| {
+                it.distinct() == it.records && it.best(given.key()).as_deref() == Some(given.key())
+            };
+            if sample.is_ok_and(|sample| given.key().is_empty() || fits(sample)) {
+                return None;
+            }
+        }
+        // Inference would join different tables in JSON without an error.
+        let may_join = sources.len() == 1 || sources.iter().all(|source| !source.value.is_json());
+        may_join.then(|| given.clone().search(open)).flatten().or_else(|| {
+            let files = sources.iter().map(|source| &source.value).filter(|_| sources.len() > 1);
+            let best = files
+                .clone()
+                .find(|file| fits_key(file))
+                .or_else(|| files.max_by_key(|file| file.size().ok()))?;
+            given.amend(Amendment::File(best.name().to_owned()));
+            given.search(open)
+        })
+    }
+}
+
+impl Attempt {
+    fn search(mut self, open: Open<'_>) -> Option<Proposal> {
+        let (given_key, mut seeks_key) = (self.key().to_vec(), !self.options.no_key);
+        let source = self.sources(open).ok()?.into_iter().next()?.value;
+        // No option reads a document that has an entry for each column.
+        if source.is_json() && Suggestion::of(&source).is_some_and(|it| it.advice.advice().next().is_none()) {
+            return None;
+        }
+        let layout = self.follow_layout(&source).unwrap_or_default();
+        if given_key.is_empty() && seeks_key {
+            self.set_key(Vec::new());
+        }
+        for _ in 0..MAX_ATTEMPTS {
+            let result = match self.prepare(open) {
+                Ok((records, notes)) if self.follow_notes(&records, &notes, &layout) => continue,
+                result => result.and_then(|(records, notes)| Ok((sample_of(&records)?, records, notes))),
+            };
+            let (sample, records, notes) = match result {
+                Ok(found) => Some(found).filter(|(sample, ..)| sample.is_complete && sample.records > 0)?,
+                Err(error) => {
+                    self.follow_error(&error.message(), &source)?;
+                    continue;
+                }
+            };
+            let key = if seeks_key || !self.key().is_empty() { sample.best(self.key()) } else { None };
+            let key = key.unwrap_or_default();
+            if key == self.key() {
+                return self.into_proposal(&sample, &records, notes);
+            }
+            // The names of members would otherwise move to the first column of the new key.
+            let (input, schema) = (&records.types[0], &records.schema);
+            let field = key_field(&input.sources[0]);
+            let is_moved = key.first().map_or("key", String::as_str) != field;
+            if is_moved
+                && input.sources[0].records_path().is_some()
+                && input.field_in(schema, field).is_some()
+            {
+                self.advise(Advice::RecordsKey(field.to_owned()));
+            }
+            self.set_key(key);
+            seeks_key = false;
+        }
+        None
+    }
+
+    fn into_proposal(
+        mut self,
+        sample: &KeySample,
+        records: &Records,
+        notes: Vec<Message>,
+    ) -> Option<Proposal> {
+        let (repeated, mut first) = (sample.records - sample.distinct(), Vec::new());
+        if repeated > 0 && !self.key().is_empty() {
+            self.advise(Advice::Duplicates);
+        }
+        let (structure, record) =
+            (records.schema.types().first()?.structure, StructReader::root(&sample.first).ok()?);
+        JsonPrinter::new(&records.schema).print(structure, record, &mut first).ok()?;
+        let first = String::from_utf8(first).ok()?;
+        let is_open =
+            |it: &Advice| matches!(it, Advice::DecimalComma | Advice::Thousands | Advice::SkipFooter(_));
+        let note = notes.into_iter().find(|note| note.advice().any(is_open));
+        Some(Proposal { amendments: self.amendments, records: sample.distinct(), repeated, first, note })
+    }
+
+    fn sources(&self, open: Open<'_>) -> Result<Vec<Typed<Source>>> {
+        let mut expected = Expected::default();
+        expected.key = self.key().to_vec();
+        let expected = Arc::new(expected);
+        let is_chosen = |it: &Typed<Source>| self.file.as_ref().is_none_or(|name| name == it.value.name());
+        let with_options = |Typed { type_name, mut value }: Typed<Source>| {
+            value.expect(Arc::clone(&expected));
+            Typed { type_name, value: value.delimited_by(self.delimiter).with_options(&self.text) }
+        };
+        Ok(open()?.into_iter().filter(is_chosen).map(with_options).collect())
+    }
+
+    fn prepare(&self, open: Open<'_>) -> Result<(Records, Vec<Message>)> {
+        let (input, notes) =
+            (Input { sources: self.sources(open)?, deletes: Vec::new() }, RefCell::new(Vec::new()));
+        let records =
+            input.prepare_with_advice(&self.options, None, &(), &|note| notes.borrow_mut().push(note))?;
+        Ok((records, notes.into_inner()))
+    }
+
+    fn follow_layout(&mut self, source: &Source) -> Option<Layout> {
+        let layout = (!source.is_json()).then(|| Layout::of(source, self.key()))??;
+        if let Some(prefix) = layout.comment {
+            self.advise(Advice::Comment(prefix.to_owned()));
+        }
+        if let Some(lines) = layout.skip_lines {
+            self.advise(Advice::SkipLines(lines));
+        }
+        if layout.has_spaces {
+            self.amend(Amendment::Spaces);
+        }
+        if layout.header.is_none() && self.text.names.is_empty() {
+            self.amend(Amendment::Names(layout.names.clone()));
+        }
+        Some(layout)
+    }
+
+    /// Follows the advice on where a document has its records.
+    fn follow_path(&mut self, message: &Message, source: &Source) -> Option<()> {
+        let mut all = message.advice().skip_while(|advice| !matches!(advice, Advice::Records(_)));
+        self.advise(all.next()?.clone())?;
+        for advice in all {
+            match advice {
+                Advice::Omit(_) | Advice::RecordsKey(_) => self.advise(advice.clone()),
+                Advice::Names => {
+                    self.amend(Amendment::Names(row_names(source, self.text.records.as_ref()?)?))
+                }
+                _ => break,
+            };
+        }
+        Some(())
+    }
+
+    /// Without advice that helps, this gives up the key, and then the fields of JSON.
+    fn follow_error(&mut self, message: &Message, source: &Source) -> Option<()> {
+        // Lines that the layout has not skipped may be records.
+        let skips = matches!(message.advice().next(), Some(Advice::SkipLines(_)));
+        if self.follow_path(message, source).is_some() || (!skips && self.follow(message).is_some()) {
+            return Some(());
+        }
+        if !self.key().is_empty() {
+            self.set_key(Vec::new());
+            return Some(());
+        }
+        let path = self.text.records.as_deref()?;
+        let advice = Advice::Records(format!("{path}{ENTRIES}"));
+        (source.is_json() && !path.ends_with(ENTRIES)).then(|| self.advise(advice))?
+    }
+
+    /// Follows the notes on wrapped records, maps, further header rows and usual words for null. Returns whether an option was added.
+    fn follow_notes(&mut self, records: &Records, notes: &[Message], layout: &Layout) -> bool {
+        let (before, input) = (self.amendments.len(), &records.types[0]);
+        let is_document = input.is_json() && self.text.records.is_none() && input.rows.get() == Some(&1);
+        if let Some(found) = is_document.then(|| Suggestion::of(&input.sources[0])).flatten() {
+            self.follow_path(&found.advice, &input.sources[0]);
+        }
+        let is_struct = |it: &Field| matches!(it.value_type(), Some(Type::Struct(_)));
+        let fields = &records.schema.structure(records.schema.types()[0].structure).fields;
+        if input.sources[0].records_path().is_some_and(|path| path.ends_with(ENTRIES))
+            && fields.get(1).is_some_and(is_struct)
+        {
+            self.advise(Advice::ColumnType { column: "value".to_owned(), to: "map".to_owned() });
+        }
+        for note in notes {
+            match note.advice().collect::<Vec<_>>()[..] {
+                [Advice::SkipLines(lines), Advice::Names, ..]
+                    if layout.header.is_some_and(|line| line < *lines) =>
+                {
+                    let named = self.amend(Amendment::Names(layout.names.clone()));
+                    named.and_then(|()| self.advise(Advice::SkipLines(*lines)));
+                }
+                [advice @ Advice::NullWord(null)] => {
+                    let (column, word) = null.rsplit_once('=').unwrap_or_default();
+                    if is_null_word(word)
+                        && !self.options.nulls.iter().any(|it| it == word)
+                        && !self.key().iter().any(|it| it == column)
+                    {
+                        self.advise(advice.clone());
+                    }
+                }
+                [advice @ Advice::ColumnType { column, to }]
+                    if to == "map" && !self.key().iter().any(|it| it.starts_with(column)) =>
+                {
+                    self.advise(advice.clone());
+                }
+                _ => {}
+            }
+        }
+        self.amendments.len() > before
+    }
+}
+
+fn sample_of(records: &Records) -> Result<KeySample> {
+    KeySample::of(&records.types[0], &records.schema, MAX_RECORDS)
+}
