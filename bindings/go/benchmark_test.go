@@ -84,7 +84,7 @@ func BenchmarkPlaces(b *testing.B) {
 		texts[id], _ = json.Marshal(all[id])
 	}
 	dataset := hollowcasttest.New(b).Produce(producer.All(all))
-	plain := dataset.Open(hollowcast.SortedIndex("names", "Place", "Name"))
+	plain := dataset.Open(hollowcast.SortedIndex("names", "Place", "Name"), hollowcast.IntervalIndex("ids", "Place", "ID", "ID"))
 	packed := dataset.Open(hollowcast.Packed(true), hollowcast.Agent("", "--state-dir", b.TempDir()))
 	for begun := time.Now(); packed.Packing() != "packed"; time.Sleep(10 * time.Millisecond) {
 		if time.Since(begun) > 5*time.Minute {
@@ -101,7 +101,7 @@ func BenchmarkPlaces(b *testing.B) {
 		measure(b, name+"/fields", func(id int) { read(get(id)) })
 		measure(b, name+"/Unpack", func(id int) { read(get(id).Unpack(&buffer)) })
 	}
-	fresh := plain.State().Index("names")
+	fresh := plain.State()
 	for version := range 31 {
 		changed := all[8*version:][:8]
 		for at := range changed {
@@ -109,7 +109,9 @@ func BenchmarkPlaces(b *testing.B) {
 		}
 		dataset.Produce(producer.Upsert(changed), producer.Arguments("--snapshot-every=128"))
 	}
-	drifted := plain.State().Index("names")
-	measure(b, "sorted/fresh", func(id int) { fresh.Get(all[id].Name) })
-	measure(b, "sorted/31-deltas", func(id int) { drifted.Get(all[id].Name) })
+	for at, state := range []*hollowcast.State{fresh, plain.State()} {
+		name, sorted, intervals := []string{"fresh", "31-deltas"}[at], state.Index("names"), state.IntervalIndex("ids")
+		measure(b, name+"/sorted", func(id int) { sorted.Get(all[id].Name) })
+		measure(b, name+"/interval", func(id int) { intervals.Get(id) })
+	}
 }

@@ -42,3 +42,6 @@ func PlainShards(table *Table) (names []string) {
 
 // FirstShard returns the name of the file of the first shard.
 func FirstShard(table *Table) string { return table.parts[0].first.file.name }
+
+// HasFilter tells whether searches can skip the runs of changes.
+func HasFilter(index *Intervals) bool { return index.filter.isBuilt.Load() }

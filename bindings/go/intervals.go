@@ -19,6 +19,7 @@ import (
 type Intervals struct {
 	index       Index
 	excludesEnd bool
+	filter      *intervalFilter
 }
 
 // periodsFeature is needed by a view whose intervals exclude their end, or follow fields that must be equal.
@@ -44,12 +45,16 @@ func (x *Intervals) GetFor(values ...any) (found Record, ok bool) {
 	var highest []byte
 	for at := range x.index.runs {
 		run := &x.index.runs[at]
-		for next := run.reaching(run.below(probe), probe, excludesEnd); bytes.Compare(next.key, highest) > 0; {
+		position := run.below(probe)
+		for next := run.reaching(position, probe, excludesEnd); bytes.Compare(next.key, highest) > 0; {
 			if !run.visit(next.rows, func(record Record) bool { found = record; return false }) {
 				highest = next.key
 				break
 			}
 			next = run.reaching(next.number-1, probe, excludesEnd)
+		}
+		if at == 0 && len(x.index.runs) > 1 && !x.needsLaterRuns(position) {
+			break
 		}
 	}
 	runtime.KeepAlive(x)
@@ -171,16 +176,21 @@ func (r *run) reaching(number int, probe []byte, excludesEnd bool) entry {
 	return entry{}
 }
 
-// reaches compares the inverted end in a key with a probe. No point is the beginning of another one, and the last word
-// of an end is filled up like the probe.
-func reaches(key, probe []byte, excludesEnd bool) bool {
+// invertedEnd returns the middle piece of the key of an entry.
+func invertedEnd(key []byte) []byte {
 	last := len(key) - 1
 	start := int(key[last])
 	if start == 255 {
 		last -= 4
 		start = int(binary.LittleEndian.Uint32(key[last:]))
 	}
-	for end := key[start:last]; ; end, probe = end[8:], probe[8:] {
+	return key[start:last]
+}
+
+// reaches compares the inverted end in a key with a probe. No point is the beginning of another one, and the last word
+// of an end is filled up like the probe.
+func reaches(key, probe []byte, excludesEnd bool) bool {
+	for end := invertedEnd(key); ; end, probe = end[8:], probe[8:] {
 		if left, right := ^firstWord(end), firstWord(probe); left != right || min(len(end), len(probe)) <= 8 {
 			return left > right || left == right && !excludesEnd
 		}
