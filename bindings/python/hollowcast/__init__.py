@@ -25,6 +25,7 @@ from ._notes import NoteWarning
 from ._operator import pin, rollback, unpin
 from ._publish import Counts, Publication, publish
 from ._state import Change, ChangedKeys, State
+from ._status import Status
 from ._table import Key, Record, Table
 from ._values import to_json
 
@@ -47,6 +48,7 @@ __all__ = [
     "Publication",
     "Record",
     "State",
+    "Status",
     "Table",
     "UnavailableError",
     "UntrustedError",

@@ -13,10 +13,12 @@ from numbers import Integral
 from typing import TYPE_CHECKING, Any, Literal
 
 from . import _native, _process
+from ._acceptance import Accept, Acceptance, Require
 from ._arguments import Names, Path, StateOptions, location, names
 from ._errors import InvalidError
 from ._index import IndexDefinition, definition_of
 from ._state import Change, State, Tables
+from ._status import Status
 
 if TYPE_CHECKING:
     from typing_extensions import Self
@@ -30,6 +32,8 @@ def open(
     part: tuple[int, int] | None = None,
     partial_types: Names = (),
     indexes: str | IndexDefinition | Iterable[str | IndexDefinition] = (),
+    require: Require | None = None,
+    accept: Accept | None = None,
     packed: bool | None = None,
     name: str = "",
     ring: str | None = None,
@@ -58,6 +62,11 @@ def open(
         partial_types: The types that `part` applies to. Other types stay whole.
         indexes: The indexes for `Consumer.index`, which also spare `Table.find` a scan. A field such as
             `"Airport.city"` stands for a sorted index of that name.
+        require: Refuses versions that lack one of these types or fields, or in which a field has another type:
+            `{"Item": {"price": "Float64", "added": "date"}}`, or `{"Item": ["price"]}` for fields of any type.
+        accept: A test that each version must pass before the program sees it. It gets the old `State` and the new
+            one, and refuses by raising or by returning `False`. There is no old state at the start and on the way
+            to an older version. It runs in another thread, and must not use this consumer.
         packed: Holds the rows packed, in much less memory; see `docs/packed.md`. Default:
             `$HOLLOWCAST_PACKED`, or else no.
         name: Joins the fleet under the name of the program, and reports to rollouts and `hollowcast fleet`.
@@ -81,6 +90,7 @@ def open(
             `$HOLLOWCAST_TRUST`.
 
     Raises:
+        InvalidError: `require` or `accept` refuses the version, and the host has no earlier one that passes.
         NotFoundError: The dataset or the version does not exist.
         UnavailableError: The store does not answer, and the host has no version.
         UntrustedError: The dataset does not fit the trust file.
@@ -106,6 +116,7 @@ def open(
         "part": part and tuple(part),
         "partial_types": partial_types,
         "indexes": [definition_of(index) for index in indexes],
+        "acceptance": Acceptance(require, accept),
         "packed": packed,
         "name": name,
         "ring": ring,
@@ -146,7 +157,8 @@ class Consumer(Tables):
         # Without a handler, the normal end of such a process would count as a crash.
         if not self._options["leave_on_sigterm"] and _process.may_be_terminated(is_inherited):
             self._options["name"] = ""
-        started = _native.Consumer(self._location, self._options)
+        with self._options["acceptance"].starting() as candidates:
+            started = _native.Consumer(self._location, self._options, candidates)
         _process.add(started)
         return started
 
@@ -208,6 +220,10 @@ class Consumer(Tables):
         while self._is_open and (state := self._consumer().state_after(previous._read(), timeout)):
             yield Change(previous, State(state))
             previous = State(state)
+
+    def status(self) -> Status:
+        """Tells how current this consumer is, without asking the store."""
+        return Status(*self._consumer().status())
 
     @property
     def confirmed_at(self) -> datetime:

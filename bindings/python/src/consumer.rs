@@ -5,12 +5,15 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, SystemTime};
 
 use hollowcast::cache::CacheError;
-use hollowcast::consumer::{ConsumerSettings, Memory, Meter, Packing, Refresh, RefreshListener};
+use hollowcast::consumer::{
+    ConsumerSettings, HoldReason, Memory, Meter, Packing, Refresh, RefreshListener, Status,
+};
 use hollowcast::{Error, Version};
 use pyo3::prelude::*;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
+use crate::acceptance::Candidates;
 use crate::dicts::Dicts;
 use crate::error::{Failure, Result};
 use crate::fork::{Reading, note_directory};
@@ -103,12 +106,18 @@ pub(crate) struct Consumer {
 #[pymethods]
 impl Consumer {
     #[new]
-    fn new(py: Python<'_>, location: Location, options: Options) -> Result<Self> {
+    fn new(
+        py: Python<'_>,
+        location: Location,
+        options: Options,
+        candidates: Option<&Candidates>,
+    ) -> Result<Self> {
         note_directory(py, location.state_directory());
         let (dataset, last_refresh) = (py.detach(|| location.dataset())?, Arc::<LastRefresh>::default());
         let meter = Meter::new(options.metrics_name.as_deref());
         let builder = hollowcast::Consumer::builder(&dataset).settings(options.settings(&location)?);
         let builder = builder.listener(meter.clone()).listener(last_refresh.clone());
+        let builder = candidates.into_iter().fold(builder, |builder, candidates| candidates.connect(builder));
         let bus = wait(py, async { location.bus() })??;
         let started = async { bus.iter().fold(builder, |builder, bus| builder.bus(bus)).start().await };
         let consumer = Arc::new(wait(py, Box::pin(started))??);
@@ -171,6 +180,12 @@ impl Consumer {
 
     fn confirmed_at(&self) -> SystemTime {
         self.consumer.confirmed_at()
+    }
+
+    /// Returns the fields of `Status`.
+    fn status(&self) -> (u64, u64, u64, SystemTime, f64, Option<&'static str>, Option<String>) {
+        let Status { version, newest, target, confirmed_at, age, hold, error, .. } = self.consumer.status();
+        (version.0, newest.0, target.0, confirmed_at, age.as_secs_f64(), hold.map(HoldReason::name), error)
     }
 
     fn packing(&self) -> Option<&'static str> {

@@ -2,6 +2,7 @@
 
 #![deny(unsafe_code)]
 
+mod acceptance;
 mod addresses;
 mod consumer;
 mod descriptors;
@@ -31,6 +32,7 @@ mod _native {
 
     #[pymodule_export]
     use crate::{
+        acceptance::{Candidates, Verdict},
         consumer::{Consumer, expect_end, metrics},
         driver::Driver,
         executor::{Encoder, Task},

@@ -62,6 +62,12 @@ impl State {
         Ok(self.state.schema().key_names(self.index(name)?))
     }
 
+    /// Returns the stored type of the field with a dotted name, and its logical type or "".
+    fn field_type(&self, name: &str, path: &str) -> Result<Option<(String, String)>> {
+        let schema = self.state.schema();
+        Ok(crate::acceptance::field_type(schema, schema.record_type(self.index(name)?).structure, path))
+    }
+
     fn part(&self, name: &str) -> Result<Option<(u32, u32)>> {
         Ok(self.table(name)?.part().map(|part| (part.index(), part.count())))
     }

@@ -1,0 +1,91 @@
+"""Tests each version before the program sees it."""
+
+import contextlib
+import inspect
+import threading
+from collections.abc import Callable, Iterator, Mapping
+
+from . import _native
+from ._arguments import Names, names
+from ._errors import InvalidError
+from ._state import State
+
+Accept = Callable[[State | None, State], object]
+Require = Mapping[str, Mapping[str, str] | Names]
+
+
+class Acceptance:
+    """The arguments `require` and `accept` of a consumer."""
+
+    def __init__(self, require: Require | None, accept: Accept | None) -> None:
+        if accept is not None and (not callable(accept) or inspect.iscoroutinefunction(accept)):
+            raise InvalidError(f"accept: expected a function that is not async, found {accept!r}")
+        if require is not None and not isinstance(require, Mapping):
+            raise _misshapen(require)
+        self._required = {name: _fields(fields) for name, fields in (require or {}).items()}
+        self._accept = accept
+
+    @contextlib.contextmanager
+    def starting(self) -> Iterator[_native.Candidates | None]:
+        """Starts a thread that tests the versions of one consumer, and ends with that consumer."""
+        if not self._required and self._accept is None:
+            yield None
+            return
+        candidates = _native.Candidates()
+        threading.Thread(target=self._run, args=[candidates], name="hollowcast-accept", daemon=True).start()
+        try:
+            yield candidates
+        finally:
+            candidates.close_unused()
+
+    def _run(self, candidates: _native.Candidates) -> None:
+        while self._test_next(candidates):
+            pass
+
+    def _test_next(self, candidates: _native.Candidates) -> bool:
+        """A call of its own, so that no variable keeps a state while the thread waits."""
+        if not (candidate := candidates.take()):
+            return False
+        old, new, verdict = candidate
+        try:
+            objection = self._mismatch(new) or self._objection(State(old) if old else None, State(new))
+        except BaseException as error:  # noqa: BLE001
+            objection = f"{type(error).__name__}: {error}".removesuffix(": ")
+        verdict.give(objection and objection.encode(errors="replace").decode())
+        return True
+
+    def _mismatch(self, state: _native.State) -> str | None:
+        for name, fields in self._required.items():
+            if name not in state.types():
+                return f"it has no type {name}"
+            for field, expected in fields.items():
+                if not (found := state.field_type(name, field)):
+                    return f"{name} has no field {field}"
+                if expected and not _is_spelled(*found, expected):
+                    return f"{name}.{field} is {' '.join(found).strip()}, but the program expects {expected}"
+        return None
+
+    def _objection(self, old: State | None, new: State) -> str | None:
+        result = None if self._accept is None else self._accept(old, new)
+        return None if result is None or result else f"accept returned {result}"
+
+
+def _fields(given: Mapping[str, str] | Names) -> dict[str, str]:
+    """Returns the type of each field, which is empty if any will do."""
+    fields = dict(given) if isinstance(given, Mapping) else dict.fromkeys(names(given), "")
+    if not all(isinstance(text, str) for text in [*fields, *fields.values()]):
+        raise _misshapen(given)
+    return fields
+
+
+def _misshapen(given: object) -> InvalidError:
+    examples = '{"Item": {"price": "Float64"}} or {"Item": ["price"]}'
+    return InvalidError(f"require: expected a dict such as {examples}, found {given!r}")
+
+
+def _is_spelled(stored: str, label: str, text: str) -> bool:
+    """Tells whether a text names the stored type of a field, or its logical type."""
+    lists, spellings = stored.count("List("), [stored]
+    for short in filter(None, [label, label.partition("(")[0], label.replace(",0)", ")")]):
+        spellings += [short, stored + short, "List(" * lists + short + ")" * lists]
+    return text.replace("?", "").replace(" ", "").lower() in map(str.lower, spellings)

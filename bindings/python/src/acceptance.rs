@@ -1,0 +1,115 @@
+//! Hands each new version to the thread of Python that runs the tests `require` and `accept`.
+
+use std::sync::mpsc::{self, Receiver, RecvTimeoutError, SyncSender};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use hollowcast::consumer::ConsumerBuilder;
+use hollowcast::schema::{FieldKind, Schema, StructIndex, Type};
+use pyo3::prelude::*;
+
+use crate::dicts::Dicts;
+use crate::fork::Reading;
+use crate::state::State;
+
+/// How often a worker thread that waits for a verdict looks for other work. The test may wait for another consumer, which needs that thread.
+const LOOK_FOR_WORK: Duration = Duration::from_millis(10);
+
+/// The old state, the new one, and the way back.
+type Request = (Option<hollowcast::State>, hollowcast::State, Verdict);
+
+/// The versions that one consumer wants tested.
+#[pyclass(frozen, module = "hollowcast._native")]
+pub(crate) struct Candidates {
+    sender: Mutex<Option<SyncSender<Request>>>,
+    receiver: Mutex<Receiver<Request>>,
+}
+
+#[pymethods]
+impl Candidates {
+    #[new]
+    fn new() -> Self {
+        let (sender, receiver) = mpsc::sync_channel(1);
+        Self { sender: Mutex::new(Some(sender)), receiver: Mutex::new(receiver) }
+    }
+
+    /// Waits for a version. Returns `None` when the consumer is gone.
+    fn take(&self, py: Python<'_>) -> Option<(Option<State>, State, Verdict)> {
+        let (old, new, verdict) = py.detach(|| locked(&self.receiver).recv().ok())?;
+        let readable = |state: hollowcast::State| {
+            let state = Arc::new(state);
+            let reading = Reading::new(py, &state, Dicts::new(py, state.schema()));
+            State::new(state, reading)
+        };
+        Some((old.map(readable), readable(new), verdict))
+    }
+
+    /// Ends the waiting if no consumer was connected.
+    fn close_unused(&self) {
+        locked(&self.sender).take();
+    }
+}
+
+impl Candidates {
+    /// Makes a consumer wait for a verdict on each version.
+    pub(crate) fn connect(&self, builder: ConsumerBuilder) -> ConsumerBuilder {
+        const ENDED: &str = "the thread that tests versions has ended";
+        let requests = locked(&self.sender).take();
+        builder.accept(move |old, new| {
+            let (verdict, verdicts) = mpsc::sync_channel(1);
+            requests
+                .as_ref()
+                .ok_or(ENDED)?
+                .send((old.cloned(), new.clone(), Verdict(verdict)))
+                .map_err(|_| ENDED)?;
+            loop {
+                match verdicts.recv_timeout(LOOK_FOR_WORK) {
+                    Ok(None) => return Ok(()),
+                    Ok(Some(objection)) => return Err(objection.into()),
+                    Err(RecvTimeoutError::Disconnected) => return Err(ENDED.into()),
+                    Err(RecvTimeoutError::Timeout) => {
+                        while rayon::yield_now() == Some(rayon::Yield::Executed) {}
+                    }
+                }
+            }
+        })
+    }
+}
+
+/// Takes the result of the tests to the consumer.
+#[pyclass(frozen, module = "hollowcast._native")]
+pub(crate) struct Verdict(SyncSender<Option<String>>);
+
+#[pymethods]
+impl Verdict {
+    /// Refuses the version, or accepts it for `None`.
+    fn give(&self, objection: Option<String>) {
+        // Fails if the consumer is gone.
+        let _ = self.0.try_send(objection);
+    }
+}
+
+/// Finds a field by its dotted name in files. Returns its stored type, and its logical type or "".
+pub(crate) fn field_type(schema: &Schema, structure: StructIndex, path: &str) -> Option<(String, String)> {
+    let parent = schema.structure(structure);
+    parent.fields.iter().find_map(|field| {
+        let rest = path.strip_prefix(field.shown_name())?;
+        let stored = match &field.kind {
+            FieldKind::Slot { value_type, .. } => value_type.clone(),
+            FieldKind::Group(group) => schema
+                .optional_value(*group)
+                .and_then(|value| value.value_type().cloned())
+                .unwrap_or(Type::Struct(*group)),
+        };
+        if rest.is_empty() {
+            let label = schema.logical(parent, field).map(ToString::to_string);
+            return Some((schema.type_name(&stored), label.unwrap_or_default()));
+        }
+        let Type::Struct(inner) = stored.innermost() else { return None };
+        field_type(schema, *inner, rest.strip_prefix('.')?)
+    })
+}
+
+fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
