@@ -93,7 +93,23 @@ func recordDecoder(stored *layout, typ reflect.Type) decoder {
 	}
 	// After a rename from price to Price, the dataset has both. The exact name must win.
 	all := append(folded, exact...)
+	for at, own := range folded {
+		isTwin := func(other fieldDecoder) bool { return other.name == own.name && other.from != own.from }
+		if slices.ContainsFunc(all, isTwin) && !own.from.typ.isPointer() && len(own.from.conditions) == 0 {
+			all[at].decode = unlessZero(own.decode)
+		}
+	}
 	return func(v Value, target reflect.Value) error { return decodeFields(all, v.Record(), target) }
+}
+
+// unlessZero skips the 0 or false of a field that may no longer be written.
+func unlessZero(decode decoder) decoder {
+	return func(v Value, target reflect.Value) error {
+		if v.bits == 0 {
+			return nil
+		}
+		return decode(v, target)
+	}
 }
 
 func membersDecoder(members []member, typ reflect.Type) decoder {

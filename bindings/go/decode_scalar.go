@@ -33,6 +33,8 @@ func plainDecoder(stored *valueType, typ reflect.Type) decoder {
 		return func(v Value, target reflect.Value) error { target.SetBytes(v.AppendTo([]byte{})); return nil }
 	case (stored.kind == kindText || stored.kind == kindEnum) && typ.Kind() == reflect.String && typ != reflect.TypeFor[json.Number]():
 		return decodeString
+	case stored.kind == kindText && typ == reflect.TypeFor[json.Number]():
+		return decodeNumberText
 	case (stored.kind == kindInt || stored.kind == kindUint) && (zero.CanInt() || zero.CanUint()):
 		return decodeInteger
 	case stored.kind == kindFloat && zero.CanFloat() && stored.width == typ.Bits(),
@@ -51,6 +53,15 @@ func decodeString(v Value, target reflect.Value) error {
 		return throughJSON(v, target)
 	}
 	target.SetString(text)
+	return nil
+}
+
+// decodeNumberText also takes the empty text that the producer stores for the zero of a [json.Number].
+func decodeNumberText(v Value, target reflect.Value) error {
+	if v.Text() != "" {
+		return throughJSON(v, target)
+	}
+	target.SetZero()
 	return nil
 }
 

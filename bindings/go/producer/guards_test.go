@@ -176,3 +176,28 @@ func TestAStructKeepsItsStoredTypesInANewPlace(t *testing.T) {
 	record, _ := state.Table("Holder").Get(1)
 	equal(t, record.Field("Value.Shipping").Record().String(), `{"City":{"String":"Oslo","Valid":true},"Street":"Storgata"}`)
 }
+
+func TestAValueInAnUnexportedFieldGetsAWarning(t *testing.T) {
+	type money struct {
+		Currency string
+		amount   int
+		cached   string `json:"-"`
+	}
+	url := filepath.Join(t.TempDir(), "dataset")
+	quiet, err := publish(t, url, holding(money{"EUR", 0, "0 EUR"}))
+	equal(t, []any{quiet.Notes, err}, []any{"", nil})
+	warns(t, url, "Holder.Value.amount is unexported", holding(money{"EUR", 3, ""}))
+}
+
+func TestARenameOfTheCaseInventsNoZero(t *testing.T) {
+	type before struct{ Price, Code, Stock int }
+	type after struct {
+		PRICE *int
+		CODE  string
+		STOCK int
+	}
+	given := after{nil, "T-1", 7}
+	state := hollowcasttest.New(t).Produce(holding(before{1, 2, 3})).Produce(holding(given), producer.AllowMissing()).Open().State()
+	equal(t, decoded[holder[after]](t, state, "Holder", 1).Value, given)
+	equal(t, decoded[holder[struct{ StocK int }]](t, state, "Holder", 1).Value.StocK, 7)
+}

@@ -177,6 +177,26 @@ func resembles(one, other reflect.Value, depth int) bool {
 	return true
 }
 
+// watchUnexported warns of a value in an unexported field. Locks, functions and the internals of Protobuf are no data.
+func (t *table) watchUnexported(inner encoder, typ reflect.Type, at place) encoder {
+	if _, isProtobuf := reflect.PointerTo(typ).MethodByName("ProtoReflect"); isProtobuf {
+		return inner
+	}
+	for _, field := range jsonfields.All(typ) {
+		held := jsonfields.Pointee(field.Type)
+		if !field.IsSkipped || field.Declared.Tag.Get("json") == "-" || held.Size() == 0 ||
+			held.Kind() == reflect.Func || held.Kind() == reflect.Chan || held.PkgPath() == "sync" {
+			continue
+		}
+		own := place{column: strings.TrimPrefix(at.column+"."+field.Name, ".")}
+		inner = t.watched(inner, own, func(value reflect.Value, _ []byte) string {
+			member, err := value.FieldByIndexErr(field.Index)
+			return when(err == nil && !member.IsZero(), `is unexported, so its value is lost; export it, or give it the tag json:"-"`)
+		})
+	}
+	return inner
+}
+
 // warnOfEmbedded warns of a pointer that the package reflect cannot set.
 func (t *table) warnOfEmbedded(typ reflect.Type, at place) {
 	for _, field := range reflect.VisibleFields(typ) {

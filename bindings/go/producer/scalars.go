@@ -41,7 +41,7 @@ func (t *table) scalarShape(typ reflect.Type, at place) (shape, error) {
 	} else if typ == reflect.TypeFor[big.Float]() && at.label == "" {
 		t.warn(at, "returns with its digits, but another precision; use a decimal type, or accept that with the tag hollowcast:\"decimal\"")
 	}
-	single := methodShape(form, at.label, stored)
+	single := methodShape(form, at.label, stored, t.checkedGetter(form, typ, at))
 	if form.Content != nil && !stored.isWrapper {
 		if single, err = t.shape(form.Type, at.within("")); err != nil {
 			return shape{}, err
@@ -71,8 +71,38 @@ func (t *table) scalarShape(typ reflect.Type, at place) (shape, error) {
 	return shape{}, nil
 }
 
+// getter returns the single value that stands for a value, or nil for null.
+type getter func(reflect.Value) (any, error)
+
+// checkedGetter reads each value back, because a form is inferred from a few samples. It compares only numbers and
+// strings: a struct can hold one value in several ways.
+func (t *table) checkedGetter(form *scalar.Form, typ reflect.Type, at place) getter {
+	if form.IsRawUUID || at.label != "" {
+		return form.Get
+	}
+	remedy := "make Scan accept what Value returns"
+	if jsonfields.Implements[encoding.TextMarshaler](typ) {
+		remedy = `correct its MarshalText and UnmarshalText, or store the text as it is with the tag hollowcast:"text"`
+	}
+	back, isPlain, isDone := reflect.New(typ).Elem(), plain[typ.Kind()].encode != nil, false
+	return func(value reflect.Value) (any, error) {
+		single, err := form.Get(value)
+		if single == nil || err != nil || isDone {
+			return single, err
+		}
+		if err := form.ReadBack(back, single); err != nil {
+			isDone = true
+			return single, t.unreadable(at, fmt.Sprintf("cannot be read back into a %v (%v); %s", typ, err, remedy))
+		} else if isPlain && !resembles(value, back, 0) {
+			isDone = true
+			t.warn(at, "does not return equal from %v; %s", single, remedy)
+		}
+		return single, nil
+	}
+}
+
 // methodShape returns the shape of a form whose value a method returns. A stored text keeps its label.
-func methodShape(form *scalar.Form, label string, stored storedField) shape {
+func methodShape(form *scalar.Form, label string, stored storedField, get getter) shape {
 	single := shape{stored: cmp.Or(plain[form.Type.Kind()].stored, "Text"), label: cmp.Or(label, form.Label)}
 	if form.Type.Kind() == reflect.Slice {
 		single.stored = "Data"
@@ -81,7 +111,7 @@ func methodShape(form *scalar.Form, label string, stored storedField) shape {
 	}
 	writeTime := moment(single.label)
 	single.encode = func(out *output, value reflect.Value) error {
-		result, err := form.Get(value)
+		result, err := get(value)
 		switch result := result.(type) {
 		case nil:
 			out.add("null")

@@ -165,7 +165,7 @@ func (t *table) structure(typ reflect.Type, fields []field, name string, at plac
 		defer func() { t.unmarshaler = nil }()
 	}
 	// A field may lead back to this struct.
-	t.structs[typ] = &shape{stored: "Struct(" + name + ")", encode: object(fields)}
+	t.structs[typ] = &shape{stored: "Struct(" + name + ")", encode: t.watchUnexported(object(fields), typ, at)}
 	lines, err := t.declare(typ, fields, at)
 	t.lines += "struct " + name + "\n" + lines
 	return *t.structs[typ], err

@@ -5,6 +5,7 @@ package scalar
 import (
 	"database/sql/driver"
 	"encoding"
+	"fmt"
 	"math/big"
 	"net/url"
 	"reflect"
@@ -97,6 +98,20 @@ func (f *Form) Set(target reflect.Value, single any) error {
 		return f.set(target.Addr().Interface(), strings.Replace(text, "Infinity", "Inf", 1))
 	}
 	return err
+}
+
+// ReadBack sets a target to a result of [Form.Get], and fails if that result contradicts the form.
+func (f *Form) ReadBack(target reflect.Value, single any) error {
+	if text, _ := single.(string); f.Label == "decimal" && !isDecimal(text) {
+		return fmt.Errorf("it is stored as a decimal, but writes %q", text)
+	}
+	return recovered(func() error { return f.Set(target, single) })
+}
+
+// isDecimal tells whether a result of [PlainDecimal] has only the characters of a number.
+func isDecimal(text string) bool {
+	rest := strings.Trim(text, "-.0123456789")
+	return rest == "" || rest == "NaN" || rest == "Infinity"
 }
 
 // IsBareUUID tells whether a type is 16 bytes without methods that write it, as after `type UserID uuid.UUID`.

@@ -4,6 +4,7 @@ import (
 	"database/sql/driver"
 	"encoding"
 	"encoding/json"
+	"fmt"
 	"net/url"
 	"reflect"
 	"regexp"
@@ -98,11 +99,17 @@ type trial struct {
 	methods
 }
 
-// succeeds runs methods of a foreign type, which may panic at a sample that they do not expect.
-func succeeds(call func() error) bool {
-	defer func() { _ = recover() }()
-	return call() == nil
+// recovered runs methods of a foreign type, which may panic at a value that they do not expect.
+func recovered(call func() error) (err error) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			err = fmt.Errorf("panic: %v", cause)
+		}
+	}()
+	return call()
 }
+
+func succeeds(call func() error) bool { return recovered(call) == nil }
 
 func unmarshals(text string, pointer reflect.Value) bool {
 	return succeeds(func() error { return json.Unmarshal([]byte(text), pointer.Interface()) })
@@ -157,6 +164,9 @@ func (t trial) labelled() *Form {
 	zero, _ := t.read(reflect.New(t.typ))
 	for _, label := range labels {
 		if text, _ := zero.(string); (text == "" || label.zero.MatchString(text)) && t.keeps(label.sample) {
+			if label.name == "decimal" && !t.writesOnlyDecimals() {
+				return nil
+			}
 			form := &Form{Type: stringType, Label: label.name, methods: t.methods}
 			if id := reflect.New(t.typ).Elem(); label.name == "uuid" && id.CanConvert(reflect.TypeFor[[16]byte]()) {
 				form.IsRawUUID = form.Set(id, sampleUUID) == nil && string(id.Bytes()) == sampleUUIDBytes
@@ -165,6 +175,23 @@ func (t trial) labelled() *Form {
 		}
 	}
 	return nil
+}
+
+// writesOnlyDecimals tells a decimal from other types that take digits: a hexadecimal ID, a code with leading zeros,
+// a size with a unit, or an enum that writes unknown values as numbers.
+func (t trial) writesOnlyDecimals() bool {
+	if slices.ContainsFunc([]string{"ff", "FF", "007"}, t.keeps) {
+		return false
+	}
+	pointer := reflect.New(t.typ)
+	for number := int64(-1); number <= 1024 && pointer.Elem().CanInt(); number++ {
+		pointer.Elem().SetInt(number)
+		single, _ := t.read(pointer)
+		if text, _ := single.(string); text != "" && !isDecimal(PlainDecimal(text)) {
+			return false
+		}
+	}
+	return true
 }
 
 // text returns the form of a type with MarshalText: a logical type, or a plain text if its JSON is just that text.
@@ -198,5 +225,23 @@ func (t trial) column() *Form {
 		!slices.ContainsFunc(samples, func(sample any) bool { return reflect.TypeOf(sample) == types[0] }) {
 		return nil
 	}
-	return &Form{Type: types[0], methods: t.methods}
+	return &Form{Type: types[0], methods: methods{t.get, scanTextOrBytes}}
+}
+
+// scanTextOrBytes offers a text in both ways, because a Scan often takes only the one that its author's driver uses.
+func scanTextOrBytes(pointer, value any) error {
+	var other any
+	switch value := value.(type) {
+	case string:
+		other = []byte(value)
+	case []byte:
+		other = string(value)
+	default:
+		return sqlMethods.set(pointer, value)
+	}
+	if succeeds(func() error { return sqlMethods.set(pointer, value) }) {
+		return nil
+	}
+	reflect.ValueOf(pointer).Elem().SetZero()
+	return recovered(func() error { return sqlMethods.set(pointer, other) })
 }
