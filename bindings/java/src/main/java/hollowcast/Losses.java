@@ -27,7 +27,11 @@ record Losses(Warnings warnings) {
             });
         } else if (type.isList() || type.isMap()) {
             collection(type, place);
-            return getter;
+            readable(type, place);
+            // A class of the program sets its comparator in its constructor.
+            boolean isOwnClass = !type.isOfJdk() && !Modifier.isAbstract(declared.getModifiers());
+            return declared.isArray() || List.class.isAssignableFrom(declared) || isOwnClass ? getter
+                    : check(getter, value -> comparator(value, place));
         } else if (Modifier.isFinal(declared.getModifiers()) || declared.isEnum() || type.isOfJdk()) {
             return getter;
         }
@@ -63,6 +67,23 @@ record Losses(Warnings warnings) {
         if (date.getClass().getName().equals("java.sql.Timestamp") && date.toInstant().getNano() % 1_000_000 != 0) {
             warnings.once(place, () -> place + " holds a java.sql.Timestamp, of which a Date keeps only the"
                     + " milliseconds; declare it as Timestamp or Instant");
+        }
+    }
+
+    private void comparator(Object container, String place) {
+        if (Containers.comparator(container) != null) {
+            warnings.once(place, () -> place + " is stored without its comparator, so its order and lookups differ when"
+                    + " it is read back; use a List, or declare a subclass whose constructor sets the comparator");
+        }
+    }
+
+    /** It only warns, because readers can still declare another class. */
+    private void readable(JavaType type, String place) {
+        type.element(0, place).known(place);
+        try {
+            Containers.builder(type, place);
+        } catch (IllegalArgumentException unreadable) {
+            warnings.once(unreadable.getMessage());
         }
     }
 
