@@ -69,10 +69,10 @@ test("a range over times in plain texts warns once", async (t) => {
   assert.deepEqual(advice, ["--column from=time --column to=time", "--column from=time"]);
 });
 
-for (const page of ["../../docs/lookups.md", "README.md"]) {
+for (const page of ["../../docs/indexes.md", "README.md"]) {
   test(`the lookups in ${page} print what their comments say`, async (t) => {
     const { folder, stateDirectory } = new Dataset(t);
-    const recipes = readFileSync(join(PACKAGE, "../../docs/lookups.md"), "utf8");
+    const recipes = readFileSync(join(PACKAGE, "../../docs/indexes.md"), "utf8");
     for (const [, name, text] of recipes.matchAll(/```csv (\S+)\n(.*?)```/gs)) writeFileSync(join(folder, name), text);
     const commands = recipes.match(/(?<=^\$ )(cat|hollowcast publish) .*/gm).join("\n");
     const options = { cwd: folder, env: { ...process.env, PROGRAM, HOLLOWCAST_STATE_DIR: stateDirectory } };

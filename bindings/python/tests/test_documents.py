@@ -17,7 +17,7 @@ def test_the_readme_shows_real_results(repository):
 
 
 def test_the_recipes_show_real_results(repository):
-    page = repository / "docs/lookups.md"
+    page = repository / "docs/indexes.md"
     for name, text in re.findall(r"```csv (\S+)\n(.*?)```", page.read_text(), re.DOTALL):
         Path(name).write_text(text)
     for line in re.findall(r"^\$ ((?:cat|hollowcast publish) .*)", page.read_text(), re.MULTILINE):

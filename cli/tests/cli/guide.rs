@@ -180,13 +180,15 @@ fn the_output_on_the_page_on_schemas_is_right_with_capnp() {
 
 #[test]
 fn the_output_in_the_recipes_for_lookups_is_right() {
-    follow(&page("docs/lookups.md"));
+    follow(page("docs/indexes.md").split_once("## Indexes in Rust").unwrap().0);
 }
 
 #[test]
 fn the_output_on_the_pages_on_rules_and_references_is_right() {
-    follow(&page("docs/rules.md"));
-    follow(&page("docs/references.md"));
+    follow(page("docs/checks.md").split_once("## Stored rules").unwrap().1);
+    let schemas = page("docs/schemas.md");
+    let (_, references) = schemas.split_once("## References").unwrap();
+    follow(references.split_once("## Schema evolution").unwrap().0);
 }
 
 #[cfg(feature = "services")]
