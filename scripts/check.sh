@@ -31,6 +31,7 @@ suite_quick() {
 }
 
 suite_features() {
+    local quick_targets=("${quick_targets[@]}" --test derived)
     quick_tests --workspace
 }
 
@@ -145,7 +146,8 @@ suite_readers() {
     step "readers for Go, Java and Node.js" scripts/readers.sh
     local options=("$target/debug")
     if is_short; then options+=(--short); fi
-    step "build of the probe for settings" cargo build --locked --workspace --example settings-probe
+    step "build of the programs in Rust" cargo build --locked --workspace --example settings-probe --example objects
+    step "objects across Rust, Go and Java" bindings/corpus/objects/run.sh "$target/debug"
     step "settings in all languages" python3 -B tests/settings/table.py "${options[@]}"
 }
 
@@ -241,7 +243,7 @@ planted_bugs_apply() {
 
 scripts_pass_their_linters() {
     "$tools/shellcheck/shellcheck" .ci/run scripts/{changed-suites,check,demo-languages,readers,rustc-for-tests,small-disk,spark,version}.sh scripts/dist/*.sh \
-        tests/released/*.sh bindings/corpus/{.,accessors}/*.sh integration/{cluster,production}/*.sh helm/hollowcast/files/*.sh || return
+        tests/released/*.sh bindings/corpus/{.,accessors,objects,objects/*}/*.sh integration/{cluster,production}/*.sh helm/hollowcast/files/*.sh || return
     "$tools/actionlint/actionlint" -shellcheck "$tools/shellcheck/shellcheck" || return
     local python=(env "PYTHONPATH=$(realpath "$tools/pytest")" python3 -B -m)
     "${python[@]}" ruff check --quiet --no-cache scripts tests/{released,settings} helm bindings/corpus examples/languages benches/rivals integration/{cluster,logins,production,servers} || return

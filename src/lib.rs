@@ -82,7 +82,8 @@
 //! | publish | [`producer`]: [`Validator`](producer::Validator)s decide whether a version may go out, [`Standby`](producer::Standby) takes over from a producer that died |
 //! | build a version on many machines | [`producer::distributed`] |
 //! | follow and read | [`consumer`], [`state::TypedTable`] |
-//! | read and write your own structs, without generated code | [`dynamic`] |
+//! | read and write your own structs, without generated code | `record`, with the feature `derive` |
+//! | read and write records whose schema is known only at run time | [`dynamic`] |
 //! | find records by other fields than their key | [`state::IndexDefinition`], [`state::TypedIndex`], [`state::SortedIndex`], [`state::Index`] |
 //! | use references, lists, sets and maps of a record | [`Consumer::reference`], [`collections`] |
 //! | pin consumers to a version, delete old versions | [`Operator`], [`Retention`] |
@@ -111,12 +112,16 @@ pub mod identity;
 pub mod operator;
 pub mod producer;
 pub mod progress;
+#[cfg(feature = "derive")]
+pub mod record;
 pub mod retention;
 pub mod rollout;
 pub mod schema;
 pub mod signing;
 pub mod state;
 pub mod store;
+#[cfg(feature = "derive")]
+pub mod testing;
 pub mod tools;
 
 // The command line and the tests use these modules. They may change in any release.
@@ -184,6 +189,10 @@ pub mod dynamic {
     //! | a union | an enum |
     //! | a list, a set | any sequence |
     //! | a list of structs with two fields | also a map from the first field to the second |
+    //! | `decimal` | a number, or a type that serializes as digits, such as `Decimal` |
+    //! | `duration`, `timestamp`, `bytes` | also `Duration`, `SystemTime`, `Vec<u8>` |
+    //! | `json` | any type; a string has the text of the JSON |
+    //! | no field | `None`, the default, or an empty list or map, for which inference declares no field |
     //! | null | `None`, or the default of a field with `#[serde(default)]` |
     //!
     //! Fields and variants have the names that they have in [JSON](crate::tools::json). For a schema that was written in Cap'n Proto, use
@@ -200,10 +209,14 @@ pub mod dynamic {
 
 pub use consumer::Consumer;
 pub use error::{Error, ErrorKind, Result};
+#[cfg(feature = "derive")]
+pub use hollowcast_derive::Record;
 pub use identifiers::Version;
 pub use operator::Operator;
 pub use part::Part;
 pub use producer::Producer;
+#[cfg(feature = "derive")]
+pub use record::Record;
 pub use retention::{Retention, RetentionPolicy};
 pub use schema::Schema;
 pub use state::State;

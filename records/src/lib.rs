@@ -5,6 +5,8 @@
 
 #![forbid(unsafe_code)]
 
+#[cfg(feature = "derive")]
+mod collection;
 #[doc(hidden)]
 pub mod describe;
 pub mod export;
@@ -19,6 +21,8 @@ mod released;
 #[doc(hidden)]
 pub mod shell;
 
+#[cfg(feature = "derive")]
+pub use collection::{Publish, publish};
 pub use fields::{Field, RecordKey, record_json};
 pub use order::sort_key;
 

@@ -1,5 +1,7 @@
 //! The settings of a consumer.
 
+#[cfg(feature = "derive")]
+mod derived;
 mod settings;
 mod start;
 

@@ -1,5 +1,7 @@
 //! Takes the records that a cycle states.
 
+#[cfg(feature = "derive")]
+mod derived;
 #[cfg(feature = "serde")]
 mod serialized;
 

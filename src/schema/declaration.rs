@@ -164,7 +164,7 @@ impl MemberDeclaration {
     }
 
     /// Sets the name in files and output.
-    pub(super) fn set_original_name(&mut self, original: &str) {
+    pub(crate) fn set_original_name(&mut self, original: &str) {
         if let Self::Field { name, original_name, .. } | Self::Group { name, original_name, .. } = self {
             *original_name = (name != original).then(|| original.into());
         }
@@ -179,7 +179,7 @@ impl MemberDeclaration {
     }
 
     /// Returns the members of a group or union; a field has none.
-    pub(super) fn members(&self) -> &[Self] {
+    pub(crate) fn members(&self) -> &[Self] {
         match self {
             Self::Field { .. } => &[],
             Self::Group { members, .. } | Self::Union { members } => members,

@@ -14,7 +14,7 @@ pub(crate) struct Labels(BTreeMap<String, BTreeMap<u16, Logical>>);
 
 impl Labels {
     #[inline]
-    pub(super) fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 

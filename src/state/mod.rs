@@ -14,6 +14,8 @@ mod apply;
 mod base;
 mod compaction;
 mod comparison;
+#[cfg(feature = "derive")]
+mod derived;
 mod dynamic;
 mod encode;
 mod expansion;
@@ -56,6 +58,8 @@ pub(crate) use compaction::Compaction;
 pub use compaction::{CompactionError, CompactionThresholds};
 #[doc(hidden)]
 pub use comparison::{ComparisonQueue, RowComparison, Stored};
+#[cfg(feature = "derive")]
+pub use derived::FromRow;
 pub use dynamic::DynamicTable;
 pub use encode::EncodeError;
 pub(crate) use encode::{AddedRecords, BaseEncoder, TableEncoder, put_row, write_bases};
@@ -127,6 +131,9 @@ pub struct State {
     /// As `indexes`.
     interval_indexes: Arc<[IntervalIndex]>,
     kept_bytes: packed::KeptBytes,
+    /// Shared by the states with the same schema and types.
+    #[cfg(feature = "derive")]
+    bindings: Arc<derived::Bindings>,
 }
 
 impl State {
@@ -151,6 +158,8 @@ impl State {
             indexes: Arc::default(),
             interval_indexes: Arc::default(),
             kept_bytes: packed::KeptBytes::default(),
+            #[cfg(feature = "derive")]
+            bindings: Arc::default(),
         }
     }
 
@@ -166,6 +175,8 @@ impl State {
             }
         }
         self.filter = filter.clone();
+        #[cfg(feature = "derive")]
+        std::mem::take(&mut self.bindings);
         self
     }
 
@@ -183,6 +194,8 @@ impl State {
         });
         self.tables = tables.collect();
         self.schema = schema;
+        #[cfg(feature = "derive")]
+        std::mem::take(&mut self.bindings);
         self
     }
 

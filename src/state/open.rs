@@ -81,6 +81,8 @@ impl State {
             indexes: Arc::default(),
             interval_indexes: Arc::default(),
             kept_bytes: KeptBytes::default(),
+            #[cfg(feature = "derive")]
+            bindings: Arc::default(),
         })
     }
 

@@ -35,6 +35,21 @@ impl<'a> DynamicStruct<'a> {
         self.schema.structure(self.structure)
     }
 
+    /// Returns the logical type of a field of this struct or group.
+    #[cfg(feature = "serde")]
+    pub(super) fn logical(self, field: &Field) -> Option<&'a crate::schema::Logical> {
+        self.schema.logical(self.definition(), field)
+    }
+
+    /// Returns the logical type of the field at a dotted path.
+    #[cfg(feature = "serde")]
+    pub(super) fn logical_at(self, path: &str) -> Option<&'a crate::schema::Logical> {
+        let (field, _) = Some(self).filter(|_| !self.schema.labels.is_empty())?.find(path).ok()??;
+        let has_field =
+            |parent: &&StructDefinition| parent.fields.as_ptr_range().contains(&std::ptr::from_ref(field));
+        self.schema.logical(self.schema.structs().iter().find(has_field)?, field)
+    }
+
     /// Returns the reader of the underlying words.
     #[must_use]
     pub fn reader(self) -> StructReader<'a> {
@@ -142,7 +157,7 @@ pub(super) fn find_field<'a>(definition: &'a StructDefinition, name: &str) -> Op
 }
 
 /// Converts the bits of a data field, with its default applied, to a value.
-pub(super) fn data_value<'a>(schema: &'a Schema, value_type: &Type, bits: u64) -> DynamicValue<'a> {
+pub(crate) fn data_value<'a>(schema: &'a Schema, value_type: &Type, bits: u64) -> DynamicValue<'a> {
     match value_type {
         Type::Bool => DynamicValue::Bool(bits != 0),
         Type::Int8 => DynamicValue::Int(i64::from((bits as u8).cast_signed())),

@@ -60,6 +60,8 @@ mod words;
 
 pub use copy_error::{CopyError, CopyProblem};
 pub use dynamic::DynamicStruct;
+#[cfg(feature = "derive")]
+pub(crate) use dynamic::data_value;
 pub use dynamic_value::{DynamicList, DynamicValue, EnumValue};
 pub use error::WireError;
 pub use gather::{gather, row_equals, touch, words_behind};

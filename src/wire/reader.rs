@@ -235,6 +235,15 @@ impl<'a> StructReader<'a> {
         self.pointer(index)?.text()
     }
 
+    /// Returns the text at pointer `index` with few instructions, or `None` if it is null or malformed.
+    #[cfg(feature = "derive")]
+    #[inline(always)]
+    pub(crate) fn valid_text(self, index: u32) -> Option<&'a str> {
+        let at = (index < self.widths >> 16).then(|| self.pointer_at(index))?;
+        let (words, len) = super::pointer::byte_list(self.words, at)?;
+        str::from_utf8(bytemuck::cast_slice(words).get(..len as usize)?.strip_suffix(&[0_u8])?).ok()
+    }
+
     /// Returns the bytes of the text at pointer `index`, or `None` for null. They may be invalid UTF-8.
     #[inline]
     pub fn text_bytes(self, index: u32) -> Result<Option<&'a [u8]>, WireError> {

@@ -283,6 +283,7 @@ impl RecordBuilder {
     /// # Panics
     ///
     /// Panics if there is no such element, or the elements are not pointers.
+    #[inline]
     #[must_use]
     pub fn element_pointer(&self, list: ListPosition, index: u32) -> PointerPosition {
         assert!(list.element == ElementSize::Pointer && index < list.len, "an element lies within its list");
@@ -294,6 +295,7 @@ impl RecordBuilder {
     /// # Panics
     ///
     /// Panics if there is no such element, or the elements are not structs.
+    #[inline]
     #[must_use]
     pub fn element_struct(&self, list: ListPosition, index: u32) -> StructPosition {
         let ElementSize::Composite { data_words, pointer_words } = list.element else {

@@ -8,6 +8,7 @@ mod command_line;
 mod contest;
 mod cost;
 mod deltas;
+mod derived;
 mod figure;
 mod files;
 mod memory;
@@ -82,6 +83,8 @@ enum Part {
     Service,
     /// Search sorted and interval indexes after 31 versions, in Rust, Go and Java
     Versions,
+    /// Publish and read them as derived structs, beside generated code
+    Derived,
     /// Publish CSV and Parquet
     Files,
     /// Compare the sizes of --releases
@@ -119,6 +122,9 @@ fn main() -> Result<()> {
     }
     if arguments.has(Part::Versions) {
         arguments.show("versions", &setting, &versions::measure(tools, *records, *rounds)?)?;
+    }
+    if arguments.has(Part::Derived) {
+        arguments.show("derived", &setting, &derived::measure(*records, *rounds)?)?;
     }
     if arguments.has(Part::Files) {
         arguments.report("files", files::measure(tools, *records, *repeats)?)?;

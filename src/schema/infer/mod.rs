@@ -36,6 +36,8 @@ mod widen;
 
 pub use label::{ColumnLabel, LabelChange};
 pub use names::field_name;
+#[cfg(feature = "derive")]
+pub(crate) use names::struct_name;
 pub use released::{infer_with, infer_with_advice};
 pub use shape::{ListShape, MAX_MEMBERS, Member, ObjectShape, Place, Shape, Side};
 

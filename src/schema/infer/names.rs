@@ -61,7 +61,7 @@ pub(super) fn field_names(existing: &[MemberDeclaration], new: &ObjectShape) -> 
 }
 
 /// Returns the name for the struct of a field. `Value` is appended if the name is reserved or `taken`.
-pub(super) fn struct_name(field: &str, taken: impl Fn(&str) -> bool) -> String {
+pub(crate) fn struct_name(field: &str, taken: impl Fn(&str) -> bool) -> String {
     let mut name = capitalised(field);
     while is_reserved(&name) || taken(&name) {
         name.push_str("Value");

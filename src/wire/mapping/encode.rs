@@ -49,7 +49,12 @@ impl Encoder<'_> {
             match find(name) {
                 Some(field) if field.discriminant.is_some() => arms.push((field, value)),
                 Some(field) => self.field(at, definition, field, value)?,
-                None if value.is_void() => {}
+                None if value.is_implied() => {}
+                None if value.is_void() => {
+                    let problem = "the value would be lost, because the schema has no such field, and none can be \
+                                   inferred from empty values; use #[derive(hollowcast::Record)]";
+                    return Err(MappingError::new(problem).within(name));
+                }
                 None => {
                     let expected = format!("no value, because {} has no such field", definition.name);
                     return Err(MappingError::expected(expected, value).within(name));
@@ -111,6 +116,7 @@ impl Encoder<'_> {
     fn pointer(&mut self, at: PointerPosition, value_type: &Type, value: &Value) -> Result {
         match (value_type, value) {
             (_, Value::Null) => {}
+            (_, Value::Present(value)) => self.pointer(at, value_type, value)?,
             (Type::Text, Value::Text(text)) => self.builder.set_text(at, text)?,
             (Type::Data, Value::Bytes(bytes)) => self.builder.set_data(at, bytes)?,
             (Type::Data, Value::List(elements)) => {
@@ -197,7 +203,7 @@ impl Encoder<'_> {
 }
 
 /// Returns the bits of an integer in a data field; `None` unless the field represents it exactly.
-fn integer_bits(value_type: &Type, value: i128) -> Option<u64> {
+pub(crate) fn integer_bits(value_type: &Type, value: i128) -> Option<u64> {
     let count = 1i128 << data_bits(value_type)?;
     let range = match value_type {
         Type::Int8 | Type::Int16 | Type::Int32 | Type::Int64 => -count / 2..count / 2,

@@ -12,19 +12,25 @@ pub struct MappingError {
     path: Vec<String>,
     problem: String,
     kind: ErrorKind,
+    /// The Rust struct and its field that has no value. The name of the struct is empty until that is known.
+    pub(super) missing: Option<(&'static str, &'static str)>,
 }
 
 impl MappingError {
-    pub(super) fn new(problem: impl Display) -> Self {
-        Self { path: Vec::new(), problem: problem.to_string(), kind: ErrorKind::Invalid }
+    pub(crate) fn new(problem: impl Display) -> Self {
+        Self { path: Vec::new(), problem: problem.to_string(), kind: ErrorKind::Invalid, missing: None }
     }
 
-    pub(super) fn expected(expected: impl Display, found: impl Display) -> Self {
+    pub(crate) fn expected(expected: impl Display, found: impl Display) -> Self {
         Self::new(format_args!("expected {expected}, found {found}"))
     }
 
+    pub(super) fn no_value() -> Self {
+        Self::expected("a value", "none; check the name, or use an Option or #[serde(default)]")
+    }
+
     /// Adds the field or list element that contains the value.
-    pub(super) fn within(mut self, name: impl Display) -> Self {
+    pub(crate) fn within(mut self, name: impl Display) -> Self {
         self.path.insert(0, name.to_string());
         self
     }
@@ -59,6 +65,26 @@ impl From<RecordBuilderError> for MappingError {
     }
 }
 
+impl From<WireError> for Box<MappingError> {
+    #[cold]
+    fn from(error: WireError) -> Self {
+        Self::new(error.into())
+    }
+}
+
+impl From<RecordBuilderError> for Box<MappingError> {
+    #[cold]
+    fn from(error: RecordBuilderError) -> Self {
+        Self::new(error.into())
+    }
+}
+
+impl From<Box<MappingError>> for crate::Error {
+    fn from(error: Box<MappingError>) -> Self {
+        Self::from(*error)
+    }
+}
+
 impl serde::ser::Error for MappingError {
     fn custom<T: Display>(problem: T) -> Self {
         Self::new(problem)
@@ -82,6 +108,6 @@ impl serde::de::Error for MappingError {
     }
 
     fn missing_field(name: &'static str) -> Self {
-        Self::expected("a value", "none; check the name, or use an Option or #[serde(default)]").within(name)
+        Self { missing: Some(("", name)), ..Self::no_value().within(name) }
     }
 }

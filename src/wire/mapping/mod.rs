@@ -3,8 +3,12 @@
 mod deserialize;
 mod encode;
 mod error;
+pub(crate) mod exact;
+mod logical;
 mod value;
 
 pub(crate) use encode::encode;
+#[cfg(feature = "derive")]
+pub(crate) use encode::integer_bits;
 pub use error::MappingError;
 pub(crate) use value::Value;

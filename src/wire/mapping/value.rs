@@ -25,6 +25,8 @@ pub(crate) enum Value {
     List(Vec<Value>),
     /// A struct or a map.
     Map(Vec<(Value, Value)>),
+    /// An empty list or struct in a `Some` or a variant, which must not be taken for an absent one.
+    Present(Box<Value>),
 }
 
 impl Value {
@@ -44,6 +46,7 @@ impl Value {
     pub(super) fn members(&self) -> Result<&[(Self, Self)]> {
         match self {
             Self::Map(members) => Ok(members),
+            Self::Present(value) => value.members(),
             other => Err(MappingError::expected("a struct or map", other)),
         }
     }
@@ -55,8 +58,23 @@ impl Value {
             Self::Bytes(bytes) => bytes.is_empty(),
             Self::List(elements) => elements.iter().all(Self::is_void),
             Self::Map(members) => members.iter().all(|(_, value)| value.is_void()),
+            Self::Present(value) => value.is_void(),
             _ => false,
         }
+    }
+
+    /// Tells whether a field that the schema lacks is read as this value.
+    pub(super) fn is_implied(&self) -> bool {
+        match self {
+            Self::List(elements) => elements.is_empty(),
+            Self::Map(members) => members.iter().all(|(_, value)| value.is_implied()),
+            Self::Present(_) => false,
+            other => other.is_void(),
+        }
+    }
+
+    fn present(self) -> Self {
+        if !matches!(self, Self::Null) && self.is_void() { Self::Present(self.into()) } else { self }
     }
 
     /// Adds the members of this struct to the shape from which a schema is inferred.
@@ -85,6 +103,7 @@ impl Value {
                 let shape = shape.observe_list(place);
                 elements.iter().try_for_each(|element| element.observe(shape, place))?;
             }
+            Self::Present(value) => value.observe(shape, place)?,
             Self::Map(_) => self.observe_members(shape.observe_object(place), place)?,
         }
         Ok(())
@@ -92,7 +111,7 @@ impl Value {
 
     fn in_variant(self, variant: Option<&'static str>) -> Self {
         match variant {
-            Some(name) => Self::Map(vec![(Self::Text(name.into()), self)]),
+            Some(name) => Self::Map(vec![(Self::Text(name.into()), self.present())]),
             None => self,
         }
     }
@@ -109,6 +128,7 @@ impl fmt::Display for Value {
             Self::Text(value) => write!(out, "\"{value:.60}\""),
             Self::Bytes(_) => out.write_str("bytes"),
             Self::List(_) => out.write_str("a list"),
+            Self::Present(value) => value.fmt(out),
             Self::Map(_) => out.write_str("a struct or map"),
         }
     }
@@ -165,7 +185,7 @@ impl ser::Serializer for Serializer {
     }
 
     fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Result {
-        Value::of(value)
+        Value::of(value).map(Value::present)
     }
 
     fn serialize_newtype_struct<T: Serialize + ?Sized>(self, _: &str, value: &T) -> Result {

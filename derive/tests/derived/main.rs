@@ -1,0 +1,129 @@
+//! Derived structs are published and read back.
+
+mod allocations;
+mod compile_errors;
+mod evolution;
+mod lookups;
+mod serialized;
+#[expect(dead_code, reason = "only its test runs")]
+#[path = "../examples/service.rs"]
+mod service;
+mod shapes;
+#[path = "../../../src/waiting.rs"]
+mod waiting;
+
+use std::fmt::Display;
+
+use hollowcast::consumer::{ConsumerBuilder, Memory, Wait};
+use hollowcast::producer::{CycleOptions, CycleOutcome, ProducerBuilder};
+use hollowcast::tools::json::JsonPrinter;
+use hollowcast::{Consumer, Dataset, Producer, Record, Result, Schema, Store};
+use hollowcast_records::Publish;
+use hollowcast_records::ingest::Source;
+use hollowcast_records::publication::{Input, InputOptions, Publisher, Typed};
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Debug, PartialEq, Deserialize, Serialize, Record)]
+struct Item<T> {
+    #[hollowcast(key)]
+    id: u32,
+    value: T,
+}
+
+fn items<T>(values: impl IntoIterator<Item = T>) -> Vec<Item<T>> {
+    (1..).zip(values).map(|(id, value)| Item { id, value }).collect()
+}
+
+/// A dataset in memory, with the type `Item`.
+struct Fixture(Dataset);
+
+impl Fixture {
+    fn new() -> Self {
+        Self(Store::memory().dataset("items").unwrap())
+    }
+
+    async fn of_csv(text: &str, columns: &[&str]) -> Self {
+        let (fixture, file) = (Self::new(), tempfile::NamedTempFile::with_suffix(".csv").unwrap());
+        std::fs::write(&file, text).unwrap();
+        let publisher = Publisher::new(InputOptions {
+            type_name: Some("Item".into()),
+            keys: vec!["id".parse().unwrap()],
+            columns: columns.iter().map(|column| column.parse().unwrap()).collect(),
+            ..InputOptions::default()
+        });
+        let sources = vec![Typed { type_name: None, value: Source::open(file.path(), None).unwrap() }];
+        let draft = publisher.draft(fixture.producer(), |_| Ok(Input { sources, deletes: Vec::new() }));
+        Box::pin(Box::pin(draft).await.unwrap().publish(CycleOptions::default())).await.unwrap();
+        fixture
+    }
+
+    fn publish(&self) -> Publish {
+        Publish::to(&self.0).producer(|producer| producer.memory(Memory::Heap))
+    }
+
+    fn producer(&self) -> ProducerBuilder {
+        Producer::builder(&self.0, Schema::default()).memory(Memory::Heap)
+    }
+
+    fn consumer(&self) -> ConsumerBuilder {
+        Consumer::builder(&self.0).memory(Memory::Heap).wait(Wait::Never)
+    }
+
+    /// Publishes through serde, with an inferred type.
+    async fn infer(&self, records: &[impl Serialize]) -> Result<CycleOutcome> {
+        let mut producer = self.producer().start().await?;
+        let outcome = Box::pin(async {
+            producer.infer_type("Item", &["id"], records)?;
+            producer.cycle(|writer| records.iter().try_for_each(|it| writer.add_serialized("Item", it))).await
+        })
+        .await;
+        Box::pin(producer.stop()).await;
+        outcome
+    }
+
+    /// Reads the record 1 through the guard.
+    async fn first<T: for<'s> hollowcast::state::FromRow<'s>>(&self) -> Result<T> {
+        Ok(self.consumer().record::<T>().start().await?.read().get(1)?.unwrap())
+    }
+
+    /// Returns the record 1 as `export` prints it.
+    async fn json(&self) -> String {
+        let (state, mut json) = (self.consumer().start().await.unwrap().state(), Vec::new());
+        let record = state.records("Item").unwrap().get(1).unwrap().unwrap();
+        JsonPrinter::new(state.schema())
+            .print(state.schema().types()[0].structure, record.reader(), &mut json)
+            .unwrap();
+        String::from_utf8(json).unwrap()
+    }
+}
+
+#[track_caller]
+fn assert_refused<T>(result: Result<T, impl Display>, parts: &[&str]) {
+    let message = result.err().expect("it is refused").to_string();
+    assert!(parts.iter().all(|part| message.contains(part)) && !message.contains(" --"), "{message}");
+}
+
+#[track_caller]
+fn assert_unchanged(outcome: Result<CycleOutcome>) {
+    assert!(matches!(outcome.unwrap(), CycleOutcome::Unchanged(_)));
+}
+
+#[track_caller]
+fn assert_delta(outcome: Result<CycleOutcome>) {
+    assert!(matches!(outcome.unwrap(), CycleOutcome::Published(version) if version.bytes.delta.is_some()));
+}
+
+#[test]
+fn the_pages_show_the_tested_code() {
+    let (page, service) = (include_str!("../../../docs/rust.md"), include_str!("../examples/service.rs"));
+    assert!(page.contains(service) && service.lines().count() <= 60);
+    let words = |text: &str| text.split_whitespace().collect::<String>();
+    let tested = words(&[service, include_str!("lookups.rs"), include_str!("evolution.rs")].concat());
+    for page in [page.split_once("## With generated code").unwrap().0, include_str!("../../../README.md")] {
+        for block in page.split("```rust\n").skip(1) {
+            for part in block.split_once("```").unwrap().0.split("\n\n") {
+                assert!(tested.contains(&words(part)), "{part}");
+            }
+        }
+    }
+}

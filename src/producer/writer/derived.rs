@@ -1,0 +1,70 @@
+//! Takes the structs of `#[derive(Record)]`.
+
+use std::cell::Cell;
+
+use super::{ChangeWriter, CycleWriter, Writer};
+use crate::error::Result;
+use crate::producer::{Producer, ProducerError};
+use crate::record::private::{continued, refuse_lost_fields};
+use crate::record::{Keyed, Value};
+use crate::schema::TypeIndex;
+use crate::wire::RecordBuilder;
+
+thread_local! {
+    static BUILDER: Cell<RecordBuilder> = Cell::default();
+}
+
+impl Producer {
+    /// Adds the derived struct `T` to the producer's schema. Fields that the dataset has keep their stored types.
+    ///
+    /// # Errors
+    /// `Invalid` if a field or the key does not match the dataset, or if `T` lacks a stored field that cannot be null.
+    pub fn declare<T: Keyed>(&mut self) -> Result<()> {
+        let schema = continued(&self.known_schema(), &T::DESCRIPTION, &self.settings.schema)?;
+        refuse_lost_fields(&schema, &T::DESCRIPTION, false)?;
+        self.set_schema(schema);
+        Ok(())
+    }
+}
+
+impl Writer {
+    /// Adds a record whose type was [declared](Producer::declare).
+    ///
+    /// # Errors
+    /// As [`Writer::add`], and `Invalid` if the stored type of a field cannot hold its value.
+    pub fn add_record(&self, record: &impl Keyed) -> Result<()> {
+        self.0.put_record(record)
+    }
+}
+
+impl ChangeWriter {
+    /// Adds a record whose type was [declared](Producer::declare), or replaces the one with the same key.
+    ///
+    /// # Errors
+    /// As [`Writer::add_record`].
+    pub fn upsert_record(&self, record: &impl Keyed) -> Result<()> {
+        self.0.put_record(record)
+    }
+
+    /// Deletes the record with this key, if there is one.
+    ///
+    /// # Errors
+    /// As [`ChangeWriter::delete`].
+    pub fn delete_record<T: Keyed>(&self, key: impl Value) -> Result<()> {
+        let binding = self.parent().binding::<T>().map_err(|error| self.0.refuse(error))?;
+        let bytes = self.parent().key_bytes(binding, &key).map_err(|error| self.0.refuse(error))?;
+        bytes.map_or(Ok(()), |bytes| self.delete_bytes(TypeIndex(binding.table as u32), bytes.as_ref()))
+    }
+}
+
+impl CycleWriter {
+    fn put_record<T: Keyed>(&self, record: &T) -> Result<()> {
+        let binding = self.baseline.parent.binding::<T>().map_err(|error| self.refuse(error))?;
+        let mut out = BUILDER.take();
+        let written = binding.plan.target(&mut out).and_then(|to| record.write(to, &mut out));
+        written.map_err(|error| self.refuse(ProducerError::record(T::DESCRIPTION.name, *error)))?;
+        self.put_words(TypeIndex(binding.table as u32), out.words())?;
+        BUILDER.set(out);
+        Ok(())
+    }
+}

@@ -1,0 +1,282 @@
+//! Reads values by a plan.
+
+use std::borrow::Cow;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+
+use super::Readable;
+use super::plan::{Form, Node, Plan};
+use super::private::Mapped;
+use super::scalar::{Scalar, expected, problem, within};
+use crate::schema::{DefaultValue, Logical, Type};
+use crate::wire::{DynamicValue, ListReader, Pointer, StructReader, data_bits, data_value};
+
+/// A stored value.
+#[derive(Clone, Copy)]
+pub struct Source<'s> {
+    plan: &'s Plan,
+    pub(super) node: &'s Node,
+    holder: Holder<'s>,
+}
+
+#[derive(Clone, Copy)]
+enum Holder<'s> {
+    Struct(StructReader<'s>),
+    List(ListReader<'s>, u32),
+    /// The name of a field, as the key of a map.
+    Name(&'s str),
+}
+
+/// The stored members of a struct or tuple.
+#[derive(Clone, Copy)]
+pub struct Sources<'s> {
+    plan: &'s Plan,
+    nodes: &'s [Node],
+    holder: Holder<'s>,
+}
+
+impl Plan {
+    /// Returns the fields of a record.
+    #[inline(always)]
+    #[must_use]
+    pub fn fields<'s>(&'s self, record: StructReader<'s>) -> Sources<'s> {
+        Sources { plan: self, nodes: &self.members[0], holder: Holder::Struct(record) }
+    }
+
+    /// Returns a record as a value.
+    pub(crate) fn source<'s>(&'s self, record: StructReader<'s>) -> Source<'s> {
+        Source { plan: self, node: &self.root, holder: Holder::Struct(record) }
+    }
+}
+
+impl<'s> Sources<'s> {
+    #[inline(always)]
+    fn at(self, position: usize) -> Source<'s> {
+        let holder = match self.holder {
+            Holder::List(list, _) => Holder::List(list, position as u32),
+            other => other,
+        };
+        Source { plan: self.plan, node: &self.nodes[position], holder }
+    }
+
+    /// Reads the member at `position`.
+    #[inline(always)]
+    pub fn read<T>(self, position: usize, read: impl FnOnce(Source<'s>) -> Mapped<T>) -> Mapped<T> {
+        let from = self.at(position);
+        read(from).map_err(|error| within(error, &from.node.name))
+    }
+
+    /// Tells whether the member at `position` takes its default. A stored `None` does not.
+    pub fn lacks(self, position: usize) -> Mapped<bool> {
+        let from = self.at(position);
+        Ok(!matches!(from.node.form, Form::Optional(_)) && from.is_null()?)
+    }
+}
+
+impl<'s> Source<'s> {
+    #[inline(always)]
+    pub(super) fn bits(self, width: u32) -> u64 {
+        match self.holder {
+            Holder::Struct(fields) => fields.bits(self.node.offset, width),
+            Holder::List(list, index) => list.bits(index),
+            Holder::Name(_) => 0,
+        }
+    }
+
+    #[inline(always)]
+    fn selects(self, discriminant: Option<(u32, u16)>) -> bool {
+        match (self.holder, discriminant) {
+            (Holder::Struct(fields), Some((offset, value))) => fields.u16(offset) == value,
+            _ => true,
+        }
+    }
+
+    #[inline(always)]
+    fn is_selected(self) -> bool {
+        !matches!(self.node.form, Form::Missing)
+            && self.selects(self.node.arm)
+            && self.selects(self.node.some)
+    }
+
+    fn pointer(self) -> Mapped<Pointer<'s>> {
+        let pointer = match self.holder {
+            Holder::Struct(fields) if self.is_selected() && self.node.is_group => Pointer::Struct(fields),
+            Holder::Struct(fields) if self.is_selected() => fields.pointer(self.node.offset)?,
+            Holder::List(list, index) => match self.node.value_type {
+                Type::Struct(_) => Pointer::Struct(list.structure(index)?),
+                _ => list.pointer(index)?,
+            },
+            _ => return Ok(Pointer::Null),
+        };
+        Ok(match (pointer, &self.node.default) {
+            (Pointer::Null, DefaultValue::Pointer(words)) => Pointer::at(words, 0)?,
+            _ => pointer,
+        })
+    }
+
+    fn is_null(self) -> Mapped<bool> {
+        Ok(match data_bits(&self.node.value_type) {
+            Some(_) => !self.is_selected(),
+            None => !matches!(self.holder, Holder::Name(_)) && matches!(self.pointer()?, Pointer::Null),
+        })
+    }
+
+    /// Reads a single value of any type.
+    pub(super) fn scalar(self) -> Mapped<Scalar<'s>> {
+        let Node { value_type, default, .. } = self.node;
+        let text = |text: &'s str| {
+            // Only one spelling counts, so that two keys cannot become one.
+            let number = matches!(self.node.form, Form::Digits).then(|| text.parse::<i128>().ok()).flatten();
+            number
+                .filter(|number| number.to_string() == text)
+                .map_or(Scalar::Text(text.into()), Scalar::Integer)
+        };
+        Ok(match (self.holder, value_type, data_bits(value_type)) {
+            (Holder::Name(name), ..) => text(name),
+            (_, Type::Text, _) => self.pointer()?.text()?.map_or(Scalar::Null, text),
+            (_, Type::Data, _) => self.pointer()?.data()?.map_or(Scalar::Null, Scalar::Bytes),
+            (.., None) => return Err(expected("a single value", self.node.type_name(&self.plan.schema))),
+            (.., Some(width @ 1..)) if self.is_selected() => {
+                match data_value(&self.plan.schema, value_type, self.bits(width) ^ default.bits()) {
+                    DynamicValue::Bool(value) => Scalar::Bool(value),
+                    DynamicValue::Int(value) => Scalar::Integer(value.into()),
+                    DynamicValue::UInt(value) => Scalar::Integer(value.into()),
+                    DynamicValue::Float32(value) => Scalar::Float32(value),
+                    DynamicValue::Float64(value) => Scalar::Float(value),
+                    DynamicValue::Enum(value) => {
+                        value.name().map_or(Scalar::Integer(value.value().into()), text)
+                    }
+                    _ => Scalar::Null,
+                }
+            }
+            _ => Scalar::Null,
+        })
+    }
+
+    #[inline(always)]
+    pub(super) fn text(self) -> Mapped<&'s str> {
+        if self.node.is_exact
+            && let Holder::Struct(fields) = self.holder
+            && let Some(text) = fields.valid_text(self.node.offset)
+        {
+            return Ok(text);
+        }
+        self.any_text()
+    }
+
+    #[inline(never)]
+    fn any_text(self) -> Mapped<&'s str> {
+        match self.scalar()? {
+            Scalar::Text(Cow::Borrowed(text)) => Ok(text),
+            other => Err(other.is_no::<str>()),
+        }
+    }
+
+    pub(super) fn bytes(self) -> Mapped<Cow<'s, [u8]>> {
+        if matches!(self.node.value_type, Type::List(_)) {
+            return self.elements(u8::read).map(Cow::Owned);
+        }
+        match self.scalar()? {
+            Scalar::Bytes(bytes) => Ok(bytes.into()),
+            Scalar::Text(text) => STANDARD.decode(&*text).map(Cow::Owned).map_err(problem),
+            _ => Ok(Cow::Borrowed(&[])),
+        }
+    }
+
+    /// Reads a duration.
+    pub(super) fn nanoseconds(self) -> Mapped<i128> {
+        match (self.scalar()?, &self.node.label) {
+            (Scalar::Integer(count), Some(Logical::Duration(unit))) => {
+                Ok(count * i128::from(unit.nanoseconds()))
+            }
+            (other, _) => Err(other.is_no::<std::time::Duration>()),
+        }
+    }
+
+    /// Returns the content of an option.
+    pub(super) fn optional(self) -> Mapped<Option<Self>> {
+        match &self.node.form {
+            Form::Wrapped(node) => Self { node, holder: self.structure()?, ..self }.optional(),
+            Form::Optional(node) if !self.is_null()? => Ok(Some(Self { node, ..self })),
+            _ => Ok(None),
+        }
+    }
+
+    fn structure(self) -> Mapped<Holder<'s>> {
+        let fields = self.pointer()?.structure()?;
+        fields.map(Holder::Struct).ok_or_else(|| expected("a struct", "null; make the field an Option"))
+    }
+
+    /// Returns the members of a struct or tuple.
+    pub fn members(self) -> Mapped<Sources<'s>> {
+        let Form::Members(at) = self.node.form else { return Err(expected("a struct", "a single value")) };
+        let nodes = &self.plan.members[at];
+        let holder = match self.pointer()? {
+            Pointer::Struct(fields) => Holder::Struct(fields),
+            Pointer::List(list) if list.len() as usize == nodes.len() => Holder::List(list, 0),
+            Pointer::List(list) => {
+                return Err(expected(format_args!("{} elements", nodes.len()), list.len()));
+            }
+            Pointer::Null => self.structure()?,
+        };
+        Ok(Sources { plan: self.plan, nodes, holder })
+    }
+
+    /// Reads a list. Null reads as no elements.
+    pub(super) fn elements<T>(self, read: impl Fn(Self) -> Mapped<T>) -> Mapped<Vec<T>> {
+        let Form::List(node, size) = &self.node.form else {
+            return Err(expected("a list", "a single value"));
+        };
+        let Some(list) = self.pointer()?.list()? else { return Ok(Vec::new()) };
+        // Empty structs take no space, so the length alone must not decide on an allocation.
+        let mut all = Vec::with_capacity(list.expect(*size)?.len().min(1 << 16) as usize);
+        for index in 0..list.len() {
+            let element = Self { node, holder: Holder::List(list, index), ..self };
+            all.push(read(element).map_err(|error| within(error, index))?);
+        }
+        Ok(all)
+    }
+
+    /// Reads the entries of a map.
+    pub(super) fn entries<K: Readable<'s>, V: Readable<'s>>(self) -> Mapped<Vec<(K, V)>> {
+        let Form::Object(key, nodes) = &self.node.form else { return self.elements(<(K, V)>::read) };
+        let Some(fields) = self.pointer()?.structure()? else { return Ok(Vec::new()) };
+        let (values, mut all) =
+            (Sources { plan: self.plan, nodes, holder: Holder::Struct(fields) }, Vec::new());
+        for (at, node) in nodes.iter().enumerate() {
+            if !values.at(at).is_null()? {
+                let key = Self { node: key, holder: Holder::Name(&node.name), ..self };
+                all.push((K::read(key)?, values.read(at, V::read)?));
+            }
+        }
+        Ok(all)
+    }
+
+    /// Returns the position of the stored variant, and its data.
+    ///
+    /// `units` has the names and positions of the variants without data, and `other` stands for unknown ones.
+    pub fn variant(self, units: &[(&str, usize)], other: Option<usize>) -> Mapped<(usize, Self)> {
+        let unknown = |name: &str| {
+            let error = || {
+                expected("a variant of the enum", format_args!("{name:.60}; add it, or use #[serde(other)]"))
+            };
+            other.map(|at| (at, self)).ok_or_else(error)
+        };
+        if matches!(self.node.form, Form::Scalar) {
+            let name = self.text()?;
+            let unit = units.iter().find(|(known, _)| *known == name);
+            return unit.map_or_else(|| unknown(&name.escape_debug().to_string()), |(_, at)| Ok((*at, self)));
+        }
+        let variants = self.members()?;
+        for (at, node) in variants.nodes.iter().enumerate() {
+            // An inferred schema has no unions: each variant is a field, and the others are null.
+            let data = variants.at(at);
+            let is_active = if node.arm.is_some() { data.selects(node.arm) } else { !data.is_null()? };
+            if is_active {
+                return Ok((at, data));
+            }
+        }
+        unknown("another one")
+    }
+}

@@ -1,0 +1,81 @@
+//! Fields of any type, which an attribute stores as text.
+
+/// `#[hollowcast(text)]`: through `Display` and `FromStr`.
+pub mod text {
+    use std::fmt::Display;
+    use std::str::FromStr;
+
+    use crate::record::private::{Mapped, RecordBuilder, Scalar, Shape, Source, Target};
+    use crate::schema::Type;
+
+    /// Returns the shape of the field.
+    #[must_use]
+    pub fn shape() -> Shape {
+        Shape::Scalar(Type::Text, None)
+    }
+
+    /// Writes the field.
+    pub fn write(value: &impl Display, to: Target<'_>, out: &mut RecordBuilder) -> Mapped {
+        to.text(&value.to_string(), out)
+    }
+
+    /// Reads the field.
+    pub fn read<T: FromStr>(from: Source<'_>) -> Mapped<T> {
+        let text = from.text()?;
+        text.parse().map_err(|_| Scalar::Text(text.into()).is_no::<T>())
+    }
+}
+
+/// `#[hollowcast(json)]`: through serde.
+pub mod json {
+    use serde::Serialize;
+    use serde::de::DeserializeOwned;
+
+    use crate::record::private::{Mapped, RecordBuilder, Scalar, Shape, Source, Target};
+    use crate::record::scalar::problem;
+    use crate::schema::{Logical, Type};
+
+    /// Returns the shape of the field.
+    #[must_use]
+    pub fn shape() -> Shape {
+        Shape::Scalar(Type::Text, Some(Logical::Json))
+    }
+
+    /// Writes the field, unless it could not be read back, like a NaN.
+    pub fn write<T: Serialize + DeserializeOwned>(
+        value: &T,
+        to: Target<'_>,
+        out: &mut RecordBuilder,
+    ) -> Mapped {
+        // The order of a `HashMap` would otherwise change the record in each version.
+        let mut tree = serde_json::to_value(value).map_err(problem)?;
+        tree.sort_all_objects();
+        T::deserialize(&tree)
+            .map_err(|error| problem(format_args!("its JSON cannot be read back: {error}")))?;
+        to.text(&tree.to_string(), out)
+    }
+
+    /// Reads the field.
+    pub fn read<T: DeserializeOwned>(from: Source<'_>) -> Mapped<T> {
+        let text = if let Scalar::Text(text) = from.scalar()? { text } else { "null".into() };
+        serde_json::from_str(&text).map_err(problem)
+    }
+
+    #[cfg(feature = "serde_json")]
+    impl crate::record::Value for serde_json::Value {
+        fn shape() -> Shape {
+            shape()
+        }
+
+        fn write(&self, to: Target<'_>, out: &mut RecordBuilder) -> Mapped {
+            to.text(&self.to_string(), out)
+        }
+    }
+
+    #[cfg(feature = "serde_json")]
+    impl<'s> crate::record::Readable<'s> for serde_json::Value {
+        fn read(from: Source<'s>) -> Mapped<Self> {
+            read(from)
+        }
+    }
+}

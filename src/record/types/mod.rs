@@ -1,0 +1,7 @@
+//! The types of the standard library and of other crates as values of records.
+
+mod containers;
+pub(super) mod converted;
+mod logical;
+mod primitives;
+mod times;
