@@ -17,6 +17,7 @@ mod partial;
 mod plan;
 mod recorded;
 mod refused_blobs;
+mod stepwise;
 pub(crate) mod transfer;
 
 use std::path::PathBuf;
@@ -270,7 +271,7 @@ impl VersionLoader {
     /// # Errors
     /// The error of the last route if all fail. The error of a missing or damaged object is returned only if no route failed for another reason.
     /// A failure of this host, such as a full disk, is returned at once, because no route is to blame. But if a route that does not fit leads
-    /// through other versions, those that leave some of them out are tried first.
+    /// through other versions, those that leave some of them out are tried first, and then one delta at a time.
     pub async fn move_to(
         &self,
         current: Option<&Loaded>,
@@ -298,10 +299,10 @@ impl VersionLoader {
         let version = version.filter(|_| current.as_ref().is_some_and(is_related));
         let mut refused = Vec::new();
         let (mut failure, mut skipped) = (None, None);
-        let mut too_large: Option<(Error, Route)> = None;
+        let mut too_large: Vec<(Error, Route)> = Vec::new();
         let routes = plan(version, newer.as_deref(), &manifest, &entry.snapshots, entry.floor);
         for route in self.for_the_disk(routes, current, &manifest) {
-            if too_large.as_ref().is_some_and(|(_, failed)| !may_be_smaller(&route, failed)) {
+            if too_large.last().is_some_and(|(_, failed)| !may_be_smaller(&route, failed)) {
                 continue;
             }
             if let Some(blob) = route.blobs().find(|blob| self.refused_blobs.contains(&blob.name)) {
@@ -310,10 +311,10 @@ impl VersionLoader {
                 skipped = Some(error);
                 continue;
             }
-            match self.take(&route, current, &manifest, target).await {
+            match self.take_with_room(&route, current, &manifest, target).await {
                 Ok((loaded, fetched_bytes)) => return Ok(Moved { loaded, route, fetched_bytes, refused }),
                 Err(error) if is_local(&error) && is_shortage(&error) && route.blobs().count() > 1 => {
-                    too_large = Some((error, route));
+                    too_large.push((error, route));
                 }
                 Err(error) if is_local(&error) => {
                     return Err(self.with_needed_bytes(error, &route, target.version).await);
@@ -327,7 +328,16 @@ impl VersionLoader {
                 }
             }
         }
-        if let Some((error, route)) = too_large {
+        let shortest = too_large.into_iter().min_by_key(|(_, route)| route.blobs().count());
+        if let Some((mut error, route)) = shortest {
+            if self.has_steps(&route) {
+                match self.take_stepwise(&route, current, &manifest, target).await {
+                    Ok((loaded, fetched_bytes)) => {
+                        return Ok(Moved { loaded, route, fetched_bytes, refused });
+                    }
+                    Err(failed) => error = failed,
+                }
+            }
             return Err(self.with_needed_bytes(error, &route, target.version).await);
         }
         let failure = failure.or(skipped);

@@ -54,8 +54,8 @@ impl Host {
             compacts_often,
             kept_states,
         };
-        // A paced consumer loads many deltas at once, and an index has a second copy of the names.
-        if settings.pace.is_some() || settings.has_index {
+        // An index has a second copy of the names, and half of the usual limit goes to folders, small files and the reserve.
+        if settings.has_index {
             settings.limit_bytes = settings.limit_bytes.map(|bytes| 2 * bytes);
         }
         // The usual folder for temporary files may be in memory, where packing is refused.

@@ -1,5 +1,6 @@
 //! The hard limit of the state directory.
 
+use std::collections::BTreeMap;
 use std::io::Write;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
@@ -10,7 +11,7 @@ use hollowcast::rollout::{Controller, Decision};
 use hollowcast::{Error, ErrorKind};
 
 use super::*;
-use crate::support::cities::add;
+use crate::support::cities::{add, cities, upsert};
 
 const LIMIT: u64 = 2_000_000;
 
@@ -100,6 +101,50 @@ async fn old_versions_make_room_within_the_limit_semantics_24() {
         assert_eq!(consumer.refresh().await.unwrap().to.0, expected);
         assert!(disk_usage(world.folder.path()) <= LIMIT);
     }
+}
+
+/// Publishes a version for each letter, which changes 200 kB. They compress so well that the producer adds no snapshot.
+async fn publish_repetitive(world: &World, letters: &str) -> BTreeMap<u32, String> {
+    let builder = Producer::builder(&world.dataset, schema()).memory(Memory::Heap);
+    let mut producer = builder.takeover(TakeoverPolicy::TakeOver).start().await.unwrap();
+    let mut names = BTreeMap::new();
+    for letter in letters.chars() {
+        names.extend((100..110).map(|id| (id, format!("{letter}{id}").repeat(5000))));
+        let changes: Vec<_> = names.iter().map(|(id, name)| (*id, name.as_str())).collect();
+        producer.incremental(|writer| upsert(writer, &changes)).await.unwrap();
+    }
+    names
+}
+
+/// Deltas that just fitted left no room for a compaction or a snapshot, so the consumer never moved again.
+#[tokio::test(start_paused = true)]
+async fn skipped_deltas_leave_room_for_later_versions_semantics_24() {
+    let world = World::new().await;
+    publish(&world, 15).await;
+    let consumer = start(limited(&world)).await;
+    for (letters, expected) in [("abcdefg", 9), ("h", 10), ("i", 11)] {
+        publish_repetitive(&world, letters).await;
+        assert_eq!(consumer.refresh().await.unwrap().to.0, expected);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn skipped_deltas_need_not_fit_together_semantics_24() {
+    let world = World::new().await;
+    publish(&world, 15).await;
+    let consumer = start(limited(&world)).await;
+    let mut expected = cities(&consumer.read());
+    expected.extend(publish_repetitive(&world, "abcdefghijkl").await);
+    assert_eq!(consumer.refresh().await.unwrap().blobs, 12);
+    assert!(cities(&consumer.read()) == expected && disk_usage(world.folder.path()) <= LIMIT);
+    drop(consumer);
+    world.fetches();
+    let restarted = start(limited(&world)).await;
+    assert_eq!((version(&restarted), world.fetches()), (14, 0));
+
+    let folder = tempfile::tempdir().unwrap();
+    let new = start(limited(&world).memory(Memory::Mapped(Some(folder.path().to_owned())))).await;
+    assert!(cities(&new.read()) == expected && disk_usage(folder.path()) <= LIMIT);
 }
 
 #[tokio::test(start_paused = true)]
