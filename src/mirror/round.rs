@@ -14,7 +14,7 @@ use crate::log::{LogEntry, Marker, Role, StoredEntry, TailObject};
 use crate::rules;
 
 /// The limit of a marker is at least so many entries above the tail. A promotion therefore also skips what the source has appended meanwhile.
-const MARGIN: u64 = 1_000_000;
+pub(super) const MARGIN: u64 = 1_000_000;
 
 /// One try to copy one tail.
 pub(super) struct Round<'a> {

@@ -4,6 +4,7 @@ use std::path::Path;
 use std::time::SystemTime;
 
 use super::error::{Difference, MirrorError};
+use super::round::MARGIN;
 use crate::error::{Error, Result};
 use crate::identifiers::Sequence;
 use crate::keys::Keys;
@@ -53,16 +54,26 @@ impl Source {
     }
 
     /// Compares the log with the tail of the mirror. If nothing is left to tell, it continues unless the mirror `has_refused` it before.
+    ///
+    /// A log that was promoted since must prove it, even with a signature: it may be a copy for staging that has the same key.
     pub(super) async fn relation(&self, own: &StoredEntry, has_refused: bool) -> Result<Relation> {
         let (found, known) = (&self.tail.entry, &own.entry);
+        let repair =
+            Annex::of(&self.tail.bytes).map(|annex| annex.repaired).filter(|at| *at > known.sequence);
+        let is_repaired = repair.is_some();
+        // A mirror of the promoted dataset lacks its marker, but the number of the repair follows the limit in it.
+        let is_promoted = repair.is_some_and(|at| at.0 % MARGIN == 1)
+            || self
+                .marker
+                .is_some_and(|marker| marker.role == Role::Promoted && marker.limit >= known.sequence);
         let difference = if found.dataset != known.dataset {
             Difference::OtherDataset { found: found.dataset, own: known.dataset }
         } else if found.sequence < known.sequence {
             Difference::Behind { found: found.sequence, own: known.sequence }
-        } else if Annex::of(&self.tail.bytes).is_some_and(|annex| annex.repaired > known.sequence) {
+        } else if is_repaired && !is_promoted {
             return Ok(Relation::Repaired);
-        } else if self.continues(own).await?.unwrap_or(!has_refused) {
-            return Ok(Relation::Continues);
+        } else if self.continues(own).await?.unwrap_or(!has_refused && !is_promoted) {
+            return Ok(if is_repaired { Relation::Repaired } else { Relation::Continues });
         } else {
             Difference::Forked { own: known.sequence }
         };

@@ -63,3 +63,30 @@ async fn a_mirror_copies_only_what_is_signed_follows_a_repair_and_is_promoted_by
     verify(&checked(), VerifyOptions::default()).await.unwrap();
     assert_eq!(mirror.copy().await.unwrap_err().kind(), ErrorKind::Fenced);
 }
+
+#[tokio::test]
+async fn a_signed_mirror_follows_a_promoted_copy_unasked_only_if_it_loses_nothing() {
+    let site = Site::empty();
+    publish(producer(&site.keyless()), "shared").await.unwrap();
+    site.adopt().await;
+    let new = || Store::memory().dataset("places").unwrap().with_trust(site.trust_file());
+    let (staging, level, ahead) = (new().with_signing_key(site.key(OWNER)), new(), new());
+    for to in [&staging, &level] {
+        Mirror::new(&site.checked(), to).unwrap().copy().await.unwrap();
+    }
+    publish(producer(&site.checked().with_signing_key(site.key(OWNER))), "production").await.unwrap();
+    Mirror::new(&site.checked(), &ahead).unwrap().copy().await.unwrap();
+    promote(&staging, "ops", None, &(Arc::new(InProcessBus::new()) as Arc<dyn Bus>)).await.unwrap();
+    publish(producer(&staging), "staging").await.unwrap();
+
+    Mirror::new(&staging, &level).unwrap().copy().await.unwrap();
+    for from in [&staging, &level] {
+        fails(Mirror::new(from, &ahead).unwrap().copy().await, ErrorKind::Conflict, &["does not continue"]);
+    }
+    let running = consumer(&ahead).start().await.unwrap();
+    assert_eq!(served(&running), "production");
+    Mirror::new(&staging, &ahead).unwrap().accept_replaced(true).copy().await.unwrap();
+    running.refresh().await.unwrap();
+    assert_eq!(served(&running), "staging");
+    verify(&ahead, VerifyOptions::default()).await.unwrap();
+}
