@@ -100,6 +100,7 @@ suite_production() {
 suite_services() {
     programs
     trial "services on real servers" the_reader_of_the_chart --test services
+    tests "panics of the tasks for signals and tokens" --test panics -- --skip from_postgres --skip from_kafka
     step "a mirror behind nginx" python3 -B scripts/large_fleet.py "$target/debug/hollowcast" --seconds 0 --hosts 8
 }
 
@@ -111,6 +112,7 @@ suite_pages() {
 suite_postgres() {
     programs
     trial "PostgreSQL" "the_page_leads each_type_keeps inserts_updates_deletes" --test postgres
+    tests "panics of the tasks for PostgreSQL" --test panics -- from_postgres
 }
 
 suite_kafka() {
@@ -118,6 +120,7 @@ suite_kafka() {
     if is_short; then local -x TRIALS=changes_follow_the_replay; fi
     tests "Kafka as a source" --test source
     is_short || tests "Kafka with TLS, logins and ACLs" --test secured
+    is_short || tests "a panic of the reader for Kafka" --test panics -- from_kafka
 }
 
 suite_kv() {

@@ -8,6 +8,7 @@ use hollowcast::error::Classify;
 use hollowcast::loader::LoadError;
 use hollowcast::{ErrorKind, tasks};
 use tokio::runtime::Runtime;
+use tokio::signal::unix::{SignalKind, signal};
 
 use crate::log_queue;
 use crate::output::message;
@@ -51,11 +52,19 @@ pub struct NotFound(pub String);
 /// Unwinding would drop the runtime, which waits for blocked threads for ever while the process looks alive.
 #[doc(hidden)]
 pub fn on_panic<T>(runtime: Runtime, main: impl FnOnce(&Runtime) -> T) -> (T, Runtime) {
+    survive_file_size_limit(&runtime);
     let Ok(result) = tasks::catch_blocking("main", || main(&runtime)) else {
         runtime.shutdown_timeout(Duration::from_secs(1));
         log_queue::flush_and_exit(101)
     };
     (result, runtime)
+}
+
+/// Makes a write beyond `ulimit -f` fail as on a full disk. By default, `SIGXFSZ` would kill the process.
+fn survive_file_size_limit(runtime: &Runtime) {
+    let _context = runtime.enter();
+    // Tokio never removes the handler. Child processes do not inherit it.
+    drop(signal(SignalKind::from_raw(libc::SIGXFSZ)));
 }
 
 /// Returns the exit status for `error`.

@@ -17,7 +17,8 @@ const QUIET: &str = "async_nats=off,aws_=off,openraft=off,fjall=warn,lsm_tree=wa
 /// Starts the log of a command. `origin` is the option or variable that `filter` comes from, for the error message.
 pub fn init(origin: &str, filter: &str) -> Result<(), Usage> {
     let log = tracing_subscriber::fmt().with_env_filter(parse(origin, QUIET, filter)?).with_writer(writer);
-    log.log_internal_errors(false).with_ansi(stderr().is_terminal()).without_time().init();
+    // A program that has installed a subscriber of its own keeps it.
+    _ = log.log_internal_errors(false).with_ansi(stderr().is_terminal()).without_time().try_init();
     Ok(())
 }
 
@@ -38,8 +39,8 @@ pub fn init_service(
     let log =
         tracing_subscriber::fmt().with_env_filter(filter).with_writer(writer).log_internal_errors(false);
     match configuration.format {
-        LogFormat::Text => log.with_target(false).with_ansi(stderr().is_terminal()).init(),
-        LogFormat::Json => log.json().flatten_event(true).init(),
+        LogFormat::Text => _ = log.with_target(false).with_ansi(stderr().is_terminal()).try_init(),
+        LogFormat::Json => _ = log.json().flatten_event(true).try_init(),
     }
     make_non_blocking();
     Ok(())

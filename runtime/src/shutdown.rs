@@ -11,17 +11,23 @@ use tokio_util::sync::CancellationToken;
 /// # Errors
 /// The system refuses to report signals.
 pub fn on_signal() -> io::Result<CancellationToken> {
-    let mut signals = [signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?];
+    let signals = [signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?];
     let shutdown = CancellationToken::new();
-    let requested = shutdown.clone();
-    tokio::spawn(async move {
-        next(&mut signals).await;
-        hollowcast::fleet::expect_end();
-        let _ = tasks::catch_blocking("shutdown", || tracing::info!("shutting down"));
-        requested.cancel();
-        next(&mut signals).await;
-        std::process::exit(1);
-    });
+    tokio::spawn(tasks::supervise("signals", (signals, shutdown.clone()), |(signals, requested)| {
+        Box::pin(async move {
+            if !requested.is_cancelled() {
+                next(signals).await;
+                // A panic must not lose the signal.
+                let _ = tasks::catch_blocking("shutdown", || {
+                    hollowcast::fleet::expect_end();
+                    tracing::info!("shutting down");
+                });
+                requested.cancel();
+            }
+            next(signals).await;
+            std::process::exit(1);
+        })
+    }));
     Ok(shutdown)
 }
 

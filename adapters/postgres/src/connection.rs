@@ -3,6 +3,7 @@
 use std::sync::mpsc::{SyncSender, sync_channel};
 
 use anyhow::{Context, Result};
+use hollowcast::tasks;
 use serde::de::DeserializeOwned;
 use tokio::sync::oneshot;
 
@@ -23,7 +24,7 @@ impl Connection {
         let (queries, received) = sync_channel(MAX_QUERIES);
         let (connection, database) = (Self { queries }, database.clone());
         let (opened, is_open) = oneshot::channel();
-        std::thread::Builder::new().name("postgres".to_owned()).spawn(move || {
+        let run = move || {
             let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
                 Ok(runtime) => runtime,
                 Err(error) => return drop(opened.send(Err(error.into()))),
@@ -37,7 +38,11 @@ impl Connection {
                 let _ =
                     answer.send(runtime.block_on(session.exec(&sql)).map_err(|error| database.error(&error)));
             }
-        })?;
+        };
+        // After a panic, the owner finds the connection closed.
+        std::thread::Builder::new()
+            .name("postgres".to_owned())
+            .spawn(move || tasks::catch_blocking("postgres", run))?;
         is_open.await.context(CLOSED)?.map(|()| connection)
     }
 

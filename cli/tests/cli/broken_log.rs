@@ -84,6 +84,22 @@ fn services_work_with_a_log_that_is_not_read() {
 }
 
 #[test]
+fn serve_works_with_a_log_at_the_limit_for_the_size_of_files() {
+    let sandbox = Sandbox::new();
+    sandbox.publish("1.csv", "icao\nEDDF\n", &["--type", "Airport", "--key", "icao"]).succeeds();
+    let log = File::options().create(true).append(true).open(sandbox.folder().join("log")).unwrap();
+    log.set_len(1 << 30).unwrap();
+    let address = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let (serve, mut shell) = (sandbox.command("serve"), Command::new("sh"));
+    shell.args(["-c", r#"ulimit -f 100000; exec "$0" "$@""#]).arg(serve.get_program()).args(serve.get_args());
+    shell.envs(serve.get_envs().filter_map(|(name, value)| Some((name, value?))));
+    let program = start(shell.arg(format!("--listen={address}")).arg("--log=info"), &log.into());
+    answers(address, "/metrics", |answer| !answer.contains("hollowcast_log_dropped_total 0\n"));
+    answers(address, "/api/airports/Airport/EDDF", |answer| answer.contains("200 OK"));
+    assert_eq!(terminate(program), Some(0));
+}
+
+#[test]
 fn a_log_filter_that_is_empty_or_for_another_program_hides_no_warnings() {
     let sandbox = Sandbox::new();
     sandbox.publish("1.csv", "icao\nEDDF\n", &["--type", "Airport", "--key", "icao"]).succeeds();

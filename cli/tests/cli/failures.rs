@@ -36,7 +36,7 @@ fn listing(sandbox: &Sandbox) -> Vec<(PathBuf, u64)> {
 
 /// Runs a command that cannot write files larger than `bytes`, as on a full disk.
 fn with_full_disk(command: &Command, bytes: u64) -> RunResult {
-    let limited = format!("trap '' XFSZ; ulimit -f {}; exec \"$0\" \"$@\"", bytes / 512);
+    let limited = format!("ulimit -f {}; exec \"$0\" \"$@\"", bytes / 512);
     let mut shell = Command::new("sh");
     shell.arg("-c").arg(limited).arg(command.get_program()).args(command.get_args());
     for (name, value) in command.get_envs() {
