@@ -1,5 +1,5 @@
 @0x9fe7f77a4a9e0091;
-# The object `hints/controller`: a controller's view of the active rollout, for people. Nothing depends on it.
+# The object `hints/controller`: a controller's view of the active rollout, for people. No decision depends on it.
 
 struct Assessment {
   controller @0 :Text;
@@ -18,6 +18,9 @@ struct Assessment {
   # Whether the ring's wait has begun, and the rest of it.
 
   verdicts @7 :List(Verdict);
+
+  reportsUrl @8 :Text;
+  # The URL in whose folder `fleet/` the controller reads reports: "." for this dataset, and empty if unknown.
 }
 
 struct Verdict {

@@ -14,6 +14,7 @@
 //! # }
 //! ```
 
+mod destination;
 mod journal;
 mod membership;
 mod parts;
@@ -28,6 +29,7 @@ use std::time::{Duration, SystemTime};
 use futures::{StreamExt, TryStreamExt, stream};
 
 pub use crate::log::Place;
+pub(crate) use destination::{ASSESSMENT_LIFETIME, ASSESSMENT_LIMIT};
 pub(crate) use membership::{Death, Identity, Loading, Membership, RemoteProgram};
 pub use parts::missing_parts;
 #[doc(hidden)]
@@ -39,7 +41,6 @@ pub use survey::{Standing, Stuck, Survey};
 
 use crate::error::{Error, ErrorKind, Result};
 use crate::identity::variable;
-use crate::log::{Marker, Role};
 use crate::store::{Dataset, ListedObject, ObjectKind, ObjectName, REQUESTS, Store};
 
 /// A consumer that has not reported for this time is gone. One that froze at night is still listed in the morning.
@@ -66,6 +67,18 @@ pub struct Member {
     pub written_at: SystemTime,
 }
 
+impl Member {
+    /// Tells whether its report is half an interval overdue at `now`, by the store's clock.
+    pub(crate) fn is_silent(&self, now: SystemTime) -> bool {
+        now.duration_since(self.written_at).is_ok_and(|age| age > self.report.interval * 3 / 2)
+    }
+
+    /// Tells whether it has been silent for so long that it is no longer listed.
+    pub(crate) fn is_gone(&self, now: SystemTime) -> bool {
+        self.written_at + GONE < now
+    }
+}
+
 impl Fleet {
     /// Opens the reports in `fleet/` of the dataset, or in `<dataset's name>/fleet/` below the URL in the variable `HOLLOWCAST_FLEET`.
     ///
@@ -88,13 +101,6 @@ impl Fleet {
     #[must_use]
     pub fn home(&self) -> &Dataset {
         &self.home
-    }
-
-    /// Tells whether the reports are kept in a mirror. Controllers run at its source, and nothing copies reports there.
-    #[doc(hidden)]
-    pub async fn is_in_mirror(&self) -> Result<bool> {
-        Ok(self.home.is_web()
-            || Marker::read(&self.home).await?.is_some_and(|marker| marker.role != Role::Promoted))
     }
 
     /// Reads all reports, also those of consumers that are gone. Damaged ones are left out.

@@ -33,6 +33,7 @@ pub(crate) struct Reporter {
 
 struct Writer {
     membership: Arc<Membership>,
+    dataset: Dataset,
     fleet: Fleet,
     interval: Duration,
     checks_signatures: bool,
@@ -42,10 +43,14 @@ struct Writer {
     has_left: AtomicBool,
     /// Whether the last report could not be written.
     has_failed: AtomicBool,
-    /// Whether the reports go to a mirror, where no controller reads them.
-    is_in_mirror: AtomicBool,
+    /// See [`Fleet::misplacement`].
+    is_misplaced: AtomicBool,
+    /// Whether the controller of the latest rollout reads reports in another place.
+    is_unread: AtomicBool,
     /// Notified after each report that was written.
     written: Notify,
+    /// The same, but only while a rollout has reached the consumer.
+    written_on_trial: Notify,
 }
 
 /// A report that was sent. Its times are uptimes.
@@ -69,14 +74,17 @@ impl Reporter {
         let checks_signatures = dataset.digests().is_some();
         let writer = Arc::new(Writer {
             membership,
+            dataset: dataset.clone(),
             fleet,
             interval,
             checks_signatures,
             last: Mutex::default(),
             has_left: AtomicBool::new(false),
             has_failed: AtomicBool::new(false),
-            is_in_mirror: AtomicBool::new(false),
+            is_misplaced: AtomicBool::new(false),
+            is_unread: AtomicBool::new(false),
             written: Notify::new(),
+            written_on_trial: Notify::new(),
         });
         let task = tasks::spawn("reporter", Arc::clone(&writer), |writer| {
             Box::pin(async {
@@ -92,7 +100,8 @@ impl Reporter {
 
     /// Tells whether the reports cannot reach a controller.
     pub(crate) fn is_failing(&self) -> bool {
-        self.writer.has_failed.load(Ordering::Relaxed) || self.writer.is_in_mirror.load(Ordering::Relaxed)
+        let Writer { has_failed, is_misplaced, is_unread, .. } = &*self.writer;
+        [has_failed, is_misplaced, is_unread].iter().any(|flag| flag.load(Ordering::Relaxed))
     }
 
     /// Waits until the store has the current trouble, but no longer than `patience`.
@@ -141,30 +150,47 @@ impl Drop for Reporter {
 
 impl Writer {
     async fn run(&self) {
-        futures::join!(self.keep_reporting(), self.watch_for_mirror());
+        futures::join!(self.keep_reporting(), self.watch_place(), self.watch_controller());
     }
 
-    /// Warns if the reports go to a mirror. A promotion can end that, and a former source can become a mirror.
-    async fn watch_for_mirror(&self) {
+    /// Warns if the reports are misplaced. A promotion can end that, and a former source can become a mirror.
+    async fn watch_place(&self) {
         let home = &self.fleet.home;
         self.written.notified().await;
         while !self.has_left.load(Ordering::Relaxed) {
-            let found = self.fleet.is_in_mirror().await.map_err(|error| error.kind());
-            if let Ok(is_in_mirror) = found
-                && !self.is_in_mirror.swap(is_in_mirror, Ordering::Relaxed)
-                && is_in_mirror
+            let found = self.fleet.misplacement().await.map_err(|error| error.kind());
+            if let Ok(mistake) = found
+                && !self.is_misplaced.swap(mistake.is_some(), Ordering::Relaxed)
+                && let Some(mistake) = mistake
             {
                 tracing::warn!(
-                    "this consumer reports to the mirror {home}, so rollouts do not see it or its objections; set HOLLOWCAST_FLEET to the store in which the controller reads reports, see docs/mirrors.md"
+                    "this consumer reports to {home}, so rollouts do not see it or its objections: {mistake}, see docs/fleet.md"
                 );
             }
             let pause = match found {
-                Ok(false) => self.interval.max(MIRROR_CHECK),
-                Ok(true) | Err(ErrorKind::Unavailable) => self.interval.min(MIRROR_CHECK),
+                Ok(None) => self.interval.max(MIRROR_CHECK),
+                Ok(Some(_)) | Err(ErrorKind::Unavailable) => self.interval.min(MIRROR_CHECK),
                 // A store that is only for reports need not let consumers list.
                 Err(_) => LONGEST_INTERVAL,
             };
             home.environment().clock.sleep(pause).await;
+        }
+    }
+
+    /// Warns if the controller of a rollout reads reports elsewhere. It costs no request between rollouts.
+    async fn watch_controller(&self) {
+        let home = &self.fleet.home;
+        loop {
+            self.written_on_trial.notified().await;
+            let Some(url) = self.fleet.url_of_controller(&self.dataset).await else { continue };
+            if url == home.url() {
+                self.is_unread.store(false, Ordering::Relaxed);
+                home.environment().clock.sleep(self.interval).await;
+            } else if !self.is_unread.swap(true, Ordering::Relaxed) {
+                tracing::warn!(
+                    "this consumer reports to {home}, so rollouts do not see it or its objections: their controller reads reports in {url:?}; give both the same HOLLOWCAST_FLEET, see docs/fleet.md"
+                );
+            }
         }
     }
 
@@ -217,11 +243,16 @@ impl Writer {
                 tracing::warn!(
                     "this consumer cannot report to a web server, so `hollowcast fleet` and rollouts do not see it; name a store for reports in HOLLOWCAST_FLEET, see docs/large-fleets.md"
                 );
+            } else if is_news && error.kind() == ErrorKind::Unavailable {
+                tracing::warn!(%error, "this consumer cannot report until the store is available again, so `hollowcast fleet` and rollouts do not see it; it keeps trying");
             } else if is_news {
                 tracing::warn!(%error, "this consumer cannot report, so `hollowcast fleet` and rollouts do not see it; it needs to write below fleet/, see docs/fleet.md");
             }
         } else {
             self.written.notify_one();
+            if trial.is_some() {
+                self.written_on_trial.notify_one();
+            }
         }
         let quiet_until = last.map_or(Duration::ZERO, |last| {
             if last.report.version == report.version {

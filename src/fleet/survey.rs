@@ -5,7 +5,7 @@ use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
 
-use super::{Details, Fleet, GONE, Member, Report};
+use super::{Details, Fleet, Member, Report};
 use crate::error::Result;
 use crate::identifiers::Version;
 use crate::log::LogEntry;
@@ -124,7 +124,7 @@ fn standings(
         let standing = Standing::of(member, details, entry, now);
         let has_successor =
             last_starts[&(&member.report.name, member.report.host_without_pod())] > Some(member.written_at);
-        let is_gone = standing.age > GONE || has_successor && standing.stuck == Some(Stuck::Silent);
+        let is_gone = member.is_gone(now) || has_successor && standing.stuck == Some(Stuck::Silent);
         (!is_gone).then_some((standing, details.checks_signatures))
     });
     let mut standings: Vec<_> = present.collect();
@@ -135,12 +135,8 @@ fn standings(
 }
 
 impl Standing {
-    fn of(
-        Member { report, written_at }: &Member,
-        details: &Details,
-        entry: &LogEntry,
-        now: SystemTime,
-    ) -> Self {
+    fn of(member: &Member, details: &Details, entry: &LogEntry, now: SystemTime) -> Self {
+        let Member { report, written_at } = member;
         let age = now.duration_since(*written_at).unwrap_or_default();
         let manifest = entry.target_of(&report.ring, report.place).manifest;
         let target = manifest.map_or(Version::NONE, |manifest| manifest.version);
@@ -152,7 +148,7 @@ impl Standing {
                 Stuck::Trouble,
                 manifest.is_some_and(|manifest| report.trouble_with(details, &manifest).is_some()),
             ),
-            (Stuck::Silent, age > report.interval * 3 / 2),
+            (Stuck::Silent, member.is_silent(now)),
             (Stuck::Failing, report.last_error.is_some()),
             (Stuck::Behind, report.version != target && had_time || has_other_history),
         ];

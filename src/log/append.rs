@@ -63,6 +63,11 @@ impl Log {
         Ok(Self { message: message.to_owned(), ..self })
     }
 
+    /// Sets the message of its new entries. A long one is cut off.
+    pub(crate) fn set_remark(&mut self, remark: &str) {
+        self.message = remark.chars().take(NOTED_CHARACTERS).collect();
+    }
+
     /// Sets the message of its new entries to a fact and its reason. A long reason is cut off.
     pub(crate) fn with_note(self, fact: &str, why: &str) -> Self {
         let why: String = why.chars().take(NOTED_CHARACTERS).collect();

@@ -8,6 +8,7 @@ use capnp::serialize::write_message_to_words;
 use super::Verdict;
 use crate::environment::{milliseconds, time_of};
 use crate::error::Result;
+use crate::fleet::{ASSESSMENT_LIFETIME, ASSESSMENT_LIMIT};
 use crate::generated::assessment_capnp::{Answer, assessment, verdict};
 use crate::identifiers::Sequence;
 use crate::loader::Chain;
@@ -17,10 +18,6 @@ use crate::store::{Dataset, ObjectName};
 
 /// An unchanged assessment is stored again after this time, as a sign of life. It costs one small PUT.
 const RENEWAL: Duration = Duration::from_secs(10);
-/// The controller of an older assessment counts as gone. This leaves room for slow checks and for clocks that differ.
-const LIFETIME: Duration = Duration::from_secs(45);
-/// The maximum length of a stored assessment, in bytes.
-const LIMIT: u64 = 64 << 10;
 /// The maximum length of a stored reason, in characters.
 const REASON_LENGTH: usize = 500;
 
@@ -60,7 +57,7 @@ impl Status {
     pub async fn read(dataset: &Dataset) -> Result<Self> {
         let entry = Chain::open(dataset).await?.entry().clone();
         let Some(rollout) = entry.active_rollout() else { return Ok(Self { entry, assessment: None }) };
-        let stored = dataset.find_unless_too_large(&ObjectName::ControllerHint, LIMIT).await?;
+        let stored = dataset.find_unless_too_large(&ObjectName::ControllerHint, ASSESSMENT_LIMIT).await?;
         let assessment = stored
             .and_then(|bytes| Assessment::decode(&bytes))
             .filter(|found| (found.rollout, found.reached) == (rollout.number, rollout.reached))
@@ -90,13 +87,14 @@ impl Assessment {
     fn aged(self, now: SystemTime) -> Option<Self> {
         let age = now.duration_since(self.at).unwrap_or_default();
         let remaining = self.remaining.map(|remaining| remaining.saturating_sub(age));
-        (age <= LIFETIME).then(|| Self { remaining, watched: self.watched + age, ..self })
+        (age <= ASSESSMENT_LIFETIME).then(|| Self { remaining, watched: self.watched + age, ..self })
     }
 
-    pub(super) fn encode(&self) -> Vec<u8> {
+    pub(super) fn encode(&self, reports_url: &str) -> Vec<u8> {
         let mut message = Builder::new_default();
         let mut root = message.init_root::<assessment::Builder<'_>>();
         root.set_controller(&self.controller);
+        root.set_reports_url(reports_url);
         root.set_at_ms(milliseconds(self.at));
         root.set_rollout(self.rollout.0);
         root.set_reached(self.reached as u32);
@@ -112,7 +110,7 @@ impl Assessment {
 
     /// Returns `None` if `bytes` are not valid.
     fn decode(bytes: &[u8]) -> Option<Self> {
-        let message = read_message(bytes, LIMIT as usize).ok()?;
+        let message = read_message(bytes, ASSESSMENT_LIMIT as usize).ok()?;
         let root = message.get_root::<assessment::Reader<'_>>().ok()?;
         Some(Self {
             controller: root.get_controller().ok()?.to_string().ok()?,

@@ -1,6 +1,6 @@
 //! A controller counts the waits of a rollout, asks its checks, and appends the decisions.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use futures::FutureExt;
@@ -69,6 +69,11 @@ struct Watch {
     /// The monotonic time at which the wait began.
     waits_since: Option<Duration>,
     servers: Servers,
+    /// The canaries that were seen without the version, and the monotonic time at which one of them last got it.
+    awaited: BTreeSet<ObjectName>,
+    arrived_at: Duration,
+    /// See [`Reports::skipped`].
+    skipped: Option<String>,
     stored: Option<Assessment>,
 }
 
@@ -142,6 +147,8 @@ impl Controller {
             let mut watch = self.take_watch(rollout);
             let assessment = self.assess(&entry, rollout, &mut watch).await;
             let due = assessment.decision(rollout.state);
+            let skipped = watch.skipped.take().filter(|_| matches!(due, Some((Decision::Advance, _))));
+            self.log.set_remark(skipped.as_deref().unwrap_or_default());
             if due.is_none() {
                 self.store(&assessment, &mut watch).await;
                 self.pause = pause_after(&assessment, rollout.stage().wait);
@@ -151,6 +158,9 @@ impl Controller {
                 Some((decision, why)) => self.decide(&entry, decision, &why).await?,
                 None => (entry, None),
             };
+            if let (Some(Decision::Advance), Some(skipped)) = (decision, skipped) {
+                tracing::warn!("{skipped}; see `hollowcast fleet`");
+            }
             Ok(Step { entry, assessment: Some(assessment), decision })
         }
         .boxed()
@@ -160,7 +170,16 @@ impl Controller {
         let (ring, since) = ((rollout.version, rollout.number, rollout.reached), self.now());
         let waits_since = (!reads_reports(rollout)).then_some(since);
         let known = self.watch.take().filter(|watch| watch.ring == ring);
-        known.unwrap_or(Watch { ring, since, waits_since, servers: Servers::default(), stored: None })
+        known.unwrap_or(Watch {
+            ring,
+            since,
+            waits_since,
+            servers: Servers::default(),
+            awaited: BTreeSet::new(),
+            arrived_at: since,
+            skipped: None,
+            stored: None,
+        })
     }
 
     async fn assess(&mut self, entry: &LogEntry, rollout: &Rollout, watch: &mut Watch) -> Assessment {
@@ -235,7 +254,11 @@ impl Controller {
     async fn store(&self, assessment: &Assessment, watch: &mut Watch) {
         if watch.stored.as_ref().is_none_or(|stored| assessment.renews(stored)) {
             watch.stored = Some(assessment.clone());
-            let put = self.log.dataset().put(&ObjectName::ControllerHint, assessment.encode());
+            let reports_url = self.fleet.as_ref().map(|fleet| fleet.url_from(self.log.dataset()));
+            let put = self
+                .log
+                .dataset()
+                .put(&ObjectName::ControllerHint, assessment.encode(&reports_url.unwrap_or_default()));
             if let Some(Err(error)) = self.in_time(put).await {
                 tracing::warn!(%error, "`rollout status` will not know of this controller");
             }
@@ -256,13 +279,23 @@ impl Controller {
 }
 
 impl Watch {
-    /// Judges the reports that were read between `asked` and `now`. The wait is that of the process which has served the version longest.
+    /// Judges the reports that were read between `asked` and `now`. The wait is that of the process which has served the version longest,
+    /// and begins again when another canary gets the version.
     fn judge(&mut self, reports: &Reports<'_>, asked: Duration, now: Duration) -> Verdict {
         let stage = reports.rollout.stage();
         self.servers.see(reports.serving(), now);
-        self.waits_since = self.servers.wait_began(stage.wait);
+        for (name, _) in reports.serving() {
+            if self.awaited.remove(&name) {
+                self.arrived_at = now;
+            }
+        }
+        self.awaited.extend(reports.awaited().map(|(name, _)| name));
+        self.skipped = reports.skipped();
+        self.waits_since = self.servers.wait_began(stage.wait).map(|began| began.max(self.arrived_at));
         let is_over = self.waited(asked) >= stage.wait;
-        reports.hindrance().unwrap_or_else(|| self.servers.verdict(stage, asked, is_over))
+        reports.hindrance().unwrap_or_else(|| {
+            self.servers.verdict(stage, asked, is_over).max(reports.delay().unwrap_or(Verdict::Proceed))
+        })
     }
 
     fn waited(&self, now: Duration) -> Duration {

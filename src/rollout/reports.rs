@@ -1,9 +1,14 @@
 //! The check `reports`: judges a version by the reports of the consumers.
 
+use std::time::SystemTime;
+
 use super::Verdict;
 use crate::fleet::{Details, Member, Report};
 use crate::log::{LogEntry, Place, Rollout, ring_label};
 use crate::store::ObjectName;
+
+/// The number of consumers that a message lists by name.
+const NAMED: usize = 2;
 
 /// The reports about the rollout of an entry.
 pub(super) struct Reports<'a> {
@@ -15,14 +20,48 @@ pub(super) struct Reports<'a> {
 impl Reports<'_> {
     /// The consumers of the current ring that serve the version.
     pub(super) fn serving(&self) -> impl Iterator<Item = (ObjectName, &Member)> {
-        let serves = |report: &Report, details: &Details| {
+        self.by_version(true)
+    }
+
+    /// The live consumers of a named ring that lack the version.
+    ///
+    /// A share waits for none, because some host of a large fleet is always behind.
+    pub(super) fn awaited(&self) -> impl Iterator<Item = (ObjectName, &Member)> {
+        let (is_named, now) = (Place::end_of(&self.rollout.stage().ring).is_none(), self.now());
+        self.by_version(false).filter(move |(_, member)| is_named && !member.is_silent(now))
+    }
+
+    /// Returns the verdict if a consumer is awaited.
+    pub(super) fn delay(&self) -> Option<Verdict> {
+        let (names, version) = (names(self.awaited())?, self.rollout.version.version);
+        Some(Verdict::Wait(format!(
+            "version {version} has not reached {names}; look for a stopped mirror, a pace or a pin, or skip the ring with `hollowcast rollout promote`"
+        )))
+    }
+
+    /// Names the consumers of the ring that would not have tried the version if the rollout advanced now.
+    pub(super) fn skipped(&self) -> Option<String> {
+        let now = self.now();
+        let names = names(self.by_version(false).filter(|(_, member)| !member.is_gone(now)))?;
+        let (ring, version) = (ring_label(&self.rollout.stage().ring), self.rollout.version.version);
+        Some(format!("version {version} passed ring {ring} without a report of it from {names}"))
+    }
+
+    /// The time of the newest report, so that nobody falls silent while the store is down.
+    fn now(&self) -> SystemTime {
+        self.fleet().map(|member| member.written_at).max().unwrap_or(SystemTime::UNIX_EPOCH)
+    }
+
+    /// The consumers of the current ring that serve the version, or those that do not.
+    fn by_version(&self, serves: bool) -> impl Iterator<Item = (ObjectName, &Member)> {
+        let is_wanted = move |report: &Report, details: &Details| {
             self.is_of_dataset(report)
                 && self.is_in_ring(report)
-                && report.serves(details, &self.rollout.version)
+                && report.serves(details, &self.rollout.version) == serves
         };
         self.members
             .iter()
-            .filter(move |(_, member, details)| serves(&member.report, details))
+            .filter(move |(_, member, details)| is_wanted(&member.report, details))
             .map(|(name, member, _)| (*name, member))
     }
 
@@ -55,7 +94,7 @@ impl Reports<'_> {
                 format!("ring {ring} is pinned to version {}; unpin it, {or_skip}", target.version())
             }
             0 => {
-                "no consumer reports; a consumer needs a name and the right to write below fleet/, and HOLLOWCAST_FLEET if it reads a mirror".to_owned()
+                "no consumer reports; a consumer needs a name and the right to write below fleet/, and HOLLOWCAST_FLEET if it reads a mirror or the controller has that variable".to_owned()
             }
             _ if self.of_ring().any(|member| member.report.version == version) => format!(
                 "ring {ring} serves another version {version}, from a lost history or a copy of the dataset; move its consumers to this URL"
@@ -87,5 +126,17 @@ impl Reports<'_> {
 
     fn is_in_ring(&self, report: &Report) -> bool {
         self.rollout.stage().contains(&self.entry.target_of(&report.ring, report.place).ring)
+    }
+}
+
+/// Names the first consumers, and counts the others. Returns `None` if there are none.
+fn names<'m>(members: impl Iterator<Item = (ObjectName, &'m Member)>) -> Option<String> {
+    let mut reports = members.map(|(_, member)| &member.report);
+    let first: Vec<_> =
+        reports.by_ref().take(NAMED).map(|report| format!("{} on {}", report.name, report.host)).collect();
+    match reports.count() {
+        _ if first.is_empty() => None,
+        0 => Some(first.join(" and ")),
+        more => Some(format!("{} and {more} more", first.join(", "))),
     }
 }

@@ -164,12 +164,40 @@ fn a_reader_of_a_mirror_warns_unless_it_reports_to_the_source() {
     let mut serve = west.command("serve");
     let unheard = Service::spawn(&west, "unheard", serve.args(["--listen", "127.0.0.1:0"]));
     unheard.logs("set HOLLOWCAST_FLEET");
-    unheard.measures("hollowcast_fleet_report_failing{dataset=\"airports\"} 1");
+    unheard.answers("/metrics", "hollowcast_fleet_report_failing{dataset=\"airports\"} 1");
     assert!(west.run("check", &["--read-only"]).stdout.contains("HOLLOWCAST_FLEET"));
 
     let heard =
         Service::spawn(&west, "heard", serve.env("HOLLOWCAST_FLEET", east.dataset().parent().unwrap()));
     first_listed(&mut east.command("fleet"), 1);
-    heard.measures("hollowcast_fleet_report_failing{dataset=\"airports\"} 0");
+    heard.answers("/metrics", "hollowcast_fleet_report_failing{dataset=\"airports\"} 0");
     assert!(!heard.log().contains("HOLLOWCAST_FLEET"));
+}
+
+#[cfg(feature = "services")]
+#[test]
+fn a_reader_warns_if_its_variable_names_a_place_that_the_controller_does_not_read() {
+    use crate::support::service::Service;
+
+    let (east, west) = (published(), Sandbox::new());
+    east.publish("next.csv", "icao\nX2\n", &["--plan", "canary:1s,100%"]).succeeds();
+    east.run("mirror", &[west.dataset().to_str().unwrap()]).succeeds();
+    let _controller =
+        Service::spawn(&east, "controller", east.program().args(["rollout", "run"]).arg(east.dataset()));
+    for (site, place, warning) in [
+        (&east, east.dataset(), "HOLLOWCAST_FLEET names a dataset"),
+        (&west, east.dataset(), "HOLLOWCAST_FLEET names a dataset"),
+        (&west, west.dataset(), "HOLLOWCAST_FLEET names a dataset"),
+        (&east, east.folder().join("typo"), "their controller reads reports in"),
+    ] {
+        let mut serve = site.command("serve");
+        serve.args(["--listen=127.0.0.1:0", "--ring=canary"]).env("HOLLOWCAST_FLEET", place);
+        let reader = Service::spawn(site, "reader", &mut serve);
+        reader.logs(warning);
+        reader.answers("/metrics", "hollowcast_fleet_report_failing{dataset=\"airports\"} 1");
+        assert_eq!(reader.terminate(), Some(0));
+    }
+    let checked =
+        west.command("check").arg("--read-only").env("HOLLOWCAST_FLEET", east.dataset()).run_to_end();
+    assert_eq!(checked.status.code(), Some(3));
 }

@@ -273,6 +273,15 @@ groups:
           summary: The rollout of {{ $labels.dataset }} waits for too long
           description: A check has no answer, or no controller works. Most consumers get no new versions.
 
+      # Would a rollout hear the objection of each named reader?
+      - alert: HollowcastFleetReportFailing
+        expr: count by (dataset) (hollowcast_fleet_report_failing == 1)
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: Rollouts of {{ $labels.dataset }} cannot see {{ $value }} of its readers
+          description: A version goes to everyone even if these readers refuse it. The log of each has the reason.
+
       # Does each mirror have what its source has? A process that has ended reports no lag.
       - alert: HollowcastMirrorBehind
         expr: |

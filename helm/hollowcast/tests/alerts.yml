@@ -85,6 +85,24 @@ tests:
       - alertname: HollowcastBusFailing
         eval_time: 45m
 
+  - name: two readers cannot report during a short outage, and later one for half an hour
+    interval: 1m
+    input_series:
+      - { series: 'hollowcast_fleet_report_failing{dataset="airports", instance="a"}', values: 1+0x9 0+0x4 1+0x29 0+0x10 }
+      - { series: 'hollowcast_fleet_report_failing{dataset="airports", instance="b"}', values: 1+0x9 0+0x45 }
+    alert_rule_test:
+      - alertname: HollowcastFleetReportFailing
+        eval_time: 9m
+      - alertname: HollowcastFleetReportFailing
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: { severity: warning, dataset: airports }
+            exp_annotations:
+              summary: Rollouts of airports cannot see 1 of its readers
+              description: A version goes to everyone even if these readers refuse it. The log of each has the reason.
+      - alertname: HollowcastFleetReportFailing
+        eval_time: 50m
+
   - name: two of three readers lose their trust file for an hour, while signing is turned on quickly for another dataset
     interval: 1m
     input_series:

@@ -78,7 +78,7 @@ impl Gauges {
             ),
             report_failing: gauge(
                 "hollowcast_fleet_report_failing",
-                "1 while rollouts cannot see this named consumer, because its reports cannot be written or go to a mirror. The log has the reason.",
+                "1 while rollouts cannot see this named consumer, because its reports cannot be written or go to the wrong place. The log has the reason.",
             ),
             directory: metrics.gauge(
                 "hollowcast_state_directory_bytes",

@@ -4,6 +4,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use hollowcast::fleet::Fleet;
 use hollowcast::producer::{CycleOptions, Memory};
 use hollowcast::rollout::{Check, Controller, Decision, Plan, Staging, Status, Trial, Verdict};
 use hollowcast::store::faulty::{self, Faults, FaultyStore};
@@ -179,4 +180,58 @@ async fn a_rollback_is_not_staged() {
     Operator::new(&dataset, "ops").set_policy("canary:1m,100%".parse().ok()).await.unwrap();
     producer.rollback(Version(1)).await.unwrap();
     assert_eq!(member(&dataset, "eu").await.read().version().0, 3);
+}
+
+/// Starts a consumer that stays at version 1, and keeps reporting that.
+async fn late_member(dataset: &Dataset, ring: &str) -> Consumer {
+    let builder = Consumer::builder(dataset).memory(Memory::Heap).name("shop").host("west").ring(ring);
+    let late = builder.start().await.unwrap();
+    late.pin(Version(1)).await.unwrap();
+    sleep(Duration::from_secs(1)).await;
+    late
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_live_canary_without_the_version_is_awaited_and_gets_a_whole_wait() {
+    for expected in [Decision::Advance, Decision::Back] {
+        let (dataset, _producer, mut controller) = begin("canary:1m,100%", &["reports"]).await;
+        let (_east, west) = (member(&dataset, "canary").await, late_member(&dataset, "canary").await);
+        assert_waits(&dataset, &mut controller, "version 2 has not reached shop on west;").await;
+        west.pin(Version(2)).await.unwrap();
+        assert_eq!(run(&mut controller, 55).await, None);
+        if expected == Decision::Back {
+            west.report_problem("orders fail");
+        }
+        assert_eq!(run(&mut controller, 20).await.unwrap().0, expected);
+        assert_eq!(status(&dataset).await.entry.message, "");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_log_names_a_silent_canary_and_a_late_host_of_a_share_when_they_are_skipped() {
+    for (plan, ring, seconds) in [("canary:1m,100%", "canary", 440..480), ("100%:1m", "100%", 60..80)] {
+        let (dataset, _producer, mut controller) = begin(plan, &["reports"]).await;
+        let (_east, west) = (member(&dataset, "canary").await, late_member(&dataset, "canary").await);
+        let _alive = (ring == "100%").then_some(west);
+        let (decision, after) = run(&mut controller, 600).await.unwrap();
+        assert!(decision == Decision::Advance && seconds.contains(&after), "{decision:?} after {after} s");
+        assert_eq!(
+            status(&dataset).await.entry.message,
+            format!("version 2 passed ring {ring} without a report of it from shop on west")
+        );
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_canary_notices_a_live_controller_that_reads_reports_elsewhere_semantics_34() {
+    let (dataset, _producer, controller) = begin("canary:1m,100%", &["reports"]).await;
+    let elsewhere = Fleet::open(&dataset.store().dataset("reports/places").unwrap()).unwrap();
+    let canary = member(&dataset, "canary").await;
+    assert_eq!(run(&mut controller.fleet(elsewhere), 30).await, None);
+    sleep(Duration::from_secs(600)).await;
+    let later = member(&dataset, "canary").await;
+    sleep(Duration::from_secs(30)).await;
+    assert_eq!((canary.is_report_failing(), later.is_report_failing()), (true, false));
+    assert_eq!(run(&mut Controller::new(&dataset, "corrected"), 30).await, None);
+    assert_eq!((canary.is_report_failing(), later.is_report_failing()), (false, false));
 }

@@ -16,12 +16,8 @@ const PROBE: ObjectName = ObjectName::Report(0);
 /// Tries the rights of named consumers. `trials` are those of the dataset that has the reports.
 pub(super) async fn check_reporting(trials: &mut Trials) -> Result<()> {
     // The trials below explain a store that fails.
-    if Fleet::open(&trials.dataset)?.is_in_mirror().await.unwrap_or(false) {
-        trials.add(
-            &right::WRITE_REPORTS,
-            Outcome::Missing,
-            Some("rollouts read no reports in a mirror; name a store in HOLLOWCAST_FLEET".to_owned()),
-        );
+    if let Ok(Some(mistake)) = Fleet::open(&trials.dataset)?.misplacement().await {
+        trials.add(&right::WRITE_REPORTS, Outcome::Missing, Some(mistake.to_owned()));
         return Ok(());
     }
     let folders = NewFolders::of(&trials.dataset, ObjectKind::Fleet);
