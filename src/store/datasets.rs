@@ -13,7 +13,15 @@ impl Store {
     /// # Errors
     /// `Invalid` or `Unavailable` if the store cannot be listed. A folder that does not exist has no datasets.
     pub async fn datasets(&self) -> Result<Vec<Dataset>> {
-        let datasets = self.folders().await?.into_iter().map(|folder| async move {
+        self.datasets_except(|_| false).await
+    }
+
+    /// As [`Store::datasets`], without the datasets that the caller knows already. They cost no request.
+    #[doc(hidden)]
+    pub async fn datasets_except(&self, is_known: impl Fn(&Dataset) -> bool) -> Result<Vec<Dataset>> {
+        let mut folders = self.folders().await?;
+        folders.retain(|folder| !is_known(folder));
+        let datasets = folders.into_iter().map(|folder| async move {
             match folder.exists().await {
                 Err(error) if error.kind() == ErrorKind::Invalid => {
                     tracing::debug!(dataset = %folder, %error, "a folder without access is left out");

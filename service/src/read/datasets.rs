@@ -324,6 +324,7 @@ impl Shared {
 
 /// Follows all datasets below a path, and looks for new ones until the service ends.
 async fn add_all(shared: &Weak<Shared>, store: &Store, is_listed: &mut bool) {
+    let is_followed = |dataset: &Dataset| shared.upgrade().is_some_and(|shared| shared.follows(dataset));
     let mut refused = Vec::new();
     let first = timeout(FIRST_SEARCH, store.datasets()).await.ok().and_then(Result::ok);
     let mut pause = if first.is_some() { SEARCH } else { Duration::ZERO };
@@ -344,6 +345,6 @@ async fn add_all(shared: &Weak<Shared>, store: &Store, is_listed: &mut bool) {
         drop(shared);
         sleep(std::mem::replace(&mut pause, SEARCH)).await;
         let report = |error: &Error| tracing::warn!(%error, "new datasets cannot be looked for");
-        found = store.datasets().await.inspect_err(report).ok();
+        found = store.datasets_except(is_followed).await.inspect_err(report).ok();
     }
 }
