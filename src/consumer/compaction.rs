@@ -35,18 +35,25 @@ impl Compactor {
 }
 
 impl Consumer {
-    /// Tells whether a compaction is due or running. Benchmarks wait for its end.
+    /// Tells whether a compaction or a merge of index runs is due or running. Benchmarks wait for its end.
     #[doc(hidden)]
     #[must_use]
     pub fn is_compacting(&self) -> bool {
         let (compactor, state) = (&self.shared.compactor, self.read());
-        state.is_compaction_due(&compactor.thresholds_for(&state)) || compactor.turn.try_lock().is_err()
+        state.is_compaction_due(&compactor.thresholds_for(&state))
+            || state.has_runs_to_merge()
+            || compactor.turn.try_lock().is_err()
     }
 }
 
 impl Shared {
-    /// Compacts the current state whenever it reaches a threshold, and keeps the kept states within the budget.
+    /// Keeps the tables and the indexes of the current state compact.
     pub(super) async fn keep_compacted(&self) {
+        futures::future::join(self.keep_tables_compacted(), self.keep_runs_merged()).await;
+    }
+
+    /// Compacts the current state whenever it reaches a threshold, and keeps the kept states within the budget.
+    async fn keep_tables_compacted(&self) {
         loop {
             while !self.compact_while_due(&mut *self.compactor.turn.lock().await).await {
                 self.environment.clock.sleep(self.environment.jitter(COMPACTION_RETRY)).await;

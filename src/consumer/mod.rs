@@ -27,6 +27,7 @@ mod error;
 mod follower;
 mod following;
 mod handles;
+mod index_merge;
 mod kept;
 mod listener;
 mod meter;

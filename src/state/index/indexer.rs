@@ -18,7 +18,7 @@ use super::span::Span;
 use super::warnings::Warnings;
 use super::{Declarations, Index, IndexDefinition, IndexError, IndexKind, IntervalDefinition, IntervalIndex};
 use crate::cache::{CacheError, SegmentStore};
-use crate::format::sections::index::Buckets;
+use crate::format::sections::index::{Buckets, KeyOrder};
 use crate::identifiers::ContentHash;
 use crate::segment::Segment;
 use crate::state::State;
@@ -33,6 +33,8 @@ pub(super) const SHARED_ROWS: u64 = 1 << 12;
 pub(crate) struct Indexer {
     declared: Arc<Declarations>,
     segments: SegmentStore,
+    /// Whether it also merges the runs that are too large for a refresh to merge.
+    merges: bool,
 }
 
 impl Indexer {
@@ -42,7 +44,7 @@ impl Indexer {
         if let Some(at) = (0..names.len()).find(|at| names[..*at].contains(&names[*at])) {
             return Err(Problem::DeclaredTwice.of(names[at]));
         }
-        Ok(Self { declared: Arc::new(declared), segments })
+        Ok(Self { declared: Arc::new(declared), segments, merges: false })
     }
 
     /// Tells whether no index is declared.
@@ -65,6 +67,11 @@ impl Indexer {
             self.build_intervals(state, definition, &earlier).map_err(|problem| problem.of(definition.name()))
         })?;
         Ok(Arc::new(State { indexes: indexes.into(), interval_indexes: intervals.into(), ..state.clone() }))
+    }
+
+    /// Returns an indexed `state` that has [no runs to merge](State::has_runs_to_merge).
+    pub(crate) fn merge_runs(self, state: &Arc<State>) -> Result<Arc<State>, IndexError> {
+        Self { merges: true, ..self }.index(state, std::slice::from_ref(state))
     }
 
     fn build_intervals(
@@ -116,7 +123,14 @@ impl Indexer {
             return Err(Problem::UniqueInPart(part));
         }
         let plan = Plan::new(state, definition, keys, ignores_case)?;
-        let found = Span::all(&table).into_par_iter().map(|span| {
+        let spans = match plan.order {
+            KeyOrder::Hashed(_) => Span::all(&table),
+            KeyOrder::Sorted if self.merges => Span::merged(&table),
+            KeyOrder::Sorted => {
+                Span::few(&table, earlier.iter().flat_map(|index| &index.runs).map(|run| &run.span))
+            }
+        };
+        let found = spans.into_par_iter().map(|span| {
             let recipe = plan.recipe(&span.names());
             Ok((recipe, self.find(recipe, &span, earlier)?, span))
         });
@@ -156,6 +170,16 @@ impl Indexer {
             None if is_shared(span) => self.segments.find_derived(recipe)?.map(open).transpose(),
             None => Ok(None),
         }
+    }
+}
+
+impl State {
+    /// Tells whether a sorted index or an interval index would have fewer runs after [`Indexer::merge_runs`].
+    pub(crate) fn has_runs_to_merge(&self) -> bool {
+        let mut indexes = self.indexes.iter().chain(self.interval_indexes.iter().map(|index| &index.sorted));
+        indexes.any(|index| {
+            index.plan.order == KeyOrder::Sorted && index.runs.len() > Span::merged(&index.table).len()
+        })
     }
 }
 

@@ -74,6 +74,13 @@ impl IntervalIndex {
         self.sorted.memory_bytes() + links.sum::<u64>()
     }
 
+    /// Returns the number of runs that a search visits.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn run_count(&self) -> usize {
+        self.sorted.run_count()
+    }
+
     /// Returns a warning if the fields are plain texts that seem to hold times, numbers or addresses. The first search logs it too.
     #[must_use]
     pub fn warning(&self) -> Option<&str> {

@@ -146,6 +146,13 @@ impl Index {
         self.runs.iter().map(|run| run.buckets.bytes()).sum()
     }
 
+    /// Returns the number of runs that a search may visit.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn run_count(&self) -> usize {
+        self.runs.len()
+    }
+
     /// Returns a warning if a range whose bound has so many values compares times, numbers or addresses as plain texts.
     #[doc(hidden)]
     #[must_use]

@@ -2,6 +2,9 @@
 //!
 //! The base is one span. Changes sections are combined like the digits of a binary counter: sections 0 to 6 make the spans 0–3, 4–5 and 6. A lookup
 //! thus visits few runs, and a row is sorted a few times at most. The spans follow from the table alone, so all processes of a host agree on them.
+//!
+//! A search in a sorted run costs much more than one in a hashed run. Sorted indexes therefore merge their last spans into one: during the refresh
+//! while they are small, and otherwise in the background.
 
 use std::ops::Range;
 
@@ -12,6 +15,8 @@ use crate::state::{Row, Table};
 
 /// The most rows of several changes sections in one span. This bounds the work of a refresh beyond its own changes.
 const COMBINED_ROWS: u64 = 1 << 16;
+/// A refresh sorts fewer changed rows than this again, to keep them in one run.
+const RESORTED_ROWS: u64 = 1 << 12;
 
 /// The sections that one run covers. Their rows are numbered consecutively.
 #[derive(Clone, Debug)]
@@ -23,7 +28,7 @@ pub(in crate::state) struct Span {
 }
 
 /// A shard of the base, or a changes section.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Part {
     number: u32,
     rows: u32,
@@ -44,6 +49,51 @@ impl Span {
         let changes = combine(changes, 0..next.next_power_of_two(), next);
         let changes = changes.into_iter().map(|parts| Self::new(false, parts));
         [Self::new(true, shards)].into_iter().chain(changes).filter(|span| span.rows() > 0).collect()
+    }
+
+    /// Returns the spans of a sorted index after a merge in the background.
+    pub(super) fn merged(table: &Table) -> Vec<Self> {
+        let (mut spans, last) = Self::split_off_mergeable(table);
+        spans.extend(Self::joined(&last));
+        spans
+    }
+
+    /// Returns the spans of a sorted index after a refresh. They include the longest of the `known` spans that still fits.
+    pub(super) fn few<'k>(table: &Table, known: impl Iterator<Item = &'k Self>) -> Vec<Self> {
+        let (mut spans, mut last) = Self::split_off_mergeable(table);
+        let Some(whole) = Self::joined(&last) else { return spans };
+        let fitting =
+            known.filter(|known| whole.rows() >= RESORTED_ROWS && whole.parts.starts_with(&known.parts));
+        if let Some(known) = fitting.max_by_key(|known| known.parts.len()) {
+            let end = known.numbers().last();
+            for span in &mut last {
+                let covered = span.parts.partition_point(|part| Some(part.number) <= end);
+                *span = Self::new(false, &span.parts[covered..]);
+            }
+            spans.push(known.clone());
+        }
+        match Self::joined(&last).filter(|rest| rest.rows() < RESORTED_ROWS) {
+            Some(rest) => spans.push(rest),
+            None => spans.extend(last.into_iter().filter(|span| span.rows() > 0)),
+        }
+        spans
+    }
+
+    /// Divides the spans of a table into the first ones, and the last ones that are small enough to become one.
+    fn split_off_mergeable(table: &Table) -> (Vec<Self>, Vec<Self>) {
+        let (mut spans, mut rows) = (Self::all(table), 0);
+        let kept = spans.iter().rposition(|span| {
+            rows += span.rows();
+            span.is_base || rows > COMBINED_ROWS
+        });
+        let last = spans.split_off(kept.map_or(0, |at| at + 1));
+        (spans, last)
+    }
+
+    /// Joins spans of changes. Returns `None` if they have no rows.
+    fn joined(spans: &[Self]) -> Option<Self> {
+        let parts: Vec<_> = spans.iter().flat_map(|span| &span.parts).copied().collect();
+        (rows_of(&parts) > 0).then(|| Self::new(false, &parts))
     }
 
     fn new(is_base: bool, parts: &[Part]) -> Self {
