@@ -27,6 +27,8 @@
 pub(crate) mod aborts;
 mod answer;
 mod body;
+#[cfg(feature = "web")]
+mod clients;
 mod cloud;
 pub mod conformance;
 mod dataset;
@@ -48,6 +50,7 @@ mod reference;
 mod retry;
 mod rules;
 mod settings;
+mod throttle;
 #[cfg(feature = "web")]
 mod timeouts;
 mod trust;
@@ -92,6 +95,7 @@ use crate::identity::variable;
 use fitness::Fitness;
 use outage::Outage;
 use settings::DatasetSettings;
+use throttle::Throttle;
 use url::Place;
 
 /// Maximum number of small requests that are sent at the same time because none needs the answer of another.
@@ -120,6 +124,7 @@ pub struct Store {
     /// The shortest time between two writes of one object.
     pub(crate) write_interval: Duration,
     outage: Arc<Outage>,
+    pub(crate) throttle: Arc<Throttle>,
     /// What a configuration has set for all datasets of the store.
     pub(crate) settings: Arc<DatasetSettings>,
 }
@@ -156,6 +161,7 @@ impl Store {
             identity: join(&bucket.identity, &prefix).into(),
             is_known: bucket.is_own,
             fitness: Fitness::of_bucket(&bucket.identity),
+            throttle: Throttle::of(&bucket.identity),
             credential_source: Some(bucket.credential_source.into()),
             is_used_by_pod: variable("KUBERNETES_SERVICE_HOST").is_some(),
             write_interval: cloud.write_interval(),
@@ -194,6 +200,7 @@ impl Store {
             is_used_by_pod: false,
             write_interval: Duration::ZERO,
             outage: Arc::default(),
+            throttle: Arc::default(),
             settings: Arc::default(),
         }
     }

@@ -5,6 +5,7 @@
 
 mod budget;
 mod of_process;
+mod registry;
 mod spares;
 
 use std::cell::Cell;
@@ -16,6 +17,7 @@ use rayon::{ThreadPool, ThreadPoolBuilder};
 
 pub(crate) use budget::{map_few_at_once, threads_for};
 pub(crate) use of_process::OfProcess;
+pub(crate) use registry::Registry;
 pub(crate) use spares::Spares;
 
 /// Threads that start at their first use in each process. The child of a fork, such as a worker of a Python server, has none of its parent's.
@@ -82,6 +84,11 @@ impl OwnThreads {
         }))
     }
 
+    /// Starts as many threads as the pool has, for long work that would keep the pool from other work.
+    pub(crate) fn beside_pool() -> Self {
+        Self::start((!is_simulated()).then(|| POOL.threads().current_num_threads()))
+    }
+
     /// Awaits `future`, whose calls of [`run`] use these threads.
     pub(crate) async fn scope<T>(&self, future: impl Future<Output = T>) -> T {
         match &self.0 {
@@ -98,6 +105,11 @@ pub fn on_one_thread<T: Send>(simulation: impl FnOnce() -> T + Send) -> T {
     let builder = ThreadPoolBuilder::new().num_threads(1).stack_size(16 << 20);
     let pool = builder.start_handler(|_| WORKS_IN_PLACE.set(true)).build();
     pool.expect("a process can start one more thread").install(simulation)
+}
+
+/// Tells whether this is the thread of [`on_one_thread`].
+pub(crate) fn is_simulated() -> bool {
+    WORKS_IN_PLACE.get()
 }
 
 /// Runs `work` in the pool, whose other threads run its parallel iterators. A panic is passed to the caller.

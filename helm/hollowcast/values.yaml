@@ -60,7 +60,7 @@ reader:
   # Holds the rows packed, in much less memory, as in docs/packed.md. That needs a volume on a disk, and 64 MiB of further memory.
   packed: false
 
-  # Memory: the datasets and 128 MiB. Too little makes lookups slow, because the system drops mapped data and reads it again.
+  # Memory: the datasets and 192 MiB. Too little makes lookups slow, because the system drops mapped data and reads it again.
   # Disk: five times the datasets, if a version can replace all records.
   # No limit for the processor: it is idle between refreshes, and a refresh should be short.
   resources:

@@ -55,6 +55,7 @@ pub(crate) use derived::packing_recipe;
 pub use directory::StateDirectory;
 pub use error::CacheError;
 pub(crate) use limit::{BLOCK, Charge};
+pub(crate) use options::size as parse_size;
 pub use options::{StateDirectoryOptions, StateSetting};
 pub(crate) use precedence::StateSources;
 pub use seal::VERIFIER_VERSION;

@@ -152,7 +152,7 @@ fn switch(text: &str) -> Option<u64> {
 }
 
 /// Reads bytes, with a decimal or binary unit as Kubernetes has them, and an optional `B`.
-fn size(text: &str) -> Option<u64> {
+pub(crate) fn size(text: &str) -> Option<u64> {
     let number = text.trim_end_matches(char::is_alphabetic);
     let unit = text[number.len()..].to_ascii_lowercase();
     let unit = unit.strip_suffix('b').unwrap_or(&unit);

@@ -73,7 +73,7 @@ pub struct ConsumerBuilder {
     poll: Option<PollOptions>,
     pace: Duration,
     spread: Duration,
-    transfer: TransferOptions,
+    transfer: Option<TransferOptions>,
     compaction: CompactionThresholds,
     bus: Option<Box<dyn AnnouncementWatcher>>,
     listeners: Vec<Arc<dyn RefreshListener>>,
@@ -121,7 +121,7 @@ impl ConsumerBuilder {
             poll: None,
             pace: Duration::ZERO,
             spread: SPREAD,
-            transfer: TransferOptions::default(),
+            transfer: None,
             compaction: CompactionThresholds::default(),
             bus: None,
             listeners: Vec::new(),
@@ -385,7 +385,7 @@ impl ConsumerBuilder {
     /// Sets how much is fetched at a time.
     #[must_use]
     pub fn transfer(mut self, transfer: TransferOptions) -> Self {
-        self.transfer = transfer;
+        self.transfer = Some(transfer);
         self
     }
 

@@ -10,6 +10,7 @@ use super::error::{Flaw, FormatError};
 use super::header::{Codec, SectionEntry};
 use crate::digest::Digest;
 use crate::identifiers::ContentHash;
+use crate::segment::{WordBuffer, short_lived_bytes};
 
 /// Number of decompressed bytes that are written at a time. Linux can give a file huge pages if it is written in aligned pieces of this size.
 const BUFFER_LENGTH: usize = 2 << 20;
@@ -33,7 +34,7 @@ pub struct SectionDecoder<W: Write> {
 
 struct Frame {
     decoder: Decoder<'static>,
-    buffer: Vec<u8>,
+    buffer: WordBuffer,
     /// The number of bytes in `buffer` that are not written yet.
     filled: usize,
     ended: bool,
@@ -108,16 +109,17 @@ impl<W: Write> SectionDecoder<W> {
     }
 
     fn decode(&mut self, frame: &mut Frame, mut stored: &[u8]) -> Result<(), FormatError> {
+        let buffer = bytemuck::cast_slice_mut::<u64, u8>(&mut frame.buffer);
         while !frame.ended {
             let status = frame
                 .decoder
-                .run_on_buffers(stored, &mut frame.buffer[frame.filled..])
+                .run_on_buffers(stored, &mut buffer[frame.filled..])
                 .map_err(|error| self.corrupt("the zstd frame", "decodable", error))?;
             stored = &stored[status.bytes_read..];
             frame.ended = status.remaining == 0;
             frame.filled += status.bytes_written;
-            if frame.ended || frame.filled == frame.buffer.len() {
-                self.emit(&frame.buffer[..std::mem::take(&mut frame.filled)])?;
+            if frame.ended || frame.filled == buffer.len() {
+                self.emit(&buffer[..std::mem::take(&mut frame.filled)])?;
             } else if stored.is_empty() {
                 return Ok(());
             }
@@ -150,13 +152,24 @@ impl<W: Write> SectionDecoder<W> {
     }
 }
 
+impl SectionEntry {
+    /// Estimates the memory of a [`SectionDecoder`]: its buffer, and the window of zstd, which is as large at the usual levels.
+    pub(crate) fn decoder_bytes(&self) -> u64 {
+        match self.codec {
+            Codec::Plain => 0,
+            Codec::Zstd => 2 * self.plain_length.min(BUFFER_LENGTH as u64),
+        }
+    }
+}
+
 impl Frame {
     fn new(plain_length: u64) -> io::Result<Self> {
         let mut decoder = Decoder::new()?;
         decoder.set_parameter(DParameter::WindowLogMax(MAX_WINDOW_LOG))?;
         // One more byte shows a section that is too long.
         let length = plain_length.saturating_add(1).min(BUFFER_LENGTH as u64) as usize;
-        Ok(Self { decoder, buffer: vec![0; length], filled: 0, ended: false })
+        let buffer = WordBuffer::zeroed(short_lived_bytes(length).div_ceil(8))?;
+        Ok(Self { decoder, buffer, filled: 0, ended: false })
     }
 }
 

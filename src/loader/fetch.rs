@@ -13,7 +13,7 @@ use crate::identifiers::TypeId;
 use crate::schema::TypeFilter;
 use crate::segment::Segment;
 use crate::state::Section;
-use crate::store::Dataset;
+use crate::store::{Dataset, ObjectName};
 use crate::workers;
 
 /// Length of the first request if all types are loaded. It covers most headers, and all of a small delta.
@@ -40,7 +40,8 @@ impl FetchedSections {
 
 /// Fetches a blob without the types and parts that `filter` excludes (keeps semantics 22).
 ///
-/// Costs one request for the header, and further ones for sections that are not in the state directory.
+/// Costs one request for the header, and further ones for sections that are not in the state directory. A delta that fits into one request
+/// is fetched whole if all types are wanted.
 pub(super) async fn fetch_blob(
     dataset: &Dataset,
     segments: &SegmentStore,
@@ -48,7 +49,11 @@ pub(super) async fn fetch_blob(
     filter: &TypeFilter,
     requests: &Requests,
 ) -> Result<Blob> {
-    let remote = RemoteBlob::open(dataset, reference, first_length(filter), requests).await?;
+    // The host is more likely to have the sections of a snapshot already.
+    let is_delta = !matches!(ObjectName::parse(&reference.name), Some(ObjectName::Snapshot { .. }));
+    let is_whole = is_delta && filter.is_everything() && reference.length <= requests.range_length();
+    let length = if is_whole { reference.length } else { first_length(filter) };
+    let remote = RemoteBlob::open(dataset, reference, length, requests).await?;
     let header = Arc::clone(remote.header());
     let (wide, own): (Vec<_>, _) =
         wanted_sections(&header, filter).into_iter().partition(|entry| is_wide(entry.id, filter));

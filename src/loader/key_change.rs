@@ -43,7 +43,7 @@ impl VersionLoader {
     }
 
     async fn find_key_change(&self, blob: &BlobReference, type_name: &str, key: &[u8]) -> Result<KeyChange> {
-        let requests = Requests::new(&self.options, Arc::new(()));
+        let requests = Requests::new(self.options(), Arc::new(()));
         let remote = RemoteBlob::open(&self.dataset, blob, BLOB_LENGTH, &requests).await?;
         let invalid = |source: BlobError| LoadError::Blob { object: blob.name.clone(), source };
         let description = remote.header().description();

@@ -20,13 +20,14 @@ mod refused_blobs;
 mod stepwise;
 pub(crate) mod transfer;
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use futures::FutureExt;
 use futures::future::BoxFuture;
-use futures::{StreamExt, TryStreamExt, stream};
+use futures::{StreamExt, TryFutureExt, TryStreamExt, stream};
 use tempfile::TempDir;
 
 pub(crate) use blob::Blob;
@@ -43,13 +44,14 @@ use local_failure::{is_local, may_be_smaller};
 use partial::sums_of;
 use plan::plan;
 use refused_blobs::RefusedBlobs;
-use transfer::{Requests, TransferOptions};
+use transfer::{DownloadLimits, READ_AHEAD_LENGTH, Requests, TransferOptions};
 
 use crate::announce::Announcement;
 use crate::cache::{CacheError, Memory, SegmentStore, StateDirectoryOptions, is_shortage};
 use crate::error::{Error, ErrorKind, Result};
 use crate::format::{BlobReference, MAX_MANIFEST_LENGTH, Manifest, ManifestReference};
 use crate::identifiers::{DatasetId, Fingerprint, Version};
+use crate::identity::variable;
 use crate::log::{LogEntry, Tail};
 use crate::progress::{Progress, Stage, Unit};
 use crate::schema::TypeFilter;
@@ -107,7 +109,8 @@ pub(crate) const REPLANS: u32 = 4;
 pub struct VersionLoader {
     dataset: Dataset,
     segments: SegmentStore,
-    options: TransferOptions,
+    /// `None` unless the program has chosen them.
+    options: Option<TransferOptions>,
     filter: TypeFilter,
     /// See [`VersionLoader::without_part_sums`].
     checks_parts: bool,
@@ -158,7 +161,7 @@ impl VersionLoader {
         Self {
             dataset: dataset.clone(),
             segments,
-            options: TransferOptions::default(),
+            options: None,
             filter: TypeFilter::all(),
             checks_parts: true,
             progress: Arc::new(()),
@@ -175,9 +178,18 @@ impl VersionLoader {
 
     /// Sets the limits of transfers.
     #[must_use]
-    pub fn with_transfer(mut self, options: TransferOptions) -> Self {
-        self.options = options;
-        self
+    pub fn with_transfer(self, options: TransferOptions) -> Self {
+        self.with_chosen_transfer(Some(options))
+    }
+
+    /// Sets the limits of transfers, if the program has chosen any.
+    pub(crate) fn with_chosen_transfer(self, options: Option<TransferOptions>) -> Self {
+        Self { options, ..self }
+    }
+
+    /// Returns the limits for loading versions. Fails if an environment variable is invalid.
+    pub(crate) fn download_limits(&self) -> Result<DownloadLimits> {
+        DownloadLimits::read(self.options.as_ref(), variable)
     }
 
     /// Loads only the types and the part of `filter`, and fetches nothing of the others (keeps semantics 22).
@@ -215,7 +227,7 @@ impl VersionLoader {
     /// The limits of transfers.
     #[must_use]
     pub fn options(&self) -> &TransferOptions {
-        &self.options
+        self.options.as_ref().unwrap_or(&TransferOptions::DEFAULT)
     }
 
     /// The receiver of progress.
@@ -235,7 +247,8 @@ impl VersionLoader {
     /// Starts to read what a move from version `from` to the announced target needs first.
     pub(crate) fn read_ahead(&self, announcement: &Announcement, from: Version) {
         let manifest = announcement.manifest().map(|name| (name, MAX_MANIFEST_LENGTH as u64));
-        let delta = announcement.delta(from).map(|name| (name, first_length(&self.filter)));
+        let length = if self.filter.is_everything() { READ_AHEAD_LENGTH } else { first_length(&self.filter) };
+        let delta = announcement.delta(from).map(|name| (name, length));
         self.dataset.read_ahead(manifest.into_iter().chain(delta));
     }
 
@@ -278,6 +291,8 @@ impl VersionLoader {
         entry: &LogEntry,
         target: &ManifestReference,
     ) -> Result<Moved> {
+        // No route is to blame for an invalid variable.
+        self.download_limits()?;
         let is_usable = |state: &State| state.dataset() == entry.dataset && *state.filter() == self.filter;
         let current = current.filter(|loaded| is_usable(&loaded.state));
         let version = current.map(|loaded| loaded.state.version());
@@ -355,10 +370,19 @@ impl VersionLoader {
         async move {
             let total = self.filter.is_everything().then(|| route.bytes());
             self.progress.stage(Stage { name: "fetching", unit: Unit::Bytes, total });
-            let requests = self.requests();
-            let fetches: Vec<_> =
-                route.blobs().map(|blob| self.fetch_on_route(blob, manifest, &requests)).collect();
-            let blobs: Vec<Blob> = stream::iter(fetches).buffered(requests.limit()).try_collect().await?;
+            let (limits, progress) = (self.download_limits()?, Arc::clone(&self.progress));
+            let requests = Requests::of_route(route, self.dataset.store(), &limits, progress);
+            let fetches: Vec<_> = route
+                .blobs()
+                .enumerate()
+                .map(|(at, blob)| {
+                    self.fetch_on_route(blob, manifest, &requests).map_ok(move |blob| (at, blob)).boxed()
+                })
+                .collect();
+            // In order, the deltas would wait for the snapshot before them.
+            let blobs: BTreeMap<usize, Blob> =
+                stream::iter(fetches).buffer_unordered(requests.limit()).try_collect().await?;
+            let blobs: Vec<Blob> = blobs.into_values().collect();
             let fetched_bytes = blobs.iter().map(|blob| blob.fetched.fetched_bytes).sum();
             let start = current.filter(|_| !matches!(route, Route::Snapshot { .. }));
             Ok((self.apply(blobs, start, manifest, target).await?, fetched_bytes))
@@ -394,7 +418,7 @@ impl VersionLoader {
 
     /// The limits for the blobs that are fetched together.
     pub(crate) fn requests(&self) -> Requests {
-        Requests::new(&self.options, Arc::clone(&self.progress))
+        Requests::new(self.options(), Arc::clone(&self.progress))
     }
 
     /// Fetches a blob.

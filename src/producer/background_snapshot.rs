@@ -55,9 +55,13 @@ impl Producer {
             log: self.log.clone(),
             loader: self.loader.clone().with_progress(Arc::new(())),
             blobs: self.settings.blobs.clone(),
+            compression: self.settings.background_compression,
         };
-        let task =
-            tokio::spawn(async move { tasks::catch("snapshot", builder.build_of(&loaded, None)).await? });
+        let task = tokio::spawn(async move {
+            // Compressing a section can take seconds, for which cycles must not wait.
+            let threads = workers::OwnThreads::beside_pool();
+            tasks::catch("snapshot", threads.scope(Box::pin(builder.build_of(&loaded, None)))).await?
+        });
         self.background_snapshot.0 = Some(AbortOnDropHandle::new(task));
     }
 

@@ -27,7 +27,7 @@ pub struct ProducerBuilder {
     /// `None` for the options that the dataset was opened with.
     state_directory: Option<StateDirectoryOptions>,
     state_limit: Option<u64>,
-    transfer: TransferOptions,
+    transfer: Option<TransferOptions>,
     writer: String,
     /// Why the stored rules are skipped.
     skips_rules: Option<String>,
@@ -46,6 +46,8 @@ pub(super) struct Settings {
     /// `None` keeps the choice of the newest version.
     pub(super) parts: Option<u32>,
     pub(super) background_snapshots: bool,
+    /// `None` chooses by the size of each snapshot.
+    pub(super) background_compression: Option<Compression>,
     pub(super) break_if_unreadable: bool,
     /// The temporary folder also takes the spooled records.
     pub(super) blobs: BlobWriterOptions,
@@ -81,6 +83,7 @@ impl ProducerBuilder {
             deltas: None,
             parts: None,
             background_snapshots: false,
+            background_compression: None,
             break_if_unreadable: false,
             blobs: BlobWriterOptions::default(),
             validators: Vec::new(),
@@ -96,7 +99,7 @@ impl ProducerBuilder {
             memory: Memory::default(),
             state_directory: None,
             state_limit: None,
-            transfer: TransferOptions::default(),
+            transfer: None,
             writer: user_and_host(),
             skips_rules: None,
             progress: Arc::new(()),
@@ -232,10 +235,11 @@ impl ProducerBuilder {
         self
     }
 
-    /// Sets the compression of stored sections. Default: zstd with level 1.
+    /// Sets the compression of stored sections. Default: zstd with level 1, and a higher one for [background snapshots](Self::background_snapshots).
     #[must_use]
     pub fn compression(mut self, compression: Compression) -> Self {
         self.settings.blobs.compression = compression;
+        self.settings.background_compression = Some(compression);
         self
     }
 
@@ -275,7 +279,7 @@ impl ProducerBuilder {
     /// Sets how much is transferred at a time.
     #[must_use]
     pub fn transfer(mut self, transfer: TransferOptions) -> Self {
-        self.transfer = transfer;
+        self.transfer = Some(transfer);
         self
     }
 
@@ -305,8 +309,9 @@ impl ProducerBuilder {
         if let (None, Some(directory)) = (&settings.blobs.temporary_folder, segments.state_directory()) {
             settings.blobs.temporary_folder = Some(directory.temporary_folder());
         }
-        let loader =
-            VersionLoader::new(&dataset, segments).with_transfer(self.transfer).with_progress(self.progress);
+        let loader = VersionLoader::new(&dataset, segments)
+            .with_chosen_transfer(self.transfer)
+            .with_progress(self.progress);
         let mut log = Log::new(dataset, self.writer);
         if let Some(why) = &self.skips_rules {
             log = log.with_note("rules skipped", why);

@@ -23,6 +23,8 @@ pub struct SnapshotBuilder {
     pub(super) log: Log,
     pub(super) loader: VersionLoader,
     pub(super) blobs: BlobWriterOptions,
+    /// Replaces the compression in `blobs`. `None` chooses by the size of each snapshot.
+    pub(super) compression: Option<Compression>,
 }
 
 /// The result of [`SnapshotBuilder::build`].
@@ -64,7 +66,19 @@ impl SnapshotBuilder {
             digests: loader.dataset().digests().is_some(),
             cut: None,
         };
-        Self { log: Log::new(loader.dataset().clone(), writer), loader, blobs }
+        Self {
+            log: Log::new(loader.dataset().clone(), writer),
+            loader,
+            blobs,
+            compression: Some(compression),
+        }
+    }
+
+    /// Chooses the level of zstd by the size of each snapshot, as a producer does for background snapshots.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn compression_by_size(self) -> Self {
+        Self { compression: None, ..self }
     }
 
     /// Sets the message that the log shows for each snapshot.
@@ -106,7 +120,8 @@ impl SnapshotBuilder {
         let progress = self.loader.progress();
         progress.stage(Stage { name: "writing the snapshot", unit: Unit::Records, total: None });
         let (state, segments) = (Arc::clone(&loaded.state), self.loader.segments().clone());
-        let blobs = self.blobs.clone();
+        let compression = self.compression.unwrap_or_else(|| compression_for(state.disk_bytes()));
+        let blobs = BlobWriterOptions { compression, ..self.blobs.clone() };
         let (compaction, blob) = workers::run(move || {
             let (opened, blob) =
                 with_room(segments.state_directory(), || snapshot_of(&state, &segments, &blobs))?;
@@ -144,6 +159,17 @@ impl SnapshotBuilder {
         };
         Ok(AddedSnapshot { outcome, entry: appended.tail, compaction })
     }
+}
+
+/// Chooses the compression for a state of so many bytes, when no cycle waits for it.
+fn compression_for(bytes: u64) -> Compression {
+    // These levels save about 25 %, 17 % and 10 % of the bytes of level 1, and take about 90, 4 and 2 times as long.
+    let level = match bytes >> 20 {
+        0..8 => 18,
+        8..1024 => 6,
+        _ => 3,
+    };
+    Compression::Zstd { level }
 }
 
 fn snapshot_in(entry: &LogEntry, version: Version) -> Option<SnapshotReference> {

@@ -33,7 +33,8 @@ impl Store {
         // The client sees the whole file system, so that it can be made before the folder exists.
         let client = Arc::new(LocalFileSystem::new().with_fsync(true));
         let url = url::of_path(&format!("/{prefix}"));
-        Ok(Self { prefix, is_local: true, is_known: true, ..Self::new(url, client) })
+        let throttle = super::Throttle::of(&url);
+        Ok(Self { prefix, throttle, is_local: true, is_known: true, ..Self::new(url, client) })
     }
 }
 

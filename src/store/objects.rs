@@ -8,7 +8,9 @@ use bytes::Bytes;
 use futures::stream::BoxStream;
 use futures::{StreamExt, TryFutureExt, TryStreamExt};
 use object_store::path::Path;
-use object_store::{GetOptions, GetRange, ObjectMeta, ObjectStore, ObjectStoreExt, PutMode, PutPayload};
+use object_store::{
+    GetOptions, GetRange, GetResult, ObjectMeta, ObjectStore, ObjectStoreExt, PutMode, PutPayload,
+};
 
 use super::Dataset;
 use super::body;
@@ -16,6 +18,7 @@ use super::error::StoreError;
 use super::failure::is_beyond_end;
 use super::local::list_after;
 use super::name::{ObjectKind, ObjectName};
+use super::throttle::Running;
 
 /// The result of a create.
 #[derive(Debug)]
@@ -128,10 +131,7 @@ impl Dataset {
         if range.is_empty() {
             return Ok(Bytes::new());
         }
-        if let Some(bytes) = self.read_ahead.range(name, &range).await {
-            return Ok(bytes);
-        }
-        let bytes = self.retry(&path, || self.read_range(&path, range.clone())).await?;
+        let bytes = self.retry(&path, || self.read_range(name, range.clone())).await?;
         bytes.map_err(|found| StoreError::Truncated {
             object: self.store().describe(&path),
             expected: range.end,
@@ -145,19 +145,28 @@ impl Dataset {
         name: &ObjectName,
         range: Range<u64>,
     ) -> BoxStream<'static, object_store::Result<Bytes>> {
-        let (client, path) = (Arc::clone(self.client()), self.path(name));
-        let options = GetOptions { range: Some(GetRange::Bounded(range)), ..GetOptions::default() };
-        let answer = async move { client.get_opts(&path, options).await.map(body::pieces) };
+        let (dataset, name) = (self.clone(), *name);
+        let answer = async move {
+            let (found, running) = dataset.request_range(&name, range).await?;
+            // The request counts as running until the stream is dropped.
+            Ok::<_, object_store::Error>(body::pieces(found).inspect(move |_| {
+                let _ = &running;
+            }))
+        };
         answer.try_flatten_stream().boxed()
     }
 
     /// Reads the bytes of `range`, or returns the length of a shorter object.
-    async fn read_range(&self, path: &Path, range: Range<u64>) -> object_store::Result<Result<Bytes, u64>> {
-        match self.get_bounded(path, range.clone()).await {
+    async fn read_range(
+        &self,
+        name: &ObjectName,
+        range: Range<u64>,
+    ) -> object_store::Result<Result<Bytes, u64>> {
+        match self.get_bounded(name, range.clone()).await {
             Ok(bytes) if bytes.len() as u64 == range.end - range.start => Ok(Ok(bytes)),
             Ok(bytes) => Ok(Err(range.start + bytes.len() as u64)),
             // Not every store says how long the object is.
-            Err(error) if is_beyond_end(&error) => match self.client().head(path).await {
+            Err(error) if is_beyond_end(&error) => match self.client().head(&self.path(name)).await {
                 Ok(object) if object.size < range.end => Ok(Err(object.size)),
                 _ => Err(error),
             },
@@ -165,9 +174,26 @@ impl Dataset {
         }
     }
 
-    pub(super) async fn get_bounded(&self, path: &Path, range: Range<u64>) -> object_store::Result<Bytes> {
+    pub(super) async fn get_bounded(
+        &self,
+        name: &ObjectName,
+        range: Range<u64>,
+    ) -> object_store::Result<Bytes> {
+        let (found, _running) = self.request_range(name, range).await?;
+        body::read(found).await
+    }
+
+    /// Sends one request, as soon as the throttle of the store allows it.
+    async fn request_range(
+        &self,
+        name: &ObjectName,
+        range: Range<u64>,
+    ) -> object_store::Result<(GetResult, Running)> {
+        let running = self.store().throttle.admit(name).await;
         let options = GetOptions { range: Some(GetRange::Bounded(range)), ..GetOptions::default() };
-        body::read(self.client().get_opts(path, options).await?).await
+        let answer = self.client().get_opts(&self.path(name), options).await;
+        running.note(&answer);
+        Ok((answer?, running))
     }
 
     /// Returns the length of an object in bytes.

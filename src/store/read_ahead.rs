@@ -1,12 +1,11 @@
 //! Requests that are sent before anybody needs their answer.
 //!
-//! An announcement names the objects that a refresh will probably read after the log. They are requested while the log is listed, and the ordinary
-//! methods of [`Dataset`] then find the answer here. Whatever is missing here is requested as usual, so a wrong announcement costs requests that
+//! An announcement names the objects that a refresh will probably read after the log. They are requested while the log is listed, and
+//! [`Dataset::get`] and [`Dataset::take_head`] then find the answer here. Whatever is missing here is requested as usual, so a wrong announcement costs requests that
 //! nobody needed, and nothing else.
 //!
 //! Only objects with a unique name are read ahead: manifests and blobs, whose hash the log or a manifest confirms.
 
-use std::ops::Range;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::Bytes;
@@ -49,12 +48,6 @@ impl ReadAhead {
         let (bytes, is_complete) = self.take(name).await?;
         (is_complete && bytes.len() as u64 <= limit).then_some(bytes)
     }
-
-    /// Returns the bytes of `range` if they were read ahead.
-    pub(super) async fn range(&self, name: &ObjectName, range: &Range<u64>) -> Option<Bytes> {
-        let (bytes, _) = self.take(name).await?;
-        (range.end <= bytes.len() as u64).then(|| bytes.slice(range.start as usize..range.end as usize))
-    }
 }
 
 impl Dataset {
@@ -75,12 +68,18 @@ impl Dataset {
         self.read_ahead.polled.lock().unwrap_or_else(PoisonError::into_inner).take()
     }
 
+    /// Returns the first bytes of an object, if at least `least` of them were read ahead.
+    pub(crate) async fn take_head(&self, name: &ObjectName, least: u64) -> Option<Bytes> {
+        let (bytes, _) = self.read_ahead.take(name).await?;
+        (bytes.len() as u64 >= least).then_some(bytes)
+    }
+
     /// Requests the first bytes of objects that will probably be read soon: their names and the number of bytes. Forgets the earlier requests.
     pub(crate) fn read_ahead(&self, objects: impl IntoIterator<Item = (ObjectName, u64)>) {
         let request = |(name, length)| {
             // The request must not keep itself alive.
-            let (dataset, path) = (self.clone().reading_ahead_alone(), self.path(&name));
-            let read = async move { dataset.get_bounded(&path, 0..length).await.ok() };
+            let dataset = self.clone().reading_ahead_alone();
+            let read = async move { dataset.get_bounded(&name, 0..length).await.ok() };
             Head { name, length, bytes: AbortOnDropHandle::new(tokio::spawn(read)) }
         };
         let heads = objects.into_iter().map(request).collect();
@@ -111,10 +110,9 @@ mod tests {
         assert_eq!(dataset.get(&NAME, 10).await.expect("there"), "0123456789");
         assert_eq!(store.requests().len(), 1);
         dataset.read_ahead([(NAME, 4)]);
-        assert_eq!(dataset.get_range(&NAME, 1..4).await.expect("there"), "123");
+        assert_eq!(dataset.take_head(&NAME, 3).await.expect("there"), "0123");
         assert_eq!(store.requests().len(), 2);
-        assert_eq!(dataset.get_range(&NAME, 1..4).await.expect("there"), "123");
-        assert_eq!(store.requests().len(), 3, "an answer is used once");
+        assert_eq!(dataset.take_head(&NAME, 3).await, None, "an answer is used once");
     }
 
     #[tokio::test(start_paused = true)]
@@ -125,8 +123,8 @@ mod tests {
             assert_eq!(dataset.get(&NAME, 10).await.expect("there"), "0123456789", "it may be longer");
         }
         dataset.read_ahead([(NAME, 4)]);
-        assert_eq!(dataset.get_range(&NAME, 3..5).await.expect("there"), "34");
-        assert_eq!(store.requests().len(), 6);
+        assert_eq!(dataset.take_head(&NAME, 5).await, None);
+        assert_eq!(store.requests().len(), 5);
         dataset.read_ahead([(NAME, 11)]);
         assert!(dataset.get(&NAME, 9).await.is_err(), "the limit is kept");
     }

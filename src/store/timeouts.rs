@@ -1,12 +1,12 @@
 //! Timeouts that grow while a server is slow.
 
-use std::sync::{Mutex, OnceLock};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use tokio::time::Instant;
 
 /// How often a timeout doubles. A longer one would delay the recovery from an outage in which requests were lost.
-const DOUBLINGS: usize = 3;
+pub(super) const DOUBLINGS: usize = 3;
 /// Timeouts are short again when no request was slow for this time.
 const RECOVERY: Duration = Duration::from_secs(60);
 
@@ -44,22 +44,6 @@ impl Timeouts {
                 (ended.factor << u32::from(has_timed_out)).clamp(self.begin().factor, 1 << DOUBLINGS);
             *self.raised.lock().expect("not poisoned") = Some((factor, Instant::now()));
         }
-    }
-}
-
-/// An HTTP client for each factor, because the timeouts of a client are fixed. Each is built when it is needed, which reads all certificates of
-/// the system.
-#[derive(Debug)]
-pub(super) struct Clients<C>([OnceLock<C>; DOUBLINGS + 1]);
-
-impl<C> Clients<C> {
-    pub(super) fn new() -> Self {
-        Self(Default::default())
-    }
-
-    pub(super) fn get<E>(&self, factor: u32, build: impl FnOnce() -> Result<C, E>) -> Result<&C, E> {
-        let slot = &self.0[factor.ilog2() as usize];
-        slot.get().map_or_else(|| build().map(|client| slot.get_or_init(|| client)), Ok)
     }
 }
 

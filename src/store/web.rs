@@ -57,7 +57,7 @@ impl Store {
     /// The store below `prefix` on the server at `origin`.
     pub(super) fn on_web(origin: &str, prefix: Path, options: &[(&str, &str)]) -> Result<Self, StoreError> {
         let store = Self::web(join(origin, &prefix), connect(origin, options)?);
-        Ok(Self { prefix, ..store })
+        Ok(Self { prefix, throttle: super::Throttle::of(origin), ..store })
     }
 }
 

@@ -39,8 +39,9 @@ impl Snapshot {
     /// Writes the snapshot and records it in the log.
     pub async fn run(&self, common: &Common) -> Result<u8> {
         let Session { loader } = Session::open(&self.dataset.open(common)?, common)?;
-        let mut builder =
-            SnapshotBuilder::new(loader, user_and_host(), Compression::default()).message(&self.message)?;
+        let mut builder = SnapshotBuilder::new(loader, user_and_host(), Compression::default())
+            .compression_by_size()
+            .message(&self.message)?;
         let built = builder.build(self.version.map(Version)).await?;
         let (snapshot, is_new) = (built.snapshot(), matches!(built, SnapshotOutcome::Added(_)));
         if common.json {

@@ -88,9 +88,10 @@ impl ConsumerBuilder {
         let listeners = Arc::new(Listeners::new(self.listeners));
         let indexer = Indexer::new(self.indexes, segments.clone())?;
         let loader = VersionLoader::new(&dataset, segments)
-            .with_transfer(self.transfer)
+            .with_chosen_transfer(self.transfer)
             .with_types(self.types)
             .with_progress(self.progress);
+        loader.download_limits()?;
         let compactor = Compactor {
             thresholds: self.compaction,
             loader: loader.clone(),

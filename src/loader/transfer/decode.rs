@@ -3,18 +3,11 @@
 use std::sync::Arc;
 
 use bytes::{Buf, Bytes};
-use tokio::sync::OwnedSemaphorePermit;
 
 use super::error::TransferError;
 use super::sink::SectionSink;
 use crate::format::{BlobHeader, SectionDecoder, SectionEntry};
 use crate::progress::Progress;
-
-/// Bytes of a request. Its permit is returned when all of them are dropped.
-pub(super) struct Piece {
-    pub(super) bytes: Bytes,
-    pub(super) _permit: Arc<OwnedSemaphorePermit>,
-}
 
 /// Decodes the sections of a batch into a sink, piece by piece.
 pub(super) struct BatchDecoder<S: SectionSink> {

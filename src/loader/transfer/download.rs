@@ -7,18 +7,25 @@ use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
 use futures::{StreamExt, TryStreamExt, stream};
-use tokio::sync::{OwnedSemaphorePermit, mpsc};
+use tokio::sync::{Semaphore, mpsc};
 
-use super::decode::{BatchDecoder, Piece};
+use super::budget::Lease;
+use super::decode::BatchDecoder;
 use super::error::TransferError;
 use super::plan::{Batch, batches, holds};
+use super::range::{Piece, fetch_range};
 use super::{Requests, SectionSink};
 use crate::format::{BlobHeader, BlobReference, PREAMBLE_LENGTH, SectionEntry, head_length, known_digest};
+use crate::segment::short_lived_bytes;
 use crate::store::{Dataset, ObjectName};
 use crate::workers;
 
+/// The most bytes of an announced delta that are read before its length is known. They are outside of the budget.
+pub(crate) const READ_AHEAD_LENGTH: u64 = 1 << 20;
 /// Maximum number of pieces that are decoded at a time.
 const PIECES: usize = 256;
+/// Maximum number of ranges of one batch in memory. One decoder cannot keep up with more connections.
+const RANGES_AHEAD: usize = 8;
 
 /// A blob in the store whose header was fetched and verified.
 pub(crate) struct RemoteBlob {
@@ -29,10 +36,12 @@ pub(crate) struct RemoteBlob {
     /// The first bytes of the blob: the header, and possibly some sections.
     pub(super) head: Bytes,
     requests: Requests,
+    /// The memory of `head`, if that is the whole blob.
+    _lease: Option<Lease>,
 }
 
 impl RemoteBlob {
-    /// Fetches the first `first_length` bytes of a blob and verifies its header. A longer header costs a second request.
+    /// Fetches the first `first_length` bytes of a blob, unless some were read ahead, and verifies its header. A longer header costs a second request.
     ///
     /// # Errors
     /// `NotFound` if the blob does not exist; `Corrupt` if it is truncated or has another hash than `reference`; `Unavailable` if retries do not
@@ -45,9 +54,14 @@ impl RemoteBlob {
     ) -> Result<Self, TransferError> {
         let name = ObjectName::parse(&reference.name)
             .ok_or_else(|| TransferError::Name { found: reference.name.clone() })?;
-        let _permit = requests.permit().await;
         let first_length = first_length.max(PREAMBLE_LENGTH as u64).min(reference.length);
-        let first = dataset.get_range(&name, 0..first_length).await?;
+        let bytes = short_lived_bytes(first_length as usize) as u64;
+        let lease = requests.lease(bytes..=bytes).await;
+        let _permit = requests.permit().await;
+        let first = match dataset.take_head(&name, first_length.min(READ_AHEAD_LENGTH)).await {
+            Some(ahead) => ahead.slice(..ahead.len().min(reference.length as usize)),
+            None => dataset.get_range(&name, 0..first_length).await?,
+        };
         let header_end = head_length(&first, &reference.name)?.min(reference.length);
         let head = match header_end.checked_sub(first.len() as u64) {
             None | Some(0) => first,
@@ -63,7 +77,9 @@ impl RemoteBlob {
         };
         let object = Arc::from(reference.name.as_str());
         let (dataset, header) = (dataset.clone(), Arc::new(header));
-        Ok(Self { dataset, name, object, header, head, requests: requests.clone() })
+        // Any other blob will wait for more memory, and must hold none meanwhile.
+        let lease = lease.filter(|_| head.len() as u64 == reference.length);
+        Ok(Self { dataset, name, object, header, head, requests: requests.clone(), _lease: lease })
     }
 
     /// The verified header.
@@ -109,17 +125,24 @@ impl RemoteBlob {
     ) -> Result<Vec<(usize, S::Output)>, TransferError> {
         let (object, progress) = (Arc::clone(&self.object), Arc::clone(&self.requests.progress));
         let header = Arc::clone(&self.header);
+        let decoder_bytes = wanted.iter().map(SectionEntry::decoder_bytes).max().unwrap_or(0);
         let decoder = BatchDecoder::new(object, header, batch.start, wanted, Arc::clone(sink), progress);
         if batch.ranges.is_empty() {
             let head = self.head.clone();
             let decoded = workers::run(move || decoder.push(head)?.finish()).await?;
             return Ok(batch.sections.into_iter().zip(decoded).collect());
         }
+        let range_bytes = batch.ranges[0].end - batch.ranges[0].start;
+        let most = batch.ranges.len().min(RANGES_AHEAD).min(self.requests.limit()) as u64;
+        let lease =
+            self.requests.lease(decoder_bytes + range_bytes..=decoder_bytes + most * range_bytes).await;
+        let ahead = lease.as_ref().map_or(most, |lease| (lease.bytes() - decoder_bytes) / range_bytes);
+        let held = self.head.slice(self.head.len().min(batch.start as usize)..);
         let (send, receive) = mpsc::unbounded_channel();
-        let mut decoded = pin!(decode(decoder, receive));
+        let mut decoded = pin!(decode(decoder, held, receive));
         let decoded = tokio::select! {
             biased;
-            fed = self.feed(batch.ranges, send) => {
+            fed = self.feed(batch.ranges, ahead as usize, send) => {
                 fed?;
                 decoded.await?
             }
@@ -129,24 +152,29 @@ impl RemoteBlob {
         Ok(batch.sections.into_iter().zip(decoded).collect())
     }
 
-    /// Fetches `ranges` concurrently. `decoder` receives the pieces of each range, in the order of the ranges.
+    /// Fetches `ranges`, up to `ahead` at a time. `decoder` receives the pieces of each range, in the order of the ranges.
     ///
     /// Permits are taken in the order of the ranges and returned after decoding. A range that waits for the previous one therefore never blocks it,
     /// and memory is bounded.
     async fn feed(
         &self,
         ranges: Vec<Range<u64>>,
+        ahead: usize,
         decoder: mpsc::UnboundedSender<Pieces>,
     ) -> Result<(), TransferError> {
+        let ahead = Arc::new(Semaphore::new(ahead));
         let permitted = stream::iter(ranges).then(|range| {
-            let requests = self.requests.clone();
-            async move { (range, requests.permit().await) }
+            let (requests, ahead) = (self.requests.clone(), Arc::clone(&ahead));
+            async move {
+                let memory = ahead.acquire_owned().await.expect("the semaphore is never closed");
+                (range, [memory, requests.permit().await])
+            }
         });
-        let fetches = permitted.map(|(range, permit)| {
+        let fetches = permitted.map(|(range, permits)| {
             let (send, receive) = mpsc::unbounded_channel();
             // If the decoder has failed, it ends all requests.
             let _ = decoder.send(receive);
-            fetch_range(self.dataset.clone(), self.name, range, permit, send)
+            fetch_range(self.dataset.clone(), self.name, range, permits, send)
         });
         fetches.buffer_unordered(self.requests.limit()).try_collect().await
     }
@@ -155,32 +183,15 @@ impl RemoteBlob {
 /// The pieces of one range, in order.
 type Pieces = mpsc::UnboundedReceiver<Piece>;
 
-/// Sends the bytes of `range` to the decoder while they arrive. If the request fails, the rest is read with retries.
-async fn fetch_range(
-    dataset: Dataset,
-    name: ObjectName,
-    range: Range<u64>,
-    permit: OwnedSemaphorePermit,
-    decoder: mpsc::UnboundedSender<Piece>,
-) -> Result<(), TransferError> {
-    let (mut arrived, permit) = (range.start, Arc::new(permit));
-    let send = |bytes| decoder.send(Piece { bytes, _permit: Arc::clone(&permit) });
-    let mut pieces = dataset.pieces(&name, range.clone());
-    while let Ok(Some(bytes)) = pieces.try_next().await {
-        arrived += bytes.len() as u64;
-        let _ = send(bytes);
-    }
-    if arrived < range.end {
-        let _ = send(dataset.get_range(&name, arrived..range.end).await?);
-    }
-    Ok(())
-}
-
-/// Decodes pieces on the thread pool, each time all that have arrived.
+/// Decodes the `held` bytes and then the pieces on the thread pool, each time all that have arrived.
 async fn decode<S: SectionSink>(
     mut decoder: BatchDecoder<S>,
+    held: Bytes,
     mut ranges: mpsc::UnboundedReceiver<Pieces>,
 ) -> Result<Vec<S::Output>, TransferError> {
+    if !held.is_empty() {
+        decoder = workers::run(move || decoder.push(held)).await?;
+    }
     while let Some(mut pieces) = ranges.recv().await {
         let mut arrived = Vec::new();
         while pieces.recv_many(&mut arrived, PIECES).await > 0 {

@@ -14,7 +14,7 @@ pub(super) struct Batch {
     pub(super) sections: Vec<usize>,
     /// The offset of the first byte in the blob.
     pub(super) start: u64,
-    /// The contiguous ranges to request; empty if the bytes were fetched with the header.
+    /// The contiguous ranges to request, without the bytes that were fetched with the header.
     pub(super) ranges: Vec<Range<u64>>,
 }
 
@@ -37,7 +37,7 @@ pub(super) fn batches(
         batches.push(Batch { sections: in_memory, start: 0, ranges: Vec::new() });
     }
     for run in missing.chunk_by(are_adjacent) {
-        split_run(wanted, run, range_length, &mut batches);
+        split_run(wanted, run, held, range_length, &mut batches);
     }
     batches
 }
@@ -55,16 +55,26 @@ pub(super) fn holds(all: &[SectionEntry], section: &SectionEntry) -> bool {
 }
 
 /// Splits adjacent sections into batches with one request each. A section that is too large gets a batch with several requests.
-fn split_run(wanted: &[SectionEntry], run: &[usize], range_length: u64, batches: &mut Vec<Batch>) {
+fn split_run(wanted: &[SectionEntry], run: &[usize], held: u64, range_length: u64, batches: &mut Vec<Batch>) {
     let mut rest = run;
     while let Some(first) = rest.first() {
         let start = wanted[*first].offset;
         let fitting = rest.iter().take_while(|at| wanted[**at].end() - start <= range_length).count();
         let (sections, more) = rest.split_at(fitting.max(1));
         let end = sections.last().map_or(start, |last| wanted[*last].end());
-        batches.push(Batch { sections: sections.to_vec(), start, ranges: ranges(start..end, range_length) });
+        batches.push(Batch {
+            sections: sections.to_vec(),
+            start,
+            ranges: equal_ranges(start.max(held)..end, range_length),
+        });
         rest = more;
     }
+}
+
+/// Splits a range into the fewest ranges of at most `most` bytes. They are about equally long, so that their requests end together.
+fn equal_ranges(whole: Range<u64>, most: u64) -> Vec<Range<u64>> {
+    let length = whole.end - whole.start;
+    ranges(whole, length.div_ceil(length.div_ceil(most).max(1)))
 }
 
 /// Splits a range into ranges of `length` bytes. The last one can be shorter.
@@ -126,7 +136,7 @@ mod tests {
         let all = [section(100, 50), section(150, 250), section(400, 50)];
         let expected = [
             batch(&[0], 100, &[(100, 150)]),
-            batch(&[1], 150, &[(150, 250), (250, 350), (350, 400)]),
+            batch(&[1], 150, &[(150, 234), (234, 318), (318, 400)]),
             batch(&[2], 400, &[(400, 450)]),
         ];
         assert_eq!(batches(&all, &all, 0, 100), expected);
@@ -149,7 +159,7 @@ mod tests {
     #[test]
     fn sections_in_memory_are_not_fetched_again() {
         let all = [section(100, 50), section(150, 50), section(200, 50)];
-        let expected = [batch(&[0, 1], 0, &[]), batch(&[2], 200, &[(200, 250)])];
+        let expected = [batch(&[0, 1], 0, &[]), batch(&[2], 200, &[(249, 250)])];
         assert_eq!(batches(&all, &all, 249, 5000), expected);
         assert_eq!(batches(&all, &all, 250, 5000), [batch(&[0, 1, 2], 0, &[])]);
     }

@@ -1,17 +1,28 @@
 //! The limits of a download.
 
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore};
 
-use super::TransferOptions;
+use super::budget::{DownloadBudget, Lane, Lease};
+use super::{DownloadLimits, TransferOptions};
+use crate::loader::Route;
 use crate::progress::Progress;
+use crate::store::Store;
+
+/// Deltas of up to this size in total are a small refresh, which does not wait for the memory of large downloads.
+const SMALL_REFRESH_BYTES: u64 = 8 << 20;
+/// The least memory that a request counts with, for the buffers of its connection. So the budget also limits the number of connections.
+const CONNECTION_BYTES: u64 = 256 << 10;
 
 /// Limits the concurrent requests of a download, and reports its progress. Clones share the limit.
 #[derive(Clone)]
 pub(crate) struct Requests {
     options: TransferOptions,
     permits: Arc<Semaphore>,
+    /// Locked while a request waits for memory, so that datasets take turns however many requests each has.
+    budget: Option<Arc<Mutex<Arc<DownloadBudget>>>>,
     pub(super) progress: Arc<dyn Progress>,
 }
 
@@ -19,7 +30,29 @@ impl Requests {
     /// Applies the limits in `options`.
     pub(crate) fn new(options: &TransferOptions, progress: Arc<dyn Progress>) -> Self {
         let (options, permits) = (options.clone(), Arc::new(Semaphore::new(options.requests.max(1))));
-        Self { options, permits, progress }
+        Self { options, permits, budget: None, progress }
+    }
+
+    /// Applies `limits` to the blobs of `route`, within the memory that all datasets share. Their futures must be polled until they are dropped.
+    pub(crate) fn of_route(
+        route: &Route,
+        store: &Store,
+        limits: &DownloadLimits,
+        progress: Arc<dyn Progress>,
+    ) -> Self {
+        let is_small = !matches!(route, Route::Snapshot { .. }) && route.bytes() <= SMALL_REFRESH_BYTES;
+        let budget =
+            DownloadBudget::of(store, if is_small { Lane::Small } else { Lane::Large }, limits.memory_bytes);
+        Self { budget: Some(Arc::new(Mutex::new(budget))), ..Self::new(&limits.options, progress) }
+    }
+
+    /// Waits for memory, if this download has a budget. The caller must hold neither a lease nor a permit.
+    pub(super) async fn lease(&self, bytes: RangeInclusive<u64>) -> Option<Lease> {
+        let budget = self.budget.as_ref()?.lock().await;
+        Some(
+            Box::pin(budget.lease(CONNECTION_BYTES.max(*bytes.start())..=CONNECTION_BYTES.max(*bytes.end())))
+                .await,
+        )
     }
 
     /// The maximum number of concurrent requests.

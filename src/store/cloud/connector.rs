@@ -11,8 +11,10 @@ use object_store::{ClientConfigKey, ClientOptions};
 
 use crate::environment::Environment;
 use crate::store::RetryOptions;
+use crate::store::clients::{Clients, SharedClient};
 use crate::store::failure::tls_advice;
-use crate::store::timeouts::{Clients, Timeouts};
+use crate::store::timeouts::Timeouts;
+use crate::workers::Registry;
 
 /// The longest silence of a store: until it answers a small request, and between two pieces of an answer.
 /// Stores answer within 1 s, and users should hear of an outage within 5 s. It doubles after a timeout.
@@ -25,6 +27,8 @@ const LONGEST: Duration = Duration::from_secs(1800);
 const SMALL_BYTES: usize = 64 << 10;
 /// The slowest connection that can upload, in bytes a second: half of what each of 8 connections has on a link of 5 Mbit/s.
 const SLOWEST_BYTES: usize = 40_000;
+
+static CLIENTS: Registry<SharedClient<HttpClient>> = Registry::new();
 
 /// Connects clients that notice a silent store within seconds, and have patience with slow uploads.
 #[derive(Debug)]
@@ -61,7 +65,9 @@ impl Service {
         let silence = duration(options, ClientConfigKey::ReadTimeout)?.unwrap_or(SILENCE);
         let (options, timeouts) =
             (options.clone().with_timeout(LONGEST), Timeouts::new(silence.min(SILENCE)));
-        Ok(Self { quick: Clients::new(), patient: Clients::new(), options, silence, timeouts })
+        let [quick, patient] =
+            ["quick", "patient"].map(|kind| Clients::new(&CLIENTS, &format!("{kind} {options:?}")));
+        Ok(Self { quick, patient, options, silence, timeouts })
     }
 
     /// Sends a request of an upload in parts until it succeeds. Its sender cannot repeat a part, only the whole upload.
@@ -188,6 +194,18 @@ mod tests {
         // Eight parts share 5 Mbit/s.
         assert!(part > Duration::from_secs(8 * (8 << 20) * 8 / 5_000_000), "{part:?}");
         assert!(part < Duration::from_secs(300), "{part:?}");
+    }
+
+    #[tokio::test]
+    async fn only_stores_with_equal_options_share_a_client() {
+        let proxy = |user: &str| ClientOptions::new().with_proxy_url(format!("http://{user}@127.0.0.1:1"));
+        let tagged = |tag| proxy("a:1").with_content_type_for_suffix("/ca_bundle", tag);
+        let options = [proxy("a:1"), proxy("a:1"), proxy("a:2"), tagged("1"), tagged("2")];
+        let services = options.map(|options| Service::new(&options).unwrap());
+        let clients = services.each_ref().map(|service| service.client(1, false).unwrap());
+        let first =
+            clients.map(|client| clients.iter().position(|other| std::ptr::eq(client, *other)).unwrap());
+        assert_eq!(first, [0, 0, 2, 3, 4]);
     }
 
     /// Answers the first requests with `503`.

@@ -22,6 +22,7 @@ use super::login_client::LoginClient;
 use super::options::{ANONYMOUS, Usual, once, refused};
 use super::renewing::Renewing;
 use super::settings::{Setting, Settings, keep_one_source, variables};
+use crate::digest::Digest;
 use crate::store::error::StoreError;
 use crate::store::login::LoginError;
 
@@ -147,11 +148,15 @@ fn client_options(settings: &Settings<Key>, ca_bundle: Option<Setting>) -> Resul
         _ => options,
     });
     let Some(file) = ca_bundle.filter(|file| !file.value.is_empty()) else { return Ok(options) };
-    let certificates = Certificate::from_pem_bundle(file.read()?.as_bytes()).unwrap_or_default();
+    let bundle = file.read()?;
+    let certificates = Certificate::from_pem_bundle(bundle.as_bytes()).unwrap_or_default();
     if certificates.is_empty() {
         return Err(
             file.error(&format!("names {}, which has no valid certificate in PEM format", file.value))
         );
     }
+    // Stores share a client if their options print alike, but certificates do not print. This entry does, and no object has its suffix.
+    let options =
+        options.with_content_type_for_suffix("/ca_bundle", Digest::of(bundle.as_bytes()).to_string());
     Ok(certificates.into_iter().fold(options, ClientOptions::with_root_certificate))
 }

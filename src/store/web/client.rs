@@ -14,8 +14,10 @@ use super::WebServer;
 use super::response::{self, failed};
 use crate::identity::variable;
 use crate::store::StoreError;
+use crate::store::clients::{Clients, SharedClient};
 use crate::store::failure::refusal;
-use crate::store::timeouts::{Clients, Timeouts};
+use crate::store::timeouts::Timeouts;
+use crate::workers::Registry;
 
 /// The longest silence of a server. A cache is silent while it fetches a file for another reader. It doubles once after a timeout.
 const SILENCE: Duration = Duration::from_secs(15);
@@ -27,6 +29,8 @@ const REDIRECTS: usize = 5;
 const NO_TOKEN: &str = "the file of bearer_token_file or HOLLOWCAST_BEARER_TOKEN_FILE cannot be read, or is not one word of \
                         ASCII; correct it";
 const BAD_REDIRECT: &str = "the server redirects in a circle, to no valid URL, or from https:// to http://; use the final URL, or correct the server";
+
+static CLIENTS: Registry<SharedClient<reqwest::Client>> = Registry::new();
 
 /// The client of one server.
 #[derive(Debug)]
@@ -48,8 +52,12 @@ impl Client {
             token_file = (!value.is_empty()).then(|| PathBuf::from(value));
         }
         let url = Url::parse(origin).expect("the origin comes from a URL");
-        let client =
-            Self { clients: Clients::new(), timeouts: Timeouts::new(CONNECTING), origin: url, token_file };
+        let client = Self {
+            clients: Clients::new(&CLIENTS, url.scheme()),
+            timeouts: Timeouts::new(CONNECTING),
+            origin: url,
+            token_file,
+        };
         client
             .http(1)
             .map_err(|error| StoreError::Settings { url: origin.to_owned(), source: error.into() })?;

@@ -12,11 +12,11 @@ use hollowcast::tools::{History, HistoryOptions, VerifyOptions, verify};
 use hollowcast::{Consumer, Producer};
 
 use super::{Distant, ROUND_TRIP, takes};
-use crate::support::cities::{add_many, schema, upsert};
+use crate::support::cities::{add, add_many, schema, upsert};
 use crate::support::published;
 use crate::support::waiting::until;
 
-/// So many cities that a snapshot, and a delta that changes a third of them, need more than the first request of a blob.
+/// So many cities that a snapshot, and a delta that changes a third of them, are longer than the request for a header.
 const CITIES: u32 = 9000;
 
 impl Distant {
@@ -71,7 +71,7 @@ async fn a_consumer_starts_and_refreshes_in_few_round_trips() {
         bus.announce(&announcement).await.unwrap();
         until(|| consumer.read().version().0 >= 2).await;
     };
-    takes(2, "refresh", refreshed).await;
+    takes(1, "refresh", refreshed).await;
 }
 
 #[tokio::test(start_paused = true)]
@@ -101,4 +101,20 @@ async fn independent_requests_go_together() {
         count
     };
     assert_eq!(takes(7, "history", changes).await, 31);
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_deltas_of_a_start_are_fetched_together() {
+    let distant = Distant::new();
+    let builder = Producer::builder(&distant.near, schema()).memory(Memory::Heap).snapshot_every(128);
+    let mut producer = builder.compression(Compression::Plain).start().await.unwrap();
+    // Each delta is longer than the request for a header, and all are too small for another snapshot.
+    let name = |id: u32| format!("{id:07}").repeat(10_000);
+    published(producer.cycle(|writer| (0..300).try_for_each(|id| add(writer, &[(id, &name(id))]))).await);
+    for id in 0..127 {
+        let version = published(producer.incremental(|writer| upsert(writer, &[(id, &name(id + 1))])).await);
+        assert_eq!(version.bytes.snapshot, None);
+    }
+    let consumer = takes(5, "start", distant.consumer().start()).await.unwrap();
+    assert_eq!(consumer.read().fingerprint(), producer.state().fingerprint());
 }

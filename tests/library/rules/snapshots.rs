@@ -246,3 +246,19 @@ async fn a_producer_continues_on_its_background_snapshot_semantics_11() {
     assert_eq!(named_snapshots(&fixture).await, [1, 5, 9, 13, 17, 21, 25, 29, 33, 37, 41]);
     assert_eq!(fixture.verify().await.unwrap().versions, 41);
 }
+
+#[tokio::test(start_paused = true)]
+async fn background_snapshots_are_compressed_more_unless_the_program_chooses_a_level() {
+    for is_chosen in [false, true] {
+        let fixture = Fixture::new();
+        let builder = fixture.producer_builder(schema()).snapshot_every(1).background_snapshots(true);
+        let builder = if is_chosen { builder.compression(Compression::default()) } else { builder };
+        let mut producer = builder.start().await.unwrap();
+        let first = published(producer.cycle(|writer| add_many(writer, 9000)).await).bytes.snapshot.unwrap();
+        published(producer.incremental(|writer| upsert(writer, &[(1, "Rome")])).await);
+        producer.stop().await;
+        let second = fixture.snapshot_builder().build(None).await.unwrap().snapshot().bytes;
+        assert_eq!(second < first / 20 * 19, !is_chosen, "{first} and {second} bytes");
+        assert_eq!(fixture.consumer().await.read().version().0, 2);
+    }
+}

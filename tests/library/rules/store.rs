@@ -29,6 +29,8 @@ pub(crate) enum Answer {
     Normal,
     /// Returns a transient error.
     Fail,
+    /// Returns the error for this HTTP status.
+    Status(u16),
     /// Returns the error for a missing object.
     NotFound,
     /// Serves the request after this time.
@@ -204,6 +206,10 @@ impl ScriptedStore {
             match answer {
                 Answer::Normal | Answer::BreakOff => (),
                 Answer::Fail => return Err(failure()),
+                Answer::Status(status) => {
+                    let source = format!("non-2xx status code: {status}").into();
+                    return Err(Error::Generic { store: "ScriptedStore", source });
+                }
                 Answer::NotFound => {
                     return Err(Error::NotFound { path: path.to_string(), source: "the script".into() });
                 }
