@@ -16,7 +16,7 @@ const PAGE: &str = include_str!("../../docs/defaults.md");
 
 const OPTIONS: &str = "| what | value | set by | flag |";
 const CHOICES: &str = "| what | default | set by | flag |";
-const CONSTANTS: &str = "| what | value | constant |";
+const CONSTANTS: &str = "| default or limit | value |";
 
 /// The value in a row. Sizes are in bytes and times in milliseconds.
 fn value(row: &[&str]) -> u128 {
@@ -61,7 +61,7 @@ fn the_page_has_the_defaults_of_all_options() {
         ("store::RetryOptions::limit", limit.as_millis()),
         ("store::RetryOptions::first_delay", first_delay.as_millis()),
         ("store::RetryOptions::longest_delay", longest_delay.as_millis()),
-        ("producer::snapshot_policy::DEFAULT_SNAPSHOT_EVERY", DEFAULT_SNAPSHOT_EVERY.into()),
+        ("producer::ProducerBuilder::snapshot_every", DEFAULT_SNAPSHOT_EVERY.into()),
         ("consumer::CompactionThresholds::base_share", base_share.into()),
         ("consumer::CompactionThresholds::base_records", base_records.into()),
         ("consumer::CompactionThresholds::sections", sections as u128),
