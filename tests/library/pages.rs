@@ -60,7 +60,8 @@ fn names() -> BTreeSet<String> {
 
 #[test]
 fn the_names_in_the_architecture_exist() {
-    let page = fs::read_to_string("ARCHITECTURE.md").unwrap();
+    let paths = ["ARCHITECTURE.md", "docs/internals/library.md", "docs/internals/crates.md"];
+    let page = paths.map(|path| fs::read_to_string(path).unwrap()).concat();
     let names = names();
     let quoted = page.split('`').skip(1).step_by(2);
     let mut checked = 0;
@@ -68,7 +69,7 @@ fn the_names_in_the_architecture_exist() {
         let is_path = Path::new(quoted).exists();
         let parts = quoted.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
         let is_named = parts.filter(|part| !part.is_empty()).all(|part| names.contains(part));
-        assert!(is_path || is_named, "ARCHITECTURE.md names `{quoted}`, which the sources do not contain");
+        assert!(is_path || is_named, "{paths:?} name `{quoted}`, which the sources do not contain");
         checked += 1;
     }
     assert!(checked > 60, "{checked} names");
