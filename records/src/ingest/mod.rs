@@ -55,7 +55,7 @@ pub use error::{Fault, InputError, MissingFields};
 pub use folders::{FileSearch, Listing};
 pub use format::Format;
 pub(crate) use json_nulls::null_words;
-pub(crate) use json_records::{ENTRIES, Suggestion, key_field, row_names};
+pub(crate) use json_records::{ENTRIES, Suggestion, key_field, row_names, skipped_members};
 pub(crate) use keys::cell_bits;
 pub use keys::{KeyParser, read_keys};
 pub(crate) use long_numbers::LongNumbers;

@@ -69,11 +69,13 @@ impl Publish {
         };
         let command =
             amended_command(file, &found.amendments).filter(|command| escaped(command) == *command)?;
-        let note = found.note.map(|note| format!("\nnote: {}", note.worded(for_shell))).unwrap_or_default();
-        let is_part = found.amendments.iter().any(|it| matches!(it, Amendment::File(_)));
-        let part = if is_part { " from one file of the archive" } else { "" };
+        let mut note =
+            found.note.map(|note| format!("\nnote: {}", note.worded(for_shell))).unwrap_or_default();
+        if !found.skipped.is_empty() {
+            note += &format!("\nnote: the command below leaves out {}", escaped(&found.skipped.join(", ")));
+        }
         Some(format!(
-            "{note}\nthe command below publishes {count}{part}; check the first one: {first}\n  {command}"
+            "{note}\nthe command below publishes {count}; check the first one: {first}\n  {command}"
         ))
     }
 }

@@ -91,6 +91,24 @@ fn one_of_the_different_tables_of_an_archive_is_chosen() {
 }
 
 #[test]
+fn what_the_command_leaves_out_is_named() {
+    let document = r#"{"licence":"x","data":{"rows":[{"id":1},{"id":2}],"units":{"kg":1}}}"#;
+    let refused = publish(&Sandbox::new(), "1.json", document, &[]);
+    assert!(refused.stderr.contains("leaves out licence, data.units\n"), "{refused:?}");
+    let files: [(&str, &[u8]); 2] = [("a.csv", b"n\n1\n"), ("b.csv", b"id,m\n1,2\n")];
+    let refused = publish(&Sandbox::new(), "1.zip", zip(&files, Stored), &[]);
+    let note = refused.stderr.lines().find(|line| line.contains("leaves out"));
+    assert!(note.is_some_and(|note| note.ends_with("1.zip/a.csv")), "{refused:?}");
+}
+
+#[test]
+fn an_unreadable_file_of_an_archive_is_not_recommended() {
+    let files: [(&str, &[u8]); 2] = [("a.dbf", b"\x03\0\0\0\x01\x02\0\0\0\x04"), ("b.csv", b"id\n1\n")];
+    let refused = first("1.zip", zip(&files, Stored), &[]).1;
+    assert!(refused.stderr.trim_end().ends_with("1.zip/b.csv"), "{refused:?}");
+}
+
+#[test]
 fn later_versions_and_failed_checks_get_no_command() {
     let later = publish(&dataset("id,n\n1,2\n"), "2.csv", "code,n\n1,2\n", &[]);
     for refused in [later, first("1.csv", "id,n\n1,2\n", &["--min-count=5"]).1] {

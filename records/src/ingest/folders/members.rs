@@ -49,15 +49,24 @@ pub(super) fn open(
             paths(&members)
         )
     });
-    let example = members.first().map(|(first, _)| quoted(&escaped(&first.name))).unwrap_or_default();
-    let (file, mut sources) = (Arc::new(file), Vec::new());
+    let (file, mut sources, mut failure) = (Arc::new(file), Vec::new(), None);
     for (listed, member) in members {
-        let source = Source::of_member(escaped(&listed.name).to_string(), Arc::clone(&file), member, format);
-        let mut source = source.map_err(|error| {
-            advice.iter().fold(error, |error, it| error.advising(format!("{it}{example}").into()))
-        })?;
-        source.origin.partition = PartitionColumn::all_of(&listed.path, &listed.named);
-        sources.push(source);
+        match Source::of_member(escaped(&listed.name).to_string(), Arc::clone(&file), member, format) {
+            Ok(mut source) => {
+                source.origin.partition = PartitionColumn::all_of(&listed.path, &listed.named);
+                sources.push(source);
+            }
+            Err(error) => failure = failure.or(Some(error)),
+        }
+        if failure.is_some() && !sources.is_empty() {
+            break;
+        }
+    }
+    if let Some(mut error) = failure {
+        if let Some((advice, readable)) = advice.zip(sources.first()) {
+            error = error.advising(format!("{advice}{}", quoted(readable.name())).into());
+        }
+        return Err(error.into());
     }
     if let Some(first) = sources.first_mut() {
         (first.origin.note, first.origin.archive_advice) = (note, advice);

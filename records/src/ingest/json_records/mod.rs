@@ -6,10 +6,12 @@ mod outline;
 mod reader;
 mod row_names;
 mod scanner;
+mod skipped;
 mod suggestion;
 
 pub(super) use reader::RecordReader;
 pub(crate) use reader::{ENTRIES, key_field};
 pub(crate) use row_names::row_names;
+pub(crate) use skipped::skipped_members;
 pub(crate) use suggestion::Suggestion;
 pub(super) use suggestion::with_suggestion;

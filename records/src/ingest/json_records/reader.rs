@@ -244,12 +244,12 @@ impl<'a> RecordReader<'a> {
 }
 
 /// Returns the rest of a path that begins with `name`, which may contain dots.
-fn below<'p>(path: &'p str, name: &str) -> Option<&'p str> {
+pub(super) fn below<'p>(path: &'p str, name: &str) -> Option<&'p str> {
     let rest = path.strip_prefix(name)?;
     if rest.is_empty() || rest.starts_with("[]") { Some(rest) } else { rest.strip_prefix('.') }
 }
 
 /// Returns the rest of a path that begins with `*`, or with the `[]` of jq.
-fn below_wildcard(path: &str) -> Option<&str> {
+pub(super) fn below_wildcard(path: &str) -> Option<&str> {
     below(path, "*").or_else(|| below(path, "[]"))
 }

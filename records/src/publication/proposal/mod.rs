@@ -18,6 +18,7 @@ use super::key_advice::KeySample;
 use super::{Input, Records, Typed};
 use crate::ingest::{
     ENTRIES, Expected, Format, Layout, Source, Suggestion, is_null_word, key_field, row_names,
+    skipped_members,
 };
 pub use attempt::{Amendment, Attempt};
 
@@ -26,6 +27,9 @@ const MAX_ATTEMPTS: usize = 12;
 
 /// A file with more records gets no proposal, which bounds time and memory.
 const MAX_RECORDS: usize = 500_000;
+
+/// Number of skipped parts of a file that a proposal names.
+const SHOWN: usize = 10;
 
 /// Opens a file, or the files of an archive.
 type Open<'a> = &'a dyn Fn() -> Result<Vec<Typed<Source>>>;
@@ -44,6 +48,8 @@ pub struct Proposal {
     pub first: String,
     /// A note on a further option, on which only the user can decide.
     pub note: Option<Message>,
+    /// The members of the document and the files of the archive that are not read. A long list ends with `…`.
+    pub skipped: Vec<String>,
 }
 
 impl Proposal {
@@ -65,15 +71,22 @@ impl Proposal {
         }
         // Inference would join different tables in JSON without an error.
         let may_join = sources.len() == 1 || sources.iter().all(|source| !source.value.is_json());
-        may_join.then(|| given.clone().search(open)).flatten().or_else(|| {
+        let mut found = may_join.then(|| given.clone().search(open)).flatten().or_else(|| {
             let files = sources.iter().map(|source| &source.value).filter(|_| sources.len() > 1);
             let best = files
                 .clone()
                 .find(|file| fits_key(file))
-                .or_else(|| files.max_by_key(|file| file.size().ok()))?;
+                .or_else(|| files.clone().max_by_key(|file| file.size().ok()))?;
             given.amend(Amendment::File(best.name().to_owned()));
-            given.search(open)
-        })
+            let mut found = given.search(open)?;
+            let others = files.map(Source::name).filter(|name| *name != best.name());
+            found.skipped.extend(others.map(str::to_owned));
+            Some(found)
+        })?;
+        if found.skipped.len() > SHOWN {
+            found.skipped.splice(SHOWN.., ["…".to_owned()]);
+        }
+        Some(found)
     }
 }
 
@@ -139,7 +152,9 @@ impl Attempt {
         let is_open =
             |it: &Advice| matches!(it, Advice::DecimalComma | Advice::Thousands | Advice::SkipFooter(_));
         let note = notes.into_iter().find(|note| note.advice().any(is_open));
-        Some(Proposal { amendments: self.amendments, records: sample.distinct(), repeated, first, note })
+        let skipped = skipped_members(&records.types[0].sources[0], SHOWN + 1).ok()?;
+        let (amendments, records) = (self.amendments, sample.distinct());
+        Some(Proposal { amendments, records, repeated, first, note, skipped })
     }
 
     fn sources(&self, open: Open<'_>) -> Result<Vec<Typed<Source>>> {

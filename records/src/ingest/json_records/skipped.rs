@@ -1,0 +1,46 @@
+//! Finds the members of a document that a path to its records does not reach.
+
+use super::ENTRIES;
+use super::reader::{below, below_wildcard};
+use super::scanner::Scanner;
+use crate::ingest::{InputError, Source};
+
+/// Returns the paths of the members beside those that lead to the records, up to `limit` of them.
+pub(crate) fn skipped_members(source: &Source, limit: usize) -> Result<Vec<String>, InputError> {
+    let Some(path) = source.records_path() else { return Ok(Vec::new()) };
+    let path = path.strip_suffix(ENTRIES).unwrap_or(path);
+    let mut walk = Walk { scanner: Scanner::new(source, &|_| {})?, skipped: Vec::new(), limit };
+    walk.follow("", path.strip_prefix('.').unwrap_or(path))?;
+    Ok(walk.skipped)
+}
+
+struct Walk<'a> {
+    scanner: Scanner<'a>,
+    skipped: Vec<String>,
+    limit: usize,
+}
+
+impl Walk<'_> {
+    /// Reads the next value, which is at `above`. `rest` leads from there to the records.
+    fn follow(&mut self, above: &str, rest: &str) -> Result<(), InputError> {
+        let entered = if rest.is_empty() { None } else { self.scanner.enter()? };
+        let Some(mut container) = entered else { return self.scanner.pass_value(None) };
+        while self.scanner.next_in(&mut container)? {
+            if let Some(rest) = below_wildcard(rest) {
+                self.follow(&format!("{above}*."), rest)?;
+                continue;
+            }
+            let name = self.scanner.name_in(&container);
+            let path = format!("{above}{name}");
+            if let Some(rest) = below(rest, &name) {
+                self.follow(&format!("{path}."), rest)?;
+                continue;
+            }
+            if self.skipped.len() < self.limit && !self.skipped.contains(&path) {
+                self.skipped.push(path);
+            }
+            self.scanner.pass_value(None)?;
+        }
+        Ok(())
+    }
+}
