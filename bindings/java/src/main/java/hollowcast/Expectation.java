@@ -45,6 +45,46 @@ public final class Expectation implements Consumer.Check {
         return text;
     }
 
+    /** Returns the lines, and marks each field that the classes lack, so that the program counts it as lost. */
+    String withUnwritten(Expectation classes) {
+        var matches = new HashMap<String, Set<String>>();
+        classes.tables.forEach(table -> match(struct(table.word(1)), table.word(2), classes, matches));
+        var result = new StringBuilder();
+        Set<String> writers = Set.of();
+        for (String spelled : text.lines().toList()) {
+            result.append(spelled).append('\n');
+            Line line = Line.parse(spelled);
+            if (line.verb().equals("struct")) {
+                writers = matches.getOrDefault(line.word(1), Set.of());
+            } else if (line.verb().equals("field")
+                    && writers.stream().anyMatch(own -> classes.fieldAt(own, line.text(1)) == null)) {
+                result.append("unwritten ").append(line.word(1)).append('\n');
+            }
+        }
+        return result.toString();
+    }
+
+    /** Finds the structs of the classes that write each expected struct. Their names may differ. */
+    private void match(String struct, String own, Expectation classes, Map<String, Set<String>> matches) {
+        if (struct != null && own != null && matches.computeIfAbsent(struct, name -> new HashSet<>()).add(own)) {
+            for (Line line : structs.get(struct)) {
+                match(structOf(line), structOf(classes.fieldAt(own, line.text(1))), classes, matches);
+            }
+        }
+    }
+
+    /** Like {@link #field}, but also follows a dotted path, because a nested class can write a group. */
+    private Line fieldAt(String struct, String path) {
+        Line found = field(struct, path);
+        String[] steps = path.split("\\.", 2);
+        return found != null || steps.length == 1 ? found : fieldAt(structOf(field(struct, steps[0])), steps[1]);
+    }
+
+    /** Returns the struct in a field or in its lists, or null. */
+    private static String structOf(Line field) {
+        return field != null && field.word(2).contains("Struct(") ? field.word(2).replaceAll(".*\\(|\\)", "") : null;
+    }
+
     /** Returns the fields of the key of a type, or null if the type is not expected. */
     List<String> key(String type) {
         return tables.stream().filter(line -> line.word(1).equals(type))
@@ -169,7 +209,7 @@ public final class Expectation implements Consumer.Check {
                 type = type.element();
             }
             if (type.kind() == Kind.STRUCT) {
-                struct(expected.word(2).replaceAll(".*\\(|\\)", ""), type.layout());
+                struct(structOf(expected), type.layout());
             }
         }
     }

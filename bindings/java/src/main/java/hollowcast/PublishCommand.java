@@ -37,8 +37,9 @@ final class PublishCommand {
     long publish(Classes used) throws IOException, InterruptedException {
         boolean isLike = options.like != null && used.mapping().targets().stream()
                 .allMatch(target -> target.key().equals(options.like.key(target.name())));
+        String own = used.mapping().declarations();
         Outcome outcome = workspace.publish(options.program,
-                isLike ? options.like.text() : used.mapping().declarations(), arguments);
+                isLike ? options.like.withUnwritten(Expectation.of(own)) : own, arguments);
         if (outcome.status() != 0) {
             throw failure(outcome, advice(outcome.errors(), used));
         }

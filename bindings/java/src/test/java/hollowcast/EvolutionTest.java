@@ -97,6 +97,34 @@ class EvolutionTest extends Fixture {
     }
 
     @Test
+    void anExpectedFieldThatTheClassLacksIsLost() {
+        record Piece(int grams) { }
+        record Box(int width) { }
+        @PrimaryKey("id")
+        record Item(int id, List<Piece> parts, Box size) { }
+
+        ProducerBuilder producer = builder();
+        producer.like = Expectation.of("""
+                table Item Item id
+                struct Item
+                field id Int32 required
+                field price Int32 required
+                field size.width Int32 required
+                field parts List(Struct(Item.Parts)) optional
+                struct Item.Parts
+                field grams Int32 required
+                field count Int32 required
+                """);
+        dataset.like(producer.like).publish("Item", "id", """
+                {"id": 1, "price": 2, "size": {"width": 3}, "parts": [{"grams": 4, "count": 5}]}""");
+        Producer.Populator<Cycle> records = cycle -> cycle.add(new Item(1, List.of(new Piece(4)), new Box(3)));
+        contains("Item.price", assertThrows(HollowcastException.class, () -> producer.build().runCycle(records)));
+        assertEquals(2, producer.allowMissing().build().runCycle(records));
+        assertEquals(2, warnings.size(), warnings::toString);
+        contains("Item.Parts.count", warnings);
+    }
+
+    @Test
     void whatWillNotReturnEqualGetsOneWarning() {
         record Name(String value) { }
         @PrimaryKey({ })
