@@ -192,7 +192,7 @@ pub mod dynamic {
     //! | `decimal` | a number, or a type that serializes as digits, such as `Decimal` |
     //! | `duration`, `timestamp`, `bytes` | also `Duration`, `SystemTime`, `Vec<u8>` |
     //! | `json` | any type; a string has the text of the JSON |
-    //! | no field | `None`, the default, or an empty list or map, for which inference declares no field |
+    //! | no field | `None` or the default; an empty list or map only if the struct reads all texts, lists and structs of the record |
     //! | null | `None`, or the default of a field with `#[serde(default)]` |
     //!
     //! Fields and variants have the names that they have in [JSON](crate::tools::json). For a schema that was written in Cap'n Proto, use

@@ -6,7 +6,7 @@ use futures::future::BoxFuture;
 use hollowcast::advice::{Advice, command_line};
 use hollowcast::producer::{CycleOptions, CycleOutcome, ProducerBuilder, Writer};
 use hollowcast::record::Keyed;
-use hollowcast::record::private::{Description, continued, refuse_lost_fields};
+use hollowcast::record::private::{Description, continued};
 use hollowcast::{Dataset, Producer, Result, Schema, Version};
 use rayon::prelude::*;
 
@@ -76,6 +76,8 @@ impl Publish {
     }
 
     /// Allows a struct without a stored field that cannot be null. The field then reads as 0 or false.
+    ///
+    /// Only the version that loses the field needs this.
     pub fn allow_missing(self) -> Self {
         Self { allow_missing: true, ..self }
     }
@@ -127,8 +129,7 @@ impl Publish {
             cycle.drop_types.extend(replace_type.then(|| own.name.to_owned()));
             let schema =
                 continued(&newest.schema().without_types(&cycle.drop_types)?, &own, &Schema::default())?;
-            refuse_lost_fields(&schema, &own, allow_missing)?;
-            producer.set_schema(schema);
+            producer.set_derived_schema(schema, &own, allow_missing)?;
             producer.cycle_with(cycle, add).await
         };
         let outcome = Box::pin(published).await;

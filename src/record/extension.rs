@@ -1,10 +1,10 @@
 //! Adds to a stored schema what it lacks of a Rust type. Stored fields never change.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use super::binder::is_number;
-use super::plan::{Plan, REPLACE};
+use super::plan::{Plan, REPLACE, Unused};
 use super::private::Mapped;
 use super::scalar::{problem, within};
 use super::shape::{Compound, Description, Member, Origin, SOME, Shape};
@@ -36,10 +36,18 @@ pub fn continued(stored: &Schema, own: &Description, others: &Schema) -> Result<
 }
 
 /// Checks that `own` fits the result of [`continued`], and that no field which it lacks would get an invented value.
-pub fn refuse_lost_fields(schema: &Schema, own: &Description, allow_missing: bool) -> Result<()> {
+///
+/// Fields that were lost `earlier` pass. Returns all fields that `own` lacks.
+pub fn refuse_lost_fields(
+    schema: &Schema,
+    own: &Description,
+    earlier: &BTreeSet<String>,
+    allow_missing: bool,
+) -> Result<BTreeSet<String>> {
     let stored = schema.record_type(schema.find_type(own.name).expect("the schema was continued"));
-    for (field, is_nullable) in Plan::new(&Arc::new(schema.clone()), stored, own)?.unused {
-        if is_nullable {
+    let unused = Plan::new(&Arc::new(schema.clone()), stored, own)?.unused;
+    for Unused { path: field, is_nullable, .. } in unused.iter().filter(|it| !earlier.contains(&it.listed)) {
+        if *is_nullable {
             tracing::warn!(
                 "the struct lacks the stored field {field}, which is null in the published records"
             );
@@ -51,7 +59,7 @@ pub fn refuse_lost_fields(schema: &Schema, own: &Description, allow_missing: boo
             return Err(within(error, field).into());
         }
     }
-    Ok(())
+    Ok(unused.into_iter().map(|field| field.listed).collect())
 }
 
 #[derive(Default)]

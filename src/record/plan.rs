@@ -19,8 +19,18 @@ pub struct Plan {
     pub(crate) key: Vec<Node>,
     /// Options without a default that the schema lacks.
     pub(crate) missing: Vec<String>,
-    /// Stored fields that the Rust type lacks, each with whether it can be null.
-    pub(super) unused: Vec<(String, bool)>,
+    /// Stored fields that the Rust type lacks.
+    pub(super) unused: Vec<Unused>,
+}
+
+/// A stored field that a Rust type lacks.
+#[derive(Debug)]
+pub(super) struct Unused {
+    /// The fields that lead to it, for messages.
+    pub(super) path: String,
+    /// Its struct and name, as a manifest lists it.
+    pub(super) listed: String,
+    pub(super) is_nullable: bool,
 }
 
 impl Plan {

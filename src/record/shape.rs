@@ -100,9 +100,12 @@ impl Compound {
                 Shape::Struct(inner) if member.is_flattened => inner.flattened()?,
                 _ => vec![*member],
             };
-            if let Some(twice) = inner.iter().find(|new| all.iter().any(|known| known.name == new.name)) {
-                let (owner, name) = (self.origin.0, twice.name);
-                return Err(problem(format!("{owner} has the field `{name}` twice; rename one of them")));
+            let is_taken = |name: &&str| all.iter().flat_map(Member::names).any(|known| known == *name);
+            if let Some(name) = inner.iter().flat_map(Member::names).find(is_taken) {
+                let owner = self.origin.0;
+                return Err(problem(format!(
+                    "{owner} has the field `{name}` twice; rename one of them, or remove its alias"
+                )));
             }
             all.extend(inner);
         }

@@ -111,6 +111,14 @@ async fn a_renamed_field_does_not_become_zero() -> Result<()> {
     assert_unchanged(fixture.publish().all(&items([Aliased { amount: 5 }])).await);
     assert_delta(fixture.publish().allow_missing().all(&renamed).await);
     assert_eq!(fixture.json().await, r#"{"id":1,"value":{"cents":0,"amount":5}}"#);
+
+    // The loss is allowed once, until the field is written again.
+    assert_delta(fixture.publish().all(&items([Renamed { amount: 6 }])).await);
+    let mut producer = fixture.producer().start().await?;
+    producer.declare::<Item<Renamed>>()?;
+    producer.stop().await;
+    assert_delta(fixture.publish().all(&items([Old { cents: 7 }])).await);
+    assert_refused(fixture.publish().all(&renamed).await, &["Item.value.cents", "allow_missing"]);
     Ok(())
 }
 

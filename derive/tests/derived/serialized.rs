@@ -94,3 +94,50 @@ async fn what_cannot_be_inferred_points_to_the_derive() {
         expected,
     );
 }
+
+#[tokio::test]
+async fn an_empty_value_that_would_be_lost_is_refused() {
+    let expected = &["field value", "would be lost", "derive(hollowcast::Record)"];
+    assert_refused(Fixture::new().infer(&items([Some(None), Some(Some(1))])).await, expected);
+    assert_refused(Fixture::new().infer(&items([Ok::<_, ()>(None), Ok(Some(1))])).await, expected);
+    let options = [None, Some(1)].map(|value| BTreeMap::from([("a", value)]));
+    assert_refused(Fixture::new().infer(&items(options)).await, expected);
+    let lists = BTreeMap::from([("a", vec![]), ("b", vec![1])]);
+    assert_refused(Fixture::new().infer(&items([lists])).await, expected);
+}
+
+#[tokio::test]
+async fn an_empty_value_that_returns_is_published() -> Result<()> {
+    #[derive(Debug, PartialEq, Deserialize, Serialize)]
+    struct Flattened {
+        #[serde(flatten)]
+        item: Item<Option<u8>>,
+    }
+    let fixture = Fixture::new();
+    let lists = items([vec![], vec![1]].map(|value| BTreeMap::from([("a".to_owned(), value)])));
+    fixture.infer(&lists).await?;
+    assert_eq!(lists[0], first(&fixture).await?);
+
+    let (fixture, flattened) = (Fixture::new(), items([Flattened { item: Item { id: 2, value: None } }]));
+    fixture.infer(&flattened).await?;
+    assert_eq!(flattened[0], first(&fixture).await?);
+
+    let fixture = Fixture::new();
+    fixture.infer(&[json!({"id": 1, "value": [], "size": {"cm": null}})]).await?;
+    assert!(first::<Item<Vec<u8>>>(&fixture).await?.value.is_empty());
+
+    let (fixture, map) = (Fixture::new(), items([BTreeMap::from([("a".to_owned(), None::<u8>)])]));
+    fixture.publish().all(&map).await?;
+    assert_unchanged(fixture.infer(&map).await);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_renamed_list_does_not_read_as_empty() -> Result<()> {
+    let fixture = Fixture::new();
+    fixture.infer(&[json!({"id": 1, "values": [7]})]).await?;
+    assert_refused(first::<Item<Vec<u8>>>(&fixture).await, &["field Item.value:", "check the name"]);
+    fixture.infer(&items([Vec::<u8>::new()])).await?;
+    assert!(first::<Item<Vec<u8>>>(&fixture).await?.value.is_empty());
+    Ok(())
+}

@@ -266,3 +266,41 @@ async fn a_value_that_would_not_return_equal_is_refused() {
     assert_refused(publish().all(&items([leap])).await, &["field value:", "leap second"]);
     assert_refused(publish().all(&items([Duration::MAX])).await, &["field value:", "cannot hold"]);
 }
+
+#[tokio::test]
+async fn a_conversion_that_cannot_be_read_back_is_refused() {
+    struct Percent(u8);
+    impl std::fmt::Display for Percent {
+        fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+            write!(out, "{}%", self.0)
+        }
+    }
+    impl std::str::FromStr for Percent {
+        type Err = std::num::ParseIntError;
+
+        fn from_str(text: &str) -> Result<Self, Self::Err> {
+            text.parse().map(Self)
+        }
+    }
+    #[derive(Record)]
+    struct Text(#[hollowcast(text)] Percent);
+    #[derive(Record)]
+    struct Json(#[hollowcast(json)] Option<f64>);
+
+    let publish = || Fixture::new().publish();
+    assert_refused(publish().all(&items([Text(Percent(5))])).await, &["field value:", "5%", "FromStr"]);
+    assert_refused(publish().all(&items([Json(Some(f64::INFINITY))])).await, &["field value:", "has no inf"]);
+    publish().all(&items([Json(None)])).await.unwrap();
+}
+
+#[tokio::test]
+async fn an_alias_cannot_be_the_name_of_another_field() {
+    #[derive(Record)]
+    struct Offer {
+        price: u8,
+        #[serde(alias = "price")]
+        cents: u8,
+    }
+    let offers = items([Offer { price: 1, cents: 2 }]);
+    assert_refused(Fixture::new().publish().all(&offers).await, &["`price` twice", "alias"]);
+}

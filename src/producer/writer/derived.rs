@@ -1,13 +1,15 @@
 //! Takes the structs of `#[derive(Record)]`.
 
 use std::cell::Cell;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::{ChangeWriter, CycleWriter, Writer};
 use crate::error::Result;
+use crate::format::Manifest;
 use crate::producer::{Producer, ProducerError};
-use crate::record::private::{continued, refuse_lost_fields};
+use crate::record::private::{Description, continued, refuse_lost_fields};
 use crate::record::{Keyed, Value};
-use crate::schema::TypeIndex;
+use crate::schema::{Schema, TypeIndex};
 use crate::wire::RecordBuilder;
 
 thread_local! {
@@ -18,10 +20,28 @@ impl Producer {
     /// Adds the derived struct `T` to the producer's schema. Fields that the dataset has keep their stored types.
     ///
     /// # Errors
-    /// `Invalid` if a field or the key does not match the dataset, or if `T` lacks a stored field that cannot be null.
+    /// `Invalid` if a field or the key does not match the dataset, or if `T` lacks a stored field that cannot be null
+    /// and that the newest version still wrote.
     pub fn declare<T: Keyed>(&mut self) -> Result<()> {
         let schema = continued(&self.known_schema(), &T::DESCRIPTION, &self.settings.schema)?;
-        refuse_lost_fields(&schema, &T::DESCRIPTION, false)?;
+        self.set_derived_schema(schema, &T::DESCRIPTION, false)
+    }
+
+    /// Sets a schema that continues the type `own`, and lists the fields that it lacks in the next manifests.
+    #[doc(hidden)]
+    pub fn set_derived_schema(
+        &mut self,
+        schema: Schema,
+        own: &Description,
+        allow_missing: bool,
+    ) -> Result<()> {
+        let stored = self.newest.manifest.as_ref().and_then(|it| it.tags.get(Manifest::UNWRITTEN_TAG));
+        let listed = self.settings.unwritten_fields.as_ref().or(stored);
+        let mut lists: BTreeMap<String, BTreeSet<String>> =
+            listed.and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default();
+        let list = lists.entry(own.name.to_owned()).or_default();
+        *list = refuse_lost_fields(&schema, own, list, allow_missing)?;
+        self.settings.unwritten_fields = Some(serde_json::json!(lists).to_string());
         self.set_schema(schema);
         Ok(())
     }

@@ -33,7 +33,7 @@ impl ChangeWriter {
 impl CycleWriter {
     fn put_serialized(&self, type_name: &str, record: &impl Serialize) -> Result<()> {
         let (schema, index) = (self.baseline.parent.schema(), self.type_index(type_name)?);
-        let encoded = Value::of(record).and_then(|mut value| {
+        let encoded = Value::of_record(record).and_then(|mut value| {
             value.follow_labels(schema, schema.record_type(index).structure)?;
             encode(schema, schema.record_type(index), &value)
         });
@@ -63,7 +63,7 @@ impl Producer {
         for (line, record) in (1..).zip(records) {
             let place = Place { file: 0, line };
             shape.observe(place);
-            let observed = Value::of(&record).and_then(|mut value| {
+            let observed = Value::of_record(&record).and_then(|mut value| {
                 stored.map_or(Ok(()), |structure| value.follow_labels(&known, structure))?;
                 value.observe_members(&mut shape, place)
             });

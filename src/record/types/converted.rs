@@ -6,6 +6,7 @@ pub mod text {
     use std::str::FromStr;
 
     use crate::record::private::{Mapped, RecordBuilder, Scalar, Shape, Source, Target};
+    use crate::record::scalar::problem;
     use crate::schema::Type;
 
     /// Returns the shape of the field.
@@ -14,9 +15,15 @@ pub mod text {
         Shape::Scalar(Type::Text, None)
     }
 
-    /// Writes the field.
-    pub fn write(value: &impl Display, to: Target<'_>, out: &mut RecordBuilder) -> Mapped {
-        to.text(&value.to_string(), out)
+    /// Writes the field, unless it could not be read back.
+    pub fn write<T: Display + FromStr>(value: &T, to: Target<'_>, out: &mut RecordBuilder) -> Mapped {
+        let text = value.to_string();
+        if text.parse::<T>().is_err() {
+            return Err(problem(format_args!(
+                "its text {text:?} cannot be read back; make `FromStr` accept what `Display` prints"
+            )));
+        }
+        to.text(&text, out)
     }
 
     /// Reads the field.
@@ -50,9 +57,16 @@ pub mod json {
         // The order of a `HashMap` would otherwise change the record in each version.
         let mut tree = serde_json::to_value(value).map_err(problem)?;
         tree.sort_all_objects();
+        let text = tree.to_string();
+        // `serde_json` writes null for a float that is not finite. Our own tree refuses it.
+        if text.contains("null")
+            && let Ok(exact) = crate::wire::mapping::Value::of(value)
+        {
+            serde_json::to_writer(std::io::sink(), &exact).map_err(problem)?;
+        }
         T::deserialize(&tree)
             .map_err(|error| problem(format_args!("its JSON cannot be read back: {error}")))?;
-        to.text(&tree.to_string(), out)
+        to.text(&text, out)
     }
 
     /// Reads the field.

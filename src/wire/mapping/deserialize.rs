@@ -118,8 +118,13 @@ impl<'a, 'h> Reader<'a, 'h> {
         let owner = std::any::type_name::<V::Value>();
         let read = match self.value {
             DynamicValue::Struct(record) => {
-                let stored = self.members(record, is_wanted).filter(has_value);
-                visitor.visit_map(Members::new(stored.chain(self.absent(owner, &record.definition().fields))))
+                let stored = self.members(record, &is_wanted).filter(has_value);
+                let absent = self.absent(owner, &record.definition().fields);
+                // A value that the struct does not read may be the absent one under another name.
+                let absent = absent.filter(|_| {
+                    !self.members(record, |field| !is_wanted(field)).any(|it| may_be_collection(&it))
+                });
+                visitor.visit_map(Members::new(stored.chain(absent)))
             }
             _ if self.is_absent => visitor.visit_map(Members::new(self.absent(owner, &[]))),
             _ => return self.deserialize_any(visitor),
@@ -293,6 +298,12 @@ type Member<'a, 'h> = (&'a str, Reader<'a, 'h>);
 
 fn has_value(member: &Result<Member<'_, '_>>) -> bool {
     !matches!(member, Ok((_, Reader { value: DynamicValue::Null, .. })))
+}
+
+/// Tells whether a list, map or struct might be read from a member. A text may hold JSON or bytes.
+fn may_be_collection(member: &Result<Member<'_, '_>>) -> bool {
+    use DynamicValue::{Data, List, Struct, Text};
+    matches!(member, Ok((_, Reader { value: Data(_) | List(_) | Struct(_) | Text(_), .. })))
 }
 
 /// Passes fields to a visitor, and names them in errors.

@@ -72,7 +72,7 @@ impl Encoder<'_> {
         mut arms: Vec<(&Field, &Value)>,
     ) -> Result {
         if arms.len() > 1 {
-            arms.retain(|(_, value)| !matches!(value, Value::Null));
+            arms.retain(|(_, value)| !matches!(value.stored(), Value::Null));
         }
         match arms[..] {
             [] => Ok(()),
@@ -93,7 +93,7 @@ impl Encoder<'_> {
         value: &Value,
     ) -> Result {
         self.builder.select_arm(at, definition, field);
-        self.content(at, field, value).map_err(|error| error.within(field.shown_name()))
+        self.content(at, field, value.stored()).map_err(|error| error.within(field.shown_name()))
     }
 
     fn content(&mut self, at: StructPosition, field: &Field, value: &Value) -> Result {
@@ -132,7 +132,8 @@ impl Encoder<'_> {
             (Type::List(element), Value::List(elements)) => {
                 let list = self.list(at, element, elements.len())?;
                 for (index, value) in (0..).zip(elements) {
-                    self.element(list, index, element, value).map_err(|error| error.within(index))?;
+                    self.element(list, index, element, value.stored())
+                        .map_err(|error| error.within(index))?;
                 }
             }
             (Type::List(element), Value::Map(entries)) => self.map(at, element, entries)?,

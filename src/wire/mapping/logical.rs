@@ -51,6 +51,10 @@ impl Value {
                 for (value, field) in
                     entries.iter_mut().flat_map(|(key, value)| [key, value].into_iter().zip(&entry.fields))
                 {
+                    // A stored map keeps an entry without a value.
+                    if value.is_present_null() {
+                        *value = Self::Null;
+                    }
                     value.follow_field(schema, entry, field)?;
                 }
             }

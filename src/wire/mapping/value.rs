@@ -25,13 +25,28 @@ pub(crate) enum Value {
     List(Vec<Value>),
     /// A struct or a map.
     Map(Vec<(Value, Value)>),
-    /// An empty list or struct in a `Some` or a variant, which must not be taken for an absent one.
+    /// An empty value in a `Some`, a variant or the entry of a map, which must not be taken for an absent one.
     Present(Box<Value>),
 }
 
 impl Value {
     pub(crate) fn of(value: &(impl Serialize + ?Sized)) -> Result {
-        value.serialize(Serializer)
+        value.serialize(Serializer::Other)
+    }
+
+    /// Serializes a whole record. Its members are fields, even if it is a map.
+    pub(crate) fn of_record(record: &impl Serialize) -> Result {
+        record.serialize(Serializer::Record)
+    }
+
+    /// Tells whether this is a null that differs from an absent value, such as `Some(None)`.
+    pub(super) fn is_present_null(&self) -> bool {
+        matches!(self, Self::Present(value) if matches!(**value, Self::Null))
+    }
+
+    /// Returns the value as a field stores it, which has only one kind of null.
+    pub(super) fn stored(&self) -> &Self {
+        if self.is_present_null() { &Self::Null } else { self }
     }
 
     /// Returns the name of a field that this key of a map stands for.
@@ -68,13 +83,13 @@ impl Value {
         match self {
             Self::List(elements) => elements.is_empty(),
             Self::Map(members) => members.iter().all(|(_, value)| value.is_implied()),
-            Self::Present(_) => false,
+            Self::Present(_) => self.is_present_null(),
             other => other.is_void(),
         }
     }
 
     fn present(self) -> Self {
-        if !matches!(self, Self::Null) && self.is_void() { Self::Present(self.into()) } else { self }
+        if !matches!(self, Self::Present(_)) && self.is_void() { Self::Present(self.into()) } else { self }
     }
 
     /// Adds the members of this struct to the shape from which a schema is inferred.
@@ -102,6 +117,9 @@ impl Value {
             Self::List(elements) => {
                 let shape = shape.observe_list(place);
                 elements.iter().try_for_each(|element| element.observe(shape, place))?;
+            }
+            Self::Present(_) if self.is_present_null() => {
+                return Err(MappingError::new("a None within a Some, a variant or a map would be lost"));
             }
             Self::Present(value) => value.observe(shape, place)?,
             Self::Map(_) => self.observe_members(shape.observe_object(place), place)?,
@@ -134,7 +152,14 @@ impl fmt::Display for Value {
     }
 }
 
-struct Serializer;
+/// The place of the value that is serialized.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Serializer {
+    Record,
+    /// The value of an entry of a map.
+    Entry,
+    Other,
+}
 
 /// Implements methods of a serializer that cannot fail.
 macro_rules! methods {
@@ -171,7 +196,6 @@ impl ser::Serializer for Serializer {
         serialize_char(value: char) -> Value = Value::Text(value.to_string().into());
         serialize_str(value: &str) -> Value = Value::Text(value.to_owned().into());
         serialize_bytes(value: &[u8]) -> Value = Value::Bytes(value.to_vec());
-        serialize_none() -> Value = Value::Null;
         serialize_unit() -> Value = Value::Null;
         serialize_unit_struct(_: &str) -> Value = Value::Null;
         serialize_unit_variant(_: &str, _: u32, name: &'static str) -> Value = Value::Text(name.into());
@@ -179,9 +203,18 @@ impl ser::Serializer for Serializer {
         serialize_tuple(len: usize) -> Parts<Value> = Parts::new(None, len);
         serialize_tuple_struct(_: &str, len: usize) -> Parts<Value> = Parts::new(None, len);
         serialize_tuple_variant(_: &str, _: u32, name: &'static str, len: usize) -> Parts<Value> = Parts::new(Some(name), len);
-        serialize_map(len: Option<usize>) -> Self::SerializeMap = Parts::new(None, len.unwrap_or(0));
         serialize_struct(_: &str, len: usize) -> Self::SerializeMap = Parts::new(None, len);
         serialize_struct_variant(_: &str, _: u32, name: &'static str, len: usize) -> Self::SerializeMap = Parts::new(Some(name), len);
+    }
+
+    fn serialize_none(self) -> Result {
+        Ok(if self == Self::Entry { Value::Null.present() } else { Value::Null })
+    }
+
+    fn serialize_map(self, len: Option<usize>) -> Result<Self::SerializeMap> {
+        // Serde presents a struct with a flattened field as a map of unknown length.
+        let has_entries = len.is_some() && self != Self::Record;
+        Ok(Parts { has_entries, ..Parts::new(None, len.unwrap_or(0)) })
     }
 
     fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Result {
@@ -189,7 +222,7 @@ impl ser::Serializer for Serializer {
     }
 
     fn serialize_newtype_struct<T: Serialize + ?Sized>(self, _: &str, value: &T) -> Result {
-        Value::of(value)
+        value.serialize(self)
     }
 
     fn serialize_newtype_variant<T: Serialize + ?Sized>(
@@ -207,11 +240,13 @@ impl ser::Serializer for Serializer {
 struct Parts<T> {
     variant: Option<&'static str>,
     parts: Vec<T>,
+    /// Whether the keys are data instead of the names of fields.
+    has_entries: bool,
 }
 
 impl<T> Parts<T> {
     fn new(variant: Option<&'static str>, len: usize) -> Self {
-        Self { variant, parts: Vec::with_capacity(len) }
+        Self { variant, parts: Vec::with_capacity(len), has_entries: false }
     }
 }
 
@@ -269,7 +304,11 @@ impl ser::SerializeMap for Parts<(Value, Value)> {
     }
 
     fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<()> {
-        self.parts.last_mut().expect("serde writes a key before its value").1 = Value::of(value)?;
+        let value = value.serialize(if self.has_entries { Serializer::Entry } else { Serializer::Other })?;
+        // As in files, the null of a JSON object counts as absent.
+        let is_present = self.has_entries && !matches!(value, Value::Null);
+        self.parts.last_mut().expect("serde writes a key before its value").1 =
+            if is_present { value.present() } else { value };
         Ok(())
     }
 
