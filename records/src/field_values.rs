@@ -22,7 +22,7 @@ fn descend<'s>(
 ) {
     match value {
         DynamicValue::List(list) => {
-            list.iter().flatten().for_each(|element| descend(element, chosen, depth, visit))
+            list.iter().flatten().for_each(|element| descend(element, chosen, depth, visit));
         }
         DynamicValue::Struct(holder) if depth <= hollowcast::wire::MAX_NESTING => {
             for field in &holder.definition().fields {

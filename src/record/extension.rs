@@ -172,7 +172,7 @@ impl Extension {
         };
         match (stored, shape) {
             (Type::Struct(name), shape @ Shape::Optional(_)) if is_wrapper(name) => {
-                self.open.push((name.clone(), shape))
+                self.open.push((name.clone(), shape));
             }
             (_, Shape::Optional(inner)) => self.follow_type(stored, inner()),
             (Type::List(stored), Shape::List(inner) | Shape::Set(inner)) => self.follow_type(stored, inner()),

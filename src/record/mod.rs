@@ -32,6 +32,8 @@
 //!
 //! Only the derive implements these traits. Their hidden items may change in any release.
 
+#![expect(clippy::unnecessary_box_returns, reason = "a boxed error keeps the result of each field small")]
+
 // A type describes itself by a `Shape`. `extension` adds what a stored schema lacks of it, and `binder` matches both by
 // name, once for each schema. The resulting `Plan` has the offsets by which a `Source` reads and a `Target` writes.
 

@@ -233,7 +233,7 @@ impl Entries {
             }];
         } else if count >= MANY_MEMBERS
             && !is_key_an_entry
-            && self.inner_candidates().all(|it| !it.has_key && !(it.is_table && it.count > count))
+            && !self.inner_candidates().any(|it| it.has_key || (it.is_table && it.count > count))
         {
             return vec![Candidate { count, form: Form::Whole, ..Candidate::default() }];
         }

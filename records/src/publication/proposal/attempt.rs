@@ -108,10 +108,10 @@ impl Attempt {
         let has_plain_quotes = !(text.escapes || text.quoted_escapes || text.no_quotes);
         match advice {
             Advice::ColumnAsText(column) if !has_type => {
-                options.columns.push(format!("{column}=Text").parse().ok()?)
+                options.columns.push(format!("{column}=Text").parse().ok()?);
             }
             Advice::ColumnType { column, to } if !has_type => {
-                options.columns.push(format!("{column}={to}").parse().ok()?)
+                options.columns.push(format!("{column}={to}").parse().ok()?);
             }
             Advice::Comment(prefix) if text.comment.is_none() => text.comment = Some(prefix),
             Advice::Duplicates => text.duplicates = Some(Duplicates::First),
