@@ -181,6 +181,7 @@ fn talk<'a, 'i: 'a>(
 /// Answers the start and all requests in their order, and sends the status after each refresh.
 async fn serve(consumer: &Consumer, events: &Events, mut requests: mpsc::Receiver<Vec<String>>) {
     let (mut result, mut measured, mut bus) = (Some(Ok(())), Vec::new(), None);
+    let mut unwritten: Option<(Version, String)> = None;
     loop {
         let families = events.meter.as_ref().map(|meter| meter.families(consumer)).unwrap_or_default();
         let mut lines = if families == measured { String::new() } else { metrics_lines(&families) };
@@ -193,6 +194,12 @@ async fn serve(consumer: &Consumer, events: &Events, mut requests: mpsc::Receive
                 "warning {}\n",
                 word(&redact(&format!("polling the store, because the bus fails: {problem}")))
             );
+        }
+        let told = std::mem::replace(&mut unwritten, consumer.unwritten_fields());
+        match &unwritten {
+            _ if told == unwritten => (),
+            Some((version, list)) => lines += &format!("unwritten {version} {}\n", word(list)),
+            None => lines += "unwritten\n",
         }
         lines += &status_line(consumer);
         match result {

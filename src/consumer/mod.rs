@@ -392,6 +392,13 @@ impl Consumer {
         self.shared.refresh(None, false).await
     }
 
+    /// Returns the current version and the JSON list of the fields that its producer has left out, if there are any.
+    pub(crate) fn unwritten_fields(&self) -> Option<(Version, String)> {
+        let manifest = self.shared.manifest.load_full()?;
+        let list = manifest.tags.get(Manifest::UNWRITTEN_TAG)?;
+        list.contains("[\"").then(|| (manifest.version, list.clone()))
+    }
+
     /// Waits until a running refresh has ended.
     pub(crate) async fn settled(&self) {
         drop(self.shared.follower.lock().await);
