@@ -86,6 +86,7 @@ func recordDecoder(stored *layout, typ reflect.Type) decoder {
 	fields := jsonfields.Visible(typ)
 	for _, member := range stored.members() {
 		if at := fieldNamed(fields, member.name); at >= 0 && fields[at].Name == member.name {
+			noteRead(member.slot)
 			exact = append(exact, newFieldDecoder(member, fields[at]))
 		} else if at >= 0 {
 			folded = append(folded, newFieldDecoder(member, fields[at]))
@@ -95,7 +96,9 @@ func recordDecoder(stored *layout, typ reflect.Type) decoder {
 	all := append(folded, exact...)
 	for at, own := range folded {
 		isTwin := func(other fieldDecoder) bool { return other.name == own.name && other.from != own.from }
-		if slices.ContainsFunc(all, isTwin) && !own.from.typ.isPointer() && len(own.from.conditions) == 0 {
+		if !slices.ContainsFunc(all, isTwin) {
+			noteRead(own.from.slot)
+		} else if !own.from.typ.isPointer() && len(own.from.conditions) == 0 {
 			all[at].decode = unlessZero(own.decode)
 		}
 	}

@@ -22,6 +22,7 @@ type follower struct {
 	// started gets the result of the first start, and is nil afterwards.
 	started chan<- error
 	retry   time.Duration
+	losses  losses
 }
 
 func (f *follower) run() {
@@ -54,6 +55,7 @@ func (f *follower) run() {
 
 // converse talks to one agent, and returns why that has ended.
 func (f *follower) converse(mayShare, isSuspect bool) error {
+	f.losses.lost.Clear()
 	hello := f.options.hello
 	if state := f.State(); state != nil {
 		hello += lines.Format("have", state.content)
@@ -106,7 +108,7 @@ func (c *Consumer) note(message []lines.Line) bool {
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
 	switch line := message[0]; line[0] {
-	case "view", "done", "error", "awaited", "release", "warning":
+	case "view", "done", "error", "awaited", "release", "warning", "unwritten":
 		return false
 	case "failure":
 		c.status.Err = &failure{kinds[line.Word(1)], line.Text(2)}
@@ -137,6 +139,8 @@ func (f *follower) handle(connection *connection, message []lines.Line) {
 		f.fail(&failure{kinds[line.Word(1)], line.Text(2)})
 	case "warning":
 		slog.Warn("hollowcast: " + line.Text(1))
+	case "unwritten":
+		f.losses.replace(line)
 	case "release":
 		process.release()
 		connection.send("released\n")
@@ -157,7 +161,7 @@ func (f *follower) answer(connection *connection, view []lines.Line) {
 		}
 	}
 	old := f.State()
-	next, err := (&viewReader{before: old, folder: connection.link.folder, used: f.used, misuses: f.options.misuses}).read(view)
+	next, err := (&viewReader{before: old, folder: connection.link.folder, used: f.used, misuses: f.options.misuses, losses: &f.losses}).read(view)
 	if err != nil {
 		connection.send(lines.Format("failed", err.Error()))
 		return

@@ -167,6 +167,8 @@ func Accept(test func(old, next *State) error) Option {
 // Require refuses versions that lack a type or one of these fields, or in which a field has another type. The map has
 // dotted names, and types as `hollowcast publish` prints them or its --column takes them: "Int64", "List(Text)",
 // "timestamp", "decimal(9,2)". A field with a logical type also has its stored type. A "?" does not count.
+//
+// A field that the producer no longer writes is not refused, but logged once as a warning.
 func Require(typeName string, fields map[string]string) Option {
 	return Accept(func(_, next *State) error {
 		table := next.Table(typeName)
@@ -178,6 +180,7 @@ func Require(typeName string, fields map[string]string) Option {
 			if path == nil {
 				return fmt.Errorf("%s has no field %s", typeName, name)
 			}
+			noteRead(path...)
 			if found := path[len(path)-1].typ; !found.isSpelled(fields[name]) {
 				return fmt.Errorf("%s.%s is %s, but the program expects %s", typeName, name,
 					strings.TrimSpace(found.name+" "+found.label), fields[name])

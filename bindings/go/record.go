@@ -156,7 +156,9 @@ func (f *Field) Of(record Record) Value {
 		return record.read(last)
 	}
 	if record.layout != nil {
-		f.last.Store(record.layout.byName[f.name])
+		field := record.layout.byName[f.name]
+		noteRead(field)
+		f.last.Store(field)
 	}
 	return record.Field(f.name)
 }

@@ -98,6 +98,8 @@ type slot struct {
 	conditions     []condition
 	// name is the steps, joined by points.
 	name string
+	// onRead is called by noteRead. It is cheap after the first call.
+	onRead func()
 }
 
 // condition is the value that a discriminant has if a member of a union is present.
@@ -112,9 +114,10 @@ type schema struct {
 	enums   map[string][]string
 }
 
-func parseSchema(hash string, view []lines.Line) (*schema, error) {
+func parseSchema(hash string, view []lines.Line, losses *losses) (*schema, error) {
 	parsed := &schema{hash, map[string]*layout{}, map[string][]string{}}
 	var current *layout
+	var structName string
 	for _, line := range view {
 		switch line[0] {
 		case "enum":
@@ -122,7 +125,8 @@ func parseSchema(hash string, view []lines.Line) (*schema, error) {
 				parsed.enums[line.Text(1)] = append(parsed.enums[line.Text(1)], lines.Decode(name))
 			}
 		case "struct":
-			current = parsed.layout(line.Text(1))
+			structName = line.Text(1)
+			current = parsed.layout(structName)
 		case "field":
 			field, err := parsed.slot(current, line)
 			if err != nil {
@@ -130,6 +134,7 @@ func parseSchema(hash string, view []lines.Line) (*schema, error) {
 			}
 			current.slots = append(current.slots, field)
 			field.name = strings.Join(field.steps, ".")
+			field.onRead = losses.watch(structName + "." + field.name)
 			current.byName[field.name] = field
 		}
 	}

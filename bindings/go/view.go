@@ -18,6 +18,7 @@ type viewReader struct {
 	folder  string
 	used    *usage
 	misuses *misuses
+	losses  *losses
 	files   []*mapping
 	table   *Table
 	index   *Index
@@ -55,7 +56,7 @@ func (v *viewReader) read(view []lines.Line) (state *State, err error) {
 			if v.before != nil && v.before.schema.hash == line.Word(1) {
 				v.state.schema = v.before.schema
 			} else {
-				v.state.schema, err = parseSchema(line.Word(1), view)
+				v.state.schema, err = parseSchema(line.Word(1), view, v.losses)
 			}
 		default:
 			v.tableLine(line)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"database/sql"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"log"
 	"math/big"
@@ -46,9 +47,35 @@ func TestALostFieldIsRefusedUntilItIsAllowed(t *testing.T) {
 	dataset, next := hollowcasttest.New(t).Produce(producer.All([]item{teapot})), producer.All([]renamed{{SKU: "T-1", Price: 19.5}})
 	_, err := publish(t, dataset.URL, next)
 	fails(t, err, hollowcast.ErrInvalid, "Item.price")
+	var refused *producer.RefusedError
+	equal(t, errors.As(err, &refused) && refused.Findings[0].Check == "lost fields", true)
 	_, err = publish(t, dataset.URL, next, producer.AllowMissing())
 	equal(t, err, nil)
 	equal(t, decoded[renamed](t, dataset.Open().State(), "Item", "T-1").Price, 19.5)
+}
+
+func TestAReaderWarnsOnceOfEachLostFieldThatItReads(t *testing.T) {
+	type before struct {
+		Stock, Size, Unread, Count int
+		Cost                       string
+	}
+	type after struct{ Count int }
+	var logged bytes.Buffer
+	log.SetOutput(&logged)
+	defer log.SetOutput(os.Stderr)
+	dataset := hollowcasttest.New(t).Produce(holding(before{7, 5, 8, 1, "19.50"}))
+	consumer := dataset.Open(hollowcast.Require("Holder", map[string]string{"Value.Stock": "Int64", "Value.Count": "Int64"}))
+	for count := range 2 {
+		dataset.Produce(holding(after{count}))
+		equal(t, consumer.Refresh(t.Context()), nil)
+		equal(t, decoded[holder[struct{ Cost string }]](t, consumer.State(), "Holder", 1).Value.Cost, "")
+	}
+	record, _ := consumer.State().Table("Holder").Get(1)
+	hollowcast.NewField("Size").Of(record.Field("Value").Record())
+	equal(t, consumer.Close(), nil)
+	for part, count := range map[string]int{"of version 2": 2, "so this program": 3, ".Size, so this": 1, ".Stock, so this": 1, ".Cost, so this": 1} {
+		equal(t, strings.Count(logged.String(), part), count)
+	}
 }
 
 func TestGeneratedCodeDoesNotHideALostField(t *testing.T) {

@@ -66,6 +66,9 @@ func (r *RefusedError) Error() string {
 
 func (r *RefusedError) Unwrap() error { return hollowcast.ErrInvalid }
 
+// lostFields begins the refusal that [AllowMissing] lifts. The program prints no findings for it.
+const lostFields = "the producer no longer writes some fields"
+
 // kinds has the errors for the exit statuses of the program.
 var kinds = map[int]error{
 	2: hollowcast.ErrInvalid, 3: hollowcast.ErrInvalid, 4: hollowcast.ErrNotFound, 5: hollowcast.ErrConflict,
@@ -157,6 +160,8 @@ func (c *cycle) run(ctx context.Context, url string, arguments []string) ([]byte
 	switch {
 	case status == 0 || status == 3 && output.Len() > 0:
 		return output.Bytes(), text, nil
+	case status == 3 && strings.Contains(text, "error: "+lostFields):
+		return nil, "", &RefusedError{[]Finding{{"lost fields", text[strings.Index(text, lostFields):]}}}
 	case ctx.Err() != nil:
 		return nil, "", ctx.Err()
 	case command.Process == nil:

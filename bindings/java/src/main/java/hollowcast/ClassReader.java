@@ -10,18 +10,20 @@ import java.util.function.Supplier;
 final class ClassReader {
     final Converters converters;
     final boolean likeHollow;
+    final LostFields lostFields;
     final Warnings warnings = new Warnings(Warnings::log);
     private final Map<List<Object>, ObjectPlan> plans = new ConcurrentHashMap<>();
     private final Map<List<Object>, Reading> fields = new ConcurrentHashMap<>();
 
-    ClassReader(Converters converters, boolean likeHollow) {
+    ClassReader(Converters converters, boolean likeHollow, LostFields lostFields) {
+        this.lostFields = lostFields;
         this.converters = converters;
         this.likeHollow = likeHollow;
     }
 
     /** Returns a reader with the same options for another schema. */
     ClassReader withoutPlans() {
-        return new ClassReader(converters, likeHollow);
+        return new ClassReader(converters, likeHollow, lostFields);
     }
 
     /** Returns a source of functions that read structs. The results of one function share what they refer to. */

@@ -200,6 +200,7 @@ public final class ConsumerBuilder {
             Layout layout = next.table(type).layout;
             sorted.forEach((name, expected) -> {
                 Slot slot = layout.get(name);
+                layout.reader.lostFields.noteRead(slot);
                 if (!slot.hasType(expected)) {
                     String found = (slot.type().name() + " " + slot.label()).strip();
                     throw new IllegalArgumentException(
@@ -296,7 +297,7 @@ public final class ConsumerBuilder {
             all.addAll(List.of(Programs.STATE_DIR, stateDirectory));
         }
         String lines = hello + metricsLine + Line.format("knows", ViewReader.PACKED_ROWS) + packedLines();
-        var classes = new ClassReader(converters, likeHollow);
+        var classes = new ClassReader(converters, likeHollow, new LostFields());
         return new Consumer(new Follower.Options(lines, pinned, hasName, hasPart, socket, program, all,
                 List.copyOf(checks), List.copyOf(changeListeners), List.copyOf(failureListeners), forcesCollections,
                 classes::withoutPlans), timeout);

@@ -30,7 +30,7 @@ public final class Field {
     Slot find(Layout layout) {
         Slot slot = last;
         if (slot == null || slot.owner() != layout) {
-            slot = layout.find(name);
+            slot = layout.findForHandle(name);
             last = slot;
         }
         return slot;

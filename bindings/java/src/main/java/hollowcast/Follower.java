@@ -31,6 +31,7 @@ final class Follower {
 
     private final Options options;
     private final Mappings mappings;
+    private final LostFields lostFields;
     private final OldFiles oldFiles = new OldFiles();
     private final CountDownLatch closing = new CountDownLatch(1);
     private volatile Line status = Line.parse("status");
@@ -48,6 +49,7 @@ final class Follower {
 
     Follower(Options options) {
         this.options = options;
+        lostFields = options.classes.get().lostFields;
         pinned = options.pinned;
         mappings = new Mappings(options.forcesCollections ? Collector.OF_PROCESS : new Collector());
     }
@@ -177,6 +179,7 @@ final class Follower {
     private HollowcastException converse(Connection agent) {
         try {
             connection = agent;
+            lostFields.clear();
             if (problem != null) {
                 agent.complain(problem);
             }
@@ -214,6 +217,7 @@ final class Follower {
             case "awaited" -> agent.waits.finish(first);
             case "failure" -> fail(HollowcastException.of(withAdvice(first)));
             case "warning" -> LOGGER.log(Level.WARNING, first.text(1));
+            case "unwritten" -> lostFields.replace(first);
             case "refreshed" -> {
                 failure = null;
                 isDiskFull = false;

@@ -16,6 +16,7 @@ final class Layout {
     final List<Line> lines = new ArrayList<>();
     /** Also remembers the fields of nested structs that were asked for. */
     private final Map<String, Slot> byName = new ConcurrentHashMap<>();
+    private final Map<String, Slot> byHandle = new ConcurrentHashMap<>();
     private final Map<List<String>, Slot> bySteps = new HashMap<>();
     private final Map<List<String>, int[]> unions = new ConcurrentHashMap<>();
 
@@ -61,6 +62,18 @@ final class Layout {
     Slot find(String field) {
         Slot found = byName.get(field);
         return found != null ? found : findNested(field);
+    }
+
+    /** As {@link #find}, and notes the first time that the program reads the field. */
+    Slot findForHandle(String field) {
+        Slot found = byHandle.get(field);
+        if (found == null) {
+            found = find(field);
+            if (found != null && byHandle.put(field, found) == null) {
+                reader.lostFields.noteRead(found);
+            }
+        }
+        return found;
     }
 
     /** Returns the field for one of a class, or null. If no name is equal, the only similar one counts. */

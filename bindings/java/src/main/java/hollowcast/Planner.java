@@ -46,6 +46,7 @@ final class Planner {
             String field = type.raw().getName() + "." + property.name();
             Slot slot = layout.match(property.name());
             if (slot != null) {
+                reader.lostFields.noteRead(slot);
                 plan.bind(property, value(property.type(), slot, slot.type(), field).inField(slot),
                         !slot.references().isEmpty() && slot.type().kind() != Kind.LIST);
             } else if (!Annotations.isTransient(type, property)) {

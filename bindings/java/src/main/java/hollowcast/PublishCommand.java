@@ -14,6 +14,8 @@ import java.util.stream.Stream;
 
 /** Runs {@code hollowcast publish} for a cycle, and turns its output into results, warnings and exceptions. */
 final class PublishCommand {
+    /** Begins a refusal for which the program prints no findings. */
+    private static final String LOST_FIELDS = "the producer no longer writes some fields";
     private static final String STORED_TYPES = "--stored-types";
     private static final String WARNING = "warning: ";
 
@@ -66,9 +68,7 @@ final class PublishCommand {
     }
 
     private String advice(String errors, Classes used) {
-        if (errors.contains("--allow-missing")) {
-            return "\n  in Java, --allow-missing is the builder's allowMissing()";
-        } else if (errors.contains("--column")) {
+        if (errors.contains("--column")) {
             return "\n  a producer has no --column; use null for such a value, or give the builder a converter";
         }
         return errors.contains("--accept-break") && !used.likeHollow && isBridged()
@@ -97,6 +97,9 @@ final class PublishCommand {
             List<?> findings = (List<?>) ((Map<?, ?>) Json.parse(outcome.output())).get("findings");
             return new RefusedException(message.isEmpty() ? "the version was refused: " + findings : message,
                     findings.stream().map(PublishCommand::finding).toList());
+        } else if (outcome.errors().contains("error: " + LOST_FIELDS)) {
+            String finding = message.substring(message.indexOf(LOST_FIELDS)).strip();
+            return new RefusedException(message, List.of(new Finding("lost fields", finding)));
         }
         Kind kind = switch (outcome.status()) {
             case 2, 3 -> Kind.INVALID;

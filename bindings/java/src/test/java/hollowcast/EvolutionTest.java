@@ -11,6 +11,8 @@ import java.sql.Timestamp;
 import java.time.Instant;
 import java.util.Date;
 import java.util.List;
+import java.util.Map;
+import java.util.logging.Logger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -86,14 +88,48 @@ class EvolutionTest extends Fixture {
         contains("title", warnings);
         ProducerBuilder renamed = builder().typeName(Renamed.class, "Item");
         Producer.Populator<Cycle> records = cycle -> cycle.add(new Renamed(1, 19.5));
-        var refusal = assertThrows(HollowcastException.class, () -> renamed.build().runCycle(records));
+        var refusal = assertThrows(RefusedException.class, () -> renamed.build().runCycle(records));
         contains("Item.price", refusal);
-        contains("allowMissing()", refusal);
+        assertEquals("lost fields", refusal.findings().get(0).check());
+        assertEquals(2, refusal.getMessage().split("allowMissing").length);
         assertEquals(3, renamed.allowMissing().build().runCycle(records));
 
         warnings.clear();
         builder().build().runCycle(records);
         contains("Item", warnings);
+    }
+
+    @Test
+    void aReaderWarnsOnceOfEachLostFieldThatItReads() {
+        record Box(int width, int depth) { }
+        record Flat(int width) { }
+        @PrimaryKey("id")
+        record Full(int id, int stock, int size, int unread, Box box) { }
+        @PrimaryKey("id")
+        record Reduced(int id, Flat box) { }
+        record Item(int id, int stock) { }
+
+        builder().typeName(Full.class, "Item").build()
+                .runCycle(cycle -> cycle.add(new Full(1, 7, 5, 8, new Box(1, 2))));
+        Consumer consumer = dataset.open(builder -> builder.require("Item", Map.of("box.depth", "Int32")));
+        Producer producer = builder().typeName(Reduced.class, "Item").allowMissing().build();
+        Logger logger = Logger.getLogger("hollowcast");
+        logger.setFilter(entry -> warnings.add(entry.getMessage()));
+        try {
+            for (int width : List.of(3, 4)) {
+                producer.runCycle(cycle -> cycle.add(new Reduced(1, new Flat(width))));
+                consumer.refresh();
+                assertEquals(new Item(1, 0), consumer.state().table(Item.class).get(1));
+                assertEquals(0, consumer.state().table("Item").get(1).getInt(Field.of("size")));
+            }
+        } finally {
+            logger.setFilter(null);
+        }
+        warnings.removeIf(text -> !text.contains("this program reads"));
+        assertEquals(3, warnings.size(), warnings::toString);
+        contains("Item.size", warnings);
+        contains("Box.depth", warnings);
+        contains("version 2 no longer writes Item.stock", warnings);
     }
 
     @Test

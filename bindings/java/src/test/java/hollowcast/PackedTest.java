@@ -226,7 +226,8 @@ class PackedTest extends Fixture {
     private State read(Path from) throws IOException {
         List<Line> view = Files.readAllLines(from.resolve("view.txt")).stream().map(Line::parse).toList();
         assertNull(ViewReader.obstacle(view, false));
-        return ViewReader.read(view, null, from, mappings, () -> new ClassReader(Converters.NONE, false));
+        return ViewReader.read(view, null, from, mappings,
+                () -> new ClassReader(Converters.NONE, false, new LostFields()));
     }
 
     private static ByteBuffer bytesOf(Path path) throws IOException {
