@@ -227,6 +227,7 @@ impl Binder<'_> {
             unused.extend(nodes.map(|node| Unused {
                 path: format!("{path}.{}", node.name),
                 listed: format!("{}.{}", parent.name, node.name),
+                parent: *index,
                 is_nullable: node.is_nullable,
             }));
         }

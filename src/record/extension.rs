@@ -37,27 +37,36 @@ pub fn continued(stored: &Schema, own: &Description, others: &Schema) -> Result<
 
 /// Checks that `own` fits the result of [`continued`], and that no field which it lacks would get an invented value.
 ///
+/// A field that can be null is refused only if its struct has gained one since the `previous` schema, as in a rename.
 /// Fields that were lost `earlier` pass. Returns all fields that `own` lacks.
 pub fn refuse_lost_fields(
     schema: &Schema,
+    previous: &Schema,
     own: &Description,
     earlier: &BTreeSet<String>,
     allow_missing: bool,
 ) -> Result<BTreeSet<String>> {
     let stored = schema.record_type(schema.find_type(own.name).expect("the schema was continued"));
     let unused = Plan::new(&Arc::new(schema.clone()), stored, own)?.unused;
-    for Unused { path: field, is_nullable, .. } in unused.iter().filter(|it| !earlier.contains(&it.listed)) {
-        if *is_nullable {
-            tracing::warn!(
-                "the struct lacks the stored field {field}, which is null in the published records"
-            );
-        } else if !allow_missing {
+    for Unused { path: field, parent, is_nullable, .. } in
+        unused.iter().filter(|it| !earlier.contains(&it.listed))
+    {
+        let parent = schema.structure(*parent);
+        let seems_renamed = previous
+            .structs()
+            .iter()
+            .any(|it| it.name == parent.name && it.fields.len() < parent.fields.len());
+        let value = if *is_nullable { "null" } else { "0, false or its default" };
+        if !allow_missing && (seems_renamed || !is_nullable) {
             let error = problem(format_args!(
-                "the struct lacks this stored field, so it would read as 0, false or its default; keep its name with \
+                "the struct lacks this stored field, so it would read as {value}; keep its name with \
                  #[serde(alias)], accept that with `allow_missing`, or {REPLACE}"
             ));
             return Err(within(error, field).into());
         }
+        tracing::warn!(
+            "the struct lacks the stored field {field}, which is {value} in the published records"
+        );
     }
     Ok(unused.into_iter().map(|field| field.listed).collect())
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::schema::{DefaultValue, Field, FieldKind, Logical, Schema, StructDefinition, Type};
+use crate::schema::{DefaultValue, Field, FieldKind, Logical, Schema, StructDefinition, StructIndex, Type};
 use crate::wire::{ElementSize, data_bits};
 
 /// The remedy for a stored type that cannot hold a value.
@@ -30,6 +30,7 @@ pub(super) struct Unused {
     pub(super) path: String,
     /// Its struct and name, as a manifest lists it.
     pub(super) listed: String,
+    pub(super) parent: StructIndex,
     pub(super) is_nullable: bool,
 }
 

@@ -69,7 +69,9 @@ impl Scalar<'_> {
     #[cold]
     pub(super) fn is_no<T: ?Sized>(&self) -> Box<MappingError> {
         let remedy = match self {
-            Self::Null => "make the field an Option, or give it #[serde(default)]",
+            Self::Null => {
+                "publish the value, or if it may be missing, make the field an Option or give it #[serde(default)]"
+            }
             _ => "correct the value, or give the field a type that holds it",
         };
         expected(std::any::type_name::<T>(), format_args!("{self}; {remedy}"))

@@ -123,6 +123,26 @@ async fn a_renamed_field_does_not_become_zero() -> Result<()> {
 }
 
 #[tokio::test]
+async fn an_optional_field_may_be_removed_but_not_renamed() -> Result<()> {
+    #[derive(Record)]
+    struct Noted {
+        cents: u32,
+        note: Option<String>,
+    }
+    #[derive(Record)]
+    struct Renamed {
+        cents: u32,
+        remark: Option<String>,
+    }
+    let fixture = Fixture::new();
+    fixture.publish().all(&items([Noted { cents: 5, note: Some("net".into()) }])).await?;
+    let renamed = items([Renamed { cents: 5, remark: Some("net".into()) }]);
+    assert_refused(fixture.publish().all(&renamed).await, &["Item.value.note", "null", "allow_missing"]);
+    assert_delta(fixture.publish().all(&items([Old { cents: 5 }])).await);
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_new_field_is_null_in_older_records() -> Result<()> {
     #[derive(Debug, PartialEq, Record)]
     struct Item {

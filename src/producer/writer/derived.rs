@@ -20,8 +20,8 @@ impl Producer {
     /// Adds the derived struct `T` to the producer's schema. Fields that the dataset has keep their stored types.
     ///
     /// # Errors
-    /// `Invalid` if a field or the key does not match the dataset, or if `T` lacks a stored field that cannot be null
-    /// and that the newest version still wrote.
+    /// `Invalid` if a field or the key does not match the dataset, or if `T` lacks a stored field that the newest
+    /// version still wrote, and that cannot be null or seems to be renamed.
     pub fn declare<T: Keyed>(&mut self) -> Result<()> {
         let schema = continued(&self.known_schema(), &T::DESCRIPTION, &self.settings.schema)?;
         self.set_derived_schema(schema, &T::DESCRIPTION, false)
@@ -40,7 +40,7 @@ impl Producer {
         let mut lists: BTreeMap<String, BTreeSet<String>> =
             listed.and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default();
         let list = lists.entry(own.name.to_owned()).or_default();
-        *list = refuse_lost_fields(&schema, own, list, allow_missing)?;
+        *list = refuse_lost_fields(&schema, self.state().schema(), own, list, allow_missing)?;
         self.settings.unwritten_fields = Some(serde_json::json!(lists).to_string());
         self.set_schema(schema);
         Ok(())
