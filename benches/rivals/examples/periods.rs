@@ -1,4 +1,4 @@
-//! Measures the price of a product on a day: in an index of intervals, beside a sorted index and `SQLite`.
+//! Measures the price of a product on a day: in an index of intervals, beside a sorted index, the primary key and `SQLite`.
 //!
 //! The arguments are the number of products, each of which has ten prices, and the number of lookups in a round.
 
@@ -107,11 +107,12 @@ fn main() -> Result<()> {
     let dataset = Store::memory().dataset("prices")?;
     let state = runtime.block_on(publish_and_follow(&dataset, prices, &folder.path().join("state")))?.state();
     let (periods, sorted) = (&state.interval_indexes()[0], &state.indexes()[0]);
+    let records = state.records("Price")?;
     let database = sqlite(prices, &folder.path().join("prices.db"))?;
     let mut select = database.prepare(
         "SELECT cents FROM prices WHERE sku = ?1 AND since <= ?2 AND (until > ?2 OR until IS NULL) ORDER BY since DESC LIMIT 1",
     )?;
-    let mut ways: [(&str, Lookup<'_>); 4] = [
+    let mut ways: [(&str, Lookup<'_>); 5] = [
         ("index of intervals", &mut |asked| {
             cents(periods.get_for(&[asked.sku.as_str().into()], asked.day.as_str())?)
         }),
@@ -122,9 +123,10 @@ fn main() -> Result<()> {
             let key = [asked.sku.as_str().into(), asked.day.as_str().into()];
             cents(sorted.range(Included(&key[..1]), Included(&key[..]))?.next_back())
         }),
+        ("a known primary key", &mut |asked| cents(records.row((asked.sku.as_str(), asked.since.as_str()))?)),
         ("SQLite", &mut |asked| Ok(select.query_row((&asked.sku, asked.day_number), |row| row.get(0))?)),
     ];
-    let (mut random, mut times) = (Stream::new(7), <[Samples; 4]>::default());
+    let (mut random, mut times) = (Stream::new(7), <[Samples; 5]>::default());
     for _ in 0..ROUNDS {
         let questions: Vec<_> = (0..lookups).map(|_| price(random.below(prices))).collect();
         for ((name, lookup), times) in ways.iter_mut().zip(&mut times) {
