@@ -107,6 +107,17 @@ impl DatasetUrl {
         Dataset::open_with(&self.0, &common.borrowed_store_options())
     }
 
+    /// Opens one of two datasets of a command, with its `own` options. A folder ignores the common ones, which are meant for the other dataset.
+    pub(crate) fn open_beside(
+        &self,
+        own: &[(String, String)],
+        common: &Common,
+    ) -> hollowcast::Result<Dataset> {
+        let is_folder = self.to_string().split_once("://").is_none_or(|(scheme, _)| scheme == "file");
+        let shared = common.store_options.iter().filter(|_| !is_folder);
+        self.open(&Common { store_options: shared.chain(own).cloned().collect(), ..common.clone() })
+    }
+
     /// Opens the URL as a folder or bucket that contains datasets.
     pub fn open_store(&self, common: &Common) -> hollowcast::Result<Store> {
         Store::open(&self.0, &common.borrowed_store_options())

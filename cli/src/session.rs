@@ -5,15 +5,17 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use hollowcast::consumer::Memory;
 use hollowcast::identity::user_and_host;
-use hollowcast::loader::{Chain, Loaded, VersionLoader};
+use hollowcast::loader::{Chain, Loaded, VersionLoader, VersionName};
 use hollowcast::schema::TypeFilter;
 use hollowcast::state::Table;
-use hollowcast::{Dataset, Operator, State, Version};
+use hollowcast::{Dataset, Error, ErrorKind, Operator, State, Version};
 
-use crate::arguments::Common;
+use crate::arguments::{Common, DatasetUrl};
 use crate::describe::report_reading_ahead;
 use crate::exit::{NotFound, Usage};
+use crate::output::message;
 use crate::progress::bars;
+use crate::wording::reword;
 
 /// A dataset that is open for reading.
 pub struct Session {
@@ -51,12 +53,55 @@ impl Session {
 
     /// Loads `version`, or the newest version for `None`, with a message if consumers are held at another one.
     pub async fn load(&self, version: Option<u64>) -> Result<Loaded> {
+        self.load_named(version.map(|number| VersionName::Number(Version(number)))).await
+    }
+
+    /// Runs [`Session::load`] for any name of a version.
+    pub(crate) async fn load_named(&self, name: Option<VersionName>) -> Result<Loaded> {
         let chain = self.chain().await?;
-        if version.is_none() {
+        if name.is_none() {
             report_reading_ahead(chain.entry());
         }
-        Ok(self.loader.load(&chain, version.map(Version), None).await?)
+        let version = resolve(&chain, name.unwrap_or(VersionName::Latest)).await?;
+        Ok(self.loader.load(&chain, Some(version), None).await?)
     }
+}
+
+/// Returns the number of a version. For a time, a message shows how it was understood.
+pub(crate) async fn resolve(chain: &Chain, name: VersionName) -> Result<Version> {
+    let version = chain.resolve(name).await?;
+    if matches!(name, VersionName::At(_)) {
+        message(format_args!("version {version} is the newest that was published by {name}"));
+    }
+    Ok(version)
+}
+
+/// Runs [`resolve`] for a command that has not read the log. A number needs no request.
+pub(crate) async fn version_of(dataset: &Dataset, name: VersionName) -> Result<Version> {
+    match name {
+        VersionName::Number(version) => Ok(version),
+        _ => resolve(&Box::pin(Chain::open(dataset)).await?, name).await,
+    }
+}
+
+/// Runs [`version_of`] if there is a name.
+pub(crate) async fn optional_version_of(
+    dataset: &Dataset,
+    name: Option<VersionName>,
+) -> Result<Option<Version>> {
+    let Some(name) = name else { return Ok(None) };
+    version_of(dataset, name).await.map(Some)
+}
+
+/// Adds the URL to an error about the second dataset of a command, whose trust file is set by `trust_flag`.
+pub(crate) fn with_url(error: anyhow::Error, url: &DatasetUrl, trust_flag: &str) -> anyhow::Error {
+    let error = reword(error);
+    let advice = match error.downcast_ref().map(Error::kind) {
+        Some(ErrorKind::Untrusted) => format!("\n  if it has another trust file, pass {trust_flag}"),
+        _ => String::new(),
+    };
+    let text = format!("{url}: {error}{advice}");
+    error.context(text)
 }
 
 /// Returns the table of the type called `name`; for `None`, the dataset must have only one type.

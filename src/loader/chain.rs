@@ -1,6 +1,7 @@
 //! The kept versions of a dataset.
 
 mod adopted;
+mod named;
 
 use std::collections::HashMap;
 

@@ -19,6 +19,7 @@ mod recorded;
 mod refused_blobs;
 mod stepwise;
 pub(crate) mod transfer;
+mod version_name;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -38,6 +39,7 @@ pub(crate) use compaction::{COMPACTION_RETRY, catch_panic};
 pub use error::LoadError;
 pub(crate) use key_change::KeyChange;
 pub use plan::Route;
+pub use version_name::VersionName;
 
 use fetch::{fetch_blob, first_length};
 use local_failure::{is_local, may_be_smaller};

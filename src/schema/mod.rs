@@ -59,10 +59,10 @@ pub use error::SchemaError;
 pub use introspect::SchemaBuilder;
 pub(crate) use introspect::node_id_of;
 pub(crate) use labels::Labels;
-pub(crate) use logical::is_compact_json;
 #[doc(hidden)]
 pub use logical::{ApparentType, address};
 pub use logical::{Logical, LogicalError, TimeUnit};
+pub(crate) use logical::{Moment, is_compact_json};
 pub use model::{
     Collection, DefaultValue, EnumDefinition, EnumIndex, Field, FieldKind, FieldPath, RecordType, Schema,
     StructDefinition, StructIndex, Type, TypeIndex,

@@ -1,23 +1,32 @@
-//! `diff` prints the differences between two versions.
+//! `diff` prints the differences between two versions or two datasets.
 
-use std::str::FromStr;
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use clap::Args;
-use hollowcast::Version;
+use clap::builder::{OsStringValueParser, TypedValueParser};
 use hollowcast::advice::escaped;
+use hollowcast::loader::{Loaded, VersionName};
 use hollowcast::log::LogEntry;
+use hollowcast::schema::Compatibility;
 use hollowcast::state::State;
 use hollowcast::tools::Difference;
+use hollowcast::{Dataset, Version};
 use serde_json::{Map, Value, json};
 
-use crate::arguments::{Common, DatasetUrl};
+use crate::arguments::{Common, DatasetUrl, parse_option};
 use crate::describe::differences::{Differences, RecordDifference, summary_text};
-use crate::exit::{self, NotFound};
+use crate::describe::notes;
+use crate::exit::{self, NotFound, Usage};
 use crate::output::{counted, message, print, print_json};
-use crate::session::{Session, no_type};
+use crate::session::{Session, no_type, resolve, with_url};
 
-/// Print the differences between two versions, sorted by key
+const DATASETS: &str = "Comparing two datasets";
+
+/// Print the differences between two versions or two datasets
+///
+/// Records are sorted by key. With two datasets, it prints what `publish URL --from OTHER` would change. Write ./17 for a folder whose name looks like a version.
 ///
 /// A changed record is shown with its changed fields and both values. Structs are compared field by field, lists element by element.
 ///
@@ -27,17 +36,19 @@ use crate::session::{Session, no_type};
 #[command(after_help = "Examples:
   hollowcast diff ./data/airports
   hollowcast diff ./data/airports 17 latest
+  hollowcast diff ./data/airports 2026-03-04T08:00:00Z
+  hollowcast diff ./production/airports ./staging/airports
   hollowcast diff ./data/airports 1 2 --summary
   hollowcast diff ./data/shop 5 6 --type Price --limit 20 --json")]
 pub struct Diff {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
-    /// The older version: a number or `latest` [default: the one before the newest]
-    from: Option<VersionName>,
-    /// The newer version
-    #[arg(default_value = "latest")]
-    to: VersionName,
+    /// The older version, or another dataset. A version is a number, `latest` or a time [default: the one before the newest]
+    #[arg(value_parser = OsStringValueParser::new().try_map(Operand::parse))]
+    from: Option<Operand>,
+    /// The newer version [default: latest]
+    to: Option<VersionName>,
     /// Print only the number of added, removed and changed records of each type
     #[arg(long)]
     summary: bool,
@@ -47,29 +58,47 @@ pub struct Diff {
     /// Print at most RECORDS records
     #[arg(long, value_name = "RECORDS", conflicts_with = "summary")]
     limit: Option<usize>,
+    /// Version of URL: a number, `latest` or a time [default: the newest]
+    #[arg(long, help_heading = DATASETS)]
+    version: Option<VersionName>,
+    /// Version of the other dataset [default: the newest]
+    #[arg(long, value_name = "VERSION", help_heading = DATASETS)]
+    other_version: Option<VersionName>,
+    /// Like --store-option, but only for the other dataset
+    #[arg(long, value_name = "KEY=VALUE", value_parser = parse_option, help_heading = DATASETS)]
+    other_option: Vec<(String, String)>,
+    /// Like --trust, but only for the other dataset
+    #[arg(long, value_name = "FILE", help_heading = DATASETS)]
+    other_trust: Option<PathBuf>,
 }
 
-/// A version as the user wrote it; `None` for the newest.
-#[derive(Clone, Copy, Debug)]
-struct VersionName(Option<Version>);
+/// The argument after the URL.
+#[derive(Clone, Debug)]
+enum Operand {
+    Version(VersionName),
+    Dataset(DatasetUrl),
+}
 
-impl FromStr for VersionName {
-    type Err = &'static str;
-
-    fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let number = (!matches!(text, "latest" | "newest")).then(|| text.parse().map(Version));
-        number.transpose().map(Self).map_err(|_| "expected a number or `latest`")
+impl Operand {
+    fn parse(text: OsString) -> Result<Self, String> {
+        let is_dataset = text.to_string_lossy().contains('/') || Path::new(&text).is_dir();
+        let name = text.to_string_lossy().parse();
+        match name {
+            Ok(name) => Ok(Self::Version(name)),
+            Err(_) if is_dataset => Ok(Self::Dataset(text.into())),
+            Err(expected) => Err(format!("{expected}, or the URL of another dataset")),
+        }
     }
 }
 
 impl Diff {
     /// Prints the differences.
     pub async fn run(&self, common: &Common) -> Result<u8> {
-        let session = Session::open(&self.dataset.open(common)?, common)?.of_type(self.type_name.as_deref());
-        let chain = session.chain().await?;
-        let (from, to) = self.versions(chain.entry())?;
-        let older = session.loader.load(&chain, from, None).await?;
-        let newer = session.loader.load(&chain, to, Some(&older)).await?;
+        let [older, newer] = match &self.from {
+            Some(Operand::Dataset(other)) => Box::pin(self.load_datasets(other, common)).await?,
+            Some(Operand::Version(from)) => Box::pin(self.load_versions(Some(*from), common)).await?,
+            None => Box::pin(self.load_versions(None, common)).await?,
+        };
         let differences = Difference::between(&older.state, &newer.state)?;
         if let (Some(name), []) = (&self.type_name, &differences[..]) {
             return Err(no_type(name, &[&older.state, &newer.state]).into());
@@ -82,21 +111,74 @@ impl Diff {
         Ok(exit::DONE)
     }
 
-    /// Returns the versions to compare; `None` stands for the newest.
-    fn versions(&self, entry: &LogEntry) -> Result<(Option<Version>, Option<Version>)> {
-        let newest = entry.latest_version();
-        match self.from {
-            Some(from) => Ok((from.0, self.to.0)),
-            None if entry.oldest_version() < newest => {
-                let before = Version(newest.0 - 1);
-                message(format_args!("from version {before} to version {newest}"));
-                Ok((Some(before), None))
-            }
-            None => {
-                Err(NotFound("the dataset has no two versions to compare; publish another one".into()).into())
+    async fn load_versions(&self, from: Option<VersionName>, common: &Common) -> Result<[Loaded; 2]> {
+        if self.version.or(self.other_version).is_some()
+            || self.other_trust.is_some()
+            || !self.other_option.is_empty()
+        {
+            let advice = "to compare two versions of one dataset, run `hollowcast diff URL FROM TO`";
+            return Err(Usage(format!("--version and --other-* need a second dataset; {advice}")).into());
+        }
+        let session = Session::open(&self.dataset.open(common)?, common)?.of_type(self.type_name.as_deref());
+        let chain = session.chain().await?;
+        let from = match from {
+            Some(name) => resolve(&chain, name).await?,
+            None => before_newest(chain.entry())?,
+        };
+        let to = resolve(&chain, self.to.unwrap_or(VersionName::Latest)).await?;
+        let older = session.loader.load(&chain, Some(from), None).await?;
+        let newer = session.loader.load(&chain, Some(to), Some(&older)).await?;
+        Ok([older, newer])
+    }
+
+    async fn load_datasets(&self, url: &DatasetUrl, common: &Common) -> Result<[Loaded; 2]> {
+        if self.to.is_some() {
+            return Err(Usage(
+                "choose the versions of two datasets with --version and --other-version".into(),
+            )
+            .into());
+        }
+        let other = url.open_beside(&self.other_option, common)?;
+        let other = self.other_trust.iter().fold(other, Dataset::with_trust);
+        let older = self.load(&self.dataset.open_beside(&[], common)?, self.version, common).await?;
+        let newer = self.load(&other, self.other_version, common).await;
+        let newer = newer.map_err(|error| with_url(error, url, "--other-trust"))?;
+        let [from, to] = [&older.state, &newer.state];
+        message(format_args!(
+            "from version {} of {} to version {} of {url}",
+            from.version(),
+            self.dataset,
+            to.version()
+        ));
+        let includes =
+            |one: &State, other: &State| one.schema().compatibility(other.schema()) == Compatibility::Same;
+        if !(includes(from, to) && includes(to, from)) {
+            message("note: the schemas differ; `hollowcast schema` prints them");
+        }
+        Ok([older, newer])
+    }
+
+    async fn load(&self, dataset: &Dataset, name: Option<VersionName>, common: &Common) -> Result<Loaded> {
+        let session = Session::open(dataset, common)?.of_type(self.type_name.as_deref());
+        let chain = session.chain().await?;
+        if name.is_none() {
+            for hold in notes::of_holds(chain.entry()) {
+                message(format_args!("{dataset}: {hold}"));
             }
         }
+        let version = resolve(&chain, name.unwrap_or(VersionName::Latest)).await?;
+        Ok(session.loader.load(&chain, Some(version), None).await?)
     }
+}
+
+fn before_newest(entry: &LogEntry) -> Result<Version, NotFound> {
+    let newest = entry.latest_version();
+    if entry.oldest_version() >= newest {
+        return Err(NotFound("the dataset has no two versions to compare; publish another one".into()));
+    }
+    let before = Version(newest.0 - 1);
+    message(format_args!("from version {before} to version {newest}"));
+    Ok(before)
 }
 
 fn summarize(differences: &[Difference<'_>], as_json: bool) -> Result<()> {

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use clap::{Args, ValueEnum};
+use hollowcast::loader::VersionName;
 use hollowcast::state::{Row, State, Table};
 use hollowcast::store::refuse_foreign_path;
 use hollowcast_records::export::{CsvOptions, ExportError, Exporter};
@@ -35,9 +36,9 @@ pub struct Export {
     /// The type, if the dataset has several
     #[arg(long = "type", value_name = "TYPE")]
     type_name: Option<String>,
-    /// The version [default: the newest]
+    /// The version: a number, `latest` or a time [default: the newest]
     #[arg(long)]
-    version: Option<u64>,
+    version: Option<VersionName>,
     /// Sort by key; needs memory for all keys
     #[arg(long)]
     sorted: bool,
@@ -80,7 +81,7 @@ impl Export {
         }
         self.out.as_deref().map_or(Ok(()), refuse_foreign_path).map_err(hollowcast::Error::from)?;
         let session = Session::open(&self.dataset.open(common)?, common)?.of_type(self.type_name.as_deref());
-        let loaded = session.load(self.version).await?;
+        let loaded = session.load_named(self.version).await?;
         let state = &loaded.state;
         let table = || table_of(state, self.type_name.as_deref());
         match &self.out {

@@ -3,6 +3,7 @@
 use anyhow::Result;
 use clap::Args;
 use hollowcast::advice::escaped;
+use hollowcast::loader::VersionName;
 use hollowcast::schema::Schema;
 use hollowcast::state::Row;
 use hollowcast::tools::json::JsonPrinter;
@@ -71,9 +72,9 @@ pub struct Find {
     /// The type, if the dataset has several
     #[arg(long = "type", value_name = "TYPE")]
     type_name: Option<String>,
-    /// The version [default: the newest]
+    /// The version: a number, `latest` or a time [default: the newest]
     #[arg(long)]
-    version: Option<u64>,
+    version: Option<VersionName>,
 }
 
 impl Find {
@@ -82,7 +83,7 @@ impl Find {
         let conditions = self.filters.iter().map(|text| condition(text)).collect::<Result<Vec<_>>>()?;
         let dataset = self.dataset.open(common)?;
         let session = Session::open(&dataset, common)?.of_type(self.type_name.as_deref());
-        let loaded = session.load(self.version).await?;
+        let loaded = session.load_named(self.version).await?;
         let (state, schema) = (&loaded.state, loaded.state.schema());
         let name = table_of(state, self.type_name.as_deref())?.name();
         let index = schema.find_type(name).expect("a table is of a type of its schema");

@@ -7,6 +7,7 @@ use anyhow::Result;
 use clap::Args;
 use hollowcast::advice::escaped;
 use hollowcast::consumer::Wait;
+use hollowcast::loader::VersionName;
 use hollowcast::tools::json::JsonPrinter;
 use hollowcast::{Consumer, State};
 
@@ -35,9 +36,9 @@ pub struct Get {
     /// The type, if the dataset has several
     #[arg(long = "type", value_name = "TYPE")]
     type_name: Option<String>,
-    /// The version [default: the newest]
+    /// The version: a number, `latest` or a time [default: the newest]
     #[arg(long)]
-    version: Option<u64>,
+    version: Option<VersionName>,
     /// Wait until consumers can have this write: an LSN of PostgreSQL, or a token of the key-value store
     #[arg(long, value_name = "POSITION", conflicts_with = "version")]
     at_least: Option<String>,
@@ -71,7 +72,7 @@ impl Get {
         let dataset = self.dataset.open(common)?;
         let Some(position) = &self.at_least else {
             let session = Session::open(&dataset, common)?.of_type(self.type_name.as_deref());
-            return Ok(session.load(self.version).await?.state);
+            return Ok(session.load_named(self.version).await?.state);
         };
         let builder = Consumer::builder(&dataset).memory(memory(common)).packed(false).wait(Wait::Never);
         let builder = self.type_name.iter().fold(builder, |builder, name| builder.types([name]));

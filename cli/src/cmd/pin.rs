@@ -2,8 +2,7 @@
 
 use anyhow::Result;
 use clap::Args;
-use hollowcast::Version;
-use hollowcast::loader::Chain;
+use hollowcast::loader::{Chain, VersionName};
 use hollowcast::log::Target;
 use hollowcast::operator::OperatorOutcome;
 use hollowcast::rollout::{Staging, parse_ring};
@@ -17,7 +16,7 @@ use crate::describe::rollouts::{holding_rollout, rollout_json, situation};
 use crate::describe::{advise, notes};
 use crate::exit;
 use crate::output::{message, print, print_json};
-use crate::session::operator;
+use crate::session::{operator, version_of};
 
 /// Hold all consumers, or one ring, at a version
 ///
@@ -27,13 +26,14 @@ use crate::session::operator;
 #[command(after_help = "Examples:
   hollowcast pin ./data/airports 41 --message 'prices of 42 are wrong'
   hollowcast pin ./data/airports 41 --ring canary
+  hollowcast pin ./data/airports 2026-03-04T09:00+01:00
   hollowcast pin ./data/airports 40 --json")]
 pub struct Pin {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
-    /// The version
-    version: u64,
+    /// The version: a number, `latest` or a time
+    version: VersionName,
     /// Hold only this ring: a name, or a share of the hosts such as 10%
     #[arg(long, value_parser = parse_ring)]
     ring: Option<String>,
@@ -71,7 +71,8 @@ impl Pin {
         let dataset = self.dataset.open(common)?;
         let mut operator = operator(&dataset).bus(&bus::open(common)?);
         let ring = self.ring.as_deref().unwrap_or(DEFAULT_RING);
-        let decided = operator.pin(ring, Version(self.version), &self.message).await?;
+        let version = version_of(&dataset, self.version).await?;
+        let decided = operator.pin(ring, version, &self.message).await?;
         bus::warn_if_missing(common, &dataset);
         notes::of_pinned_parts(&dataset, &decided.entry, ring).await.into_iter().for_each(message);
         report(&decided, ring, common, |target, is_new| {

@@ -5,7 +5,7 @@ use std::time::Instant;
 
 use anyhow::Result;
 use clap::Args;
-use hollowcast::Version;
+use hollowcast::loader::VersionName;
 use hollowcast::producer::{CycleOptions, Producer};
 use hollowcast::schema::Schema;
 use hollowcast_records::publication;
@@ -17,7 +17,7 @@ use crate::describe::notes;
 use crate::exit;
 use crate::output::message;
 use crate::progress::bars;
-use crate::session::{memory, operator};
+use crate::session::{memory, operator, version_of};
 
 /// Publish the content of an older version as a new version
 ///
@@ -28,13 +28,14 @@ use crate::session::{memory, operator};
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast rollback ./data/airports 41
+  hollowcast rollback ./data/airports 2026-03-04T08:00:00Z
   hollowcast rollback ./data/airports 41 --wait=30s --json")]
 pub struct Rollback {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
-    /// The version to publish again
-    version: u64,
+    /// The version to publish again: a number, `latest` or a time
+    version: VersionName,
     /// Why the version is published again; `versions`, `log` and `history` show it [default: back to version VERSION]
     #[arg(long, default_value = "", hide_default_value = true, value_name = "WHY")]
     message: String,
@@ -50,6 +51,7 @@ impl Rollback {
     pub async fn run(&self, common: &Common) -> Result<u8> {
         let started = Instant::now();
         let (dataset, bus) = (self.dataset.open(common)?, bus::open(common)?);
+        let version = version_of(&dataset, self.version).await?;
         let producer = Producer::builder(&dataset, Schema::default())
             .memory(memory(common))
             .bus(&bus)
@@ -62,11 +64,10 @@ impl Rollback {
             ..CycleOptions::default()
         };
         let rollback = publication::Rollback::new(&dataset, operator(&dataset).bus(&bus), producer);
-        let receipt =
-            match rollback.run(Version(self.version), options, pending(), |text| message(text)).await {
-                Ok(receipt) => receipt,
-                Err(error) => return Err(with_holder(error, &dataset).await),
-            };
+        let receipt = match rollback.run(version, options, pending(), |text| message(text)).await {
+            Ok(receipt) => receipt,
+            Err(error) => return Err(with_holder(error, &dataset).await),
+        };
         bus::warn_if_missing(common, &dataset);
         report(&receipt.outcome, &receipt.after, started.elapsed(), common.json)?;
         // Consumers recognise a rollback by its new version.

@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 use clap::Args;
+use hollowcast::loader::VersionName;
 
 use crate::arguments::{Common, DatasetUrl};
 use crate::exit;
@@ -17,9 +18,9 @@ pub struct SchemaVerb {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
-    /// The version [default: the newest]
+    /// The version: a number, `latest` or a time [default: the newest]
     #[arg(long)]
-    version: Option<u64>,
+    version: Option<VersionName>,
     /// Print the compiled schema, like `capnp compile -o-`
     #[arg(long)]
     compiled: bool,
@@ -29,7 +30,7 @@ impl SchemaVerb {
     /// Prints the schema.
     pub async fn run(&self, common: &Common) -> Result<u8> {
         let session = Session::open(&self.dataset.open(common)?, common)?.without_records();
-        let loaded = session.load(self.version).await?;
+        let loaded = session.load_named(self.version).await?;
         let schema = loaded.state.schema();
         if self.compiled {
             print(&schema.stored_bytes())?;

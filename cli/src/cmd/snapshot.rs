@@ -2,16 +2,16 @@
 
 use anyhow::Result;
 use clap::Args;
-use hollowcast::Version;
 use hollowcast::format::Compression;
 use hollowcast::identity::user_and_host;
+use hollowcast::loader::VersionName;
 use hollowcast::producer::{SnapshotBuilder, SnapshotOutcome};
 use serde_json::json;
 
 use crate::arguments::{Common, DatasetUrl};
 use crate::exit;
 use crate::output::{bytes, print, print_json};
-use crate::session::Session;
+use crate::session::{Session, optional_version_of};
 
 /// Add a snapshot to a version that has none
 ///
@@ -27,9 +27,9 @@ pub struct Snapshot {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
-    /// The version [default: the newest]
+    /// The version: a number, `latest` or a time [default: the newest]
     #[arg(long)]
-    version: Option<u64>,
+    version: Option<VersionName>,
     /// Why the snapshot is added; `log` shows it
     #[arg(long, default_value = "", hide_default_value = true, value_name = "WHY")]
     message: String,
@@ -39,10 +39,11 @@ impl Snapshot {
     /// Writes the snapshot and records it in the log.
     pub async fn run(&self, common: &Common) -> Result<u8> {
         let Session { loader } = Session::open(&self.dataset.open(common)?, common)?;
+        let version = optional_version_of(loader.dataset(), self.version).await?;
         let mut builder = SnapshotBuilder::new(loader, user_and_host(), Compression::default())
             .compression_by_size()
             .message(&self.message)?;
-        let built = builder.build(self.version.map(Version)).await?;
+        let built = builder.build(version).await?;
         let (snapshot, is_new) = (built.snapshot(), matches!(built, SnapshotOutcome::Added(_)));
         if common.json {
             print_json(&json!({"version": snapshot.version.0, "added": is_new, "bytes": snapshot.bytes}))?;

@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 use clap::Args;
+use hollowcast::loader::VersionName;
 use hollowcast::tools::TypeStats;
 use serde_json::{Value, json};
 
@@ -20,16 +21,16 @@ pub struct Stats {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
-    /// The version [default: the newest]
+    /// The version: a number, `latest` or a time [default: the newest]
     #[arg(long)]
-    version: Option<u64>,
+    version: Option<VersionName>,
 }
 
 impl Stats {
     /// Prints the sizes.
     pub async fn run(&self, common: &Common) -> Result<u8> {
         let session = Session::open(&self.dataset.open(common)?, common)?;
-        let loaded = session.load(self.version).await?;
+        let loaded = session.load_named(self.version).await?;
         let state = &loaded.state;
         let stats = TypeStats::of_state(state).map_err(hollowcast::Error::from)?;
         let stats = stats.iter().zip(state.tables().iter().map(|table| TypeStats::packed_bytes(table)));

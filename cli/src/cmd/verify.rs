@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 use clap::Args;
+use hollowcast::loader::VersionName;
 use hollowcast::mirror::MirrorStatus;
 use hollowcast::signing::Signed;
 use hollowcast::tools::VerifyOptions;
@@ -14,6 +15,7 @@ use crate::describe::signatures::{key_json, key_text};
 use crate::exit;
 use crate::output::{bytes, counted, message, print, print_json, time};
 use crate::progress::bars;
+use crate::session::optional_version_of;
 
 /// Fetch and check all objects of a dataset
 ///
@@ -30,16 +32,17 @@ pub struct Verify {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
-    /// Check only this version and the versions that it is built on
+    /// Check only this version and the versions that it is built on; VERSION is a number, `latest` or a time
     #[arg(long)]
-    version: Option<u64>,
+    version: Option<VersionName>,
 }
 
 impl Verify {
     /// Verifies the dataset and prints a summary.
     pub async fn run(&self, common: &Common) -> Result<u8> {
-        let options = VerifyOptions { version: self.version.map(Version), progress: bars() };
         let dataset = self.dataset.open(common)?;
+        let version = optional_version_of(&dataset, self.version).await?;
+        let options = VerifyOptions { version, progress: bars() };
         let checked = match hollowcast::tools::verify(&dataset, options).await {
             Err(error) if error.is_loss() => {
                 if let Ok(Some(mirror)) = MirrorStatus::read(&dataset, u64::MAX).await {

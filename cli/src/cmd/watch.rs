@@ -11,6 +11,7 @@ use hollowcast::consumer::{
     Consumer, ConsumerSettings, HoldReason, Memory, Refresh, RefreshListener, RefreshRoute, StateChange,
 };
 use hollowcast::identifiers::Sequence;
+use hollowcast::loader::VersionName;
 use hollowcast::tools::Difference;
 use hollowcast::{ErrorKind, Part, Version};
 use serde_json::json;
@@ -23,7 +24,7 @@ use crate::describe::holds::{author_of, hold_json, reason_name};
 use crate::exit;
 use crate::interrupt::leave_on_signal;
 use crate::output::{bytes, json_line, message, print_to_reader};
-use crate::session::memory;
+use crate::session::{memory, optional_version_of};
 use packing::PackingLines;
 
 /// Time between polls. People watch the output, so it is shorter than that of a fleet.
@@ -75,8 +76,10 @@ pub struct Watch {
     #[arg(long)]
     changes: bool,
     /// Exit when this version is reached; with --packed, when it is packed too
+    ///
+    /// VERSION is a number, `latest` or a time. The last two name a version that exists when the command starts.
     #[arg(long, value_name = "VERSION")]
-    until: Option<u64>,
+    until: Option<VersionName>,
     /// Keep the data in private memory instead of the state directory
     #[arg(long)]
     heap: bool,
@@ -99,7 +102,9 @@ impl Watch {
             end,
             packing: PackingLines::default(),
         });
-        let builder = Consumer::builder(&self.dataset.open(common)?).settings(self.settings(common));
+        let dataset = self.dataset.open(common)?;
+        let until = optional_version_of(&dataset, self.until).await?.map_or(u64::MAX, |version| version.0);
+        let builder = Consumer::builder(&dataset).settings(self.settings(common));
         let has_flag = self.packed.apply();
         let builder = if common.bus.is_some() { builder.bus(&*bus::open(common)?) } else { builder };
         let consumer = builder.listener(Arc::clone(&printer) as _).start().await?;
@@ -110,7 +115,6 @@ impl Watch {
         }
         printer.packing.follow(&consumer);
         printer.packed();
-        let until = self.until.unwrap_or(u64::MAX);
         let written = tokio::select! {
             // A failed write must be reported even if it was the last line before the end.
             biased;

@@ -50,6 +50,7 @@ mod part_sums;
 mod periods;
 mod positions;
 mod produce;
+mod promotion;
 mod race;
 mod references;
 mod released;
@@ -72,6 +73,7 @@ mod takeover;
 mod types;
 mod upgrades;
 mod usage;
+mod version_names;
 mod watch;
 #[cfg(all(feature = "web", feature = "services"))]
 mod web;

@@ -1,6 +1,7 @@
 //! Logical types and their values.
 
 use anyhow::Result;
+use hollowcast::loader::VersionName;
 use hollowcast::schema::Logical;
 
 use super::labelled;
@@ -15,6 +16,7 @@ pub(super) fn value(input: &[u8]) -> Result<()> {
         let _ = label.spell(i128::from_le_bytes(*bits) >> (bits[0] % 128), &mut String::new());
     }
     let text = str::from_utf8(text)?;
+    let _ = text.parse::<VersionName>().map(|name| name.to_string());
     let searched = label.searched(text);
     let stored = label.normalized(text)?;
     assert_eq!(label.normalized(&stored).as_ref(), Ok(&stored), "a stored value keeps its spelling");

@@ -25,3 +25,5 @@ print("key:", datasets.dataset_schema("airports").types[0].key)
 print("record:", records.record("airports", "Airport", "EDDF")["city"])
 print("search:", records.search("airports", "Airport", q="frankfurt").matches)
 print("history:", records.history("airports", "Airport", "EDDF").changes[0].version)
+for version in (1, "latest", "2999-01-01T00:00:00+01:00"):
+    print("at", version, records.record("airports", "Airport", "EDDF", version=version)["city"])

@@ -18,7 +18,7 @@ pub struct Declared {
 }
 
 impl From<Records> for Declared {
-    fn from(Records { types, schema, options }: Records) -> Self {
+    fn from(Records { types, schema, options, .. }: Records) -> Self {
         let converts_to_text = options.encode_options().converts_to_text;
         let types = types.into_iter().map(|input| input.name).collect();
         Self { schema, types, drop_types: options.drop_types, converts_to_text }

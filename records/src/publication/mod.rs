@@ -20,6 +20,7 @@ mod key_advice;
 mod known;
 mod labels;
 mod members;
+mod origin;
 mod partitions;
 #[doc(hidden)]
 pub mod proposal;
@@ -215,7 +216,7 @@ impl Input {
             }
             refuse_references(&schema, &options.drop_types)?;
             options.drop_types.extend(widened);
-            Records { types, schema, options }
+            Records { types, origin: None, schema, options }
         };
         let is_empty = |source: &Source| source.size().is_ok_and(|size| size == 0);
         if stored.is_none() && records.types.iter().flat_map(|input| &input.sources).all(is_empty) {
@@ -253,7 +254,7 @@ impl Input {
         respelled.flatten().for_each(|note| notice(note.on_one_line()));
         let mut options = options.clone();
         options.drop_types.extend(widened);
-        Ok(Records { types, schema, options })
+        Ok(Records { types, origin: None, schema, options })
     }
 }
 

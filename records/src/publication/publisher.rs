@@ -255,6 +255,14 @@ impl Publisher {
         Ok(records)
     }
 
+    /// Runs [`Publisher::prepare`] for the records and the schema of a version of another dataset.
+    #[doc(hidden)]
+    pub fn prepare_state(&self, origin: Arc<State>, newest: Option<&State>) -> Result<Records> {
+        let records = Records::of_state(origin, newest.map(|newest| &**newest.schema()), &self.options)?;
+        self.fit_checks(records.schema())?;
+        Ok(records)
+    }
+
     /// Refuses rules that do not fit `schema`, and warns of checks that have nothing to check.
     fn fit_checks(&self, schema: &hollowcast::Schema) -> Result<()> {
         if let Some(warning) = self.checks.idle_warning(schema) {

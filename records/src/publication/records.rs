@@ -1,7 +1,7 @@
 //! States the records of files in a cycle.
 
 use std::collections::HashSet;
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 
 use hollowcast::Result;
 use hollowcast::producer::{ChangeWriter, CycleOptions, CycleOutcome, DryRun, Producer, Standby, Writer};
@@ -19,6 +19,8 @@ use crate::ingest::{BytesRead, Delivery, EncodeOptions, InputError, KeepRow, del
 #[derive(Debug)]
 pub struct Records {
     pub(super) types: Vec<TypeInput>,
+    /// A version of another dataset, whose records take the place of files.
+    pub(super) origin: Option<Arc<State>>,
     pub(super) schema: Schema,
     pub(super) options: InputOptions,
 }
@@ -115,6 +117,9 @@ impl Records {
 
     /// States all records of the types that have files.
     fn state_all(&self, writer: &Writer, progress: &dyn Progress) -> Result<()> {
+        if let Some(origin) = &self.origin {
+            return super::origin::copy(origin, writer, progress);
+        }
         let targets = self.types.iter().map(|input| writer.type_index(&input.name));
         let targets = targets.collect::<Result<Vec<_>>>()?;
         writer.carry_over_all_but(&targets);

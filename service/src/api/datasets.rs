@@ -9,7 +9,7 @@ use super::error::{ApiError, Errors};
 use super::extract::{AtVersion, Path, Query, limit};
 use super::revision::numbered;
 use crate::read::answers::{DatasetStatus, Difference, Event, Readers, SchemaAnswer, Timeline};
-use crate::read::{HeldPart, Visible};
+use crate::read::{HeldPart, VersionParameter, Visible};
 
 /// The number of events in the list of datasets.
 const RECENT_EVENTS: usize = 20;
@@ -73,8 +73,9 @@ pub(super) async fn datasets(datasets: Visible) -> Json<Overview> {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(super) struct Versions {
-    /// Return only versions before this one.
-    before: Option<u64>,
+    /// Return only versions before this one: a number, `latest` or a time.
+    #[param(inline)]
+    before: Option<VersionParameter>,
     /// The largest number of versions, at most 1000; 100 by default. An answer has at most 256; `before` leads to older ones.
     limit: Option<usize>,
 }
@@ -93,7 +94,8 @@ pub(super) async fn timeline(
     Query(versions): Query<Versions>,
 ) -> Result<Json<HeldTimeline>, ApiError> {
     let dataset = datasets.find(&dataset)?;
-    let timeline = dataset.with_history()?.timeline(versions.before, limit(versions.limit)?).await?;
+    let before = dataset.resolve_optional(versions.before).await?;
+    let timeline = dataset.with_history()?.timeline(before, limit(versions.limit)?).await?;
     Ok(Json(HeldTimeline { timeline, part: dataset.part() }))
 }
 
@@ -112,7 +114,7 @@ pub(super) async fn schema(
     Query(at): Query<AtVersion>,
 ) -> Result<Response, ApiError> {
     let dataset = datasets.find(&dataset)?;
-    let view = dataset.at(at.version).await?;
+    let view = dataset.at(dataset.resolve_optional(at.version).await?).await?;
     Ok(numbered(&view, Json(HeldSchema { schema: view.counted_schema()?, part: dataset.part() })))
 }
 
@@ -158,17 +160,18 @@ pub(super) struct Changes {
     get, path = "/{dataset}/diff/{from}/{to}", tag = "datasets",
     params(
         ("dataset" = String, Path, description = "The name of the dataset", example = "airports"),
-        ("from" = u64, Path, description = "The version before", example = 1),
-        ("to" = u64, Path, description = "The version after", example = 2),
+        ("from" = inline(VersionParameter), Path, description = "The version before: a number, `latest` or a time", example = 1),
+        ("to" = inline(VersionParameter), Path, description = "The version after: a number, `latest` or a time", example = 2),
     ),
     responses((status = 200, description = "The difference.", body = Difference), Errors),
 )]
 pub(super) async fn difference(
     datasets: Visible,
-    Path((dataset, from, to)): Path<(String, u64, u64)>,
+    Path((dataset, from, to)): Path<(String, VersionParameter, VersionParameter)>,
     Query(changes): Query<Changes>,
 ) -> Result<Json<Difference>, ApiError> {
     let dataset = datasets.find(&dataset)?;
     let limit = limit(changes.limit)?;
+    let (from, to) = (dataset.resolve(from).await?, dataset.resolve(to).await?);
     Ok(Json(dataset.with_history()?.difference(from, to, limit, changes.type_name.as_deref()).await?))
 }

@@ -8,6 +8,7 @@ use serde::de::DeserializeOwned;
 use utoipa::IntoParams;
 
 use super::error::ApiError;
+use crate::read::VersionParameter;
 
 /// The parameters in the path.
 #[derive(FromRequestParts)]
@@ -37,8 +38,9 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequest<S> for Json<T> {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(super) struct AtVersion {
-    /// Read this version instead of the current one.
-    pub(super) version: Option<u64>,
+    /// Read this version instead of the current one: a number, `latest` or a time.
+    #[param(inline)]
+    pub(super) version: Option<VersionParameter>,
     /// Wait for a version with this write, for at most 5 seconds: an LSN of PostgreSQL, or a token of the key-value store.
     #[param(example = "0/16B3748")]
     pub(super) at_least: Option<String>,

@@ -17,7 +17,7 @@ use super::error::{ApiError, Errors, ForeignKeyAnswer};
 use super::extract::{AtVersion, Json, Path, Query, limit};
 use super::revision::{KnownVersions, numbered, tagged};
 use crate::read::answers::{RecordHistory, RecordPage};
-use crate::read::{ReadError, RecordQuery, View, Visible};
+use crate::read::{ReadError, RecordQuery, VersionParameter, View, Visible};
 
 /// The longest time of a search. It ends with the records found so far.
 const SEARCH_TIME: Duration = Duration::from_secs(2);
@@ -118,8 +118,9 @@ pub(super) struct Search {
     after: Option<String>,
     /// The largest number of records, at most 1000; 100 by default, and 1 with `containing`.
     limit: Option<usize>,
-    /// Read this version instead of the current one.
-    version: Option<u64>,
+    /// Read this version instead of the current one: a number, `latest` or a time.
+    #[param(inline)]
+    version: Option<VersionParameter>,
     /// Wait for a version with this write, for at most 5 seconds: an LSN of PostgreSQL, or a token of the key-value store.
     #[param(example = "0/16B3748")]
     at_least: Option<String>,
@@ -258,14 +259,14 @@ pub(super) async fn history(
 async fn view(
     datasets: &Visible,
     dataset: &str,
-    version: Option<u64>,
+    version: Option<VersionParameter>,
     at_least: Option<&str>,
 ) -> Result<View, ReadError> {
     let dataset = datasets.find(dataset)?;
     match (version, at_least) {
         (None, None) => dataset.current(),
         (None, Some(position)) => Box::pin(dataset.at_least(position)).await,
-        (version, None) => dataset.at(version).await,
+        (version, None) => dataset.at(dataset.resolve_optional(version).await?).await,
         (Some(_), Some(_)) => Err(ReadError::Invalid("pass either version or at_least, not both".to_owned())),
     }
 }

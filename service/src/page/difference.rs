@@ -105,11 +105,11 @@ fn undo(subject: &Subject, timeline: &Timeline, newer: &VersionSummary) -> Marku
 }
 
 fn choice(subject: &Subject, difference: &Difference, timeline: &Timeline) -> Markup {
-    let newest = subject.dataset.newest;
+    let hint = format!("A number from {} to {}, latest, or a time", timeline.oldest, subject.dataset.newest);
     let field = |name: &str, label: &str, value: u64| {
         html! {
             label for=(name) { (label) }
-            input type="number" id=(name) name=(name) value=(value) min=(timeline.oldest) max=(newest) required;
+            input type="text" id=(name) name=(name) value=(value) title=(hint) autocapitalize="off" required;
         }
     };
     html! {

@@ -118,6 +118,9 @@ fn tell(subject: &Subject, error: &ReadError) -> Told {
                 html! { p { a href=(versions) { "All versions" } } },
             )
         }
+        ReadError::NoVersionAtTime(reason) => {
+            told("No version at that time", html! { (super::events::sentence(reason)) }, none)
+        }
         ReadError::TooManyVersions => {
             let answer =
                 html! { "This one can be opened when they are closed, a few seconds from now." (still) };

@@ -10,7 +10,7 @@ use super::address::Address;
 use super::failure::Failure;
 use super::subject::Subject;
 use super::words::Clock;
-use crate::read::{Followed, Guarded, Permitted, ReadError, View, Visible};
+use crate::read::{Followed, Guarded, Permitted, ReadError, VersionParameter, View, Visible};
 
 /// A request for a page of a dataset.
 pub(super) struct Visit {
@@ -28,7 +28,9 @@ pub(super) struct Names {
     #[serde(rename = "type")]
     pub(super) type_name: String,
     pub(super) key: String,
+    #[serde(skip)]
     pub(super) from: u64,
+    #[serde(skip)]
     pub(super) to: u64,
 }
 
@@ -36,9 +38,8 @@ pub(super) struct Names {
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub(super) struct Parameters {
-    /// The version to show instead of the current one.
-    pub(super) version: Option<u64>,
     /// Shows older versions than this one.
+    #[serde(skip)]
     pub(super) before: Option<u64>,
     /// Asks only for the header of a page that shows this, see [`super::live`].
     pub(super) live: Option<u64>,
@@ -55,13 +56,36 @@ pub(super) struct Parameters {
     pub(super) limit: Option<usize>,
     #[serde(rename = "type")]
     pub(super) only: Option<String>,
+    #[serde(skip)]
     pub(super) from: Option<u64>,
+    #[serde(skip)]
     pub(super) to: Option<u64>,
     /// Searches the whole history of a record, even if it takes seconds.
     pub(super) history: Option<String>,
 }
 
+/// The versions in a path or a query. [`Names`] and [`Parameters`] get their numbers.
+#[derive(Deserialize)]
+struct NamedVersions {
+    version: Option<VersionParameter>,
+    before: Option<VersionParameter>,
+    from: Option<VersionParameter>,
+    to: Option<VersionParameter>,
+}
+
 impl Visit {
+    /// Finds the numbers of the versions, so that the links of a page stay in the version that it shows.
+    async fn resolve(&mut self, path: NamedVersions, query: NamedVersions) -> Result<(), ReadError> {
+        let Self { dataset, subject, names, parameters } = self;
+        names.from = dataset.resolve_optional(path.from).await?.unwrap_or(0);
+        names.to = dataset.resolve_optional(path.to).await?.unwrap_or(0);
+        parameters.from = dataset.resolve_optional(query.from).await?;
+        parameters.to = dataset.resolve_optional(query.to).await?;
+        parameters.before = dataset.resolve_optional(query.before).await?;
+        subject.version = dataset.resolve_optional(query.version).await?;
+        Ok(())
+    }
+
     /// Returns the version that the address names.
     pub(super) async fn view(&self) -> Result<View, Failure> {
         self.dataset.at(self.subject.version).await.map_err(|error| self.failure(&error))
@@ -88,6 +112,10 @@ impl FromRequestParts<Guarded> for Visit {
             Path::from_request_parts(parts, &()).await.map_err(|error| unreadable(error.body_text()))?;
         let Query(mut parameters): Query<Parameters> =
             Query::from_request_parts(parts, &()).await.map_err(|error| unreadable(error.body_text()))?;
+        let Path(in_path): Path<NamedVersions> =
+            Path::from_request_parts(parts, &()).await.map_err(|error| unreadable(error.body_text()))?;
+        let Query(in_query): Query<NamedVersions> =
+            Query::from_request_parts(parts, &()).await.map_err(|error| unreadable(error.body_text()))?;
         names.key = parameters.key.take().unwrap_or(names.key);
         let Some(dataset) = datasets.get(&names.dataset) else {
             return Err(Failure::plain(
@@ -100,10 +128,12 @@ impl FromRequestParts<Guarded> for Visit {
             dataset: dataset.status(),
             part: dataset.part(),
             has_history: dataset.has_history(),
-            version: parameters.version,
+            version: None,
             clock: Clock::now(),
         };
-        Ok(Self { dataset, subject, names, parameters })
+        let mut visit = Self { dataset, subject, names, parameters };
+        visit.resolve(in_path, in_query).await.map_err(|error| visit.failure(&error))?;
+        Ok(visit)
     }
 }
 

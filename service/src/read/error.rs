@@ -121,6 +121,9 @@ pub enum ReadError {
     /// Stored or loaded data is damaged, or the service has a defect.
     #[error("{0}")]
     Damaged(String),
+    /// No kept version was published by the time that the request names.
+    #[error("{0}")]
+    NoVersionAtTime(String),
 }
 
 impl ReadError {
@@ -139,6 +142,7 @@ impl ReadError {
         match self {
             Self::UnknownDataset { .. }
             | Self::UnknownVersion { .. }
+            | Self::NoVersionAtTime(_)
             | Self::UnknownType { .. }
             | Self::UnknownKey { .. } => StatusCode::NOT_FOUND,
             Self::Invalid(_) | Self::Filter(_) => StatusCode::BAD_REQUEST,

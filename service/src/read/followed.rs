@@ -20,6 +20,7 @@ use super::answers::{
     DatasetStatus, Difference, Problem, RecordHistory, Refreshed, Timeline, TypeSummary, VersionSummary,
 };
 use super::known::{Page, Signers};
+use super::named::VersionsByTime;
 use super::older::OlderVersions;
 use super::part::{HeldPart, refuse_partial};
 use super::past::Past;
@@ -45,6 +46,7 @@ pub struct Followed {
     older: Arc<OlderVersions>,
     revisions: Mutex<Revisions>,
     pub(super) past: Past,
+    pub(super) by_time: VersionsByTime,
     problem: Mutex<Option<Problem>>,
     refreshes: broadcast::Sender<Refreshed>,
 }
@@ -62,6 +64,7 @@ impl Followed {
             surveys: fleet::Surveys::open(&dataset)?.into(),
             memory,
             past: Past::new(loader.clone()),
+            by_time: VersionsByTime::default(),
             loader,
             consumer: OnceLock::new(),
             current: ArcSwapOption::empty(),
@@ -82,6 +85,12 @@ impl Followed {
 
     pub(super) fn dataset(&self) -> &Dataset {
         &self.dataset
+    }
+
+    /// Returns the newest version that the consumer has seen in the log.
+    pub(super) fn newest(&self) -> Result<u64, ReadError> {
+        let current = self.current()?.version();
+        Ok(self.consumer.get().map_or(current, |consumer| consumer.newest().0.max(current)))
     }
 
     /// Returns the dataset's health, from memory.

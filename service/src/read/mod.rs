@@ -12,6 +12,7 @@ mod followed;
 mod history;
 mod holds;
 mod known;
+mod named;
 mod older;
 mod pace;
 mod part;
@@ -31,6 +32,7 @@ pub use datasets::{Datasets, ListenerOf, Options, Source};
 pub use error::ReadError;
 pub use followed::Followed;
 pub(crate) use known::Signers;
+pub(crate) use named::VersionParameter;
 #[doc(hidden)]
 pub use pace::RefreshTable;
 pub(crate) use part::HeldPart;

@@ -7,10 +7,11 @@ use std::sync::Arc;
 
 use axum::extract::{FromRef, FromRequestParts};
 use axum::http::request::Parts;
+use hollowcast::loader::VersionName;
 use tokio::sync::broadcast;
 
 use super::answers::{DatasetStatus, Event, Refreshed};
-use super::{Datasets, Followed, HeldPart, ReadError, View};
+use super::{Datasets, Followed, HeldPart, ReadError, VersionParameter, View};
 use crate::http::{Grant, Right};
 
 /// The datasets as the state of a router. Handlers reach them through [`Visible`].
@@ -127,6 +128,24 @@ impl Permitted {
 
     pub(crate) fn current(&self) -> Result<View, ReadError> {
         self.followed.current()
+    }
+
+    /// Returns the number of a version. Only a time needs the store, and [`Right::History`].
+    pub(crate) async fn resolve(&self, name: VersionParameter) -> Result<u64, ReadError> {
+        match name.0 {
+            VersionName::Number(version) => Ok(version.0),
+            VersionName::Latest => self.followed.newest(),
+            time => Box::pin(self.with_history()?.by_time.resolve(self.followed.dataset(), time)).await,
+        }
+    }
+
+    /// Runs [`Permitted::resolve`] if there is a name.
+    pub(crate) async fn resolve_optional(
+        &self,
+        name: Option<VersionParameter>,
+    ) -> Result<Option<u64>, ReadError> {
+        let Some(name) = name else { return Ok(None) };
+        self.resolve(name).await.map(Some)
     }
 
     /// As [`Followed::at`]. Naming the current version needs no more than [`Right::Read`], since the later pages of a search do.

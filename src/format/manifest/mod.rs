@@ -168,7 +168,8 @@ pub(crate) fn ensure_storable(what: &str, text: &str) -> Result<(), FormatError>
 
 impl Manifest {
     /// The tag that tells the next producer which fields this one has left out. The state lacks it.
-    pub(crate) const UNWRITTEN_TAG: &'static str = "hollowcast.unwritten";
+    #[doc(hidden)]
+    pub const UNWRITTEN_TAG: &'static str = "hollowcast.unwritten";
 
     /// Returns the tags to show in a list of versions.
     #[doc(hidden)]

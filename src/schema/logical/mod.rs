@@ -14,6 +14,7 @@ use std::str::FromStr;
 pub use apparent::ApparentType;
 pub use error::LogicalError;
 pub(crate) use json::is_compact_json;
+pub(crate) use time::Moment;
 
 use super::{Schema, Type};
 

@@ -20,11 +20,11 @@ const FIRST_OF_1970: i64 = 719_163;
 const ERA: i64 = 146_097;
 
 /// A date or time as text.
-pub(super) type Spelling = ArrayString<40>;
+pub(crate) type Spelling = ArrayString<40>;
 
 /// A date with a time of day.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Moment {
+pub(crate) struct Moment {
     /// Since 1970.
     pub(super) days: i64,
     /// Since midnight.
@@ -33,14 +33,14 @@ pub(super) struct Moment {
 
 impl Moment {
     /// Returns the moment so many nanoseconds after 1970; `None` outside the calendar.
-    pub(super) fn at(nanoseconds: i128) -> Option<Self> {
+    pub(crate) fn at(nanoseconds: i128) -> Option<Self> {
         let days = i64::try_from(nanoseconds.div_euclid(DAY.into())).ok()?;
         let nanoseconds = (nanoseconds - i128::from(days) * i128::from(DAY)) as i64;
         CALENDAR.contains(&days).then_some(Self { days, nanoseconds })
     }
 
     /// Reads a date, which may go on with a time and an offset. Returns the moment, in UTC if there is an offset, and the offset in seconds.
-    pub(super) fn parse(text: &str) -> Option<(Self, Option<i64>)> {
+    pub(crate) fn parse(text: &str) -> Option<(Self, Option<i64>)> {
         let mut rest = Rest(text.trim_ascii().as_bytes());
         let days = rest.date()?;
         let (time, offset) =
@@ -50,7 +50,7 @@ impl Moment {
         (rest.0.is_empty() && CALENDAR.contains(&moment.days)).then_some((moment, offset))
     }
 
-    pub(super) fn since_1970(self) -> i128 {
+    pub(crate) fn since_1970(self) -> i128 {
         i128::from(self.days) * i128::from(DAY) + i128::from(self.nanoseconds)
     }
 
@@ -61,7 +61,7 @@ impl Moment {
         out
     }
 
-    pub(super) fn timestamp(self, is_utc: bool) -> Spelling {
+    pub(crate) fn timestamp(self, is_utc: bool) -> Spelling {
         let mut out = self.date();
         out.push('T');
         out.push_str(&time_of_day(self.nanoseconds));

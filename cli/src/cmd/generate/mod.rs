@@ -14,6 +14,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use clap::{Args, ValueEnum};
+use hollowcast::loader::VersionName;
 use hollowcast::schema::Schema;
 
 use crate::arguments::{Common, DatasetUrl};
@@ -63,9 +64,9 @@ pub(crate) struct Generate {
     /// Write only this type; can be repeated [default: all]
     #[arg(long = "type", value_name = "TYPE", value_delimiter = ',')]
     types: Vec<String>,
-    /// The version whose schema is used [default: the newest]
+    /// The version whose schema is used: a number, `latest` or a time [default: the newest]
     #[arg(long)]
-    version: Option<u64>,
+    version: Option<VersionName>,
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
@@ -90,7 +91,7 @@ impl Generate {
         }
         hollowcast::store::refuse_foreign_path(&self.out).map_err(hollowcast::Error::from)?;
         let session = Session::open(&self.dataset.open(common)?, common)?.without_records();
-        let state = session.load(self.version).await?.state;
+        let state = session.load_named(self.version).await?.state;
         if let Some(unknown) = self.types.iter().find(|name| state.schema().find_type(name).is_none()) {
             return Err(no_type(unknown, &[&state]).into());
         }

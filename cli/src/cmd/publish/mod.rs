@@ -1,6 +1,7 @@
 //! `publish` publishes files as a version.
 
 mod declared;
+mod origin;
 mod proposal;
 mod report;
 mod version;
@@ -46,7 +47,7 @@ const CHECKS: &str = "Checks before anything is published";
 #[command(
     // The usage that clap derives from the group shows the files before the URL.
     override_usage = "hollowcast publish [OPTIONS] <URL> [[TYPE=]FILE]...",
-    group = ArgGroup::new("what").required(true).multiple(true).args(["files", "upsert", "merge", "delete", "drop_type", "reference", "stored_types"]),
+    group = ArgGroup::new("what").required(true).multiple(true).args(["files", "from", "upsert", "merge", "delete", "drop_type", "reference", "stored_types"]),
     after_help = "Examples:
   hollowcast publish ./data/airports airports.csv --type Airport --key icao
   hollowcast publish ./data/airports airports-march.csv.zst --tag release=20260304
@@ -69,6 +70,8 @@ const CHECKS: &str = "Checks before anything is published";
   hollowcast publish ./data/stops feed.zip/stops.txt --type Stop --key stop_id
   hollowcast publish ./data/items items.xlsx --sheet Prices --null stock=NA
   hollowcast publish ./data/airports cities.csv --type City --key name --new-type
+  hollowcast publish ./production/items --from ./staging/items
+  hollowcast publish ./production/items --from ./staging/items --from-version 17 --dry-run
   hollowcast publish ./data/airports --drop-type City
   hollowcast publish ./data/airports --merge elevations.csv
   hollowcast publish ./data/airports renumbered.csv --accept-break
@@ -171,6 +174,8 @@ pub struct Publish {
     #[command(flatten, next_help_heading = FILES)]
     text: TextOptions,
     #[command(flatten)]
+    origin: origin::OriginArgs,
+    #[command(flatten)]
     version: VersionArgs,
     /// Allow files without all columns of the dataset; missing values become null or the default
     #[arg(long, help_heading = CHECKS)]
@@ -198,6 +203,9 @@ impl Publish {
         }
         let Self { allow_empty, accept_break, .. } = *self;
         let options = CycleOptions { allow_empty, accept_break, ..self.version.cycle_options()? };
+        if let Some(url) = &self.origin.url {
+            return Box::pin(self.publish_from(url, options, common)).await;
+        }
         match self.version.publish(Box::pin(self.prepare(common)), options, common).await {
             Err(error) => Err(Box::pin(self.with_proposal(error, common)).await),
             done => done,

@@ -120,7 +120,18 @@ impl VersionArgs {
         common: &Common,
     ) -> Result<u8> {
         let started = Instant::now();
-        let (dataset, mut draft) = draft.await?;
+        let draft = draft.await?;
+        Box::pin(self.publish_draft(draft, started, options, common)).await
+    }
+
+    /// Runs [`VersionArgs::publish`] for a draft whose preparation began at `started`.
+    pub(super) async fn publish_draft(
+        &self,
+        (dataset, mut draft): (Dataset, Draft),
+        started: Instant,
+        options: CycleOptions,
+        common: &Common,
+    ) -> Result<u8> {
         if self.dry_run {
             return report_dry_run(&draft.dry_run(options).await?, common.json);
         }

@@ -153,6 +153,15 @@ fn each_route_and_page_shows_each_token_only_what_it_may_see() {
     }
 }
 
+#[test]
+fn a_time_needs_the_right_to_the_history_and_latest_does_not_while_it_is_current() {
+    let (_sandbox, _service, port) = service();
+    for route in ["/api/{dataset}/{type}/{key}", "/{dataset}/{type}/{key}"] {
+        walk(&port, "GET", route, "?version=latest", Need::Read);
+        walk(&port, "GET", route, "?version=2999-01-01", Need::History);
+    }
+}
+
 /// Sends one request with each kind of token.
 fn walk(port: &Port, method: &str, route: &str, query: &str, need: Need) {
     let body = if method == "POST" { "[\"apple\", \"pear\"]" } else { "" };

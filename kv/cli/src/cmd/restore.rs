@@ -4,9 +4,9 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use anyhow::Result;
 use clap::Args;
+use hollowcast::Dataset;
 use hollowcast::consumer::{LogEntry, Memory};
-use hollowcast::loader::{Chain, Loaded, VersionLoader};
-use hollowcast::{Dataset, Version};
+use hollowcast::loader::{Chain, Loaded, VersionLoader, VersionName};
 use hollowcast_kv_client::{Error, listed};
 use hollowcast_kv_datasets::restore;
 use hollowcast_runtime::output::{counted, time};
@@ -30,9 +30,9 @@ pub(crate) struct Restore {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: String,
-    /// The version, as `hollowcast versions` lists them [default: the newest, unless consumers are held at another]
+    /// The version: a number, `latest` or a time [default: the newest, unless consumers are held at another]
     #[arg(long)]
-    version: Option<u64>,
+    version: Option<VersionName>,
     #[command(flatten)]
     store: StoreOptions,
 }
@@ -47,10 +47,11 @@ impl Restore {
         if self.version.is_none() {
             require_one_version(chain.entry())?;
         }
+        let version = chain.resolve(self.version.unwrap_or(VersionName::Latest)).await?;
         self.store.state.apply();
         let loader =
             VersionLoader::open(&dataset, &Memory::Mapped(self.store.state_dir))?.with_progress(bars());
-        let Loaded { state, reference, .. } = loader.load(&chain, self.version.map(Version), None).await?;
+        let Loaded { state, reference, .. } = loader.load(&chain, Some(version), None).await?;
         let manifest = loader.manifest(state.dataset(), &reference).await?;
         let namespaces = restore(&client, &dataset, &state, bars()).await?;
         let (version, published) =
