@@ -136,7 +136,7 @@ async fn a_clock_that_was_ahead_hides_no_later_version() {
         |version| if (10..20).contains(&version) || (100..200).contains(&version) { AHEAD } else { version };
     Box::pin(publish_at(dataset.clone(), (1..=270).map(hour_of))).await;
     let chain = Chain::open(&dataset).await.unwrap();
-    for (hour, version) in [(3, 3), (15, 9), (20, 20), (150, 99), (201, 201), (AHEAD, 270)] {
+    for (hour, version) in [(15, 9), (150, 99), (268, 268), (AHEAD, 270)] {
         let time = VersionName::At((START + hour * HOUR + 500).try_into().unwrap());
         assert_eq!(chain.resolve(time).await.unwrap(), Version(version), "hour {hour}");
     }

@@ -85,7 +85,7 @@ pub(super) struct Versions {
 /// Newest first, with what happened between them.
 #[utoipa::path(
     get, path = "/{dataset}", tag = "datasets",
-    params(("dataset" = String, Path, description = "The name of the dataset", example = "airports")),
+    params(("dataset" = String, Path, description = "The name of the dataset", example = "airports"), Versions),
     responses((status = 200, description = "The versions.", body = HeldTimeline), Errors),
 )]
 pub(super) async fn timeline(
@@ -105,7 +105,10 @@ pub(super) async fn timeline(
 #[utoipa::path(
     // Generators of clients reserve the name `schema`.
     get, path = "/{dataset}/schema", tag = "datasets", operation_id = "dataset_schema",
-    params(("dataset" = String, Path, description = "The name of the dataset", example = "airports")),
+    params(
+        ("dataset" = String, Path, description = "The name of the dataset", example = "airports"),
+        ("version" = inline(Option<VersionParameter>), Query, description = "Read this version instead of the current one: a number, `latest` or a time."),
+    ),
     responses((status = 200, description = "The schema.", body = HeldSchema), Errors),
 )]
 pub(super) async fn schema(

@@ -33,7 +33,7 @@ impl TryFrom<String> for VersionParameter {
 
 impl PartialSchema for VersionParameter {
     fn schema() -> RefOr<Schema> {
-        // For `oneOf`, generators of clients make a wrapper class, and programs that pass a number would stop working.
+        // With `oneOf`, generators of clients would make a wrapper class for the parameter.
         let description = "A number, `latest`, or a time such as `2026-03-04T05:06:07Z` for the newest version that was published by then.";
         ObjectBuilder::new().schema_type(SchemaType::AnyValue).description(Some(description)).into()
     }

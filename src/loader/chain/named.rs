@@ -15,7 +15,7 @@ use crate::loader::VersionName;
 impl Chain {
     /// Returns the number of a version. A number is returned as it is, even if there is no such version.
     ///
-    /// A time costs the requests of [`Chain::newest_at`], and up to 256 more.
+    /// A time costs the requests of [`Chain::newest_at`], and up to 256 more if the dates are in order.
     ///
     /// # Errors
     /// `NotFound` if there is no version, or all kept ones are newer than the time; the error of a manifest whose date is needed.
@@ -33,7 +33,17 @@ impl Chain {
 
     async fn published_by(&self, time: i64) -> Result<Version> {
         // The dates of a clock that was ahead make the binary search end too early, so the versions after its result are read too.
-        let first = self.newest_at(time.try_into().unwrap_or(0)).await?;
+        let mut found = self.newest_at(time.try_into().unwrap_or(0)).await?;
+        loop {
+            match self.published_by_near(time, found).await? {
+                later if later > found => found = later,
+                _ => return Ok(found),
+            }
+        }
+    }
+
+    /// Searches `first` and the 256 versions after it, from the newest on.
+    async fn published_by_near(&self, time: i64, first: Version) -> Result<Version> {
         let last = Version(first.0.saturating_add(MAX_LINKS as u64)).min(self.entry.latest_version());
         let reference = self.follow_links(Some(last)).await?;
         let last = self.manifest(&reference).await?;
