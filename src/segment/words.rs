@@ -26,7 +26,7 @@ impl Words {
     }
 
     /// Appends `words`.
-    #[inline]
+    #[inline(always)]
     pub fn extend_from_slice(&mut self, words: &[u64]) {
         let begin = self.length;
         self.extend_zeros(words.len());

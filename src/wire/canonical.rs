@@ -20,7 +20,7 @@ use super::measure::{Widths, live_field};
 use super::order::Choice;
 use super::plan::{CopyPlans, Elements, Pointee, StructPlan};
 use super::pointer::{
-    EMPTY_STRUCT, byte_list, composite_pointer, composite_tag, list_pointer, struct_pointer,
+    EMPTY_STRUCT, byte_list, composite_pointer, composite_tag, distance, list_pointer, struct_pointer,
 };
 use super::{ElementSize, ListReader, Pointer, StructReader, relocated_pointer};
 
@@ -102,7 +102,7 @@ impl<'p> Copier<'p, '_> {
 
     fn data_section(&mut self, plan: &StructPlan, source: StructReader<'_>, start: u32, widths: Widths) {
         let start = self.base + start as usize;
-        plan.write(source, &mut self.out[start..start + usize::from(widths.data)]);
+        plan.write(source, widths, &mut self.out[start..start + usize::from(widths.data)]);
     }
 
     fn pointer_section(
@@ -113,6 +113,10 @@ impl<'p> Copier<'p, '_> {
         widths: Widths,
         depth: u32,
     ) -> CopyResult<()> {
+        if plan.has_only_texts && depth < MAX_NESTING && self.adjacent_texts(source, start, widths).is_some()
+        {
+            return Ok(());
+        }
         let pointers = source.pointer_section().iter().zip(&plan.slots).take(usize::from(widths.pointers));
         for (index, (pointer, fields)) in (0..).zip(pointers) {
             if *pointer == 0 {
@@ -171,16 +175,43 @@ impl<'p> Copier<'p, '_> {
         if !matches!(pointee, Pointee::Text) || depth >= MAX_NESTING {
             return None;
         }
-        let (text, len) = byte_list(words, from)?;
-        let (bytes, start) = (len.checked_sub(1)?, self.out.len() - self.base);
-        let is_ascii = text.iter().all(|word| word & 0x8080_8080_8080_8080 == 0);
-        let is_tidy = bytes <= MAX_VALUE_BYTES
-            && (start + text.len()) as u64 <= MAX_RECORD_WORDS
-            && text.last()? >> (bytes % 8 * 8) == 0
-            && (is_ascii || str::from_utf8(bytemuck::cast_slice(text)).is_ok());
-        self.visits_left = self.visits_left.checked_sub(1).filter(|_| is_tidy)?;
-        self.out.extend_from_slice(text);
+        let start = self.out.len() - self.base;
+        let (text, len) = padded_text(words, from, start)?;
+        self.append_texts(text, 1)?;
         self.point_to_list(at, ElementSize::Byte, len, start as u32);
+        Some(())
+    }
+
+    /// Copies all texts of a struct at once, if they are [tidy](Copier::tidy_text) and follow each other, as in the rows of a table.
+    ///
+    /// Otherwise it appends nothing, and the pointers from `start` on must be set again.
+    #[inline]
+    fn adjacent_texts(&mut self, source: StructReader<'_>, start: u32, widths: Widths) -> Option<()> {
+        let (words, target) = (source.segment(), self.out.len() - self.base);
+        let (mut first, mut length, mut count) = (None, 0, 0);
+        for (index, pointer) in (0..u32::from(widths.pointers)).zip(source.pointer_section()) {
+            if *pointer == 0 {
+                continue;
+            }
+            let from = source.pointer_at(index);
+            let (text, len) = padded_text(words, from, target + length)?;
+            let position = (i64::from(from) + 1 + distance(*pointer)) as usize;
+            if position != *first.get_or_insert(position) + length {
+                return None;
+            }
+            self.point_to_list(start + index, ElementSize::Byte, len, (target + length) as u32);
+            (length, count) = (length + text.len(), count + 1);
+        }
+        first.map_or(Some(()), |first| self.append_texts(&words[first..first + length], count))
+    }
+
+    /// Appends `count` padded texts if they are UTF-8. Each ends with a zero, so no character spans two.
+    #[inline(always)]
+    fn append_texts(&mut self, texts: &[u64], count: u64) -> Option<()> {
+        let is_ascii = texts.iter().fold(0, |all, word| all | word) & 0x8080_8080_8080_8080 == 0;
+        let is_valid = is_ascii || str::from_utf8(bytemuck::cast_slice(texts)).is_ok();
+        self.visits_left = self.visits_left.checked_sub(count).filter(|_| is_valid)?;
+        self.out.extend_from_slice(texts);
         Some(())
     }
 
@@ -384,6 +415,15 @@ impl<'p> Copier<'p, '_> {
         }
         Ok(start as u32)
     }
+}
+
+/// Returns the words and the length of the text that word `from` points to, if it is padded with zeros and within the limits at position `target`.
+#[inline(always)]
+fn padded_text(words: &[u64], from: u32, target: usize) -> Option<(&[u64], u32)> {
+    let (text, len) = byte_list(words, from)?;
+    let bytes = len.checked_sub(1)?;
+    let fits = bytes <= MAX_VALUE_BYTES && (target + text.len()) as u64 <= MAX_RECORD_WORDS;
+    (fits && text.last()? >> (bytes % 8 * 8) == 0).then_some((text, len))
 }
 
 fn check_size(bytes: u32) -> CopyResult<()> {

@@ -5,13 +5,15 @@
 
 use super::StructReader;
 use super::copy_error::{CopyProblem, CopyResult, Failure};
-use super::plan::{EnumField, LabelledNumber, Members, PointerField, StructPlan, UnionPlan};
+use super::plan::{EnumField, LabelledNumber, Members, Optional, PointerField, StructPlan, UnionPlan};
 
 /// The widths of a struct in canonical form, in words.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Widths {
     pub(super) data: u16,
     pub(super) pointers: u16,
+    /// Whether a measured struct may have data in inactive union members.
+    needs_masks: bool,
 }
 
 impl Widths {
@@ -26,10 +28,11 @@ impl StructPlan {
     #[inline]
     pub(super) fn measure(&self, source: StructReader<'_>, widths: &mut Widths) -> CopyResult<()> {
         self.refuse_unknown_data(source)?;
-        if self.is_plain {
+        if self.optionals.as_ref().is_some_and(|all| all.iter().all(|optional| optional.is_clean(source))) {
             raise(&mut widths.data, source.data_section());
             self.members.check_values(source)?;
         } else {
+            widths.needs_masks = true;
             self.members.measure(source, &mut widths.data)?;
         }
         self.measure_pointers(source, &mut widths.pointers)
@@ -59,7 +62,7 @@ impl StructPlan {
     #[inline]
     fn measure_pointers(&self, source: StructReader<'_>, width: &mut u16) -> CopyResult<()> {
         let pointers = source.pointer_section();
-        if self.is_plain && pointers.len() <= self.slots.len() {
+        if self.has_plain_pointers && pointers.len() <= self.slots.len() {
             raise(width, pointers);
             return Ok(());
         }
@@ -77,13 +80,13 @@ impl StructPlan {
 
     /// Copies the active bits of the data section to `target`, which must be zero and at least as wide as measured.
     #[inline]
-    pub(super) fn write(&self, source: StructReader<'_>, target: &mut [u64]) {
-        if self.is_plain {
+    pub(super) fn write(&self, source: StructReader<'_>, widths: Widths, target: &mut [u64]) {
+        if widths.needs_masks {
+            self.members.write(source, target);
+        } else if !target.is_empty() {
             let section = source.data_section();
             let width = section.len().min(target.len());
             target[..width].copy_from_slice(&section[..width]);
-        } else {
-            self.members.write(source, target);
         }
     }
 }
@@ -175,6 +178,15 @@ impl Members {
             let Some(target) = target.get_mut(word as usize) else { break };
             *target |= source.data_word(word) & mask;
         }
+    }
+}
+
+impl Optional {
+    /// Whether the value is present, or is absent and has left no bits.
+    #[inline]
+    fn is_clean(&self, source: StructReader<'_>) -> bool {
+        let least = u16::from(source.data_word(self.word) & self.mask != 0);
+        (least..=1).contains(&source.u16(self.discriminant))
     }
 }
 

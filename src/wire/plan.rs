@@ -31,6 +31,12 @@ pub(super) struct StructPlan {
     pub(super) is_plain: bool,
     /// Whether it is plain, and each bit of its data belongs to a field of which all values are valid.
     pub(super) accepts_any_bits: bool,
+    /// Whether each pointer word has one field, which is always live.
+    pub(super) has_plain_pointers: bool,
+    /// Whether these fields are all texts without a label.
+    pub(super) has_only_texts: bool,
+    /// Its unions, if they are all of this simple kind.
+    pub(super) optionals: Option<Box<[Optional]>>,
     pub(super) members: Members,
     /// The fields of each pointer word; several if they are arms of a union.
     pub(super) slots: Box<[Box<[PointerField]>]>,
@@ -57,6 +63,30 @@ pub(super) struct UnionPlan {
     pub(super) discriminant: u32,
     /// The arms by discriminant value.
     pub(super) arms: Box<[Members]>,
+}
+
+/// A union of an arm without data and an arm with one word of data that needs no check, as an optional number is.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Optional {
+    /// Offset in units of 16 bits.
+    pub(super) discriminant: u32,
+    /// The word and the bits of the second arm.
+    pub(super) word: u32,
+    pub(super) mask: u64,
+}
+
+impl Optional {
+    fn of(union: &UnionPlan) -> Option<Self> {
+        let is_simple =
+            |arm: &Members| arm.enums.is_empty() && arm.labelled.is_empty() && arm.unions.is_empty();
+        let [absent, present] = &*union.arms else { return None };
+        let ([], &[mask]) = (&*absent.masks, &*present.masks) else { return None };
+        is_simple(present).then_some(Self {
+            discriminant: union.discriminant,
+            word: present.first_word.into(),
+            mask,
+        })
+    }
 }
 
 /// A field of an enum type.
@@ -163,7 +193,9 @@ impl StructPlan {
         let mut open = Open::default();
         collector.collect(definition, &Scope::default(), &mut open);
         let members = open.close();
-        let is_plain = members.unions.is_empty() && collector.slots.iter().all(|fields| fields.len() == 1);
+        let has_plain_pointers =
+            collector.slots.iter().all(|fields| matches!(&fields[..], [only] if only.conditions.is_empty()));
+        let is_plain = members.unions.is_empty() && has_plain_pointers;
         let has_checks = !members.enums.is_empty() || !members.labelled.is_empty();
         Self {
             name: definition.name.as_str().into(),
@@ -172,6 +204,10 @@ impl StructPlan {
             accepts_any_bits: is_plain
                 && !has_checks
                 && collector.known.iter().all(|known| *known == u64::MAX),
+            has_plain_pointers,
+            has_only_texts: has_plain_pointers
+                && collector.slots.iter().flatten().all(|field| matches!(field.pointee, Pointee::Text)),
+            optionals: members.unions.iter().map(Optional::of).collect(),
             members,
             slots: collector.slots.into_iter().map(Vec::into_boxed_slice).collect(),
         }

@@ -195,7 +195,7 @@ impl RecordBuilder {
     }
 
     /// Sets a text. Its length is limited to 16 MiB.
-    #[inline]
+    #[inline(always)]
     pub fn set_text(&mut self, pointer: PointerPosition, text: &str) -> Result<(), RecordBuilderError> {
         self.set_bytes(pointer, text.as_bytes(), 1)
     }
@@ -205,7 +205,7 @@ impl RecordBuilder {
         self.set_bytes(pointer, data, 0)
     }
 
-    #[inline]
+    #[inline(always)]
     fn set_bytes(
         &mut self,
         pointer: PointerPosition,
@@ -225,6 +225,7 @@ impl RecordBuilder {
     }
 
     /// Sets a pointer to a new struct with these widths in words.
+    #[inline]
     pub fn init_struct(
         &mut self,
         pointer: PointerPosition,

@@ -20,6 +20,8 @@ use crate::wire::{KeyPlan, StructReader, WireError, record_hash};
 const HEAD_WORDS: usize = 2;
 /// The size of a full chunk: 128 KiB.
 pub(super) const CHUNK_WORDS: usize = 1 << 14;
+/// A chunk that lacks at most so many words is padded to full size. Linux writes and maps aligned chunks in a quarter less time.
+const MAX_PADDING_WORDS: usize = CHUNK_WORDS / 64;
 /// Until chunks are full, they grow with their partition: each is this many times smaller.
 const CHUNKS_TO_GROW: usize = 32;
 const CACHE_LINE_WORDS: usize = 8;
@@ -172,7 +174,13 @@ impl Partition {
     fn make_room(&mut self, spool: &Spool, buffer_words: usize, words: usize) -> Result<bool, CacheError> {
         let most = (self.spooled as usize / CHUNKS_TO_GROW).max(buffer_words).min(CHUNK_WORDS);
         if self.filling.len() + words > most && !self.filling.is_empty() {
-            self.add_chunk(spool.append(&[&self.filling])?, self.filling.len());
+            let length = self.filling.len();
+            if length + MAX_PADDING_WORDS >= CHUNK_WORDS && self.filling.capacity() >= CHUNK_WORDS {
+                self.filling.resize(length.max(CHUNK_WORDS), 0);
+            }
+            let appended = spool.append(&[&self.filling]);
+            self.filling.truncate(length);
+            self.add_chunk(appended?, length);
             self.filling.clear();
         }
         let (length, capacity) = (self.filling.len(), self.filling.capacity());

@@ -4,8 +4,8 @@ use capnp::message::{AllocationStrategy, Builder, HeapAllocator, Reader, ReaderO
 use proptest::prelude::*;
 
 use super::random::{Dice, RECORD, Scribe, random_record, random_schema};
-use super::{SAMPLE, chain_schema, sample_schema, shape_schema};
-use crate::schema::{Schema, StructIndex};
+use super::{SAMPLE, chain_schema, plain_struct, sample_schema, shape_schema, slot};
+use crate::schema::{Field, Schema, StructDefinition, StructIndex, Type};
 use crate::wire::pointer::list_pointer;
 use crate::wire::{
     CopyError, CopyPlans, CopyProblem, ElementSize, MAX_NESTING, MAX_RECORD_BYTES, MAX_VALUE_BYTES,
@@ -57,6 +57,49 @@ fn refuse(schema: &Schema, words: &[u64]) -> CopyError {
         .unwrap_err();
     assert_eq!(out, [7], "a refused record leaves the buffer unchanged");
     error
+}
+
+/// The schema of a row of a table: an optional number and three texts.
+fn row_schema() -> Schema {
+    let arms = [slot("none", 0, Type::Void), slot("value", 1, Type::UInt64)];
+    let arms = (0..).zip(arms).map(|(at, arm)| Field { discriminant: Some(at), ..arm });
+    let texts = (0..).zip(["a", "b", "c"]).map(|(at, name)| slot(name, at, Type::Text));
+    let row = plain_struct("Row", 2, 3, arms.chain(texts).collect());
+    Schema { structs: vec![StructDefinition { discriminant_offset: Some(0), ..row }], ..Schema::default() }
+}
+
+/// Returns a row whose texts are written in the given order. They must have their final zeros.
+fn row(discriminant: u64, value: u64, texts: &[(u32, &[u8])]) -> Vec<u64> {
+    let mut builder = RecordBuilder::new();
+    let root = builder.root(2, 3).unwrap();
+    builder.set_bits_at(root, 0, 16, discriminant);
+    builder.set_bits_at(root, 1, 64, value);
+    for (at, text) in texts {
+        builder.set_data(builder.pointer(root, *at), text).unwrap();
+    }
+    builder.words().to_vec()
+}
+
+proptest! {
+    #[test]
+    fn rows_are_canonical_in_any_order_of_their_texts_and_without_absent_values(
+        (discriminant, value) in (0..2_u64, 0..2_u64),
+        texts in prop::collection::vec((0..3_u32, "[aé]{0,9}\0"), 0..5),
+    ) {
+        let texts: Vec<_> = texts.iter().map(|(at, text)| (*at, text.as_bytes())).collect();
+        let copied = copy(&CopyPlans::new(&row_schema()), StructIndex(0), &row(discriminant, value, &texts));
+        prop_assert_eq!(copied, canonical_by_capnp(&row(discriminant, discriminant * value, &texts)));
+    }
+}
+
+#[test]
+fn rows_with_invalid_texts_or_unknown_members_are_refused() {
+    for invalid in [&b"\xC3\0"[..], b"no zero!", b""] {
+        let error = refuse(&row_schema(), &row(0, 0, &[(0, b"a\0"), (1, invalid), (2, b"c\0")]));
+        assert_eq!(error.path, "Row.b", "{error}");
+    }
+    let error = refuse(&row_schema(), &row(2, 0, &[]));
+    assert!(matches!(error.problem, CopyProblem::UnknownMember { found: 2, members: 2 }));
 }
 
 /// Builds a `Sample` at its full width, filled by `fill`.
