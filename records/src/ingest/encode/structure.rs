@@ -68,10 +68,18 @@ impl<'t> RecordEncoder<'t> {
             };
             cursor = at + 1;
             let field = &definition.fields[at];
-            let result = if field.discriminant.is_some() {
-                arms.add(field, value)
-            } else {
-                self.field(position, definition, field, value)
+            // Texts and objects are the most common values, and skip the general rules.
+            let result = match (&field.kind, &value) {
+                _ if field.discriminant.is_some() => arms.add(field, value),
+                (FieldKind::Slot { offset, value_type: Type::Text, .. }, Value::Text(text))
+                    if self.target.schema().logical(definition, field).is_none() =>
+                {
+                    self.builder.set_text(self.builder.pointer(position, *offset), text).map_err(refused)
+                }
+                (FieldKind::Slot { offset, value_type: Type::Struct(inner), .. }, Value::Object(members)) => {
+                    self.structure(self.builder.pointer(position, *offset), *inner, *members).map(drop)
+                }
+                _ => self.field(position, definition, field, value),
             };
             result.map_err(|fault| fault.within(name))?;
         }
@@ -79,6 +87,7 @@ impl<'t> RecordEncoder<'t> {
     }
 
     /// Writes the chosen member of a union.
+    #[inline]
     pub(super) fn set_arm(
         &mut self,
         position: StructPosition,
@@ -154,6 +163,7 @@ impl<'t> RecordEncoder<'t> {
     }
 
     /// Writes an object as a new struct.
+    #[inline]
     pub(super) fn structure(
         &mut self,
         pointer: PointerPosition,
@@ -223,12 +233,9 @@ impl<'t> RecordEncoder<'t> {
 /// Finds the field called `name` in files. Members usually have the order of the fields, so the search begins at `cursor`.
 #[inline]
 pub(super) fn find(definition: &StructDefinition, cursor: usize, name: &str) -> Option<usize> {
-    let fields = &definition.fields;
+    let (before, after) = definition.fields.split_at(cursor.min(definition.fields.len()));
     let has_name = |field: &Field| field.shown_name() == name;
-    if fields.get(cursor).is_some_and(has_name) {
-        return Some(cursor);
-    }
-    fields.iter().position(has_name)
+    after.iter().position(has_name).map(|at| before.len() + at).or_else(|| before.iter().position(has_name))
 }
 
 pub(super) fn is_pointer(value_type: &Type) -> bool {

@@ -1,19 +1,43 @@
 //! A parsed line.
 
 /// The position of a text.
+///
+/// It has no field of a single byte: the processor stalls when it copies such a struct just after writing it.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Piece {
-    pub(super) start: u32,
+    /// With the bit [`Piece::UNESCAPED`].
+    start: u32,
     pub(super) len: u32,
-    /// Whether the text is in the buffer of unescaped strings instead of the line.
-    pub(super) unescaped: bool,
 }
 
 impl Piece {
+    /// Set if the text is in the buffer of unescaped strings instead of the line.
+    const UNESCAPED: u32 = 1 << 31;
+
     #[inline]
+    pub(super) fn in_line(start: usize, end: usize) -> Self {
+        Self { start: start as u32, len: (end - start) as u32 }
+    }
+
+    #[inline]
+    pub(super) fn unescaped(start: usize, end: usize) -> Self {
+        Self { start: start as u32 | Self::UNESCAPED, len: (end - start) as u32 }
+    }
+
+    #[inline]
+    pub(super) fn is_unescaped(self) -> bool {
+        self.start & Self::UNESCAPED != 0
+    }
+
+    #[inline]
+    pub(super) fn start(self) -> usize {
+        (self.start & !Self::UNESCAPED) as usize
+    }
+
+    #[inline(always)]
     pub(super) fn of<'t>(self, line: &'t str, unescaped: &'t str) -> &'t str {
-        let (whole, start) = (if self.unescaped { unescaped } else { line }, self.start as usize);
-        &whole[start..start + self.len as usize]
+        let whole = if self.is_unescaped() { unescaped } else { line };
+        &whole[self.start()..self.start() + self.len as usize]
     }
 }
 
@@ -152,6 +176,7 @@ impl<'a> Number<'a> {
     }
 
     /// Returns the value of an integer from -2^63 to 2^64 - 1, or `None` for another number.
+    #[inline]
     #[must_use]
     pub fn integer(self) -> Option<Integer> {
         if !self.is_integer {
@@ -246,7 +271,7 @@ pub struct MemberIterator<'a>(Content<'a>);
 impl<'a> Iterator for ElementIterator<'a> {
     type Item = Value<'a>;
 
-    #[inline]
+    #[inline(always)]
     fn next(&mut self) -> Option<Value<'a>> {
         let Content { document, first, count } = &mut self.0;
         *count = count.checked_sub(1)?;
@@ -259,7 +284,7 @@ impl<'a> Iterator for ElementIterator<'a> {
 impl<'a> Iterator for MemberIterator<'a> {
     type Item = (&'a str, Value<'a>);
 
-    #[inline]
+    #[inline(always)]
     fn next(&mut self) -> Option<Self::Item> {
         let Content { document, first, count } = &mut self.0;
         *count = count.checked_sub(1)?;
@@ -283,7 +308,7 @@ impl<'a> Document<'a> {
     }
 
     /// Returns the value at a token, and the index of the next value.
-    #[inline]
+    #[inline(always)]
     fn value(&self, at: u32) -> (Value<'_>, u32) {
         let first = at + 1;
         match self.tokens[at as usize] {
@@ -302,7 +327,7 @@ impl<'a> Document<'a> {
         }
     }
 
-    #[inline]
+    #[inline(always)]
     fn text(&self, piece: Piece) -> &'a str {
         piece.of(self.line, self.unescaped)
     }

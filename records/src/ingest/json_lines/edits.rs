@@ -176,9 +176,9 @@ impl<'s> RecordParser<'s> {
     }
 
     fn add_text(&mut self, text: &str) -> Piece {
-        let start = self.parser.unescaped.len() as u32;
+        let start = self.parser.unescaped.len();
         self.parser.unescaped.push_str(text);
-        Piece { start, len: text.len() as u32, unescaped: true }
+        Piece::unescaped(start, start + text.len())
     }
 }
 

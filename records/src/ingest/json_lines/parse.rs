@@ -103,6 +103,7 @@ impl Cursor<'_, '_> {
         if self.at == self.line.len() { Ok(()) } else { Err(self.expected("the end of the line")) }
     }
 
+    #[inline(always)]
     fn value(&mut self, depth: u32) -> Result<(), Fault> {
         match self.peek() {
             Some(b'"') => {
@@ -124,10 +125,10 @@ impl Cursor<'_, '_> {
     fn object(&mut self, depth: u32) -> Result<(), Fault> {
         let opened = self.open(depth)?;
         let outer_names = self.parser.names.len();
-        let mut count = 0;
+        let (mut count, mut filter) = (0, 0);
         if !self.take(b'}') {
             loop {
-                self.member(depth, outer_names)?;
+                self.member(depth, outer_names, &mut filter)?;
                 count += 1;
                 if !self.has_next(b'}', "`,` or `}`")? {
                     break;
@@ -143,17 +144,26 @@ impl Cursor<'_, '_> {
         Ok(())
     }
 
-    fn member(&mut self, depth: u32, outer_names: usize) -> Result<(), Fault> {
+    /// `filter` is a Bloom filter of the earlier names in the object, which saves most comparisons with them.
+    #[inline(always)]
+    fn member(&mut self, depth: u32, outer_names: usize, filter: &mut u64) -> Result<(), Fault> {
         self.skip_space();
         let start = self.at;
         if !self.take(b'"') {
             return Err(self.expected("a member's name in double quotes"));
         }
         let name = self.text()?;
-        let names = &self.parser.names[outer_names..];
-        if names.len() < FEW_MEMBERS && names.iter().any(|known| self.same(*known, name)) {
-            return Err(self.duplicate(start, name));
+        let bits = match name.is_unescaped() {
+            true => u64::MAX,
+            false => 1 << ((u32::from(self.line.as_bytes()[name.start()]) + 11 * name.len) % 64),
+        };
+        if *filter & bits != 0 {
+            let names = &self.parser.names[outer_names..];
+            if names.len() < FEW_MEMBERS && names.iter().any(|known| self.same(*known, name)) {
+                return Err(self.duplicate(start, name));
+            }
         }
+        *filter |= bits;
         self.parser.names.push(name);
         self.parser.tokens.push(Token::Text(name));
         self.skip_space();
@@ -183,6 +193,7 @@ impl Cursor<'_, '_> {
     }
 
     /// Begins a list or object. Its token is written at its end.
+    #[inline(always)]
     fn open(&mut self, depth: u32) -> Result<usize, Fault> {
         if depth > MAX_DEPTH {
             return Err(Fault::syntax(self.at, format!("at most {MAX_DEPTH} levels"), "one more"));
@@ -194,6 +205,7 @@ impl Cursor<'_, '_> {
     }
 
     /// Reads the separator after an element. Returns whether another element follows.
+    #[inline(always)]
     fn has_next(&mut self, close: u8, expected: &'static str) -> Result<bool, Fault> {
         self.skip_space();
         if self.take(b',') {
@@ -207,7 +219,7 @@ impl Cursor<'_, '_> {
         let Some((len, is_integer)) = number_length(rest) else {
             return self.bare_null("a JSON number");
         };
-        let piece = Piece { start: self.at as u32, len: len as u32, unescaped: false };
+        let piece = Piece::in_line(self.at, self.at + len);
         self.parser.tokens.push(Token::Number { piece, is_integer });
         self.at += len;
         if matches!(self.peek(), Some(b'0'..=b'9' | b'.' | b'+' | b'-' | b'a'..=b'z' | b'A'..=b'Z' | b'_')) {
@@ -237,21 +249,23 @@ impl Cursor<'_, '_> {
     }
 
     /// Reads a string after its opening quote.
-    #[inline]
+    #[inline(always)]
     fn text(&mut self) -> Result<Piece, Fault> {
-        let start = self.at;
-        self.at += plain_length(&self.line.as_bytes()[start..]);
-        if self.peek() == Some(b'"') {
-            let piece = Piece { start: start as u32, len: (self.at - start) as u32, unescaped: false };
-            self.at += 1;
-            return Ok(piece);
+        let (bytes, start) = (self.line.as_bytes(), self.at);
+        let end = start + plain_length(&bytes[start..]);
+        if bytes.get(end) == Some(&b'"') {
+            self.at = end + 1;
+            return Ok(Piece::in_line(start, end));
         }
-        self.escaped_text(start)
+        let from = self.parser.unescaped.len();
+        self.at = end;
+        self.unescape(start)?;
+        Ok(Piece::unescaped(from, self.parser.unescaped.len()))
     }
 
+    /// Reads the rest of the string that begins at `start`, and appends all of it to the unescaped strings.
     #[cold]
-    fn escaped_text(&mut self, mut start: usize) -> Result<Piece, Fault> {
-        let from = self.parser.unescaped.len();
+    fn unescape(&mut self, mut start: usize) -> Result<(), Fault> {
         loop {
             self.parser.unescaped.push_str(&self.line[start..self.at]);
             match self.peek() {
@@ -264,8 +278,7 @@ impl Cursor<'_, '_> {
             self.at += plain_length(&self.line.as_bytes()[start..]);
         }
         self.at += 1;
-        let len = self.parser.unescaped.len() - from;
-        Ok(Piece { start: from as u32, len: len as u32, unescaped: true })
+        Ok(())
     }
 
     fn escape(&mut self) -> Result<(), Fault> {
@@ -326,8 +339,8 @@ impl Cursor<'_, '_> {
         names.sort_unstable_by(|one, other| self.piece(*one).cmp(self.piece(*other)));
         match names.windows(2).find(|pair| self.same(pair[0], pair[1])) {
             Some(pair) => {
-                let later = if pair[0].start > pair[1].start { pair[0] } else { pair[1] };
-                let at = if later.unescaped { self.at } else { later.start as usize - 1 };
+                let later = if pair[0].start() > pair[1].start() { pair[0] } else { pair[1] };
+                let at = if later.is_unescaped() { self.at } else { later.start() - 1 };
                 Err(self.duplicate(at, later))
             }
             None => Ok(()),
@@ -358,7 +371,10 @@ impl Cursor<'_, '_> {
     #[inline]
     fn take(&mut self, byte: u8) -> bool {
         let is_next = self.peek() == Some(byte);
-        self.at += usize::from(is_next);
+        // With a branch, the next read need not wait for this one.
+        if is_next {
+            self.at += 1;
+        }
         is_next
     }
 

@@ -111,6 +111,8 @@ fn a_duplicate_member_is_refused() {
         (13, "distinct member names".to_owned(), "\"a\" twice".to_owned())
     );
     assert_eq!(refused(r#"{"x":{"a":1,"\u0061":3}}"#).0, 12);
+    assert_eq!(refused(r#"{"\u0061":1,"a":3}"#).0, 12);
+    assert_eq!(refused(r#"{"":1,"ab":{"":2},"ac":3,"":4}"#).0, 25);
     let mut many: Vec<_> = (0..40).map(|n| format!("\"m{n}\":{n}")).collect();
     assert!(parsed(&format!("{{{}}}", many.join(","))).is_object());
     many.push("\"m7\":0".to_owned());

@@ -68,8 +68,20 @@ impl Column {
     }
 
     /// Gives a number or bool its plain spelling, and marks nulls and texts. A cell that does not fit stays as it is.
-    #[inline]
+    #[inline(always)]
     pub(super) fn respell(&self, cell: &mut Cell<'_>) -> Result<(), Fault> {
+        let is_plain = self.nulls.is_empty()
+            && !self.is_in_sheet
+            && match self.kind {
+                None | Some(Kind::Text) => false,
+                Some(Kind::Bool) => matches!(&*cell.text, "true" | "false"),
+                Some(kind) => !self.has_decimal_comma && mark_number(cell, kind),
+            };
+        if is_plain { Ok(()) } else { self.respell_any(cell) }
+    }
+
+    #[inline(never)]
+    fn respell_any(&self, cell: &mut Cell<'_>) -> Result<(), Fault> {
         if self.is_in_sheet
             && cell.form == Form::Plain
             && let Some(number) = without_zeros(&cell.text)
@@ -94,6 +106,7 @@ impl Column {
         match self.kind {
             Some(Kind::Text) => {}
             Some(Kind::Bool) => plain_bool(&cell.text).into_iter().for_each(|plain| cell.text = plain.into()),
+            Some(kind) if !has_decimal_comma && mark_number(cell, kind) => {}
             Some(kind) => self.respell_number(cell, kind, has_decimal_comma)?,
             // A plus is the beginning of a telephone number.
             None if has_decimal_comma => match from_decimal_comma(&cell.text) {
@@ -107,24 +120,7 @@ impl Column {
         Ok(())
     }
 
-    #[inline]
     fn respell_number(&self, cell: &mut Cell<'_>, kind: Kind, has_decimal_comma: bool) -> Result<(), Fault> {
-        if !has_decimal_comma
-            && let Some(number) = ShortNumber::parse(&cell.text)
-            && (!kind.is_integer() || number.decimals == 0)
-        {
-            cell.form = Form::Number(number);
-            return Ok(());
-        }
-        self.respell_rare_number(cell, kind, has_decimal_comma)
-    }
-
-    fn respell_rare_number(
-        &self,
-        cell: &mut Cell<'_>,
-        kind: Kind,
-        has_decimal_comma: bool,
-    ) -> Result<(), Fault> {
         if let Kind::Duration(unit) = kind
             && let Some(plain) = plain_duration(&cell.text, unit)
         {
@@ -162,4 +158,11 @@ impl Column {
         cell.text = plain.into();
         Ok(())
     }
+}
+
+/// Parses a cell if it is a short number of this kind, and returns whether it is.
+#[inline(always)]
+fn mark_number(cell: &mut Cell<'_>, kind: Kind) -> bool {
+    let number = ShortNumber::parse(&cell.text).filter(|number| !kind.is_integer() || number.decimals == 0);
+    number.inspect(|number| cell.form = Form::Number(*number)).is_some()
 }

@@ -3,6 +3,9 @@
 /// The number of bytes that are compared at once.
 const BLOCK: usize = 64;
 
+/// The number of marks that one word holds, from any place on.
+pub(super) const WINDOW: usize = 56;
+
 /// The places of three bytes in a text, as a bit for each of its bytes.
 ///
 /// Cells are short, so a search for the end of each would spend most of its time in starting.
@@ -23,13 +26,19 @@ impl Marks {
         Self { bits: bits.into_flattened() }
     }
 
+    /// Returns the marks of the [`WINDOW`] bytes from `at` on, which must not exceed the length of the text.
+    #[inline]
+    pub(super) fn window(&self, at: usize) -> u64 {
+        let bytes = self.bits[at / 8..].first_chunk().expect("the bits end with ones");
+        (u64::from_le_bytes(*bytes) >> (at % 8)) & ((1 << WINDOW) - 1)
+    }
+
     /// Returns the first marked place from `at` on, or else the length of the text. `at` must not exceed that.
     #[inline]
     pub(super) fn next(&self, mut at: usize) -> usize {
         loop {
-            let window = self.bits[at / 8..].first_chunk().expect("the bits end with ones");
-            match u64::from_le_bytes(*window) >> (at % 8) {
-                0 => at += 56,
+            match self.window(at) {
+                0 => at += WINDOW,
                 bits => return at + bits.trailing_zeros() as usize,
             }
         }

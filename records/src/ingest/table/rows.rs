@@ -7,7 +7,7 @@ use std::borrow::Cow;
 use hollowcast::advice::{Advice, Message};
 
 use super::Dialect;
-use super::marks::Marks;
+use super::marks::{Marks, WINDOW};
 use super::short_number::ShortNumber;
 use crate::ingest::chunks::Chunk;
 use crate::ingest::error::shown;
@@ -86,24 +86,38 @@ impl<'a> Rows<'a> {
         self.row_start = self.at;
         self.cells.clear();
         let Dialect { delimiter, has_quotes, skips_spaces, trims_ends, .. } = self.dialect;
-        // The position stays in a register, because each cell has to wait for it.
-        let (text, bytes, mut at) = (self.text, self.text.as_bytes(), self.at);
         loop {
-            if skips_spaces || trims_ends || (has_quotes && bytes.get(at) == Some(&b'"')) {
-                self.at = at;
+            if skips_spaces || trims_ends || (has_quotes && self.byte() == Some(b'"')) {
                 self.push_cell();
-                at = self.at;
             } else {
-                let start = at;
-                at = self.marks.next(start);
-                self.cells.push(Cell { text: Cow::Borrowed(&text[start..at]), form: Form::Plain });
+                self.push_plain_cells();
             }
-            if bytes.get(at) != Some(&delimiter.byte()) {
-                self.at = at;
+            if self.byte() != Some(delimiter.byte()) {
                 return Some(line);
             }
-            at += 1;
+            self.at += 1;
         }
+    }
+
+    /// Reads a cell without quotes, and all such cells that follow it in the row.
+    #[inline]
+    fn push_plain_cells(&mut self) {
+        // All this stays in registers, so that no cell waits for the one before it.
+        let (text, delimiter) = (self.text, self.dialect.delimiter.byte());
+        let (mut start, mut window, mut marks) = (self.at, self.at, self.marks.window(self.at));
+        self.at = loop {
+            while marks == 0 {
+                window += WINDOW;
+                marks = self.marks.window(window);
+            }
+            let end = window + marks.trailing_zeros() as usize;
+            marks &= marks - 1;
+            self.cells.push(Cell { text: Cow::Borrowed(&text[start..end]), form: Form::Plain });
+            match text.as_bytes()[end..] {
+                [mark, next, ..] if mark == delimiter && next != b'"' => start = end + 1,
+                _ => break end,
+            }
+        };
     }
 
     /// Runs [`Rows::advance`], and refuses a row that is not UTF-8. `column` names the column at a position.

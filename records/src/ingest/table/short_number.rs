@@ -14,7 +14,7 @@ const POWERS_OF_TEN: [f64; 15] =
     [1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14];
 
 impl ShortNumber {
-    #[inline]
+    #[inline(always)]
     pub(super) fn parse(cell: &str) -> Option<Self> {
         let has_minus = cell.starts_with('-');
         let bytes = &cell.as_bytes()[usize::from(has_minus)..];

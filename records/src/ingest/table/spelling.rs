@@ -22,6 +22,7 @@ pub(super) enum CellKind {
 
 impl CellKind {
     /// Detects the type of a cell. `01234` and `+1` are text, and so are numbers that are out of range.
+    #[inline(always)]
     pub(super) fn of(cell: &str) -> Self {
         match cell.as_bytes() {
             [] => Self::Null,
@@ -42,6 +43,7 @@ impl CellKind {
         }
     }
 
+    #[inline(never)]
     fn of_number(number: Number<'_>) -> Self {
         match number.integer() {
             Some(integer) => Self::Integer { negative: integer.negative, magnitude: integer.magnitude },
@@ -68,6 +70,12 @@ pub(super) fn is_clearly_text(cell: &str) -> bool {
     };
     let Some(&first) = cell.as_bytes().first() else { return false };
     first > b'9' && cell.len() != usize::from(KEYWORD_LENGTHS[usize::from(first)])
+}
+
+/// Whether a cell begins as `2026-01-31` does. It is no number, because a minus follows a digit.
+#[inline]
+pub(super) fn begins_like_date(cell: &str) -> bool {
+    matches!(cell.as_bytes(), [b'0'..=b'9', _, _, b'0'..=b'9', b'-', ..])
 }
 
 /// Returns the plain spelling of a bool, if the cell has another one: that of databases, of people, or of Excel in some languages.

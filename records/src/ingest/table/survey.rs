@@ -12,8 +12,8 @@ use super::header::OddRows;
 use super::inline_comments::InlineComments;
 use super::rows::{Cell, Form};
 use super::spelling::{
-    CellKind, from_decimal_comma, has_three_decimals, is_clearly_text, is_dressed_number, is_too_precise,
-    without_thousands,
+    CellKind, begins_like_date, from_decimal_comma, has_three_decimals, is_clearly_text, is_dressed_number,
+    is_too_precise, without_thousands,
 };
 use super::stray_rows::StrayRows;
 use super::{Header, Remarks, explain_row};
@@ -85,6 +85,8 @@ pub(super) struct Seen {
     has_point_zero: bool,
     /// Whether one more cell that is clearly text would only be counted.
     counts_texts: bool,
+    /// Whether a date was inspected, so that the same holds for further dates.
+    has_date: bool,
     /// Two spellings of one number.
     pub(super) twins: Option<[Sample; 2]>,
 }
@@ -209,7 +211,10 @@ impl Seen {
     #[inline]
     fn add(&mut self, expected: Option<Kind>, cell: &Cell<'_>, place: Place) {
         match cell.form {
-            Form::Plain | Form::Quoted if self.counts_texts && is_clearly_text(&cell.text) => {
+            Form::Plain | Form::Quoted
+                if self.counts_texts
+                    && (is_clearly_text(&cell.text) || self.has_date && begins_like_date(&cell.text)) =>
+            {
                 let Shape { text, no_integer, no_float, .. } = &mut self.shape;
                 (text.count, no_integer.count, no_float.count) =
                     (text.count + 1, no_integer.count + 1, no_float.count + 1);
@@ -272,6 +277,7 @@ impl Seen {
             }
             CellKind::Text => {
                 self.shape.observe_text(text, place);
+                self.has_date |= begins_like_date(text);
                 if is_error_cell(text) {
                     keep(&mut self.error);
                 }
