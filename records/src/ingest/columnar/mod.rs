@@ -18,7 +18,7 @@ pub(super) use heading::{Heading, Kind};
 pub(super) use heading::{leaves, repeated, unsupported};
 pub(super) use shape::observe_tables;
 #[cfg(feature = "parquet")]
-pub(super) use table::{BATCH_ROWS, Batches};
+pub(super) use table::{BATCH_ROWS, Batch, BatchSink};
 pub(super) use table::{Rows, TableReader};
 
 pub use crate::released::meaning::{Meaning, Stored};

@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::{self, BufReader};
 use std::ops::Range;
 
-use arrow_array::RecordBatch;
+use arrow_array::ArrayRef;
 use arrow_ipc::reader::StreamReader;
 use hollowcast::advice::{Advice, Message, escaped};
 
@@ -19,8 +19,22 @@ use crate::ingest::{BytesRead, Fault, InputError, Source};
 /// The largest number of rows that a thread converts at a time.
 pub(in crate::ingest) const BATCH_ROWS: usize = 2048;
 
-/// Returns the next batch, or `None` at the end.
-pub(in crate::ingest) type Batches<'a> = Box<dyn FnMut() -> io::Result<Option<RecordBatch>> + Send + 'a>;
+/// The arrays of consecutive rows.
+#[derive(Default)]
+pub(in crate::ingest) struct Batch {
+    pub(in crate::ingest) rows: usize,
+    pub(in crate::ingest) columns: Vec<ArrayRef>,
+}
+
+impl Batch {
+    fn slice(&self, first: usize, rows: usize) -> Self {
+        Self { rows, columns: self.columns.iter().map(|array| array.slice(first, rows)).collect() }
+    }
+}
+
+/// Takes the next batches of a table. It must fail at the first error among them.
+pub(in crate::ingest) type BatchSink<'a> =
+    dyn FnMut(&mut (dyn Iterator<Item = io::Result<Batch>> + Send)) -> Result<(), InputError> + Send + 'a;
 
 /// A Parquet file or a stream of Arrow whose schema has been read.
 pub(in crate::ingest) struct TableReader<'a> {
@@ -105,36 +119,36 @@ impl<'a> TableReader<'a> {
         bytes_read: &BytesRead<'_>,
         worker: impl Fn() -> W + Sync,
         work: impl Fn(&mut W, &Rows<'_>) -> Result<T, InputError> + Sync,
-        fold: impl FnMut(T) -> Result<(), InputError> + Send,
+        mut fold: impl FnMut(T) -> Result<(), InputError> + Send,
     ) -> Result<(), InputError> {
-        let (source, headings, mut batches) =
-            (self.source, &self.headings, self.batches(selected, bytes_read)?);
-        let (mut rest, mut number) = (None::<RecordBatch>, 1);
-        let mut next = |chunk: &mut Option<(u64, RecordBatch)>| {
-            *chunk = None;
-            let batch = match rest.take() {
-                Some(rest) => source.ensure_running().map(|()| Some(rest)),
-                None => batches(),
-            };
-            let Some(mut batch) = batch.map_err(|error| source.read_error(0, error))? else {
-                return Ok(false);
-            };
-            if batch.num_rows() > BATCH_ROWS {
-                rest = Some(batch.slice(BATCH_ROWS, batch.num_rows() - BATCH_ROWS));
-                batch = batch.slice(0, BATCH_ROWS);
-            }
-            let first = number;
-            number += batch.num_rows() as u64;
-            *chunk = Some((first, batch));
-            Ok(true)
-        };
-        let work = |worker: &mut W, chunk: &Option<(u64, RecordBatch)>| {
-            let (first, batch) = chunk.as_ref().expect("a batch was read");
-            let columns = selected.iter().zip(batch.columns());
+        let (source, headings) = (self.source, &self.headings);
+        let work = |worker: &mut W, (first, batch): &(u64, Batch)| {
+            let columns = selected.iter().zip(&batch.columns);
             let columns = columns.map(|(at, array)| Column::new(&headings[*at], &**array)).collect();
-            work(worker, &Rows { source, columns, numbers: *first..first + batch.num_rows() as u64 })
+            work(worker, &Rows { source, columns, numbers: *first..first + batch.rows as u64 })
         };
-        process_chunks(&mut next, worker, work, fold).map_err(|error| self.naming_column(selected, error))
+        let (mut rest, mut number) = (None::<Batch>, 1);
+        let read = self.read(selected, bytes_read, &mut |batches| {
+            let mut next = |chunk: &mut (u64, Batch)| {
+                *chunk = (number, Batch::default());
+                let batch = match rest.take() {
+                    Some(rest) => source.ensure_running().map(|()| Some(rest)),
+                    None => batches.next().transpose(),
+                };
+                let Some(mut batch) = batch.map_err(|error| source.read_error(0, error))? else {
+                    return Ok(false);
+                };
+                if batch.rows > BATCH_ROWS {
+                    rest = Some(batch.slice(BATCH_ROWS, batch.rows - BATCH_ROWS));
+                    batch = batch.slice(0, BATCH_ROWS);
+                }
+                number += batch.rows as u64;
+                chunk.1 = batch;
+                Ok(true)
+            };
+            process_chunks(&mut next, &worker, work, &mut fold)
+        });
+        read.map_err(|error| self.naming_column(selected, error))
     }
 
     /// Adds the column that the decoder fails on, if it reads others. It does not tell, so each is read on its own.
@@ -144,8 +158,13 @@ impl<'a> TableReader<'a> {
             return error;
         }
         let is_readable = |at: usize| {
-            self.batches(&[at], &|_| {})
-                .is_ok_and(|mut next| std::iter::from_fn(|| next().transpose()).all(|batch| batch.is_ok()))
+            let read = self.read(&[at], &|_| {}, &mut |batches| {
+                for batch in batches {
+                    batch.map_err(|error| self.source.read_error(0, error))?;
+                }
+                Ok(())
+            });
+            read.is_ok()
         };
         match selected.iter().find(|at| !is_readable(**at)) {
             Some(at) if (0..self.headings.len()).any(is_readable) => {
@@ -159,18 +178,23 @@ impl<'a> TableReader<'a> {
         }
     }
 
-    fn batches<'b>(
-        &'b self,
+    /// Passes the `selected` columns of all rows to `sink`, in order.
+    pub(in crate::ingest) fn read(
+        &self,
         selected: &[usize],
-        bytes_read: &'b BytesRead<'b>,
-    ) -> Result<Batches<'b>, InputError> {
+        bytes_read: &BytesRead<'_>,
+        sink: &mut BatchSink<'_>,
+    ) -> Result<(), InputError> {
         let (file, unreadable) = (self.source.rewound(bytes_read)?, |error| self.source.read_error(0, error));
         #[cfg(feature = "parquet")]
         if let Some(parquet) = &self.parquet {
-            return parquet.batches(selected, file.meter).map_err(unreadable);
+            return parquet.read(selected, &file.meter, sink);
         }
-        let mut stream = stream(file, Some(selected.to_vec())).map_err(unreadable)?;
-        Ok(Box::new(move || stream.next().transpose().map_err(io::Error::other)))
+        let stream = stream(file, Some(selected.to_vec())).map_err(unreadable)?;
+        sink(&mut stream.map(|batch| {
+            let batch = batch.map_err(io::Error::other)?;
+            Ok(Batch { rows: batch.num_rows(), columns: batch.columns().to_vec() })
+        }))
     }
 }
 

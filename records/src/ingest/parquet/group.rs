@@ -1,6 +1,5 @@
 //! A row group: its limits, and its checked pages.
 
-use std::fs::File;
 use std::io;
 
 use hollowcast::wire::MAX_VALUE_BYTES;
@@ -13,10 +12,11 @@ use parquet::file::metadata::{ColumnChunkMetaData, ParquetMetaData, RowGroupMeta
 use parquet::file::reader::{FileReader, SerializedFileReader};
 
 use super::pages::CheckedPages;
+use super::shared_file::SharedFile;
 use crate::ingest::columnar::BATCH_ROWS;
 
-/// The size that the arrays of a batch should have.
-const BATCH_BYTES: u64 = 8 << 20;
+/// The size that the arrays of a batch should have. There are two for each thread: one is decoded while the other is converted.
+pub(super) const BATCH_BYTES: u64 = 4 << 20;
 /// The size of a decoded value without its bytes, and with its levels.
 const ENTRY_BYTES: u64 = 20;
 /// More than the headers of pages add to a value.
@@ -27,7 +27,7 @@ const SMALL_COLUMN_BYTES: u64 = 128 << 20;
 const MAX_COMPRESSION: u64 = 1 << 16;
 
 pub(super) struct Group<'a> {
-    pub(super) file: &'a SerializedFileReader<File>,
+    pub(super) file: &'a SerializedFileReader<SharedFile>,
     pub(super) index: usize,
 }
 
@@ -36,15 +36,22 @@ impl Group<'_> {
         self.file.metadata().row_group(self.index)
     }
 
-    /// Returns the number of rows to decode at a time. Refuses a group that cannot be read, before any page is decompressed.
-    pub(super) fn batch_rows(&self, mask: &ProjectionMask) -> io::Result<usize> {
+    pub(super) fn stored_bytes(&self) -> u64 {
+        let columns = self.description().columns().iter();
+        columns.fold(0_u64, |sum, column| sum.saturating_add_signed(column.compressed_size()))
+    }
+
+    /// Returns the number of rows to decode at a time, and their bytes. Refuses a group that cannot be read, before any page is decompressed.
+    pub(super) fn batch_size(&self, mask: &ProjectionMask) -> io::Result<(u64, u64)> {
         let (rows, mut bytes) = (self.description().num_rows().max(1) as u64, 0_u64);
         for (_, chunk) in
             self.description().columns().iter().enumerate().filter(|(at, _)| mask.leaf_included(*at))
         {
             bytes = bytes.saturating_add(decoded_bytes(chunk, rows)?);
         }
-        Ok((BATCH_BYTES / bytes.div_ceil(rows).max(1)).clamp(1, BATCH_ROWS as u64) as usize)
+        let row_bytes = bytes.div_ceil(rows).max(1);
+        let batch_rows = (BATCH_BYTES / row_bytes).clamp(1, BATCH_ROWS as u64);
+        Ok((batch_rows, batch_rows.min(rows) * row_bytes))
     }
 }
 

@@ -1,31 +1,31 @@
 //! Reads a Parquet file as batches of Arrow, and protects the reader of the `parquet` crate from damaged files and huge values.
 
+mod decoder;
 mod deltas;
 mod group;
 mod pages;
 mod schema;
+mod shared_file;
 
 use std::fs::File;
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use arrow_array::RecordBatch;
 use arrow_schema::Fields;
-use parquet::arrow::arrow_reader::ParquetRecordBatchReader;
-use parquet::arrow::{FieldLevels, ProjectionMask, parquet_to_arrow_field_levels};
 use parquet::errors::ParquetError;
 use parquet::file::reader::{FileReader, SerializedFileReader};
 use parquet::schema::types::SchemaDescriptor;
 
-use super::columnar::{Batches, Heading};
+use super::columnar::{BatchSink, Heading};
 use super::source::Meter;
 use super::{InputError, Source};
-use group::Group;
+use decoder::Decoder;
 pub(crate) use schema::with_leaves;
+use shared_file::SharedFile;
 
 /// A file whose metadata has been read.
 pub(super) struct ParquetFile {
-    file: SerializedFileReader<File>,
+    file: SerializedFileReader<SharedFile>,
     /// The schema by which the columns are decoded, and the types of their arrays.
     schema: SchemaDescriptor,
     fields: Fields,
@@ -36,7 +36,7 @@ pub(super) struct ParquetFile {
 impl ParquetFile {
     pub(super) fn open(source: &Source, file: File) -> Result<(Self, Vec<Heading>), InputError> {
         let unreadable = |error| source.read_error(0, error);
-        let file = decode(|| SerializedFileReader::new(file)).map_err(unreadable)?;
+        let file = decode(|| SerializedFileReader::new(SharedFile::new(file))).map_err(unreadable)?;
         let (schema, fields) = schema::read(file.metadata().file_metadata()).map_err(unreadable)?;
         let (roots, headings) = schema::headings(source, file.metadata().file_metadata(), &fields)?;
         Ok((Self { file, schema, fields, roots }, headings))
@@ -57,69 +57,27 @@ impl ParquetFile {
         range["name"].as_str().map(str::to_owned)
     }
 
-    /// Reads some columns.
-    pub(super) fn batches<'a>(&'a self, selected: &[usize], meter: Meter<'a>) -> io::Result<Batches<'a>> {
-        let mask = ProjectionMask::roots(&self.schema, selected.iter().map(|at| self.roots[*at]));
-        let levels =
-            decode(|| parquet_to_arrow_field_levels(&self.schema, mask.clone(), Some(&self.fields)))?;
-        let mut reader = BatchReader {
-            file: &self.file,
-            mask,
-            levels,
-            meter,
-            next_group: 0,
-            group: None,
-            rows_left: 0,
-            bytes_left: 0,
+    /// Passes some columns to `sink`, window by window. The next window is decoded meanwhile.
+    pub(super) fn read(
+        &self,
+        selected: &[usize],
+        meter: &Meter<'_>,
+        sink: &mut BatchSink<'_>,
+    ) -> Result<(), InputError> {
+        let mut decoder = match Decoder::new(self, selected) {
+            Ok(decoder) => decoder,
+            Err(error) => return sink(&mut std::iter::once(Err(error))),
         };
-        Ok(Box::new(move || reader.next()))
-    }
-}
-
-struct BatchReader<'a> {
-    file: &'a SerializedFileReader<File>,
-    mask: ProjectionMask,
-    levels: FieldLevels,
-    meter: Meter<'a>,
-    next_group: usize,
-    group: Option<ParquetRecordBatchReader>,
-    /// Rows and stored bytes that remain in the row group.
-    rows_left: u64,
-    bytes_left: u64,
-}
-
-impl BatchReader<'_> {
-    fn next(&mut self) -> io::Result<Option<RecordBatch>> {
-        while self.rows_left == 0 {
-            if self.next_group == self.file.num_row_groups() {
-                return Ok(None);
-            }
-            self.open_group()?;
-        }
-        let group = self.group.as_mut().expect("a row group is open");
-        let batch = decode(|| Ok(group.next().transpose()?))?;
-        let batch = batch.filter(|batch| (1..=self.rows_left).contains(&(batch.num_rows() as u64)));
-        let batch = batch.ok_or_else(|| damaged("a column has a wrong number of rows"))?;
-        let rows = batch.num_rows() as u64;
-        let bytes = self.bytes_left / self.rows_left.div_ceil(rows);
-        self.meter.advance(bytes)?;
-        (self.rows_left, self.bytes_left) = (self.rows_left - rows, self.bytes_left - bytes);
-        Ok(Some(batch))
-    }
-
-    fn open_group(&mut self) -> io::Result<()> {
-        let group = Group { file: self.file, index: self.next_group };
-        self.next_group += 1;
-        self.rows_left = u64::try_from(group.description().num_rows()).map_err(damaged)?;
-        let columns = group.description().columns().iter();
-        self.bytes_left =
-            columns.fold(0_u64, |sum, column| sum.saturating_add_signed(column.compressed_size()));
-        self.group = None;
-        if self.rows_left > 0 {
-            let rows = group.batch_rows(&self.mask)?;
-            self.group = Some(decode(|| {
-                ParquetRecordBatchReader::try_new_with_row_groups(&self.levels, &group, rows, None)
-            })?);
+        let mut window = decoder.next_window();
+        while !window.is_empty() {
+            let is_intact = window.iter().all(Result::is_ok);
+            let mut batches = window
+                .into_iter()
+                .map(|read| read.and_then(|(batch, bytes)| meter.advance(bytes).map(|()| batch)));
+            let (next, taken) =
+                rayon::join(|| is_intact.then(|| decoder.next_window()), || sink(&mut batches));
+            taken?;
+            window = next.unwrap_or_default();
         }
         Ok(())
     }
