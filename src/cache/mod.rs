@@ -63,6 +63,7 @@ pub use section::SectionName;
 pub(crate) use served::{Provenance, Records};
 pub use served::{ServedShard, ServedState, ServedStep, ServedType};
 pub(crate) use slot::Slot;
+pub use space::free_disk_bytes;
 pub(crate) use space::{is_shortage, with_room};
 pub(crate) use spool::{MappedSpool, Spool, SpoolOffset};
 pub use store::{Memory, SegmentStore};

@@ -8,6 +8,7 @@ use std::path::PathBuf;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 
+use super::space::is_in_memory;
 use super::{SectionName, StateDirectory};
 use crate::error::{Error, ErrorKind, Result};
 use crate::segment::{MappedFile, Segment, release_file};
@@ -48,7 +49,7 @@ impl StateDirectory {
     /// Fails if packed rows are refused here.
     #[doc(hidden)]
     pub fn expect_disk(&self) -> Result<()> {
-        if self.is_in_memory() {
+        if is_in_memory(self.path()) {
             let path = self.root().display();
             let text = format!(
                 "packed rows need a state directory on a disk, but {path} is in memory (tmpfs), where both forms of the rows would \
@@ -79,18 +80,5 @@ impl StateDirectory {
             file.strong_count() > 0
         });
         idle
-    }
-
-    #[cfg(target_os = "linux")]
-    fn is_in_memory(&self) -> bool {
-        const TMPFS: u32 = 0x0102_1994;
-        const RAMFS: u32 = 0x8584_58F6;
-        rustix::fs::statfs(self.path()).is_ok_and(|found| matches!(found.f_type as u32, TMPFS | RAMFS))
-    }
-
-    #[cfg(not(target_os = "linux"))]
-    #[allow(clippy::unused_self)]
-    fn is_in_memory(&self) -> bool {
-        false
     }
 }

@@ -119,3 +119,22 @@ pub(super) fn file_system_bytes(path: &Path) -> Option<u64> {
     let found = path.ancestors().find_map(|folder| rustix::fs::statvfs(folder).ok())?;
     Some(found.f_blocks.saturating_mul(found.f_frsize)).filter(|bytes| *bytes > 0)
 }
+
+/// Returns the free bytes on the disk of `folder`. `None` if they are unknown, or if its files would take memory, as on tmpfs.
+#[must_use]
+pub fn free_disk_bytes(folder: &Path) -> Option<u64> {
+    let found = rustix::fs::statvfs(folder).ok().filter(|_| !is_in_memory(folder))?;
+    Some(found.f_bavail.saturating_mul(found.f_frsize))
+}
+
+#[cfg(target_os = "linux")]
+pub(super) fn is_in_memory(folder: &Path) -> bool {
+    const TMPFS: u32 = 0x0102_1994;
+    const RAMFS: u32 = 0x8584_58F6;
+    rustix::fs::statfs(folder).is_ok_and(|found| matches!(found.f_type as u32, TMPFS | RAMFS))
+}
+
+#[cfg(not(target_os = "linux"))]
+pub(super) fn is_in_memory(_folder: &Path) -> bool {
+    false
+}

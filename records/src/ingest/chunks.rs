@@ -8,12 +8,13 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::BytesRead;
+use super::chunk_cache::{CachedChunks, ChunkCache, Entry};
 use super::error::{Fault, InputError};
 use super::format::Format;
 use super::json_lines::MAX_LINE;
 use super::json_objects::{Object, ObjectCutter};
 use super::json_records::RecordReader;
-use super::source::Source;
+use super::source::{Source, spool_error};
 use super::table::{Dialect, RowCutter, above_footer, if_plain_quotes, sifted};
 
 /// Whole records of a source.
@@ -36,14 +37,57 @@ pub(super) fn process<W, T: Send>(
     bytes_read: &BytesRead<'_>,
     worker: impl Fn() -> W + Sync,
     work: impl Fn(&mut W, &Chunk) -> Result<T, InputError> + Sync,
-    fold: impl FnMut(T) -> Result<(), InputError> + Send,
+    mut fold: impl FnMut(T) -> Result<(), InputError> + Send,
 ) -> Result<(), InputError> {
     if let Some(path) = source.records_path() {
         let mut reader = RecordReader::new(source, path, bytes_read)?;
         return process_chunks(&mut |chunk| reader.next(chunk), worker, work, fold);
     }
-    let mut reader = ChunkReader::new(source, bytes_read)?;
-    process_chunks(&mut |chunk| reader.next(chunk), worker, work, fold)
+    let cached = source.cached.get();
+    if let Some(CachedChunks { cache, entries }) = cached
+        && let Some(entries) = entries.get()
+    {
+        return process_cached((source, bytes_read), (cache, entries), worker, work, fold);
+    }
+    let (mut reader, mut entries) = (ChunkReader::new(source, bytes_read)?, Some(Vec::new()));
+    let work = |worker: &mut W, chunk: &Chunk| {
+        Ok((work(worker, chunk)?, cached.and_then(|cached| cached.cache.write(chunk))))
+    };
+    process_chunks(&mut |chunk| reader.next(chunk), worker, work, |(result, entry)| {
+        match (&mut entries, entry) {
+            (Some(entries), Some(entry)) => entries.push(entry),
+            _ => entries = None,
+        }
+        fold(result)
+    })?;
+    if let Some((cached, entries)) = cached.zip(entries) {
+        cached.entries.get_or_init(|| entries);
+    }
+    Ok(())
+}
+
+/// Runs [`process`] on the chunks that an earlier pass has stored. Each thread reads its own.
+fn process_cached<W, T: Send>(
+    (source, bytes_read): (&Source, &BytesRead<'_>),
+    (cache, entries): (&ChunkCache, &[Entry]),
+    worker: impl Fn() -> W + Sync,
+    work: impl Fn(&mut W, &Chunk) -> Result<T, InputError> + Sync,
+    fold: impl FnMut(T) -> Result<(), InputError> + Send,
+) -> Result<(), InputError> {
+    let (mut numbers, mut bytes_left) = (0..entries.len(), source.size()?);
+    let mut next = |number: &mut usize| {
+        let Some(next) = numbers.next() else { return Ok(false) };
+        source.ensure_running().map_err(|error| source.read_error(entries[next].first_line - 1, error))?;
+        let bytes = bytes_left / (entries.len() - next) as u64;
+        bytes_read(bytes);
+        (*number, bytes_left) = (next, bytes_left - bytes);
+        Ok(true)
+    };
+    let work = |(worker, chunk): &mut (W, Chunk), number: &usize| {
+        cache.read(&entries[*number], chunk).map_err(|error| spool_error(source.name(), error))?;
+        work(worker, chunk)
+    };
+    process_chunks(&mut next, || (worker(), Chunk::default()), work, fold)
 }
 
 /// Reads the next chunk into its argument. Returns `false` at the end.

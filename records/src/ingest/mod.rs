@@ -14,6 +14,7 @@
 //! records from files.
 
 mod archive;
+mod chunk_cache;
 mod chunks;
 #[cfg(feature = "columnar")]
 pub mod columnar;
@@ -41,6 +42,7 @@ mod tests;
 
 #[cfg(feature = "parquet")]
 pub(crate) use self::parquet::with_leaves;
+pub(crate) use chunk_cache::ChunkCache;
 pub(crate) use date_pattern::DatePattern;
 #[cfg(feature = "columnar")]
 #[doc(hidden)]

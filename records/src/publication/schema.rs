@@ -1,5 +1,6 @@
 //! The schema of the next version: the known schema, extended by the types and columns of the files.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use hollowcast::advice::{Advice, Message, Term};
@@ -21,7 +22,7 @@ use super::types::TypeInput;
 use super::untyped_columns::naming_all;
 use super::{ColumnType, Content, InputOptions, OptionsError, reading};
 use crate::ingest::{
-    Format, InputError, Outlook, Remarks, Restater, joined, observe_each, observe_partitions,
+    ChunkCache, Format, InputError, Outlook, Remarks, Restater, joined, observe_each, observe_partitions,
 };
 
 /// Finds the schema for input files.
@@ -72,11 +73,17 @@ impl SchemaSearch<'_> {
         let bytes_read = reading("inspecting the files", self.types, self.progress)?;
         let inputs = self.types.iter().filter(|input| !input.sources.is_empty());
         let keeps_schema = known == self.stored;
+        let cache = LazyCell::new(ChunkCache::on_disk);
         let shapes = inputs.map(|input| {
             let given: Vec<_> = self.options.columns.iter().map(|given| &given.column[..]).collect();
             let record = known
                 .and_then(|known| Some((known, known.record_type(known.find_type(&input.name)?).structure)));
             let restater = keeps_schema.then(|| self.restater(input)).flatten();
+            for source in
+                input.sources.iter().filter(|source| restater.is_none() && source.is_worth_caching())
+            {
+                cache.iter().for_each(|cache| cache.attach(source));
+            }
             let outlook = Outlook {
                 record,
                 key: &input.key_or_known(self.stored),

@@ -10,6 +10,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::SystemTime;
 
 use super::archive::Member;
+use super::chunk_cache::CachedChunks;
 use super::error::InputError;
 use super::folders::Origin;
 use super::table::{Sheet, TableSettings};
@@ -61,6 +62,7 @@ pub struct Source {
     #[cfg_attr(not(feature = "columnar"), allow(dead_code))]
     allows_null_elements: bool,
     chunk_bytes: usize,
+    pub(super) cached: OnceLock<CachedChunks>,
     /// Modification time and size when the source was opened.
     written: (Option<SystemTime>, u64),
     stops: Arc<AtomicBool>,
@@ -192,6 +194,13 @@ impl Source {
             same if same == self.written => Ok(()),
             _ => Err(InputError::Changed { file: self.name.clone() }),
         }
+    }
+
+    /// Whether decompressing the file again would take longer than a [`ChunkCache`](super::ChunkCache). With zstd it would not.
+    pub(crate) fn is_worth_caching(&self) -> bool {
+        matches!(self.compression, Compression::Gzip | Compression::Zip(_))
+            && self.records_path().is_none()
+            && self.size().is_ok_and(|size| size > self.chunk_bytes as u64)
     }
 
     /// Returns the size of a chunk.

@@ -75,6 +75,7 @@ impl Source {
             has_only_types: false,
             allows_null_elements: true,
             chunk_bytes,
+            cached: std::sync::OnceLock::new(),
             written,
             stops,
             origin: Origin::default(),

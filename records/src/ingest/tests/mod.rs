@@ -1,5 +1,6 @@
 //! Tests of both passes.
 
+mod chunk_cache;
 mod delivery;
 mod files;
 mod formats;
