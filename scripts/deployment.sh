@@ -92,6 +92,7 @@ check_chart() {
     refuses "producer.config.source is missing" "${minimal[@]}" --set producer.enabled=true
     refuses "controller.config.dataset is missing" "${minimal[@]}" --set 'controller.enabled=true,url=s3://acme-data/*'
     refuses "mirror.from or mirror.to is missing" "${minimal[@]}" --set mirror.enabled=true
+    refuses "must both end in" "${minimal[@]}" --set 'mirror.enabled=true,mirror.from=s3://acme-east/*'
     refuses "neither list nor write a web server" "${minimal[@]}" --set mirror.enabled=true,mirror.from=https://cdn.example.com/airports
     refuses "there is no such alert" "${minimal[@]}" --set monitoring.enabled=true,monitoring.alerts.NoStandby=false
     refuses "makes all readers canaries" "${minimal[@]}" --set reader.canary.replicas=1,reader.config.ring=canary

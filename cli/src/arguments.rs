@@ -102,6 +102,11 @@ impl DatasetUrl {
         &self.0
     }
 
+    /// Returns the part before `/*`, if the URL ends in that.
+    pub(crate) fn before_wildcard(&self) -> Option<Self> {
+        Some(Self(self.0.to_str()?.strip_suffix("/*")?.into()))
+    }
+
     /// Opens the dataset with the options for its store.
     pub fn open(&self, common: &Common) -> hollowcast::Result<Dataset> {
         Dataset::open_with(&self.0, &common.borrowed_store_options())

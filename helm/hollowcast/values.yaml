@@ -180,7 +180,7 @@ mirror:
   enabled: false
   replicas: 1
 
-  # The source and the mirror, which end with the same name. Each defaults to `url`, so set at least one.
+  # The source and the mirror, which end with the same name, or both with /*. Each defaults to `url`, so set at least one.
   from: ""
   to: ""
   # Options of one of the two stores, such as { region: us-east-1 }.

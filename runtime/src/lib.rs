@@ -8,6 +8,8 @@
 #![forbid(unsafe_code)]
 
 #[doc(hidden)]
+pub mod discovery;
+#[doc(hidden)]
 pub mod log_queue;
 
 #[cfg(feature = "terminal")]

@@ -9,6 +9,7 @@ use hollowcast::cache::CacheError;
 use hollowcast::producer::ProducerError;
 use hollowcast::{Error, tasks};
 use prometheus::core::Collector;
+use prometheus::proto::{LabelPair, Metric, MetricFamily};
 use prometheus::{GaugeVec, HistogramOpts, HistogramVec, IntCounterVec, Opts, Registry, TextEncoder};
 
 use crate::log_queue;
@@ -16,6 +17,8 @@ use crate::log_queue;
 /// Upper limits of the buckets of all histograms, in seconds: from a search in memory to the first load of a large dataset.
 const BUCKETS: [f64; 15] =
     [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0, 60.0, 300.0];
+
+const RETIRED: &str = "hollowcast_dataset_retired_timestamp_seconds";
 
 /// The metrics of a service. Clones share them.
 #[derive(Clone, Default)]
@@ -92,6 +95,15 @@ impl Metrics {
         self.register(HistogramVec::new(options, labels).expect("valid names"))
     }
 
+    /// Registers the gauge of retired datasets. While it has a dataset, all other samples of that dataset are left out, so that its alerts end.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn retired_datasets(&self) -> GaugeVec {
+        let help =
+            "When a deleted dataset below a `/*` was retired. It has no other metrics until it returns.";
+        self.gauge(RETIRED, &["dataset"], help)
+    }
+
     /// Calls `update` each time before the metrics are read, for gauges that show a state. It must not register metrics.
     pub fn before_reading(&self, update: impl Fn() + Send + 'static) {
         self.parts().updates.push(Box::new(update));
@@ -103,7 +115,9 @@ impl Metrics {
         // The lock keeps another reader from a half-updated gauge.
         let parts = self.parts();
         parts.updates.iter().for_each(|update| update());
-        TextEncoder::new().encode_to_string(&self.registry.gather()).expect("registered metrics are valid")
+        TextEncoder::new()
+            .encode_to_string(&without_retired(self.registry.gather()))
+            .expect("registered metrics are valid")
     }
 
     /// Returns the definitions as a table in Markdown, for the documentation.
@@ -135,6 +149,17 @@ impl Metrics {
     fn parts(&self) -> MutexGuard<'_, Parts> {
         self.parts.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+fn without_retired(mut families: Vec<MetricFamily>) -> Vec<MetricFamily> {
+    let samples =
+        families.iter().filter(|family| family.name() == RETIRED).flat_map(MetricFamily::get_metric);
+    let retired: Vec<LabelPair> = samples.flat_map(Metric::get_label).cloned().collect();
+    for family in families.iter_mut().filter(|family| family.name() != RETIRED) {
+        family.mut_metric().retain(|sample| !sample.get_label().iter().any(|label| retired.contains(label)));
+    }
+    families.retain(|family| !family.get_metric().is_empty());
+    families
 }
 
 /// Shows that a version does not fit on the disk of the state directory.

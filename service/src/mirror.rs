@@ -1,42 +1,54 @@
 //! The metrics of a mirror.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::SystemTime;
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use hollowcast::Result;
 use hollowcast::mirror::{MirrorReport, is_refusal};
+use hollowcast_runtime::discovery::Listing;
 use prometheus::{GaugeVec, IntCounterVec};
 
 use crate::metrics::Metrics;
 
 /// The metrics of a mirror, which all have the dataset as a label.
 pub struct MirrorMetrics {
-    dataset: String,
     version: GaugeVec,
     entry: GaugeVec,
     failing: GaugeVec,
     refusing: GaugeVec,
     copied: IntCounterVec,
-    /// When the mirror was last known to be current, and why it may not be now.
-    status: Arc<Mutex<(SystemTime, Option<String>)>>,
+    retired: GaugeVec,
+    status: Arc<Mutex<Status>>,
+}
+
+#[derive(Default)]
+struct Status {
+    /// When each mirror was last known to be current, and why it may not be now.
+    mirrors: BTreeMap<String, (SystemTime, Option<String>)>,
+    /// The datasets that have vanished below a `/*`.
+    missing: Vec<String>,
+    /// Why the last search below a `/*` has found nothing.
+    search_problem: Option<String>,
 }
 
 impl MirrorMetrics {
-    /// Registers the metrics for the dataset with this name.
+    /// Registers the metrics.
     #[must_use]
-    pub fn new(metrics: &Metrics, dataset: &str) -> Arc<Self> {
+    pub fn new(metrics: &Metrics) -> Arc<Self> {
         let gauge = |name, help| metrics.gauge(name, &["dataset"], help);
         let lag = gauge(
             "hollowcast_mirror_lag_seconds",
             "Time since the mirror last had all that its source had, or since the start. About 10 s are normal.",
         );
-        let status = Arc::new(Mutex::new((SystemTime::now(), None)));
-        let (name, shown) = (dataset.to_owned(), Arc::clone(&status));
+        let status = Arc::<Mutex<Status>>::default();
+        let shown = Arc::clone(&status);
         metrics.before_reading(move || {
-            lag.with_label_values(&[&name]).set(lock(&shown).0.elapsed().unwrap_or_default().as_secs_f64());
+            for (name, (current_at, _)) in &lock(&shown).mirrors {
+                lag.with_label_values(&[name]).set(current_at.elapsed().unwrap_or_default().as_secs_f64());
+            }
         });
         Arc::new(Self {
-            dataset: dataset.to_owned(),
             version: gauge("hollowcast_mirror_version", "The newest version in the mirror."),
             entry: gauge("hollowcast_mirror_entry", "The number of the last log entry in the mirror."),
             failing: gauge("hollowcast_mirror_failing", "1 while the last try to copy has failed."),
@@ -49,13 +61,36 @@ impl MirrorMetrics {
                 &["dataset"],
                 "Bytes of the copied manifests and blobs.",
             ),
+            retired: metrics.retired_datasets(),
             status,
         })
     }
 
+    /// Starts to show a dataset.
+    pub fn add(&self, dataset: &str) {
+        lock(&self.status).mirrors.insert(dataset.to_owned(), (SystemTime::now(), None));
+        // Fails unless the dataset was retired.
+        let _ = self.retired.remove_label_values(&[dataset]);
+    }
+
+    /// Shows the result of a search below a `/*`.
+    pub fn listed(&self, listing: Option<&Listing>, problem: Option<String>) {
+        let mut status = lock(&self.status);
+        status.search_problem = problem;
+        let Some(listing) = listing else { return };
+        status.missing.clone_from(&listing.missing);
+        for name in &listing.retired {
+            status.mirrors.remove(name);
+            self.retired
+                .with_label_values(&[name])
+                .set(UNIX_EPOCH.elapsed().unwrap_or_default().as_secs_f64());
+        }
+    }
+
     /// Shows the result of a copy.
-    pub fn copied(&self, result: &Result<MirrorReport>) {
-        let (labels, mut status) = ([&self.dataset], lock(&self.status));
+    pub fn copied(&self, dataset: &str, result: &Result<MirrorReport>) {
+        let (labels, mut all) = ([dataset], lock(&self.status));
+        let Some(status) = all.mirrors.get_mut(dataset) else { return };
         status.1 = result.as_ref().err().map(ToString::to_string);
         self.failing.with_label_values(&labels).set(result.is_err().into());
         self.refusing.with_label_values(&labels).set(result.as_ref().is_err_and(is_refusal).into());
@@ -69,7 +104,9 @@ impl MirrorMetrics {
     /// Returns the reasons why the mirror is not ready.
     #[must_use]
     pub fn obstacles(&self) -> Vec<String> {
-        Vec::from_iter(lock(&self.status).1.clone())
+        let status = lock(&self.status);
+        let present = status.mirrors.iter().filter(|(name, _)| !status.missing.contains(name));
+        present.filter_map(|(_, (_, problem))| problem.clone()).chain(status.search_problem.clone()).collect()
     }
 }
 
@@ -85,7 +122,7 @@ mod tests {
     #[test]
     fn metrics_are_documented() {
         let metrics = Metrics::default();
-        let _ = MirrorMetrics::new(&metrics, "airports");
+        let _ = MirrorMetrics::new(&metrics);
         assert_documented("Mirror", &metrics);
     }
 }

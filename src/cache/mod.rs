@@ -20,6 +20,7 @@
 //!   consumers/<hash>-<number>               the journal of a named consumer, locked by its process
 //!   derived/<recipe>                        the name of a section that the host has computed, such as a run of an index, an expansion of patches or packed rows
 //!   origins/<hash of a URL>                 the id of the dataset at that URL
+//!   origins/<hash of a URL>.retired         the dataset at that URL was deleted
 //!   signed/                                 the same folders for processes with keys, with digests as the names of sections
 //!          positions/<hash of a URL>        the last log entry that the host has accepted
 //!   tmp/                                    files that a process is writing, and its claim if there is a limit; each has a lock

@@ -1,6 +1,6 @@
 //! The id of the dataset at a URL. Without it, a consumer that starts without a network does not know which served state belongs to its dataset.
 //!
-//! A file in `origins/` is one line: the dataset id, a space, and the URL.
+//! A file in `origins/` is one line: the dataset id, a space, and the URL. An empty file with the extension `retired` marks a deleted dataset.
 
 use std::fs;
 use std::path::PathBuf;
@@ -34,9 +34,37 @@ impl StateDirectory {
         self.write_file(&self.origin_path(url), content_of(dataset, url).as_bytes())
     }
 
-    /// Returns the datasets directly below `store` that were served from this directory. Needs no network.
+    /// Returns the datasets directly below `store` that were served from this directory, and are not retired. Needs no network.
     #[must_use]
     pub fn datasets_in(&self, store: &Store) -> Vec<Dataset> {
+        self.origins_in(store).into_iter().filter(|dataset| !self.retired_path(dataset).exists()).collect()
+    }
+
+    /// Records which datasets below `store` still exist. A consumer that names one of the others can still start from this directory.
+    #[doc(hidden)]
+    pub fn retain_datasets_in(
+        &self,
+        store: &Store,
+        exists: impl Fn(&Dataset) -> bool,
+    ) -> Result<(), CacheError> {
+        for dataset in self.origins_in(store) {
+            let path = self.retired_path(&dataset);
+            match (exists(&dataset), path.exists()) {
+                (false, false) => self.write_file(&path, b"")?,
+                (true, true) => {
+                    fs::remove_file(&path).map_err(|source| CacheError::io("remove", &path, source))?
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
+    fn retired_path(&self, dataset: &Dataset) -> PathBuf {
+        self.origin_path(&dataset.identity()).with_extension("retired")
+    }
+
+    fn origins_in(&self, store: &Store) -> Vec<Dataset> {
         let dataset_of = |file: fs::DirEntry| {
             let content = fs::read_to_string(file.path()).ok()?;
             store.dataset_by_identity(content.strip_suffix('\n')?.split_once(' ')?.1)

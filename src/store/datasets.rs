@@ -13,15 +13,7 @@ impl Store {
     /// # Errors
     /// `Invalid` or `Unavailable` if the store cannot be listed. A folder that does not exist has no datasets.
     pub async fn datasets(&self) -> Result<Vec<Dataset>> {
-        self.datasets_except(|_| false).await
-    }
-
-    /// As [`Store::datasets`], without the datasets that the caller knows already. They cost no request.
-    #[doc(hidden)]
-    pub async fn datasets_except(&self, is_known: impl Fn(&Dataset) -> bool) -> Result<Vec<Dataset>> {
-        let mut folders = self.folders().await?;
-        folders.retain(|folder| !is_known(folder));
-        let datasets = folders.into_iter().map(|folder| async move {
+        let datasets = self.folders().await?.into_iter().map(|folder| async move {
             match folder.exists().await {
                 Err(error) if error.kind() == ErrorKind::Invalid => {
                     tracing::debug!(dataset = %folder, %error, "a folder without access is left out");
@@ -31,18 +23,20 @@ impl Store {
             }
         });
         let found = stream::iter(datasets.collect::<Vec<_>>()).buffered(REQUESTS);
-        let mut datasets: Vec<Dataset> = found.try_filter_map(future::ok).try_collect().await?;
-        datasets.sort_unstable_by(|left, right| left.name().cmp(right.name()));
-        Ok(datasets)
+        Ok(found.try_filter_map(future::ok).try_collect().await?)
     }
 
-    /// Lists the folders of this store as if each were a dataset.
-    async fn folders(&self) -> Result<Vec<Dataset>, StoreError> {
+    /// Lists the folders of this store as if each were a dataset, sorted by name.
+    #[doc(hidden)]
+    pub async fn folders(&self) -> Result<Vec<Dataset>, StoreError> {
         // Retries belong to datasets, so the store is taken for one.
         let whole = Dataset::new(self.clone(), self.prefix.clone());
         let listed =
             whole.retry(&self.prefix, || self.client.list_with_delimiter(Some(&self.prefix))).await?;
-        Ok(listed.common_prefixes.into_iter().map(|folder| Dataset::new(self.clone(), folder)).collect())
+        let mut folders: Vec<_> =
+            listed.common_prefixes.into_iter().map(|folder| Dataset::new(self.clone(), folder)).collect();
+        folders.sort_unstable_by(|left, right| left.name().cmp(right.name()));
+        Ok(folders)
     }
 }
 

@@ -1,19 +1,32 @@
 //! `mirror` copies a dataset to another store, and promotes the copy.
 
-use std::time::{Duration, SystemTime};
+mod follow;
+mod output;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::Result;
 use clap::Args;
+use futures::{StreamExt, stream};
+use hollowcast::announce::Bus;
 use hollowcast::identifiers::Sequence;
 use hollowcast::identity::user_and_host;
-use hollowcast::mirror::{Mirror, MirrorReport, MirrorStatus, Promotion, promote_with};
-use hollowcast::{Dataset, ErrorKind};
+use hollowcast::mirror::{Mirror, MirrorStatus, Promotion, promote_with};
+use hollowcast::{Dataset, Store};
+use hollowcast_runtime::discovery::Discovery;
 use serde_json::json;
 
 use crate::arguments::{Common, DatasetUrl, parse_option, positive_time};
 use crate::describe::notes;
-use crate::output::{bytes, counted, message, print, print_json, time};
-use crate::{bus, exit, progress};
+use crate::output::{message, print, time};
+use crate::{bus, exit, progress, wording};
+use follow::Follower;
+use output::Output;
+
+/// The number of datasets that are copied or promoted at the same time, without `--follow`.
+const CONCURRENT_DATASETS: usize = 8;
 
 /// Copy a dataset to another store, for web caches or a second region
 ///
@@ -25,12 +38,13 @@ use crate::{bus, exit, progress};
 #[command(after_help = "Examples:
   hollowcast mirror ./data/airports ./www/airports
   hollowcast mirror s3://east/airports s3://west/airports --to-option region=us-west-2 --follow
+  hollowcast mirror 's3://east/data/*' 's3://west/data/*' --follow
   hollowcast mirror s3://west/airports --promote")]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub(crate) struct MirrorVerb {
-    /// The dataset to copy; with --promote, the mirror
+    /// The dataset to copy, or URL/* for all below it; with --promote, the mirror
     from: DatasetUrl,
-    /// The mirror; its URL ends with the same name. Required unless --promote is passed
+    /// The mirror; its URL ends with the same name, or with /* too. Required unless --promote is passed
     #[arg(required_unless_present = "promote", conflicts_with = "promote")]
     to: Option<DatasetUrl>,
     /// Keep copying until interrupted, and print a line for each change
@@ -39,6 +53,9 @@ pub(crate) struct MirrorVerb {
     /// Time between polls of the source [default: 1s]
     #[arg(long, value_name = "TIME", value_parser = positive_time, requires = "follow")]
     poll: Option<Duration>,
+    /// Stop following a deleted dataset after this time; only below a /*. Its mirror keeps the data [default: 5m]
+    #[arg(long, value_name = "TIME", value_parser = positive_time, requires = "follow")]
+    retire_after: Option<Duration>,
     /// Answer /metrics, /healthz and /readyz at this address, such as 0.0.0.0:9090
     #[cfg(feature = "services")]
     #[arg(long, value_name = "ADDRESS", requires = "follow")]
@@ -65,140 +82,156 @@ pub(crate) struct MirrorVerb {
 
 impl MirrorVerb {
     pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
-        let Some(to) = &self.to else { return self.promote(common).await };
-        let (from, to) = (open(&self.from, &self.from_option, common)?, open(to, &self.to_option, common)?);
-        let mut mirror =
-            Mirror::new(&from, &to)?.accept_replaced(self.accept_replaced).progress(progress::bars());
+        let output = Output { is_json: common.json, dataset: None };
+        let options =
+            options_of(&self.from, if self.promote { &self.to_option } else { &self.from_option }, common);
+        let all = self.from.before_wildcard().map(|url| url.open_store(&options)).transpose()?;
+        self.check_usage(all.as_ref())?;
+        let Some(to) = &self.to else {
+            let bus = bus::open(common)?;
+            return match &all {
+                Some(all) => {
+                    for_each(all, &output, async |each, output| self.promote(each, &bus, output).await).await
+                }
+                None => self.promote(&self.from.open(&options)?, &bus, &output).await.map(|()| exit::DONE),
+            };
+        };
+        let to_options = options_of(to, &self.to_option, common);
+        // The name `*` stands for each dataset, so that wrong places are refused before any listing.
+        let (from, to) = match &all {
+            Some(all) => (
+                all.dataset("*")?,
+                to.before_wildcard().as_ref().unwrap_or(to).open_store(&to_options)?.dataset("*")?,
+            ),
+            None => (self.from.open(&options)?, to.open(&to_options)?),
+        };
+        Mirror::new(&from, &to)?;
         let bus = common.bus.is_some().then(|| bus::open(common)).transpose()?;
-        mirror = bus.clone().into_iter().fold(mirror, Mirror::bus);
-        mirror = self.poll.into_iter().fold(mirror, Mirror::poll);
+        let mirror_of = |from: &Dataset| -> hollowcast::Result<Mirror> {
+            let mirror =
+                Mirror::new(from, &to.store().dataset(from.name())?)?.accept_replaced(self.accept_replaced);
+            let mirror = if all.is_some() { mirror } else { mirror.progress(progress::bars()) };
+            let mirror = bus.clone().into_iter().fold(mirror, Mirror::bus);
+            Ok(self.poll.into_iter().fold(mirror, Mirror::poll))
+        };
         if !self.follow {
-            show(&mirror.copy().await?, "", common)?;
-            return Ok(exit::DONE);
+            let copy =
+                async |from: &Dataset, output: &Output| output.copied(&mirror_of(from)?.copy().await?, "");
+            return match &all {
+                Some(all) => for_each(all, &output, copy).await,
+                None => Box::pin(copy(&from, &output)).await.map(|()| exit::DONE),
+            };
         }
+        let follow = async |follower: Follower| {
+            crate::output::use_as_log();
+            match all.clone() {
+                Some(all) => {
+                    Box::pin(follower.all(Discovery::new(all, self.retire_after), &mirror_of, &output)).await
+                }
+                None => Box::pin(follower.one(from.name().to_owned(), mirror_of(&from)?, output)).await,
+            }
+        };
         #[cfg(feature = "services")]
         if let Some(address) = self.listen {
             let all = hollowcast_service::metrics::Metrics::new();
-            let metrics = hollowcast_service::mirror::MirrorMetrics::new(&all, to.name());
+            let metrics = hollowcast_service::mirror::MirrorMetrics::new(&all);
             let _bus = hollowcast_runtime::bus_metric::watch(&all, &to, bus.as_ref());
-            let readiness = std::sync::Arc::clone(&metrics);
-            let server =
-                hollowcast_service::http::monitor(address, &all, move || readiness.obstacles()).await;
+            let mut follower = Follower::default();
+            follower.metrics = Some(Arc::clone(&metrics));
+            let server = hollowcast_service::http::monitor(address, &all, move || metrics.obstacles()).await;
             let _server = server.map_err(|error| exit::Usage(error.to_string()))?;
-            return follow(mirror, common, |result| metrics.copied(result)).await;
+            return follow(follower).await;
         }
-        follow(mirror, common, |_| ()).await
+        follow(Follower::default()).await
     }
 
-    async fn promote(&self, common: &Common) -> Result<u8> {
-        let dataset = open(&self.from, &self.to_option, common)?;
-        let status = MirrorStatus::read(&dataset, 0).await?.filter(|status| !status.is_only_over_http);
-        let Promotion { entry, last_copied, .. } = promote_with(
-            &dataset,
-            &user_and_host(),
-            self.above.map(Sequence),
-            &bus::open(common)?,
-            self.accept_loss,
-        )
-        .await?;
+    fn check_usage(&self, all: Option<&Store>) -> Result<(), exit::Usage> {
+        let problem = match all {
+            None if self.retire_after.is_some() => "--retire-after needs a source that ends in /*",
+            Some(store) if store.is_web() => {
+                "a web server does not list its datasets; use the bucket behind it"
+            }
+            Some(_) if self.above.is_some() || self.accept_loss => {
+                "--above and --accept-loss apply to one dataset; name it instead of /*"
+            }
+            Some(_) if self.follow && self.accept_replaced => {
+                "--accept-replaced would also apply to future datasets; run it once without --follow"
+            }
+            _ => return Ok(()),
+        };
+        Err(exit::Usage(problem.to_owned()))
+    }
+
+    async fn promote(&self, dataset: &Dataset, bus: &Arc<dyn Bus>, output: &Output) -> Result<()> {
+        let label = output.label();
+        let status = MirrorStatus::read(dataset, 0).await?.filter(|status| !status.is_only_over_http);
+        let Promotion { entry, last_copied, .. } =
+            promote_with(dataset, &user_and_host(), self.above.map(Sequence), bus, self.accept_loss).await?;
         if let Some(error) = status.and_then(|status| status.obstacle) {
             message(format_args!(
-                "warning: a new host cannot start: {error}. Or publish all records with --accept-break"
+                "warning: {label}a new host cannot start: {error}. Or publish all records with --accept-break"
             ));
         }
         let (number, newest) = (entry.sequence, entry.latest_version());
-        notes::of_holds(&entry).into_iter().for_each(message);
-        if common.json {
+        for note in notes::of_holds(&entry) {
+            message(format_args!("{label}{note}"));
+        }
+        if output.is_json {
             let last = last_copied.map(|last| last.sequence.0);
-            print_json(
-                &json!({ "changed": last.is_some(), "entry": number.0, "newest": newest.0, "last_copied": last }),
+            output.json(json!({ "changed": last.is_some(), "entry": number.0, "newest": newest.0, "last_copied": last }),
             )?;
         } else if let Some(last) = last_copied {
             let (copied, at) = (last.sequence, time(last.at));
-            let text =
-                format!("promoted: entry {number} continues entry {copied} of {at}, with version {newest}\n");
-            print(text.as_bytes())?;
-            message(
-                "what the source had after that entry is lost; consumers over HTTP now need a mirror of this dataset",
+            let text = format!(
+                "{label}promoted: entry {number} continues entry {copied} of {at}, with version {newest}\n"
             );
+            print(text.as_bytes())?;
+            message(format_args!(
+                "{label}what the source had after that entry is lost; consumers over HTTP now need a mirror of this dataset"
+            ));
             if dataset.signs()? {
                 message(format_args!(
-                    "once all consumers have moved, set `min_entry = {number}` in the trust file"
+                    "{label}once all consumers have moved, set `min_entry = {number}` in the trust file"
                 ));
             }
         } else {
             print(format!("{dataset} was promoted already, and is at entry {number}\n").as_bytes())?;
         }
-        Ok(exit::DONE)
+        Ok(())
     }
 }
 
-/// Opens one of the two datasets. A folder has no options, so the common ones are those of the other store.
-fn open(url: &DatasetUrl, own: &[(String, String)], common: &Common) -> hollowcast::Result<Dataset> {
+/// Returns the options of one of the two stores. A folder has no options, so the common ones are those of the other store.
+fn options_of(url: &DatasetUrl, own: &[(String, String)], common: &Common) -> Common {
     let is_folder = url.to_string().split_once("://").is_none_or(|(scheme, _)| scheme == "file");
     let shared = common.store_options.iter().filter(|_| !is_folder);
-    url.open(&Common { store_options: shared.chain(own).cloned().collect(), ..common.clone() })
+    Common { store_options: shared.chain(own).cloned().collect(), ..common.clone() }
 }
 
-/// Copies until the mirror is promoted. It outlasts all other errors, except for wrong settings at the start.
-async fn follow(
-    mut mirror: Mirror,
-    common: &Common,
-    observe: impl Fn(&hollowcast::Result<MirrorReport>),
+/// Runs `job` for each dataset of `store`, even if some fail. Returns the exit status of the first failed one by name.
+async fn for_each(
+    store: &Store,
+    output: &Output,
+    job: impl AsyncFn(&Dataset, &Output) -> Result<()>,
 ) -> Result<u8> {
-    crate::output::use_as_log();
-    let (mut is_first, mut failure) = (true, None);
-    loop {
-        let result = mirror.copy().await;
-        progress::clear();
-        observe(&result);
-        let now = time(SystemTime::now());
-        match result {
-            Ok(report) => {
-                if failure.take().is_some() || is_first || report.is_changed {
-                    show(&report, &format!("{now} "), common)?;
-                }
-            }
-            Err(error)
-                if error.kind() == ErrorKind::Fenced || is_first && error.kind() == ErrorKind::Invalid =>
-            {
-                return Err(error.into());
-            }
-            Err(error) => {
-                if failure.replace(error.to_string()) != Some(error.to_string()) {
-                    message(format_args!("{now} trying again: {error}"));
-                }
-            }
+    let listing = Discovery::new(store.clone(), None).search(|_| false).await?;
+    let total = listing.candidates().count();
+    if total == 0 {
+        return Err(exit::NotFound(format!("{} has no datasets; check the URL", store.url())).into());
+    }
+    let (job, mut failed) = (&job, BTreeMap::new());
+    let jobs = listing.candidates().map(|each| async move { (each, job(each, &output.of(each)).await) });
+    let mut results = stream::iter(jobs).buffer_unordered(CONCURRENT_DATASETS).enumerate();
+    progress::steps("datasets", 0, total);
+    while let Some((number, (dataset, result))) = results.next().await {
+        if let Err(error) = result {
+            failed.insert(dataset.name(), exit::code_of(&error));
+            output.of(dataset).failed(&wording::reword(error))?;
         }
-        is_first = false;
-        mirror.wait().await;
+        progress::steps("datasets", number + 1, total);
     }
-}
-
-fn show(report: &MirrorReport, prefix: &str, common: &Common) -> Result<()> {
-    let (entry, newest) = (report.entry.sequence, report.entry.latest_version());
-    if common.json {
-        return print_json(&json!({
-            "changed": report.is_changed,
-            "replaced": report.is_replaced,
-            "entry": entry.0,
-            "newest": newest.0,
-            "generation": report.generation,
-            "objects": report.objects,
-            "bytes": report.bytes,
-            "deleted": report.deleted,
-        }));
-    }
-    let mut text = format!("{prefix}the mirror is at entry {entry}, version {newest}; ");
-    text += &match report.objects {
-        0 => "no version to copy".to_owned(),
-        objects => format!("{} copied, {}", counted(objects, "object", "objects"), bytes(report.bytes)),
-    };
-    if report.deleted > 0 {
-        text += &format!("; {} deleted", counted(report.deleted, "object", "objects"));
-    }
-    if report.is_replaced {
-        text += "; the log was replaced";
-    }
-    print(format!("{text}\n").as_bytes())
+    let Some(&status) = failed.values().next() else { return Ok(exit::DONE) };
+    let names: Vec<_> = failed.into_keys().collect();
+    message(format_args!("error: {} of {total} datasets failed: {}", names.len(), names.join(", ")));
+    Ok(status)
 }

@@ -5,6 +5,7 @@ mod access;
 mod accessors;
 mod addresses;
 mod agent;
+mod backup;
 mod breaks;
 #[cfg(all(feature = "services", target_os = "linux"))]
 mod broken_log;
@@ -78,3 +79,4 @@ mod watch;
 #[cfg(all(feature = "web", feature = "services"))]
 mod web;
 mod widening;
+mod wildcards;

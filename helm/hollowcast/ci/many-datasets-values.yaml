@@ -7,6 +7,7 @@ reader:
     shutdown_timeout: 20s
     http: { max_request_bytes: 16777216 }
     ready: { max_unconfirmed: 15m }
+    refresh: { retire_after: 10m }
     indexes:
       sorted: [airports/Airport/country+elevation]
       hash: [airports/Airport/iata]
@@ -22,3 +23,6 @@ producer:
   config:
     dataset: s3://acme-data/reference/airports
     source: { files: [/data/airports.csv], type: Airport, key: [icao] }
+mirror:
+  enabled: true
+  to: s3://acme-west/reference/*

@@ -82,6 +82,14 @@ groups:
           summary: '{{ $labels.dataset }} was restored from a backup, or deleted and created again'
           description: Readers move to what the store has, which may be older data.
 
+      # Was a dataset deleted by mistake?
+      - alert: HollowcastDatasetRetired
+        expr: time() - max by (dataset) (hollowcast_dataset_retired_timestamp_seconds) < 3600
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.dataset }} was deleted from the store'
+          description: Readers and mirrors that found it below a /* no longer serve or copy it.
+
       # Does the next version fit on the disk?
       - alert: HollowcastStateDirectoryTooSmall
         expr: max_over_time(hollowcast_state_directory_needed_bytes[2m]) > 0
@@ -100,11 +108,13 @@ groups:
           summary: '{{ $labels.instance }} stays at version {{ $value }} of {{ $labels.dataset }}'
           description: The log wants this reader at another version. Readers give different answers until it gets there.
 
-      # Does anybody serve the dataset?
+      # Does anybody serve the dataset? A retired one needs no readers until the store confirms it again.
       - alert: HollowcastNoReaders
         expr: |
           max by (dataset) (last_over_time(hollowcast_dataset_version[1d])) > 0
             unless max by (dataset) (hollowcast_dataset_version) > 0
+            unless on (dataset) max by (dataset) (last_over_time(hollowcast_dataset_retired_timestamp_seconds[1d]))
+              > max by (dataset) (last_over_time(hollowcast_dataset_confirmed_timestamp_seconds[2d]))
         for: 5m
         labels: { severity: critical }
         annotations:
@@ -116,6 +126,8 @@ groups:
         expr: |
           max by (dataset, part) (last_over_time(hollowcast_dataset_part_info[1d]))
             unless max by (dataset, part) (hollowcast_dataset_part_info)
+            unless on (dataset) max by (dataset) (last_over_time(hollowcast_dataset_retired_timestamp_seconds[1d]))
+              > max by (dataset) (last_over_time(hollowcast_dataset_confirmed_timestamp_seconds[2d]))
         for: 5m
         labels: { severity: critical }
         annotations:
@@ -147,6 +159,8 @@ groups:
         expr: |
           max by (dataset) (last_over_time(hollowcast_producer_active[1d])) >= 0
             unless max by (dataset) (hollowcast_producer_active) == 1
+            unless on (dataset) max by (dataset) (last_over_time(hollowcast_dataset_retired_timestamp_seconds[1d]))
+              > max by (dataset) (last_over_time(hollowcast_dataset_confirmed_timestamp_seconds[2d]))
         for: 5m
         labels: { severity: critical }
         annotations:
@@ -289,6 +303,7 @@ groups:
             or (
               max by (job, dataset) (last_over_time(hollowcast_mirror_lag_seconds[1h]))
                 unless max by (job, dataset) (hollowcast_mirror_lag_seconds)
+                unless max by (job, dataset) (last_over_time(hollowcast_dataset_retired_timestamp_seconds[1h]))
             )
         for: 5m
         labels: { severity: warning }

@@ -99,8 +99,10 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- end -}}
 {{- if (.Values.mirror).enabled -}}
 {{- $ends := list (.Values.mirror.from | default .Values.url) (.Values.mirror.to | default .Values.url) -}}
-{{- if or (has "" $ends) (not (or .Values.mirror.from .Values.mirror.to)) (contains "*" (join "" $ends)) -}}
+{{- if or (has "" $ends) (not (or .Values.mirror.from .Values.mirror.to)) -}}
 {{- $problems = append $problems "mirror.from or mirror.to is missing: each defaults to url, and they must name one dataset in two places" -}}
+{{- else if ne (hasSuffix "/*" (first $ends)) (hasSuffix "/*" (last $ends)) -}}
+{{- $problems = append $problems "mirror.from and mirror.to must both end in /*, or both name one dataset; each defaults to url" -}}
 {{- else if or (regexMatch "^https?://" (first $ends)) (regexMatch "^https?://" (last $ends)) -}}
 {{- $problems = append $problems "a mirror can neither list nor write a web server: set mirror.from and mirror.to to the buckets behind it" -}}
 {{- end -}}

@@ -634,6 +634,36 @@ tests:
       - alertname: HollowcastReadersHeld
         eval_time: 80m
 
+  - name: a retired dataset raises one warning, and needs readers again after its return
+    interval: 1m
+    input_series:
+      - { series: 'hollowcast_dataset_version{dataset="old"}', values: 1 1 stale _x77 1 stale }
+      - { series: 'hollowcast_dataset_confirmed_timestamp_seconds{dataset="old"}', values: 0 0 stale _x77 4800 stale }
+      - { series: 'hollowcast_dataset_part_info{dataset="old", part="0/2"}', values: 1 1 stale }
+      - { series: 'hollowcast_producer_active{dataset="old"}', values: 1 stale }
+      - { series: 'hollowcast_mirror_lag_seconds{dataset="old"}', values: 5 65 stale }
+      - { series: 'hollowcast_dataset_retired_timestamp_seconds{dataset="old"}', values: _ _ 120+0x77 stale }
+    alert_rule_test:
+      - { alertname: HollowcastNoReaders, eval_time: 30m }
+      - { alertname: HollowcastPartMissing, eval_time: 30m }
+      - { alertname: HollowcastNoActiveProducer, eval_time: 30m }
+      - { alertname: HollowcastMirrorBehind, eval_time: 30m }
+      - alertname: HollowcastDatasetRetired
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { severity: warning, dataset: old }
+            exp_annotations:
+              summary: old was deleted from the store
+              description: Readers and mirrors that found it below a /* no longer serve or copy it.
+      - { alertname: HollowcastDatasetRetired, eval_time: 70m }
+      - alertname: HollowcastNoReaders
+        eval_time: 90m
+        exp_alerts:
+          - exp_labels: { severity: critical, dataset: old }
+            exp_annotations:
+              summary: No reader serves old
+              description: All readers of the dataset are gone, or cannot load it.
+
   - name: a mirror lags, ends or refuses its source, while one that follows is silent
     interval: 1m
     input_series:

@@ -60,7 +60,7 @@ pub(super) async fn events(
     let revoked = revoked(is_allowed.clone());
     let events = missed.chain(events).take_while(move |_| ready(is_allowed())).take_until(revoked);
     // The shutdown waits for all answers.
-    let events = events.take_until(shutdown.cancelled_owned());
+    let events = events.take_until(shutdown.cancelled_owned()).take_until(followed.retired());
     let events = events.map(move |refreshed| Ok::<_, Infallible>(event(&followed, &refreshed)));
     // At a shutdown, it is too late to tell this client.
     Ok(([(CONNECTION, "close")], Sse::new(events).keep_alive(KeepAlive::default())))

@@ -1,10 +1,12 @@
 //! All datasets that the service follows.
 
+mod wildcard;
+
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, PoisonError, Weak};
-use std::time::Duration;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::SystemTime;
 
 use arc_swap::ArcSwap;
 use futures::future::join_all;
@@ -17,16 +19,13 @@ use hollowcast::state::{DeclaredIndex, IndexDefinition};
 use hollowcast::tasks::supervise;
 use hollowcast::{Dataset, Error, ErrorKind, Store};
 use tokio::task::JoinSet;
-use tokio::time::{sleep, timeout};
 
 use super::answers::{Event, EventKind};
 use super::older::OlderVersions;
+use super::revisions::Revisions;
 use super::{Followed, ReadError, RefreshTable};
+use wildcard::Wildcard;
 
-/// Time between two searches for new datasets.
-const SEARCH: Duration = Duration::from_secs(30);
-/// If the first search fails or takes longer, the datasets of the state directory are served.
-const FIRST_SEARCH: Duration = Duration::from_secs(5);
 /// Names that the service needs for itself.
 const RESERVED: [&str; 5] = ["api", "assets", "healthz", "metrics", "readyz"];
 
@@ -121,6 +120,9 @@ pub struct Options {
 #[derive(Clone)]
 pub struct Datasets(Arc<Shared>);
 
+/// When a dataset was retired, and the versions that it had. Clients may still cache those when another dataset takes its name.
+type Retired = (SystemTime, Arc<Mutex<Revisions>>);
+
 struct Shared {
     options: Options,
     /// The filters of the datasets that have partial types.
@@ -130,6 +132,7 @@ struct Shared {
     refresh: RefreshTable,
     memory: SegmentStore,
     followed: ArcSwap<BTreeMap<String, Arc<Followed>>>,
+    retired: Mutex<BTreeMap<String, Retired>>,
     older: Arc<OlderVersions>,
     /// The number of [`Source::All`] whose datasets neither the store nor the state directory has named yet.
     unlisted: AtomicUsize,
@@ -140,7 +143,8 @@ struct Shared {
 impl Datasets {
     /// Starts to follow all datasets. They load in the background, independently of each other.
     ///
-    /// Datasets that appear later below a [`Source::All`] are added within half a minute. A deleted dataset can be read until the service restarts.
+    /// Datasets that appear later below a [`Source::All`] are added within half a minute. One that is deleted there is retired after five
+    /// minutes, unless it is the last one. A dataset that is named stays in service.
     ///
     /// # Errors
     /// `Invalid` if two datasets have the same name, the service needs the name itself, or the state directory cannot be used.
@@ -179,6 +183,7 @@ impl Datasets {
             refresh,
             memory,
             followed: ArcSwap::default(),
+            retired: Mutex::default(),
             older: Arc::default(),
             tasks: Mutex::default(),
         });
@@ -186,10 +191,8 @@ impl Datasets {
             match source {
                 Source::Dataset(dataset) => shared.add(dataset)?,
                 Source::All(store) => {
-                    let state = (Arc::downgrade(&shared), store.clone(), false);
-                    shared.spawn(supervise("dataset search", state, |(shared, store, is_listed)| {
-                        Box::pin(add_all(shared, store, is_listed))
-                    }));
+                    let state = Wildcard::new(&shared, store);
+                    shared.spawn(supervise("dataset search", state, |wildcard| Box::pin(wildcard.follow())));
                 }
             }
         }
@@ -224,6 +227,11 @@ impl Datasets {
     /// Tells whether datasets that existed at the start may still be missing.
     pub(crate) fn is_searching(&self) -> bool {
         self.0.unlisted.load(Ordering::Acquire) > 0
+    }
+
+    /// Returns the names of the retired datasets, each with the time of its retirement.
+    pub(crate) fn retired(&self) -> Vec<(String, SystemTime)> {
+        self.0.retired().iter().map(|(name, (at, _))| (name.clone(), *at)).collect()
     }
 
     /// Returns the names of all datasets, sorted.
@@ -302,49 +310,30 @@ impl Shared {
             return Err(Error::new(ErrorKind::Invalid, message));
         }
         let filter = self.filters.get(name).cloned().unwrap_or_default();
-        let new = Arc::new(Followed::new(dataset.clone(), filter, &self.options, &self.older)?);
+        let mut new = Followed::new(dataset.clone(), filter, &self.options, &self.older)?;
+        if let Some((_, revisions)) = self.retired().remove(name) {
+            new.revisions = revisions;
+            new.set_missing(true);
+        }
+        let new = Arc::new(new);
         followed.insert(name.to_owned(), Arc::clone(&new));
         self.followed.store(Arc::new(followed));
         let indexes = self.indexes.iter().filter(|(of, _)| of == name).map(|(_, index)| index.clone());
         let state = (new, self.options.clone(), indexes.collect::<Vec<_>>(), self.refresh);
         tasks.spawn(supervise("dataset", state, |(new, options, indexes, refresh)| {
-            Box::pin(new.follow(options, indexes, *refresh))
+            Box::pin(async {
+                new.retirement.run_until_cancelled(Box::pin(new.follow(options, indexes, *refresh))).await;
+                new.leave().await;
+            })
         }));
         Ok(())
     }
 
-    fn follows(&self, dataset: &Dataset) -> bool {
-        self.followed.load().get(dataset.name()).is_some_and(|known| known.dataset().url() == dataset.url())
+    fn retired(&self) -> MutexGuard<'_, BTreeMap<String, Retired>> {
+        self.retired.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
         self.tasks.lock().unwrap_or_else(PoisonError::into_inner).spawn(task);
-    }
-}
-
-/// Follows all datasets below a path, and looks for new ones until the service ends.
-async fn add_all(shared: &Weak<Shared>, store: &Store, is_listed: &mut bool) {
-    let is_followed = |dataset: &Dataset| shared.upgrade().is_some_and(|shared| shared.follows(dataset));
-    let mut refused = Vec::new();
-    let first = timeout(FIRST_SEARCH, store.datasets()).await.ok().and_then(Result::ok);
-    let mut pause = if first.is_some() { SEARCH } else { Duration::ZERO };
-    let recorded = || Some(shared.upgrade()?.memory.state_directory()?.datasets_in(store));
-    let mut found = first.or_else(|| recorded().filter(|datasets| !datasets.is_empty()));
-    while let Some(shared) = shared.upgrade() {
-        for dataset in found.iter().flatten().filter(|dataset| !shared.follows(dataset)) {
-            if let Err(error) = shared.add(dataset)
-                && !refused.contains(&dataset.url())
-            {
-                tracing::warn!(%error, "a dataset is left out");
-                refused.push(dataset.url());
-            }
-        }
-        if found.is_some() && !std::mem::replace(is_listed, true) {
-            shared.unlisted.fetch_sub(1, Ordering::Release);
-        }
-        drop(shared);
-        sleep(std::mem::replace(&mut pause, SEARCH)).await;
-        let report = |error: &Error| tracing::warn!(%error, "new datasets cannot be looked for");
-        found = store.datasets_except(is_followed).await.inspect_err(report).ok();
     }
 }

@@ -4,6 +4,7 @@ mod fleet;
 mod refreshes;
 mod versions;
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 use std::time::Instant;
 
@@ -15,6 +16,7 @@ use hollowcast::schema::TypeFilter;
 use hollowcast::signing::Signed;
 use hollowcast::{Consumer, Dataset, State};
 use tokio::sync::broadcast;
+use tokio_util::sync::CancellationToken;
 
 use super::answers::{
     DatasetStatus, Difference, Problem, RecordHistory, Refreshed, Timeline, TypeSummary, VersionSummary,
@@ -44,7 +46,10 @@ pub struct Followed {
     /// States that the consumer keeps for a while, so that they need not be loaded.
     replaced: Mutex<Vec<Weak<State>>>,
     older: Arc<OlderVersions>,
-    revisions: Mutex<Revisions>,
+    pub(super) revisions: Arc<Mutex<Revisions>>,
+    is_missing: AtomicBool,
+    /// Cancelled when the dataset is retired.
+    pub(super) retirement: CancellationToken,
     pub(super) past: Past,
     pub(super) by_time: VersionsByTime,
     problem: Mutex<Option<Problem>>,
@@ -70,7 +75,9 @@ impl Followed {
             current: ArcSwapOption::empty(),
             replaced: Mutex::default(),
             older: Arc::clone(older),
-            revisions: Mutex::default(),
+            revisions: Arc::default(),
+            is_missing: AtomicBool::new(false),
+            retirement: CancellationToken::new(),
             problem: Mutex::default(),
             refreshes: broadcast::Sender::new(REFRESHES),
             dataset,
@@ -91,6 +98,15 @@ impl Followed {
     pub(super) fn newest(&self) -> Result<u64, ReadError> {
         let current = self.current()?.version();
         Ok(self.consumer.get().map_or(current, |consumer| consumer.newest().0.max(current)))
+    }
+
+    /// Tells whether the dataset has vanished from the listings of its `/*`, and no refresh has succeeded since.
+    pub(crate) fn is_missing(&self) -> bool {
+        self.is_missing.load(Ordering::Relaxed)
+    }
+
+    pub(super) fn set_missing(&self, is_missing: bool) {
+        self.is_missing.store(is_missing, Ordering::Relaxed);
     }
 
     /// Returns the dataset's health, from memory.

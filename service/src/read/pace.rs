@@ -22,6 +22,9 @@ pub struct RefreshTable {
     /// The shortest time between two new versions.
     #[serde(deserialize_with = "time")]
     pub pace: Option<Duration>,
+    /// How long a dataset below a `/*` must be missing before it is retired.
+    #[serde(deserialize_with = "interval")]
+    pub retire_after: Option<Duration>,
 }
 
 impl RefreshTable {
@@ -31,7 +34,7 @@ impl RefreshTable {
     }
 
     pub(super) fn settings(&self) -> ConsumerSettings {
-        let Self { poll, poll_log, pace } = *self;
+        let Self { poll, poll_log, pace, .. } = *self;
         ConsumerSettings { poll, poll_log, pace, ..ConsumerSettings::default() }
     }
 }

@@ -166,6 +166,11 @@ impl Permitted {
         self.followed.refreshes()
     }
 
+    /// Waits until the dataset is retired.
+    pub(crate) fn retired(&self) -> impl Future<Output = ()> + use<> {
+        self.followed.retirement.clone().cancelled_owned()
+    }
+
     pub(crate) fn revision(&self, version: u64) -> String {
         self.followed.revision(version)
     }

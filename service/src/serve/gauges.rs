@@ -31,6 +31,7 @@ pub(super) struct Gauges {
     signed: GaugeVec,
     unchecked: GaugeVec,
     bus: GaugeVec,
+    retired_at: GaugeVec,
 }
 
 impl Gauges {
@@ -99,6 +100,7 @@ impl Gauges {
                 "1 while the dataset is signed, and this service does not check its signatures.",
             ),
             bus: bus_metric::gauge(metrics),
+retired_at: metrics.retired_datasets(),
         }
     }
 
@@ -113,8 +115,16 @@ impl Gauges {
             &self.unchecked,
             &self.report_failing,
             &self.bus,
+            &self.version,
+            &self.created,
+            &self.confirmed,
+            &self.signed,
+            &self.retired_at,
         ] {
             gauge.reset();
+        }
+        for (name, at) in datasets.retired() {
+            self.retired_at.with_label_values(&[name]).set(seconds(at.into()));
         }
         if let Some(bytes) = datasets.state_directory_bytes() {
             self.directory.with_label_values::<&str>(&[]).set(bytes as f64);

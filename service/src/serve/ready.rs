@@ -1,7 +1,7 @@
 //! Whether the read service can take requests.
 //!
 //! All instances see the same store, so they would leave service at once. Therefore a store that does not answer is no obstacle by itself, and neither is
-//! a dataset that appears after the start.
+//! a dataset that appears after the start, or one that vanishes below a `/*` while others remain.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -39,8 +39,11 @@ impl Readiness {
         // Read first, so that the names include all that a finished search has found.
         let is_searching = self.datasets.is_searching();
         let names = self.datasets.names();
-        let statuses: Vec<_> =
-            names.iter().filter_map(|name| Some(self.datasets.get(name)?.status())).collect();
+        let mut datasets: Vec<_> = names.iter().filter_map(|name| self.datasets.get(name)).collect();
+        if datasets.iter().any(|dataset| !dataset.is_missing() && dataset.state().is_some()) {
+            datasets.retain(|dataset| !dataset.is_missing());
+        }
+        let statuses: Vec<_> = datasets.iter().map(|dataset| dataset.status()).collect();
         if !self.has_started.load(Ordering::Relaxed) {
             let awaited: Vec<_> = statuses.iter().filter_map(|status| self.awaited(status)).collect();
             if !awaited.is_empty() {
@@ -86,8 +89,33 @@ mod tests {
     use hollowcast_measure::generator::{Flat, Movie};
 
     use super::*;
-    use crate::read::{Options, Source};
+    use crate::read::{Options, RefreshTable, Source};
     use crate::waiting::until;
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn a_vanished_dataset_is_no_obstacle_while_others_remain() -> anyhow::Result<()> {
+        let folder = tempfile::tempdir()?;
+        Setup::<Movie>::new(10, folder.path(), 1).await?.full().await?;
+        Setup::<Flat>::new(10, folder.path(), 1).await?.full().await?;
+        // Each is the only dataset below its `/*`, so neither is ever retired.
+        let [store, other] = ["store", "other"].map(|name| folder.path().join(name));
+        std::fs::create_dir(&other)?;
+        std::fs::rename(store.join("flats"), other.join("flats"))?;
+        let sources = vec![Source::All(Store::open(&store, &[])?), Source::All(Store::open(&other, &[])?)];
+        let options =
+            Options { sources, state_directory: Some(folder.path().join("state")), ..Options::default() };
+        let refresh =
+            RefreshTable { retire_after: Some(Duration::from_millis(100)), ..RefreshTable::default() };
+        let datasets = Datasets::start_filtered(options, [].into(), Vec::new(), refresh)?;
+        let readiness = Readiness::new(datasets, Some(Duration::ZERO), false, CancellationToken::new());
+        let blames = |name: &str| readiness.obstacles().concat().contains(&format!("{name} was confirmed"));
+        until(|| blames("flats") && blames("movies")).await;
+        std::fs::remove_dir_all(other)?;
+        until(|| !blames("flats") && blames("movies")).await;
+        std::fs::rename(store, folder.path().join("lost"))?;
+        until(|| blames("flats") && blames("movies")).await;
+        Ok(())
+    }
 
     #[tokio::test(flavor = "multi_thread")]
     async fn a_dataset_without_a_version_is_awaited_only_if_it_is_named() -> anyhow::Result<()> {

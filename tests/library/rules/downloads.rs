@@ -1,15 +1,14 @@
 //! The limits that the downloads of all datasets share.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use hollowcast::consumer::Memory;
 use hollowcast::producer::Compression;
-use hollowcast::{Consumer, Dataset, Producer, Store};
+use hollowcast::{Consumer, Dataset, Producer};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
-use super::fixture::{DATASET, Fixture, hourly_polls};
+use super::fixture::{Fixture, hourly_polls};
 use super::store::Answer;
 use crate::support::cities::{add, add_many, cities, schema, upsert};
 use crate::support::published;
@@ -102,18 +101,5 @@ async fn a_store_that_throttles_gets_fewer_requests_at_once() {
         assert_eq!(sent(), 20 - at_once, "the limit ends");
         fixture.store.unblock();
         assert_eq!(refresh.await.unwrap(), 21);
-    }
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_search_for_new_datasets_does_not_list_known_ones() {
-    let fixture = Fixture::new();
-    fixture.producer_with(&[(1, "Rome")]).await.stop().await;
-    let store = Store::new("memory://rules", Arc::new(fixture.store.clone()));
-    for (known, expected) in [(DATASET, 0), ("other", 1)] {
-        fixture.store.requests();
-        let found = store.datasets_except(|dataset| dataset.name() == known).await.unwrap();
-        let lists = fixture.store.requests().iter().filter(|request| *request == "LIST places/log").count();
-        assert_eq!((found.len(), lists), (expected, expected));
     }
 }

@@ -94,6 +94,10 @@ impl Followed {
         // Taken first, so that two calls show their states in the right order.
         let mut replaced = self.replaced.lock().unwrap_or_else(PoisonError::into_inner);
         let (state, before) = (consumer.state(), self.current.load_full());
+        // When a retired dataset returns, its consumer starts with the deleted records from the state directory.
+        if before.is_none() && self.is_missing() {
+            return;
+        }
         if before.as_ref().is_none_or(|before| !Arc::ptr_eq(&before.state, &state)) {
             self.current.store(Some(Arc::new(Prepared::new(state, before.as_deref(), &self.revisions))));
             replaced.retain(|state| state.strong_count() > 0);
@@ -144,6 +148,7 @@ impl RefreshListener for Listener {
     fn refreshed(&self, refresh: &Refresh) {
         if let Some(followed) = self.0.upgrade() {
             followed.problem.lock().unwrap_or_else(PoisonError::into_inner).take();
+            followed.set_missing(false);
             followed.show();
             // The state before belongs to a history that was replaced.
             if refresh.from.is_none() && refresh.route.is_some() {

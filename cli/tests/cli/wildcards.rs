@@ -1,0 +1,172 @@
+//! `mirror` and `serve` with URLs that end in `/*`, while datasets come and go.
+
+#![cfg(feature = "services")]
+
+use std::fs;
+use std::io::{BufRead, BufReader, Write};
+use std::net::TcpStream;
+use std::process::Command;
+
+use serde_json::Value;
+
+use crate::support::service::Service;
+use crate::support::waiting::{PATIENCE, WithDeadline};
+use crate::support::{RunResult, Sandbox};
+
+const RETIRED: &str = "hollowcast_dataset_retired_timestamp_seconds{dataset=\"old\"}";
+
+fn command(sandbox: &Sandbox, line: &str) -> Command {
+    let mut command = sandbox.program();
+    command.current_dir(sandbox.folder()).args(line.split(' '));
+    command
+}
+
+fn run(sandbox: &Sandbox, line: &str) -> RunResult {
+    command(sandbox, line).run_to_end().into()
+}
+
+fn publish(sandbox: &Sandbox, url: &str, price: u32) {
+    sandbox.file("prices.csv", format!("sku,price\nT-1,{price}\n"));
+    run(sandbox, &format!("publish {url} prices.csv --type=Price --key=sku")).succeeds();
+}
+
+fn price(sandbox: &Sandbox, url: &str) -> Value {
+    run(sandbox, &format!("get {url} T-1")).succeeds().json()["price"].take()
+}
+
+fn rename(sandbox: &Sandbox, from: &str, to: &str) {
+    fs::rename(sandbox.folder().join(from), sandbox.folder().join(to)).unwrap();
+}
+
+fn two_datasets() -> Sandbox {
+    let sandbox = Sandbox::new();
+    publish(&sandbox, "data/old", 1);
+    publish(&sandbox, "data/prices", 2);
+    sandbox
+}
+
+fn serve(sandbox: &Sandbox, arguments: &str) -> Service {
+    let mut command = command(sandbox, &format!("serve {arguments} --listen=127.0.0.1:0 --poll=100ms"));
+    command.envs([("HOLLOWCAST_REFRESH_RETIRE_AFTER", "400ms"), ("HOLLOWCAST_REFRESH_POLL_LOG", "100ms")]);
+    let service = Service::spawn(sandbox, "serve", &mut command);
+    service.answers("/readyz", "200 OK");
+    service
+}
+
+#[track_caller]
+fn retires_old(service: &Service) {
+    service.logs("old is retired");
+    let metrics = service.get("/metrics");
+    assert!(metrics.contains(RETIRED) && metrics.matches("\"old\"").count() == 1, "{metrics}");
+    service.answers("/readyz", "200 OK");
+}
+
+#[test]
+fn serve_retires_a_half_deleted_dataset_and_takes_another_one_with_its_name() {
+    let sandbox = two_datasets();
+    let service = serve(&sandbox, "data/* --name=shop");
+    service.answers("/api/old/Price/T-1", "\"price\":1");
+    let log = service.log();
+    let address = log.split_once("listening on http://").unwrap().1.split_whitespace().next().unwrap();
+    let mut events = TcpStream::connect(address).unwrap();
+    events.set_read_timeout(Some(PATIENCE)).unwrap();
+    events.write_all(b"GET /api/old/events HTTP/1.0\r\n\r\n").unwrap();
+    let (mut events, mut answer) = (BufReader::new(events), String::new());
+    events.read_line(&mut answer).unwrap();
+    assert!(answer.contains("200 OK"), "{answer}");
+
+    rename(&sandbox, "data/old/log", "deleted");
+    retires_old(&service);
+    assert!(service.get("/api/old/Price/T-1").contains("404 Not Found"));
+    // A stream that stayed open would keep the dataset in memory, and send comments for ever.
+    while events.read_line(&mut answer).unwrap() > 0 {
+        assert!(answer.matches("\n:\n").count() < 4, "the stream does not end");
+    }
+
+    publish(&sandbox, "new/old", 3);
+    rename(&sandbox, "new/old/log", "data/old/log");
+    // The new dataset cannot be loaded yet, and the state directory still has the deleted one.
+    service.answers("/metrics", "hollowcast_dataset_confirmed_timestamp_seconds{dataset=\"old\"}");
+    assert!(service.get("/api/old/Price/T-1").contains("503 Service"));
+    for folder in ["manifests", "snapshots"] {
+        rename(&sandbox, &format!("data/old/{folder}"), folder);
+        rename(&sandbox, &format!("new/old/{folder}"), &format!("data/old/{folder}"));
+    }
+    service.answers("/api/old/Price/T-1", "\"price\":3");
+    // The ETag differs from that of the former version 1.
+    assert!(service.get("/api/old/Price/T-1").contains("\"1-"));
+    service.measures("hollowcast_dataset_version{dataset=\"old\"} 1");
+}
+
+#[test]
+fn a_named_dataset_stays_and_a_retired_one_does_not_return_from_the_state_directory() {
+    let sandbox = two_datasets();
+    publish(&sandbox, "data/named", 3);
+    let service = serve(&sandbox, "data/named data/*");
+    service.logs("old: version 1");
+    service.logs("prices: version 1");
+    rename(&sandbox, "data/named", "named");
+    rename(&sandbox, "data/old", "old");
+    retires_old(&service);
+    assert!(service.get("/api/named/Price/T-1").contains("\"price\":3"));
+    assert_eq!(service.terminate(), Some(0));
+
+    rename(&sandbox, "data", "lost");
+    // A link to itself cannot be listed.
+    std::os::unix::fs::symlink("data", sandbox.folder().join("data")).unwrap();
+    let service = serve(&sandbox, "data/named data/*");
+    service.answers("/api/prices/Price/T-1", "\"price\":2");
+    service.answers("/api/named/Price/T-1", "\"price\":3");
+    assert!(service.get("/api/old/Price/T-1").contains("404 Not Found"));
+}
+
+#[test]
+fn mirror_copies_and_promotes_the_other_datasets_if_one_fails() {
+    let sandbox = two_datasets();
+    publish(&sandbox, "copy/old", 9);
+    for line in ["mirror data/* copy/* --json", "mirror data/* copy --json", "mirror copy/* --promote --json"]
+    {
+        let result = run(&sandbox, line);
+        assert!(result.code == 3 && result.stderr.contains("1 of 2 datasets failed: old"), "{result:?}");
+        let of = |name: &str| result.lines().into_iter().find(|line| line["dataset"] == name).unwrap();
+        assert!(of("old")["error"].as_str().unwrap().contains("no mirror"));
+        assert_eq!(of("prices")["newest"], 1);
+    }
+    assert_eq!([price(&sandbox, "copy/old"), price(&sandbox, "copy/prices")], [9, 2]);
+    publish(&sandbox, "copy/prices", 3);
+
+    run(&sandbox, "mirror nothing/* copy/*").fails(4, &["has no datasets"]);
+    run(&sandbox, "mirror data/* ./data/*").fails(3, &["itself"]);
+    run(&sandbox, "mirror copy/* data/* --follow").fails(3, &["check the order"]);
+    run(&sandbox, "mirror data/* copy/* --follow --accept-replaced").fails(2, &["without --follow"]);
+    run(&sandbox, "mirror copy/* --promote --above=7").fails(2, &["one dataset"]);
+}
+
+#[test]
+fn a_mirror_follows_new_datasets_keeps_retired_ones_and_ends_with_the_last_promotion() {
+    let sandbox = two_datasets();
+    let line =
+        "mirror data/* copy/* --follow --poll=50ms --retire-after=400ms --listen=127.0.0.1:0 --log=info";
+    let mirror = Service::spawn(&sandbox, "mirror", &mut command(&sandbox, line));
+    mirror.logs("old: the mirror is at entry 2");
+    rename(&sandbox, "data/old", "deleted");
+    retires_old(&mirror);
+
+    publish(&sandbox, "new/old", 3);
+    rename(&sandbox, "new/old", "data/old");
+    mirror.answers("/readyz", "--accept-replaced");
+    mirror.measures("hollowcast_mirror_refusing{dataset=\"old\"} 1");
+    assert_eq!(price(&sandbox, "copy/old"), 1);
+    run(&sandbox, "mirror copy/old --promote").succeeds();
+    mirror.logs("was promoted");
+
+    publish(&sandbox, "data/later", 4);
+    publish(&sandbox, "data/prices", 5);
+    mirror.answers("/metrics", "hollowcast_mirror_version{dataset=\"later\"} 1");
+    mirror.answers("/metrics", "hollowcast_mirror_version{dataset=\"prices\"} 2");
+    assert_eq!([price(&sandbox, "copy/later"), price(&sandbox, "copy/prices")], [4, 5]);
+    run(&sandbox, "mirror copy/* --promote").succeeds();
+    publish(&sandbox, "data/later", 6);
+    publish(&sandbox, "data/prices", 6);
+    assert_eq!(mirror.ends(), Some(5));
+}

@@ -1,0 +1,149 @@
+//! Adds and retires the datasets below a `/*`.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, PoisonError, Weak};
+use std::time::{Duration, SystemTime};
+
+use hollowcast::{Dataset, ErrorKind, Store};
+use hollowcast_runtime::discovery::{Discovery, Listing};
+use tokio::time::{sleep, timeout};
+
+use super::{Shared, Source};
+use crate::read::Followed;
+
+/// If the first search fails or takes longer, the datasets of the state directory are served.
+const FIRST_SEARCH: Duration = Duration::from_secs(5);
+
+/// Follows a [`Source::All`].
+pub(super) struct Wildcard {
+    shared: Weak<Shared>,
+    store: Store,
+    discovery: Discovery,
+    is_listed: bool,
+    /// The datasets that cannot be served, so that each is logged once.
+    refused: BTreeSet<String>,
+}
+
+impl Wildcard {
+    pub(super) fn new(shared: &Arc<Shared>, store: &Store) -> Self {
+        Self {
+            shared: Arc::downgrade(shared),
+            store: store.clone(),
+            discovery: Discovery::new(store.clone(), shared.refresh.retire_after),
+            is_listed: false,
+            refused: BTreeSet::new(),
+        }
+    }
+
+    /// Searches the store until the service ends.
+    pub(super) async fn follow(&mut self) {
+        match timeout(FIRST_SEARCH, self.search()).await {
+            Ok(Ok(())) => sleep(self.discovery.pause()).await,
+            _ => self.add_recorded(),
+        }
+        loop {
+            if let Err(error) = self.search().await {
+                tracing::warn!(%error, "new datasets cannot be looked for");
+            }
+            sleep(self.discovery.pause()).await;
+        }
+    }
+
+    async fn search(&mut self) -> hollowcast::Result<()> {
+        let shared = &self.shared;
+        let is_healthy = |dataset: &Dataset| {
+            let followed = shared.upgrade().and_then(|shared| shared.find(dataset));
+            followed.is_some_and(|followed| followed.status().problem.is_none() && !followed.is_missing())
+        };
+        let listing = self.discovery.search(is_healthy).await?;
+        let Some(shared) = shared.upgrade() else { return Ok(()) };
+        self.retire(&shared, &listing);
+        // Folders without access belong to others. Any other failure may hide a dataset that the start must wait for.
+        let mut errors = listing.unreadable.into_iter().map(|(_, error)| error);
+        let failure = errors.find(|error| error.kind() != ErrorKind::Invalid);
+        if self.is_listed || failure.is_none() {
+            self.add(&shared, &listing.present);
+        }
+        failure.map_or(Ok(()), Err)
+    }
+
+    fn add_recorded(&mut self) {
+        let Some(shared) = self.shared.upgrade() else { return };
+        let recorded = shared.memory.state_directory().map(|directory| directory.datasets_in(&self.store));
+        if let Some(recorded) = recorded.filter(|recorded| !recorded.is_empty()) {
+            self.add(&shared, &recorded);
+        }
+    }
+
+    fn add(&mut self, shared: &Shared, datasets: &[Dataset]) {
+        for dataset in datasets {
+            self.discovery.remember(dataset);
+            if shared.find(dataset).is_none()
+                && let Err(error) = shared.add(dataset)
+                && self.refused.insert(dataset.url())
+            {
+                tracing::warn!(%error, "a dataset is left out");
+            }
+        }
+        if !std::mem::replace(&mut self.is_listed, true) {
+            shared.unlisted.fetch_sub(1, Ordering::Release);
+        }
+    }
+
+    fn retire(&self, shared: &Shared, listing: &Listing) {
+        if !listing.present.is_empty()
+            && let Some(directory) = shared.memory.state_directory()
+            && let Err(error) =
+                directory.retain_datasets_in(&self.store, |dataset| self.discovery.knows(dataset))
+        {
+            tracing::warn!(%error, "the state directory cannot record which datasets are retired");
+        }
+        let unnamed = |name: &String| {
+            shared.find(&self.store.dataset(name).ok().filter(|dataset| !shared.is_named(dataset))?)
+        };
+        for followed in listing.missing.iter().filter_map(unnamed).filter(|followed| !followed.is_missing()) {
+            followed.set_missing(true);
+            tracing::warn!(
+                "{} is missing from the store, and stays in service until it is retired",
+                followed.name()
+            );
+        }
+        for followed in listing.retired.iter().filter_map(unnamed) {
+            shared.remove(&followed);
+            tracing::warn!(
+                "{} is retired, and is served again if it reappears in the store",
+                followed.name()
+            );
+        }
+    }
+}
+
+impl Shared {
+    fn find(&self, dataset: &Dataset) -> Option<Arc<Followed>> {
+        self.followed
+            .load()
+            .get(dataset.name())
+            .filter(|known| known.dataset().url() == dataset.url())
+            .cloned()
+    }
+
+    fn is_named(&self, dataset: &Dataset) -> bool {
+        self.options
+            .sources
+            .iter()
+            .any(|source| matches!(source, Source::Dataset(named) if named.url() == dataset.url()))
+    }
+
+    fn remove(&self, retired: &Followed) {
+        // This lock orders all changes of the map.
+        let mut tasks = self.tasks.lock().unwrap_or_else(PoisonError::into_inner);
+        while tasks.try_join_next().is_some() {}
+        let mut followed = BTreeMap::clone(&self.followed.load());
+        followed.remove(retired.name());
+        self.retired().insert(retired.name().to_owned(), (SystemTime::now(), Arc::clone(&retired.revisions)));
+        self.followed.store(Arc::new(followed));
+        self.older.forget(retired.name());
+        retired.retirement.cancel();
+    }
+}
