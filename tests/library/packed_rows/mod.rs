@@ -209,6 +209,35 @@ fn rows_take_less_than_twice_their_information_and_the_estimate_is_close() {
     assert!(estimated.abs_diff(bytes) < bytes / 30, "{estimated} for {bytes}");
 }
 
+/// Returns a record with a note in each of 12 fields, three levels deep.
+fn nested(note: impl Fn(u64) -> String) -> Fields {
+    let entry = |field| Tree::Structs(vec![Fields(vec![], vec![Tree::Null, Tree::text(&note(field))])]);
+    Fields(vec![], vec![Tree::Struct(Fields(vec![], (0..12).map(entry).collect()))])
+}
+
+/// Returns a text of 64 digits, with 32 bytes of information.
+fn digest(number: u64) -> String {
+    [1, 2, 3, 4].map(|stream| format!("{:016x}", random(number, stream))).concat()
+}
+
+/// No field repeats a note, so on their own the fields need 12 × 32 bytes a record.
+#[test]
+fn a_value_of_many_fields_is_stored_once() {
+    let records: Vec<_> = (0..500).map(|id| nested(|field| digest((id + 7 * field) % 500))).collect();
+    let bytes = round_trip(&records, 0, 1);
+    assert!(bytes < 6 * 32 * records.len(), "{bytes}");
+}
+
+/// Each note has 8 of 300 words of 7 bytes. A field alone cannot pay for their tokens, and needs 4 bytes a word.
+#[test]
+fn fields_with_similar_texts_have_the_same_tokens() {
+    let word = |number: u64| format!("{} ", &digest(number % 300)[..6]);
+    let record = |id: u64| nested(|field| (0..8).map(|index| word(random(12 * id + field, index))).collect());
+    let records: Vec<_> = (0..200).map(record).collect();
+    let bytes = round_trip(&records, 0, 1);
+    assert!(bytes < 12 * 8 * 7 / 2 * records.len(), "{bytes}");
+}
+
 /// Beside its 16 bytes, a row has a header of one bit, which takes a byte, and an offset of 10 bits.
 #[test]
 fn random_bytes_do_not_grow() {

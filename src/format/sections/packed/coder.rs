@@ -10,7 +10,7 @@ use super::code::{Bin, DECIMAL, INTEGER, LISTED, MAX_TAG_BITS, POWERS_OF_TEN, de
 /// The most words that one code lists in the tables.
 const MAX_LISTED: usize = 4096;
 /// Tables of this many words get no further lists, which bounds the memory of their coders.
-const FULL_TABLES: usize = 1 << 18;
+const FULL_TABLES: usize = 3 << 17;
 
 /// Some words of a field.
 #[derive(Clone, Copy)]

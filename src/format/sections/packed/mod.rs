@@ -10,6 +10,8 @@ mod fields;
 mod model;
 mod reader;
 mod row;
+mod sharing;
+mod similar;
 mod tokens;
 mod unpack;
 mod value;

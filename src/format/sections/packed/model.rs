@@ -1,25 +1,27 @@
 //! Learns the tables of all fields from a sample of rows.
 
-use std::cmp::Reverse;
 use std::collections::VecDeque;
+use std::rc::Rc;
 
 use hashbrown::HashMap;
 
-use super::bits::width_of;
-use super::coder::{Coder, Draft, Sample, expected_uses};
+use super::coder::{Coder, Draft, Sample};
+use super::sharing::{Divided, Pointers, Sharing};
+use super::similar::{Texts, learn_tokens};
 use super::tokens::Tokens;
 use super::unpack::Elements;
-use super::value::{Movable, Value, empty_elements, movable};
+use super::value::{Movable, Value};
 use super::{MAX_FIELDS, MAX_LANES, MAX_ROW_WORDS, StaysPlain, header};
 use crate::format::sections::shard::ShardRows;
 use crate::wire::words_behind;
 
-/// The sample ends with the row that reaches this many words.
-const SAMPLE_WORDS: usize = 1 << 18;
+/// The sample ends with the row that reaches this many words. Rare fields of large records need so many.
+const SAMPLE_WORDS: usize = 1 << 21;
 /// The most pointers of a field, and the most values of a data word, that are looked at.
 const SAMPLE_POINTERS: usize = 1 << 14;
 const SAMPLE_NUMBERS: usize = 1 << 12;
-const MAX_SHARED_WORDS: usize = 1 << 14;
+/// The most pointers of the fields that are learnt together.
+const BATCH_POINTERS: usize = 200_000;
 /// Deeper values stay verbatim.
 const MAX_DEPTH: u32 = 32;
 const NARROWEST_LANE: u32 = 16;
@@ -31,18 +33,10 @@ pub(super) struct FieldCoder<'a> {
     pub(super) header: Coder,
     /// The header of each shared subtree.
     pub(super) shared: HashMap<Movable<'a>, u64>,
-    pub(super) tokens: Tokens,
+    pub(super) tokens: Rc<Tokens>,
     /// The lanes of each data word: shift, width and coder.
     pub(super) lanes: Vec<Vec<(u32, u32, Coder)>>,
     pub(super) children: std::ops::Range<usize>,
-}
-
-/// The sampled pointers that lead to a field.
-struct Pointers {
-    places: Vec<u32>,
-    /// The number of pointers in the shard that each of them stands for.
-    weight: f64,
-    depth: u32,
 }
 
 /// The coders of a shard, and the areas `fields` and `tables` that describe them.
@@ -53,6 +47,8 @@ pub(super) struct Model<'a> {
     plain: &'a [u64],
     /// The fields that have a number, but no coder yet.
     waiting: VecDeque<Pointers>,
+    /// The number of fields that have a number.
+    numbered: usize,
     data_words_left: usize,
     /// Canonical rows never use this up. Others can lead to the same words again and again.
     words_left: usize,
@@ -81,41 +77,71 @@ impl<'a> Model<'a> {
             }
         }
         let (coders, fields, tables, waiting) = Default::default();
-        let mut model = Self { coders, fields, tables, plain, waiting, data_words_left, words_left: words };
+        let mut model =
+            Self { coders, fields, tables, plain, waiting, numbered: 1, data_words_left, words_left: words };
         let weight = (shard.populated.count(plain) as f64 / sample.len().max(1) as f64).max(1.0);
         // The record has all its lanes and children, even in a shard without rows.
         sample.push(Elements { start: 0, count: 0, data, pointers });
-        model.add(&[], HashMap::new(), Tokens::learn(&[], weight), &sample, weight, 0);
-        while let Some(pointers) = model.waiting.pop_front() {
-            model.learn_field(&pointers)?;
+        model.add(&[], HashMap::new(), (Rc::new(Tokens::learn(&[], 0)), 0), &sample, weight, 0);
+        let (mut sharing, shard_bytes) = (Sharing::default(), 8.0 * words as f64 * weight);
+        while !model.waiting.is_empty() {
+            let batch = model.next_batch();
+            let divided = sharing.divide(plain, &batch, &mut model.tables)?;
+            let texts = batch.iter().zip(&divided).map(|(pointers, divided)| {
+                Ok(Texts::new(model.texts(&divided.others)?, pointers.weight, shard_bytes))
+            });
+            let tokens = learn_tokens(texts.collect::<Result<_, StaysPlain>>()?, &mut model.tables);
+            for ((pointers, divided), tokens) in batch.into_iter().zip(divided).zip(tokens) {
+                model.learn_field(&pointers, divided, tokens)?;
+            }
         }
         Ok(model)
     }
 
-    fn learn_field(&mut self, pointers: &Pointers) -> Result<(), StaysPlain> {
-        let shared = self.share(pointers)?;
-        let (mut headers, mut kinds, mut texts, mut objects) =
-            (Vec::new(), Vec::new(), Vec::new(), Vec::new());
-        for at in pointers.places.iter().map(|at| *at as usize) {
-            let value = Value::at(self.plain, at)?;
-            match (value, shared.get(&movable(self.plain, at)?)) {
-                (Value::Null, _) => headers.push(header::NULL),
-                (_, Some(header)) => headers.push(*header),
-                (Value::Bytes(kind, bytes), _) => {
-                    self.spend(bytes.len() / 8)?;
-                    kinds.push(kind);
-                    texts.push(bytes);
+    /// Takes the next fields of one depth, which can have subtrees and tokens in common.
+    fn next_batch(&mut self) -> Vec<Pointers> {
+        let (depth, mut pointers) = (self.waiting[0].depth, 0);
+        let fitting = self.waiting.iter().take_while(|field| {
+            pointers += field.places.len();
+            field.depth == depth && pointers <= BATCH_POINTERS
+        });
+        let count = fitting.count();
+        self.waiting.drain(..count).collect()
+    }
+
+    /// Returns the texts and data that the pointers at `places` lead to.
+    fn texts(&mut self, places: &[u32]) -> Result<Vec<&'a [u8]>, StaysPlain> {
+        let mut texts = Vec::new();
+        for at in places {
+            if let Value::Bytes(_, bytes) = Value::at(self.plain, *at as usize)? {
+                self.spend(bytes.len() / 8)?;
+                texts.push(bytes);
+            }
+        }
+        Ok(texts)
+    }
+
+    fn learn_field(
+        &mut self,
+        pointers: &Pointers,
+        Divided { shared, mut headers, others }: Divided<'a>,
+        tokens: (Rc<Tokens>, usize),
+    ) -> Result<(), StaysPlain> {
+        let (mut objects, mut numbers) = (Vec::new(), Vec::new());
+        headers.resize(headers.len() + pointers.nulls, header::NULL);
+        for at in others {
+            match Value::at(self.plain, at as usize)? {
+                Value::Null => headers.push(header::NULL),
+                Value::Bytes(kind, text) => {
+                    headers
+                        .extend(tokens.0.cut(text, &mut numbers).map(|cut| header::of(kind, cut.len(), 0)));
                 }
-                (Value::Object(header, elements), _) => {
+                Value::Object(header, elements) => {
                     self.spend(elements.words())?;
                     headers.push(header);
                     objects.push(elements);
                 }
             }
-        }
-        let (tokens, mut numbers) = (Tokens::learn(&texts, pointers.weight), Vec::new());
-        for (kind, text) in kinds.into_iter().zip(texts) {
-            headers.extend(tokens.cut(text, &mut numbers).map(|numbers| header::of(kind, numbers.len(), 0)));
         }
         self.add(&headers, shared, tokens, &objects, pointers.weight, pointers.depth);
         Ok(())
@@ -126,64 +152,26 @@ impl<'a> Model<'a> {
         Ok(())
     }
 
-    /// Adds the subtrees that are worth sharing to the tables, and returns their headers.
-    fn share(&mut self, pointers: &Pointers) -> Result<HashMap<Movable<'a>, u64>, StaysPlain> {
-        let mut counts = HashMap::<Movable<'a>, u64>::new();
-        for at in &pointers.places {
-            let own = movable(self.plain, *at as usize)?;
-            if (1..=MAX_SHARED_WORDS).contains(&own.1.len()) {
-                *counts.entry(own).or_default() += 1;
-            }
-        }
-        let is_worthwhile = |((lead, words), count): &(Movable<'a>, u64)| {
-            // About what a byte of text, and a word of anything else, take if they are not shared.
-            let is_text = lead & (7 << 32 | 3) == 2 << 32 | 1;
-            let own_bits = if is_text { 4 * (lead >> 35) } else { 8 * words.len() as u64 };
-            let saved_bits = own_bits.saturating_sub(width_of(pointers.places.len() as u64 / count).into());
-            *count > 1
-                && expected_uses(*count, pointers.weight) * saved_bits as f64
-                    > 64.0 * (words.len() + 2) as f64
-        };
-        let mut chosen: Vec<_> = counts.into_iter().filter(is_worthwhile).collect();
-        chosen.sort_unstable_by_key(|(own, count)| (Reverse(*count), *own));
-        let mut shared = HashMap::with_capacity(chosen.len());
-        for ((lead, words), _) in chosen {
-            // The writer counts such elements in each row, but does not look into shared subtrees.
-            if empty_elements((lead, words))? > 0 {
-                continue;
-            }
-            self.spend(words.len())?;
-            shared.insert((lead, words), header::of(header::SHARED, self.tables.len(), 0));
-            self.tables.push(lead);
-            self.tables.extend(words);
-        }
-        Ok(shared)
-    }
-
     /// Adds the next field, and samples its children.
     fn add(
         &mut self,
         headers: &[u64],
         shared: HashMap<Movable<'a>, u64>,
-        tokens: Tokens,
+        (tokens, first_token): (Rc<Tokens>, usize),
         objects: &[Elements],
         weight: f64,
         depth: u32,
     ) {
-        let first_child = self.coders.len() + 1 + self.waiting.len();
+        let first_child = self.numbered;
         let widest = |width: fn(&Elements) -> usize| objects.iter().map(width).max().unwrap_or(0);
         let data = widest(|own| own.data).min(self.data_words_left);
         let children =
             if depth < MAX_DEPTH { widest(|own| own.pointers).min(MAX_FIELDS - first_child) } else { 0 };
         self.data_words_left -= data;
+        self.numbered += children;
 
         let counts = self.fields.len();
-        self.fields
-            .extend([(children as u64) << 32, self.tables.len() as u64 | u64::from(tokens.bits()) << 32]);
-        if tokens.bits() > 0 {
-            self.tables
-                .extend(tokens.words.iter().copied().chain(std::iter::repeat(0)).take(1 << tokens.bits()));
-        }
+        self.fields.extend([(children as u64) << 32, first_token as u64 | u64::from(tokens.bits()) << 32]);
         let header = Draft::new(Sample { words: headers, weight }, 64, &self.tables);
         let header = header.place(&mut self.fields, &mut self.tables);
         let mut lanes = Vec::new();
@@ -199,9 +187,17 @@ impl<'a> Model<'a> {
             lanes.push(drafts.into_iter().map(place).collect());
         }
         for index in 0..children {
-            let (places, share) =
+            let (mut places, share) =
                 column(objects, SAMPLE_POINTERS, |own| (index < own.pointers).then_some(own.data + index));
-            self.waiting.push_back(Pointers { places, weight: weight / share, depth: depth + 1 });
+            let all = places.len();
+            places.retain(|at| self.plain[*at as usize] != 0);
+            places.shrink_to_fit();
+            self.waiting.push_back(Pointers {
+                nulls: all - places.len(),
+                places,
+                weight: weight / share,
+                depth: depth + 1,
+            });
         }
         self.coders.push(FieldCoder {
             header,

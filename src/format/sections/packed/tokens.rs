@@ -11,17 +11,18 @@ use super::MAX_TOKEN_BITS;
 use super::bits::{low, width_of};
 
 const LONGEST: usize = 7;
-const ROUNDS: usize = 5;
-/// The bytes of text in the shard that justify the 8 bytes of a token.
-const TEXT_BYTES_A_TOKEN: f64 = 80.0;
-/// The bytes that a round reads for each token.
-const ROUND_BYTES_A_TOKEN: usize = 32;
+/// The bytes that each round reads for each token. The first rounds only grow the frequent tokens, so they need few.
+const ROUND_BYTES_A_TOKEN: [usize; 8] = [8, 8, 8, 8, 8, 8, 48, 48];
+/// A token counts as this much longer than a new pair, because pairs overlap and not all of them will be used.
+const PROVEN_BYTES: u64 = 4;
+/// The bytes of text on which tables of different sizes are compared.
+const COMPARED_BYTES: usize = 16 << 10;
 /// Longer texts are sampled in pieces.
 const PIECE_BYTES: usize = 256;
 /// Stands for the number of a byte that is no token.
 const MISSING: u16 = u16::MAX;
 
-/// The tokens of a field.
+/// The tokens of a field, or of several similar ones.
 pub(super) struct Tokens {
     /// Up to 7 bytes each, and their number in the highest byte.
     pub(super) words: Vec<u64>,
@@ -34,10 +35,9 @@ pub(super) struct Tokens {
 }
 
 impl Tokens {
-    /// Learns from `texts`, of which each stands for `weight` texts of the shard.
-    pub(super) fn learn(texts: &[&[u8]], weight: f64) -> Self {
+    /// Learns from `texts`, which justify `affordable` tokens.
+    pub(super) fn learn(texts: &[&[u8]], affordable: usize) -> Self {
         let total: usize = texts.iter().map(|text| text.len()).sum();
-        let affordable = ((total as f64 * weight / TEXT_BYTES_A_TOKEN) as usize).min(total / 16);
         let affordable = 1 << affordable.max(1).ilog2().min(MAX_TOKEN_BITS);
         // A text with a byte that is no token stays verbatim. A large table has room for all bytes.
         let mut is_seen = [affordable >= 2048; 256];
@@ -45,23 +45,23 @@ impl Tokens {
         let singles: Vec<u64> =
             (0..256).filter(|byte| is_seen[*byte as usize]).map(|byte| token(byte, 1)).collect();
         let room = singles.len().next_power_of_two().max(affordable);
-        let step = total / (ROUND_BYTES_A_TOKEN * room) + 1;
+        let pieces = texts.iter().flat_map(|text| text.chunks(PIECE_BYTES));
         let mut tokens = Self::new(singles.clone());
-        for round in 0..ROUNDS {
-            let pieces =
-                texts.iter().flat_map(|text| text.chunks(PIECE_BYTES)).skip(round % step).step_by(step);
-            let gains = tokens.gains(pieces, round + 1 < ROUNDS, 4 * ROUND_BYTES_A_TOKEN * room);
+        for (round, bytes) in ROUND_BYTES_A_TOKEN.map(|bytes| bytes * room).into_iter().enumerate() {
+            let step = total / bytes + 1;
+            let gains = tokens.gains(pieces.clone().skip(round % step).step_by(step), 4 * bytes);
             let best = gains.into_iter().take(room - singles.len());
             tokens = Self::new(singles.iter().copied().chain(best).collect());
         }
-        // Random bytes are shortest with narrow numbers.
-        let pieces = texts.iter().flat_map(|text| text.chunks(PIECE_BYTES)).step_by(step).take(PIECE_BYTES);
+        // Narrower numbers can save more than the rarer tokens do. Random bytes are shortest as single bytes.
+        let pieces = pieces.step_by(total / COMPARED_BYTES + 1);
         let mut numbers = Vec::new();
         let bits = |tokens: &Self| {
             let counts = pieces.clone().map(|piece| tokens.cut(piece, &mut numbers).map_or(0, <[u16]>::len));
             counts.sum::<usize>() * tokens.bits() as usize
         };
-        std::cmp::min_by_key(Self::new(singles), tokens, bits)
+        let half = Self::new(tokens.words[..singles.len().max((1 << tokens.bits()) / 2)].to_vec());
+        [Self::new(singles), half, tokens].into_iter().min_by_key(bits).expect("there are three")
     }
 
     fn new(words: Vec<u64>) -> Self {
@@ -81,7 +81,7 @@ impl Tokens {
     }
 
     /// Returns the candidates for the next round, the best first. Stops after about `most_bytes` bytes.
-    fn gains<'t>(&self, texts: impl Iterator<Item = &'t [u8]>, joins: bool, most_bytes: usize) -> Vec<u64> {
+    fn gains<'t>(&self, texts: impl Iterator<Item = &'t [u8]>, most_bytes: usize) -> Vec<u64> {
         let (mut counts, mut read) = (HashMap::<u64, u32>::new(), 0);
         for text in texts {
             let (mut at, mut before) = (0, 0);
@@ -90,7 +90,7 @@ impl Tokens {
                 if length > 1 {
                     *counts.entry(token(window(&text[at..]), length)).or_default() += 1;
                 }
-                if joins && (1..LONGEST).contains(&before) {
+                if (1..LONGEST).contains(&before) {
                     let pair = token(window(&text[at - before..]), LONGEST.min(before + length));
                     *counts.entry(pair).or_default() += 1;
                 }
@@ -101,10 +101,12 @@ impl Tokens {
                 break;
             }
         }
-        let repeated =
-            counts.into_iter().filter(|(word, count)| *count > 1 || self.numbers.contains_key(word));
-        let mut gains: Vec<_> =
-            repeated.map(|(word, count)| (Reverse(u64::from(count) * (word >> 56)), word)).collect();
+        let gains = counts.into_iter().filter_map(|(word, count)| {
+            let is_token = self.numbers.contains_key(&word);
+            let bytes = (word >> 56) + if is_token { PROVEN_BYTES } else { 0 };
+            (is_token || count > 1).then_some((Reverse(u64::from(count) * bytes), word))
+        });
+        let mut gains: Vec<_> = gains.collect();
         gains.sort_unstable();
         gains.into_iter().map(|(_, word)| word).collect()
     }
