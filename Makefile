@@ -214,7 +214,8 @@ rivals: ## Measure Hollowcast beside its rivals, and write docs/performance.md; 
 	target/release/hollowcast-rivals --program target/release/hollowcast --addon target/release/libhollowcast_node.$(if $(filter Darwin,$(shell uname)),dylib,so) \
 		--hollow $(SERVERS)/hollow/hollow.jar --sparkey $(SERVERS)/sparkey --duckdb $(SERVERS)/duckdb \
 		--geoip $(SERVERS)/geoip --maxmind $(SERVERS)/maxmind/maxmind-db.jar \
-		--releases $(SERVERS)/releases/emojibase=hexcode --page docs/performance.md $(PARTS) $(OPTIONS)
+		--releases $(SERVERS)/releases/emojibase=hexcode --releases $(SERVERS)/releases/browsers=id \
+		--page docs/performance.md $(PARTS) $(OPTIONS)
 
 kv-programs:
 	cargo build --profile examples $(KV_BUILD) --bins

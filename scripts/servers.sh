@@ -47,7 +47,7 @@ from_npm() {
     install "$1" "$(cksum <"integration/servers/$1/package-lock.json")" "$2" "$3" npm_install "$1"
 }
 
-# Keeps one file of each release, in the folder emojibase.
+# Keeps one file of each release, in the folders emojibase and browsers.
 releases_install() {
     npm_install releases "$1" && python3 integration/servers/releases/extract.py "$1" && rm -r "$1/node_modules"
 }
