@@ -22,6 +22,8 @@ struct Report {
   # The attempt that created the served version, whose number can repeat. 0 up to release 0.2.0.
   troubleAttempt @12 :UInt64;
   # The same for the version of the trouble.
+  paceMs @13 :UInt64;
+  # The shortest time between two new versions. 0 if there is none, and up to release 0.2.0.
 
   enum Signatures {
     unknown @0;

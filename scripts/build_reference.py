@@ -187,7 +187,8 @@ def variables(helps: list[Help]) -> Iterator[str]:
 
 def exit_statuses(helps: list[Help]) -> Iterator[str]:
     text = dict(helps[0].sections)["Exit status"]
-    statuses = sorted(re.findall(r"  (\d+(?: and \d+)?):? (.+?)(?=  |$)", text, re.MULTILINE))
+    statuses = re.findall(r"  (\d+(?: and \d+)?):? (.+?)(?=  |$)", text, re.MULTILINE)
+    statuses.sort(key=lambda status: int(status[0].split()[0]))
     yield f"## {helps[0].command}"
     yield table(["status", "meaning"], ([status, markdown(meaning)] for status, meaning in statuses))
 

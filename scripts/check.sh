@@ -13,6 +13,7 @@ slow_tests=(
     a_consumer_may_stop_during_a_compaction
     a_damaged_object_never_leads_to_a_wrong_record
     a_refused_file_is_published_once_its_rule_is_removed
+    a_rollout_without_a_controller_needs_a_person
     functions_and_slots_equal_the_golden_ones
     pointers_that_share_targets_are_refused
     random_datasets
@@ -21,7 +22,7 @@ slow_tests=(
     the_tour_reports_the_right_numbers
 )
 # Tests that start many processes or publish real data. Only the suite `features` runs them.
-busy_tests=(access::parts:: killed:: race:: read::tests:: unusual_datasets files_are_published_when_they_change)
+busy_tests=(access::parts:: a_download_has_all killed:: race:: read::tests:: unusual_datasets files_are_published_when_they_change)
 quick_targets=(--lib --test allocations --test library --test cli --test feed --test http --test tasks --test configurations)
 
 suite_quick() {

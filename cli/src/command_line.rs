@@ -34,7 +34,10 @@ pub(crate) fn without_empty_variable(flag: Arg) -> Arg {
 pub(crate) const GROUPS: &[Group] = &[
     ("Publish records", &["publish", "set", "delete", "produce", "rules", "sign"]),
     ("Read records", &["get", "find", "export", "watch", "serve", "agent", "generate"]),
-    ("Inspect datasets", &["ls", "versions", "diff", "history", "log", "schema", "stats", "verify"]),
+    (
+        "Inspect datasets",
+        &["status", "ls", "versions", "diff", "history", "log", "schema", "stats", "verify"],
+    ),
     (
         "Steer consumers and maintain datasets",
         &["fleet", "rollout", "pin", "unpin", "rollback", "retain", "snapshot", "mirror"],
@@ -48,6 +51,7 @@ const EXIT_STATUS: &str = "Exit status:
   2 wrong usage              6 store unavailable, after retries
   3 invalid input            7 stored data is damaged, missing or not trusted
   8 and 9: see `rollout run --help`
+  10 and 11: see `status --help`
 
 Examples:
   hollowcast demo

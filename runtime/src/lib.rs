@@ -11,6 +11,8 @@
 pub mod discovery;
 #[doc(hidden)]
 pub mod log_queue;
+#[doc(hidden)]
+pub mod status;
 
 #[cfg(feature = "terminal")]
 pub mod exit;

@@ -276,7 +276,8 @@ impl Follower {
             self.own().map(|loaded| loaded.reference),
             entry.as_deref(),
             error,
-            if self.pace.is_waiting { self.pace.interval } else { Duration::ZERO },
+            self.pace.interval,
+            self.pace.is_waiting,
         );
     }
 

@@ -92,8 +92,9 @@ struct Facts {
     target: Option<Version>,
     last_error: Option<String>,
     trial: Option<Duration>,
-    /// The pace, while it delays a version.
     pace: Duration,
+    /// Whether the pace delays a version.
+    is_paced: bool,
 }
 
 impl Membership {
@@ -204,13 +205,14 @@ impl Membership {
         });
     }
 
-    /// Notes the result of a refresh: the `served` version, the newest `entry` that was read, the `error`, and the `pace` if it delays the target.
+    /// Notes the result of a refresh: the `served` version, the newest `entry` that was read, the `error`, the `pace`, and whether it delays the target.
     pub(crate) fn observe(
         &self,
         served: Option<ManifestReference>,
         entry: Option<&LogEntry>,
         error: Option<&Error>,
         pace: Duration,
+        is_paced: bool,
     ) {
         let Identity { ring, place, .. } = &self.identity;
         let version = served.map_or(Version::NONE, |served| served.version);
@@ -233,6 +235,7 @@ impl Membership {
             facts.version = version;
             facts.attempt = attempt;
             facts.pace = pace;
+            facts.is_paced = is_paced;
             facts.last_error = error.map(Error::to_string);
         });
     }
@@ -293,14 +296,19 @@ impl Membership {
             trouble: facts.journal.trouble.clone(),
             last_error: facts.last_error.clone(),
             // Readers of reports give a consumer one interval to reach its target.
-            interval: interval.max(facts.pace),
+            interval: if facts.is_paced { interval.max(facts.pace) } else { interval },
             uptime: self.uptime(),
         };
         let trouble_attempt = report.trouble.as_ref().and_then(|Trouble { version, .. }| {
             facts.journal.attempt_of(*version).or(facts.attempt.filter(|_| *version == facts.version))
         });
-        let details =
-            Details { checks_signatures: Some(checks_signatures), attempt: facts.attempt, trouble_attempt };
+        let pace = Some(facts.pace).filter(|pace| !pace.is_zero());
+        let details = Details {
+            checks_signatures: Some(checks_signatures),
+            attempt: facts.attempt,
+            trouble_attempt,
+            pace,
+        };
         (report, details, facts.trial)
     }
 

@@ -49,6 +49,8 @@ pub(crate) struct Details {
     pub(super) attempt: Option<Attempt>,
     /// The same for the version of the trouble.
     pub(super) trouble_attempt: Option<Attempt>,
+    /// The shortest time between two new versions.
+    pub(super) pace: Option<Duration>,
 }
 
 /// The trouble of a consumer with a version.
@@ -104,6 +106,7 @@ impl Report {
         });
         root.set_attempt(details.attempt.map_or(0, |attempt| attempt.0));
         root.set_trouble_attempt(details.trouble_attempt.map_or(0, |attempt| attempt.0));
+        root.set_pace_ms(details.pace.map_or(0, |pace| pace.as_millis().try_into().unwrap_or(u64::MAX)));
         if let Some(dataset) = self.dataset {
             root.set_dataset(&dataset.0);
         }
@@ -139,7 +142,8 @@ impl Report {
         };
         let [attempt, trouble_attempt] = [root.get_attempt(), root.get_trouble_attempt()]
             .map(|stored| (stored != 0).then_some(Attempt(stored)));
-        Some((report, Details { checks_signatures, attempt, trouble_attempt }))
+        let pace = Some(Duration::from_millis(root.get_pace_ms())).filter(|pace| !pace.is_zero());
+        Some((report, Details { checks_signatures, attempt, trouble_attempt, pace }))
     }
 }
 

@@ -97,8 +97,24 @@ impl Fleet {
         };
         let store_time = self.store_time().await;
         let now = store_time.unwrap_or_else(|| self.home.environment().clock.now()).max(newest);
-        let (consumers, checks) = standings(&members, entry, now).into_iter().unzip();
+        let (consumers, checks) = standings(&members, entry, now)
+            .into_iter()
+            .map(|(standing, details)| (standing, details.checks_signatures))
+            .unzip();
         Ok((Survey { consumers, is_by_own_clock: store_time.is_none() }, checks))
+    }
+
+    /// Returns the consumers of [`Fleet::survey`], each with its pace or zero. It writes nothing, so ages go by the clock of this host.
+    #[doc(hidden)]
+    pub async fn standings_with_paces(&mut self, entry: &LogEntry) -> Result<Vec<(Standing, Duration)>> {
+        let mut members = self.named_members().await?;
+        members.retain(|(_, member, _)| member.report.dataset == Some(entry.dataset));
+        let times = members.iter().map(|(_, member, _)| member.written_at);
+        let standings = standings(&members, entry, times.fold(self.home.environment().clock.now(), Ord::max));
+        Ok(standings
+            .into_iter()
+            .map(|(standing, details)| (standing, details.pace.unwrap_or_default()))
+            .collect())
     }
 
     /// Reads the store's clock by writing an empty object, whose name sorts after all reports.
@@ -113,7 +129,7 @@ fn standings(
     members: &[(ObjectName, Member, Details)],
     entry: &LogEntry,
     now: SystemTime,
-) -> Vec<(Standing, Option<bool>)> {
+) -> Vec<(Standing, Details)> {
     // The successor of a pod has another name.
     let mut last_starts = BTreeMap::new();
     for (_, Member { report, written_at }, _) in members {
@@ -125,7 +141,7 @@ fn standings(
         let has_successor =
             last_starts[&(&member.report.name, member.report.host_without_pod())] > Some(member.written_at);
         let is_gone = member.is_gone(now) || has_successor && standing.stuck == Some(Stuck::Silent);
-        (!is_gone).then_some((standing, details.checks_signatures))
+        (!is_gone).then_some((standing, *details))
     });
     let mut standings: Vec<_> = present.collect();
     standings.sort_by_cached_key(|(Standing { stuck, report, .. }, _)| {

@@ -273,7 +273,8 @@ impl Chain {
         manifest.links[..manifest.links.iter().take_while(is_kept).count()].iter()
     }
 
-    pub(crate) async fn manifest(&self, reference: &ManifestReference) -> Result<Manifest> {
+    #[doc(hidden)]
+    pub async fn manifest(&self, reference: &ManifestReference) -> Result<Manifest> {
         manifest_of(&self.dataset, self.entry.dataset, reference).await
     }
 }

@@ -19,7 +19,8 @@ const HEAD_BYTES: u64 = 64 << 10;
 /// Reads the routes to `target` until one is sound. Of a route above `limit_bytes`, only the header and the end of each blob are read.
 ///
 /// Returns whether the route was read in full.
-pub(crate) async fn try_cold_start(
+#[doc(hidden)]
+pub async fn try_cold_start(
     dataset: &Dataset,
     entry: &LogEntry,
     target: &ManifestReference,

@@ -34,7 +34,8 @@ use tempfile::TempDir;
 pub(crate) use blob::Blob;
 pub use blob::BlobError;
 pub use chain::Chain;
-pub(crate) use cold_start::try_cold_start;
+#[doc(hidden)]
+pub use cold_start::try_cold_start;
 pub(crate) use compaction::{COMPACTION_RETRY, catch_panic};
 pub use error::LoadError;
 pub(crate) use key_change::KeyChange;

@@ -31,6 +31,7 @@ pub mod serve;
 pub(crate) mod sign;
 pub mod snapshot;
 pub mod stats;
+pub(crate) mod status;
 pub mod verify;
 pub mod versions;
 pub mod watch;
@@ -58,6 +59,7 @@ pub(crate) enum Command {
     #[cfg(feature = "services")]
     Produce(produce::Produce),
     Fleet(fleet::Fleet),
+    Status(status::Status),
     Ls(ls::Ls),
     Versions(versions::Versions),
     Log(log::Log),
@@ -153,6 +155,7 @@ impl Command {
             #[cfg(feature = "services")]
             Self::Produce(command) => command.run(&common).await,
             Self::Fleet(command) => command.run(&common).await,
+            Self::Status(command) => Box::pin(command.run(&common)).await,
             Self::Ls(command) => command.run(&common).await,
             Self::Versions(command) => command.run(&common).await,
             Self::Log(command) => command.run(&common).await,

@@ -7,10 +7,11 @@ use hollowcast::mirror::MirrorStatus;
 use hollowcast::signing::Signed;
 use hollowcast::tools::VerifyOptions;
 use hollowcast::{Dataset, Version};
+use hollowcast_runtime::status::age_text;
 use serde_json::{Value, json};
 
 use crate::arguments::{Common, DatasetUrl};
-use crate::describe::mirrors::{TRIAL_BYTES, age_text, judge_mirror, mirror_json, mirror_text};
+use crate::describe::mirrors::{TRIAL_BYTES, judge_mirror, mirror_json, mirror_text};
 use crate::describe::signatures::{key_json, key_text};
 use crate::exit;
 use crate::output::{bytes, counted, message, print, print_json, time};

@@ -1,25 +1,14 @@
 //! What `check` and `verify` say about a mirror.
 
-use std::time::{Duration, SystemTime};
-
 use anyhow::Result;
 use hollowcast::mirror::{MirrorRole, MirrorStatus};
+use hollowcast_runtime::status::{age_text, is_stale};
 use serde_json::{Value, json};
 
 use crate::output::{message, redacted, time};
 
 /// The most bytes that are downloaded to see whether the hosts of a ring could start.
 pub(crate) const TRIAL_BYTES: u64 = 256 << 20;
-/// A running mirror renews its time every 10 s.
-const STALE: Duration = Duration::from_secs(60);
-
-/// Returns the time since `then`: in seconds, or from two minutes on in whole minutes.
-pub(crate) fn age_text(then: SystemTime) -> String {
-    match then.elapsed().unwrap_or_default().as_secs() {
-        seconds @ ..120 => format!("{seconds} s"),
-        seconds => humantime::format_duration(Duration::from_secs(seconds / 60 * 60)).to_string(),
-    }
-}
 
 pub(crate) fn mirror_text(status: &MirrorStatus) -> String {
     if status.role == MirrorRole::Promoted {
@@ -66,7 +55,6 @@ pub(crate) fn mirror_json(status: &MirrorStatus) -> Value {
 
 /// Warns if a mirror gets no new versions, and fails if a new host could not start from it.
 pub(crate) fn judge_mirror(status: MirrorStatus) -> Result<()> {
-    let is_stale = status.confirmed_at.is_some_and(|at| at.elapsed().is_ok_and(|age| age > STALE));
     match status.role {
         MirrorRole::Refusing => {
             message("warning: the mirror refuses its source; `hollowcast mirror FROM TO` says why");
@@ -74,7 +62,7 @@ pub(crate) fn judge_mirror(status: MirrorStatus) -> Result<()> {
         MirrorRole::Promoting => {
             message("warning: the promotion is not complete; run `hollowcast mirror URL --promote` again");
         }
-        MirrorRole::Mirror if is_stale => message(
+        MirrorRole::Mirror if is_stale(&status) => message(
             "warning: the mirror is stale, and may lack versions and pins. Its process has stopped, fails or is copying a large snapshot; \
              over HTTP, a cache may also keep an old mirror/tail, or the mirror was promoted",
         ),

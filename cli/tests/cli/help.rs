@@ -69,7 +69,7 @@ fn run(arguments: &[&str]) -> RunResult {
 #[test]
 fn the_short_help_groups_the_commands_and_the_long_one_adds_the_rest() {
     let (short, long) = (run(&["-h"]).succeeds().stdout, run(&["--help"]).succeeds().stdout);
-    assert!(short.lines().count() <= 50, "{short}");
+    assert!(short.lines().count() <= 51, "{short}");
     for help in [&short, &long] {
         assert!(help.contains("\nRead records:\n  get "), "{help}");
     }

@@ -67,6 +67,7 @@ mod several_types;
 mod signing;
 #[cfg(all(feature = "services", target_os = "linux"))]
 mod state_directory;
+mod status;
 mod stored_rules;
 mod support;
 mod tables;

@@ -3,6 +3,7 @@
 mod site;
 
 use anyhow::{Result, ensure};
+use hollowcast::{Operator, Version};
 use hollowcast_integration::{Browser, Polling, with_servers};
 use site::{RIGHT_TO_LEFT, SCRIPT, Site};
 
@@ -180,6 +181,51 @@ fn a_new_version_is_offered_and_moves_nothing() {
         assert_eq!(browser.run(place).await?, before);
         browser.run("document.querySelector('#news a').click()").await?;
         browser.wait_until("return document.getElementById('news').textContent === ''").await
+    });
+}
+
+#[test]
+fn findings_are_shown_and_a_search_is_downloaded() {
+    with_servers(async {
+        let (browser, site) = tokio::try_join!(Browser::start(), Site::start())?;
+        wait_for_datasets(&browser, &site).await?;
+        browser
+            .open(&site.url("/airports/Airport?q=country%3DIS%20elevation%3E1000&sort=-elevation"))
+            .await?;
+        let download = "const link = [...document.links].find(link => link.textContent.includes('CSV'));
+            return fetch(link).then(file => file.text()).then(text => text.trim().split('\\n').slice(1).map(row => row.split(',')[0]))";
+        let keys = browser.run(download).await?;
+        assert_eq!(keys[0], "BIND");
+        assert_eq!(
+            keys,
+            browser
+                .run("return [...document.querySelectorAll('tbody a')].map(key => key.textContent)")
+                .await?
+        );
+
+        Operator::new(&site.airports.dataset, "operator@desk-7").pin("canary", Version(1), SCRIPT).await?;
+        for (path, part, words) in [
+            ("/airports", "[data-finding=pinned]", "--ring canary"),
+            ("/attacks", "[data-finding=consumer_trouble]", "hollowcast fleet --stuck"),
+            ("/airports/Airport/LSZM?history=all", "#served", "Ring canary serves another value"),
+        ] {
+            let is_shown = async || {
+                browser.open(&site.url(path)).await?;
+                let text =
+                    browser.run(&format!("return document.querySelector('{part}')?.textContent")).await?;
+                ensure!(
+                    text.as_str().is_some_and(|text| text.contains(words) && text.contains(SCRIPT)),
+                    "{path}: {text}"
+                );
+                Ok::<_, anyhow::Error>(())
+            };
+            Polling::every_ms(1000).until(is_shown).await?;
+            for (width, is_dark) in [(1280, false), (360, true)] {
+                browser.set_screen(width, is_dark).await?;
+                check(&browser, &site, path, width).await?;
+            }
+        }
+        Ok(())
     });
 }
 

@@ -66,6 +66,7 @@ impl Site {
 
 /// Publishes releases of the airports.
 pub(crate) struct Airports {
+    pub(crate) dataset: Dataset,
     producer: Producer,
     schema: Schema,
     releases: Vec<Source>,
@@ -85,7 +86,7 @@ impl Airports {
             .writer("importer@jobs-2")
             .start()
             .await?;
-        let mut airports = Self { producer, schema, releases };
+        let mut airports = Self { dataset: dataset.clone(), producer, schema, releases };
         for release in 1..=3 {
             airports.publish_release(release).await?;
         }

@@ -4,6 +4,7 @@
 
 use std::io::Write;
 
+use hollowcast::schema::{Field, Logical};
 use hollowcast::state::Row;
 
 use super::{ExportError, Exporter, in_batches, values};
@@ -30,7 +31,7 @@ impl Exporter<'_> {
         options: CsvOptions,
         out: &mut dyn Write,
     ) -> Result<(), ExportError> {
-        self.write_csv(rows, options, write_cell, out)
+        self.write_csv(rows, options, write_cell, |_| write_cell, out)
     }
 
     /// Runs [`Exporter::csv`], but puts an apostrophe before each text that a spreadsheet would run as a formula.
@@ -40,29 +41,48 @@ impl Exporter<'_> {
         options: CsvOptions,
         out: &mut dyn Write,
     ) -> Result<(), ExportError> {
-        self.write_csv(rows, options, write_inert, out)
+        self.write_csv(rows, options, write_inert, |_| write_inert, out)
+    }
+
+    /// Runs [`Exporter::spreadsheet`], and also marks each text that a spreadsheet would turn into a number or a date.
+    #[doc(hidden)]
+    pub fn spreadsheet_keeping_text(
+        &self,
+        rows: &mut dyn Iterator<Item = Row<'_>>,
+        options: CsvOptions,
+        out: &mut dyn Write,
+    ) -> Result<(), ExportError> {
+        let of_field = |field: &Field| -> WriteText {
+            match self.schema.logical(self.schema.structure(self.structure), field) {
+                Some(Logical::Decimal { .. } | Logical::AnyDecimal) => write_decimal,
+                Some(Logical::Date | Logical::Time(_) | Logical::Timestamp { .. }) => write_inert,
+                _ => write_verbatim,
+            }
+        };
+        self.write_csv(rows, options, write_inert, of_field, out)
     }
 
     fn write_csv(
         &self,
         rows: &mut dyn Iterator<Item = Row<'_>>,
         options: CsvOptions,
-        write_text: WriteText,
+        write_name: WriteText,
+        of_field: impl Fn(&Field) -> WriteText,
         out: &mut dyn Write,
     ) -> Result<(), ExportError> {
         let (fields, delimiter) = (&self.schema.structure(self.structure).fields, options.delimiter.byte());
         let mut header = if options.byte_order_mark { BYTE_ORDER_MARK.to_vec() } else { Vec::new() };
         write_row(
-            fields.iter().map(|field| Value::Text(field.shown_name())),
+            fields.iter().map(|field| (Value::Text(field.shown_name()), write_name)),
             delimiter,
-            write_text,
             &mut header,
         );
         out.write_all(&header)?;
+        let writers: Vec<_> = fields.iter().map(of_field).collect();
         let convert = |batch: &[Row<'_>]| {
             let mut text = Vec::new();
             self.for_each_record(batch, |members| {
-                write_row(values(fields, members), delimiter, write_text, &mut text);
+                write_row(values(fields, members).zip(writers.iter().copied()), delimiter, &mut text);
             })?;
             Ok(text)
         };
@@ -70,14 +90,9 @@ impl Exporter<'_> {
     }
 }
 
-fn write_row<'v>(
-    values: impl Iterator<Item = Value<'v>>,
-    delimiter: u8,
-    write_text: WriteText,
-    out: &mut Vec<u8>,
-) {
+fn write_row<'v>(values: impl Iterator<Item = (Value<'v>, WriteText)>, delimiter: u8, out: &mut Vec<u8>) {
     let start = out.len();
-    for (column, value) in values.enumerate() {
+    for (column, (value, write_text)) in values.enumerate() {
         out.extend((column > 0).then_some(delimiter));
         match value {
             Value::Null => {}
@@ -109,6 +124,32 @@ fn write_inert(text: &str, delimiter: u8, out: &mut Vec<u8>) {
         (true, _) => write_quoted(&format!("'{text}"), out),
         (false, true) => write_quoted(text, out),
         (false, false) => write_cell(text, delimiter, out),
+    }
+}
+
+/// Writes a decimal that is stored as text. Its minus sign begins no formula.
+fn write_decimal(text: &str, delimiter: u8, out: &mut Vec<u8>) {
+    match text.parse::<f64>().is_ok_and(f64::is_finite) {
+        true => write_cell(text, delimiter, out),
+        false => write_inert(text, delimiter, out),
+    }
+}
+
+/// Writes a text that must not be converted, such as `00123`, `1E5`, `SEPT2` or `true`.
+fn write_verbatim(text: &str, delimiter: u8, out: &mut Vec<u8>) {
+    const MONTHS: &str =
+        "january february march april may june july august september october november december";
+    let is_part_of_value = |word: &str| {
+        matches!(word, "" | "e" | "t" | "am" | "pm")
+            || word.len() >= 3 && MONTHS.split(' ').any(|month| month.starts_with(word))
+    };
+    let lower = text.trim().to_lowercase();
+    let is_value = lower.contains(|letter: char| letter.is_ascii_digit())
+        && !lower.starts_with(['e', 't'])
+        && lower.split(|letter: char| !letter.is_alphabetic()).all(is_part_of_value);
+    match is_value || matches!(lower.as_str(), "true" | "false") {
+        true => write_quoted(&format!("'{text}"), out),
+        false => write_inert(text, delimiter, out),
     }
 }
 

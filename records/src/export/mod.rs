@@ -135,8 +135,7 @@ impl<'s> Exporter<'s> {
         let (mut text, mut parser) = (Vec::new(), JsonParser::default());
         for row in rows {
             text.clear();
-            self.cell_printer
-                .print(self.structure, row.reader(), &mut text)
+            row.with_record(|record| self.cell_printer.print(self.structure, record, &mut text))
                 .map_err(hollowcast::Error::from)?;
             let document = if text.len() <= MAX_LINE { parser.parse(&text).ok().flatten() } else { None };
             each(document.ok_or(ExportError::TooLarge)?.members());

@@ -11,9 +11,11 @@ mod chart;
 mod counts;
 mod datasets;
 mod difference;
+mod download;
 mod events;
 mod examples;
 mod failure;
+mod findings;
 mod fleet;
 mod frame;
 mod json;
@@ -24,6 +26,7 @@ mod records;
 mod rollout;
 mod rules;
 mod schema;
+mod served;
 mod subject;
 mod table;
 mod timeline;
@@ -34,6 +37,7 @@ mod words;
 #[cfg(test)]
 mod tests;
 
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use axum::Router;
@@ -47,7 +51,7 @@ use maud::{Markup, html};
 
 use self::failure::Failure;
 use self::records::Search;
-use self::visit::{Parameters, Visit};
+use self::visit::{Format, Parameters, Visit};
 use self::words::Clock;
 use crate::api::numbered;
 use crate::read::answers::{RecordHistory, RecordPage};
@@ -112,9 +116,12 @@ async fn versions(visit: Visit) -> Answer {
         return Ok(live::dataset_parts(&subject.dataset, seen, subject.clock));
     }
     let followed = visit.with_history()?;
-    let timeline = followed.timeline(parameters.before, VERSIONS).await;
+    // Without a version, the page is an error that must not wait for the store.
+    let found =
+        async { if subject.dataset.current.is_some() { followed.diagnosis().await } else { Arc::default() } };
+    let (timeline, found) = tokio::join!(followed.timeline(parameters.before, VERSIONS), found);
     let timeline = timeline.map_err(|error| visit.failure(&error))?;
-    Ok(timeline::page(subject, &timeline, &followed.signers(), &followed.rules(), parameters.before))
+    Ok(timeline::page(subject, &timeline, &found, &followed.signers(), &followed.rules(), parameters.before))
 }
 
 async fn schema(visit: Visit) -> Result<Response, Failure> {
@@ -157,6 +164,9 @@ async fn difference(visit: Visit) -> Answer {
 async fn records(visit: Visit) -> Result<Response, Failure> {
     let view = visit.view().await?;
     let Visit { subject, parameters, names, .. } = &visit;
+    if parameters.format == Some(Format::Csv) {
+        return download::csv(&visit, &view).await;
+    }
     if subject.is_partial(&names.type_name) {
         return Ok(match parameters.q.trim() {
             "" => numbered(&view, part::lookup(subject, &names.type_name)),
@@ -224,7 +234,14 @@ async fn record(visit: Visit) -> Result<Response, Failure> {
         content: content.as_deref(),
         history: &history,
     };
-    Ok(numbered(&view, record.page(subject)))
+    let (entry, consumers) = if subject.has_history {
+        let followed = visit.with_history()?;
+        (followed.entry(), followed.consumers().await)
+    } else {
+        (None, None)
+    };
+    let notice = served::notice(subject, &record, entry.as_deref(), consumers.as_deref());
+    Ok(numbered(&view, record.page(subject, notice)))
 }
 
 /// Returns some keys that differ from an unknown one only in their end.

@@ -25,7 +25,7 @@ pub(super) struct Record<'a> {
 
 impl Record<'_> {
     /// Shows the record, or its last content if it was removed.
-    pub(super) fn page(&self, subject: &Subject) -> Markup {
+    pub(super) fn page(&self, subject: &Subject, notice: Markup) -> Markup {
         let address = subject.record(self.type_name, self.key);
         let search = || subject.address(&[self.type_name]).with("q", Some(self.key));
         let last = self.removal().and_then(|(change, record)| Some((change.version.checked_sub(1)?, record)));
@@ -38,7 +38,7 @@ impl Record<'_> {
             ],
             heading: self.heading(shown.map(|(_, content)| content)),
             answer: self.answer(subject),
-            notice: html! {},
+            notice,
             content: html! {
                 div.beside {
                     @if let Some((version, content)) = shown { (self.fields(subject, version, content)) }

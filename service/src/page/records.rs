@@ -8,8 +8,8 @@ use super::json;
 use super::subject::{Page, Subject, Tab};
 use super::table::{RecordTable, Sorting};
 use super::words::{count, number};
-use crate::read::RecordQuery;
 use crate::read::answers::RecordPage;
+use crate::read::{DOWNLOAD_RECORDS, RecordQuery};
 
 /// Records on a page.
 pub(super) const LIMIT: usize = 50;
@@ -39,6 +39,7 @@ impl Search<'_> {
             (self.form(sort))
             @if found.records.is_empty() { (self.nothing(found)) } @else { (table.render(self.subject, "Records")) }
             (self.pages(&address, found))
+            (download(&address, found))
             @if let Some(index) = &found.index { small { "Found by the index " code { (index) } "." } }
         };
         self.frame(&self.answer(found), content, Some(address.with("after", after.as_ref())))
@@ -153,6 +154,17 @@ impl Search<'_> {
                     @if self.query.after.is_some() { a href=(address) { "First page" } }
                 }
             }
+        }
+    }
+}
+
+fn download(address: &Address, found: &RecordPage) -> Markup {
+    let most = DOWNLOAD_RECORDS as u64;
+    html! {
+        @if found.matches > Some(most) {
+            small { "To download CSV, narrow the search to " (count(most, "record")) ", or use " code { "hollowcast export" } "." }
+        } @else if found.matches != Some(0) {
+            p { a href=(address.clone().with("format", Some("csv"))) { "Download all matches as CSV" } }
         }
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use hollowcast_records::Field;
+use hollowcast_runtime::status::Diagnosis;
 use serde_json::value::RawValue;
 
 use super::subject::Subject;
@@ -103,7 +104,14 @@ fn text(markup: maud::Markup) -> String {
 fn an_undone_version_says_how_long_readers_had_it() {
     let timeline = timeline_with_undo();
     let subject = subject(timeline.dataset.clone());
-    let shown = text(timeline::page(&subject, &timeline, &Signers::default(), &Ok(None), None));
+    let shown = text(timeline::page(
+        &subject,
+        &timeline,
+        &Diagnosis::default(),
+        &Signers::default(),
+        &Ok(None),
+        None,
+    ));
     assert!(shown.contains("Version 15 is 38 hours old. Readers get the newest."), "{shown}");
     assert!(shown.contains("Release 14 Undone after 17 min"), "{shown}");
     assert!(shown.contains("Held at version 13 for 10 min: elevations are in metres"), "{shown}");
@@ -129,11 +137,12 @@ fn a_version_that_was_taken_back_does_not_wait_for_an_unpin() {
     let shown = text(timeline::page(
         &subject(timeline.dataset.clone()),
         &timeline,
+        &Diagnosis::default(),
         &Signers::default(),
         &Ok(None),
         None,
     ));
-    assert!(shown.contains("Version 15 taken back from canary: “too slow”"), "{shown}");
+    assert!(shown.contains("A newer one was taken back."), "{shown}");
     assert!(shown.contains("Release 15 Taken back") && !shown.contains("unpin"), "{shown}");
 }
 
@@ -147,6 +156,7 @@ fn a_silent_store_is_told_with_its_time() {
     let shown = text(timeline::page(
         &subject(timeline.dataset.clone()),
         &timeline,
+        &Diagnosis::default(),
         &Signers::default(),
         &Ok(None),
         None,
@@ -204,7 +214,7 @@ fn hostile_records_stay_text() {
         content: Some(&record),
         history: &history,
     };
-    let html = shown.page(&subject(timeline_with_undo().dataset)).into_string();
+    let html = shown.page(&subject(timeline_with_undo().dataset), maud::html! {}).into_string();
     // The page has one script of its own.
     assert_eq!(html.matches("<script").count(), 1, "{html}");
     assert!(!html.contains("alert(1)</script"), "{html}");

@@ -2,23 +2,25 @@
 
 use hollowcast::Version;
 use hollowcast::rules::{TAG, is_unchecked};
+use hollowcast_runtime::status::Diagnosis;
 use maud::{Markup, html};
 
 use super::chart;
 use super::counts;
 use super::events;
-use super::rollout;
+use super::findings;
 use super::rules;
 use super::subject::{Page, Subject, Tab};
 use super::undo::Undo;
 use super::words::{Units, bytes, duration, number};
-use crate::read::answers::{Event, EventKind, Hold, HoldReason, RolloutState, Timeline, VersionSummary};
+use crate::read::answers::{Event, EventKind, HoldReason, RolloutState, Timeline, VersionSummary};
 use crate::read::{KnownRules, Signers};
 
 /// Shows versions and events. `before` is the version that the address names as the end of the page.
 pub(super) fn page(
     subject: &Subject,
     timeline: &Timeline,
+    found: &Diagnosis,
     signers: &Signers,
     rules: &KnownRules,
     before: Option<u64>,
@@ -28,8 +30,8 @@ pub(super) fn page(
         tab: Tab::Versions,
         trail: Vec::new(),
         heading: html! { (subject.dataset.name) },
-        answer: answer(subject),
-        notice: html! { (rollout::notice(&subject.dataset)) (notice(subject, timeline)) },
+        answer: answer(subject, found),
+        notice: findings::notices(found),
         content: html! {
             div.overview { (chart::of(subject, &timeline.versions)) (facts(subject, timeline, signers)) }
             (rules::section(rules, subject.clock))
@@ -41,7 +43,7 @@ pub(super) fn page(
     })
 }
 
-fn answer(subject: &Subject) -> Markup {
+fn answer(subject: &Subject, found: &Diagnosis) -> Markup {
     let dataset = &subject.dataset;
     let Some(current) = &dataset.current else { return html! { "No version is loaded yet." } };
     let age = html! {
@@ -65,36 +67,11 @@ fn answer(subject: &Subject) -> Markup {
         _ if dataset.newest > current.version => {
             html! { (age) ". Version " (dataset.newest) " is on its way." }
         }
+        _ if found.findings.iter().any(|finding| finding.kind != "refused") => html! { (age) "." },
         _ => html! {
             (age) ". Readers get the newest." @if dataset.refusal.is_some() { " The last publish was refused." }
         },
     }
-}
-
-fn notice(subject: &Subject, timeline: &Timeline) -> Markup {
-    let dataset = &subject.dataset;
-    let Some(hold) = dataset.hold.as_ref().filter(|hold| !hold.reason.is_of_rollout()) else {
-        return html! {};
-    };
-    let since = timeline.events.iter().find_map(|event| match &event.what {
-        EventKind::Held { hold: other, until: None } if other == hold => Some(event.at),
-        _ => None,
-    });
-    html! {
-        div.notice.held {
-            p {
-                "Held" @if let Some(time) = since { " since " (subject.clock.date_in_sentence(time)) }
-                @if !hold.why.is_empty() { ": “" bdi { (hold.why) } "”" }
-            }
-            p { "To let readers go to version " (dataset.newest) ": " code { (release(hold, &dataset.url)) } }
-            small { bdi { (hold.by) } }
-        }
-    }
-}
-
-fn release(hold: &Hold, url: &str) -> String {
-    let ring = if hold.ring.is_empty() { String::new() } else { format!(" --ring {}", hold.ring) };
-    format!("hollowcast unpin {url}{ring}")
 }
 
 fn facts(subject: &Subject, timeline: &Timeline, signers: &Signers) -> Markup {

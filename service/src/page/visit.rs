@@ -62,6 +62,15 @@ pub(super) struct Parameters {
     pub(super) to: Option<u64>,
     /// Searches the whole history of a record, even if it takes seconds.
     pub(super) history: Option<String>,
+    /// Asks for the matches of a search as a file.
+    pub(super) format: Option<Format>,
+}
+
+/// The format of a download.
+#[derive(Clone, Copy, Deserialize, PartialEq, Eq)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Format {
+    Csv,
 }
 
 /// The versions in a path or a query. [`Names`] and [`Parameters`] get their numbers.

@@ -2,6 +2,7 @@
 
 mod fleet;
 mod refreshes;
+mod status;
 mod versions;
 
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -38,6 +39,7 @@ const REFRESHES: usize = 16;
 pub struct Followed {
     dataset: Dataset,
     surveys: tokio::sync::Mutex<fleet::Surveys>,
+    checks: tokio::sync::Mutex<status::Checks>,
     pub(super) memory: Memory,
     loader: VersionLoader,
     /// Set when there is a first version.
@@ -67,6 +69,7 @@ impl Followed {
         let loader = VersionLoader::open(&dataset, &memory)?.with_types(filter);
         Ok(Self {
             surveys: fleet::Surveys::open(&dataset)?.into(),
+            checks: status::Checks::open(&dataset)?.into(),
             memory,
             past: Past::new(loader.clone()),
             by_time: VersionsByTime::default(),

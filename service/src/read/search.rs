@@ -30,18 +30,31 @@ pub(super) fn page(
     asked: &RecordQuery,
     containing: Option<&str>,
 ) -> Result<RecordPage, ReadError> {
+    let (schema, (plan, _)) = (version.state.schema(), version.find(type_name)?);
+    let select = fields(&asked.select)?;
+    let selection = Selection::new(schema, plan.index, &select)?;
+    let (rows, mut page) = matches(version, type_name, asked, containing)?;
+    for row in rows {
+        let record = record_json(schema, &version.plans.printer, &plan.name, row)?;
+        page.keys.extend(plan.has_key().then(|| RecordKey::of(schema, &plan.name, &record).shown()));
+        page.records.push(if select.is_empty() { record } else { selection.apply(&record) });
+    }
+    Ok(page)
+}
+
+/// Returns the rows of a page, and the page without its records.
+pub(super) fn matches<'v>(
+    version: &'v Prepared,
+    type_name: &str,
+    asked: &'v RecordQuery,
+    containing: Option<&'v str>,
+) -> Result<(Vec<Row<'v>>, RecordPage), ReadError> {
     let (plan, table) = version.find(type_name)?;
     refuse_partial(type_name, table.part(), "a list or a search")?;
     let cursor = asked.after.as_deref().map(str::parse).transpose()?.unwrap_or_default();
-    let select = fields(&asked.select)?;
-    let selection = Selection::new(version.state.schema(), plan.index, &select)?;
     let search = Search { version, plan, table, asked, containing, cursor };
     let is_list = asked.q.trim().is_empty() && asked.sort.is_empty() && containing.is_none();
-    let mut page = if is_list { search.list()? } else { search.find()? };
-    if !select.is_empty() {
-        page.records.iter_mut().for_each(|record| *record = selection.apply(record));
-    }
-    Ok(page)
+    if is_list { search.list() } else { search.find() }
 }
 
 struct Search<'v> {
@@ -55,18 +68,19 @@ struct Search<'v> {
 
 impl<'v> Search<'v> {
     /// Lists all records, which needs no scan.
-    fn list(&self) -> Result<RecordPage, ReadError> {
+    fn list(&self) -> Result<(Vec<Row<'v>>, RecordPage), ReadError> {
         let (skipped, limit) = (self.cursor.skipped, self.asked.limit);
         let rows: Vec<Row<'_>> = if self.plan.has_key() && self.table.len() <= SORTED {
             self.version.sorted(self.plan, self.table)?.rows(self.table, skipped).take(limit).collect()
         } else {
             self.table.rows().skip(skipped).take(limit).collect()
         };
-        self.print(&rows, self.cursor.next(skipped + rows.len(), self.table.len(), None))
+        let page = self.empty_page(self.cursor.next(skipped + rows.len(), self.table.len(), None));
+        Ok((rows, page))
     }
 
     /// Finds the matches. Without another order, a record whose key was entered comes first.
-    fn find(&self) -> Result<RecordPage, ReadError> {
+    fn find(&self) -> Result<(Vec<Row<'v>>, RecordPage), ReadError> {
         let (RecordQuery { sort, after, limit, deadline, .. }, cursor) = (self.asked, &self.cursor);
         let address = self.address();
         let containing = self.containing.or(address.as_deref());
@@ -91,15 +105,16 @@ impl<'v> Search<'v> {
         }
         rows.extend(found.rows.iter().skip(cursor.skipped));
         let is_complete = cursor.parts.is_none() && found.next_part.is_none();
-        Ok(RecordPage {
+        let page = RecordPage {
             matches: is_complete.then_some(found.matches + u64::from(first.is_some())),
             searched: found.searched,
             index: found
                 .index
                 .map(|index| index.name.clone())
                 .or(found.interval_index.map(|index| index.name().to_owned())),
-            ..self.print(&rows, cursor.next(shown, found.matches, found.next_part))?
-        })
+            ..self.empty_page(cursor.next(shown, found.matches, found.next_part))
+        };
+        Ok((rows, page))
     }
 
     /// Returns the question for the records that contain an address, if the search is one and the type has ranges of them.
@@ -145,23 +160,20 @@ impl<'v> Search<'v> {
         ))
     }
 
-    /// Returns a page with these records, and with the counts of a search that matches all records.
-    fn print(&self, rows: &[Row<'_>], next: Option<Cursor>) -> Result<RecordPage, ReadError> {
-        let (schema, name, total) = (self.version.state.schema(), &self.plan.name, self.table.len());
-        let print = |row: &Row<'_>| record_json(schema, &self.version.plans.printer, name, *row);
-        let records = rows.iter().map(print).collect::<hollowcast::Result<Vec<_>>>()?;
-        let keyed = records.iter().filter(|_| self.plan.has_key());
-        Ok(RecordPage {
+    /// Returns a page without records, and with the counts of a search that matches all records.
+    fn empty_page(&self, next: Option<Cursor>) -> RecordPage {
+        let (schema, total) = (self.version.state.schema(), self.table.len());
+        RecordPage {
             version: self.version.version(),
             total,
             matches: Some(total),
             searched: total,
             index: None,
             key: schema.key_names(self.plan.index),
-            keys: keyed.map(|record| RecordKey::of(schema, name, record).shown()).collect(),
-            records,
+            keys: Vec::new(),
+            records: Vec::new(),
             next: next.map(|next| next.to_string()),
-        })
+        }
     }
 }
 

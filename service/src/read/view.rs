@@ -10,7 +10,7 @@ use super::answers::{RecordPage, SchemaAnswer};
 use super::older::Lease;
 use super::part::refuse_foreign;
 use super::prepared::{Prepared, TypePlan};
-use super::{ReadError, schema, search};
+use super::{ReadError, download, schema, search};
 
 /// A version that stays in memory while the view lives. Cheap to clone.
 #[derive(Clone)]
@@ -129,6 +129,16 @@ impl View {
         blocking(move || search::page(&view.version, &type_name, &query, containing.as_deref())).await
     }
 
+    /// Returns all matches of a search as CSV, whatever page it names. Blocks the thread.
+    pub(crate) fn csv(
+        &self,
+        type_name: &str,
+        query: RecordQuery,
+        containing: Option<&str>,
+    ) -> Result<Vec<u8>, ReadError> {
+        download::csv(&self.version, type_name, query, containing)
+    }
+
     /// Tells whether a search for an address finds the records of a type that contain it.
     pub(crate) fn takes_addresses(&self, type_name: &str) -> bool {
         let fields = |table| hollowcast_records::filter::address_fields(self.version.state.schema(), table);
@@ -168,7 +178,7 @@ pub(super) fn raw_json(json: Vec<u8>) -> Box<RawValue> {
 }
 
 /// Runs work that needs the processor for long apart from the threads that answer requests.
-pub(super) async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+pub(crate) async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
     match tokio::task::spawn_blocking(work).await {
         Ok(done) => done,
         Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),

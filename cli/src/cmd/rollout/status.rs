@@ -8,6 +8,7 @@ use hollowcast::advice::escaped;
 use hollowcast::fleet::{Fleet, missing_parts};
 use hollowcast::log::LogEntry;
 use hollowcast::rollout::{Assessment, Status, Verdict, ring_label};
+use hollowcast_runtime::status::CONTROLLER_NOTICE;
 use serde_json::{Value, json};
 
 use crate::arguments::{Common, DatasetUrl};
@@ -15,9 +16,6 @@ use crate::describe::holds::{DEFAULT_RING, author_of, rings_json};
 use crate::describe::rollouts::{outlook, plan_json, plan_text, rollout_json, situation};
 use crate::exit;
 use crate::output::{counted, print, print_json, time};
-
-/// The time in which a controller judges a new ring: its pause of 5 s, and 10 s for its checks.
-const NOTICE: Duration = Duration::from_secs(15);
 
 /// Show the version of each ring, and what the rollout waits for
 ///
@@ -65,7 +63,7 @@ impl ShowStatus {
 
 /// Explains a ring without an assessment, `age` after the last entry of the log. The command of a controller follows.
 fn unjudged_text(age: Duration) -> &'static str {
-    match age < NOTICE {
+    match age < CONTROLLER_NOTICE {
         true => "controllers take a few seconds to notice a new ring; if you have none, run",
         false => "no controller has looked at this ring lately, and nothing advances without one: run",
     }

@@ -2,6 +2,7 @@
 
 mod draining;
 mod options;
+mod pages;
 mod parts;
 mod routes;
 #[cfg(feature = "https")]

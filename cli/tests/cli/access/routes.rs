@@ -42,7 +42,8 @@ const ROUTES: [(&str, Need); 20] = [
 ];
 
 /// A value for each parameter, which leads to the old version if the parameter can.
-const PARAMETERS: [(&str, &str); 15] = [
+const PARAMETERS: [(&str, &str); 16] = [
+    ("format", "csv"),
     ("version", "1"),
     ("at_least", "0/1"),
     ("before", "2"),

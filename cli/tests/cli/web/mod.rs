@@ -289,3 +289,18 @@ fn check_fails_if_the_server_lacks_what_a_new_host_needs() {
         assert!(checked.stderr.contains(folder), "{checked:?}");
     }
 }
+
+#[test]
+fn status_names_a_stale_mirror_and_a_pin_with_commands_that_work_there() {
+    let site = Site::of(two_versions());
+    assert!(site.run("status", &[]).succeeds().stdout.contains("not checked: consumers"));
+    site.sandbox.run("pin", &["1"]).succeeds();
+    site.mirror();
+    crate::status::age_mirror(&site.sandbox.folder().join("www/airports"));
+    let status = site.run("status", &["--json"]).json();
+    for (at, kind) in ["mirror_stale", "pinned"].into_iter().enumerate() {
+        assert_eq!(status["findings"][at]["kind"], kind);
+        let words = status["findings"][at]["next"].as_str().unwrap().replace('\'', "");
+        RunResult::from(site.sandbox.program().args(words.split(' ').skip(1)).run_to_end()).succeeds();
+    }
+}

@@ -11,7 +11,7 @@ use super::Followed;
 use crate::read::{ReadError, answers};
 
 /// A survey is reused for this time, so that visitors do not multiply the requests to the store.
-const FRESH: Duration = Duration::from_secs(2);
+pub(super) const FRESH: Duration = Duration::from_secs(2);
 /// How long a visitor waits for the reports. The next one continues with those that were not read.
 const PATIENCE: Duration = Duration::from_secs(8);
 

@@ -1,0 +1,102 @@
+//! Pins and rollouts.
+
+use std::time::Duration;
+
+use hollowcast::log::{HoldReason, LogEntry, last_entries};
+use hollowcast::rollout::{Rollout, RolloutState, Status, Verdict};
+use hollowcast::{Dataset, Result};
+use hollowcast_records::describe::holds::{DEFAULT_RING, held_elsewhere, held_text};
+use hollowcast_records::describe::rollouts::{holding_rollout, situation};
+use hollowcast_records::shell::quoted;
+
+use super::Severity::{Delay, Problem};
+use super::{Diagnosis, RECENT_ENTRIES, age, time_text};
+
+/// The time in which a controller judges a new ring: its pause of 5 s, and 10 s for its checks.
+pub const CONTROLLER_NOTICE: Duration = Duration::from_secs(15);
+/// A stage that takes this much longer than its wait needs a person. The alert `HollowcastRolloutWaiting` has the same limit.
+const OVERDUE: Duration = Duration::from_secs(900);
+
+impl Diagnosis {
+    pub(super) fn check_holds(&mut self, entry: &LogEntry) {
+        let newest = entry.latest_version();
+        for (target, hold) in held_elsewhere(entry).filter(|(_, hold)| !hold.reason.is_of_rollout()) {
+            let next = match target.ring.as_str() {
+                DEFAULT_RING => self.command("unpin"),
+                // A version is held back from all rings together, and released to them together.
+                _ if !target.is_pinned() && entry.target(DEFAULT_RING).hold.is_some() => continue,
+                ring => format!("{} --ring {}", self.command("unpin"), quoted(ring)),
+            };
+            let kind = if hold.reason == HoldReason::Pinned { "pinned" } else { "held_back" };
+            self.add_hold(kind, &format!("version {newest} waits: {}", held_text(target, hold)), next);
+        }
+        let Some(rollout) = holding_rollout(entry) else { return };
+        let (text, status) = (rollout_text(entry, rollout), self.command("rollout status"));
+        if rollout.holds_back {
+            self.add_hold("held_back", &format!("version {newest} is held back"), status.clone());
+        }
+        match rollout.state {
+            RolloutState::Running => self.add("rolling_out", Delay, text, status),
+            RolloutState::Halted => {
+                let text = format!("{text}; promote the rollout, or abort it with `rollout back`");
+                self.add_hold("halted", &text, self.command("rollout promote"));
+            }
+            _ => self.add_hold("taken_back", &text, status),
+        }
+    }
+
+    fn add_hold(&mut self, kind: &'static str, text: &str, next: String) {
+        if self.mirror.is_some() {
+            let text = format!("{text}; this can be changed only at the mirror's source");
+            self.add(kind, Problem, text, self.command("rollout status"));
+        } else {
+            self.add(kind, Problem, text, next);
+        }
+    }
+
+    /// Replaces the finding of a running rollout by one that says what it waits for.
+    pub(super) async fn check_controller(&mut self, dataset: &Dataset, entry: &LogEntry) -> Result<()> {
+        let running = holding_rollout(entry).filter(|rollout| rollout.state == RolloutState::Running);
+        let Some(rollout) = running else { return Ok(()) };
+        let status = Status::read(dataset).await?;
+        if status.entry.rollout != entry.rollout {
+            return Ok(());
+        }
+        let (kind, severity, detail, verb) = if let Some(assessment) = status.assessment {
+            let objection = assessment.verdicts.iter().find_map(|(check, verdict)| match verdict {
+                Verdict::Proceed => None,
+                Verdict::Wait(why) | Verdict::Halt(why) | Verdict::Back(why) => {
+                    Some(format!("check {check}: {why}"))
+                }
+            });
+            let is_overdue = assessment.watched > rollout.stage().wait.saturating_add(OVERDUE)
+                && assessment.remaining.is_none_or(|rest| rest.is_zero());
+            let rest = assessment.remaining.map(|rest| format!("the wait ends in {}", time_text(rest)));
+            let detail =
+                objection.or(rest).unwrap_or_else(|| "no consumer of the ring has it yet".to_owned());
+            let (kind, severity) =
+                if is_overdue { ("rollout_stuck", Problem) } else { ("rolling_out", Delay) };
+            (kind, severity, detail, "rollout status")
+        } else {
+            // Later versions add entries while the stage lasts.
+            let recent = last_entries(dataset, RECENT_ENTRIES).await?;
+            let first = recent.iter().find(|earlier| earlier.rollout == entry.rollout).unwrap_or(entry);
+            match age(first.at) < CONTROLLER_NOTICE {
+                true => ("rolling_out", Delay, "no controller has seen it yet".to_owned(), "rollout run"),
+                false => {
+                    ("no_controller", Problem, "no controller runs to advance it".to_owned(), "rollout run")
+                }
+            }
+        };
+        self.findings.retain(|finding| finding.kind != "rolling_out");
+        self.add(kind, severity, format!("{}; {detail}", rollout_text(entry, rollout)), self.command(verb));
+        Ok(())
+    }
+}
+
+fn rollout_text(entry: &LogEntry, rollout: &Rollout) -> String {
+    match entry.latest_version() {
+        newest if newest == rollout.version.version => situation(entry),
+        newest => format!("version {newest} waits for an earlier rollout: {}", situation(entry)),
+    }
+}

@@ -1,0 +1,90 @@
+//! Reasons why a change has not become a version.
+
+use hollowcast::advice::escaped;
+use hollowcast::loader::Chain;
+use hollowcast::log::liveness::{HEARTBEAT_TIMEOUT, Heartbeat, ProcessIdentity};
+use hollowcast::log::{EntryKind, LogEntry, Refusal, last_entries};
+use hollowcast::{Dataset, Result, rules};
+use hollowcast_records::describe::authors::author_text;
+
+use super::Severity::{Damage, Problem};
+use super::{Diagnosis, RECENT_ENTRIES, age, age_text, is_damage};
+
+impl Diagnosis {
+    pub(super) async fn check_producer(&mut self, dataset: &Dataset, entry: &LogEntry) -> Result<()> {
+        // A producer may have started since the log was read.
+        let heartbeat = Heartbeat::find(dataset).await?.filter(|heartbeat| heartbeat.epoch >= entry.epoch);
+        let Some(heartbeat) = heartbeat else {
+            self.producer = Some(("none", "none is running".to_owned()));
+            return Ok(());
+        };
+        let who = format!("process {} on {}", heartbeat.process.id, escaped(&heartbeat.process.host));
+        let ago = age_text(heartbeat.at);
+        self.producer = Some(if heartbeat.stopped {
+            let was_idle = self.newest.as_ref().is_some_and(|newest| newest.epoch < heartbeat.epoch);
+            let result = if was_idle { " without publishing a version" } else { "" };
+            ("exited", format!("none is running; {who} exited {ago} ago{result}"))
+        } else if age(heartbeat.at) <= HEARTBEAT_TIMEOUT
+            && !heartbeat.process.has_ended(&ProcessIdentity::own())
+        {
+            ("running", format!("{who} is running"))
+        } else if self.has_finished_its_job(dataset, entry, &heartbeat).await {
+            (
+                "exited",
+                format!("none is running; {who} published once, and ended without a graceful shutdown"),
+            )
+        } else {
+            let text = format!(
+                "the producer has crashed, hangs or cannot reach the store; check {who}, and restart it"
+            );
+            self.add("producer_lost", Problem, text, self.command("log"));
+            ("lost", format!("{who} was last seen {ago} ago"))
+        });
+        Ok(())
+    }
+
+    /// Tells whether a producer ended right after its only version, as a batch job does that never calls `stop`.
+    async fn has_finished_its_job(&self, dataset: &Dataset, entry: &LogEntry, heartbeat: &Heartbeat) -> bool {
+        let newest = self.newest.as_ref().filter(|newest| newest.epoch == heartbeat.epoch);
+        let Some(newest) = newest else { return false };
+        let parent = Chain::at(dataset, entry.clone()).readable(newest.parent).await;
+        heartbeat.at <= entry.at && parent.values().all(|parent| parent.epoch != heartbeat.epoch)
+    }
+
+    pub(super) async fn check_refusals(&mut self, dataset: &Dataset, entry: &LogEntry) -> Result<()> {
+        let refusals = Refusal::newest(dataset, Refusal::KEPT).await?;
+        let refusal = refusals.iter().find(|refusal| refusal.version == entry.latest_version().next());
+        let Some(Refusal { version, at, writer, message, reasons }) = refusal else { return Ok(()) };
+        let (author, reasons) = (author_text(writer, message), reasons.join("; "));
+        let text =
+            format!("version {version} was refused {} ago (attempted {author}): {reasons}", age_text(*at));
+        // Corrected input may equal the newest version, so that its run publishes nothing.
+        let recent = last_entries(dataset, RECENT_ENTRIES).await?;
+        if recent.iter().any(|later| later.kind == EntryKind::Claim && later.at > *at) {
+            self.skip(
+                "whether an earlier refusal still matters",
+                format!("a later run changed nothing; {text}"),
+            );
+        } else {
+            let verb = if entry.latest.is_some() { "versions" } else { "log" };
+            self.add("refused", Problem, text, self.command(verb));
+        }
+        Ok(())
+    }
+
+    pub(super) async fn check_rules(&mut self, dataset: &Dataset) -> Result<()> {
+        match rules::read(dataset).await {
+            // Reading the rules needs the newest manifest, whose loss is another finding.
+            Err(error) if is_damage(&error) && self.newest.is_some() => {
+                self.add(
+                    "rules_damaged",
+                    Damage,
+                    format!("writers cannot publish: {error}"),
+                    self.command("verify"),
+                );
+                Ok(())
+            }
+            read => read.map(drop),
+        }
+    }
+}

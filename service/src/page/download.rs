@@ -1,0 +1,58 @@
+//! Sends the matches of a search as a file.
+
+use std::time::{Duration, Instant};
+
+use axum::body::Bytes;
+use axum::http::StatusCode;
+use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
+use axum::response::Response;
+use maud::html;
+use tokio::sync::{Semaphore, SemaphorePermit};
+
+use super::failure::Failure;
+use super::visit::Visit;
+use crate::api::numbered;
+use crate::read::{ReadError, RecordQuery, View, blocking};
+
+/// The longest time of a search. A sorted one gets more, and must still end within the time of a request.
+const PATIENCE: Duration = Duration::from_secs(4);
+/// Limits the memory of the files that are being built or sent. Further downloads wait.
+static DOWNLOADS: Semaphore = Semaphore::const_new(4);
+
+struct Download {
+    file: Vec<u8>,
+    _permit: SemaphorePermit<'static>,
+}
+
+impl AsRef<[u8]> for Download {
+    fn as_ref(&self) -> &[u8] {
+        &self.file
+    }
+}
+
+pub(super) async fn csv(visit: &Visit, view: &View) -> Result<Response, Failure> {
+    let Visit { subject, parameters, names, .. } = visit;
+    let permit = DOWNLOADS.acquire().await.expect("it is never closed");
+    let query = RecordQuery::new(parameters.q.trim(), 0, Instant::now() + PATIENCE);
+    let query = RecordQuery { sort: parameters.sort.clone(), ..query };
+    let (source, type_name, containing) =
+        (view.clone(), names.type_name.clone(), parameters.containing.clone());
+    let built = blocking(move || {
+        source.csv(&type_name, query, containing.as_deref()).map(|file| Download { file, _permit: permit })
+    });
+    let download = built.await.map_err(|error| match error {
+        ReadError::Invalid(reason) => Failure::plain(
+            StatusCode::BAD_REQUEST,
+            "No download",
+            html! { (super::events::sentence(&reason)) },
+        ),
+        error => visit.failure(&error),
+    })?;
+    let name = format!("{}-{}-v{}", subject.dataset.name, names.type_name, view.version());
+    let name = name.replace(|letter: char| !letter.is_ascii_alphanumeric() && letter != '-', "_");
+    let headers = [
+        (CONTENT_TYPE, "text/csv; charset=utf-8".to_owned()),
+        (CONTENT_DISPOSITION, format!("attachment; filename=\"{name}.csv\"")),
+    ];
+    Ok(numbered(view, (headers, Bytes::from_owner(download))))
+}

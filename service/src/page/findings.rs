@@ -1,0 +1,30 @@
+//! The findings of `hollowcast status`.
+
+use hollowcast_runtime::status::{Diagnosis, Severity};
+use maud::{Markup, html};
+
+use super::events::sentence;
+use super::json;
+
+pub(super) fn notices(found: &Diagnosis) -> Markup {
+    let colour = |severity| match severity {
+        Severity::Damage => "removed",
+        Severity::Problem => "alert",
+        Severity::Delay => "held",
+    };
+    html! {
+        @for finding in &found.findings {
+            div.notice.(colour(finding.severity)) data-finding=(finding.kind) {
+                p { bdi { (sentence(&json::start(&finding.message, 1000))) } }
+                p { "Next: " code { (finding.next) } }
+            }
+        }
+        @if !found.unchecked.is_empty() {
+            div.unchecked {
+                @for each in &found.unchecked {
+                    small.alert[each.failed] { "Not checked: " (each.what) " (" bdi { (each.reason) } ")" }
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,74 @@
+//! The findings of `hollowcast status` for a followed dataset.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use hollowcast::fleet::Fleet;
+use hollowcast::identifiers::Nonce;
+use hollowcast::log::LogEntry;
+use hollowcast::{Consumer, Dataset};
+use hollowcast_records::shell::quoted;
+use hollowcast_runtime::status::{Consumers, Diagnosis, until};
+use tokio::time::{Instant, timeout_at};
+
+use super::Followed;
+use super::fleet::FRESH;
+
+/// How long the page of a dataset waits for the store.
+const PATIENCE: Duration = Duration::from_secs(3);
+/// How long the page of a record waits for reports. The next visitor continues with those that were not read.
+const RECORD_PATIENCE: Duration = Duration::from_millis(500);
+
+/// The latest results, each with its time and the log entry that the service knew then.
+pub(super) struct Checks {
+    fleet: Fleet,
+    diagnosis: Option<(Instant, Option<Nonce>, Arc<Diagnosis>)>,
+    consumers: Option<(Instant, Nonce, Option<Arc<Consumers>>)>,
+}
+
+impl Checks {
+    pub(super) fn open(dataset: &Dataset) -> hollowcast::Result<Self> {
+        Ok(Self { fleet: Fleet::open(dataset)?, diagnosis: None, consumers: None })
+    }
+}
+
+impl Followed {
+    /// Returns the tail of the log, from memory.
+    pub(crate) fn entry(&self) -> Option<Arc<LogEntry>> {
+        self.consumer.get().and_then(Consumer::entry)
+    }
+
+    /// Finds out what holds a version back. If the store does not answer, only the known pins and rollouts are found.
+    pub(crate) async fn diagnosis(&self) -> Arc<Diagnosis> {
+        let asked_at = Instant::now();
+        let mut checks = self.checks.lock().await;
+        let (entry, url) = (self.entry(), quoted(&self.dataset.to_string()));
+        let nonce = entry.as_ref().map(|entry| entry.nonce);
+        if let Some((at, known, found)) = &checks.diagnosis
+            && (*at > asked_at || at.elapsed() < FRESH && *known == nonce)
+        {
+            return Arc::clone(found);
+        }
+        let read = Diagnosis::read(&self.dataset, &mut checks.fleet, url.clone(), Instant::now() + PATIENCE);
+        let found = Box::pin(read).await;
+        let found =
+            Arc::new(found.unwrap_or_else(|error| Diagnosis::without_store(entry.as_deref(), url, error)));
+        checks.diagnosis = Some((Instant::now(), nonce, Arc::clone(&found)));
+        found
+    }
+
+    /// Returns what the named consumers report; `None` if that cannot be read in time.
+    pub(crate) async fn consumers(&self) -> Option<Arc<Consumers>> {
+        let (entry, deadline) = (self.entry()?, Instant::now() + RECORD_PATIENCE);
+        let mut checks = timeout_at(deadline, self.checks.lock()).await.ok()?;
+        if let Some((at, known, found)) = &checks.consumers
+            && at.elapsed() < FRESH
+            && *known == entry.nonce
+        {
+            return found.clone();
+        }
+        let found = until(deadline, Consumers::read(&mut checks.fleet, &entry)).await.ok().map(Arc::new);
+        checks.consumers = Some((Instant::now(), entry.nonce, found.clone()));
+        found
+    }
+}
