@@ -18,11 +18,12 @@ slow_tests=(
     pointers_that_share_targets_are_refused
     random_datasets
     random_versions_have_a_delta_unless_keys_collide
+    routine_retention_rewrites_a_base
     steps_sections_and_files_stay_bounded
     the_tour_reports_the_right_numbers
 )
 # Tests that start many processes or publish real data. Only the suite `features` runs them.
-busy_tests=(access::parts:: a_download_has_all killed:: race:: read::tests:: unusual_datasets files_are_published_when_they_change)
+busy_tests=(access::parts:: no_file_has_an_erased a_download_has_all killed:: race:: read::tests:: unusual_datasets files_are_published_when_they_change)
 quick_targets=(--lib --test allocations --test library --test cli --test feed --test http --test tasks --test configurations)
 
 suite_quick() {

@@ -92,7 +92,7 @@ impl StateDirectory {
     }
 
     /// Returns `signed/` for the directory around it, and the other way round. Both share the disk and the limit.
-    pub(super) fn twin(&self) -> Self {
+    pub(crate) fn twin(&self) -> Self {
         let Inner { options, environment, limit, is_signed, .. } = &*self.0;
         let path = if *is_signed { self.root().to_owned() } else { self.path().join(SIGNED) };
         Self::new(path, options.clone(), environment.clone(), limit.clone(), !is_signed)

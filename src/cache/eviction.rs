@@ -135,6 +135,25 @@ impl Budget {
     }
 }
 
+impl StateDirectory {
+    /// Lists the sections.
+    pub(crate) fn section_names(&self) -> Result<Vec<SectionName>, CacheError> {
+        sections(self)
+    }
+
+    /// Evicts the `candidates` that are neither mapped nor needed for a restart, and the temporary files of dead processes.
+    pub(crate) fn evict_among(&self, candidates: &mut Vec<SectionName>) {
+        let _ = temporary::remove_stale(&self.temporary_folder());
+        let (needed, before) = (self.needed_sections(), candidates.len());
+        candidates.retain(|name| {
+            needed.contains(name) || !remove(self, *name) && self.segment_path(*name).exists()
+        });
+        if candidates.len() < before {
+            self.remove_stale_notes();
+        }
+    }
+}
+
 /// Removes unused sections until there is room for `incoming` bytes within `limit`. Returns the amount that is left.
 fn evict(directory: &StateDirectory, limit: Amount, incoming: u64) -> Amount {
     let names = sections(directory).unwrap_or_default();

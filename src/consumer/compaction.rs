@@ -12,7 +12,7 @@ use super::{Consumer, Shared};
 use crate::cache::SegmentStore;
 use crate::error::Result;
 use crate::listeners::Listeners;
-use crate::loader::{COMPACTION_RETRY, VersionLoader, catch_panic};
+use crate::loader::{COMPACTION_RETRY, DueTables, Purger, VersionLoader, catch_panic};
 use crate::state::{Compaction, CompactionThresholds, Indexer, State};
 use crate::workers;
 
@@ -26,6 +26,7 @@ pub(super) struct Compactor {
     pub(super) listeners: Arc<Listeners<dyn RefreshListener>>,
     /// Locked during a compaction, and while rows are packed. If the last compaction failed, it has the bytes of the steps at that time.
     pub(super) turn: Mutex<u64>,
+    pub(super) purger: Mutex<Purger>,
 }
 
 impl Compactor {
@@ -47,9 +48,10 @@ impl Consumer {
 }
 
 impl Shared {
-    /// Keeps the tables and the indexes of the current state compact.
+    /// Keeps the tables and the indexes of the current state compact, and free of the rows of deleted versions.
     pub(super) async fn keep_compacted(&self) {
-        futures::future::join(self.keep_tables_compacted(), self.keep_runs_merged()).await;
+        futures::future::join3(self.keep_tables_compacted(), self.keep_runs_merged(), self.keep_purged())
+            .await;
     }
 
     /// Compacts the current state whenever it reaches a threshold, and keeps the kept states within the budget.
@@ -83,31 +85,40 @@ impl Shared {
         let compactor = &self.compactor;
         let is_due = move |state: &State| state.is_compaction_due(&compactor.thresholds_for(state));
         async move {
-            let mut has_asked = false;
             // The next version replaces a damaged state.
             while is_due(&self.state.load()) && self.state.load().is_intact() {
-                match catch_panic(self.compact(compactor)).await {
-                    Ok(Some(compacted)) => {
-                        has_asked = false;
-                        self.release_idle_files(true).await;
-                        compactor.listeners.tell(|listener| listener.compacted(&compacted));
-                    }
-                    Ok(None) => (),
-                    Err(error) => {
-                        if self.follower.lock().await.make_room(&error, &mut has_asked).await {
-                            continue;
-                        }
-                        tracing::warn!(%error, "the compaction failed; the state stays in use as it is");
-                        compactor.listeners.tell(|listener| listener.compaction_failed(&error));
-                        *failed_at = self.state.load().step_bytes(&compactor.thresholds);
-                        return false;
-                    }
+                let due = DueTables::Reaching(compactor.thresholds_for(&self.state.load()));
+                if let Err(error) = self.compact_with_room(due).await {
+                    tracing::warn!(%error, "the compaction failed; the state stays in use as it is");
+                    *failed_at = self.state.load().step_bytes(&compactor.thresholds);
+                    return false;
                 }
             }
             *failed_at = 0;
             true
         }
         .boxed()
+    }
+
+    /// Compacts once, and tells the listeners. If the disk is full, the kept states make room. The caller has the turn.
+    pub(super) async fn compact_with_room(&self, due: DueTables) -> Result<()> {
+        let (compactor, mut has_asked) = (&self.compactor, false);
+        loop {
+            match catch_panic(self.compact(compactor, due).boxed()).await {
+                Ok(Some(compacted)) => {
+                    self.release_idle_files(true).await;
+                    compactor.listeners.tell(|listener| listener.compacted(&compacted));
+                    return Ok(());
+                }
+                Ok(None) => return Ok(()),
+                Err(error) => {
+                    if !self.follower.lock().await.make_room(&error, &mut has_asked).await {
+                        compactor.listeners.tell(|listener| listener.compaction_failed(&error));
+                        return Err(error);
+                    }
+                }
+            }
+        }
     }
 
     /// Drops all kept states but the last one if the mapped sections exceed the budget. That also makes room for other datasets and processes.
@@ -120,11 +131,11 @@ impl Shared {
     }
 
     /// Compacts once. Returns `None` if no table was written, or if the consumer moved to an unrelated state meanwhile.
-    async fn compact(&self, compactor: &Compactor) -> Result<Option<Compacted>> {
+    async fn compact(&self, compactor: &Compactor, due: DueTables) -> Result<Option<Compacted>> {
         let started = self.environment.clock.monotonic();
         let Compactor { loader, indexer, .. } = compactor;
         let state = self.state.load_full();
-        let compaction = loader.compact(Arc::clone(&state), compactor.thresholds_for(&state)).await?;
+        let compaction = loader.compact(Arc::clone(&state), due).await?;
         // Packing comes first, so that the indexes are built without the plain rows.
         if let Some(packer) = compactor.packer.as_ref().filter(|_| compaction.types().next().is_some())
             && let Some(compacted) = compaction.finish(&state)

@@ -28,7 +28,7 @@ use crate::fleet::{Identity, Membership};
 use crate::format::ManifestReference;
 use crate::identifiers::Version;
 use crate::listeners::Listeners;
-use crate::loader::{Chain, Loaded, REPLANS, VersionLoader};
+use crate::loader::{Chain, Cutoff, Loaded, REPLANS, VersionLoader};
 use crate::log::position::LogPosition;
 use crate::log::{Hold, LogEntry, Signed, Tail, TailObject};
 use crate::state::{Indexer, State};
@@ -241,6 +241,16 @@ impl Follower {
             assert_eq!(state.version(), loaded.state.version(), "a compaction keeps the version");
             self.reaper.retire(std::mem::replace(&mut loaded.state, state));
         }
+    }
+
+    /// Drops the kept states with rows of deleted versions. Returns `None` if there is nothing to purge.
+    pub(super) fn drop_deleted_states(&mut self) -> Option<Cutoff> {
+        let entry = self.entry.load_full()?;
+        let cutoff = Cutoff::new(&entry, Some(&self.own()?.state))?;
+        for dropped in self.kept.take_if(|kept| cutoff.drops(&kept.state)) {
+            self.reaper.retire(dropped.state);
+        }
+        Some(cutoff)
     }
 
     /// Moves to `version` and stays there (keeps semantics 21). If that fails, nothing changes.

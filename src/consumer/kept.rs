@@ -46,6 +46,11 @@ impl KeptStates {
         self.states.split_off(self.states.len().min(1))
     }
 
+    /// Removes and returns the states for which `matches` holds.
+    pub(super) fn take_if(&mut self, matches: impl Fn(&Loaded) -> bool) -> Vec<Loaded> {
+        self.states.extract_if(.., |kept| matches(kept)).collect()
+    }
+
     /// Removes and returns all states.
     pub(super) fn clear(&mut self) -> Vec<Loaded> {
         std::mem::take(&mut self.states)

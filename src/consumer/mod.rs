@@ -32,6 +32,7 @@ mod kept;
 mod listener;
 mod meter;
 mod packing;
+mod purge;
 mod reaper;
 mod remote;
 mod source_position;

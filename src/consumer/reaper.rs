@@ -52,6 +52,11 @@ impl<T: Send + Sync + 'static> Reaper<T> {
         self.looks.notify_one();
     }
 
+    /// Tells whether `matches` holds for a state that is not freed yet.
+    pub(super) fn holds(&self, matches: impl Fn(&T) -> bool) -> bool {
+        self.list().iter().any(|retired| matches(&retired.state))
+    }
+
     pub(super) fn status(&self) -> RetiredStates {
         let now = self.environment.clock.monotonic();
         let retired = self.list();

@@ -40,6 +40,7 @@ pub(crate) use reporter::Reporter;
 pub use survey::{Standing, Stuck, Survey};
 
 use crate::error::{Error, ErrorKind, Result};
+use crate::identifiers::Version;
 use crate::identity::variable;
 use crate::store::{Dataset, ListedObject, ObjectKind, ObjectName, REQUESTS, Store};
 
@@ -132,11 +133,26 @@ impl Fleet {
     }
 
     /// Deletes the reports of consumers that are gone. The newest report tells the time, so a wrong clock deletes nothing.
-    pub(crate) async fn sweep(&self) -> Result<()> {
+    ///
+    /// Also deletes reports of trouble with a version below `floor`, which can quote its records.
+    pub(crate) async fn sweep(mut self, floor: Version) -> Result<()> {
         let listed = self.list().await?;
         let Some(now) = listed.values().map(|object| object.modified).max() else { return Ok(()) };
-        let gone = listed.values().filter(|object| object.modified + GONE < now);
-        let deletions: Vec<_> = gone.map(|object| self.home.delete(&object.name)).collect();
+        let gone =
+            listed.values().filter(|object| object.modified + GONE < now).map(|object| object.name).collect();
+        self.delete(gone).await?;
+        if floor.is_none() {
+            return Ok(());
+        }
+        let mut members = self.named_members().await?;
+        members.retain(|(_, member, _)| {
+            member.report.trouble.as_ref().is_some_and(|trouble| trouble.version < floor)
+        });
+        self.delete(members.into_iter().map(|(name, ..)| name).collect()).await
+    }
+
+    async fn delete(&self, reports: Vec<ObjectName>) -> Result<()> {
+        let deletions: Vec<_> = reports.iter().map(|name| self.home.delete(name)).collect();
         Ok(stream::iter(deletions).buffered(REQUESTS).try_collect().await?)
     }
 

@@ -7,6 +7,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::VersionLoader;
 use crate::error::Result;
+use crate::identifiers::Version;
 use crate::state::{Compaction, CompactionError, CompactionThresholds, State};
 use crate::tasks;
 use crate::workers;
@@ -14,20 +15,44 @@ use crate::workers;
 /// The delay before a failed compaction is retried. Each try writes all data again, and a full disk rarely has space a moment later.
 pub(crate) const COMPACTION_RETRY: Duration = Duration::from_secs(300);
 
+/// Chooses the tables to compact.
+#[derive(Clone, Copy)]
+pub(crate) enum DueTables {
+    /// Those that have reached a threshold.
+    Reaching(CompactionThresholds),
+    /// Those with dead rows of versions below this floor.
+    WithRowsBelow(Version),
+}
+
 impl VersionLoader {
-    /// Compacts the tables of `state` that have reached a threshold, on a background thread. Stops soon after the future is dropped.
+    /// Compacts the `due` tables of `state` on a background thread. Stops soon after the future is dropped.
     pub(crate) async fn compact(
         &self,
         state: Arc<State>,
-        thresholds: CompactionThresholds,
+        due: DueTables,
     ) -> Result<Compaction, CompactionError> {
         let stop = CancellationToken::new();
         let _stop_when_dropped = stop.clone().drop_guard();
         let segments = self.segments.clone();
-        workers::run_in_background(move || {
-            Compaction::of(&state, &thresholds, &segments, || stop.is_cancelled())
+        workers::run_in_background(move || match due {
+            DueTables::Reaching(thresholds) => {
+                Compaction::of(&state, &thresholds, &segments, || stop.is_cancelled())
+            }
+            DueTables::WithRowsBelow(floor) => {
+                Compaction::purging(&state, floor, &segments, || stop.is_cancelled())
+            }
         })
         .await
+    }
+
+    /// Replaces a state without indexes by its compacted form.
+    pub(crate) async fn compact_in_place(&self, state: &mut Arc<State>, due: DueTables) -> Result<()> {
+        let compacted =
+            catch_panic(async { Ok(self.compact(Arc::clone(state), due).await?.finish(state)) }).await?;
+        if let Some(compacted) = compacted {
+            *state = Arc::new(compacted);
+        }
+        Ok(())
     }
 }
 

@@ -15,6 +15,7 @@ mod key_change;
 mod local_failure;
 mod partial;
 mod plan;
+mod purge;
 mod recorded;
 mod refused_blobs;
 mod stepwise;
@@ -36,10 +37,11 @@ pub use blob::BlobError;
 pub use chain::Chain;
 #[doc(hidden)]
 pub use cold_start::try_cold_start;
-pub(crate) use compaction::{COMPACTION_RETRY, catch_panic};
+pub(crate) use compaction::{COMPACTION_RETRY, DueTables, catch_panic};
 pub use error::LoadError;
 pub(crate) use key_change::KeyChange;
 pub use plan::Route;
+pub(crate) use purge::{Cutoff, Purger};
 pub use version_name::VersionName;
 
 use fetch::{fetch_blob, first_length};

@@ -88,7 +88,9 @@ pub(super) fn plan(
     snapshots: &[SnapshotReference],
     floor: Version,
 ) -> impl Iterator<Item = Route> + Send {
-    let direct = current.filter(|current| current.next() >= floor).and_then(|current| match newer {
+    // Retention deletes the delta to the floor if it has patches.
+    let first_delta = if target.has_patches_to(floor) { floor.next() } else { floor };
+    let direct = current.filter(|current| current.next() >= first_delta).and_then(|current| match newer {
         _ if current < target.version => forward(current, target).map(Route::Forward),
         Some(newer) => backward(newer, target.version).map(Route::Reverse),
         None => None,

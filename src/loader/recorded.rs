@@ -16,7 +16,7 @@ use crate::state::{Section, State};
 use crate::workers;
 
 /// Stands for a ring in the records of [`VersionLoader::remember`]. The names of real rings have no control characters.
-const LOADED: &str = "\u{1}loaded";
+pub(super) const LOADED: &str = "\u{1}loaded";
 
 impl VersionLoader {
     /// Finds the version `target` among the states that the host has recorded, for whatever ring and URL.

@@ -1,11 +1,12 @@
 //! Refused versions, which leave a note beside the log for people.
 //!
-//! Nothing depends on these notes: each may be missing, and retention deletes all but the newest.
+//! Nothing depends on these notes: each may be missing, and retention deletes the old ones.
 
 use std::time::SystemTime;
 
 use capnp::message::Builder;
 use capnp::serialize::write_message_to_words;
+use futures::future::try_join_all;
 use futures::{StreamExt, TryStreamExt, stream};
 
 use crate::announce::PATIENCE;
@@ -50,17 +51,29 @@ impl Refusal {
     /// Any error of the store.
     pub async fn newest(dataset: &Dataset, limit: usize) -> Result<Vec<Self>> {
         let objects = newest_first(dataset).await?;
-        let reads = objects.into_iter().take(limit).map(|object| async move {
-            let found = dataset.find_unless_too_large(&object.name, Self::LIMIT).await?;
-            Ok::<_, StoreError>(found.and_then(|bytes| Self::decode(&bytes)))
-        });
+        let reads = objects.into_iter().take(limit).map(|object| Self::read(dataset, object.name));
         let refusals = stream::iter(reads.collect::<Vec<_>>()).buffered(REQUESTS);
         Ok(refusals.try_filter_map(|refusal| async { Ok(refusal) }).try_collect().await?)
     }
 
-    /// Lists the stored refusals that retention deletes.
-    pub(crate) async fn obsolete(dataset: &Dataset) -> Result<Vec<ListedObject>, StoreError> {
-        Ok(newest_first(dataset).await?.into_iter().skip(Self::KEPT).collect())
+    /// Lists the stored refusals that retention deletes: all but the newest, and those from the time of the versions below `floor`.
+    pub(crate) async fn obsolete(dataset: &Dataset, floor: Version) -> Result<Vec<ListedObject>, StoreError> {
+        let mut newest = newest_first(dataset).await?;
+        let mut obsolete = newest.split_off(Self::KEPT.min(newest.len()));
+        if !floor.is_none() {
+            let reads: Vec<_> = newest.iter().map(|object| Self::read(dataset, object.name)).collect();
+            for (refusal, object) in try_join_all(reads).await?.into_iter().zip(newest) {
+                // A damaged note can quote records too, and nobody can tell its version.
+                if refusal.is_none_or(|refusal| refusal.version <= floor) {
+                    obsolete.push(object);
+                }
+            }
+        }
+        Ok(obsolete)
+    }
+
+    async fn read(dataset: &Dataset, name: ObjectName) -> Result<Option<Self>, StoreError> {
+        Ok(dataset.find_unless_too_large(&name, Self::LIMIT).await?.and_then(|bytes| Self::decode(&bytes)))
     }
 
     /// Stores the refusal. A failure is only logged, because the refusal itself must be reported.

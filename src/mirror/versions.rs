@@ -9,11 +9,13 @@ use super::source::Source;
 use crate::error::Result;
 use crate::format::{BlobReference, ManifestReference};
 use crate::identifiers::Version;
+use crate::keys::Keys;
 use crate::loader::transfer::{TransferOptions, copy_blob, fetch_stored_manifest};
 use crate::loader::{Chain, LoadError};
 use crate::log::LogEntry;
 use crate::progress::{Progress, Stage, Unit};
 use crate::retention::obsolete::{attempt_of, obsolete_entries};
+use crate::retention::remnants::Remnants;
 use crate::store::{Dataset, ObjectKind, ObjectName, REQUESTS};
 
 /// What the mirror has already.
@@ -109,14 +111,18 @@ async fn wanted(
     if entry.latest_version() < entry.floor {
         return Ok(wanted);
     }
-    let (links, loss) = Chain::at(&source.dataset, entry).readable_links().await?;
+    let chain = Chain::at(&source.dataset, entry);
+    let (links, loss) = chain.readable_links().await?;
     if let Some(loss) = loss.filter(|_| !links.last().is_some_and(|last| may_lack(last.version))) {
         return Err(loss);
     }
+    let remnants = Remnants::at(source.tail.entry.floor, &chain, &links).await?;
+    let is_kept =
+        |blob: &BlobReference| !ObjectName::parse(&blob.name).is_some_and(|name| remnants.contains(&name));
     for link in links {
         wanted.push((link.version, Object::Manifest(link.manifest_reference())));
         let deltas = link.delta_reference().into_iter().chain(link.reverse_delta_reference());
-        wanted.extend(deltas.map(|blob| (link.version, Object::Blob(blob))));
+        wanted.extend(deltas.filter(is_kept).map(|blob| (link.version, Object::Blob(blob))));
     }
     Ok(wanted)
 }
@@ -161,11 +167,17 @@ async fn list(dataset: &Dataset) -> Result<BTreeMap<ObjectName, u64>> {
     Ok(listed.into_iter().flatten().map(|object| (object.name, object.bytes)).collect())
 }
 
-/// Deletes the versions below the floor of `tail`, and then their entries. Returns the number of objects.
+/// Deletes the versions below the floor of `tail` and their [`Remnants`], and then their entries. Returns the number of objects.
 ///
 /// Unlike retention, it leaves other attempts at kept versions alone: after a promotion, they may be those of the new producer.
 pub(super) async fn delete_old(to: &Dataset, tail: &LogEntry) -> Result<u64> {
-    let is_old = |name: &ObjectName| attempt_of(name).is_some_and(|(version, _)| version < tail.floor);
+    // The manifests were verified when they were copied.
+    let chain = Chain::at(&to.clone().with_keys(Keys::default()), tail.clone());
+    let links = if tail.floor.is_none() { Vec::new() } else { chain.readable_links().await?.0 };
+    let remnants = Remnants::at(tail.floor, &chain, &links).await?;
+    let is_old = |name: &ObjectName| {
+        remnants.contains(name) || attempt_of(name).is_some_and(|(version, _)| version < tail.floor)
+    };
     let versions = delete(to, list(to).await?.into_keys().filter(is_old).collect()).await?;
     let entries = obsolete_entries(to, tail).await?;
     Ok(versions + delete(to, entries.iter().map(|object| object.name).collect()).await?)

@@ -11,8 +11,8 @@ use crate::cache::{Memory, Spool, StateDirectoryOptions};
 use crate::error::Result;
 use crate::format::{BlobWriterOptions, Compression, Deltas, ensure_storable};
 use crate::identity::user_and_host;
-use crate::loader::VersionLoader;
 use crate::loader::transfer::TransferOptions;
+use crate::loader::{Purger, VersionLoader};
 use crate::log::liveness::TakeoverPolicy;
 use crate::log::{Announcer, Log};
 use crate::part::Part;
@@ -317,6 +317,7 @@ impl ProducerBuilder {
             log = log.with_note("rules skipped", why);
         }
         log.tail().keep_position_in(loader.segments().state_directory());
-        Ok(Standby { settings, log, loader, loaded: None })
+        let purger = Box::new(Purger::new(&loader)?);
+        Ok(Standby { settings, log, loader, loaded: None, purger })
     }
 }

@@ -163,6 +163,7 @@ impl Producer {
             directory.ensure_exists()?;
         }
         self.take_background_snapshot().await;
+        self.purge_if_due().await;
         if self.is_stale { self.restore().await } else { Ok(()) }
     }
 

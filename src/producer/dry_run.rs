@@ -68,7 +68,7 @@ impl Standby {
         options: &'a CycleOptions,
     ) -> BoxFuture<'a, Result<(Newest, CycleWriter)>> {
         async move {
-            let Self { settings, log, loader, loaded } = self;
+            let Self { settings, log, loader, loaded, .. } = self;
             let newest = newest::read(settings, loader, loaded.as_ref(), log.tail()).await?;
             settings.rules.update(kind, log.tail(), &newest).await?;
             let baseline = newest.baseline(kind, &settings.schema, options)?;

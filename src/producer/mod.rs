@@ -98,7 +98,7 @@ pub use writer::{ChangeWriter, Writer};
 use crate::announce::{HintWriter, PATIENCE};
 use crate::error::Result;
 use crate::identifiers::{Epoch, Version};
-use crate::loader::VersionLoader;
+use crate::loader::{Purger, VersionLoader};
 use crate::log::{Log, LogEntry, Ownership};
 use crate::schema::Schema;
 use crate::state::State;
@@ -122,6 +122,7 @@ pub struct Producer {
     /// Whether the log may name a newer version than `newest`, for example because the result of a commit is unknown.
     is_stale: bool,
     background_snapshot: BackgroundSnapshot,
+    purger: Box<Purger>,
 }
 
 impl Producer {
@@ -179,7 +180,8 @@ impl Producer {
 
     /// Moves to the newest version (keeps semantics 9).
     ///
-    /// The next cycle does this itself where it is necessary, such as after a conflict.
+    /// The next cycle does this itself where it is necessary, such as after a conflict. An idle producer can call it from time to time,
+    /// so that the rows of deleted versions leave its state directory.
     ///
     /// # Errors
     /// `Fenced` if another producer has claimed the dataset; otherwise the reason why the newest version cannot be read.
@@ -199,9 +201,20 @@ impl Producer {
                 newest::restore(&self.settings, &self.loader, loaded.as_ref(), tail, &self.ownership, entry);
             (self.newest, *self.entry) = restored.await?;
             self.is_stale = false;
+            self.purge_if_due().await;
             Ok(())
         }
         .boxed()
+    }
+
+    /// Drops the rows of deleted versions from the state directory (keeps semantics 14).
+    ///
+    /// Each own snapshot replaces the base, so only a snapshot of another process can make a compaction necessary.
+    async fn purge_if_due(&mut self) {
+        if self.purger.is_due(&self.loader, &self.entry) {
+            self.take_background_snapshot().await;
+            self.purger.purge(&self.loader, &self.entry, &mut self.newest.state).boxed().await;
+        }
     }
 
     /// Tells whether the stored rules have changed since the last cycle, so that a refused version is worth another try. Costs a request.
@@ -224,8 +237,8 @@ impl Producer {
 
     /// Releases the dataset and waits for another turn, for example after this producer was fenced.
     pub async fn stand_by(self) -> Standby {
-        let Self { settings, mut log, mut hints, loader, newest, ownership, .. } = self;
+        let Self { settings, mut log, mut hints, loader, newest, ownership, purger, .. } = self;
         futures::join!(hints.wait(PATIENCE), log.release(ownership));
-        Standby { settings, log, loader, loaded: newest.loaded() }
+        Standby { settings, log, loader, loaded: newest.loaded(), purger }
     }
 }

@@ -17,7 +17,7 @@ use crate::environment::{Backoff, Environment};
 use crate::error::{Classify, Error, ErrorKind, Result};
 use crate::format::Manifest;
 use crate::identifiers::Version;
-use crate::loader::{COMPACTION_RETRY, Loaded, VersionLoader, catch_panic};
+use crate::loader::{COMPACTION_RETRY, DueTables, Loaded, Purger, VersionLoader};
 use crate::log::liveness::TakeoverPolicy;
 use crate::log::{Log, LogEntry, LogError, Ownership, Tail};
 use crate::schema::Schema;
@@ -64,6 +64,7 @@ pub struct Standby {
     pub(super) loader: VersionLoader,
     /// The newest version that was followed.
     pub(super) loaded: Option<Loaded>,
+    pub(super) purger: Box<Purger>,
 }
 
 /// Learns whether a [`Standby`] could take over.
@@ -119,11 +120,11 @@ impl Standby {
     ) -> BoxFuture<'static, Result<Producer>> {
         async move {
             let ownership = {
-                let Self { settings, log, loader, loaded } = &mut self;
+                let Self { settings, log, loader, loaded, purger } = &mut self;
                 tokio::select! {
                     biased;
                     ownership = claim_in_turn(log, settings.writers, gives_up, listener.as_deref()) => ownership?,
-                    never = follow(loader, loaded, settings.break_if_unreadable, listener.as_deref()) => match never {},
+                    never = follow(loader, loaded, purger, settings.break_if_unreadable, listener.as_deref()) => match never {},
                 }
             };
             let mut backoff = Backoff::new(FIRST_RETRY, LONGEST_RETRY);
@@ -188,7 +189,7 @@ impl Standby {
         ownership: Ownership,
         restored: Result<(Newest, LogEntry)>,
     ) -> Result<Producer> {
-        let Self { settings, mut log, loader, .. } = self;
+        let Self { settings, mut log, loader, purger, .. } = self;
         let (newest, entry) = match restored {
             Ok(restored) => restored,
             Err(error) => {
@@ -208,6 +209,7 @@ impl Standby {
             entry: Box::new(entry),
             is_stale: false,
             background_snapshot: BackgroundSnapshot::default(),
+            purger,
         })
     }
 }
@@ -243,6 +245,7 @@ async fn pause(backoff: &mut Backoff, environment: &Environment, error: &impl st
 async fn follow(
     loader: &VersionLoader,
     loaded: &mut Option<Loaded>,
+    purger: &mut Purger,
     break_if_unreadable: bool,
     listener: Option<&dyn StandbyListener>,
 ) -> Infallible {
@@ -262,6 +265,9 @@ async fn follow(
         }
         if let Some(loaded) = loaded {
             compact_if_due(loader, loaded, &mut compact_at).await;
+            if let Some(known) = tail.known().filter(|known| purger.is_due(loader, &known.entry)) {
+                purger.purge(loader, &known.entry, &mut loaded.state).boxed().await;
+            }
         }
         watcher.next().await;
     }
@@ -286,16 +292,8 @@ async fn compact_if_due(loader: &VersionLoader, loaded: &mut Loaded, compact_at:
     if environment.clock.monotonic() < *compact_at || !loaded.state.is_compaction_due(&thresholds) {
         return;
     }
-    let compacted = catch_panic(async {
-        let compaction = loader.compact(Arc::clone(&loaded.state), thresholds).await?;
-        Ok(compaction.finish(&loaded.state))
-    });
-    match compacted.await {
-        Ok(Some(state)) => loaded.state = Arc::new(state),
-        Ok(None) => (),
-        Err(error) => {
-            tracing::warn!(%error, "standing by: the state cannot be compacted");
-            *compact_at = environment.clock.monotonic() + environment.jitter(COMPACTION_RETRY);
-        }
+    if let Err(error) = loader.compact_in_place(&mut loaded.state, DueTables::Reaching(thresholds)).await {
+        tracing::warn!(%error, "standing by: the state cannot be compacted");
+        *compact_at = environment.clock.monotonic() + environment.jitter(COMPACTION_RETRY);
     }
 }

@@ -18,6 +18,7 @@
 mod age;
 pub(crate) mod obsolete;
 mod policy;
+pub(crate) mod remnants;
 
 use futures::{StreamExt, TryStreamExt, stream};
 
@@ -96,7 +97,7 @@ impl Retention {
     }
 
     /// Raises the floor as far as the policy, the targets and the snapshots allow. Then deletes everything below it and what failed publications
-    /// left, and the reports of consumers that are gone.
+    /// left, the reports of consumers that are gone, and the deltas and notes that can have values of deleted versions.
     ///
     /// # Errors
     /// `NotFound` if the dataset does not exist; otherwise the error of the store. The next run deletes the remaining objects.
@@ -106,7 +107,7 @@ impl Retention {
         self.log.dataset().fill_reserve();
         let report = report?;
         // The right to delete reports may belong to consumers alone.
-        if let Err(error) = async { Fleet::open(self.log.dataset())?.sweep().await }.await {
+        if let Err(error) = async { Fleet::open(self.log.dataset())?.sweep(report.floor).await }.await {
             tracing::warn!(%error, "the reports of consumers that are gone cannot be deleted");
         }
         Ok(report)

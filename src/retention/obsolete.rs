@@ -6,6 +6,7 @@ use bytes::Bytes;
 use futures::future::try_join_all;
 use futures::{StreamExt, TryFutureExt, TryStreamExt, stream};
 
+use super::remnants::Remnants;
 use crate::error::Result;
 use crate::identifiers::{Attempt, Version};
 use crate::loader::Chain;
@@ -17,18 +18,23 @@ use crate::store::{Dataset, ListedObject, ObjectKind, ObjectName, REQUESTS};
 pub(super) async fn find(dataset: &Dataset, tail: &LogEntry) -> Result<Vec<ListedObject>> {
     let chain = Chain::at(dataset, tail.clone());
     let listed = try_join_all(ObjectKind::OF_VERSIONS.map(|kind| dataset.list(kind, None))).err_into();
-    let refusals = Refusal::obsolete(dataset).err_into();
+    let refusals = Refusal::obsolete(dataset, tail.floor).err_into();
     let (staged, entries) = (abandoned(dataset), obsolete_entries(dataset, tail));
     let ((links, lost), listed, refusals, staged, entries) =
         futures::try_join!(chain.readable_links(), listed, refusals, staged, entries)?;
     if let Some(error) = lost {
         tracing::warn!(%error, "a manifest cannot be read; failed attempts at older versions are deleted later, with these versions");
     }
+    let remnants = Remnants::at(tail.floor, &chain, &links).await?;
     let chain = links.into_iter().map(|link| (link.version, link.attempt)).collect();
-    let mut objects: Vec<_> =
-        listed.into_iter().flatten().filter(|object| is_obsolete(&object.name, tail, &chain)).collect();
+    let mut objects: Vec<_> = listed.into_iter().flatten().collect();
+    let orphans = orphaned_snapshots(&objects, tail);
+    objects.retain(|ListedObject { name, .. }| {
+        is_obsolete(name, tail, &chain) || remnants.contains(name) || orphans.contains(name)
+    });
     objects.sort_unstable_by_key(|object| (attempt_of(&object.name), object.name));
     objects.extend(refusals);
+    objects.extend(Box::pin(old_assessment(dataset, tail)).await?);
     objects.extend(staged);
     objects.extend(entries);
     Ok(objects)
@@ -60,6 +66,26 @@ fn is_obsolete(name: &ObjectName, tail: &LogEntry, chain: &HashMap<Version, Atte
     let is_snapshot = matches!(name, ObjectName::Snapshot { .. });
     let is_failed = !is_snapshot && chain.get(&version).is_some_and(|known| *known != attempt);
     version < tail.floor || is_failed
+}
+
+/// Returns the snapshots of other attempts at the floor. A failed publication has built them from a deleted version.
+///
+/// The log accepts none of them while the store has the snapshot that it names (keeps R7).
+fn orphaned_snapshots(listed: &[ListedObject], tail: &LogEntry) -> Vec<ObjectName> {
+    let names = listed.iter().map(|object| object.name);
+    let (named, others): (Vec<_>, Vec<_>) = names
+        .filter(|name| matches!(name, ObjectName::Snapshot { version, .. } if *version == tail.floor))
+        .partition(|name| tail.snapshots.iter().any(|snapshot| snapshot.name() == *name));
+    if named.is_empty() { Vec::new() } else { others }
+}
+
+/// Returns the assessment of a rollout that began at a deleted version. The objections in it can quote records.
+async fn old_assessment(dataset: &Dataset, tail: &LogEntry) -> Result<Option<ListedObject>> {
+    if tail.rollout.as_ref().is_none_or(|rollout| rollout.before.version >= tail.floor) {
+        return Ok(None);
+    }
+    let hints = dataset.list(ObjectKind::Hints, None).await?;
+    Ok(hints.into_iter().find(|hint| hint.name == ObjectName::ControllerHint))
 }
 
 /// Returns the staged objects that no live driver waits for. No version refers to them, so a wrong guess costs only a build.

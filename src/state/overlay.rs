@@ -204,6 +204,11 @@ impl Overlay {
         self.live_sections().map(|(_, live)| u64::from(live.count)).sum()
     }
 
+    /// Tells whether a row of any section was updated or removed.
+    pub(super) fn has_dead_rows(&self) -> bool {
+        self.sections.iter().any(|live| live.as_ref().is_none_or(|live| live.count < live.section.len()))
+    }
+
     /// Returns the number that the next section will get.
     pub(crate) fn next_number(&self) -> u32 {
         self.sections.len() as u32

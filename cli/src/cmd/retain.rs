@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 use clap::Args;
+use hollowcast::Dataset;
 use hollowcast::identity::user_and_host;
 use hollowcast::retention::{Retention, RetentionPolicy, RetentionReport};
 use serde_json::{Value, json};
@@ -10,15 +11,19 @@ use crate::arguments::{Common, DatasetUrl};
 use crate::exit;
 use crate::output::{bytes, counted, message, print, print_json};
 use crate::progress::bars;
+use crate::session::Session;
 
 /// Delete old versions and unused objects
 ///
 /// A version is kept if it is among the newest versions, is young enough, or is needed by a ring or a rollout. The versions back to the previous
 /// snapshot are kept too. Objects of failed publications are deleted. The command is safe at any time, from any host, also during a publication.
+///
+/// With --max-age 0s, it also purges the deleted versions from the state directory of this host. Running consumers and producers purge theirs within minutes.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast retain ./data/airports --dry-run
-  hollowcast retain ./data/airports --keep 20 --max-age 7d")]
+  hollowcast retain ./data/airports --keep 20 --max-age 7d
+  hollowcast retain ./data/airports --keep 1 --max-age 0s")]
 pub struct Retain {
     /// The dataset
     #[arg(value_name = "URL")]
@@ -41,9 +46,17 @@ impl Retain {
     /// Deletes old versions, or lists them in a dry run.
     pub async fn run(&self, common: &Common) -> Result<u8> {
         let policy = RetentionPolicy { versions: self.keep, max_age: self.max_age.into() };
-        let mut retention =
-            Retention::new(&self.dataset.open(common)?, user_and_host(), policy).message(&self.message)?;
+        let dataset = self.dataset.open(common)?;
+        let mut retention = Retention::new(&dataset, user_and_host(), policy).message(&self.message)?;
         let retained = if self.dry_run { retention.plan().await? } else { retention.run(&*bars()).await? };
+        // Routine runs leave the files alone, because the next `publish` on this host would have to download its base.
+        if self.max_age.is_zero()
+            && !self.dry_run
+            && !retained.floor.is_none()
+            && let Err(error) = Box::pin(purge(&dataset, common)).await
+        {
+            message(format_args!("the state directory of this host was not purged: {error}"));
+        }
         self.explain(&retained);
         if common.json {
             print_json(&self.json(&retained))?;
@@ -107,4 +120,9 @@ impl Retain {
         };
         text
     }
+}
+
+async fn purge(dataset: &Dataset, common: &Common) -> Result<()> {
+    let session = Session::open(dataset, common)?;
+    Ok(session.loader.purge(session.chain().await?.entry()).await?)
 }

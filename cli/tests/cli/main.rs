@@ -22,6 +22,8 @@ mod demo;
 mod distributed;
 mod dry_run;
 mod edits;
+#[cfg(all(feature = "services", target_os = "linux"))]
+mod erasure;
 mod escapes;
 mod failures;
 mod find;

@@ -347,3 +347,29 @@ fn an_older_release_keeps_stored_rules_and_its_versions_are_marked() {
     publish(&newer, 5, &[]).succeeds();
     reader.serves(5);
 }
+
+#[test]
+#[ignore = "needs an older release"]
+fn an_older_consumer_follows_an_erasure_beside_a_host_that_purges() {
+    for deltas in ["rows", "fields"] {
+        let [older, newer] = releases();
+        publish(&older, 1, &[]).succeeds();
+        let [sharing, behind] = ["state", "host"].map(|host| Reader::start(&older, host, host));
+        sharing.serves(1);
+        behind.serves(1);
+        drop(behind);
+        newer.run("delete", &["A00007", "--deltas", deltas]).succeeds();
+        newer.run("snapshot", &[]).succeeds();
+        newer.run("retain", &["--keep", "1", "--max-age", "0s"]).succeeds();
+        let readers = [sharing, Reader::start(&older, "behind", "host")];
+        for reader in &readers {
+            reader.0.answers("/api/airports/Airport/A00007", "404 Not Found");
+        }
+        older.run("verify", &[]).succeeds();
+        older.run("history", &["A00001"]).succeeds();
+        publish(&newer, 2, &["--deltas", "rows"]).succeeds();
+        for reader in &readers {
+            reader.serves(2);
+        }
+    }
+}

@@ -8,6 +8,7 @@ use hollowcast::format::{Manifest, ManifestReference};
 use hollowcast::identifiers::Sequence;
 use hollowcast::log::{EntryKind, LogEntry};
 use hollowcast::signing::{CheckedEntry, Signed};
+use hollowcast::tools;
 
 use super::answers::{ChangeCounts, Event, EventKind, Refusal, Time, TypeSummary, VersionSummary};
 use super::holds;
@@ -25,7 +26,7 @@ pub(super) struct Known {
     /// Beginnings and ends of holds, and steps of rollouts, in the order of time.
     holds: Vec<Event>,
     /// The refused publishes, newest first.
-    refusals: Vec<Refusal>,
+    refusals: Vec<tools::Refusal>,
     /// The manifests that other manifests lead to.
     references: BTreeMap<u64, ManifestReference>,
     /// Versions whose manifest was read; `None` if it is damaged or missing.
@@ -110,7 +111,7 @@ impl Known {
     }
 
     /// Replaces the refused publishes, which are sorted from the newest on.
-    pub(super) fn set_refusals(&mut self, refusals: Vec<Refusal>) {
+    pub(super) fn set_refusals(&mut self, refusals: Vec<tools::Refusal>) {
         self.refusals = refusals;
     }
 
@@ -150,21 +151,27 @@ impl Known {
     }
 
     /// Returns the last refused publish.
-    pub(super) fn newest_refusal(&self) -> Option<&Refusal> {
+    pub(super) fn newest_refusal(&self) -> Option<&tools::Refusal> {
         self.refusals.first()
+    }
+
+    /// Leaves out the refusals from the time of deleted versions, whose records they can quote.
+    fn kept_refusals(&self) -> impl Iterator<Item = Refusal> {
+        let floor = self.entry.as_ref().map_or(0, |entry| entry.floor.0);
+        self.refusals.iter().filter(move |refusal| refusal.version.0 > floor).cloned().map(Refusal::from)
     }
 
     /// Returns the last refused publish, unless a version was published since.
     pub(super) fn refusal(&self) -> Option<Refusal> {
         let newest = self.versions.values().rev().flatten().next().and_then(|version| version.created_at);
-        self.newest_refusal().filter(|refusal| newest.is_none_or(|newest| refusal.at > newest)).cloned()
+        self.kept_refusals().next().filter(|refusal| newest.is_none_or(|newest| refusal.at > newest))
     }
 
     /// Returns all events, newest first.
     pub(super) fn events(&self) -> Vec<Event> {
-        let refused = |refusal: &Refusal| Event { at: refusal.at, what: EventKind::Refused(refusal.clone()) };
+        let refused = |refusal: Refusal| Event { at: refusal.at, what: EventKind::Refused(refusal) };
         let mut events: Vec<Event> =
-            self.holds.iter().rev().cloned().chain(self.refusals.iter().map(refused)).collect();
+            self.holds.iter().rev().cloned().chain(self.kept_refusals().map(refused)).collect();
         events.sort_by_key(|event| Reverse(event.at));
         events
     }

@@ -1,5 +1,6 @@
 //! Older versions that are loaded for a while.
 
+use std::ops::RangeBounds;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -55,9 +56,12 @@ impl OlderVersions {
         Ok(leases)
     }
 
-    /// Forgets the versions of a dataset whose numbers may stand for other content. Requests that read them go on.
-    pub(super) fn forget(&self, dataset: &str) {
-        let lost = self.list().extract_if(.., |older| older.dataset == dataset).collect();
+    /// Forgets these versions of a dataset. Requests that read them go on.
+    pub(super) fn forget(&self, dataset: &str, versions: impl RangeBounds<u64>) {
+        let lost = self
+            .list()
+            .extract_if(.., |older| older.dataset == dataset && versions.contains(&older.version))
+            .collect();
         free(lost);
     }
 

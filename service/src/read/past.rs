@@ -101,10 +101,10 @@ impl Past {
     /// Reads the refused publishes, which the log does not name, if there is a new one.
     async fn read_refusals(&self) -> hollowcast::Result<()> {
         let dataset = self.loader.dataset();
-        let newest = tools::Refusal::newest(dataset, 1).await?.pop().map(Refusal::from);
+        let newest = tools::Refusal::newest(dataset, 1).await?.pop();
         if newest.as_ref() != self.known().newest_refusal() {
             let refusals = tools::Refusal::newest(dataset, tools::Refusal::KEPT).await?;
-            self.known().set_refusals(refusals.into_iter().map(Refusal::from).collect());
+            self.known().set_refusals(refusals);
         }
         Ok(())
     }

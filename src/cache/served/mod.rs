@@ -79,6 +79,12 @@ pub struct ServedStep {
 }
 
 impl ServedState {
+    /// Returns the oldest version whose rows the sections may have.
+    pub(crate) fn oldest_version(&self) -> Version {
+        let steps = self.types.iter().flat_map(|recorded| &recorded.overlay);
+        steps.map(|step| step.from.min(step.to)).fold(self.manifest.version, Version::min)
+    }
+
     /// Returns all sections of the state.
     pub fn sections(&self) -> impl Iterator<Item = SectionName> {
         self.types.iter().flat_map(|part| {

@@ -10,7 +10,7 @@ use std::{fs, io};
 
 use super::ServedState;
 use super::file::read;
-use crate::cache::{CacheError, StateDirectory};
+use crate::cache::{CacheError, StateDirectory, temporary};
 use crate::identifiers::{ContentHash, DatasetId};
 use crate::schema::TypeFilter;
 
@@ -60,14 +60,29 @@ impl Records<'_> {
     /// Deletes the records of this URL for which `is_lost` holds, whatever their ring and types.
     pub(crate) fn forget(&self, is_lost: impl Fn(&ServedState) -> bool) -> Result<(), CacheError> {
         for path in self.paths(Provenance::Own)? {
-            if self.read(&path).is_some_and(|state| is_lost(&state))
-                && let Err(source) = fs::remove_file(&path)
-                && source.kind() != io::ErrorKind::NotFound
-            {
-                return Err(CacheError::io("delete", &path, source));
+            if self.read(&path).is_some_and(|state| is_lost(&state)) {
+                delete(&path)?;
             }
         }
         Ok(())
+    }
+
+    /// Deletes the records of any URL for which `is_obsolete` holds, unless all their sections are in use. Returns whether there were any.
+    pub(crate) fn forget_unused(
+        &self,
+        is_obsolete: impl Fn(&ServedState, Option<Provenance>) -> bool,
+    ) -> Result<bool, CacheError> {
+        let mut has_deleted = false;
+        for path in self.directory.served_state_paths_of(self.dataset)? {
+            if let Some(state) = self.read(&path)
+                && is_obsolete(&state, self.provenance_of(&path))
+                && state.sections().any(|name| temporary::is_unlocked(&self.directory.segment_path(name)))
+            {
+                delete(&path)?;
+                has_deleted = true;
+            }
+        }
+        Ok(has_deleted)
     }
 
     /// Adds the URL to the names of legacy records, while only one is possible. A file that cannot be moved stays usable.
@@ -102,6 +117,15 @@ impl Records<'_> {
         let found =
             read(path).inspect_err(|error| tracing::info!(%error, "a recorded state cannot be used here"));
         found.ok()?.filter(|state| state.dataset == self.dataset)
+    }
+}
+
+fn delete(path: &Path) -> Result<(), CacheError> {
+    match fs::remove_file(path) {
+        Err(source) if source.kind() != io::ErrorKind::NotFound => {
+            Err(CacheError::io("delete", path, source))
+        }
+        _ => Ok(()),
     }
 }
 

@@ -23,7 +23,7 @@ use crate::error::{ErrorKind, Result};
 use crate::fleet::{Fleet, Membership, Reporter};
 use crate::keys::TrustError;
 use crate::listeners::Listeners;
-use crate::loader::VersionLoader;
+use crate::loader::{Purger, VersionLoader};
 use crate::log::{LogError, check_ring_name};
 use crate::part::Part;
 use crate::state::Indexer;
@@ -99,6 +99,7 @@ impl ConsumerBuilder {
             packer: packer.clone(),
             listeners: Arc::clone(&listeners),
             turn: Mutex::default(),
+            purger: Mutex::new(Purger::new(&loader)?),
         };
         let options = FollowerOptions {
             identity: self.identity,

@@ -61,6 +61,14 @@ impl Patching {
 }
 
 impl Manifest {
+    /// Tells whether the delta to `version`, which is this version or a linked one, has patches.
+    pub(crate) fn has_patches_to(&self, version: Version) -> bool {
+        let distance = self.version.0.checked_sub(version.0);
+        distance
+            .and_then(|at| self.patching.expanded_lengths.get(at as usize))
+            .is_some_and(|length| *length > 0)
+    }
+
     /// Lists the deltas after version `from`, newest first, by the work that they cause: a delta with patches counts like one with whole rows.
     ///
     /// `None` stands for a break.

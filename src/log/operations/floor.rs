@@ -37,7 +37,12 @@ impl Operation for RaiseFloor {
         }
         let mut snapshots = tail.snapshots.clone();
         snapshots.retain(|snapshot| snapshot.version >= floor);
-        Ok(Some(LogEntry { kind: EntryKind::Floor, floor, snapshots, ..tail.clone() }))
+        let mut rollout = tail.rollout.clone();
+        // The objection of a consumer can quote records, and every later entry would repeat it.
+        if let Some(ended) = rollout.as_mut().filter(|rollout| rollout.version.version < floor) {
+            ended.why.clear();
+        }
+        Ok(Some(LogEntry { kind: EntryKind::Floor, floor, snapshots, rollout, ..tail.clone() }))
     }
 }
 

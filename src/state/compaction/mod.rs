@@ -44,8 +44,28 @@ impl Compaction {
         segments: &SegmentStore,
         stopped: impl Fn() -> bool + Sync,
     ) -> Result<Self, CompactionError> {
+        Self::of_tables(state, state.due_tables(thresholds), segments, stopped)
+    }
+
+    /// As [`Compaction::of`], for the tables with dead rows of versions below `floor`.
+    pub(crate) fn purging(
+        state: &State,
+        floor: Version,
+        segments: &SegmentStore,
+        stopped: impl Fn() -> bool + Sync,
+    ) -> Result<Self, CompactionError> {
+        let due = state.tables().iter().filter_map(|table| Some((table, table.due_purge(floor)?)));
+        Self::of_tables(state, due, segments, stopped)
+    }
+
+    fn of_tables<'s>(
+        state: &State,
+        due: impl Iterator<Item = (&'s Arc<Table>, CompactionKind)>,
+        segments: &SegmentStore,
+        stopped: impl Fn() -> bool + Sync,
+    ) -> Result<Self, CompactionError> {
         let mut tables = Vec::new();
-        for (table, kind) in state.due_tables(thresholds) {
+        for (table, kind) in due {
             let compacted = match kind {
                 CompactionKind::Levels => table.with_merged_levels(),
                 CompactionKind::Base => table.with_new_base(segments, &stopped)?,

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use crate::cache::SegmentStore;
+use crate::identifiers::Version;
 use crate::state::base::Shard;
 use crate::state::{State, Table};
 
@@ -65,6 +66,11 @@ impl State {
         self.due_tables(thresholds).next().is_some()
     }
 
+    /// Tells whether the sections may have dead rows that only versions below `floor` had.
+    pub(crate) fn is_purge_due(&self, floor: Version) -> bool {
+        self.tables().iter().any(|table| table.due_purge(floor).is_some())
+    }
+
     /// Returns the size of the steps that a compaction would merge. The first step of a table can be the result of one, and only a new base replaces it.
     pub(crate) fn step_bytes(&self, thresholds: &CompactionThresholds) -> u64 {
         let tables = self.tables().iter();
@@ -98,6 +104,17 @@ impl State {
 }
 
 impl Table {
+    /// The base has the rows of the version before the first step, and each step has rows of the version after it.
+    /// A new base is thus due again only when retention deletes the version at which it was written.
+    pub(super) fn due_purge(&self, floor: Version) -> Option<CompactionKind> {
+        let has_dead_base_rows = self.base.records() + self.overlay.live_rows() > self.count;
+        if self.applied.first()?.from < floor && has_dead_base_rows {
+            return Some(CompactionKind::Base);
+        }
+        let has_old_step = self.applied.iter().any(|step| step.to < floor);
+        (has_old_step && self.overlay.has_dead_rows()).then_some(CompactionKind::Changes)
+    }
+
     fn due_compaction(&self, thresholds: &CompactionThresholds, files: usize) -> Option<CompactionKind> {
         let changed = self.changed_records();
         let is_base_outdated = self.is_base_outdated(thresholds);

@@ -8,6 +8,7 @@ mod consumer;
 mod copies;
 mod damage;
 mod downloads;
+mod erasure;
 mod filter;
 pub(crate) mod fixture;
 mod fleet;

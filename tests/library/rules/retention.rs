@@ -66,9 +66,10 @@ async fn the_log_names_the_floor_before_anything_is_deleted_semantics_14_r6() {
     let at = |part: &str| requests.iter().position(|request| request.contains(part)).unwrap();
     let (append, delete) = (at("CREATE places/log/"), at("DELETE"));
     assert!(requests[append..delete].iter().any(|request| request.starts_with("LIST places/log")));
-    for folder in ["manifests", "deltas", "reverse"] {
+    for folder in ["manifests", "deltas"] {
         assert_eq!(versions_in(&fixture, folder).await, BTreeSet::from([9, 10, 11]), "{folder}");
     }
+    assert_eq!(versions_in(&fixture, "reverse").await, BTreeSet::from([10, 11]));
     assert_eq!(versions_in(&fixture, "snapshots").await, BTreeSet::from([9]));
     let deleted = requests.iter().filter_map(|request| request.strip_prefix("DELETE "));
     assert_eq!(deleted.count(), retained.objects.len());
@@ -235,7 +236,7 @@ async fn objects_of_a_failed_attempt_are_deleted_after_the_next_version_r7() {
     assert_eq!(fixture.verify().await.unwrap().versions, 3);
 }
 
-/// A snapshot that no log entry names yet is kept as long as its version.
+/// A snapshot that no log entry names yet is kept until its version is the oldest one.
 #[tokio::test(start_paused = true)]
 async fn a_snapshot_that_may_still_be_named_is_kept_r7() {
     let fixture = Fixture::new();
@@ -249,8 +250,11 @@ async fn a_snapshot_that_may_still_be_named_is_kept_r7() {
         4,
         "of version 1, of both attempts at version 5, of version 9"
     );
+    fixture.retention(6).run(&()).await.unwrap();
+    assert_eq!(fixture.objects("snapshots").await.len(), 4);
     fixture.retention(4).run(&()).await.unwrap();
-    assert_eq!(fixture.objects("snapshots").await.len(), 3);
+    assert_eq!(fixture.objects("snapshots").await.len(), 2);
+    fixture.verify().await.unwrap();
     fixture.retention(1).run(&()).await.unwrap();
     assert_eq!(fixture.objects("snapshots").await.len(), 1);
 }
@@ -271,9 +275,10 @@ async fn interrupted_retention_is_completed_by_the_next_run_semantics_14() {
         assert_eq!(fixture.verify().await.unwrap().versions, 3, "after {until} deletions");
         assert_eq!(cities(&fixture.consumer().await.read()), cities(producer.state()));
         assert_eq!(floors(&fixture.retention(3).run(&()).await.unwrap()), (9, 9));
-        for folder in ["manifests", "deltas", "reverse"] {
+        for folder in ["manifests", "deltas"] {
             assert_eq!(versions_in(&fixture, folder).await, BTreeSet::from([9, 10, 11]), "{folder}");
         }
+        assert_eq!(versions_in(&fixture, "reverse").await, BTreeSet::from([10, 11]));
         assert_eq!(fixture.objects("log").await.len(), 4);
     }
 }

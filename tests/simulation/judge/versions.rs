@@ -131,7 +131,11 @@ impl Judge {
         let is_kept =
             |version: &&Published| version.lost_at.is_none() && version.known.number >= tail.floor.0;
         for Published { known, objects, .. } in self.versions.iter().filter(is_kept) {
-            objects.iter().for_each(|name| self.expect_object(*name));
+            // No kept version is reached through the deltas of the oldest one.
+            let is_needed = |name: &&ObjectName| {
+                known.number > tail.floor.0 || matches!(name, ObjectName::Manifest { .. })
+            };
+            objects.iter().filter(is_needed).for_each(|name| self.expect_object(*name));
             if known.is_break || known.number == tail.floor.0 {
                 let has_snapshot = tail.snapshots.iter().any(|snapshot| snapshot.version.0 == known.number);
                 assert!(has_snapshot, "R6: no route leads to version {}", known.number);

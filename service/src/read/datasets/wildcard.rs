@@ -143,7 +143,7 @@ impl Shared {
         followed.remove(retired.name());
         self.retired().insert(retired.name().to_owned(), (SystemTime::now(), Arc::clone(&retired.revisions)));
         self.followed.store(Arc::new(followed));
-        self.older.forget(retired.name());
+        self.older.forget(retired.name(), ..);
         retired.retirement.cancel();
     }
 }

@@ -104,6 +104,7 @@ impl Followed {
             replaced.extend(before.map(|before| Arc::downgrade(&before.state)));
         }
         self.past.follow(consumer.entry());
+        self.older.forget(self.name(), ..self.past.oldest());
     }
 
     /// Tells receivers about the current version, unless it is `told` already. Its description has been read by now. Returns its number and content.

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use hollowcast::identifiers::DatasetId;
 use hollowcast::loader::{Chain, LoadError, Loaded};
+use hollowcast::log::LogEntry;
 use hollowcast::schema::TypeFilter;
 use hollowcast::{Consumer, ErrorKind, State, Version};
 use tokio::sync::Semaphore;
@@ -44,8 +45,22 @@ impl Followed {
         let Some(version) = version.filter(|version| *version != current.version()) else {
             return Ok(current);
         };
+        self.refuse_deleted(version)?;
         let [lease] = self.older.lease(self.name(), [version])?;
         lease.view(Box::pin(self.load(version, &current))).await
+    }
+
+    /// Fails if retention has deleted `version`, which may still be in memory.
+    fn refuse_deleted(&self, version: u64) -> Result<(), ReadError> {
+        let entry = self.consumer.get().and_then(Consumer::entry);
+        entry
+            .filter(|entry| version < entry.floor.0)
+            .map_or(Ok(()), |entry| Err(self.unknown_version(version, &entry)))
+    }
+
+    fn unknown_version(&self, version: u64, entry: &LogEntry) -> ReadError {
+        let (oldest, newest) = (entry.oldest_version().0, entry.latest_version().0);
+        ReadError::UnknownVersion { dataset: self.name().to_owned(), version, oldest, newest }
     }
 
     /// Loads another version than the current one.
@@ -57,12 +72,7 @@ impl Followed {
         let chain = Chain::open(&self.dataset).await?;
         let (oldest, newest) = (chain.entry().oldest_version().0, chain.entry().latest_version().0);
         if version < oldest || version > newest {
-            return Err(ReadError::UnknownVersion {
-                dataset: self.name().to_owned(),
-                version,
-                oldest,
-                newest,
-            });
+            return Err(self.unknown_version(version, chain.entry()));
         }
         // Without this reference, the version is loaded from a snapshot. In a log that was replaced, it would name other content.
         let followed = self.consumer.get().and_then(Consumer::entry);
@@ -94,7 +104,7 @@ impl Followed {
     /// Forgets all versions but the current one, because their numbers may stand for other content.
     pub(super) fn forget_others(&self) {
         self.replaced.lock().unwrap_or_else(PoisonError::into_inner).clear();
-        self.older.forget(self.name());
+        self.older.forget(self.name(), ..);
     }
 
     /// Returns a state that the consumer still keeps.
@@ -110,6 +120,7 @@ impl Followed {
         if from == to || [from, to].contains(&current.version()) {
             return Ok([self.at(Some(from)).await?, self.at(Some(to)).await?]);
         }
+        self.refuse_deleted(from.min(to))?;
         // Two comparisons that each hold one version would both fail, so both versions are reserved together.
         let [older, newer] = self.older.lease(self.name(), [from, to])?;
         let older = older.view(Box::pin(self.load(from, &current))).await?;

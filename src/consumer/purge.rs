@@ -1,0 +1,57 @@
+//! Drops the rows of deleted versions from the state directory, while refreshes and readers continue (keeps semantics 14).
+
+use super::{RefreshListener, Shared};
+use crate::loader::{Cutoff, DueTables, Purger};
+
+impl Shared {
+    /// Purges at a fixed interval, from the time when retention has deleted a version.
+    pub(super) async fn keep_purged(&self) {
+        if self.compactor.loader.segments().state_directory().is_none() {
+            return;
+        }
+        loop {
+            let refreshed = self.refreshed.notified();
+            if self.entry.load().as_ref().is_some_and(|entry| !entry.floor.is_none()) {
+                break;
+            }
+            refreshed.await;
+        }
+        let mut purger = self.compactor.purger.lock().await;
+        // All hosts learn of a new floor at about the same time, but must not all compact at once.
+        let mut pause = purger.interval / 1000 * (self.environment.random.next_u64() % 1000) as u32;
+        loop {
+            self.environment.clock.sleep(pause).await;
+            Box::pin(self.purge(&mut purger)).await;
+            pause = purger.interval;
+        }
+    }
+
+    async fn purge(&self, purger: &mut Purger) {
+        let turn = self.compactor.turn.lock().await;
+        let Some(cutoff) = self.follower.lock().await.drop_deleted_states() else { return };
+        if cutoff.needs_compaction
+            && let Err(error) = self.compact_with_room(DueTables::WithRowsBelow(cutoff.floor)).await
+        {
+            Purger::warn(&error);
+        }
+        drop(turn);
+        self.free_retired_states(cutoff).await;
+        match purger.sweep(&self.compactor.loader, cutoff).await {
+            // Another process may have written the deleted record in place of that of this one.
+            Ok(true) => self.follower.lock().await.record().await,
+            Ok(false) => (),
+            Err(error) => Purger::warn(&error),
+        }
+    }
+
+    /// A program with a garbage collector may hold old states without using them.
+    async fn free_retired_states(&self, cutoff: Cutoff) {
+        self.reaper.free().await;
+        if self.reaper.holds(|state| cutoff.drops(state))
+            && let Some(collection) = self.listeners.find_map(<dyn RefreshListener>::release)
+        {
+            collection.await;
+            self.reaper.free().await;
+        }
+    }
+}
