@@ -112,15 +112,25 @@ impl DatasetUrl {
         Dataset::open_with(&self.0, &common.borrowed_store_options())
     }
 
-    /// Opens one of two datasets of a command, with its `own` options. A folder ignores the common ones, which are meant for the other dataset.
+    /// Returns the options for one of two stores of a command: the common ones, and then its `own`.
+    ///
+    /// A folder ignores the common ones, which are meant for the other store. So is a session token, if this store has its own access key.
+    pub(crate) fn options_beside(&self, own: &[(String, String)], common: &Common) -> Common {
+        let is_folder = self.to_string().split_once("://").is_none_or(|(scheme, _)| scheme == "file");
+        let ends_with = |name: &str, end: &str| name.to_ascii_lowercase().ends_with(end);
+        let has_key = own.iter().any(|(name, _)| ends_with(name, "access_key_id"));
+        let is_for_other = |name: &str| is_folder || (has_key && ends_with(name, "token"));
+        let shared = common.store_options.iter().filter(|(name, _)| !is_for_other(name));
+        Common { store_options: shared.chain(own).cloned().collect(), ..common.clone() }
+    }
+
+    /// Opens one of two datasets of a command, with [`Self::options_beside`].
     pub(crate) fn open_beside(
         &self,
         own: &[(String, String)],
         common: &Common,
     ) -> hollowcast::Result<Dataset> {
-        let is_folder = self.to_string().split_once("://").is_none_or(|(scheme, _)| scheme == "file");
-        let shared = common.store_options.iter().filter(|_| !is_folder);
-        self.open(&Common { store_options: shared.chain(own).cloned().collect(), ..common.clone() })
+        self.open(&self.options_beside(own, common))
     }
 
     /// Opens the URL as a folder or bucket that contains datasets.

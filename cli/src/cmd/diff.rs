@@ -103,6 +103,9 @@ impl Diff {
         if let (Some(name), []) = (&self.type_name, &differences[..]) {
             return Err(no_type(name, &[&older.state, &newer.state]).into());
         }
+        for difference in &differences {
+            warn_of_changed_key(difference.name, [&older.state, &newer.state]);
+        }
         if self.summary {
             summarize(&differences, common.json)?;
         } else {
@@ -168,6 +171,22 @@ impl Diff {
         }
         let version = resolve(&chain, name.unwrap_or(VersionName::Latest)).await?;
         Ok(session.loader.load(&chain, Some(version), None).await?)
+    }
+}
+
+/// Warns if a type has other key fields in the two states, because unrelated records can then have equal keys.
+fn warn_of_changed_key(name: &str, states: [&State; 2]) {
+    let keys = states.map(|state| Some(state.schema().key_names(state.schema().find_type(name)?).join(", ")));
+    if let [Some(from), Some(to)] = keys
+        && from != to
+    {
+        message(format_args!(
+            "warning: the key of {} changes from ({}) to ({}); records are matched by the value of their key, \
+             so unchanged ones can show as changed, or as removed and added",
+            escaped(name),
+            escaped(&from),
+            escaped(&to)
+        ));
     }
 }
 

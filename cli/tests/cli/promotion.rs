@@ -164,3 +164,48 @@ fn options_that_do_not_apply_are_refused() {
     stages.diff(&["1"]).fails(2, &["--other-version"]);
     stages.production.run("diff", &["--version=1"]).fails(2, &["second dataset"]);
 }
+
+#[test]
+fn diff_warns_if_it_matches_records_by_different_keys() {
+    let (sandbox, other, records) = (Sandbox::new(), Sandbox::new(), "x,y,v\n1,2,a\n2,1,b\n");
+    sandbox.publish("1.csv", records, &["--type=Item", "--key=x,y"]).succeeds();
+    other.publish("1.csv", records, &["--type=Item", "--key=y,x"]).succeeds();
+    let other = other.dataset().display().to_string();
+    let warns = |rest: &[&str]| sandbox.run("diff", rest).succeeds().stderr.contains("from (x, y) to (y, x)");
+    assert!(warns(&[&other]));
+    sandbox.run("publish", &["--from", &other, "--accept-break"]).succeeds();
+    assert!(warns(&["1", "2"]));
+    assert!(!sandbox.run("diff", &[&other]).succeeds().stderr.contains("warning"));
+}
+
+#[cfg(feature = "s3")]
+#[test]
+fn a_source_with_its_own_access_key_does_not_get_the_session_token_of_the_target() {
+    use std::io::{BufRead, BufReader, Write};
+
+    let server = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let endpoint = server.local_addr().unwrap();
+    let (sender, requests) = std::sync::mpsc::channel();
+    std::thread::spawn(move || {
+        for mut client in server.incoming().flatten() {
+            let lines = BufReader::new(&client).lines().map_while(Result::ok);
+            let _ = sender.send(lines.take_while(|line| !line.is_empty()).collect::<String>());
+            let _ = client.write_all(b"HTTP/1.0 403 Forbidden\r\n\r\n");
+        }
+    });
+    let sandbox = Sandbox::new();
+    sandbox.publish("1.csv", FIRST, &["--type=Item", "--key=id"]).succeeds();
+    let common = format!(
+        "endpoint=http://{endpoint} allow_http=true region=us-east-1 access_key_id=target secret_access_key=dummy \
+         session_token=target"
+    );
+    for (verb, source, flag) in
+        [("publish", "--from=s3://data/x", "--from-option"), ("diff", "s3://data/x", "--other-option")]
+    {
+        let mut rest = vec![source, flag, "access_key_id=source"];
+        rest.extend(common.split(' ').flat_map(|option| ["--store-option", option]));
+        sandbox.run(verb, &rest).fails(3, &["403"]);
+        let sent: String = requests.try_iter().collect();
+        assert!(sent.contains("Credential=source/") && !sent.contains("target"), "{sent}");
+    }
+}
