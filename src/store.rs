@@ -15,6 +15,7 @@
 //!        refusals/<time>-<attempt>                       unique name, plain put
 //!        staging/<version>-<epoch>-<attempt>             unique name, plain put, deleted after the commit
 //!        mirror/00000000000000000001                     created once, never changed
+//!        mirror/source                                   plain overwrite
 //!        mirror/tail                                     plain overwrite
 //!        probe/<attempt>                                 created and deleted by the test of a store
 //! ```

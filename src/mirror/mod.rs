@@ -9,6 +9,7 @@ mod error;
 mod promotion;
 mod round;
 mod source;
+mod source_note;
 mod status;
 mod versions;
 
@@ -24,6 +25,7 @@ pub use promotion::{Promotion, promote};
 #[doc(hidden)]
 pub use {
     promotion::promote_with,
+    source_note::{SourceNote, SourceNoteWriter},
     status::{MirrorRole, MirrorStatus},
 };
 
@@ -156,6 +158,13 @@ impl Mirror {
     #[must_use]
     pub fn progress(self, progress: Arc<dyn Progress>) -> Self {
         Self { progress, ..self }
+    }
+
+    /// Returns a writer for the note that tells readers whether the source was deleted.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn source_note(&self) -> SourceNoteWriter {
+        SourceNoteWriter::new(&self.from, &self.to)
     }
 
     /// Brings the mirror to the tail of the source. The future can be dropped at any time.

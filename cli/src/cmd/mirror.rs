@@ -1,5 +1,6 @@
 //! `mirror` copies a dataset to another store, and promotes the copy.
 
+mod deleted;
 mod follow;
 mod output;
 
@@ -15,7 +16,7 @@ use hollowcast::identifiers::Sequence;
 use hollowcast::identity::user_and_host;
 use hollowcast::mirror::{Mirror, MirrorStatus, Promotion, promote_with};
 use hollowcast::{Dataset, Store};
-use hollowcast_runtime::discovery::Discovery;
+use hollowcast_runtime::discovery::{Discovery, Listing};
 use serde_json::json;
 
 use crate::arguments::{Common, DatasetUrl, parse_option, positive_time};
@@ -84,19 +85,22 @@ impl MirrorVerb {
     pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
         let output = Output { is_json: common.json, dataset: None };
         let options =
-            options_of(&self.from, if self.promote { &self.to_option } else { &self.from_option }, common);
+            self.from.options_beside(if self.promote { &self.to_option } else { &self.from_option }, common);
         let all = self.from.before_wildcard().map(|url| url.open_store(&options)).transpose()?;
         self.check_usage(all.as_ref())?;
         let Some(to) = &self.to else {
             let bus = bus::open(common)?;
             return match &all {
                 Some(all) => {
-                    for_each(all, &output, async |each, output| self.promote(each, &bus, output).await).await
+                    for_each(&list(all).await?, &output, async |each, output| {
+                        self.promote(each, &bus, output).await
+                    })
+                    .await
                 }
                 None => self.promote(&self.from.open(&options)?, &bus, &output).await.map(|()| exit::DONE),
             };
         };
-        let to_options = options_of(to, &self.to_option, common);
+        let to_options = to.options_beside(&self.to_option, common);
         // The name `*` stands for each dataset, so that wrong places are refused before any listing.
         let (from, to) = match &all {
             Some(all) => (
@@ -115,18 +119,25 @@ impl MirrorVerb {
             Ok(self.poll.into_iter().fold(mirror, Mirror::poll))
         };
         if !self.follow {
-            let copy =
-                async |from: &Dataset, output: &Output| output.copied(&mirror_of(from)?.copy().await?, "");
+            let copy = async |from: &Dataset, output: &Output| {
+                let mut mirror = mirror_of(from)?;
+                let mut note = mirror.source_note();
+                output.copied(&deleted::copy_and_note(&mut mirror, &mut note).await?, "")
+            };
             return match &all {
-                Some(all) => for_each(all, &output, copy).await,
+                Some(all) => {
+                    let listing = list(all).await?;
+                    deleted::note_missing(all, &listing, to.store()).await;
+                    for_each(&listing, &output, copy).await
+                }
                 None => Box::pin(copy(&from, &output)).await.map(|()| exit::DONE),
             };
         }
         let follow = async |follower: Follower| {
             crate::output::use_as_log();
-            match all.clone() {
+            match &all {
                 Some(all) => {
-                    Box::pin(follower.all(Discovery::new(all, self.retire_after), &mirror_of, &output)).await
+                    Box::pin(follower.all([all, to.store()], self.retire_after, &mirror_of, &output)).await
                 }
                 None => Box::pin(follower.one(from.name().to_owned(), mirror_of(&from)?, output)).await,
             }
@@ -201,24 +212,22 @@ impl MirrorVerb {
     }
 }
 
-/// Returns the options of one of the two stores. A folder has no options, so the common ones are those of the other store.
-fn options_of(url: &DatasetUrl, own: &[(String, String)], common: &Common) -> Common {
-    let is_folder = url.to_string().split_once("://").is_none_or(|(scheme, _)| scheme == "file");
-    let shared = common.store_options.iter().filter(|_| !is_folder);
-    Common { store_options: shared.chain(own).cloned().collect(), ..common.clone() }
+/// Lists the datasets of `store`, and fails if it has none.
+async fn list(store: &Store) -> Result<Listing> {
+    let listing = Discovery::new(store.clone(), None).search(|_| false).await?;
+    if listing.candidates().next().is_none() {
+        return Err(exit::NotFound(format!("{} has no datasets; check the URL", store.url())).into());
+    }
+    Ok(listing)
 }
 
-/// Runs `job` for each dataset of `store`, even if some fail. Returns the exit status of the first failed one by name.
+/// Runs `job` for each dataset of `listing`, even if some fail. Returns the exit status of the first failed one by name.
 async fn for_each(
-    store: &Store,
+    listing: &Listing,
     output: &Output,
     job: impl AsyncFn(&Dataset, &Output) -> Result<()>,
 ) -> Result<u8> {
-    let listing = Discovery::new(store.clone(), None).search(|_| false).await?;
     let total = listing.candidates().count();
-    if total == 0 {
-        return Err(exit::NotFound(format!("{} has no datasets; check the URL", store.url())).into());
-    }
     let (job, mut failed) = (&job, BTreeMap::new());
     let jobs = listing.candidates().map(|each| async move { (each, job(each, &output.of(each)).await) });
     let mut results = stream::iter(jobs).buffer_unordered(CONCURRENT_DATASETS).enumerate();

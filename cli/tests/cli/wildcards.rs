@@ -6,7 +6,9 @@ use std::fs;
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
 use std::process::Command;
+use std::time::{Duration, UNIX_EPOCH};
 
+use hollowcast::log::TailObject;
 use serde_json::Value;
 
 use crate::support::service::Service;
@@ -48,6 +50,7 @@ fn two_datasets() -> Sandbox {
 fn serve(sandbox: &Sandbox, arguments: &str) -> Service {
     let mut command = command(sandbox, &format!("serve {arguments} --listen=127.0.0.1:0 --poll=100ms"));
     command.envs([("HOLLOWCAST_REFRESH_RETIRE_AFTER", "400ms"), ("HOLLOWCAST_REFRESH_POLL_LOG", "100ms")]);
+    command.env("HOLLOWCAST_READY_MAX_UNCONFIRMED", "1h");
     let service = Service::spawn(sandbox, "serve", &mut command);
     service.answers("/readyz", "200 OK");
     service
@@ -169,4 +172,70 @@ fn a_mirror_follows_new_datasets_keeps_retired_ones_and_ends_with_the_last_promo
     publish(&sandbox, "data/later", 6);
     publish(&sandbox, "data/prices", 6);
     assert_eq!(mirror.ends(), Some(5));
+}
+
+/// Makes it look as if the source had last confirmed a mirror in 2001.
+fn backdate(sandbox: &Sandbox, mirror: &str) {
+    let path = format!("{mirror}/mirror/tail");
+    let mut tail = TailObject::decode(&fs::read(sandbox.folder().join(&path)).unwrap().into()).unwrap();
+    tail.confirmed_at = UNIX_EPOCH + Duration::from_secs(1_000_000_000);
+    sandbox.file("tail", tail.encode());
+    rename(sandbox, "tail", &path);
+}
+
+#[test]
+fn a_deleted_source_leaves_readers_of_the_mirror_ready_while_a_mirror_process_runs() {
+    let sandbox = two_datasets();
+    run(&sandbox, "mirror data/* copy/*").succeeds();
+    let service = serve(&sandbox, "copy/*");
+    rename(&sandbox, "data/old", "deleted");
+    backdate(&sandbox, "copy/old");
+    let note = sandbox.folder().join("copy/old/mirror/source");
+    let expired = fs::read_to_string(&note).unwrap().replace("missing 0", "missing 1000000001000");
+    for line in ["data/* copy/*", "data/* copy/* --follow", "data/old copy/old --follow"] {
+        fs::write(&note, &expired).unwrap();
+        service.logs("old is missing from the source");
+        service.answers("/readyz", "old was confirmed");
+        let _mirror = Service::spawn(&sandbox, "mirror", &mut command(&sandbox, &format!("mirror {line}")));
+        service.answers("/readyz", "200 OK");
+    }
+    service.measures("hollowcast_dataset_confirmed_timestamp_seconds{dataset=\"old\"} 1000000000");
+    service.answers("/api/old/Price/T-1", "\"price\":1");
+
+    // A mirror of the mirror passes the note on.
+    run(&sandbox, "mirror copy/* third/*").succeeds();
+    drop(service);
+    let service = serve(&sandbox, "third/*");
+    service.measures("hollowcast_dataset_version{dataset=\"old\"} 1");
+    service.logs("old is missing from the source");
+
+    // The loss of all datasets is an outage.
+    rename(&sandbox, "copy/prices", "lost");
+    run(&sandbox, "mirror copy/prices third/prices").fails(4, &[]);
+    backdate(&sandbox, "third/prices");
+    service.answers("/readyz", "old was confirmed");
+}
+
+#[test]
+fn only_its_own_source_counts_as_deleted_for_a_mirror() {
+    let sandbox = two_datasets();
+    publish(&sandbox, "north/rates", 3);
+    let is_noted =
+        || !fs::read_to_string(sandbox.folder().join("copy/old/mirror/source")).unwrap().ends_with(" 0\n");
+    run(&sandbox, "mirror data/* copy/*").succeeds();
+    run(&sandbox, "mirror north/* copy/*").succeeds();
+    run(&sandbox, "mirror north/old copy/old").fails(4, &[]);
+    assert!(!is_noted());
+    for (from, to, expected) in [("data/old", "deleted", true), ("deleted", "data/old", false)] {
+        rename(&sandbox, from, to);
+        run(&sandbox, "mirror data/* copy/*").succeeds();
+        assert_eq!(is_noted(), expected);
+    }
+}
+
+#[tokio::test]
+async fn the_sample_of_a_source_note_is_read() {
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/golden/mirror-1/prices");
+    let note = hollowcast::mirror::SourceNote::read(&hollowcast::Dataset::open(folder).unwrap()).await;
+    assert_eq!(note.unwrap().unwrap().missing_at, Some(UNIX_EPOCH + Duration::from_secs(1_798_632_000)));
 }

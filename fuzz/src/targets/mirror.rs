@@ -8,7 +8,7 @@ use bytes::Bytes;
 use hollowcast::announce::{Bus, InProcessBus};
 use hollowcast::identifiers::ContentHash;
 use hollowcast::log::TailObject;
-use hollowcast::mirror::{Mirror, promote};
+use hollowcast::mirror::{Mirror, SourceNote, promote};
 use hollowcast::store::WebServer;
 use hollowcast::{Dataset, Store};
 use object_store::memory::InMemory;
@@ -32,7 +32,7 @@ impl WebServer for Server {
     }
 }
 
-/// Replaces the marker, or as many bytes of the tail object as the input has, beginning after its hash.
+/// Replaces the marker, the source note, or as many bytes of the tail object as the input has, beginning after its hash.
 pub(super) fn object(input: &[u8]) -> Result<()> {
     let (label, bytes) = labelled(input)?;
     SAMPLE.run(async |source| {
@@ -45,13 +45,21 @@ pub(super) fn object(input: &[u8]) -> Result<()> {
         Mirror::new(source, &copy)?.copy().await.expect("the sample is intact");
         let (name, bytes) = match label {
             "marker" => ("mirror/00000000000000000009", Bytes::copy_from_slice(bytes)),
+            "source" => ("mirror/source", Bytes::copy_from_slice(bytes)),
             "tail" => (TailObject::NAME, sealed(bytes, &TailObject::find(&copy).await?.context("no tail")?)),
             _ => bail!("no object"),
         };
         let path = Path::from(format!("{}/{name}", source.name()));
         files.put_opts(&path, bytes.into(), PutOptions::default()).await?;
 
-        read(&consumer(&copy).start().await.expect("neither object can stop a consumer that lists").state())?;
+        read(
+            &consumer(&copy)
+                .start()
+                .await
+                .expect("none of these objects can stop a consumer that lists")
+                .state(),
+        )?;
+        SourceNote::read(&copy).await?;
         let over_http = async { read(&consumer(&web).start().await?.state()) }.await;
         let copied = Mirror::new(source, &copy)?.copy().await;
         let promoted = promote(&copy, "fuzz", None, &(Arc::new(InProcessBus::new()) as Arc<dyn Bus>)).await;

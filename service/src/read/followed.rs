@@ -7,7 +7,7 @@ mod versions;
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
-use std::time::Instant;
+use std::time::{Instant, SystemTime};
 
 use arc_swap::{ArcSwapOption, Guard};
 use hollowcast::announce::BusStatus;
@@ -50,6 +50,8 @@ pub struct Followed {
     older: Arc<OlderVersions>,
     pub(super) revisions: Arc<Mutex<Revisions>>,
     is_missing: AtomicBool,
+    /// For a mirror below a `/*`: when the mirror process last found the source missing.
+    pub(crate) source_missing_at: ArcSwapOption<SystemTime>,
     /// Cancelled when the dataset is retired.
     pub(super) retirement: CancellationToken,
     pub(super) past: Past,
@@ -80,6 +82,7 @@ impl Followed {
             older: Arc::clone(older),
             revisions: Arc::default(),
             is_missing: AtomicBool::new(false),
+            source_missing_at: ArcSwapOption::empty(),
             retirement: CancellationToken::new(),
             problem: Mutex::default(),
             refreshes: broadcast::Sender::new(REFRESHES),

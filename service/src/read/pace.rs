@@ -25,6 +25,9 @@ pub struct RefreshTable {
     /// How long a dataset below a `/*` must be missing before it is retired.
     #[serde(deserialize_with = "interval")]
     pub retire_after: Option<Duration>,
+    /// A copy of `ready.max_unconfirmed`. Without that limit, it does not matter why a mirror is unconfirmed.
+    #[serde(skip)]
+    pub(crate) max_unconfirmed: Option<Duration>,
 }
 
 impl RefreshTable {

@@ -61,7 +61,9 @@ impl ServeSettings {
             indexes: Vec::new(),
             listeners,
         };
-        let datasets = Datasets::start_filtered(options, filters, self.indexes.definitions(), self.refresh)?;
+        let max_unconfirmed = self.ready.max_unconfirmed.as_deref().copied();
+        let refresh = crate::read::RefreshTable { max_unconfirmed, ..self.refresh };
+        let datasets = Datasets::start_filtered(options, filters, self.indexes.definitions(), refresh)?;
         Ok(answer_with(server, datasets, &self, &metrics, shutdown).await?)
     }
 }

@@ -1,15 +1,15 @@
 //! Whether the read service can take requests.
 //!
 //! All instances see the same store, so they would leave service at once. Therefore a store that does not answer is no obstacle by itself, and neither is
-//! a dataset that appears after the start, or one that vanishes below a `/*` while others remain.
+//! a dataset that appears after the start, or one that vanishes below a `/*`, or from the source of its mirror, while others remain.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use tokio_util::sync::CancellationToken;
 
-use crate::read::Datasets;
 use crate::read::answers::DatasetStatus;
+use crate::read::{Datasets, Followed};
 
 /// Judges the datasets for `/readyz`.
 pub(super) struct Readiness {
@@ -57,7 +57,21 @@ impl Readiness {
             }
             self.has_started.store(true, Ordering::Relaxed);
         }
-        statuses.iter().filter_map(|status| self.unconfirmed(status)).collect()
+        let mut judged: Vec<_> = datasets.iter().zip(&statuses).collect();
+        if judged
+            .iter()
+            .any(|(dataset, status)| status.current.is_some() && !self.lacks_source(dataset, status))
+        {
+            judged.retain(|(dataset, status)| !self.lacks_source(dataset, status));
+        }
+        judged.into_iter().filter_map(|(_, status)| self.unconfirmed(status)).collect()
+    }
+
+    /// Tells whether a mirror process has found the source missing, within the limit and after the last confirmation.
+    fn lacks_source(&self, dataset: &Followed, status: &DatasetStatus) -> bool {
+        dataset.source_missing_at.load_full().zip(self.max_unconfirmed).is_some_and(|(at, limit)| {
+            at.elapsed().unwrap_or_default() <= limit && status.confirmed_at.is_some_and(|last| last.0 < *at)
+        })
     }
 
     /// Says why the start waits for a dataset. It waits for an empty or damaged one only if the configuration asks for that.

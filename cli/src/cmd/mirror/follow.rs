@@ -9,10 +9,10 @@ use anyhow::Result;
 use futures::future::{AbortHandle, abortable};
 use futures::stream::{self, FuturesUnordered, StreamExt};
 use hollowcast::mirror::Mirror;
-use hollowcast::{Dataset, ErrorKind};
+use hollowcast::{Dataset, ErrorKind, Store};
 use hollowcast_runtime::discovery::Discovery;
 
-use super::Output;
+use super::{Output, deleted};
 use crate::output::{message, time};
 use crate::progress;
 
@@ -46,8 +46,9 @@ impl Follower {
         self.metrics.iter().for_each(|metrics| metrics.add(&name));
         async move {
             let (mut is_first, mut failure) = (true, None);
+            let mut note = mirror.source_note();
             loop {
-                let result = mirror.copy().await;
+                let result = deleted::copy_and_note(&mut mirror, &mut note).await;
                 progress::clear();
                 #[cfg(feature = "services")]
                 self.metrics.iter().for_each(|metrics| metrics.copied(&name, &result));
@@ -78,15 +79,21 @@ impl Follower {
     /// Copies each dataset from the time that it is found until it is retired.
     pub(super) async fn all(
         &self,
-        discovery: Discovery,
+        [from, to]: [&Store; 2],
+        retire_after: Option<Duration>,
         mirror_of: impl Fn(&Dataset) -> hollowcast::Result<Mirror>,
         output: &Output,
     ) -> Result<u8> {
         let is_healthy =
             |dataset: &Dataset| self.health.borrow().get(dataset.name()) == Some(&Health::Working);
+        let discovery = Discovery::new(from.clone(), retire_after);
         let searches = stream::unfold((Duration::ZERO, discovery), |(pause, mut discovery)| async move {
             tokio::time::sleep(pause).await;
-            Some((discovery.search(is_healthy).await, (discovery.pause(), discovery)))
+            let listing = discovery.search(is_healthy).await;
+            if let Ok(listing) = &listing {
+                deleted::note_missing(from, listing, to).await;
+            }
+            Some((listing, (discovery.pause(), discovery)))
         });
         let mut searches = pin!(searches.enumerate());
         let (mut running, mut handles) = (FuturesUnordered::new(), BTreeMap::<String, AbortHandle>::new());

@@ -5,6 +5,8 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, PoisonError, Weak};
 use std::time::{Duration, SystemTime};
 
+use futures::{StreamExt, stream};
+use hollowcast::mirror::SourceNote;
 use hollowcast::{Dataset, ErrorKind, Store};
 use hollowcast_runtime::discovery::{Discovery, Listing};
 use tokio::time::{sleep, timeout};
@@ -14,6 +16,8 @@ use crate::read::Followed;
 
 /// If the first search fails or takes longer, the datasets of the state directory are served.
 const FIRST_SEARCH: Duration = Duration::from_secs(5);
+/// The largest number of concurrent requests.
+const REQUESTS: usize = 16;
 
 /// Follows a [`Source::All`].
 pub(super) struct Wildcard {
@@ -39,15 +43,36 @@ impl Wildcard {
     /// Searches the store until the service ends.
     pub(super) async fn follow(&mut self) {
         match timeout(FIRST_SEARCH, self.search()).await {
-            Ok(Ok(())) => sleep(self.discovery.pause()).await,
+            Ok(Ok(())) => self.after_search().await,
             _ => self.add_recorded(),
         }
         loop {
             if let Err(error) = self.search().await {
                 tracing::warn!(%error, "new datasets cannot be looked for");
             }
-            sleep(self.discovery.pause()).await;
+            self.after_search().await;
         }
+    }
+
+    /// Reads the notes of the datasets that may soon make the service unready, and waits until the next search is due.
+    async fn after_search(&self) {
+        let notes = stream::iter(self.unconfirmed()).for_each_concurrent(REQUESTS, read_source_note);
+        tokio::join!(notes, sleep(self.discovery.pause()));
+    }
+
+    /// Returns the datasets that have not been confirmed within half of `ready.max_unconfirmed`.
+    fn unconfirmed(&self) -> Vec<Arc<Followed>> {
+        let Some(shared) = self.shared.upgrade() else { return Vec::new() };
+        let Some(limit) = shared.refresh.max_unconfirmed else { return Vec::new() };
+        let mut datasets: Vec<_> = shared.followed.load().values().cloned().collect();
+        datasets.retain(|followed| {
+            let age = followed.status().confirmed_at.map(|at| at.0.elapsed().unwrap_or_default());
+            let dataset = followed.dataset();
+            self.discovery.knows(dataset)
+                && !shared.is_named(dataset)
+                && age.is_none_or(|age| age > limit / 2)
+        });
+        datasets
     }
 
     async fn search(&mut self) -> hollowcast::Result<()> {
@@ -116,6 +141,20 @@ impl Wildcard {
                 followed.name()
             );
         }
+    }
+}
+
+async fn read_source_note(followed: Arc<Followed>) {
+    let name = followed.name();
+    match SourceNote::read(followed.dataset()).await {
+        Ok(note) => {
+            let missing_at = note.and_then(|note| note.missing_at);
+            if followed.source_missing_at.swap(missing_at.map(Arc::new)).is_none() && missing_at.is_some() {
+                tracing::warn!("{name} is missing from the source of its mirror; the copy stays in service");
+            }
+        }
+        // The refreshes of the dataset report a failing store.
+        Err(error) => tracing::debug!(%error, "cannot tell whether the source of {name} was deleted"),
     }
 }
 
