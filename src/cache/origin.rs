@@ -52,7 +52,7 @@ impl StateDirectory {
             match (exists(&dataset), path.exists()) {
                 (false, false) => self.write_file(&path, b"")?,
                 (true, true) => {
-                    fs::remove_file(&path).map_err(|source| CacheError::io("remove", &path, source))?
+                    fs::remove_file(&path).map_err(|source| CacheError::io("remove", &path, source))?;
                 }
                 _ => {}
             }

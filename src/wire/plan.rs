@@ -23,6 +23,7 @@ pub struct CopyPlans {
 
 /// The plan for a struct.
 #[derive(Clone, Debug, Default)]
+#[allow(clippy::struct_excessive_bools, reason = "each enables another shortcut")]
 pub(super) struct StructPlan {
     pub(super) name: Box<str>,
     /// The bits of each data word that belong to no field.
