@@ -10,9 +10,9 @@ use hollowcast::fleet::Fleet;
 use hollowcast::log::LogEntry;
 use hollowcast::store::RetryOptions;
 use hollowcast_records::shell::quoted;
-use hollowcast_runtime::status::{Consumers, Diagnosis, Severity, age_text};
+use hollowcast_runtime::status::{Consumers, Diagnosis, Severity, Unchecked, age_text};
 use serde_json::{Value, json};
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout_at};
 
 use crate::arguments::{Common, DatasetUrl, positive_time};
 use crate::describe::authors::author_text;
@@ -62,11 +62,32 @@ pub(crate) struct Status {
 
 impl Status {
     pub(crate) async fn run(&self, common: &Common) -> Result<u8> {
+        if let Some(place) = self.mirror.iter().chain([&self.dataset]).find_map(DatasetUrl::before_wildcard) {
+            let list = format!("hollowcast ls {}", quoted(&place.to_string()));
+            return Err(exit::Usage(format!("status takes one dataset, not /*; `{list}` lists them")).into());
+        }
         let retries = || RetryOptions { limit: RETRIES, ..RetryOptions::default() };
         let dataset = self.dataset.open(common)?.with_retries(retries());
         let (mut fleet, deadline) = (Fleet::open(&dataset)?, || Instant::now() + PATIENCE);
         let mut found =
             Box::pin(Diagnosis::read(&dataset, &mut fleet, self.arguments(common), deadline())).await?;
+        // A trust file refuses an unknown name before the store is asked.
+        let is_untrusted =
+            found.entry.is_none() && found.findings.iter().any(|each| each.kind == "untrusted");
+        if is_untrusted
+            && !dataset.is_web()
+            && matches!(timeout_at(deadline(), Box::pin(dataset.exists())).await, Ok(Ok(false)))
+        {
+            return Err(
+                exit::NotFound(format!("there is no dataset at {}; check the URL", dataset.url())).into()
+            );
+        }
+        if found.producer.is_some() {
+            let reason =
+                "it leaves no trace; try the file with `publish --dry-run`, and monitor with --max-age";
+            let what = "whether `publish` failed on its input";
+            found.unchecked.push(Unchecked { what, reason: reason.to_owned(), failed: false });
+        }
         for mirror in &self.mirror {
             found.compare_mirror(&mirror.open(common)?.with_retries(retries()), deadline()).await;
         }

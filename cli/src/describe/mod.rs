@@ -1,5 +1,6 @@
 //! Text and JSON that several commands print about versions and the log.
 
+pub(crate) mod columns;
 pub(crate) mod mirrors;
 pub(crate) mod refusals;
 pub(crate) mod signatures;

@@ -285,3 +285,30 @@ fn datasets_can_be_copied_by_the_text_of_their_schemas_with_capnp() {
     check_copy(&everything(), SchemaForm::Text);
     check_copy(&inferred(), SchemaForm::Text);
 }
+
+#[test]
+fn replacing_a_type_names_the_flags_that_keep_its_column_types() {
+    let sandbox = Sandbox::new();
+    let row = r#"{"id":1,"price":19.9,"sale":{"days":["2026-03-04"]}}"#;
+    let publish = |flags: &[&str]| sandbox.publish("1.jsonl", row, flags).succeeds().stderr;
+    let (price, days) = ("P=price=decimal(9,2)", "P=sale.days[]=date");
+    publish(&["--type=P", "--key=id", "--column", price, "--column", days]);
+    let schema = sandbox.run("schema", &[]).stdout;
+    let chosen = publish(&["--drop-type=P", "--column=price=Float64", "--dry-run"]);
+    assert!(chosen.contains(days) && !chosen.contains(price), "{chosen}");
+    let warned = publish(&["--drop-type=P"]);
+    assert!(warned.contains(&format!("with --column '{price}' --column '{days}'\n")), "{warned}");
+    assert!(!publish(&["--drop-type=P", "--column", price, "--column", days]).contains("replacing"));
+    assert_eq!(sandbox.run("schema", &[]).stdout, schema);
+}
+
+#[test]
+fn a_rollback_names_the_fields_that_stay() {
+    let sandbox = Sandbox::new();
+    sandbox.publish("1.csv", "id\n1\n", &["--type=P", "--key=id"]).succeeds();
+    sandbox.publish("2.csv", "id,colour\n1,red\n", &[]).succeeds();
+    let note = sandbox.run("rollback", &["1"]).succeeds().stderr;
+    assert!(note.contains(": P.colour;") && note.contains("--allow-missing"), "{note}");
+    sandbox.publish("3.csv", "id\n1\n2\n", &["--allow-missing"]).succeeds();
+    assert!(!sandbox.run("rollback", &["2"]).succeeds().stderr.contains("--allow-missing"));
+}

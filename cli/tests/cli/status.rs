@@ -113,6 +113,26 @@ fn a_refusal_counts_until_a_later_run_succeeds() {
 }
 
 #[test]
+fn invalid_input_is_listed_as_not_checked() {
+    let sandbox = two_versions();
+    sandbox.publish("short.csv", "icao\nEDDF\n", &[]).fails(3, &["--allow-missing"]);
+    let unchecked = is_healthy(&sandbox)["unchecked"].to_string();
+    assert!(unchecked.contains("publish --dry-run") && unchecked.contains("--max-age"), "{unchecked}");
+}
+
+#[test]
+fn a_wrong_url_is_not_reported_as_untrusted() {
+    let sandbox = two_versions();
+    let trust = format!("--trust={}", sandbox.file("trust.toml", "[other]\nunsigned = true\n").display());
+    finds(&sandbox, &[&trust], &["untrusted"], 7);
+    for (name, code, words) in [("airprots", 4, "no dataset at"), ("*", 2, "hollowcast ls")] {
+        let url = sandbox.dataset().with_file_name(name);
+        RunResult::from(sandbox.program().args(["status", &trust]).arg(url).run_to_end())
+            .fails(code, &[words]);
+    }
+}
+
+#[test]
 fn each_state_of_a_rollout_is_named() {
     let sandbox = two_versions();
     rename(&sandbox, "Third", &["--plan=canary:1h,100%"]).succeeds();
@@ -150,6 +170,7 @@ fn mirrors_are_judged_alone_and_against_their_source() {
     finds(&east, &compare, &["mirror_behind"], 10);
     age_mirror(&west.dataset());
     follow(&west, &finds(&west, &[], &["mirror_stale"], 9), "1h").succeeds();
+    assert!(west.run("status", &[]).stdout.contains("--promote"));
     follow(&east, &finds(&east, &compare, &["mirror_stale"], 9), &url).succeeds();
     finds(&east, &compare, &[], 0);
     two_versions().run("mirror", &[&url]);

@@ -79,7 +79,7 @@ fn fault(status: &MirrorStatus) -> Option<(&'static str, String)> {
     let text = match status.role {
         MirrorRole::Mirror => {
             let text = format!(
-                "is stale: {}; check that `hollowcast mirror FROM TO --follow` runs, and that no cache keeps mirror/tail",
+                "is stale: {}; check that `hollowcast mirror FROM TO --follow` runs, and that no cache keeps mirror/tail; if it is a restored backup, run `hollowcast mirror URL --promote`",
                 confirmation(status)
             );
             return is_stale(status).then_some(("mirror_stale", text));

@@ -19,7 +19,9 @@ use hollowcast_records::publication::{
 };
 
 use crate::arguments::{Common, DatasetUrl};
+use crate::describe::columns::changed_types;
 use crate::exit::Usage;
+use crate::output::message;
 use crate::schema_file::read_schema;
 pub(super) use report::report;
 pub(super) use version::{VersionArgs, name_and_value, with_holder};
@@ -227,16 +229,21 @@ impl Publish {
             .publisher(options)
             .references(self.reference.clone())
             .declarations(declarations.clone());
-        let mut unwritten = None;
+        let (mut unwritten, mut stored) = (None, None);
         let draft = publisher.draft(self.version.producer(&dataset, common)?, |newest| {
             unwritten =
                 declarations.as_ref().zip(newest).map(|(all, newest)| self.unwritten_types(all, newest));
+            stored = newest.map(|newest| newest.schema().clone());
             self.input(&search)
         });
         let draft = draft.await?;
         for name in unwritten.iter().flatten().filter(|name| draft.records.schema().find_type(name).is_some())
         {
             declared::warn_of_unwritten_type(name);
+        }
+        if let Some(old) = stored.filter(|_| self.schema.is_none() && self.declare.is_none()) {
+            let warning = |name: &String| changed_types(name, &old, draft.records.schema(), &self.column);
+            self.drop_type.iter().filter_map(warning).for_each(message);
         }
         Ok((dataset, draft))
     }
