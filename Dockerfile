@@ -1,16 +1,20 @@
 # syntax=docker/dockerfile:1
 # The command line with its services, and the key-value store: docker build --tag hollowcast .
 
+# Builds the static programs of `make dist`. It cross-compiles, so it needs no emulator for another platform.
 # Not the slim image: Kafka's client and its OpenSSL need make, Perl and a C++ compiler.
-FROM rust:1.95-trixie AS build
-ARG TARGETPLATFORM
+FROM --platform=$BUILDPLATFORM python:3.13-trixie AS build
+COPY --from=mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
+ARG TARGETARCH
 WORKDIR /source
 COPY . .
-# Crates and compiled code stay in caches, so that a changed file compiles in seconds. Platforms must not share compiled code.
-RUN --mount=type=cache,target=/usr/local/cargo/registry \
-    --mount=type=cache,target=/source/target,id=hollowcast-${TARGETPLATFORM},sharing=locked \
-    cargo build --release --locked --package hollowcast-cli --package hollowcast-kv \
-    && install -D --target-directory=/image target/release/hollowcast target/release/hollowcast-kv
+# Compilers, crates and compiled code stay in caches, so that a later build compiles only what has changed.
+RUN --mount=type=cache,target=/root/.cargo/registry \
+    --mount=type=cache,target=/source/target,id=hollowcast-static,sharing=locked \
+    triple=$(echo "$TARGETARCH" | sed 's/amd64/x86_64/; s/arm64/aarch64/')-unknown-linux-musl \
+    && scripts/dist/cross.sh build "$triple" --release --package hollowcast-cli --package hollowcast-kv \
+    && cd "target/cross/$triple/release" \
+    && install -D --target-directory=/image hollowcast hollowcast-kv
 
 FROM debian:trixie-slim
 # curl, because a producer's command usually downloads its records.

@@ -11,11 +11,15 @@ build: ## Build the optimised command line, target/release/hollowcast
 	cargo build --release --locked
 
 .PHONY: dist test-dist
-dist: ## Build the packages that users install into target/dist; PACKAGES="archive go" chooses them, docs/install.md has all settings
+dist: ## Build the packages that users install into target/dist; PACKAGES="archive go" chooses them, TARGET=linux-aarch64 their platform, docs/install.md has all settings
 	scripts/dist/build.sh
 
 test-dist: ## Install each package of target/dist outside the checkout, and look a record up with it
 	scripts/dist/test.sh
+
+.PHONY: test-static
+test-static: ## Follow a dataset on S3 with TLS from a Go service in an empty root; HOLLOWCAST_PROGRAM may name a static program
+	integration/portable/empty-root.sh
 
 wheel: ## Build the Python package into target/wheels; PROFILE=examples builds faster
 	scripts/servers.sh maturin

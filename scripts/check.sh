@@ -248,13 +248,13 @@ planted_bugs_apply() {
 
 scripts_pass_their_linters() {
     "$tools/shellcheck/shellcheck" .ci/run scripts/{changed-suites,check,demo-languages,readers,rustc-for-tests,small-disk,spark,version}.sh scripts/dist/*.sh \
-        tests/released/*.sh bindings/corpus/{.,accessors,objects,objects/*}/*.sh integration/{cluster,production}/*.sh helm/hollowcast/files/*.sh || return
+        tests/released/*.sh bindings/corpus/{.,accessors,objects,objects/*}/*.sh integration/{cluster,portable,production}/*.sh helm/hollowcast/files/*.sh || return
     "$tools/actionlint/actionlint" -shellcheck "$tools/shellcheck/shellcheck" || return
     local python=(env "PYTHONPATH=$(realpath "$tools/pytest")" python3 -B -m)
-    "${python[@]}" ruff check --quiet --no-cache scripts tests/{released,settings} helm bindings/corpus examples/languages benches/rivals integration/{cluster,logins,production,servers} || return
+    "${python[@]}" ruff check --quiet --no-cache scripts tests/{released,settings} helm bindings/corpus examples/languages benches/rivals integration/{cluster,logins,portable,production,servers} || return
     (cd tests/released && "${python[@]}" mypy --strict --cache-dir /dev/null ./*.py rust/*.py) || return
     MYPYPATH=bindings/python "${python[@]}" mypy --strict --follow-imports silent --cache-dir /dev/null examples/languages/follow.py tests/settings/*.py || return
-    "${python[@]}" mypy --strict --follow-imports silent --cache-dir /dev/null scripts/*.py scripts/dist/*.py benches/rivals/*.py integration/{logins,servers/releases}/*.py || return
+    "${python[@]}" mypy --strict --follow-imports silent --cache-dir /dev/null scripts/*.py scripts/dist/*.py benches/rivals/*.py integration/{logins,portable,servers/releases}/*.py || return
     "${python[@]}" mypy --strict --ignore-missing-imports --cache-dir /dev/null integration/production || return
     (cd bindings/corpus && "${python[@]}" mypy --strict --cache-dir /dev/null ./*.py)
 }

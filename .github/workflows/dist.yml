@@ -15,7 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # Programs need the glibc that they were built with, or a newer one, so Linux is not the latest.
+        # The wheel and the addon need the glibc that they were built with, or a newer one, so Linux is not the latest.
         runner: [ubuntu-22.04, ubuntu-22.04-arm, macos-15]
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 180
@@ -38,6 +38,11 @@ jobs:
           expected=v$(scripts/version.sh)
           [ "$GITHUB_REF_NAME" = "$expected" ] || { echo "the tag must be $expected, as Cargo.toml says"; exit 1; }
       - uses: ./.github/actions/tools
+      # With a target, missing tools are an error.
+      - if: runner.os == 'Linux'
+        run: echo "TARGET=linux-$(uname -m)" >>"$GITHUB_ENV"
+      - if: runner.os == 'Linux'
+        uses: mamba-org/setup-micromamba@v2
       - run: make dist
       - run: make test-dist
       - uses: actions/upload-artifact@v4

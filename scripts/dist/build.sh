@@ -9,7 +9,8 @@ cd "$(dirname "$0")/../.."
 umask 022
 
 all="archive python node java bridge go chart"
-: "${PACKAGES:=$all}" "${PROFILE:=release}" "${REPOSITORY:=}" "${IMAGE:=}"
+compiled="archive python node java"
+: "${PACKAGES:=$all}" "${PROFILE:=release}" "${REPOSITORY:=}" "${IMAGE:=}" "${TARGET:=}"
 : "${PYTHON_NAME:=hollowcast}" "${NPM_NAME:=hollowcast}" "${MAVEN_GROUP:=hollowcast}" "${GO_MODULE:=hollowcast}"
 REPOSITORY=${REPOSITORY%/} REPOSITORY=${REPOSITORY%.git}
 VERSION=$(scripts/version.sh)
@@ -28,13 +29,40 @@ check_settings() {
         expect REPOSITORY "https?://$word(:[0-9]+)?(/~?$word)*" "an address such as https://git.example.com/acme/hollowcast"
     [ -z "$IMAGE" ] ||
         expect IMAGE "($small(:[0-9]+)?/)?$small(/$small)*" "a name without a tag, such as registry.example.com/hollowcast"
+    [ -z "$TARGET" ] || expect TARGET "linux-x86_64|linux-aarch64|native" "linux-x86_64, linux-aarch64 or native"
     expect PYTHON_NAME "${word}[A-Za-z0-9]" "a name such as acme-hollowcast"
     expect NPM_NAME "(@$small/)?$small" "a name such as @acme/hollowcast"
     expect MAVEN_GROUP "$word" "a group such as com.example.hollowcast"
     expect GO_MODULE "hollowcast|$small\\.$small(/$word)*" "a path that begins with a host, such as example.com/acme/hollowcast"
 }
 
-# provide PACKAGES VARIABLE FILE CRATE: sets a variable to the absolute path of a file that these packages contain.
+has_compiled_code() {
+    chosen archive || chosen python || chosen node || chosen java
+}
+
+# Sets TARGET, the platform, and the triple of Rust for the programs. A native build has no triple.
+choose_target() {
+    fallback='' program_triple=''
+    if [ -z "$TARGET" ] && [[ $host =~ ^linux-(x86_64|aarch64)$ ]] && has_compiled_code; then
+        if [ -n "${HOLLOWCAST_PROGRAM:-}${HOLLOWCAST_KV_PROGRAM:-}${HOLLOWCAST_EXTENSION:-}${HOLLOWCAST_ADDON:-}" ]; then
+            fallback="you have named built files, but no TARGET"
+        elif scripts/servers.sh rust zig; then
+            TARGET=$host
+        else
+            fallback="the tools for static programs could not be installed with micromamba and pip"
+        fi
+    fi
+    [ "${TARGET:=native}" != native ] || return 0
+    [[ $host == linux-* ]] || fail "TARGET=$TARGET can only be built on Linux; use a container, or leave TARGET out"
+    platform=$TARGET program_triple=${TARGET#*-}-unknown-linux-musl
+}
+
+warn_of_fallback() {
+    [ -z "$fallback" ] || echo "warning: this is a build for this machine (TARGET=native), because $fallback." \
+        "The packages may need its glibc, and then do not run in Alpine or distroless static; see docs/install.md" >&2
+}
+
+# provide PACKAGES VARIABLE FILE CRATE [TRIPLE]: sets a variable to the absolute path of a file that these packages contain.
 # Unless it names a file that is built already, the crate is noted for the build.
 provide() {
     local package path=${!2:-}
@@ -42,6 +70,7 @@ provide() {
         chosen "$package" || continue
         if [ -z "$path" ]; then
             path=$target/${PROFILE/#dev/debug}/$3
+            [ -z "${5:-}" ] || path=$cross/$5/${PROFILE/#dev/debug}/$3
             crates+=" $4"
         elif [ ! -f "$path" ]; then
             fail "$2 names $path, which is no file"
@@ -49,12 +78,15 @@ provide() {
         # The programs read variables with their prefix as settings.
         unset "$2"
         printf -v "$2" %s "$(absolute "$path")"
+        provided+=" $2"
         return
     done
 }
 
 check_tools() {
-    local compiled="archive python node java"
+    if is_foreign && [[ $crates == *-python* || $crates == *-node* ]]; then
+        fail "the wheel and the addon can only be built on $platform; choose other packages, as with PACKAGES=\"archive java go\""
+    fi
     need "$all" git Git
     need "$compiled" cargo "Rust 1.90 or newer"
     need "$compiled" python3 "Python 3.10 or newer"
@@ -63,7 +95,7 @@ check_tools() {
     [[ $crates != *-cli* && $crates != *-kv* ]] || need "archive java" perl "Perl, which builds OpenSSL"
     need python pip3 pip
     need python strip binutils
-    [[ $platform != linux-* ]] || need python objdump binutils
+    [[ $platform != linux-* ]] || need "$compiled" readelf binutils
     need node npm "Node.js 20 or newer"
     need "java bridge" javac "a JDK 17 or newer"
     need "java bridge" mvn Maven
@@ -71,26 +103,59 @@ check_tools() {
     stop_if_tools_are_missing
     git rev-parse --verify --quiet HEAD >/dev/null || fail "only files in Git are packed; run this in a clone"
     scripts/version.sh --check
+    if [ "$TARGET" != native ] && has_compiled_code; then
+        scripts/servers.sh zig ${crates:+rust} || fail "TARGET=$TARGET needs these tools; TARGET=native builds for this machine without them"
+    fi
+    if is_foreign && chosen archive; then scripts/servers.sh qemu; fi
     if chosen python; then scripts/servers.sh hatchling; fi
     if chosen chart; then scripts/servers.sh helm; fi
 }
 
-# Cargo builds a dependency again when its features differ, so all crates but the command line are built together.
 compile() (
     # `hollowcast generate` writes these names into imports. Without them, the program is that of `make build`.
     [ "$GO_MODULE" = hollowcast ] || export HOLLOWCAST_GO_MODULE=$GO_MODULE
     [ "$NPM_NAME" = hollowcast ] || export HOLLOWCAST_NPM_NAME=$NPM_NAME
-    others=()
+    if [ "$TARGET" = native ]; then compile_natively; else compile_for_target; fi
+)
+
+# Cargo builds a dependency again when its features differ, so all crates but the command line are built together.
+compile_natively() {
+    local crate others=()
     for crate in $crates; do
         if [ "$crate" = hollowcast-cli ]; then cargo build --profile "$PROFILE" --locked; else others+=(--package "$crate"); fi
     done
     [ ${#others[@]} = 0 ] || cargo build --profile "$PROFILE" --locked "${others[@]}"
-)
+}
+
+compile_for_target() {
+    local crate programs=() libraries=()
+    for crate in $crates; do
+        case $crate in
+            *-cli | *-kv) programs+=(--package "$crate") ;;
+            *) libraries+=(--package "$crate") ;;
+        esac
+    done
+    [ ${#programs[@]} = 0 ] || scripts/dist/cross.sh build "$program_triple" --profile "$PROFILE" "${programs[@]}"
+    [ ${#libraries[@]} = 0 ] || cargo build --locked --profile "$PROFILE" "${libraries[@]}"
+}
+
+# Refuses files for which the names and tags of the packages would be wrong.
+check_files() {
+    local variable file
+    [[ $platform =~ ^linux-(x86_64|aarch64)$ ]] || return 0
+    for variable in $provided; do
+        file=${!variable}
+        [[ $(LC_ALL=C readelf --file-header "$file" | grep Machine: | tr '[:upper:]-' '[:lower:]_') == *" ${platform#*-}" ]] ||
+            fail "$file is not built for $platform; correct TARGET or $variable"
+        [[ $TARGET == native || $variable != *_PROGRAM || -z $(needed_libraries "$file") ]] ||
+            fail "$file is not static; only TARGET=native packs such a program"
+    done
+}
 
 write_checksums() (
     cd "$dist"
     # test.sh reads them.
-    for setting in VERSION PACKAGES REPOSITORY PYTHON_NAME NPM_NAME MAVEN_GROUP GO_MODULE IMAGE; do
+    for setting in VERSION TARGET PACKAGES REPOSITORY PYTHON_NAME NPM_NAME MAVEN_GROUP GO_MODULE IMAGE; do
         echo "$setting='${!setting}'"
     done >SETTINGS
     find . -type f | cut -c 3- | LC_ALL=C sort | while read -r file; do sha256 "$file"; done >"$work/SHA256SUMS"
@@ -98,10 +163,12 @@ write_checksums() (
 )
 
 check_settings
-crates='' suffix=so
+choose_target
+warn_of_fallback
+crates='' provided='' suffix=so
 [[ $platform != macos-* ]] || suffix=dylib
-provide "archive java" HOLLOWCAST_PROGRAM hollowcast hollowcast-cli
-provide archive HOLLOWCAST_KV_PROGRAM hollowcast-kv hollowcast-kv
+provide "archive java" HOLLOWCAST_PROGRAM hollowcast hollowcast-cli "$program_triple"
+provide archive HOLLOWCAST_KV_PROGRAM hollowcast-kv hollowcast-kv "$program_triple"
 provide python HOLLOWCAST_EXTENSION "libhollowcast_python.$suffix" hollowcast-python
 provide node HOLLOWCAST_ADDON "libhollowcast_node.$suffix" hollowcast-node
 check_tools
@@ -109,10 +176,11 @@ check_tools
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 rm -rf "$dist" && mkdir -p "$dist"
-if chosen archive || chosen python || chosen node || chosen java; then
-    python3 -B scripts/dist/licences.py >"$work/THIRD-PARTY"
+if has_compiled_code; then
+    python3 -B scripts/dist/licences.py ${program_triple:+--target "$program_triple" --zig "$tools/zig/ziglang"} >"$work/THIRD-PARTY"
 fi
 compile
+check_files
 for package in $all; do
     chosen "$package" || continue
     echo "== packing $package"
@@ -121,5 +189,6 @@ for package in $all; do
     "pack_$package"
 done
 write_checksums
-echo "== the packages of $VERSION are in $dist; \`make test-dist\` tries them"
+echo "== the packages of $VERSION for $platform are in $dist; \`make test-dist\` tries them"
 ls "$dist"
+warn_of_fallback

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2034 # The scripts that read this file use its variables.
-# What build.sh and test.sh share. Both also run on macOS, with bash 3.2 and the tools of BSD.
+# What the scripts of this folder share. They also run on macOS, with bash 3.2 and the tools of BSD.
 
 absolute() {
     case $1 in
@@ -37,6 +37,30 @@ sha256() {
     if command -v shasum >/dev/null; then shasum -a 256 "$@"; else sha256sum "$@"; fi
 }
 
+is_foreign() {
+    [ "$platform" != "$host" ]
+}
+
+# Prints the program that runs those of the packages: QEMU if they are for another processor.
+runner() {
+    if is_foreign; then echo "$tools/qemu/qemu-${platform#*-}-static"; else echo env; fi
+}
+
+# Prints the value of os.arch on Linux.
+java_architecture() {
+    local processor=${platform#*-}
+    echo "${processor/x86_64/amd64}"
+}
+
+needed_libraries() {
+    LC_ALL=C readelf --dynamic "$1" | sed -n 's/.*(NEEDED).*\[\(.*\)\]/\1/p'
+}
+
+# Prints 28 for a file that needs glibc 2.28, and nothing for one that needs no glibc.
+needed_glibc() {
+    readelf --version-info "$1" | sed -nE 's/.* GLIBC_2\.([0-9]+).*/\1/p' | sort -n | tail -n 1
+}
+
 # Prints the folder of the Go module. A proxy spells each capital letter as ! and the small letter.
 go_folder() {
     echo "$dist/go/$(echo "$GO_MODULE" | sed 's/[[:upper:]]/!&/g' | tr '[:upper:]' '[:lower:]')/@v"
@@ -46,7 +70,11 @@ root=$PWD
 target=$(absolute "${CARGO_TARGET_DIR:-target}")
 tools=$(absolute "${HOLLOWCAST_SERVERS:-target/servers}")
 dist=$target/dist
-platform=$(uname -s | tr '[:upper:]' '[:lower:]' | sed s/darwin/macos/)-$(uname -m)
+# Two releases of Rust would overwrite each other's files.
+cross=$target/cross
+host=$(uname -s | tr '[:upper:]' '[:lower:]' | sed s/darwin/macos/)-$(uname -m)
+# The platform of the packages, which TARGET can change.
+platform=$host
 missing=
 # Maven ends before optimised code would pay.
 export MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}" npm_config_update_notifier=false

@@ -1,5 +1,6 @@
 """Prints the licences of all crates and data that are compiled into the packages. Most of them demand that."""
 
+import argparse
 import json
 import subprocess
 from collections import defaultdict
@@ -8,6 +9,8 @@ from pathlib import Path
 PACKED = ["hollowcast-cli", "hollowcast-kv", "hollowcast-node", "hollowcast-python"]
 # Build dependencies whose C code ends up in the programs.
 VENDORED = ["openssl-src"]
+# What Zig links into the packages, with the licence in its folder.
+FROM_ZIG = {"Zig": "LICENSE", "musl": "lib/libc/musl/COPYRIGHT", "libunwind": "lib/libunwind/LICENSE.TXT"}
 NAMES = ("LICENSE", "LICENCE", "COPYING", "COPYRIGHT", "NOTICE")
 
 
@@ -23,12 +26,20 @@ def texts_in(crate: Path) -> set[str]:
 
 
 def main() -> None:
-    tree = cargo("tree", "--edges=normal,no-proc-macro", "--prefix=none", *(f"--package={name}" for name in PACKED))
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--target", help="the triple of Rust; by default that of this machine")
+    parser.add_argument("--zig", type=Path, help="the folder of Zig, if that is the linker")
+    options = parser.parse_args()
+    target = options.target or subprocess.check_output(["rustc", "--print=host-tuple"], text=True).strip()
+    packages = (f"--package={name}" for name in PACKED)
+    tree = cargo("tree", "--edges=normal,no-proc-macro", "--prefix=none", f"--target={target}", *packages)
     linked = {tuple(line.split()[:2]) for line in tree.splitlines()}
-    host = subprocess.check_output(["rustc", "--print=host-tuple"], text=True).strip()
     users: dict[str, list[str]] = defaultdict(list)
     users[Path("cli/airports/LICENSE").read_text(encoding="utf-8").strip()].append("the airports of `hollowcast demo`")
-    for crate in json.loads(cargo("metadata", "--format-version=1", f"--filter-platform={host}"))["packages"]:
+    if options.zig:
+        for name, file in FROM_ZIG.items():
+            users[(options.zig / file).read_text(encoding="utf-8").strip()].append(name)
+    for crate in json.loads(cargo("metadata", "--format-version=1", f"--filter-platform={target}"))["packages"]:
         if crate["source"] and (crate["name"] in VENDORED or (crate["name"], f"v{crate['version']}") in linked):
             texts = texts_in(Path(crate["manifest_path"]).parent)
             for text in sorted(texts) or [f"Licensed under {crate['license']}. The crate has no file with the text."]:

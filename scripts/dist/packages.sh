@@ -34,10 +34,10 @@ pack_archive() {
     install -m 755 "$HOLLOWCAST_PROGRAM" bin/hollowcast
     install -m 755 "$HOLLOWCAST_KV_PROGRAM" bin/hollowcast-kv
     for program in hollowcast hollowcast-kv; do
-        "bin/$program" man --out share/man/man1
-        "bin/$program" completions bash >"share/bash-completion/completions/$program"
-        "bin/$program" completions zsh >"share/zsh/site-functions/_$program"
-        "bin/$program" completions fish >"share/fish/vendor_completions.d/$program.fish"
+        "$(runner)" "bin/$program" man --out share/man/man1
+        "$(runner)" "bin/$program" completions bash >"share/bash-completion/completions/$program"
+        "$(runner)" "bin/$program" completions zsh >"share/zsh/site-functions/_$program"
+        "$(runner)" "bin/$program" completions fish >"share/fish/vendor_completions.d/$program.fish"
     done
     copy_licence share/doc/hollowcast
     cp "$work/THIRD-PARTY" share/doc/hollowcast
@@ -58,10 +58,10 @@ wheel_platform() {
         # From macOS 11 on, pip knows only major versions.
         echo "$oldest" | awk -F . '{ printf "macosx_%d_%d", ($1 < 11 || $2 == 0 ? $1 : $1 + 1), ($1 < 11 ? $2 : 0) }'
     else
-        oldest=$(objdump -p "$1" | sed -nE 's/.* GLIBC_2\.([0-9]+).*/\1/p' | sort -n | tail -n 1)
+        oldest=$(needed_glibc "$1")
         printf %s "${oldest:+many}linux${oldest:+_2_$oldest}"
     fi
-    echo "_$(uname -m)"
+    echo "_${platform#*-}"
 }
 
 # maturin cannot pack an extension that is built already, and would compile most dependencies once more.
@@ -71,7 +71,8 @@ pack_python() {
     copy_sources bindings/python hollowcast pyproject.toml README.md
     cp "$work/THIRD-PARTY" .
     install -m 755 "$HOLLOWCAST_EXTENSION" hollowcast/_native.abi3.so
-    strip -x hollowcast/_native.abi3.so
+    # This machine's strip may not know the processor.
+    is_foreign || strip -x hollowcast/_native.abi3.so
     edit hollowcast/spark.py 'install hollowcast\[' "install ${PYTHON_NAME}["
     edit pyproject.toml '^name = .*' "name = \"$PYTHON_NAME\""
     edit pyproject.toml '^license-files = \[' '&"THIRD-PARTY", '
@@ -94,11 +95,12 @@ pack_node() {
     install -m 755 "$HOLLOWCAST_ADDON" hollowcast.node
     edit README.md 'from (["`])hollowcast' "from \\1$NPM_NAME"
     # With os, cpu and libc, npm refuses the package on a platform that could not load its addon.
-    node - "$NPM_NAME" "$REPOSITORY" <<'END'
-const [name, repository] = process.argv.slice(2);
+    node - "$NPM_NAME" "$REPOSITORY" "$TARGET" <<'END'
+const [name, repository, target] = process.argv.slice(2);
 const { scripts, ...manifest } = require("./package.json");
 Object.assign(manifest, { name, os: [process.platform], cpu: [process.arch] });
 if (process.platform === "linux") manifest.libc = [process.report.getReport().header.glibcVersionRuntime ? "glibc" : "musl"];
+if (target !== "native") Object.assign(manifest, { cpu: [target === "linux-x86_64" ? "x64" : "arm64"] });
 if (repository) manifest.repository = { type: "git", url: repository, directory: "bindings/node" };
 manifest.files.push("THIRD-PARTY");
 require("node:fs").writeFileSync("package.json", JSON.stringify(manifest, null, 2));
@@ -140,6 +142,7 @@ pack_java() {
     # Only the jar with the program contains what this folder has.
     mkdir -p target/embedded/META-INF && cp "$work/THIRD-PARTY" target/embedded/META-INF
     copy_project bindings/java pom.xml
+    if is_foreign; then edit pom.xml '[$][{]os.arch[}]' "$(java_architecture)"; fi
     deploy "-Dhollowcast.bin=$PWD/bin"
     mkdir "$work/starter" && cd "$work/starter" || exit
     deploy_with_library bindings/spring-boot-starter pom.xml

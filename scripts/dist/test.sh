@@ -28,13 +28,13 @@ has_files() {
 
 # A library that the build has found in Homebrew or in a development package would be missing for users.
 needs_only_the_system() {
-    local found system='^(/usr/lib/|/System/|ld-linux|lib(c|m|dl|rt|pthread|gcc_s|stdc\+\+)\.)'
+    local found system='^(/usr/lib/|/System/|ld-linux|lib(c|m|dl|rt|util|pthread|gcc_s|stdc\+\+)\.)'
     if [[ $platform == macos-* ]]; then
         found=$(otool -l "$1" | awk '$1 == "cmd" { loads = $2 == "LC_LOAD_DYLIB" } loads && $1 == "name" { print $2 }')
     else
-        found=$(objdump -p "$1" | awk '$1 == "NEEDED" { print $2 }')
+        found=$(needed_libraries "$1")
     fi
-    found=$(echo "$found" | grep -vE "$system") || return 0
+    found=$(printf %s "$found" | grep -vE "$system") || return 0
     fail "$1 needs libraries that users may lack: $found"
 }
 
@@ -53,10 +53,21 @@ path_of_a_user() {
     echo "$work/installed/bin"
 }
 
+# Replaces the installed programs by scripts that run them under QEMU.
+emulate_programs() {
+    local name
+    for name in hollowcast hollowcast-kv; do
+        mv "$work/installed/bin/$name" "$work/installed"
+        printf '#!/usr/bin/env bash\nexec %q %q "$@"\n' "$(runner)" "$work/installed/$name" >"$work/installed/bin/$name"
+        chmod +x "$work/installed/bin/$name"
+    done
+}
+
 install_programs() {
     mkdir -p "$work/installed/bin"
     if [[ " $built " == *" archive "* ]]; then
         tar -xzf "$dist/hollowcast-$VERSION-$platform.tar.gz" --strip-components 1 -C "$work/installed"
+        if is_foreign; then emulate_programs; fi
     elif [ -f "$program" ]; then
         cp "$program" "$work/installed/bin/hollowcast"
     else
@@ -70,7 +81,7 @@ test_archive() {
     local name address share=$work/installed/share deadline=$((SECONDS + 120))
     for name in hollowcast hollowcast-kv; do
         contains "$name $VERSION" "$name" --version
-        needs_only_the_system "$work/installed/bin/$name"
+        is_foreign || needs_only_the_system "$work/installed/bin/$name"
         has_files "$share/man/man1/$name"{,-get}.1 "$share/zsh/site-functions/_$name" \
             "$share/fish/vendor_completions.d/$name.fish" "$share/bash-completion/completions/$name"
         bash -n "$share/bash-completion/completions/$name"
@@ -133,7 +144,11 @@ test_java() {
     contains META-INF/LICENSE jar --list --file "local/$jar.jar"
     prints Teapot java -cp "local/$jar.jar:target/classes" Shop "$items"
     contains META-INF/THIRD-PARTY jar --list --file "maven/$jar-embedded.jar"
-    prints Teapot env "PATH=${PATH%:*}" "$java" -cp "maven/$jar-embedded.jar:target/classes" Shop "$items"
+    if is_foreign; then
+        contains "/Linux-$(java_architecture)/hollowcast" jar --list --file "maven/$jar-embedded.jar"
+    else
+        prints Teapot env "PATH=${PATH%:*}" "$java" -cp "maven/$jar-embedded.jar:target/classes" Shop "$items"
+    fi
     local starter=maven/${MAVEN_GROUP//.//}/hollowcast-spring-boot-starter/$VERSION/hollowcast-spring-boot-starter-$VERSION
     has_files "$starter.pom"
     contains AutoConfiguration.imports jar --list --file "$starter.jar"
@@ -184,9 +199,13 @@ asked=${PACKAGES:-}
 built=$PACKAGES
 for package in $asked; do chosen "$package" || fail "PACKAGES names $package, but $dist has only: $built"; done
 PACKAGES=${asked:-$built}
+[ "${TARGET:-native}" = native ] || platform=$TARGET
+if is_foreign && { chosen python || chosen node; }; then
+    fail "the wheel and the addon can only be tried on $platform; choose other packages, as with PACKAGES=\"archive java go\""
+fi
 
 need "archive python" python3 "Python 3.10 or newer"
-[[ $platform != linux-* ]] || need "archive python node" objdump binutils
+[[ $platform != linux-* ]] || need "archive python node" readelf binutils
 need python pip3 "pip 22.3 or newer"
 need node npm "Node.js 20 or newer"
 need "java bridge" javac "a JDK 17 or newer"
@@ -194,6 +213,7 @@ need java mvn Maven
 need go go "Go 1.24 or newer"
 need go unzip unzip
 stop_if_tools_are_missing
+if is_foreign; then scripts/servers.sh qemu; fi
 if chosen node; then scripts/servers.sh eslint; fi
 if chosen chart; then scripts/servers.sh helm; fi
 
