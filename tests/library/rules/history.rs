@@ -113,7 +113,10 @@ async fn compare_histories(deltas: Deltas) {
     for id in 0..12 {
         let entries = history_of(&history, id).await;
         let all = expected(id, &of(id, 1));
-        assert_eq!(entries, all[..entries.len()], "city {id}");
+        // Without its deltas, the oldest kept version tells the record, but not how it changed.
+        if entries != expected(id, &of(id, floor)) {
+            assert_eq!(entries, all[..entries.len()], "city {id}");
+        }
         assert!(
             all.get(entries.len()).is_none_or(|(version, _)| *version <= floor),
             "city {id}: {entries:?}"

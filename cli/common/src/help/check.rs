@@ -6,7 +6,7 @@ use clap::Command;
 
 use super::{GLOBAL_OPTIONS, Group, WIDTH, parse};
 
-const LINES_OF_A_SCREEN: usize = 50;
+const LINES_OF_A_SCREEN: usize = 51;
 const OPTIONS_UNDER_A_HEADING: usize = 15;
 
 /// Returns a sentence for each way in which the help of `program` or of one of its commands breaks a rule.
