@@ -46,7 +46,8 @@ impl Judge {
         match entry.kind {
             EntryKind::Commit => self.committed(entry),
             EntryKind::Claim if entry.latest.is_some() => self.trace.count(&entry.writer, "log: takeover"),
-            _ if !entry.message.is_empty() => self.took_effect(&entry.message),
+            // Only labels are unique. A controller can repeat its own message after a restore.
+            _ if entry.message.contains('#') => self.took_effect(&entry.message),
             _ => (),
         }
         self.chain.push(Link { stored, at: Instant::now() });
