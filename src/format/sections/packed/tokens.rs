@@ -45,16 +45,15 @@ impl Tokens {
         let singles: Vec<u64> =
             (0..256).filter(|byte| is_seen[*byte as usize]).map(|byte| token(byte, 1)).collect();
         let room = singles.len().next_power_of_two().max(affordable);
-        let pieces = texts.iter().flat_map(|text| text.chunks(PIECE_BYTES));
         let mut tokens = Self::new(singles.clone());
         for (round, bytes) in ROUND_BYTES_A_TOKEN.map(|bytes| bytes * room).into_iter().enumerate() {
             let step = total / bytes + 1;
-            let gains = tokens.gains(pieces.clone().skip(round % step).step_by(step), 4 * bytes);
+            let gains = tokens.gains(sample(texts, step, round), 4 * bytes);
             let best = gains.into_iter().take(room - singles.len());
             tokens = Self::new(singles.iter().copied().chain(best).collect());
         }
         // Narrower numbers can save more than the rarer tokens do. Random bytes are shortest as single bytes.
-        let pieces = pieces.step_by(total / COMPARED_BYTES + 1);
+        let pieces = sample(texts, total / COMPARED_BYTES + 1, 0);
         let mut numbers = Vec::new();
         let bits = |tokens: &Self| {
             let counts = pieces.clone().map(|piece| tokens.cut(piece, &mut numbers).map_or(0, <[u16]>::len));
@@ -150,6 +149,15 @@ impl Tokens {
     fn place(&self, bytes: u64) -> usize {
         (low(bytes, 16).wrapping_mul(0x9E37_79B9_7F4A_7C15) >> 40) as usize & (self.lengths.len() - 1)
     }
+}
+
+/// Returns one of every `step` pieces of `texts`.
+///
+/// The pieces are counted within each text. One count across texts of equal length could meet only their short ends.
+fn sample<'t>(texts: &'t [&[u8]], step: usize, round: usize) -> impl Iterator<Item = &'t [u8]> + Clone {
+    texts.iter().filter(|text| !text.is_empty()).enumerate().flat_map(move |(number, text)| {
+        text.chunks(PIECE_BYTES).skip((round + step - number % step) % step).step_by(step)
+    })
 }
 
 /// Returns the token of the first `length` of `bytes`.
