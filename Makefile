@@ -17,9 +17,12 @@ dist: ## Build the packages that users install into target/dist; PACKAGES="archi
 test-dist: ## Install each package of target/dist outside the checkout, and look a record up with it
 	scripts/dist/test.sh
 
-.PHONY: test-static
+.PHONY: test-static test-arm
 test-static: ## Follow a dataset on S3 with TLS from a Go service in an empty root; HOLLOWCAST_PROGRAM may name a static program
 	integration/portable/empty-root.sh
+
+test-arm: ## Exchange datasets between x86-64 and Arm under QEMU; HOLLOWCAST_PROGRAM and HOLLOWCAST_ARM_PROGRAM may name static programs
+	integration/portable/arm.sh
 
 wheel: ## Build the Python package into target/wheels; PROFILE=examples builds faster
 	scripts/servers.sh maturin

@@ -60,9 +60,11 @@ pub(super) fn resident_bytes(map: &Mmap) -> Option<usize> {
         fn mincore(start: *mut c_void, length: usize, pages: *mut u8) -> c_int;
     }
     let page = rustix::param::page_size();
-    let mut pages = vec![0_u8; map.len().div_ceil(page)];
+    // When QEMU imitates large pages, the kernel still writes a byte for each of its own.
+    let mut pages = vec![0_u8; map.len().div_ceil(page.min(4096))];
     // SAFETY: the call reads no memory, and writes one byte for each page of the range, for which `pages` has room.
     let result = unsafe { mincore(map.as_ptr().cast_mut().cast(), map.len(), pages.as_mut_ptr()) };
+    pages.truncate(map.len().div_ceil(page));
     (result == 0).then(|| page * pages.iter().map(|state| usize::from(state & 1)).sum::<usize>())
 }
 
