@@ -6,7 +6,7 @@ set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
 target=${CARGO_TARGET_DIR:-target}
 tools=${HOLLOWCAST_SERVERS:-target/servers}
-all_suites=(quick features lints released long stores production services pages postgres kafka kv python spark readers deployment docs)
+all_suites=(quick features lints released long stores production services pages postgres kafka kv python spark readers deployment docs platforms)
 
 # Tests of the quick suite that take more than a few seconds of CPU time. The suite `long` runs them instead.
 slow_tests=(
@@ -169,6 +169,12 @@ suite_docs() {
     tests "examples in doc comments" --doc
     if is_short; then return; fi
     RUSTDOCFLAGS="-D warnings" step "rustdoc" cargo doc --locked --quiet --workspace --no-deps
+}
+
+suite_platforms() {
+    if is_short; then return; fi
+    step "type check with the oldest Rust" scripts/dist/cross.sh check x86_64-unknown-linux-gnu --keep-going --workspace --all-targets
+    step "type check for macOS" scripts/dist/cross.sh check aarch64-apple-darwin --keep-going --workspace
 }
 
 # quick_tests PACKAGES_AND_FEATURES...

@@ -23,4 +23,9 @@ if [[ $triple == *-musl ]]; then
     # The configure script of librdkafka ignores Cargo's target, and would take this machine's compiler and libraries.
     export CC="zig cc -target ${triple/-unknown/} -fno-sanitize=all" HOST_CC=cc PKG_CONFIG_LIBDIR=/nonexistent
 fi
+if [ "$command" = check ]; then
+    # A type check links nothing. These settings replace the build scripts of C libraries that take minutes to compile.
+    for library in rdkafka zstd; do set -- --config "target.$triple.$library.skipped='yes'" "$@"; done
+    set -- --config "target.$triple.openssl.rustc-cfg=['openssl', 'ossl110', 'ossl111', 'ossl111b', 'ossl300']" "$@"
+fi
 exec cargo-zigbuild "$command" --locked --target "$triple" "$@"
