@@ -24,11 +24,12 @@ product_image() {
 }
 
 todays_image() {
+    local triple=$HOSTTYPE-unknown-linux-musl
     if [ -z "${HOLLOWCAST_PROGRAM:-}" ]; then
-        cargo build --profile examples --locked -p hollowcast-cli -p hollowcast-kv --no-default-features \
+        scripts/dist/cross.sh build "$triple" --profile examples -p hollowcast-cli -p hollowcast-kv --no-default-features \
             --features hollowcast-cli/s3,hollowcast-cli/nats,hollowcast-cli/postgres,hollowcast-kv/s3,hollowcast-kv/nats
     fi
-    local program=${HOLLOWCAST_PROGRAM:-target/examples/hollowcast}
+    local program=${HOLLOWCAST_PROGRAM:-${CARGO_TARGET_DIR:-target}/cross/$triple/examples/hollowcast}
     product_image today "$program" "$program-kv" <Dockerfile
 }
 
