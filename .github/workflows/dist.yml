@@ -15,7 +15,6 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # The wheel and the addon need the glibc that they were built with, or a newer one, so Linux is not the latest.
         runner: [ubuntu-22.04, ubuntu-22.04-arm, macos-15]
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 180

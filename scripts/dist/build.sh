@@ -10,6 +10,8 @@ umask 022
 
 all="archive python node java bridge go chart"
 compiled="archive python node java"
+# The wheel and the addon need at most glibc 2.28, which RHEL 8 has.
+glibc=28
 : "${PACKAGES:=$all}" "${PROFILE:=release}" "${REPOSITORY:=}" "${IMAGE:=}" "${TARGET:=}"
 : "${PYTHON_NAME:=hollowcast}" "${NPM_NAME:=hollowcast}" "${MAVEN_GROUP:=hollowcast}" "${GO_MODULE:=hollowcast}"
 REPOSITORY=${REPOSITORY%/} REPOSITORY=${REPOSITORY%.git}
@@ -40,9 +42,9 @@ has_compiled_code() {
     chosen archive || chosen python || chosen node || chosen java
 }
 
-# Sets TARGET, the platform, and the triple of Rust for the programs. A native build has no triple.
+# Sets TARGET, the platform, and the triples of Rust for programs and libraries. A native build has no triples.
 choose_target() {
-    fallback='' program_triple=''
+    fallback='' program_triple='' library_triple=''
     if [ -z "$TARGET" ] && [[ $host =~ ^linux-(x86_64|aarch64)$ ]] && has_compiled_code; then
         if [ -n "${HOLLOWCAST_PROGRAM:-}${HOLLOWCAST_KV_PROGRAM:-}${HOLLOWCAST_EXTENSION:-}${HOLLOWCAST_ADDON:-}" ]; then
             fallback="you have named built files, but no TARGET"
@@ -54,7 +56,7 @@ choose_target() {
     fi
     [ "${TARGET:=native}" != native ] || return 0
     [[ $host == linux-* ]] || fail "TARGET=$TARGET can only be built on Linux; use a container, or leave TARGET out"
-    platform=$TARGET program_triple=${TARGET#*-}-unknown-linux-musl
+    platform=$TARGET program_triple=${TARGET#*-}-unknown-linux-musl library_triple=${TARGET#*-}-unknown-linux-gnu
 }
 
 warn_of_fallback() {
@@ -62,7 +64,7 @@ warn_of_fallback() {
         "The packages may need its glibc, and then do not run in Alpine or distroless static; see docs/install.md" >&2
 }
 
-# provide PACKAGES VARIABLE FILE CRATE [TRIPLE]: sets a variable to the absolute path of a file that these packages contain.
+# provide PACKAGES VARIABLE FILE CRATE TRIPLE: sets a variable to the absolute path of a file that these packages contain.
 # Unless it names a file that is built already, the crate is noted for the build.
 provide() {
     local package path=${!2:-}
@@ -70,7 +72,7 @@ provide() {
         chosen "$package" || continue
         if [ -z "$path" ]; then
             path=$target/${PROFILE/#dev/debug}/$3
-            [ -z "${5:-}" ] || path=$cross/$5/${PROFILE/#dev/debug}/$3
+            [ -z "$5" ] || path=$cross/$5/${PROFILE/#dev/debug}/$3
             crates+=" $4"
         elif [ ! -f "$path" ]; then
             fail "$2 names $path, which is no file"
@@ -84,9 +86,6 @@ provide() {
 }
 
 check_tools() {
-    if is_foreign && [[ $crates == *-python* || $crates == *-node* ]]; then
-        fail "the wheel and the addon can only be built on $platform; choose other packages, as with PACKAGES=\"archive java go\""
-    fi
     need "$all" git Git
     need "$compiled" cargo "Rust 1.90 or newer"
     need "$compiled" python3 "Python 3.10 or newer"
@@ -136,19 +135,24 @@ compile_for_target() {
         esac
     done
     [ ${#programs[@]} = 0 ] || scripts/dist/cross.sh build "$program_triple" --profile "$PROFILE" "${programs[@]}"
-    [ ${#libraries[@]} = 0 ] || cargo build --locked --profile "$PROFILE" "${libraries[@]}"
+    [ ${#libraries[@]} = 0 ] || scripts/dist/cross.sh build "$library_triple.2.$glibc" --profile "$PROFILE" "${libraries[@]}"
 }
 
 # Refuses files for which the names and tags of the packages would be wrong.
 check_files() {
-    local variable file
+    local variable file needs
     [[ $platform =~ ^linux-(x86_64|aarch64)$ ]] || return 0
     for variable in $provided; do
         file=${!variable}
         [[ $(LC_ALL=C readelf --file-header "$file" | grep Machine: | tr '[:upper:]-' '[:lower:]_') == *" ${platform#*-}" ]] ||
             fail "$file is not built for $platform; correct TARGET or $variable"
-        [[ $TARGET == native || $variable != *_PROGRAM || -z $(needed_libraries "$file") ]] ||
-            fail "$file is not static; only TARGET=native packs such a program"
+        [ "$TARGET" != native ] || continue
+        if [[ $variable == *_PROGRAM ]]; then
+            [ -z "$(needed_libraries "$file")" ] || fail "$file is not static; only TARGET=native packs such a program"
+        else
+            needs=$(needed_glibc "$file")
+            [ "${needs:-0}" -le $glibc ] || fail "$file needs glibc 2.$needs instead of 2.$glibc; only TARGET=native packs such a library"
+        fi
     done
 }
 
@@ -169,8 +173,8 @@ crates='' provided='' suffix=so
 [[ $platform != macos-* ]] || suffix=dylib
 provide "archive java" HOLLOWCAST_PROGRAM hollowcast hollowcast-cli "$program_triple"
 provide archive HOLLOWCAST_KV_PROGRAM hollowcast-kv hollowcast-kv "$program_triple"
-provide python HOLLOWCAST_EXTENSION "libhollowcast_python.$suffix" hollowcast-python
-provide node HOLLOWCAST_ADDON "libhollowcast_node.$suffix" hollowcast-node
+provide python HOLLOWCAST_EXTENSION "libhollowcast_python.$suffix" hollowcast-python "$library_triple"
+provide node HOLLOWCAST_ADDON "libhollowcast_node.$suffix" hollowcast-node "$library_triple"
 check_tools
 
 work=$(mktemp -d)

@@ -71,7 +71,7 @@ pack_python() {
     copy_sources bindings/python hollowcast pyproject.toml README.md
     cp "$work/THIRD-PARTY" .
     install -m 755 "$HOLLOWCAST_EXTENSION" hollowcast/_native.abi3.so
-    # This machine's strip may not know the processor.
+    # This machine's strip may not know the processor, and cross.sh strips what it builds.
     is_foreign || strip -x hollowcast/_native.abi3.so
     edit hollowcast/spark.py 'install hollowcast\[' "install ${PYTHON_NAME}["
     edit pyproject.toml '^name = .*' "name = \"$PYTHON_NAME\""
@@ -100,7 +100,7 @@ const [name, repository, target] = process.argv.slice(2);
 const { scripts, ...manifest } = require("./package.json");
 Object.assign(manifest, { name, os: [process.platform], cpu: [process.arch] });
 if (process.platform === "linux") manifest.libc = [process.report.getReport().header.glibcVersionRuntime ? "glibc" : "musl"];
-if (target !== "native") Object.assign(manifest, { cpu: [target === "linux-x86_64" ? "x64" : "arm64"] });
+if (target !== "native") Object.assign(manifest, { cpu: [target === "linux-x86_64" ? "x64" : "arm64"], libc: ["glibc"] });
 if (repository) manifest.repository = { type: "git", url: repository, directory: "bindings/node" };
 manifest.files.push("THIRD-PARTY");
 require("node:fs").writeFileSync("package.json", JSON.stringify(manifest, null, 2));
