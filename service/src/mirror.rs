@@ -33,9 +33,17 @@ struct Status {
 }
 
 impl MirrorMetrics {
-    /// Registers the metrics.
+    /// Registers the metrics for the dataset with this name.
     #[must_use]
-    pub fn new(metrics: &Metrics) -> Arc<Self> {
+    pub fn new(metrics: &Metrics, dataset: &str) -> Arc<Self> {
+        let registered = Self::without_datasets(metrics);
+        registered.add(dataset);
+        registered
+    }
+
+    /// Registers the metrics for datasets that are added later.
+    #[must_use]
+    pub fn without_datasets(metrics: &Metrics) -> Arc<Self> {
         let gauge = |name, help| metrics.gauge(name, &["dataset"], help);
         let lag = gauge(
             "hollowcast_mirror_lag_seconds",
@@ -87,8 +95,14 @@ impl MirrorMetrics {
         }
     }
 
-    /// Shows the result of a copy.
-    pub fn copied(&self, dataset: &str, result: &Result<MirrorReport>) {
+    /// Shows the result of a copy, for a mirror of one dataset.
+    pub fn copied(&self, result: &Result<MirrorReport>) {
+        let dataset = lock(&self.status).mirrors.keys().next().cloned();
+        self.copied_dataset(&dataset.unwrap_or_default(), result);
+    }
+
+    /// Shows the result of a copy of the dataset with this name.
+    pub fn copied_dataset(&self, dataset: &str, result: &Result<MirrorReport>) {
         let (labels, mut all) = ([dataset], lock(&self.status));
         let Some(status) = all.mirrors.get_mut(dataset) else { return };
         status.1 = result.as_ref().err().map(ToString::to_string);
@@ -122,7 +136,7 @@ mod tests {
     #[test]
     fn metrics_are_documented() {
         let metrics = Metrics::default();
-        let _ = MirrorMetrics::new(&metrics);
+        let _ = MirrorMetrics::new(&metrics, "items");
         assert_documented("Mirror", &metrics);
     }
 }

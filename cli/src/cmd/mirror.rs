@@ -145,7 +145,7 @@ impl MirrorVerb {
         #[cfg(feature = "services")]
         if let Some(address) = self.listen {
             let all = hollowcast_service::metrics::Metrics::new();
-            let metrics = hollowcast_service::mirror::MirrorMetrics::new(&all);
+            let metrics = hollowcast_service::mirror::MirrorMetrics::without_datasets(&all);
             let _bus = hollowcast_runtime::bus_metric::watch(&all, &to, bus.as_ref());
             let mut follower = Follower::default();
             follower.metrics = Some(Arc::clone(&metrics));

@@ -51,7 +51,7 @@ impl Follower {
                 let result = deleted::copy_and_note(&mut mirror, &mut note).await;
                 progress::clear();
                 #[cfg(feature = "services")]
-                self.metrics.iter().for_each(|metrics| metrics.copied(&name, &result));
+                self.metrics.iter().for_each(|metrics| metrics.copied_dataset(&name, &result));
                 let health = match result.as_ref().map_err(hollowcast::Error::kind) {
                     Ok(_) => Health::Working,
                     Err(ErrorKind::Fenced) => Health::Fatal,
