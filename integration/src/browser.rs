@@ -115,6 +115,8 @@ impl Browser {
 
     /// Returns what axe finds on the page: everything that keeps people from using it.
     pub async fn obstacles(&self) -> anyhow::Result<Vec<String>> {
+        // A page that reloads itself would lose axe, so its timers are stopped first.
+        self.run("if (document.querySelector('[data-again]')) for (let id = setTimeout(() => {}); id > 0; id--) clearTimeout(id);").await?;
         self.run(&self.axe).await?;
         let script = "const done = arguments[arguments.length - 1];
             axe.run().then(found => done(found.violations.flatMap(rule => rule.nodes.map(node => `${rule.id}: ${node.html}: ${node.failureSummary}`))));";
