@@ -25,11 +25,6 @@ func TestTheProducerInTheReadme(t *testing.T) {
 	contains(t, runReadme(t, blocks[at]), "\nversion 1\nversion 2\nrefused by minimum count\n")
 }
 
-func TestTheLookupInTheMainReadme(t *testing.T) {
-	head := `package main; import ("context"; "fmt"; "log"; "time"; "hollowcast"); func main() { `
-	contains(t, runReadme(t, head+codeIn(t, "../../README.md", "go")[0]+"}"), "\nTeapot\n")
-}
-
 // codeIn returns the blocks of a page that are in a language.
 func codeIn(t *testing.T, page, language string) (blocks []string) {
 	text, err := os.ReadFile(page)

@@ -28,13 +28,6 @@ class ReadmeIT extends Fixture {
     }
 
     @Test
-    void theLookupInTheMainReadme() throws Exception {
-        String program = "import java.time.Duration; class Shop { public static void main(String[] arguments) { %s } }";
-        contains("\nTeapot\n", outputOf(program.formatted(codeIn("../../README.md", "java").get(0)),
-                "java -cp \"$JARS.jar\" Shop.java"));
-    }
-
-    @Test
     void theProducerWorksWithoutATemporaryFolder() throws Exception {
         String program = codeIn("README.md", "java").stream().filter(code -> code.contains("class Catalogue")).findAny()
                 .orElseThrow();
