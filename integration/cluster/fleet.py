@@ -228,13 +228,12 @@ def try_fleet(folder: Path) -> None:
     apply(service("shop", 8080), service("readers", 8080, READERS))
     all_serve("first")
     start_load("load", f"http://readers:8080{RECORDS}", "http://shop:8080/items/")
+    start_load("kept-load", f"kept+http://readers:8080{RECORDS}")
+    loads = "load", "kept-load"
     say("upgrading to today's")
     install("today", CHART)
     all_serve("first")
-    # Readers of the last release close kept connections without notice.
-    start_load("kept-load", f"kept+http://readers:8080{RECORDS}")
-    loads = "load", "kept-load"
-    expect_no_harm("load")
+    expect_no_harm(*loads)
 
     for resource in TOO_LARGE:
         roll_out_too_large(resource, "first")
