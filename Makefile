@@ -17,12 +17,16 @@ dist: ## Build the packages that users install into target/dist; PACKAGES="archi
 test-dist: ## Install each package of target/dist outside the checkout, and look a record up with it
 	scripts/dist/test.sh
 
-.PHONY: test-static test-arm
+.PHONY: test-static test-arm bench-static
 test-static: ## Follow a dataset on S3 with TLS from a Go service in an empty root; HOLLOWCAST_PROGRAM may name a static program
 	integration/portable/empty-root.sh
 
 test-arm: ## Exchange datasets between x86-64 and Arm under QEMU; HOLLOWCAST_PROGRAM and HOLLOWCAST_ARM_PROGRAM may name static programs
 	integration/portable/arm.sh
+
+bench-static: build ## Compare CPU time and private memory of the static program with those of `make build`; OPTIONS=--help lists the options
+	scripts/dist/cross.sh build $$(uname -m)-unknown-linux-musl --release -p hollowcast-cli -p hollowcast-kv
+	python3 -B integration/portable/bench.py target/release/hollowcast target/cross/$$(uname -m)-unknown-linux-musl/release/hollowcast $(OPTIONS)
 
 wheel: ## Build the Python package into target/wheels; PROFILE=examples builds faster
 	scripts/servers.sh maturin
