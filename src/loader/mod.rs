@@ -142,7 +142,12 @@ impl VersionLoader {
     /// As [`VersionLoader::in_temporary_folder`], with a new folder in `path`.
     pub(crate) fn in_folder_below(dataset: &Dataset, path: PathBuf) -> Result<(Self, TempDir)> {
         let folder = tempfile::tempdir_in(&path);
-        let folder = folder.map_err(|source| CacheError::Io { action: "make a folder in", path, source })?;
+        let action = if path == std::env::temp_dir() {
+            "make a folder in TMPDIR, which is"
+        } else {
+            "make a folder in"
+        };
+        let folder = folder.map_err(|source| CacheError::Io { action, path, source })?;
         let memory = Memory::Mapped(Some(folder.path().to_owned()));
         let unused_sections = StateDirectoryOptions { budget_bytes: 0, ..dataset.store().state_options()? };
         Ok((

@@ -30,7 +30,7 @@ pub(super) struct CommandSource {
 /// The command failed, so its output is incomplete.
 #[derive(Debug, thiserror::Error)]
 enum CommandError {
-    #[error("source.command cannot be run: {0}")]
+    #[error("source.command cannot be run: {0}; it needs the shell sh, and room in /tmp or TMPDIR")]
     NotRun(#[from] io::Error),
     #[error("source.command was ended after {0}: raise source.timeout if it needs longer")]
     TooSlow(humantime::Duration),

@@ -141,7 +141,13 @@ impl SchemaFile {
 
     /// Returns the output of `capnp compile -o-`.
     fn compile(&self) -> Result<Vec<u8>, SchemaFileError> {
-        let unreadable = |source| SchemaFileError::Unreadable { file: self.name.clone(), source };
+        let unreadable = |error: std::io::Error| {
+            let advice = format!("{error}; the compiler needs room in /tmp or TMPDIR");
+            SchemaFileError::Unreadable {
+                file: self.name.clone(),
+                source: std::io::Error::new(error.kind(), advice),
+            }
+        };
         let folder = tempfile::tempdir().map_err(unreadable)?;
         let imports = folder.path().join("imports");
         fs::create_dir(&imports).map_err(unreadable)?;
