@@ -6,6 +6,8 @@
 mod address_space;
 #[cfg(target_env = "musl")]
 mod allocator;
+#[cfg(target_env = "musl")]
+mod resolver;
 
 use std::process::ExitCode;
 

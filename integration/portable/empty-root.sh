@@ -29,6 +29,14 @@ publish() {
     in_root hollowcast publish "$url" /state/airports.csv --type Airport --key icao --state-dir /state/producer
 }
 
+# start_dns KIND: replaces the DNS server.
+start_dns() {
+    if [ -n "${dns:-}" ] && kill "$dns"; then wait "$dns" || true; fi
+    python3 -B "$root/integration/portable/name_server.py" "$server" "$1" >"dns-$1.log" 2>&1 &
+    dns=$!
+    await grep listening "dns-$1.log"
+}
+
 answers() {
     [ "$(curl --silent --max-time 10 http://127.0.0.1:8080/api/airports/Airport/EDDF)" = "{\"name\":\"$1\"}" ]
 }
@@ -49,10 +57,9 @@ install -D authority.pem $trusted
 echo "nameserver 127.0.0.1" >root/etc/resolv.conf
 chmod -R a-w root && chmod u+w root/state
 
-python3 -B "$root/integration/portable/name_server.py" $server >dns.log 2>&1 &
+start_dns usual
 "$tools/versitygw/versitygw" --access $AWS_ACCESS_KEY_ID --secret $AWS_SECRET_ACCESS_KEY --port 127.0.0.1:9000 \
     --cert "$work/store.pem" --key "$work/store.key" posix "$work/buckets" >store.log 2>&1 &
-await grep listening dns.log
 await curl --max-time 10 --cacert authority.pem --resolve $server:9000:127.0.0.1 $AWS_ENDPOINT_URL
 unset HOME
 
@@ -62,6 +69,13 @@ await answers Frankfurt
 publish Rhein-Main
 await answers Rhein-Main
 echo "== the service has followed two versions"
+
+printf 'search cluster.test\noptions ndots:5\n' >>root/etc/resolv.conf
+for kind in no-ipv6 wildcard; do
+    start_dns $kind
+    in_root hollowcast versions $url >/dev/null
+done
+echo "== the name is also found by DNS servers that musl alone gives up on"
 
 cp stranger.pem $trusted
 if in_root hollowcast versions $url >refusal.log 2>&1; then fail "a certificate of an unknown authority was accepted"; fi

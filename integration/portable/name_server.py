@@ -1,4 +1,8 @@
-"""A DNS server on loopback. The name in its argument has the address 127.0.0.1, and no other name exists."""
+"""A DNS server on loopback. The name in its argument has the address 127.0.0.1, and no other name exists.
+
+With the second argument `no-ipv6`, it denies that name in queries for IPv6. With `wildcard`, all other names exist, but
+have no address.
+"""
 
 import socket
 import struct
@@ -18,5 +22,6 @@ while True:
     query, client = server.recvfrom(512)
     question = query[HEADER_BYTES : query.index(0, HEADER_BYTES) + 5]
     answers = int(question.startswith(name + TYPE_A))
-    header = struct.pack("!5H", FOUND if question.startswith(name) else NO_SUCH_NAME, 1, answers, 0, 0)
+    exists = answers or "wildcard" in sys.argv or (question.startswith(name) and "no-ipv6" not in sys.argv)
+    header = struct.pack("!5H", FOUND if exists else NO_SUCH_NAME, 1, answers, 0, 0)
     server.sendto(query[:2] + header + question + RECORD * answers, client)

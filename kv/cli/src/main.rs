@@ -1,6 +1,10 @@
 //! The binary `hollowcast-kv`.
 
-#![forbid(unsafe_code)]
+#![deny(unsafe_code)]
+
+#[cfg(target_env = "musl")]
+#[path = "../../../cli/src/resolver.rs"]
+mod resolver;
 
 use std::process::ExitCode;
 
