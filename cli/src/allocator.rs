@@ -2,6 +2,7 @@
 
 use std::ffi::{c_int, c_long};
 
+#[cfg(target_env = "musl")]
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

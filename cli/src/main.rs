@@ -4,9 +4,10 @@
 
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 mod address_space;
-#[cfg(target_env = "musl")]
+// With `clippy`, the lints reach these modules on every system.
+#[cfg(any(target_env = "musl", clippy))]
 mod allocator;
-#[cfg(target_env = "musl")]
+#[cfg(any(target_env = "musl", clippy))]
 mod resolver;
 
 use std::process::ExitCode;
@@ -14,7 +15,7 @@ use std::process::ExitCode;
 fn main() -> ExitCode {
     #[cfg(all(target_os = "linux", target_env = "gnu"))]
     address_space::limit_arenas();
-    #[cfg(target_env = "musl")]
+    #[cfg(any(target_env = "musl", clippy))]
     allocator::return_memory_at_once();
     hollowcast_cli::run_as_version(hollowcast_commit::version!())
 }
