@@ -32,7 +32,7 @@ pub struct Common {
     /// Print JSON
     #[arg(long, global = true)]
     pub json: bool,
-    /// Option of a store in a cloud, such as region=eu-central-1 or endpoint=http://127.0.0.1:9000; can be repeated
+    /// Object storage option, such as region=eu-central-1 or endpoint=http://127.0.0.1:9000; can be repeated
     #[arg(long = "store-option", global = true, value_name = "KEY=VALUE", value_parser = parse_option)]
     pub store_options: Vec<(String, String)>,
 }
@@ -46,7 +46,7 @@ impl Common {
 // The flag of the commands that keep a consumer running. Not a doc comment, which would replace the description of a command.
 #[derive(Args, Clone, Copy, Debug)]
 pub(crate) struct PackedFlag {
-    /// Hold the rows packed, in much less memory; the state directory must be on a disk [default: `HOLLOWCAST_PACKED`, or else false]
+    /// Use packed rows, which need much less memory; the state directory must be on a disk [default: `HOLLOWCAST_PACKED`, or else false]
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     #[arg(value_parser = |text: &str| StateSetting::parse("packed", text))]
     packed: Option<StateSetting>,
@@ -142,10 +142,10 @@ impl DatasetUrl {
 /// Options for the case that another producer is live.
 #[derive(Args, Clone, Debug)]
 pub struct TakeoverArgs {
-    /// Wait until the live producer ends, for at most TIME if given
+    /// Wait for the active producer to exit; TIME is an optional timeout
     #[arg(long, value_name = "TIME", num_args = 0..=1, require_equals = true, default_missing_value = FOREVER, conflicts_with = "take_over")]
     wait: Option<WaitLimit>,
-    /// Take over from a live producer, which can publish nothing more
+    /// Take over from the active producer, which can then no longer publish
     #[arg(long)]
     take_over: bool,
 }

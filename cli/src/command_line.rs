@@ -39,7 +39,7 @@ pub(crate) const GROUPS: &[Group] = &[
         &["status", "ls", "versions", "diff", "history", "log", "schema", "stats", "verify"],
     ),
     (
-        "Steer consumers and maintain datasets",
+        "Manage consumers and datasets",
         &["fleet", "rollout", "pin", "unpin", "rollback", "retain", "snapshot", "mirror"],
     ),
     ("Get started", &["demo", "check", "bench", "completions", "man", "help"]),

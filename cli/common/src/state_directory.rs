@@ -13,7 +13,7 @@ pub struct StateFlags {
     #[arg(long, env = "HOLLOWCAST_STATE_BUDGET", value_name = "SIZE", help_heading = HEADING, hide_short_help = true)]
     #[arg(value_parser = |text: &str| StateSetting::parse("budget", text))]
     state_budget: Option<StateSetting>,
-    /// Size that all files of the state directory never exceed, such as 4GiB; a version that does not fit is refused [default: none]
+    /// Hard limit on the size of the state directory, such as 4GiB; a version that does not fit is refused [default: none]
     #[arg(long, env = "HOLLOWCAST_STATE_LIMIT", value_name = "SIZE", help_heading = HEADING, hide_short_help = true)]
     #[arg(value_parser = |text: &str| StateSetting::parse("limit", text))]
     state_limit: Option<StateSetting>,
@@ -25,7 +25,7 @@ pub struct StateFlags {
     #[arg(long, env = "HOLLOWCAST_STATE_FILE_MODE", value_name = "MODE", help_heading = HEADING, hide_short_help = true)]
     #[arg(value_parser = |text: &str| StateSetting::parse("file_mode", text))]
     state_file_mode: Option<StateSetting>,
-    /// Number of the group of new folders and files in the state directory [default: chosen by the operating system]
+    /// Group ID (GID) of new folders and files in the state directory [default: chosen by the operating system]
     #[arg(long, env = "HOLLOWCAST_STATE_GROUP", value_name = "ID", help_heading = HEADING, hide_short_help = true)]
     #[arg(value_parser = |text: &str| StateSetting::parse("group", text))]
     state_group: Option<StateSetting>,

@@ -31,8 +31,8 @@ const LONGEST_STOP: Duration = Duration::from_secs(120);
 
 /// Follow datasets for programs in other languages, which map them from the state directory
 ///
-/// A reader starts an agent of its own, so this command is needed only for a sidecar or for one agent a host. It listens on the socket agent.sock in the
-/// state directory; readers find it by the variable `HOLLOWCAST_AGENT`. Whoever can open the socket can read the listed datasets.
+/// A reader starts an agent of its own, so this command is needed only for a sidecar or for one agent per host. It listens on the socket agent.sock in
+/// the state directory; readers find it by the variable `HOLLOWCAST_AGENT`. Whoever can open the socket can read the listed datasets.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast agent s3://bucket/airports s3://bucket/prices --state-dir /var/cache/hollowcast
@@ -44,7 +44,7 @@ pub(crate) struct Agent {
     /// Serve the parent process over standard input and output; it may ask for any dataset, and the agent ends with it
     #[arg(long, conflicts_with = "datasets")]
     stdio: bool,
-    /// Only tell by the exit status whether an agent answers; its socket is in the state directory
+    /// Health check: the exit status tells whether an agent responds; its socket is in the state directory
     #[arg(long, conflicts_with_all = ["datasets", "stdio"])]
     check: bool,
     #[command(flatten)]

@@ -23,7 +23,7 @@ use crate::session::{Session, table_of};
 /// Number of records that are formatted at a time.
 const BATCH: usize = 1 << 14;
 
-/// Print the records for which all filters hold, as JSON lines
+/// Print the records that match all filters, as JSON lines
 ///
 /// Records come in the order of their keys. It is no error if none matches, except with --containing, whose exit status is then 4.
 #[derive(Args, Debug)]
@@ -31,7 +31,7 @@ const BATCH: usize = 1 << 14;
   country=IS  country!=IS   has this value, or does not
   'elevation>1000'          also < <= >=; without quotes, the shell takes 1000 for a file
   'name^=Kef'               text begins with
-  'city~=NEW YORK'          has this text in any letter case
+  'city~=NEW YORK'          equals this text, case-insensitive
   iata=null  iata!=null     has no value, or has one; 'iata=\"null\"' is text
   released.year=1972        a nested field
   genres=Drama              any element of a list
@@ -49,7 +49,7 @@ pub struct Find {
     /// Filters; without any, all records match
     #[arg(value_name = "FILTER")]
     filters: Vec<String>,
-    /// Print the innermost record that contains a value: FIRST,LAST=VALUE for a range, or FIELD=VALUE for a network or a prefix
+    /// Print the innermost record whose interval contains a value: FIRST,LAST=VALUE for a range, or FIELD=VALUE for a network or a prefix
     ///
     /// A range includes both ends. FIRST,LAST:exclusive=VALUE excludes the last one, as half-open periods need. Filters choose among the records.
     #[arg(long, value_name = "FIELDS=VALUE")]
@@ -63,7 +63,7 @@ pub struct Find {
     /// Print only these fields, separated by commas
     #[arg(long, value_name = "FIELDS", value_delimiter = ',')]
     select: Vec<String>,
-    /// Sort by these fields, separated by commas; -FIELD sorts downwards, and null is always last
+    /// Sort by these fields, separated by commas; -FIELD sorts in descending order, and null is always last
     #[arg(long, value_name = "FIELDS", value_delimiter = ',', allow_hyphen_values = true)]
     sort: Vec<String>,
     /// Print only the first N matches

@@ -14,9 +14,9 @@ use crate::output::{counted, message, print_json, print_table};
 
 /// List the named consumers, the stuck ones first; each has its version, its ring, the age of its report and its last error
 ///
-/// A consumer is stuck if it has "trouble" with its target (it refused it, died of it or complained), is "silent" for one and a half report intervals, is
-/// "failing" to refresh, or stays "behind" its target. Consumers report every five minutes, and at once for trouble or a version on trial. If they have
-/// the variable `HOLLOWCAST_FLEET`, this command needs it too.
+/// A consumer is stuck if it has "trouble" with its target (it refused the version, crashed on it or reported a problem), is "silent" for one and a half
+/// report intervals, is "failing" to refresh, or stays "behind" its target. Consumers report every five minutes, and at once for trouble or a version
+/// that is being rolled out. If they have the variable `HOLLOWCAST_FLEET`, this command needs it too.
 ///
 /// With --json, the output is an array of `{"name", "host", "ring", "place", "version", "target", "age_seconds", "stuck", "last_error",
 /// "checks_signatures"}`. The last is null for a consumer of a release before 0.2.0. The table shows it if the dataset is signed.

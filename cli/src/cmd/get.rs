@@ -39,10 +39,10 @@ pub struct Get {
     /// The version: a number, `latest` or a time [default: the newest]
     #[arg(long)]
     version: Option<VersionName>,
-    /// Wait until consumers can have this write: an LSN of PostgreSQL, or a token of the key-value store
+    /// Wait until this write is visible to consumers: an LSN of PostgreSQL, or a token of the key-value store
     #[arg(long, value_name = "POSITION", conflicts_with = "version")]
     at_least: Option<String>,
-    /// The longest wait for --at-least; afterwards the exit status is 6
+    /// Timeout for --at-least; afterwards the exit status is 6
     #[arg(long, value_name = "DURATION", default_value = "1m", value_parser = humantime::parse_duration, requires = "at_least")]
     timeout: Duration,
 }

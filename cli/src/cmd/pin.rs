@@ -42,7 +42,7 @@ pub struct Pin {
     message: String,
 }
 
-/// Release the consumers, which move to the newest version and follow again
+/// Unpin consumers, so that they follow the newest version again
 ///
 /// Under a policy, this begins a rollout, unless --now is passed. A single ring then joins the other consumers.
 #[derive(Args, Debug)]

@@ -22,11 +22,11 @@ use crate::exit::{self, Usage};
 use crate::{bus, log};
 use job::{Action, Job};
 
-/// Publish files, the output of a command, PostgreSQL or Kafka, whenever they change
+/// Publish continuously from files, a command, PostgreSQL (CDC) or Kafka
 ///
-/// A source that fails a check is refused, and the newest version stays; by default, that is a source that lacks more than half of the keys. Old versions are deleted.
-/// Start a second instance as a standby: it takes over when the first one ends or fails. Both are controllers of rollouts. /metrics, /healthz and /readyz are for monitoring. SIGTERM ends the
-/// service after the current publication.
+/// A source that fails validation is refused, and the newest version stays; by default, that is a source that lacks more than half of the keys. Old versions are deleted.
+/// Start a second instance as a standby: it takes over when the first one ends or fails. Both act as rollout controllers. /metrics, /healthz and /readyz are for monitoring. SIGTERM starts a
+/// graceful shutdown, which waits for the current publication.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast produce --config produce.toml
@@ -46,16 +46,16 @@ pub struct Produce {
     /// The configuration file
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
-    /// What deltas contain of a changed record: `rows`, all of it, or `fields`, only what changed; overrides the key `deltas`. Upgrade the consumers before `fields`
+    /// Delta format: `rows` stores whole records, and `fields` only the changed fields; overrides the key `deltas`. Upgrade the consumers before `fields`
     #[arg(long, value_name = "rows|fields")]
     deltas: Option<Deltas>,
-    /// Into how many parts consumers may split a type: a power of two up to 64; overrides the key `parts`
+    /// Maximum number of partitions (shards) per type: a power of two up to 64; overrides the key `parts`
     #[arg(long, value_name = "COUNT", value_parser = crate::arguments::number_of_parts)]
     parts: Option<u32>,
-    /// Only check the configuration and print what it means
+    /// Only validate the configuration and print a summary
     #[arg(long)]
     check: bool,
-    /// Only delete what the source keeps for this dataset, such as the replication slot of PostgreSQL; SLOT names that of another dataset
+    /// Only delete what the source keeps for this dataset, such as the replication slot of PostgreSQL; pass SLOT to delete the slot of another dataset
     #[arg(long, conflicts_with = "check", value_name = "SLOT")]
     #[allow(clippy::option_option, reason = "clap reads an option with an optional value so")]
     forget: Option<Option<String>>,

@@ -13,7 +13,7 @@ use crate::output::{bytes, counted, message, print, print_json};
 use crate::progress::bars;
 use crate::session::Session;
 
-/// Delete old versions and unused objects
+/// Apply retention: delete old versions and unused objects
 ///
 /// A version is kept if it is among the newest versions, is young enough, or is needed by a ring or a rollout. The versions back to the previous
 /// snapshot are kept too. Objects of failed publications are deleted. The command is safe at any time, from any host, also during a publication.
@@ -31,7 +31,7 @@ pub struct Retain {
     /// Number of versions to keep; they are counted back from the target of consumers
     #[arg(long, value_name = "VERSIONS", default_value_t = RetentionPolicy::default().versions, value_parser = clap::value_parser!(u64).range(1..))]
     keep: u64,
-    /// Time to keep a version after it was the newest
+    /// Retention period, counted from when a version is superseded
     #[arg(long, value_name = "TIME", default_value_t = RetentionPolicy::default().max_age.into())]
     max_age: humantime::Duration,
     /// Print the objects without deleting them

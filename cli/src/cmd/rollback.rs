@@ -20,7 +20,7 @@ use crate::output::message;
 use crate::progress::bars;
 use crate::session::{Session, memory, operator, version_of};
 
-/// Publish the content of an older version as a new version
+/// Roll back: publish the content of an older version as a new version
 ///
 /// Consumers are pinned at the old version first, then its content is published as a new version with a snapshot, then the consumers are released.
 /// This ends a rollout, and the policy does not apply, because the content has served before.
@@ -40,7 +40,7 @@ pub struct Rollback {
     /// Why the version is published again; `versions`, `log` and `history` show it [default: back to version VERSION]
     #[arg(long, default_value = "", hide_default_value = true, value_name = "WHY")]
     message: String,
-    /// Accept another schema, or a newest version that cannot be read; the new version then has only a snapshot
+    /// Accept a schema change, or an unreadable newest version; the new version then has only a snapshot
     #[arg(long)]
     accept_break: bool,
     #[command(flatten)]

@@ -22,7 +22,7 @@ use crate::session::{Session, memory};
 /// The most records that are loaded to try new rules, unless the user asks for it.
 const TRIED_RECORDS: u64 = 10_000_000;
 
-/// Show, set and remove the checks that all writers must pass
+/// Show, set and remove the validation rules that all writers must pass
 ///
 /// The options of the checks are those of `publish`. They are added to the stored rules; a new limit replaces the old one for the same type or field.
 /// Commands, services, sources, Python and Spark obey the rules from their next version on, without a restart. Their own options add to the rules, and
@@ -47,7 +47,7 @@ pub(crate) struct RulesVerb {
     /// This also replaces rules that are damaged, missing or not trusted.
     #[arg(long)]
     clear: bool,
-    /// Only try the rules on the newest version; the exit status is 3 if it breaks one
+    /// Only validate the newest version; the exit status is 3 if it violates a rule
     #[arg(long)]
     dry_run: bool,
     /// Why the rules change; `rules` and `log` show it

@@ -16,10 +16,10 @@ use crate::exit::{self, Usage};
 use crate::output::print;
 use crate::{bus, log};
 
-/// Answer reads over HTTP: records as JSON for programs, and pages for people
+/// Serve datasets over HTTP, with a JSON API and a web UI
 ///
 /// Follows the datasets and answers from memory, also while the store is down. /api/openapi.json describes the API; /metrics, /healthz and /readyz are for monitoring.
-/// SIGTERM ends the service after the requests in progress.
+/// SIGTERM starts a graceful shutdown, which waits for in-flight requests.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast serve ./data/airports
@@ -50,27 +50,28 @@ pub struct Serve {
     /// Report under this name to `fleet` and to rollouts; "" for no reports [default: serve]
     #[arg(long)]
     name: Option<String>,
-    /// Time between polls of the store [default: 10s]
+    /// Polling interval for the store [default: 10s]
     #[arg(long, value_name = "TIME", value_parser = positive_time)]
     poll: Option<Duration>,
-    /// Shortest time between two new versions; pins, rollbacks, take-backs and waits for a position are not paced [default: none]
+    /// Minimum refresh interval; it does not delay pins, rollbacks, aborted rollouts or waits for a position [default: none]
     #[arg(long, value_name = "TIME", value_parser = positive_time)]
     pace: Option<Duration>,
-    /// Shell command that runs after each refresh; it gets `HOLLOWCAST_DATASET`, `HOLLOWCAST_VERSION` and `HOLLOWCAST_PREVIOUS_VERSION`, and is repeated until it succeeds
+    /// Shell command that runs after each refresh; it gets `HOLLOWCAST_DATASET`, `HOLLOWCAST_VERSION` and `HOLLOWCAST_PREVIOUS_VERSION`, and is retried until it succeeds
     #[arg(long, value_name = "CMD")]
     exec: Option<String>,
-    /// End a run of that command after this time, and repeat it [default: 5m]
+    /// Timeout for the --exec command, which is then retried [default: 5m]
     #[arg(long, value_name = "TIME", value_parser = positive_time)]
     exec_timeout: Option<Duration>,
-    /// Hold only this part of the partial types, such as 3/16, counted from 0; keys of other parts get status 421. The dataset must be published with --parts
+    /// Load only this partition (shard) of the partial types, such as 3/16, counted from 0; keys of other partitions get status 421. The dataset must be published with
+    /// --parts
     #[arg(long, value_name = "INDEX/COUNT")]
     part: Option<Part>,
-    /// A type that is held in part; write DATASET/ before it unless only one dataset is followed; can be repeated
+    /// A type to partition with --part; write DATASET/TYPE unless only one dataset is followed; can be repeated
     #[arg(long = "partial-type", value_name = "TYPE")]
     partial_types: Vec<String>,
     #[command(flatten)]
     packed: PackedFlag,
-    /// Only check the configuration and print what it means
+    /// Only validate the configuration and print a summary
     #[arg(long)]
     check: bool,
     #[command(flatten)]
@@ -78,21 +79,21 @@ pub struct Serve {
 }
 
 #[derive(Args, Debug)]
-#[command(next_help_heading = "Access")]
+#[command(next_help_heading = "Authentication and access control")]
 struct AccessFlags {
-    /// Named tokens, a line for each: `shop = { sha256 = "…", read = ["prices"], history = ["flags-*"] }`
+    /// Bearer tokens for authentication, one per line: `shop = { sha256 = "…", read = ["prices"], history = ["flags-*"] }`
     #[arg(long, value_name = "FILE")]
     tokens_file: Option<PathBuf>,
-    /// Speak HTTPS with this certificate (PEM)
+    /// Serve HTTPS with this TLS certificate (PEM)
     #[arg(long, value_name = "FILE")]
     tls_certificate: Option<PathBuf>,
     /// The private key of that certificate (PEM)
     #[arg(long, value_name = "FILE")]
     tls_key: Option<PathBuf>,
-    /// Answer only to these names, IP addresses and localhost; separate the names by commas
+    /// Allowed host names, separated by commas; IP addresses and localhost are always allowed
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     hosts: Vec<String>,
-    /// Append a line of JSON for each answer to this file; - is standard output
+    /// Append a JSON line for each response to this file; - is standard output
     #[arg(long, value_name = "FILE")]
     access_log: Option<PathBuf>,
     /// Move /metrics, /healthz and /readyz to this address and port

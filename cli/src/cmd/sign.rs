@@ -23,7 +23,7 @@ use crate::progress::bars;
 /// Sign a dataset, so that consumers serve only what its owner has published
 ///
 /// Writers have a private key (--signing-key). Everybody has a trust file (--trust), which lists the public keys of each dataset. Without an option,
-/// this command signs the current state again: that completes a change of keys, and shows consumers that nothing is withheld from them.
+/// this command signs the current state again: that completes a key rotation, and shows consumers that nothing is withheld from them.
 ///
 /// The page docs/security.md in the repository has the steps.
 #[derive(Args, Debug)]

@@ -36,7 +36,7 @@ const INCOMPLETE: u8 = 11;
 /// Show why a change has not reached the consumers
 ///
 /// Prints the newest version, the producer, the version of each ring, and what holds a version back: a refusal, a pin, a rollout, a stale mirror, a
-/// pace or a stuck consumer. Each finding names the next command. Whatever could not be checked is listed too.
+/// minimum refresh interval or a stuck consumer. Each finding names the next command. Whatever could not be checked is listed too.
 ///
 /// It writes nothing. Give it the same `HOLLOWCAST_FLEET` and trust file as the consumers. The page docs/troubleshooting.md in the repository lists the
 /// findings and the fields of --json.

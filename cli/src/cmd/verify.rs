@@ -18,7 +18,7 @@ use crate::output::{bytes, counted, message, print, print_json, time};
 use crate::progress::bars;
 use crate::session::optional_version_of;
 
-/// Fetch and check all objects of a dataset
+/// Check the integrity of all objects of a dataset
 ///
 /// Checks checksums and structure, the stored rules, and the fingerprint of each version along the deltas and reverse deltas. Names each object that is damaged or
 /// missing. With a trust file, it also checks signatures and digests, tells how old the newest signature is, and notes if a key

@@ -32,7 +32,7 @@ const OTHER_ENTRIES: usize = 500;
 /// List the versions, newest first
 ///
 /// CHANGES counts the records that were added (+), removed (-) and changed (~). The target is the version that consumers move to. A break is a version
-/// without a delta, and a late snapshot was added after its version. Attempts to publish the next version that checks refused follow the list.
+/// without a delta, and a late snapshot was added after its version. Below the list are the attempts to publish the next version that failed validation.
 ///
 /// With --json, a version also has its parent, its epoch, its fingerprint, and the rings whose target it is; ring "" is the default ring. Its `refusals`
 /// are the refused attempts to publish the version after it. It is `unchecked` if the dataset had rules, and its writer did not run them.

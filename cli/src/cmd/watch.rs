@@ -54,16 +54,16 @@ pub struct Watch {
     /// The dataset, which may not exist yet
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
-    /// Time between polls of the store [default: 2s]
+    /// Polling interval for the store [default: 2s]
     #[arg(long, value_name = "TIME", value_parser = positive_time)]
     poll: Option<Duration>,
-    /// Shortest time between two new versions; pins, rollbacks and take-backs arrive at once [default: none]
+    /// Minimum refresh interval; pins, rollbacks and aborted rollouts apply at once [default: none]
     #[arg(long, value_name = "TIME", value_parser = positive_time)]
     pace: Option<Duration>,
     /// Follow only this type; can be repeated
     #[arg(long = "type", value_name = "TYPE")]
     types: Vec<String>,
-    /// Hold and count only this part of those types, such as 3/16. The dataset must be published with --parts
+    /// Load and count only this partition (shard) of those types, such as 3/16. The dataset must be published with --parts
     #[arg(long, value_name = "INDEX/COUNT", requires = "types")]
     part: Option<Part>,
     /// Follow the version of this ring, such as canary

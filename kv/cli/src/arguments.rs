@@ -63,7 +63,7 @@ Examples:
 /// Options of all commands.
 #[derive(Args, Clone, Debug)]
 pub(crate) struct Common {
-    /// Some nodes of the cluster, or its proxies; a single one has to answer
+    /// Seed nodes or proxies of the cluster; at least one must be reachable
     #[arg(
         long,
         global = true,
@@ -73,7 +73,7 @@ pub(crate) struct Common {
         default_value = "127.0.0.1:7400"
     )]
     pub(crate) cluster: Vec<String>,
-    /// The deadline of each request with its retries
+    /// Timeout for each request, including retries
     #[arg(long, global = true, env = "HOLLOWCAST_KV_TIMEOUT", value_name = "TIME", default_value = "5s", value_parser = positive_time)]
     pub(crate) timeout: Duration,
     /// Log level on standard error: error, warn, info, debug, trace, or a filter such as info,openraft=debug [default: warn; info for services]

@@ -11,11 +11,11 @@ use serde::Deserialize;
 #[derive(Args, Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct TlsOptions {
-    /// The authorities that are trusted for mutual TLS, as PEM
+    /// CA certificates for mutual TLS authentication, as PEM
     #[arg(id = "tls-ca", long, global = true, env = "HOLLOWCAST_KV_TLS_CA", value_name = "FILE")]
     #[serde(deserialize_with = "optional")]
     ca: Option<PathBuf>,
-    /// The own certificate, as PEM
+    /// Certificate of this process, as PEM
     #[arg(id = "tls-certificate", long, global = true)]
     #[arg(env = "HOLLOWCAST_KV_TLS_CERTIFICATE", value_name = "FILE")]
     #[serde(deserialize_with = "optional")]

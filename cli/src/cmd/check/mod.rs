@@ -21,9 +21,9 @@ use crate::describe::mirrors::{TRIAL_BYTES, judge_mirror, mirror_json, mirror_te
 use crate::exit;
 use crate::output::{message, print, print_json, print_table};
 
-/// Try each right that a dataset needs on its store and bus
+/// Test the credentials and permissions for a dataset's store and bus
 ///
-/// Prints a line for each right: granted, or missing with the permission to grant. Also shows where the credentials come from,
+/// Prints whether each permission is granted, and what to grant if it is missing. Also shows where the credentials come from,
 /// and how long requests and announcements take. Works before
 /// the first publication and at any time after it: the objects that it writes are in a folder of their own, and are deleted at the end. With --bus, the
 /// last announcement is repeated.
@@ -35,13 +35,13 @@ use crate::output::{message, print, print_json, print_table};
   hollowcast check s3://bucket/airports --bus nats://localhost
   hollowcast check s3://bucket/airports --read-only
 
-The exit status is 3 if a right is missing or the bus fails. Rights on reports count only if
+The exit status is 3 if a permission is missing or the bus fails. Permissions for reports count only if
 HOLLOWCAST_FLEET is set, or if a policy or a rollout waits for reports.")]
 pub struct Check {
-    /// The dataset, there or yet to be made
+    /// The dataset, which need not exist yet
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
-    /// Try only the rights of consumers, and write nothing but a trial report
+    /// Test only the permissions of consumers; writes nothing but a test report
     #[arg(long)]
     read_only: bool,
 }

@@ -58,7 +58,7 @@ pub(crate) struct Generate {
     /// With `Shop`, the file is `shop_tables.go`, `ShopTables.java` or `shop_tables.ts`. In Go, the names of all types begin with it too.
     #[arg(long, value_name = "NAME", value_parser = prefix)]
     prefix: Option<String>,
-    /// Let Jackson write the classes for Java as JSON
+    /// Make the Java classes serializable to JSON with Jackson
     #[arg(long)]
     jackson: bool,
     /// Write only this type; can be repeated [default: all]

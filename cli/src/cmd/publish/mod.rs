@@ -27,7 +27,7 @@ pub(super) use report::report;
 pub(super) use version::{VersionArgs, name_and_value, with_holder};
 
 const TYPES: &str = "Types and their schema";
-const CHANGES: &str = "Changes instead of complete files";
+const CHANGES: &str = "Incremental updates";
 const FILES: &str = "Reading the files";
 /// The heading that the flags of `Checks` and `Rules` have too.
 const CHECKS: &str = "Checks before anything is published";
@@ -106,7 +106,7 @@ pub struct Publish {
     /// The logical types timestamp, date, time, duration(ms), decimal(9,2), decimal, uuid, ip and network are checked, and compared by value: at=timestamp. The kind map
     /// stores an object with any keys, and json a value of any shape. Later files need not repeat these.
     ///
-    /// A date, time or timestamp in another spelling than ISO 8601 needs its pattern with each file: 'day=date(%d %B %Y)'.
+    /// A date, time or timestamp in a format other than ISO 8601 needs its pattern with each file: 'day=date(%d %B %Y)'.
     #[allow(clippy::doc_markdown)]
     #[arg(long, value_name = "[TYPE=]COLUMN=KIND", conflicts_with = "schema", help_heading = TYPES)]
     column: Vec<ColumnType>,
@@ -116,7 +116,7 @@ pub struct Publish {
     /// generated code for the old field stay at their version.
     #[arg(long, conflicts_with_all = ["schema", "upsert", "merge", "delete"], help_heading = TYPES)]
     widen: bool,
-    /// Declare a reference, such as Product.brand=Brand: the field holds keys of that type; can be repeated
+    /// Declare a reference, such as Product.brand=Brand: the field is a foreign key to that type; can be repeated
     ///
     /// The dataset keeps the reference, and --no-dangling checks it. Without files, the version changes only the schema.
     #[arg(long, value_name = "TYPE.FIELD=TYPE", help_heading = TYPES)]
@@ -133,7 +133,7 @@ pub struct Publish {
     /// Take the schema from this file instead of inferring it: Cap'n Proto text, or the output of `capnp compile -o-`; `-` for standard input
     ///
     /// The text may import `/hollowcast.capnp` and files beside it. The record types are the structs with a `$key`.
-    /// An existing dataset accepts new fields and types, and refuses an incompatible schema.
+    /// Schema evolution: an existing dataset accepts new fields and types, and refuses breaking changes.
     #[arg(long, value_name = "FILE", help_heading = TYPES)]
     schema: Option<PathBuf>,
     /// Take types and fields from the lines that producers in other languages write (docs/internals/agent.md)
@@ -185,7 +185,7 @@ pub struct Publish {
     /// Allow files without records; they are otherwise refused if the dataset has some
     #[arg(long, help_heading = CHECKS)]
     allow_empty: bool,
-    /// Accept incompatible files or an incompatible schema; also accept a newest version that cannot be read
+    /// Accept a breaking change in the files or schema; also accept a newest version that cannot be read
     ///
     /// The new version has no delta, so consumers load its snapshot. It keeps no records of the previous version, so all types must be published again.
     #[arg(long, help_heading = CHECKS)]

@@ -41,19 +41,19 @@ pub(in crate::cmd) struct VersionArgs {
     /// A tag to store with the version; can be repeated
     #[arg(long = "tag", value_name = "NAME=VALUE", value_parser = name_and_value)]
     tags: Vec<(String, String)>,
-    /// Only print what would happen: how many records would change, and which checks would fail. This works beside a live producer
+    /// Only print what would happen: how many records would change, and which checks would fail. This also works while a producer is running
     #[arg(long)]
     dry_run: bool,
     /// Publish, but keep consumers at their version; they move after `unpin` or `rollout start`. `log` and `versions` show the reason WHY
     #[arg(long, value_name = "WHY", num_args = 0..=1, require_equals = true, default_missing_value = "", conflicts_with_all = ["plan", "checks", "now"], help_heading = ROLLOUT)]
     hold_back: Option<String>,
-    /// Upload a snapshot if the last one is this many versions old; more save uploads and storage, but a new consumer fetches more deltas
+    /// Upload a snapshot if the last one is this many versions old; a higher value saves uploads and storage, but a new consumer fetches more deltas
     #[arg(long, value_name = "VERSIONS", default_value_t = DEFAULT_SNAPSHOT_EVERY, value_parser = clap::value_parser!(u64).range(1..=MAX_LINKS as u64))]
     snapshot_every: u64,
-    /// What deltas contain of a changed record: `rows`, all of it, or `fields`, only what changed. The dataset keeps the choice and begins with `rows`; upgrade its consumers before `fields`
+    /// Delta format: `rows` stores whole records, and `fields` only the changed fields. The dataset remembers this setting, which is initially `rows`; upgrade its consumers before `fields`
     #[arg(long, value_name = "rows|fields")]
     deltas: Option<Deltas>,
-    /// Into how many parts consumers may split a type: a power of two up to 64; see `serve --part`. The dataset keeps the choice and begins with 1
+    /// Maximum number of partitions (shards) per type: a power of two up to 64; see `serve --part`. The dataset remembers this setting, which is initially 1
     #[arg(long, value_name = "COUNT", value_parser = number_of_parts)]
     parts: Option<u32>,
     #[command(flatten, next_help_heading = ROLLOUT)]
@@ -64,7 +64,7 @@ pub(in crate::cmd) struct VersionArgs {
     checks: Checks,
     #[command(flatten)]
     rules: Rules,
-    /// Publish without the rules that the dataset stores; this needs --message
+    /// Skip the dataset's stored validation rules; this needs --message
     ///
     /// The log keeps the message, and `versions` marks the version. All other checks still apply.
     #[arg(long, help_heading = VERSION)]

@@ -15,10 +15,10 @@ use clap::{Args, Subcommand};
 use crate::arguments::Common;
 pub(super) use plan::StagingArgs;
 
-/// Release versions ring by ring, and take bad ones back
+/// Run canary rollouts: release versions ring by ring, and roll back bad ones
 ///
 /// A plan such as canary:10m,10%:20m,100% gives a version to the consumers of the ring canary for 10 minutes, then to a tenth of all hosts for 20 minutes,
-/// then to everyone. `publish --plan` or a policy begins a rollout. A controller, `rollout run` or `produce`, advances it or takes it back.
+/// then to everyone. `publish --plan` or a policy begins a rollout. A controller, `rollout run` or `produce`, advances it or rolls it back.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast rollout policy ./data/airports --plan canary:10m,10%:20m,100%
@@ -36,15 +36,15 @@ enum Action {
     Start(steer::Start),
     Run(run::Run),
     Status(status::ShowStatus),
-    /// Give the version to the next ring now, without wait and checks; a halted rollout runs again
+    /// Release to the next ring now, skipping the wait time and gates; a halted rollout resumes
     #[command(after_help = "Examples:
   hollowcast rollout promote ./data/airports --message 'looked at by hand'")]
     Promote(steer::Reasoned),
-    /// Keep all rings where they are, until `promote` or `back`
+    /// Pause the rollout: all rings keep their versions until `promote` or `back`
     #[command(after_help = "Examples:
   hollowcast rollout halt ./data/airports --message 'latency has doubled'")]
     Halt(steer::Reasoned),
-    /// Return all rings to the version before the rollout, also right after its end
+    /// Abort the rollout: roll all rings back to the version before it. This also works right after it has completed
     #[command(after_help = "Examples:
   hollowcast rollout back ./data/airports --message 'wrong runways'")]
     Back(steer::Reasoned),

@@ -9,10 +9,10 @@ const NO_CHECKS: &str = "none";
 
 #[derive(Args, Debug)]
 pub(super) struct PlanArgs {
-    /// Rings and waits of a rollout, such as canary:10m,10%:20m,100%; upgrade all consumers before the first one
+    /// Canary rollout plan of rings and wait times, such as canary:10m,10%:20m,100%; upgrade all consumers before the first rollout
     #[arg(long, value_name = "RING:WAIT,...")]
     plan: Option<Plan>,
-    /// Checks that judge each ring: `reports` of consumers, and those in the controller's configuration; or `none` [default: reports]
+    /// Rollout gates for each ring: `reports` of consumers, and those in the controller's configuration; or `none` [default: reports]
     #[arg(long, value_name = "NAME,...", value_delimiter = ',', requires = "plan")]
     checks: Vec<String>,
 }
@@ -36,7 +36,8 @@ impl PlanArgs {
 pub(in crate::cmd) struct StagingArgs {
     #[command(flatten)]
     plan: PlanArgs,
-    /// Give the version to all rings at once, whatever the policy; ends a rollout. Consumers with a pace still wait for it
+    /// Release to all rings at once, ignoring the policy; ends a rollout. Consumers still observe their minimum refresh interval
+    /// (--pace)
     #[arg(long, conflicts_with_all = ["plan", "checks"])]
     now: bool,
 }

@@ -15,15 +15,15 @@ use crate::describe::rollouts::outlook;
 use crate::exit::Usage;
 use crate::output::message;
 
-/// Be a controller that advances rollouts and takes bad versions back; a rollout advances when its wait is over and its checks agree
+/// Run a controller that advances rollouts and rolls back bad versions; a rollout advances when its wait time is over and its gates pass
 ///
 /// Prints a line for each change; with --json, the output of `rollout status`. Several controllers may run at the same time, and each may be ended at any
 /// time. A new controller counts the current wait from its beginning.
 #[derive(Args, Debug)]
 #[command(after_help = "Exit status with --until-done:
   0 the version has reached everyone
-  8 the version, or the one that it waited behind, was taken back
-  9 the version needs a person: the rollout is halted, or consumers are pinned or held back
+  8 the version, or the one that it waited behind, was rolled back
+  9 manual action is needed: the rollout is halted, or consumers are pinned or held back
 
 Examples:
   hollowcast rollout run ./data/airports
@@ -32,10 +32,10 @@ pub(super) struct Run {
     /// The dataset
     #[arg(value_name = "URL")]
     dataset: Option<DatasetUrl>,
-    /// End with the rollout of the version that is now the newest; this is meant for pipelines
+    /// Exit when the rollout of the current newest version ends; for CI/CD pipelines
     #[arg(long)]
     pub(super) until_done: bool,
-    /// Longest time between two looks at the log and the checks [default: 5s]
+    /// Maximum polling interval for the log and the gates [default: 5s]
     #[arg(long, value_name = "TIME", value_parser = positive_time)]
     poll: Option<Duration>,
     #[cfg(feature = "services")]

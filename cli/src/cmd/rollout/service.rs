@@ -30,7 +30,7 @@ pub(super) struct ServiceArgs {
     /// Answer /metrics, /healthz and /readyz at this address, such as 0.0.0.0:9090
     #[arg(long, value_name = "ADDRESS")]
     listen: Option<SocketAddr>,
-    /// Only check the configuration and print what it means
+    /// Only validate the configuration and print a summary
     #[arg(long)]
     check: bool,
 }

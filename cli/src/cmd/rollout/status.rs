@@ -19,7 +19,7 @@ use crate::output::{counted, print, print_json, time};
 
 /// Show the version of each ring, and what the rollout waits for
 ///
-/// With --json, "controller" is null unless a controller judges an active rollout.
+/// With --json, "controller" is null unless a controller is evaluating an active rollout.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast rollout status ./data/airports

@@ -15,9 +15,9 @@ use super::future_cluster::FutureCluster;
 use super::load::Files;
 use crate::arguments::Common;
 
-/// Check files, and show what each shard would get: keys, bytes and the largest value
+/// Validate files, and show what each shard would get: keys, bytes and the largest value
 ///
-/// Nothing is written to the cluster. A plan makes the bytes of the shards even; it is worth using if many keys share a {tag}, or some values are very large.
+/// Nothing is written to the cluster. A plan balances the shards by size; it is worth using if many keys share a {tag}, or some values are very large.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast-kv analyze products.csv -n products -o plan.json

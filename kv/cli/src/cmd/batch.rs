@@ -16,7 +16,7 @@ use crate::notation::Notation;
 /// A byte takes up to six in JSON, and the names of fields take some more.
 const MAX_FILE_BYTES: usize = 7 * MAX_BATCH_BYTES;
 
-/// Change several keys of one shard: all of them or none
+/// Change several keys of one shard atomically
 ///
 /// Each line is a JSON object with `key`, and with `value` or `"delete": true`. It can have `if_revision`, `"if_absent": true` and `namespace`.
 /// Records are objects; keys and values of bytes are in Base64. Keys that begin with the same {tag} are always in one shard.

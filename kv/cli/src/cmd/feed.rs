@@ -21,7 +21,7 @@ use crate::arguments::Common;
 use crate::exit::{self, NotFound};
 use crate::service::metrics;
 
-/// Publish all changes as versions of a dataset
+/// Publish all changes as versions of a dataset (CDC)
 ///
 /// Each namespace becomes a record type, and old versions are deleted. Start a second feed as a standby: it takes over when the first one ends or fails.
 /// /metrics, /healthz and /readyz are for monitoring.

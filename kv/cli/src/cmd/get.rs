@@ -14,7 +14,8 @@ use crate::notation::Notation;
 
 /// Print the value of a key; with --json also its revision
 ///
-/// By default any replica answers, and the value may be old. A line break follows it, except in a namespace of bytes. For a missing key, the exit status is 4.
+/// By default any replica answers, and the value may be stale. A line break follows it, except in a namespace of bytes. For a missing key,
+/// the exit status is 4.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast-kv get checkout --linearizable --json

@@ -40,14 +40,14 @@ pub(crate) enum Layout {
         #[arg(long)]
         node: NodeId,
     },
-    /// Let another replica lead a shard
+    /// Transfer the leadership of a shard to another replica
     #[command(after_help = "Examples:
   hollowcast-kv transfer-leader --shard 1 --node 3")]
     TransferLeader {
         /// The shard, or 0 for the metadata group
         #[arg(long)]
         shard: GroupId,
-        /// The node that is to lead
+        /// The new leader
         #[arg(long)]
         node: NodeId,
     },

@@ -38,7 +38,7 @@ pub(crate) struct Namespaces {
 enum Action {
     /// Create a namespace, by default of text; it is no error if it exists in this form
     Create(Create),
-    /// Add fields or enumerants to the schema of a namespace
+    /// Schema evolution: add fields or enum values to a namespace
     Update(Update),
     /// List the namespaces with their types and the datasets that carry them
     List,
@@ -52,7 +52,7 @@ enum Action {
 #[derive(Args, Debug)]
 #[command(mut_arg("like", |like| like.requires("type_name").requires("key")))]
 struct Create {
-    /// Small letters, digits, - and _
+    /// Lowercase letters, digits, - and _
     name: String,
     /// Hold any bytes instead of text
     #[arg(long, conflicts_with = "typed")]

@@ -16,7 +16,7 @@ use crate::exit;
 use crate::step::Step;
 use crate::survey::Survey;
 
-/// Print the moves that make shards and nodes even, or make them
+/// Plan or apply the moves that balance shards and nodes
 ///
 /// Slots move until the shards are even. Replicas and leaderships move until each node has its share of them. Nothing moves while a node is down or another
 /// change is under way. The nodes limit their copying to `copy_rate`.

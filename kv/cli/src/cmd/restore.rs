@@ -16,12 +16,12 @@ use serde_json::json;
 use super::store::StoreOptions;
 use crate::arguments::Common;
 
-/// Fill an empty cluster with a version that a feed has published
+/// Disaster recovery: fill an empty cluster from a feed's dataset
 ///
 /// The cluster may have any number of shards. Writes after the version are lost, and old tokens and revisions are refused. A feed continues the same dataset
 /// when the restore is complete. After an interruption, run the command again.
 ///
-/// From then on, a feed of this cluster replaces the records of the dataset. After a restore for practice, run `feed URL --forget` to prevent that.
+/// From then on, a feed of this cluster replaces the records of the dataset. After a recovery drill, run `feed URL --forget` to prevent that.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast-kv restore s3://bucket/shop

@@ -19,7 +19,8 @@ use crate::service::{NodeConfiguration, metrics, monitor};
 
 /// Run a node
 ///
-/// Without a configuration, it is a cluster of one node on this machine. SIGTERM ends it after it has handed over its leaderships.
+/// Without a configuration, it is a cluster of one node on this machine. SIGTERM starts a graceful shutdown, which first transfers
+/// leadership to other nodes.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast-kv serve
@@ -50,7 +51,7 @@ pub(crate) struct Serve {
     /// Join the cluster of these nodes
     #[arg(long, value_name = "ADDRESS,…", value_delimiter = ',')]
     join: Option<Vec<String>>,
-    /// Only check the configuration and print what it means
+    /// Only validate the configuration and print a summary
     #[arg(long)]
     check: bool,
     /// Only print a configuration file that explains all keys

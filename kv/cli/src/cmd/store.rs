@@ -11,7 +11,7 @@ pub(super) struct StoreOptions {
     /// Folder for downloaded data, shared by all processes of the host [default: hollowcast in the user's cache folder]
     #[arg(long, env = "HOLLOWCAST_STATE_DIR", value_name = "DIR")]
     pub(super) state_dir: Option<PathBuf>,
-    /// Option of a store in a cloud, such as region=eu-central-1; can be repeated
+    /// Object storage option, such as region=eu-central-1; can be repeated
     #[arg(long = "store-option", value_name = "KEY=VALUE", value_parser = key_and_value)]
     pub(super) options: Vec<(String, String)>,
     #[command(flatten)]
