@@ -29,7 +29,7 @@ use output::Output;
 /// The number of datasets that are copied or promoted at the same time, without `--follow`.
 const CONCURRENT_DATASETS: usize = 8;
 
-/// Copy a dataset to another store, for web caches or a second region
+/// Copy a dataset to another store, for a CDN or disaster recovery
 ///
 /// The mirror has the same bytes as its source, and is a whole dataset at each moment. With a trust file, only what is signed is copied. Writers refuse
 /// a mirror until it is promoted. A mirror deletes what its source deletes, so it is no backup.

@@ -12,7 +12,7 @@ use super::removal::{EmptiedUpTo, RemovedKeysUpTo};
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "clap", derive(clap::Args))]
-#[cfg_attr(feature = "clap", command(next_help_heading = "Checks before anything is published"))]
+#[cfg_attr(feature = "clap", command(next_help_heading = "Validation"))]
 pub struct Checks {
     /// Allow files to remove more than half of the keys; this check applies to complete files of a type with 100 records or more
     #[cfg_attr(feature = "clap", arg(long))]

@@ -30,7 +30,7 @@ const TYPES: &str = "Types and their schema";
 const CHANGES: &str = "Incremental updates";
 const FILES: &str = "Reading the files";
 /// The heading that the flags of `Checks` and `Rules` have too.
-const CHECKS: &str = "Checks before anything is published";
+const CHECKS: &str = "Validation";
 
 /// Publish files as the next version
 ///

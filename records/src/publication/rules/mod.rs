@@ -26,7 +26,7 @@ pub use unique::Unique;
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[cfg_attr(feature = "clap", derive(clap::Args))]
-#[cfg_attr(feature = "clap", command(next_help_heading = "Checks before anything is published"))]
+#[cfg_attr(feature = "clap", command(next_help_heading = "Validation"))]
 #[non_exhaustive]
 pub struct Rules {
     /// Refuse records that fail this filter of `find`: `price>0`, `Item:name!=null`; can be repeated
