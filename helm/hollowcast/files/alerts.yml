@@ -22,7 +22,7 @@ groups:
           summary: '{{ $labels.instance }} cannot refresh {{ $labels.dataset }}: {{ $labels.kind }}'
           description: The reader answers from its last version and tries again at least every 30 seconds.
 
-      # Has somebody written to the store without a trusted key? A reader that refuses at its start has no sample of 0.
+      # Has somebody written to the store without a trusted key? A reader that refuses at its start has no sample of 0, and its last process may have had the same count.
       - alert: HollowcastUntrusted
         expr: |
           count by (dataset) (
@@ -70,12 +70,13 @@ groups:
           summary: '{{ $labels.instance }} cannot read {{ $labels.setting }} again'
           description: The last good file stays in use, so a revoked token still works, or an old certificate expires.
 
-      # Has the store lost versions? A reader that notices it at its start has no sample of 0.
+      # Has the store lost versions? A reader that notices it at its start has no sample of 0, and its last process may have had the same count.
       - alert: HollowcastDatasetReplaced
         expr: |
           max by (dataset) (
             increase(hollowcast_dataset_replaced_total[1h]) > 0
               or (hollowcast_dataset_replaced_total > 0 unless last_over_time(hollowcast_dataset_replaced_total[1h] offset 1h))
+              or (hollowcast_dataset_replaced_total > 0 and on (job, instance) changes(process_start_time_seconds[1h]) > 0)
           )
         labels: { severity: warning }
         annotations:
@@ -226,13 +227,14 @@ groups:
           description: Readers lack the newest writes.
 
       # Does a slot fill the disk of PostgreSQL? The producer empties it beyond its limit, which would end the first condition each time.
-      # A producer that drops the slot at its start has no sample of 0.
+      # A producer that drops the slot at its start has no sample of 0, and its last process may have had the same count.
       - alert: HollowcastPostgresWalRetained
         expr: |
           max by (dataset) (hollowcast_postgres_retained_wal_bytes) > 2^30
             or sum by (dataset) (
               increase(hollowcast_postgres_dropped_slots_total[1h]) > 0
                 or (hollowcast_postgres_dropped_slots_total > 0 unless last_over_time(hollowcast_postgres_dropped_slots_total[1h] offset 1h))
+                or (hollowcast_postgres_dropped_slots_total > 0 and on (job, instance) changes(process_start_time_seconds[1h]) > 0)
             )
         for: 10m
         labels: { severity: warning }
@@ -267,6 +269,7 @@ groups:
             or sum by (dataset) (
               increase(hollowcast_rollout_decisions_total{decision="back"}[15m]) > 0
                 or (hollowcast_rollout_decisions_total{decision="back"} > 0 unless last_over_time(hollowcast_rollout_decisions_total{decision="back"}[15m] offset 15m))
+                or (hollowcast_rollout_decisions_total{decision="back"} > 0 and on (job, instance) changes(process_start_time_seconds[15m]) > 0)
             )
         labels: { severity: warning }
         annotations:

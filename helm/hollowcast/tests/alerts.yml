@@ -176,6 +176,24 @@ tests:
       - alertname: HollowcastDatasetReplaced
         eval_time: 170m
 
+  - name: a reader that has counted one replacement restarts, and counts another
+    interval: 1m
+    input_series:
+      - { series: 'hollowcast_dataset_replaced_total{dataset="airports", instance="a"}', values: 1+0x250 }
+      - { series: 'process_start_time_seconds{instance="a"}', values: 0+0x150 9000+0x99 }
+    alert_rule_test:
+      - alertname: HollowcastDatasetReplaced
+        eval_time: 145m
+      - alertname: HollowcastDatasetReplaced
+        eval_time: 155m
+        exp_alerts:
+          - exp_labels: { severity: warning, dataset: airports }
+            exp_annotations:
+              summary: airports was restored from a backup, or deleted and created again
+              description: Readers move to what the store has, which may be older data.
+      - alertname: HollowcastDatasetReplaced
+        eval_time: 220m
+
   - name: a version does not fit on one disk, and another disk is full for a minute
     interval: 1m
     input_series:
