@@ -108,6 +108,11 @@ def add_source(path: Path) -> Path:
             body = "This file is not text. You find it in the repository."
     title = html.escape(str(path))
     head = f'<meta charset="utf-8"><meta name="color-scheme" content="light dark"><title>{title}</title>'
+    if path.is_file():
+        # For files that users copy, such as the alerts.
+        write(Path("source", f"{path}.txt"), path.read_bytes())
+        name = html.escape(path.name)
+        title += f' (<a href="{name}.txt" download="{name}">download</a>)'
     write(place, f'<!DOCTYPE html><html lang="en">{head}<h1>{title}</h1><pre>{body}</pre></html>'.encode())
     return place
 
