@@ -14,6 +14,8 @@ export PATH=$tools/rust/bin:$tools/zig/bin:$tools/zig/ziglang:$PATH PYTHONPATH=$
 export CARGO_ZIGBUILD_ZIG_PATH=$tools/zig/ziglang/zig CARGO_ZIGBUILD_PYTHON_PATH=false
 export CARGO_TARGET_DIR=$cross CARGO_ZIGBUILD_CACHE_DIR=$cross/zig ZIG_GLOBAL_CACHE_DIR=$cross/zig ZIG_LOCAL_CACHE_DIR=$cross/zig
 export RUSTFLAGS="-C strip=symbols ${RUSTFLAGS:-}"
+# Zig keeps a register for the frame pointer. zstd then decompresses so slowly that a start takes an eighth more CPU time.
+export CFLAGS="-fomit-frame-pointer ${CFLAGS:-}"
 
 if [[ $triple == *-musl ]]; then
     # conda-forge has no standard library for musl, so Cargo builds it. Zig brings the C library.
