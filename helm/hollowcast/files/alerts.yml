@@ -22,7 +22,7 @@ groups:
           summary: '{{ $labels.instance }} cannot refresh {{ $labels.dataset }}: {{ $labels.kind }}'
           description: The reader answers from its last version and tries again at least every 30 seconds.
 
-      # Has somebody written to the store without a trusted key? A reader that refuses at its start has no sample of 0, and its last process may have had the same count.
+      # Has somebody written to the store without a trusted key? A reader that refuses at its start has no sample of 0.
       - alert: HollowcastUntrusted
         expr: |
           count by (dataset) (
