@@ -48,6 +48,8 @@ impl Shared {
         };
         let (mut after_failure, mut after_panic) = (retry, retry);
         loop {
+            // The runtime may have shut down while a listener was in `block_in_place`. It then drops this task here, before a timer panics.
+            tokio::task::yield_now().await;
             if is_refreshed {
                 after_failure.reset();
             }

@@ -1,9 +1,11 @@
 //! Listeners of cycles and refreshes (semantics 13).
 
-use std::sync::{Arc, Mutex};
+use std::pin::pin;
+use std::sync::{Arc, Mutex, mpsc};
 use std::time::Duration;
 
-use hollowcast::consumer::{Refresh, RefreshListener};
+use futures::FutureExt;
+use hollowcast::consumer::{PollOptions, Refresh, RefreshListener};
 use hollowcast::producer::{
     Candidate, Check, CycleEvent, CycleKind, CycleListener, CycleStep, Finding, MinimumCount,
 };
@@ -198,6 +200,50 @@ async fn a_panicking_listener_is_counted_and_stops_nothing_semantics_13() {
     assert_eq!(consumer.refresh().await.unwrap().to, Version(2));
     assert_eq!(consumer.listener_panics(), before + 1);
     assert_eq!(consumer.read().version(), Version(2));
+}
+
+/// Blocks the task of the consumer until the runtime has shut down, and says what happens.
+struct Blocking(mpsc::Sender<String>);
+
+impl RefreshListener for Blocking {
+    fn refreshed(&self, refresh: &Refresh) {
+        if refresh.route.is_some() {
+            return;
+        }
+        // The shutdown ends every timer.
+        let mut timer = pin!(tokio::time::sleep(Duration::from_secs(60)));
+        assert!(timer.as_mut().now_or_never().is_none());
+        tokio::task::block_in_place(|| {
+            self.0.send("blocks".to_owned()).unwrap();
+            while !timer.is_elapsed() {
+                std::thread::sleep(Duration::from_millis(1));
+            }
+        });
+    }
+
+    fn failed(&self, error: &Error) {
+        self.0.send(error.to_string()).unwrap();
+    }
+}
+
+/// `watch` sometimes printed a panic as it ended. After `block_in_place`, the follower went on although the runtime had shut down, and used a
+/// timer. It now yields first, so the runtime drops it.
+#[test]
+fn a_listener_may_block_while_the_runtime_shuts_down() {
+    let runtime = tokio::runtime::Builder::new_multi_thread().enable_time().build().unwrap();
+    let (said, heard) = mpsc::channel();
+    let consumer = runtime.block_on(async {
+        let fixture = Fixture::new();
+        fixture.producer_with(&FIRST).await;
+        let often = Duration::from_millis(100);
+        let builder = fixture.consumer_builder().poll(PollOptions { interval: often, unprompted: often });
+        builder.listener(Arc::new(Blocking(said))).start().await.unwrap()
+    });
+    let next = || heard.recv_timeout(Duration::from_secs(60));
+    assert_eq!(next().unwrap(), "blocks");
+    drop(consumer);
+    drop(runtime);
+    assert_eq!(next(), Err(mpsc::RecvTimeoutError::Disconnected));
 }
 
 /// Only a validator can stop a cycle. The error has its name and its reason.
