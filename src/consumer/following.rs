@@ -28,7 +28,7 @@ impl Shared {
                     %version,
                     "the first refresh takes long; serving the recorded version until it succeeds"
                 );
-                refresh
+                then_yield(refresh).boxed()
             }
         }
     }
@@ -48,8 +48,6 @@ impl Shared {
         };
         let (mut after_failure, mut after_panic) = (retry, retry);
         loop {
-            // The runtime may have shut down while a listener was in `block_in_place`. It then drops this task here, before a timer panics.
-            tokio::task::yield_now().await;
             if is_refreshed {
                 after_failure.reset();
             }
@@ -67,7 +65,7 @@ impl Shared {
                     None
                 }
             };
-            is_refreshed = self.try_refresh(announcement).await;
+            is_refreshed = then_yield(self.try_refresh(announcement)).await;
         }
     }
 
@@ -108,4 +106,11 @@ impl Shared {
     async fn sleep(&self, duration: Duration) {
         self.environment.clock.sleep(self.environment.jitter(duration)).await;
     }
+}
+
+/// Lets the runtime drop the task after a refresh. It may have shut down while a listener was in `block_in_place`, and the next timer would panic.
+async fn then_yield(refresh: impl Future<Output = bool>) -> bool {
+    let is_refreshed = refresh.await;
+    tokio::task::yield_now().await;
+    is_refreshed
 }
