@@ -158,11 +158,8 @@ fn talk<'a, 'i: 'a>(
                     None => drop(request.try_send(line)),
                 }
             }
-            if !is_ending {
-                // Before the start is dropped, which would close the journal.
-                reader.note_end().await;
-            }
-            is_ending
+            // The end is noted before the start is dropped, which would close the journal.
+            is_ending || reader.note_end().await
         };
         let has_left = tokio::select! {
             served = serving => return served,

@@ -14,7 +14,7 @@ use super::lines::Output;
 use crate::cache::SegmentStore;
 use crate::consumer::Remote;
 use crate::error::{Error, ErrorKind, Result};
-use crate::fleet::{Death, RemoteProgram};
+use crate::fleet::{self, Death, RemoteProgram};
 use crate::identifiers::Version;
 use crate::lines::word;
 use crate::loader::Loaded;
@@ -84,11 +84,11 @@ impl Reader {
         reader
     }
 
-    /// Notes that the conversation has ended without a farewell.
-    pub(super) async fn note_end(&self) {
-        if let Some(death) = self.program.death().await {
-            let _ = self.death.set(death);
-        }
+    /// Notes that the conversation has ended without a farewell. Returns whether that was a graceful shutdown.
+    pub(super) async fn note_end(&self) -> bool {
+        let Some(death) = self.program.death().await else { return true };
+        let _ = self.death.set(death);
+        fleet::is_ending()
     }
 
     pub(super) fn note_release(&self) {

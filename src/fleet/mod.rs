@@ -32,6 +32,7 @@ pub use crate::log::Place;
 pub(crate) use destination::{ASSESSMENT_LIFETIME, ASSESSMENT_LIMIT};
 pub(crate) use membership::{Death, Identity, Loading, Membership, RemoteProgram};
 pub use parts::missing_parts;
+pub(crate) use process::is_ending;
 #[doc(hidden)]
 pub use process::{expect_end, expect_no_end};
 pub(crate) use report::Details;

@@ -28,7 +28,7 @@ fn set_ending(is_ending: bool) {
     GROUPS.list().iter().filter_map(Weak::upgrade).for_each(|neighbours| neighbours.save());
 }
 
-pub(super) fn is_ending() -> bool {
+pub(crate) fn is_ending() -> bool {
     IS_ENDING.load(Ordering::SeqCst)
 }
 

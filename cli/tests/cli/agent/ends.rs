@@ -53,6 +53,21 @@ fn the_exit_status_of_the_parent_tells_whether_it_has_died_semantics_33() {
     }
 }
 
+/// Three canaries that exited in turn without `leave` aborted a good rollout, because their reports stayed and fell silent.
+#[test]
+fn only_a_crash_leaves_the_report_behind_semantics_33() {
+    for (end, expected) in [("exit 0", 0), ("kill -TERM $$", 0), ("exit 2", 1), ("kill -KILL $$", 1)] {
+        let sandbox = published();
+        let reports = || sandbox.run("fleet", &["--json"]).json().as_array().unwrap().len();
+        let mut reader = start(&sandbox);
+        reader.shows(1);
+        until(|| (reports() == 1).then_some(()).ok_or_else(|| "there is no report".to_owned()));
+        reader.say(&format!("!{end}"));
+        assert_eq!(reader.line(), "", "the agent ends with its parent");
+        assert_eq!(reports(), expected, "{end}");
+    }
+}
+
 #[test]
 fn a_status_that_was_collected_already_counts_where_linux_keeps_it_semantics_33() {
     let release = fs::read_to_string("/proc/sys/kernel/osrelease").unwrap();
