@@ -2,6 +2,7 @@
 //!
 //! One conversation is one [`Consumer`], so rings, vetoes, reports and crash loops mean the same as in Rust.
 
+mod complaints;
 mod hello;
 mod lines;
 mod multiplex;
@@ -28,6 +29,7 @@ use crate::error::{Error, ErrorKind, Result, redact};
 use crate::identifiers::Version;
 use crate::lines::{ABSENT, word};
 use crate::tasks;
+use complaints::Complaints;
 use hello::{Hello, number};
 use lines::{Input, Output, QUEUE};
 use reader::{Answer, Reader};
@@ -119,6 +121,7 @@ fn talk<'a, 'i: 'a>(
         let (answer, answers) = mpsc::channel(1);
         let (request, requests) = mpsc::channel(QUEUE);
         let (waits, queued) = Waits::new(output.clone());
+        let (complaints, unreported) = Complaints::new();
         let reader = Reader::new(&hello, program, output.clone(), answers);
         // The meter must have counted a refresh before the reader is told of it.
         if let Some(meter) = &hello.meter {
@@ -132,7 +135,11 @@ fn talk<'a, 'i: 'a>(
         let serving = async {
             let started = builder.start().await?;
             let consumer = consumer.get_or_init(|| started);
-            futures::join!(serve(consumer, &events, requests), waits::answer(consumer, output, queued));
+            futures::join!(
+                complaints::report(consumer, unreported),
+                serve(consumer, &events, requests),
+                waits::answer(consumer, output, queued)
+            );
             Ok::<_, Error>(())
         };
         let listening = async {
@@ -146,13 +153,13 @@ fn talk<'a, 'i: 'a>(
                         is_ending = true;
                         // The next `pong` thus tells the reader that its agent may be killed too.
                         if let Some(consumer) = consumer.get() {
+                            complaints.flush().await;
                             consumer.leave().await;
                         }
                     }
                     None if line[0] == "released" => reader.note_release(),
                     None if line[0] == "await" => waits.begin(&line),
-                    // A reader may complain about each of its own requests. Only the first complaint counts.
-                    None if line[0] == "problem" && request.capacity() < QUEUE / 2 => (),
+                    None if line[0] == "problem" => complaints.add(&line),
                     // To wait for room would hold up the answer that the running request needs.
                     None if request.capacity() == 0 => return true,
                     None => drop(request.try_send(line)),
@@ -161,9 +168,16 @@ fn talk<'a, 'i: 'a>(
             // The end is noted before the start is dropped, which would close the journal.
             is_ending || reader.note_end().await
         };
+        let ending = async {
+            let has_left = listening.await;
+            if has_left {
+                complaints.flush().await;
+            }
+            has_left
+        };
         let has_left = tokio::select! {
             served = serving => return served,
-            has_left = listening => has_left,
+            has_left = ending => has_left,
         };
         // Unread lines would hold up the conversations that share the input.
         drop(input);
@@ -215,24 +229,13 @@ async fn serve(consumer: &Consumer, events: &Events, mut requests: mpsc::Receive
 
 /// Returns the result of a request, or `None` for a line that has no answer.
 async fn carry_out(consumer: &Consumer, line: &[String]) -> Option<Result<()>> {
-    let refreshed = match (line[0].as_str(), &line[1..]) {
-        ("refresh", _) => consumer.refresh().await,
-        ("unpin", _) => consumer.unpin().await,
-        ("pin", _) => match number(line) {
+    let refreshed = match line[0].as_str() {
+        "refresh" => consumer.refresh().await,
+        "unpin" => consumer.unpin().await,
+        "pin" => match number(line) {
             Ok(version) => consumer.pin(Version(version)).await,
             Err(error) => Err(error),
         },
-        ("problem", [_, text, ..]) => {
-            // The reader shows a version a moment before the consumer does.
-            let version = Version(number(line).ok()?);
-            if consumer.read().version() != version {
-                consumer.settled().await;
-            }
-            if consumer.read().version() == version {
-                consumer.report_problem(text);
-            }
-            return None;
-        }
         _ => return None,
     };
     Some(refreshed.map(drop))

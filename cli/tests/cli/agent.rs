@@ -175,6 +175,23 @@ fn a_refused_version_is_reported_and_not_offered_again() {
     });
 }
 
+/// A complaint waited among the requests, so the reader's farewell overtook it, and deleted the report.
+#[test]
+fn a_complaint_right_before_the_end_is_reported_semantics_34() {
+    for farewell in ["leave", "ending\nleave"] {
+        let sandbox = published();
+        let mut reader = Reader::of_child(&sandbox, "name shop");
+        reader.shows(1);
+        publish_next(&sandbox, "Rhein-Main");
+        reader.say("refresh");
+        assert_eq!(reader.view().version, 2);
+        reader.say(&format!("ok\nproblem 2 too%20dear\n{farewell}"));
+        while !reader.line().is_empty() {}
+        let fleet = sandbox.run("fleet", &[]).stdout;
+        assert!(fleet.contains("too dear"), "{farewell}: {fleet}");
+    }
+}
+
 #[test]
 fn a_pin_returns_to_a_known_version_and_survives_the_agent() {
     let sandbox = published();
