@@ -18,6 +18,7 @@ mod wording;
 
 use std::env;
 use std::process::ExitCode;
+use std::time::Duration;
 
 use clap::error::{ContextKind, ContextValue};
 use clap::parser::ValueSource;
@@ -96,12 +97,15 @@ fn complete(command: impl FnOnce(&Runtime) -> anyhow::Result<u8>) -> ExitCode {
             return ExitCode::from(exit::OTHER);
         }
     };
-    let (result, _runtime) = exit::on_panic(runtime, command);
+    let (result, runtime) = exit::on_panic(runtime, command);
     progress::clear();
-    match result {
+    let status = match result {
         Ok(code) => ExitCode::from(code),
         Err(error) => end_with(&wording::reword(error)),
-    }
+    };
+    // Dropping the runtime would wait for ever for a thread that reads from a hung file system.
+    runtime.shutdown_timeout(Duration::from_secs(5));
+    status
 }
 
 /// Prints an error and returns its exit status.

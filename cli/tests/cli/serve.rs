@@ -3,7 +3,7 @@
 use std::fs;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
-use std::process::Stdio;
+use std::process::{Command, Stdio};
 
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
@@ -50,6 +50,19 @@ fn serve_answers_until_it_is_told_to_end() {
 
 fn publish_airports(sandbox: &Sandbox) {
     sandbox.publish("1.csv", "icao\nEDDF\n", &["--type", "Airport", "--key", "icao"]).succeeds();
+}
+
+/// `serve` logged its shutdown and never ended, because it waited for a blocked thread. Opening a FIFO blocks as a hung file system does.
+#[test]
+fn sigterm_ends_serve_while_its_folder_hangs() {
+    let sandbox = Sandbox::new();
+    publish_airports(&sandbox);
+    let hint = sandbox.dataset().join("hints/announced");
+    fs::remove_file(&hint).unwrap();
+    RunResult::from(Command::new("mkfifo").arg(hint).run_to_end()).succeeds();
+    let service = Service::spawn(&sandbox, "serve", sandbox.command("serve").arg("--listen=127.0.0.1:0"));
+    service.answers("/api/airports/Airport/EDDF", "the first version is being fetched");
+    assert_eq!(service.terminate(), Some(0));
 }
 
 #[test]
