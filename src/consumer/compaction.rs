@@ -104,6 +104,7 @@ impl Shared {
     pub(super) async fn compact_with_room(&self, due: DueTables) -> Result<()> {
         let (compactor, mut has_asked) = (&self.compactor, false);
         loop {
+            let freed = self.reaper.freed();
             match catch_panic(self.compact(compactor, due).boxed()).await {
                 Ok(Some(compacted)) => {
                     self.release_idle_files(true).await;
@@ -112,7 +113,7 @@ impl Shared {
                 }
                 Ok(None) => return Ok(()),
                 Err(error) => {
-                    if !self.follower.lock().await.make_room(&error, &mut has_asked).await {
+                    if !self.follower.lock().await.make_room(&error, freed, &mut has_asked).await {
                         compactor.listeners.tell(|listener| listener.compaction_failed(&error));
                         return Err(error);
                     }

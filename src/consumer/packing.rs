@@ -146,8 +146,9 @@ impl Shared {
             let mut has_asked = false;
             while !self.state.load().is_packed() {
                 packer.is_finished.store(false, Ordering::Release);
+                let freed = self.reaper.freed();
                 let Err(error) = packer.pack(self.state.load_full()).await else { break };
-                if !self.follower.lock().await.make_room(&error, &mut has_asked).await {
+                if !self.follower.lock().await.make_room(&error, freed, &mut has_asked).await {
                     return Err(error);
                 }
             }

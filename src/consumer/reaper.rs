@@ -3,6 +3,7 @@
 //! Dropping the last handle to a state can unmap gigabytes. The consumer therefore holds every retired state until no reader has it, and frees it
 //! on a worker thread. It checks after each refresh, and every second while there are retired states.
 
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -28,6 +29,9 @@ pub(super) struct Reaper<T> {
     environment: Environment,
     retired: Mutex<Vec<Retired<T>>>,
     looks: Notify,
+    /// Locked while states are being freed.
+    turn: tokio::sync::Mutex<()>,
+    freed: AtomicUsize,
 }
 
 struct Retired<T> {
@@ -37,7 +41,13 @@ struct Retired<T> {
 
 impl<T: Send + Sync + 'static> Reaper<T> {
     pub(super) fn new(environment: Environment) -> Self {
-        Self { environment, retired: Mutex::default(), looks: Notify::new() }
+        Self {
+            environment,
+            retired: Mutex::default(),
+            looks: Notify::new(),
+            turn: ().into(),
+            freed: 0.into(),
+        }
     }
 
     /// Takes over a state that the consumer no longer uses.
@@ -77,14 +87,20 @@ impl<T: Send + Sync + 'static> Reaper<T> {
         }
     }
 
-    /// Frees the states that nobody else holds. Returns whether there were any.
-    pub(super) async fn free(&self) -> bool {
+    /// Frees the states that nobody else holds, and waits for those that another task is freeing.
+    pub(super) async fn free(&self) {
+        let _turn = self.turn.lock().await;
         let free = self.take_free();
-        if free.is_empty() {
-            return false;
+        let count = free.len();
+        if count > 0 {
+            workers::run(move || drop(free)).await;
+            self.freed.fetch_add(count, Ordering::Relaxed);
         }
-        workers::run(move || drop(free)).await;
-        true
+    }
+
+    /// Returns the number of states that have been freed.
+    pub(super) fn freed(&self) -> usize {
+        self.freed.load(Ordering::Relaxed)
     }
 
     /// Removes and returns the states that nobody else holds.
@@ -100,8 +116,11 @@ impl<T: Send + Sync + 'static> Reaper<T> {
 
 #[cfg(test)]
 mod tests {
+    use std::pin::pin;
+    use std::sync::mpsc;
     use std::thread::{self, ThreadId};
 
+    use futures::{join, poll};
     use tokio_util::task::AbortOnDropHandle;
 
     use super::*;
@@ -114,6 +133,27 @@ mod tests {
         fn drop(&mut self) {
             self.0.lock().unwrap().push(thread::current().id());
         }
+    }
+
+    /// A refresh on a full disk found nothing to free while the task of the reaper was unmapping a state, and refused a version that fits.
+    #[tokio::test]
+    async fn free_waits_for_the_states_that_another_task_has_taken_semantics_24() {
+        struct Slow(Mutex<mpsc::Receiver<()>>);
+
+        impl Drop for Slow {
+            fn drop(&mut self) {
+                let _ = self.0.get_mut().unwrap().recv();
+            }
+        }
+
+        let (reaper, (release, released)) = (Reaper::new(environment(1)), mpsc::channel());
+        reaper.retire(Arc::new(Slow(Mutex::new(released))));
+        let (mut first, mut second) = (pin!(reaper.free()), pin!(reaper.free()));
+        assert!(poll!(&mut first).is_pending() && poll!(&mut second).is_pending());
+        assert_eq!(reaper.freed(), 0);
+        drop(release);
+        join!(first, second);
+        assert_eq!(reaper.freed(), 1);
     }
 
     #[tokio::test(start_paused = true)]

@@ -105,8 +105,14 @@ impl Follower {
 
     /// Frees the kept states if `error` is that of a full disk, so that their sections can be evicted. Returns whether another try may succeed.
     ///
-    /// A program with a garbage collector is asked to do the same, unless the caller `has_asked` it after an earlier try.
-    pub(in crate::consumer) async fn make_room(&mut self, error: &Error, has_asked: &mut bool) -> bool {
+    /// `freed` is the count of the reaper from before the failed try, because its task may have made room since.
+    /// A program with a garbage collector is asked to free its states too, unless the caller `has_asked` it after an earlier try.
+    pub(in crate::consumer) async fn make_room(
+        &mut self,
+        error: &Error,
+        freed: usize,
+        has_asked: &mut bool,
+    ) -> bool {
         let of_index = error.downcast_ref().and_then(IndexError::of_cache);
         if !is_shortage(error) && !of_index.is_some_and(|error| is_shortage(error)) {
             return false;
@@ -127,7 +133,8 @@ impl Follower {
             held.collect::<Vec<_>>()
         });
         held.await.into_iter().for_each(|state| self.reaper.retire(state));
-        let has_freed = self.reaper.free().await || has_kept;
+        self.reaper.free().await;
+        let has_freed = self.reaper.freed() != freed || has_kept;
         !std::mem::replace(has_asked, true) && self.ask_to_release().await || has_freed
     }
 

@@ -42,12 +42,13 @@ impl Follower {
         self.check_room(entry, target).await?;
         let (stays, mut has_asked) = (self.serves(target), false);
         loop {
+            let freed = self.reaper.freed();
             let error = match self.try_to_go(entry, target).await {
                 Err(error) => error,
                 same if stays => return same,
                 moved => return moved.inspect(|_| self.note_fit(target)),
             };
-            if !self.make_room(&error, &mut has_asked).await {
+            if !self.make_room(&error, freed, &mut has_asked).await {
                 return Err(self.note_misfit(entry, target, error).await);
             }
         }
