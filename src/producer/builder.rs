@@ -57,6 +57,8 @@ pub(super) struct Settings {
     pub(super) rules: StoredRules,
     /// The fields of `schema` that the records lack.
     pub(super) lacking: FieldsByType,
+    /// The types whose records may lack further fields.
+    pub(super) uncertain_types: Vec<String>,
     /// The columns that files leave out; `None` for those of the newest version.
     pub(super) omissions: Option<crate::omitted::Omissions>,
     /// Whether `lacking` comes from declarations.
@@ -97,6 +99,7 @@ impl ProducerBuilder {
             validators: Vec::new(),
             rules: StoredRules::default(),
             lacking: FieldsByType::default(),
+            uncertain_types: Vec::new(),
             declares_fields: false,
             omissions: None,
             warn: Arc::new(|text| tracing::warn!("{text}")),

@@ -27,6 +27,12 @@ impl Producer {
         self.settings.lacking.0.extend(lacking.0);
     }
 
+    /// Names the types whose records may lack fields that nobody can name, such as copies of an older writer's.
+    #[doc(hidden)]
+    pub fn set_uncertain_types(&mut self, types: Vec<String>) {
+        self.settings.uncertain_types = types;
+    }
+
     /// Adds the list of unfilled fields to the tags of a manifest.
     pub(super) fn list_unfilled(&self, unfilled: &FieldsByType, tags: &mut Tags) {
         if !UNFILLED.write(unfilled, tags) && !UNFILLED.write(&unfilled.iter().collect(), tags) {
@@ -75,6 +81,12 @@ impl Standby {
     pub fn set_lacking_fields(&mut self, lacking: FieldsByType) {
         self.settings.lacking.0.extend(lacking.0);
     }
+
+    /// As [`Producer::set_uncertain_types`].
+    #[doc(hidden)]
+    pub fn set_uncertain_types(&mut self, types: Vec<String>) {
+        self.settings.uncertain_types = types;
+    }
 }
 
 impl Newest {
@@ -94,11 +106,14 @@ impl Baseline {
     pub(super) fn unfilled(&self, settings: &Settings, before: &FieldsByType) -> FieldsByType {
         let schema = self.parent.schema();
         let Some(restored) = &self.restored else {
-            return next_list(before, schema, &self.stated, |name| {
+            let mut list = next_list(before, schema, &self.stated, |name| {
                 let own =
                     settings.schema.find_type(name).map(|_| lacking_fields(schema, &settings.schema, name));
                 self.lacking.get(name).cloned().or_else(|| joined(own, settings.lacking.get(name)))
             });
+            // An empty list would claim that all fields are filled.
+            list.0.retain(|name, fields| !fields.is_empty() || !settings.uncertain_types.contains(name));
+            return list;
         };
         // Nothing of the newest version stays, so its list does not count.
         next_list(&FieldsByType::default(), schema, &self.stated, |name| {

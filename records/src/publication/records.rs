@@ -65,6 +65,7 @@ impl Records {
         };
         producer.set_omissions(self.next_omissions(now.as_ref())?);
         producer.set_lacking_fields(self.lacking());
+        producer.set_uncertain_types(self.uncertain_types());
         producer.set_schema(self.schema.clone());
         let outcome = Box::pin(self.run_cycle(producer, options, progress)).await;
         producer.set_omissions(None);
@@ -125,8 +126,13 @@ impl Records {
     pub(super) fn describe_to(&self, standby: &mut Standby) -> Result<()> {
         standby.set_schema(self.schema.clone());
         standby.set_lacking_fields(self.lacking());
+        standby.set_uncertain_types(self.uncertain_types());
         standby.set_omissions(self.next_omissions(None)?);
         Ok(())
+    }
+
+    fn uncertain_types(&self) -> Vec<String> {
+        self.origin.as_ref().map(|origin| origin.uncertain_types.clone()).unwrap_or_default()
     }
 
     fn lacking(&self) -> FieldsByType {

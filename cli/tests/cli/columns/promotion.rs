@@ -44,6 +44,25 @@ fn losses_are_accepted_once_and_those_of_the_source_are_passed_on() {
 }
 
 #[test]
+fn a_copy_of_an_older_writers_version_does_not_claim_to_fill_its_fields() {
+    let (older, production) = (Sandbox::new(), Sandbox::new());
+    fs::create_dir(older.dataset().parent().unwrap()).unwrap();
+    let sample = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/golden/omitted-1/dropped");
+    let mut copy = std::process::Command::new("cp");
+    assert!(copy.args(["-R", sample]).arg(older.dataset()).status().unwrap().success());
+    let is_price_filled = || {
+        let schema = production.run("schema", &["--readers", "--json"]).succeeds().json();
+        schema["types"][0]["fields"][1]["filled"].as_bool()
+    };
+
+    promote(&older, &production, &["--include=cost"]).succeeds();
+    assert_eq!(is_price_filled(), None);
+    older.publish("2.csv", "id,price,cost\n1,9,3\n", &["--include=cost"]).succeeds();
+    promote(&older, &production, &[]).succeeds();
+    assert_eq!(is_price_filled(), Some(true));
+}
+
+#[test]
 fn omissions_apply_and_are_taken_over_by_a_new_dataset() {
     let (production, copy) = (Sandbox::new(), Sandbox::new());
     let staging = dataset("1.jsonl", r#"{"id":1,"cost":3,"offers":[{"cost":1,"net":2}]}"#, &[]);

@@ -48,6 +48,8 @@ pub(super) struct Copied {
     has_same_layout: bool,
     /// The fields of the target that the records do not fill.
     pub(super) lacking: FieldsByType,
+    /// The types of which the source does not say which fields it fills.
+    pub(super) uncertain_types: Vec<String>,
 }
 
 impl Records {
@@ -86,7 +88,10 @@ impl Records {
             let next = NextVersion { schema: &schema, lacking: &guarded, is_complete: true };
             refuse(&refused_losses(newest, &remembered.unfilled, next, Guard::Everything))?;
         }
-        let copied = Copied { state: Arc::clone(&origin.state), omitted, has_same_layout, lacking };
+        let names = types.iter().map(|own| own.type_name.clone());
+        let uncertain_types = names.filter(|name| origin.remembered.unfilled.get(name).is_none()).collect();
+        let copied =
+            Copied { state: Arc::clone(&origin.state), omitted, has_same_layout, lacking, uncertain_types };
         let omissions = Some(VersionOmissions { remembered: remembered.clone(), types });
         Ok(Self { types: Vec::new(), origin: Some(copied), omissions, schema, options })
     }
