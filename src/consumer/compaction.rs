@@ -6,6 +6,7 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use tokio::sync::Mutex;
 
+use super::follower::with_room;
 use super::listener::{Compacted, RefreshListener};
 use super::packing::Packer;
 use super::{Consumer, Shared};
@@ -102,22 +103,18 @@ impl Shared {
 
     /// Compacts once, and tells the listeners. If the disk is full, the kept states make room. The caller has the turn.
     pub(super) async fn compact_with_room(&self, due: DueTables) -> Result<()> {
-        let (compactor, mut has_asked) = (&self.compactor, false);
-        loop {
-            let freed = self.reaper.freed();
-            match catch_panic(self.compact(compactor, due).boxed()).await {
-                Ok(Some(compacted)) => {
-                    self.release_idle_files(true).await;
-                    compactor.listeners.tell(|listener| listener.compacted(&compacted));
-                    return Ok(());
-                }
-                Ok(None) => return Ok(()),
-                Err(error) => {
-                    if !self.follower.lock().await.make_room(&error, freed, &mut has_asked).await {
-                        compactor.listeners.tell(|listener| listener.compaction_failed(&error));
-                        return Err(error);
-                    }
-                }
+        let compactor = &self.compactor;
+        let compact = || catch_panic(self.compact(compactor, due).boxed());
+        match with_room(&self.follower, &self.reaper, compact).await {
+            Ok(Some(compacted)) => {
+                self.release_idle_files(true).await;
+                compactor.listeners.tell(|listener| listener.compacted(&compacted));
+                Ok(())
+            }
+            Ok(None) => Ok(()),
+            Err(error) => {
+                compactor.listeners.tell(|listener| listener.compaction_failed(&error));
+                Err(error)
             }
         }
     }

@@ -4,6 +4,7 @@ mod admission;
 mod history;
 mod keys;
 mod mirror;
+mod oversized;
 mod pace;
 mod room;
 mod transfer;
@@ -38,8 +39,9 @@ pub(super) use admission::Test;
 use history::History;
 pub(super) use keys::KnownKeys;
 use mirror::Mirror;
+use oversized::OversizedVersions;
 use pace::Pace;
-use room::Misfit;
+pub(super) use room::with_room;
 use transfer::Transfer;
 
 /// Follows the log of one dataset.
@@ -76,8 +78,7 @@ pub(super) struct Follower {
     remote: Option<Arc<dyn Remote>>,
     /// The versions that this program cannot use, the latest first.
     refusals: Vec<(ManifestReference, ConsumerError)>,
-    /// The versions for which the state directory had no room, the latest first.
-    misfits: Vec<Misfit>,
+    oversized: OversizedVersions,
 }
 
 /// Settings and state of a new follower.
@@ -146,7 +147,7 @@ impl Follower {
             tests,
             remote,
             refusals: Vec::new(),
-            misfits: Vec::new(),
+            oversized: OversizedVersions::default(),
         }
     }
 
@@ -393,7 +394,7 @@ impl Follower {
         }
         let transfer = match self.go(entry, &target).await {
             Err(error) if pin.is_none() && ConsumerError::is_refusal(&error) => {
-                self.evade(entry, &target, error).await?
+                self.fall_back(entry, &target, error).await?
             }
             moved => moved.inspect(|_| self.arrive(entry, pin))?,
         };
@@ -405,7 +406,7 @@ impl Follower {
     }
 
     /// Moves to the version before the rollout of a refused `target`. Fails with the `refusal` if there is no such move.
-    async fn evade(
+    async fn fall_back(
         &mut self,
         entry: &LogEntry,
         target: &ManifestReference,

@@ -11,6 +11,7 @@ use futures::future::BoxFuture;
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
+use super::follower::with_room;
 use super::{Consumer, RefreshListener, Shared};
 use crate::cache::{SegmentStore, StateDirectory};
 use crate::error::{Error, ErrorKind, Result};
@@ -143,15 +144,14 @@ impl Shared {
         async move {
             // A running refresh may be about to show another base.
             drop(self.follower.lock().await);
-            let mut has_asked = false;
-            while !self.state.load().is_packed() {
-                packer.is_finished.store(false, Ordering::Release);
-                let freed = self.reaper.freed();
-                let Err(error) = packer.pack(self.state.load_full()).await else { break };
-                if !self.follower.lock().await.make_room(&error, freed, &mut has_asked).await {
-                    return Err(error);
+            let pack = || async {
+                if self.state.load().is_packed() {
+                    return Ok(());
                 }
-            }
+                packer.is_finished.store(false, Ordering::Release);
+                packer.pack(self.state.load_full()).await
+            };
+            with_room(&self.follower, &self.reaper, pack).await?;
             if self.state.load().is_packed() && !packer.is_finished.load(Ordering::Acquire) {
                 self.follower.lock().await.offer_compacted().await;
                 self.release_idle_files(true).await;

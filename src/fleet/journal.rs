@@ -65,16 +65,16 @@ impl Journal {
     }
 
     /// Notes the attempt that a number stands for. Returns whether it stood for another one, which is forgotten.
-    pub(super) fn meet(&mut self, met: &ManifestReference) -> bool {
-        let is_other = self.attempts.get(&met.version).is_some_and(|known| *known != met.attempt);
+    pub(super) fn note_attempt(&mut self, seen: &ManifestReference) -> bool {
+        let is_other = self.attempts.get(&seen.version).is_some_and(|known| *known != seen.attempt);
         if is_other {
-            self.forget(|version| version == met.version);
+            self.forget(|version| version == seen.version);
         }
         let mut attempts = std::mem::take(&mut self.attempts);
         attempts.retain(|version, _| {
             [self.on_probation, self.proven].contains(version) || self.is_suspect(*version)
         });
-        attempts.insert(met.version, met.attempt);
+        attempts.insert(seen.version, seen.attempt);
         self.attempts = attempts;
         is_other
     }

@@ -154,11 +154,11 @@ impl Membership {
     }
 
     /// Notes which content the number of `version` stands for. What is known of other content with this number is forgotten.
-    pub(crate) fn meet(&self, dataset: DatasetId, version: &ManifestReference) {
+    pub(crate) fn note_attempt(&self, dataset: DatasetId, version: &ManifestReference) {
         let mut facts = self.facts();
         facts.journal.turn_to(dataset);
         // Otherwise, the journal is written with the first fact about the version.
-        if facts.journal.meet(version) {
+        if facts.journal.note_attempt(version) {
             facts.save();
         }
     }

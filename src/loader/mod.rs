@@ -10,6 +10,7 @@ mod cold_start;
 mod compaction;
 mod error;
 mod expansion;
+mod failed_routes;
 mod fetch;
 mod key_change;
 mod local_failure;
@@ -47,8 +48,9 @@ pub use plan::Route;
 pub(crate) use purge::{Cutoff, Purger};
 pub use version_name::VersionName;
 
+use failed_routes::FailedRoutes;
 use fetch::{fetch_blob, first_length};
-use local_failure::{is_local, may_be_smaller};
+use local_failure::is_local;
 use partial::sums_of;
 use plan::plan;
 use refused_blobs::RefusedBlobs;
@@ -342,51 +344,44 @@ impl VersionLoader {
                 && newer.as_ref().is_none_or(|newer| may_descend(newer, target))
         };
         let version = version.filter(|_| current.as_ref().is_some_and(is_related));
-        let mut refused = Vec::new();
-        let (mut failure, mut skipped) = (None, None);
-        let mut too_large: Vec<(Error, Route)> = Vec::new();
+        let mut failed = FailedRoutes::default();
         let routes = plan(version, newer.as_deref(), &manifest, &entry.snapshots, entry.floor);
         for route in self.for_the_disk(routes, current, &manifest) {
-            if too_large.last().is_some_and(|(_, failed)| !may_be_smaller(&route, failed)) {
+            if !failed.may_fit(&route) {
                 continue;
             }
             if let Some(blob) = route.blobs().find(|blob| self.refused_blobs.contains(&blob.name)) {
-                let error = Error::from(LoadError::Refused { object: blob.name.clone() });
-                refused.push(RouteFailure::new(&route, &error));
-                skipped = Some(error);
+                failed.add_skipped(&route, LoadError::Refused { object: blob.name.clone() }.into());
                 continue;
             }
             match self.take_with_room(&route, current, &manifest, target).await {
-                Ok((loaded, fetched_bytes)) => return Ok(Moved { loaded, route, fetched_bytes, refused }),
+                Ok((loaded, fetched_bytes)) => {
+                    return Ok(Moved { loaded, route, fetched_bytes, refused: failed.into_reports() });
+                }
                 Err(error) if is_local(&error) && is_shortage(&error) && route.blobs().count() > 1 => {
-                    too_large.push((error, route));
+                    failed.add_too_large(route, error);
                 }
                 Err(error) if is_local(&error) => {
                     return Err(self.with_needed_bytes(error, &route, target.version).await);
                 }
                 Err(error) => {
                     tracing::warn!(route = route.name(), %error, "a route to version {} failed", target.version);
-                    refused.push(RouteFailure::new(&route, &error));
-                    failure = failure
-                        .filter(|earlier: &Error| !earlier.is_loss() && error.is_loss())
-                        .or(Some(error));
+                    failed.add_tried(&route, error);
                 }
             }
         }
-        let shortest = too_large.into_iter().min_by_key(|(_, route)| route.blobs().count());
-        if let Some((mut error, route)) = shortest {
-            if self.has_steps(&route) {
-                match self.take_stepwise(&route, current, &manifest, target).await {
-                    Ok((loaded, fetched_bytes)) => {
-                        return Ok(Moved { loaded, route, fetched_bytes, refused });
-                    }
-                    Err(failed) => error = failed,
+        let Some((route, mut error)) = failed.take_shortest_too_large() else {
+            return Err(failed.into_error(target.version));
+        };
+        if self.has_steps(&route) {
+            match self.take_stepwise(&route, current, &manifest, target).await {
+                Ok((loaded, fetched_bytes)) => {
+                    return Ok(Moved { loaded, route, fetched_bytes, refused: failed.into_reports() });
                 }
+                Err(of_steps) => error = of_steps,
             }
-            return Err(self.with_needed_bytes(error, &route, target.version).await);
         }
-        let failure = failure.or(skipped);
-        Err(failure.unwrap_or_else(|| LoadError::NoRoute { version: target.version }.into()))
+        Err(self.with_needed_bytes(error, &route, target.version).await)
     }
 
     /// Takes one route from `current` to the version `target` with this manifest. Returns the number of fetched bytes, too.

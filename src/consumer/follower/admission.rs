@@ -26,7 +26,7 @@ pub(in crate::consumer) type Test =
 impl Follower {
     /// Fails if `target` was refused before, or if the program died of it and has another version to serve.
     pub(super) fn check_past(&self, entry: &LogEntry, target: &ManifestReference) -> Result<()> {
-        self.meet(entry.dataset, target);
+        self.note_attempt(entry.dataset, target);
         if let Some((_, refusal)) = self.refusals.iter().find(|(refused, _)| refused == target) {
             return Err(refusal.clone().into());
         }
@@ -53,9 +53,9 @@ impl Follower {
     }
 
     /// Tells the journal which content the number of `version` stands for.
-    pub(super) fn meet(&self, dataset: DatasetId, version: &ManifestReference) {
+    pub(super) fn note_attempt(&self, dataset: DatasetId, version: &ManifestReference) {
         if let Some(membership) = &self.membership {
-            membership.meet(dataset, version);
+            membership.note_attempt(dataset, version);
         }
     }
 

@@ -1,62 +1,81 @@
-//! Gives up kept states when space is short, and refuses versions that do not fit even then (keeps semantics 24).
+//! What a consumer does when its disk is full (keeps semantics 24: the old version stays in use).
+//!
+//! Refreshes, compactions and packing all run in [`with_room`], which gives up old states for them. A version
+//! that does not fit even then is refused, until [`OversizedVersions`](super::OversizedVersions) allows
+//! another try. Unused files are evicted one layer below, by the state directory.
 
+use std::borrow::BorrowMut;
 use std::sync::Arc;
-use std::time::Duration;
+
+use tokio::sync::Mutex;
 
 use super::Follower;
+use super::oversized::FailedLoad;
 use crate::cache::{CacheError, StateDirectory, is_shortage};
 use crate::consumer::RefreshListener;
+use crate::consumer::reaper::Reaper;
 use crate::error::{Error, Result};
 use crate::fleet::{Trouble, TroubleKind};
 use crate::format::ManifestReference;
-use crate::log::{LogEntry, SnapshotReference};
+use crate::log::LogEntry;
 use crate::state::{IndexError, State};
 use crate::workers;
 
-/// The number of versions that are remembered as too large: a target, and the version before its rollout.
-const MISFITS: usize = 2;
-/// A version that did not fit is tried again after this time at the latest, because nothing shows that a quota was raised.
-const RETRY: Duration = Duration::from_secs(3600);
+/// Runs `work`. If it fails for lack of space, frees old states and runs it again, for as long as that frees any.
+///
+/// The follower is locked only between two tries, so `work` may lock it too.
+pub(in crate::consumer) async fn with_room<T, Try: Future<Output = Result<T>>>(
+    follower: &Mutex<impl BorrowMut<Follower>>,
+    reaper: &Reaper<State>,
+    mut work: impl FnMut() -> Try,
+) -> Result<T> {
+    let mut is_first_try = true;
+    loop {
+        // The task of the reaper may make room while the work runs.
+        let freed_before = reaper.freed();
+        let error = match work().await {
+            Err(error) if is_lack_of_space(&error) => error,
+            done => return done,
+        };
+        let mut locked = follower.lock().await;
+        let follower: &mut Follower = (*locked).borrow_mut();
+        let had_kept_states = follower.free_old_states().await;
+        let has_freed = had_kept_states || reaper.freed() != freed_before;
+        // Nothing shows whether a garbage collection has freed a state, so the program is asked only once.
+        let has_collected = is_first_try && follower.ask_to_release().await;
+        if !has_freed && !has_collected {
+            return Err(error);
+        }
+        is_first_try = false;
+    }
+}
 
-/// A version that did not fit. It is fetched again only if something has changed.
-pub(super) struct Misfit {
-    target: ManifestReference,
-    /// The error, and the size that it names.
-    cause: CacheError,
-    needed_bytes: u64,
-    /// The free bytes with which another try may succeed.
-    awaited_bytes: u64,
-    /// Another snapshot may be a smaller route.
-    snapshots: Vec<SnapshotReference>,
-    retry_at: Duration,
+fn is_lack_of_space(error: &Error) -> bool {
+    let of_index = error.downcast_ref().and_then(IndexError::of_cache);
+    is_shortage(error) || of_index.is_some_and(|error| is_shortage(error))
 }
 
 impl Follower {
     /// Fails without a request if `target` did not fit, and there is neither more room nor another route.
     pub(super) async fn check_room(&self, entry: &LogEntry, target: &ManifestReference) -> Result<()> {
-        let misfit = self.misfits.iter().find(|misfit| misfit.target == *target);
-        let Some((misfit, directory)) = misfit.zip(self.loader.segments().state_directory()) else {
+        let waiting = self.oversized.waiting_for_room(target, &entry.snapshots, self.now());
+        let Some((version, directory)) = waiting.zip(self.loader.segments().state_directory()) else {
             return Ok(());
         };
-        let is_new = |snapshot: &SnapshotReference| {
-            snapshot.version <= target.version && !misfit.snapshots.contains(snapshot)
-        };
-        if self.now() >= misfit.retry_at
-            || entry.snapshots.iter().any(is_new)
-            || free_bytes(directory).await >= misfit.awaited_bytes
-            || self.ask_to_release().await && free_bytes(directory).await >= misfit.awaited_bytes
-        {
+        if version.may_fit(free_bytes(directory).await) {
             return Ok(());
         }
-        let Some(error) = directory.too_small(&misfit.cause, target.version, misfit.needed_bytes) else {
+        if self.ask_to_release().await && version.may_fit(free_bytes(directory).await) {
             return Ok(());
-        };
-        self.object(entry, target, &error);
+        }
+        let FailedLoad { cause, needed_bytes, .. } = &version.load;
+        let Some(error) = directory.too_small(cause, target.version, *needed_bytes) else { return Ok(()) };
+        self.report_no_room(entry, target, &error);
         Err(error.into())
     }
 
     /// If `error` is a lack of space, remembers and reports that `target` does not fit. Returns the error for the caller.
-    pub(super) async fn note_misfit(
+    pub(super) async fn note_oversized(
         &mut self,
         entry: &LogEntry,
         target: &ManifestReference,
@@ -69,54 +88,32 @@ impl Follower {
         };
         let too_small = || directory.too_small(&error, target.version, needed_bytes);
         let Some((cause, error)) = too_small().zip(too_small()) else { return error };
-        let free = free_bytes(directory).await;
-        // The size is an estimate. If it was too low, the ups and downs of a shared disk must not cause a download each.
-        // A garbage collector may have unmapped files only just now, which is worth one more try.
-        let is_collected =
+        let free_bytes = free_bytes(directory).await;
+        let has_garbage_collector =
             self.remote.is_some() || self.listeners.any(|listener| listener.release().is_some());
-        let is_late = is_collected && self.misfits.iter().all(|misfit| misfit.target != *target);
-        let awaited_bytes = if free < needed_bytes || is_late {
-            needed_bytes
-        } else {
-            free.saturating_add(needed_bytes / 4 + 1)
-        };
-        self.object(entry, target, &cause);
-        let (snapshots, retry_at) = (entry.snapshots.clone(), self.now() + RETRY);
-        self.misfits.retain(|misfit| misfit.target != *target);
-        self.misfits
-            .insert(0, Misfit { target: *target, cause, needed_bytes, awaited_bytes, snapshots, retry_at });
-        self.misfits.truncate(MISFITS);
+        self.report_no_room(entry, target, &cause);
+        let (snapshots, at) = (entry.snapshots.clone(), self.now());
+        let load = FailedLoad { target: *target, cause, needed_bytes, free_bytes, snapshots, at };
+        self.oversized.remember(load, has_garbage_collector);
         error.into()
     }
 
     /// Withdraws the objection to a version that fits after all. An earlier process with a lower limit may have left it in the journal.
     pub(super) fn note_fit(&mut self, target: &ManifestReference) {
-        self.misfits.retain(|misfit| misfit.target != *target);
+        self.oversized.forget(target);
         self.membership.iter().for_each(|membership| membership.withdraw_refusal(target.version));
     }
 
-    fn object(&self, entry: &LogEntry, target: &ManifestReference, error: &CacheError) {
-        self.meet(entry.dataset, target);
+    fn report_no_room(&self, entry: &LogEntry, target: &ManifestReference, error: &CacheError) {
+        self.note_attempt(entry.dataset, target);
         if let Some(membership) = &self.membership {
             let (version, message) = (target.version, error.to_string());
             membership.note(entry.dataset, Trouble { version, kind: TroubleKind::Refused, message });
         }
     }
 
-    /// Frees the kept states if `error` is that of a full disk, so that their sections can be evicted. Returns whether another try may succeed.
-    ///
-    /// `freed` is the count of the reaper from before the failed try, because its task may have made room since.
-    /// A program with a garbage collector is asked to free its states too, unless the caller `has_asked` it after an earlier try.
-    pub(in crate::consumer) async fn make_room(
-        &mut self,
-        error: &Error,
-        freed: usize,
-        has_asked: &mut bool,
-    ) -> bool {
-        let of_index = error.downcast_ref().and_then(IndexError::of_cache);
-        if !is_shortage(error) && !of_index.is_some_and(|error| is_shortage(error)) {
-            return false;
-        }
+    /// Frees the kept and the retired states, so that their sections can be evicted. Returns whether any were kept.
+    async fn free_old_states(&mut self) -> bool {
         let kept = self.kept.clear();
         let has_kept = !kept.is_empty();
         if has_kept {
@@ -134,10 +131,10 @@ impl Follower {
         });
         held.await.into_iter().for_each(|state| self.reaper.retire(state));
         self.reaper.free().await;
-        let has_freed = self.reaper.freed() != freed || has_kept;
-        !std::mem::replace(has_asked, true) && self.ask_to_release().await || has_freed
+        has_kept
     }
 
+    /// Asks a program with a garbage collector to free the states that it no longer uses. Returns whether it has tried.
     async fn ask_to_release(&self) -> bool {
         if let Some(collection) = self.listeners.find_map(<dyn RefreshListener>::release) {
             collection.await;

@@ -2,9 +2,11 @@
 
 use std::sync::Arc;
 
+use tokio::sync::Mutex;
+
 use super::super::error::ConsumerError;
 use super::super::listener::RefreshRoute;
-use super::Follower;
+use super::{Follower, with_room};
 use crate::error::Result;
 use crate::format::ManifestReference;
 use crate::loader::{Loaded, Moved, RouteFailure};
@@ -40,17 +42,18 @@ impl Follower {
     /// Moves to `target`. If the disk is full, the kept states make room for it.
     pub(super) async fn go(&mut self, entry: &LogEntry, target: &ManifestReference) -> Result<Transfer> {
         self.check_room(entry, target).await?;
-        let (stays, mut has_asked) = (self.serves(target), false);
-        loop {
-            let freed = self.reaper.freed();
-            let error = match self.try_to_go(entry, target).await {
-                Err(error) => error,
-                same if stays => return same,
-                moved => return moved.inspect(|_| self.note_fit(target)),
-            };
-            if !self.make_room(&error, freed, &mut has_asked).await {
-                return Err(self.note_misfit(entry, target, error).await);
+        let (stays, reaper) = (self.serves(target), Arc::clone(&self.reaper));
+        // The tries and the freeing of states take turns with the follower.
+        let follower = Mutex::new(&mut *self);
+        let try_to_go = || async { follower.lock().await.try_to_go(entry, target).await };
+        let moved = with_room(&follower, &reaper, try_to_go).await;
+        match moved {
+            Ok(transfer) if stays => Ok(transfer),
+            Ok(transfer) => {
+                self.note_fit(target);
+                Ok(transfer)
             }
+            Err(error) => Err(self.note_oversized(entry, target, error).await),
         }
     }
 

@@ -38,7 +38,7 @@ impl Follower {
 
     /// Serves a recorded state if the program accepts it. Returns whether it does.
     async fn resume(&mut self, record: &ServedState, loaded: Loaded, provenance: Provenance) -> Result<bool> {
-        self.meet(record.dataset, &record.manifest);
+        self.note_attempt(record.dataset, &record.manifest);
         if self.is_fatal(record.dataset, record.manifest.version) {
             return Ok(false);
         }
