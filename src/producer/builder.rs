@@ -219,9 +219,9 @@ impl ProducerBuilder {
         self
     }
 
-    /// Sets whether deltas contain whole records or only their changed fields. Default: as in the newest version, and whole records in a new dataset.
+    /// Sets whether deltas contain whole records or only their changed fields. Default: as in the newest version, and changed fields in a new dataset.
     ///
-    /// Upgrade all consumers before you choose [`Deltas::Fields`]. The manifest keeps the choice, so a new one is published even if no record has
+    /// Consumers from before build 80de5a93 need [`Deltas::Rows`]. The manifest keeps the choice, so a new one is published even if no record has
     /// changed. The version that returns to [`Deltas::Rows`] has a snapshot, from which consumers of any release can continue.
     #[must_use]
     pub fn deltas(mut self, deltas: Deltas) -> Self {

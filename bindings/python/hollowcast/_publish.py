@@ -115,7 +115,7 @@ def publish(
             controller; `"100%"` releases it at once. Default: the policy of the dataset.
         hold_back: Keeps consumers at their version until `unpin`, for this reason.
         deltas: What a delta contains of a changed record: all of it, or only the changed fields. The dataset
-            keeps the choice, and begins with `"rows"`. Upgrade its consumers before `"fields"`.
+            keeps the choice, and begins with `"fields"`.
         parts: Into how many parts consumers may split a type, a power of two up to 64. The dataset keeps the
             choice, and begins with 1.
         columns: Types of fields instead of those of the frame: `{"price": "Float64", "zip": "Text"}`.

@@ -150,10 +150,10 @@ def test_diff_has_records_and_changed_fields():
 
 
 def test_the_dataset_keeps_the_form_of_deltas(publish_items):
-    for turn, deltas in enumerate([None, None, "fields", None, "rows"], 1):
+    for turn, deltas in enumerate([None, None, "rows", None, "fields"], 1):
         publish_items(turn, deltas=deltas)
         assert price() == turn
-    assert [delta.read_bytes()[8] for delta in sorted(Path("items/deltas").iterdir())] == [1, 2, 2, 1]
+    assert [delta.read_bytes()[8] for delta in sorted(Path("items/deltas").iterdir())] == [2, 1, 1, 2]
     with pytest.raises(InvalidError, match="expected rows or fields"):
         publish_items(6, deltas="columns")
 

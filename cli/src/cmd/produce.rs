@@ -46,7 +46,7 @@ pub struct Produce {
     /// The configuration file
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
-    /// Delta format: `rows` stores whole records, and `fields` only the changed fields; overrides the key `deltas`. Upgrade the consumers before `fields`
+    /// Delta format: `rows` stores whole records, and `fields` only the changed fields; overrides the key `deltas`
     #[arg(long, value_name = "rows|fields")]
     deltas: Option<Deltas>,
     /// Maximum number of partitions (shards) per type: a power of two up to 64; overrides the key `parts`

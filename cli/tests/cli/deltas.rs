@@ -35,10 +35,23 @@ fn commands_give_equal_results_with_both_forms_of_deltas() {
 }
 
 #[test]
+fn a_new_dataset_has_fields_and_an_existing_one_keeps_its_rows() {
+    for (flags, format) in [(&[][..], 2), (&["--deltas", "rows"], 1)] {
+        let sandbox = Sandbox::new();
+        let options = [&["--type", "Airport", "--key", "icao"], flags].concat();
+        sandbox.publish("airports.csv", &airports(50, 1), &options).succeeds();
+        sandbox.publish("airports.csv", &airports(50, 2), &[]).succeeds();
+        sandbox.run("set", &["A00002", "name=Renamed"]).succeeds();
+        assert_eq!(sandbox.delta_formats(), [format; 2]);
+    }
+}
+
+#[test]
 fn the_flag_of_the_service_prevails_over_its_key() {
     for (flags, format) in [(&[][..], 2), (&["--deltas", "rows"], 1)] {
         let sandbox = Sandbox::new();
-        sandbox.publish("first.csv", &airports(50, 1), &["--type", "Airport", "--key", "icao"]).succeeds();
+        let options = ["--type", "Airport", "--key", "icao", "--deltas", "rows"];
+        sandbox.publish("first.csv", &airports(50, 1), &options).succeeds();
         let mut command = sandbox.program();
         command.arg("produce").args(flags).env("HOLLOWCAST_DATASET", sandbox.dataset());
         command.env("HOLLOWCAST_SOURCE_FILES", sandbox.file("airports.csv", airports(50, 2)));

@@ -27,11 +27,19 @@ fn both_ways() -> [[Sandbox; 2]; 2] {
     [releases(), [newer, older]]
 }
 
+/// The arguments with which `release` creates a dataset whose deltas the older release reads too.
+fn readable_deltas(release: &Sandbox) -> &'static [&'static str] {
+    let has_patches = |release: &Sandbox| release.run("publish", &["--help"]).stdout.contains("--deltas");
+    let [older, _] = releases();
+    let needs_rows = !release.dataset().exists() && has_patches(release) && !has_patches(&older);
+    if needs_rows { &["--deltas", "rows"] } else { &[] }
+}
+
 fn publish(release: &Sandbox, turn: usize, options: &[&str]) -> RunResult {
     release.publish(
         "by-hand.csv",
         &airports(ROWS, turn),
-        &[&["--type", "Airport", "--key", "icao"], options].concat(),
+        &[&["--type", "Airport", "--key", "icao"], readable_deltas(release), options].concat(),
     )
 }
 
@@ -40,6 +48,7 @@ fn produce(release: &Sandbox, name: &str) -> Service {
     let mut command = release.program();
     command
         .arg("produce")
+        .args(readable_deltas(release))
         .env("HOLLOWCAST_DATASET", release.dataset())
         .env("HOLLOWCAST_HTTP_LISTEN", "127.0.0.1:0");
     command.env("HOLLOWCAST_SOURCE_FILES", release.folder().join("airports.csv"));
@@ -179,6 +188,15 @@ fn an_older_consumer_refuses_patches_by_name_keeps_serving_and_continues_from_a_
         reader.serves(2);
     }
     newer.run("verify", &[]).succeeds();
+}
+
+#[test]
+#[ignore = "needs an older release"]
+fn a_dataset_of_an_older_release_keeps_whole_rows() {
+    let [older, newer] = releases();
+    publish(&older, 1, &[]).succeeds();
+    publish(&newer, 2, &[]).succeeds();
+    assert_eq!(newer.delta_formats(), [1]);
 }
 
 #[test]
@@ -379,7 +397,8 @@ fn an_older_consumer_follows_an_erasure_beside_a_host_that_purges() {
 fn an_omission_outlasts_the_versions_of_an_older_release() {
     let [older, newer] = releases();
     let file = |price: usize| format!("id,price,cost\n1,{price},3\n");
-    newer.publish("1.csv", &file(1), &["--type=Item", "--key=id", "--omit=cost"]).succeeds();
+    let options = [&["--type=Item", "--key=id", "--omit=cost"], readable_deltas(&newer)].concat();
+    newer.publish("1.csv", &file(1), &options).succeeds();
     for price in 2..5 {
         older.publish("1.csv", &file(price), &[]).succeeds();
     }

@@ -11,10 +11,11 @@ use crate::identifiers::Version;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Deltas {
-    /// The whole record. All releases read such deltas.
+    /// The whole record. All releases read such deltas, and a manifest without a choice stands for them.
     #[default]
     Rows,
-    /// Only the changed fields, from which each host restores the record. Consumers of a build that lacks this choice refuse such deltas.
+    /// Only the changed fields, from which each host restores the record. A new dataset begins with this choice.
+    /// Consumers of a build that lacks it refuse such deltas.
     Fields,
 }
 

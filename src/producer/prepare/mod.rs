@@ -115,7 +115,9 @@ impl Preparation {
         counts_before.retain(|(name, _)| parent.table(name).is_some() || !options.drop_types.contains(name));
         let random = &loader.dataset().environment().random;
         let kept = newest.manifest.as_ref().map(|manifest| manifest.patching.deltas);
-        let chosen = settings.deltas.or(kept).unwrap_or_default();
+        // If the manifest is lost, so is the choice. All consumers read whole rows.
+        let unknown = if newest.reference.is_none() { Deltas::Fields } else { Deltas::Rows };
+        let chosen = settings.deltas.or(kept).unwrap_or(unknown);
         let deltas = [kept.unwrap_or(chosen), chosen];
         let kept_parts = newest.manifest.as_ref().map(|manifest| manifest.parts.clone());
         let parts = settings.parts.or(kept_parts.as_ref().map(PartSums::count)).unwrap_or(1);

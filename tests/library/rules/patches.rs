@@ -111,15 +111,24 @@ async fn a_route_counts_patches_as_whole_rows_semantics_16() {
 }
 
 #[tokio::test]
+async fn a_new_dataset_has_patches() {
+    let fixture = Fixture::new();
+    let mut producer = fixture.producer_builder(schema()).start().await.unwrap();
+    published(producer.cycle(|writer| add_many(writer, 2000)).await);
+    assert_eq!(newest_manifest(&fixture).await.patching.deltas, Deltas::Fields);
+    change(&mut producer, 1).await;
+    assert_eq!(formats(&fixture, "deltas").await, [2]);
+}
+
+#[tokio::test]
 async fn the_manifest_keeps_the_choice_until_a_producer_makes_another() {
     let fixture = Fixture::new();
     let start = async |deltas: Option<Deltas>| {
         let builder = fixture.producer_builder(schema());
         deltas.into_iter().fold(builder, hollowcast::producer::ProducerBuilder::deltas).start().await.unwrap()
     };
-    let mut producer = start(None).await;
-    published(producer.cycle(|writer| add_many(writer, 2000)).await);
-    change(&mut producer, 1).await;
+    published(start(Some(Deltas::Rows)).await.cycle(|writer| add_many(writer, 2000)).await);
+    change(&mut start(None).await, 1).await;
     assert_eq!(newest_manifest(&fixture).await.patching.deltas, Deltas::Rows);
 
     let mut producer = start(Some(Deltas::Fields)).await;

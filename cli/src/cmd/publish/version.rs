@@ -45,7 +45,7 @@ pub(in crate::cmd) struct VersionArgs {
     /// Upload a snapshot if the last one is this many versions old; a higher value saves uploads and storage, but a new consumer fetches more deltas
     #[arg(long, value_name = "VERSIONS", default_value_t = DEFAULT_SNAPSHOT_EVERY, value_parser = clap::value_parser!(u64).range(1..=MAX_LINKS as u64))]
     snapshot_every: u64,
-    /// Delta format: `rows` stores whole records, and `fields` only the changed fields. The dataset remembers this setting, which is initially `rows`; upgrade its consumers before `fields`
+    /// Delta format: `rows` stores whole records, and `fields` only the changed fields. The dataset remembers this setting; a new one has `fields`
     #[arg(long, value_name = "rows|fields")]
     deltas: Option<Deltas>,
     /// Maximum number of partitions (shards) per type: a power of two up to 64; see `serve --part`. The dataset remembers this setting, which is initially 1

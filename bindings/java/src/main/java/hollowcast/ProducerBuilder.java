@@ -138,7 +138,7 @@ public final class ProducerBuilder {
     }
 
     /**
-     * Adds any other arguments of {@code hollowcast publish}, such as {@code "--deltas", "fields"}.
+     * Adds any other arguments of {@code hollowcast publish}, such as {@code "--deltas", "rows"}.
      *
      * @throws IllegalArgumentException for {@code --column}, because the classes decide the types of their fields
      */
