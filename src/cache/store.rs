@@ -107,7 +107,8 @@ impl SegmentStore {
         if length <= SMALL_PATCHES_BYTES { Self::heap() } else { self.clone() }
     }
 
-    fn reusable(&self) -> Option<&StateDirectory> {
+    /// Returns the state directory, if sections are looked for in it.
+    pub(crate) fn reusable(&self) -> Option<&StateDirectory> {
         self.directory.as_ref().filter(|_| self.finds_sections)
     }
 

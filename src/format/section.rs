@@ -153,6 +153,9 @@ impl<W: Write> SectionDecoder<W> {
 }
 
 impl SectionEntry {
+    /// The highest result of [`SectionEntry::decoder_bytes`].
+    pub(crate) const MOST_DECODER_BYTES: u64 = 2 * BUFFER_LENGTH as u64;
+
     /// Estimates the memory of a [`SectionDecoder`]: its buffer, and the window of zstd, which is as large at the usual levels.
     pub(crate) fn decoder_bytes(&self) -> u64 {
         match self.codec {

@@ -21,6 +21,9 @@ pub(super) const BLOB_LENGTH: u64 = 64 << 10;
 /// Length of the first request if some types or a part are loaded. It covers most headers, and few other bytes.
 const HEADER_LENGTH: u64 = 8 << 10;
 
+/// A new host fetches a snapshot of up to this length with one request. A longer one is decoded while it arrives.
+const SMALL_SNAPSHOT_LENGTH: u64 = 1 << 20;
+
 /// Sections in memory.
 pub(crate) struct FetchedSections {
     pub(super) sections: HashMap<SectionId, Arc<Section>>,
@@ -51,7 +54,9 @@ pub(super) async fn fetch_blob(
 ) -> Result<Blob> {
     // The host is more likely to have the sections of a snapshot already.
     let is_delta = !matches!(ObjectName::parse(&reference.name), Some(ObjectName::Snapshot { .. }));
-    let is_whole = is_delta && filter.is_everything() && reference.length <= requests.range_length();
+    let is_small = requests.needs_all_bytes() && reference.length <= SMALL_SNAPSHOT_LENGTH;
+    let is_whole =
+        (is_delta || is_small) && filter.is_everything() && reference.length <= requests.range_length();
     let length = if is_whole { reference.length } else { first_length(filter) };
     let remote = RemoteBlob::open(dataset, reference, length, requests).await?;
     let header = Arc::clone(remote.header());

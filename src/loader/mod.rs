@@ -14,6 +14,7 @@ mod failed_routes;
 mod fetch;
 mod key_change;
 mod local_failure;
+mod new_host;
 mod partial;
 mod plan;
 mod purge;
@@ -26,7 +27,7 @@ mod version_name;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use futures::FutureExt;
 use futures::future::BoxFuture;
@@ -145,6 +146,8 @@ pub struct VersionLoader {
     refused_blobs: Arc<RefusedBlobs>,
     /// See [`VersionLoader::notices_repair`].
     repaired: Arc<AtomicU64>,
+    /// See [`VersionLoader::needs_all_bytes`].
+    has_fetched_snapshot: Arc<AtomicBool>,
 }
 
 impl VersionLoader {
@@ -199,6 +202,7 @@ impl VersionLoader {
             progress: Arc::new(()),
             refused_blobs: Arc::new(RefusedBlobs::new(dataset.environment().clone())),
             repaired: Arc::default(),
+            has_fetched_snapshot: Arc::default(),
         }
     }
 
@@ -396,7 +400,9 @@ impl VersionLoader {
             let total = self.filter.is_everything().then(|| route.bytes());
             self.progress.stage(Stage { name: "fetching", unit: Unit::Bytes, total });
             let (limits, progress) = (self.download_limits()?, Arc::clone(&self.progress));
-            let requests = Requests::of_route(route, self.dataset.store(), &limits, progress);
+            let needs_all_bytes = self.needs_all_bytes(route, manifest.dataset_id).await;
+            let requests = Requests::of_route(route, self.dataset.store(), &limits, progress)
+                .needing_all_bytes(needs_all_bytes);
             let fetches: Vec<_> = route
                 .blobs()
                 .enumerate()

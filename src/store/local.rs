@@ -36,6 +36,10 @@ impl Store {
         let throttle = super::Throttle::of(&url);
         Ok(Self { prefix, throttle, is_local: true, is_known: true, ..Self::new(url, client) })
     }
+
+    pub(crate) fn is_folder(&self) -> bool {
+        self.is_local
+    }
 }
 
 /// The absolute path of `folder`, without links as far as it exists.

@@ -1,7 +1,7 @@
 //! The memory that the downloads of all datasets share.
 //!
 //! Each Tokio runtime has a budget of its own, because a runtime that is not running would never return its part. A holder of a [`Lease`] never
-//! waits for another one, so downloads cannot deadlock.
+//! depends on getting another one, so downloads cannot deadlock.
 
 use std::ops::RangeInclusive;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -87,16 +87,35 @@ impl DownloadBudget {
 
     fn try_lease(&self, wanted: &RangeInclusive<u64>) -> Option<Lease> {
         let (store, now, mut grants) = (self.store, Instant::now(), self.pool.grants());
-        let all: u64 = grants.iter().map(|grant| grant.bytes).sum();
-        let own: u64 = grants.iter().filter(|grant| grant.store == store).map(|grant| grant.bytes).sum();
-        // A store leaves a fifth of what it could have, so that others can go on if it stalls.
-        let free = (self.pool.bytes.saturating_sub(all - own) / 5 * 4).saturating_sub(own);
-        if free < *wanted.start() && (own > 0 || grants.iter().any(|grant| now - grant.since < STALLED)) {
+        let free = self.free_bytes(&grants);
+        let must_wait = |grant: &Grant| grant.store == store || now - grant.since < STALLED;
+        if free < *wanted.start() && grants.iter().any(must_wait) {
             return None;
         }
-        let grant = Grant { store, bytes: free.clamp(*wanted.start(), *wanted.end()), since: now };
+        Some(self.grant(&mut grants, free.clamp(*wanted.start(), *wanted.end())))
+    }
+
+    /// Takes a lease of each of these sizes, if all of them are free and no download of the store waits.
+    pub(super) fn try_lease_all(&self, sizes: &[u64]) -> Option<Vec<Lease>> {
+        let _turn = self.queue.try_lock().ok()?;
+        let mut grants = self.pool.grants();
+        if self.free_bytes(&grants) < sizes.iter().sum::<u64>() {
+            return None;
+        }
+        Some(sizes.iter().map(|bytes| self.grant(&mut grants, *bytes)).collect())
+    }
+
+    fn free_bytes(&self, grants: &[Grant]) -> u64 {
+        let all: u64 = grants.iter().map(|grant| grant.bytes).sum();
+        let own: u64 = grants.iter().filter(|grant| grant.store == self.store).map(|grant| grant.bytes).sum();
+        // A store leaves a sixth of what it could have, so that others can go on if it stalls.
+        (self.pool.bytes.saturating_sub(all - own) / 6 * 5).saturating_sub(own)
+    }
+
+    fn grant(&self, grants: &mut Vec<Grant>, bytes: u64) -> Lease {
+        let grant = Grant { store: self.store, bytes, since: Instant::now() };
         grants.push(grant);
-        Some(Lease { pool: Arc::clone(&self.pool), grant })
+        Lease { pool: Arc::clone(&self.pool), grant }
     }
 }
 
@@ -138,10 +157,10 @@ mod tests {
         let (store, other) = (Store::memory(), Store::memory());
         let first = lease(&store, Lane::Large, 10..=500).unwrap();
         let second = lease(&store, Lane::Large, 10..=500).unwrap();
-        assert_eq!((first.bytes(), second.bytes()), (500, 60));
+        assert_eq!((first.bytes(), second.bytes()), (500, 80));
         assert!(lease(&store, Lane::Large, 1..=1).is_none());
         assert_eq!(lease(&store, Lane::Small, 10..=500).unwrap().bytes(), 80);
-        assert_eq!(lease(&other, Lane::Large, 10..=500).unwrap().bytes(), 112);
+        assert_eq!(lease(&other, Lane::Large, 10..=500).unwrap().bytes(), 100);
         drop(first);
         assert!(lease(&store, Lane::Large, 500..=500).is_some());
     }
@@ -156,6 +175,17 @@ mod tests {
         assert!(timeout(10 * STALLED, budget.lease(10..=50)).await.is_err());
         drop(first);
         assert_eq!(lease(&store, Lane::Large, 10..=50).unwrap().bytes(), 10);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn several_leases_are_taken_together_or_not_at_all() {
+        let store = Store::memory();
+        let budget = DownloadBudget::of(&store, Lane::Large, 800);
+        assert!(budget.try_lease_all(&[300, 281]).is_none());
+        let mut leases = budget.try_lease_all(&[300, 280]).unwrap();
+        assert!(budget.try_lease_all(&[1]).is_none());
+        leases.pop();
+        assert_eq!(lease(&store, Lane::Large, 10..=500).unwrap().bytes(), 280);
     }
 
     #[test]

@@ -3,17 +3,20 @@
 use std::mem::take;
 use std::ops::Range;
 use std::pin::pin;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::{Bytes, BytesMut};
+use futures::future::{BoxFuture, try_join};
+use futures::stream::FuturesUnordered;
 use futures::{StreamExt, TryStreamExt, stream};
 use tokio::sync::{Semaphore, mpsc};
 
 use super::budget::Lease;
 use super::decode::BatchDecoder;
+use super::early::EarlyRanges;
 use super::error::TransferError;
 use super::plan::{Batch, batches, holds};
-use super::range::{Piece, fetch_range};
+use super::range::{Piece, Pieces, fetch_range};
 use super::{Requests, SectionSink};
 use crate::format::{BlobHeader, BlobReference, PREAMBLE_LENGTH, SectionEntry, head_length, known_digest};
 use crate::segment::short_lived_bytes;
@@ -38,6 +41,8 @@ pub(crate) struct RemoteBlob {
     requests: Requests,
     /// The memory of `head`, if that is the whole blob.
     _lease: Option<Lease>,
+    /// The requests for the rest of the blob, if they were sent with that for the header. The first fetch takes them.
+    early: Mutex<Option<EarlyRanges>>,
 }
 
 impl RemoteBlob {
@@ -58,6 +63,10 @@ impl RemoteBlob {
         let bytes = short_lived_bytes(first_length as usize) as u64;
         let lease = requests.lease(bytes..=bytes).await;
         let _permit = requests.permit().await;
+        let early = match requests.needs_all_bytes() {
+            true => EarlyRanges::request(dataset, name, first_length..reference.length, requests),
+            false => None,
+        };
         let first = match dataset.take_head(&name, first_length.min(READ_AHEAD_LENGTH)).await {
             Some(ahead) => ahead.slice(..ahead.len().min(reference.length as usize)),
             None => dataset.get_range(&name, 0..first_length).await?,
@@ -79,7 +88,8 @@ impl RemoteBlob {
         let (dataset, header) = (dataset.clone(), Arc::new(header));
         // Any other blob will wait for more memory, and must hold none meanwhile.
         let lease = lease.filter(|_| head.len() as u64 == reference.length);
-        Ok(Self { dataset, name, object, header, head, requests: requests.clone(), _lease: lease })
+        let (requests, early) = (requests.clone(), Mutex::new(early));
+        Ok(Self { dataset, name, object, header, head, requests, _lease: lease, early })
     }
 
     /// The verified header.
@@ -105,28 +115,72 @@ impl RemoteBlob {
         let all = self.header.sections();
         assert!(sections.iter().all(|section| holds(all, section)), "sections of this blob");
         let batches = batches(all, sections, self.head.len() as u64, self.requests.range_length());
-        let fetched = stream::iter(batches).map(|batch| {
-            let wanted = batch.sections.iter().map(|at| sections[*at]).collect();
-            self.fetch_batch(batch, wanted, sink)
-        });
-        let outputs: Vec<Vec<(usize, S::Output)>> =
-            fetched.buffer_unordered(self.requests.limit()).try_collect().await?;
-        let mut outputs: Vec<(usize, S::Output)> = outputs.into_iter().flatten().collect();
+        let wanted = |batch: &Batch| batch.sections.iter().map(|at| sections[*at]).collect();
+        let batches: Vec<_> = batches.into_iter().map(|batch| (wanted(&batch), batch)).collect();
+        let early = self.early.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let outputs: Vec<Decoded<S>> = if let Some(early) = early {
+            self.decode_early(early, batches, sink).await?
+        } else {
+            let fetched = stream::iter(batches).map(|(wanted, batch)| self.fetch_batch(batch, wanted, sink));
+            fetched.buffer_unordered(self.requests.limit()).try_collect().await?
+        };
+        let mut outputs: Decoded<S> = outputs.into_iter().flatten().collect();
         outputs.sort_by_key(|(at, _)| *at);
         Ok(outputs.into_iter().map(|(_, output)| output).collect())
     }
 
-    /// Fetches and decodes one batch. Returns each result with the place of its section in the list.
+    /// Decodes batches from the bytes that were requested with the header.
+    fn decode_early<'a, S: SectionSink>(
+        &'a self,
+        early: EarlyRanges,
+        batches: Vec<(Vec<SectionEntry>, Batch)>,
+        sink: &'a Arc<S>,
+    ) -> BoxFuture<'a, Result<Vec<Decoded<S>>, TransferError>> {
+        Box::pin(async move {
+            let spans: Vec<_> = batches.iter().map(|(_, batch)| batch.span()).collect();
+            let (forwarding, pieces, decoders) = early.divide(&spans);
+            let decoding = FuturesUnordered::new();
+            for ((wanted, batch), pieces) in batches.into_iter().zip(pieces) {
+                let (decoders, bytes) = (&decoders, decoder_bytes(&wanted));
+                decoding.push(async move {
+                    if batch.ranges.is_empty() {
+                        return self.fetch_batch(batch, wanted, sink).await;
+                    }
+                    let decoder = self.decoder(&batch, wanted, sink);
+                    let decoded = decoders.run(bytes, decode(decoder, self.held(&batch), pieces)).await?;
+                    Ok::<Decoded<S>, TransferError>(batch.sections.into_iter().zip(decoded).collect())
+                });
+            }
+            // The error of a request comes first, because the decoders then lack bytes.
+            let ((), decoded) = try_join(forwarding, decoding.try_collect::<Vec<_>>()).await?;
+            Ok(decoded)
+        })
+    }
+
+    fn decoder<S: SectionSink>(
+        &self,
+        batch: &Batch,
+        wanted: Vec<SectionEntry>,
+        sink: &Arc<S>,
+    ) -> BatchDecoder<S> {
+        let (object, progress) = (Arc::clone(&self.object), Arc::clone(&self.requests.progress));
+        BatchDecoder::new(object, Arc::clone(&self.header), batch.start, wanted, Arc::clone(sink), progress)
+    }
+
+    /// Returns the bytes of `batch` that came with the header.
+    fn held(&self, batch: &Batch) -> Bytes {
+        self.head.slice(self.head.len().min(batch.start as usize)..)
+    }
+
+    /// Fetches and decodes one batch.
     async fn fetch_batch<S: SectionSink>(
         &self,
         batch: Batch,
         wanted: Vec<SectionEntry>,
         sink: &Arc<S>,
-    ) -> Result<Vec<(usize, S::Output)>, TransferError> {
-        let (object, progress) = (Arc::clone(&self.object), Arc::clone(&self.requests.progress));
-        let header = Arc::clone(&self.header);
-        let decoder_bytes = wanted.iter().map(SectionEntry::decoder_bytes).max().unwrap_or(0);
-        let decoder = BatchDecoder::new(object, header, batch.start, wanted, Arc::clone(sink), progress);
+    ) -> Result<Decoded<S>, TransferError> {
+        let decoder_bytes = decoder_bytes(&wanted);
+        let decoder = self.decoder(&batch, wanted, sink);
         if batch.ranges.is_empty() {
             let head = self.head.clone();
             let decoded = workers::run(move || decoder.push(head)?.finish()).await?;
@@ -137,7 +191,7 @@ impl RemoteBlob {
         let lease =
             self.requests.lease(decoder_bytes + range_bytes..=decoder_bytes + most * range_bytes).await;
         let ahead = lease.as_ref().map_or(most, |lease| (lease.bytes() - decoder_bytes) / range_bytes);
-        let held = self.head.slice(self.head.len().min(batch.start as usize)..);
+        let held = self.held(&batch);
         let (send, receive) = mpsc::unbounded_channel();
         let mut decoded = pin!(decode(decoder, held, receive));
         let decoded = tokio::select! {
@@ -180,8 +234,13 @@ impl RemoteBlob {
     }
 }
 
-/// The pieces of one range, in order.
-type Pieces = mpsc::UnboundedReceiver<Piece>;
+/// The results of a batch, each with the place of its section in the list of wanted ones.
+type Decoded<S> = Vec<(usize, <S as SectionSink>::Output)>;
+
+/// Estimates the memory for decoding `sections` one after the other.
+fn decoder_bytes(sections: &[SectionEntry]) -> u64 {
+    sections.iter().map(SectionEntry::decoder_bytes).max().unwrap_or(0)
+}
 
 /// Decodes the `held` bytes and then the pieces on the thread pool, each time all that have arrived.
 async fn decode<S: SectionSink>(

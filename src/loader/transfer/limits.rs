@@ -9,7 +9,7 @@ const MEMORY_BYTES: u64 = 128 << 20;
 /// With less memory, a single section would exceed it.
 const LEAST_MEMORY_BYTES: u64 = 16_000_000;
 /// The concurrent requests of one refresh. Only small ones reach this number, because the memory limits large ones.
-const REQUESTS: usize = 48;
+const REQUESTS: usize = 64;
 /// The longest request. It takes about twice as long as a store needs to begin its answer.
 const RANGE_BYTES: u64 = 4 << 20;
 

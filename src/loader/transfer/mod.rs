@@ -5,7 +5,7 @@
 //!
 //! **Download**: [`RemoteBlob::open`] fetches and verifies the header with the first request, which is the only one for a small blob.
 //! [`RemoteBlob::fetch`] fetches sections in ranges, several at a time. Each section is decoded and verified while it is written to a
-//! [`SectionSink`].
+//! [`SectionSink`]. If all sections will be needed, [`early`] requests them together with the header.
 //!
 //! Memory is bounded by [`TransferOptions`] and by the [`budget`] of all datasets, not by the size of the blobs. Transient errors are retried
 //! (semantics 20). Each future can be dropped at any time.
@@ -14,6 +14,7 @@ mod budget;
 mod copy;
 mod decode;
 mod download;
+mod early;
 mod error;
 mod limits;
 mod manifest;
@@ -36,7 +37,7 @@ pub(crate) use upload::upload;
 
 /// Limits the requests of a transfer, and with them its memory: up to `requests * range_length` bytes.
 ///
-/// Without these options, uploads use the defaults below, and a refresh sends up to 48 requests of 4 MiB. In both cases, the refreshes of all
+/// Without these options, uploads use the defaults below, and a refresh sends up to 64 requests of 4 MiB. In both cases, the refreshes of all
 /// datasets share 128 MiB of memory, or what the variable `HOLLOWCAST_DOWNLOAD_MEMORY` says.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TransferOptions {

@@ -18,6 +18,13 @@ pub(super) struct Batch {
     pub(super) ranges: Vec<Range<u64>>,
 }
 
+impl Batch {
+    /// Returns the bytes of all its ranges.
+    pub(super) fn span(&self) -> Range<u64> {
+        self.ranges.first().zip(self.ranges.last()).map_or(0..0, |(first, last)| first.start..last.end)
+    }
+}
+
 /// Plans requests of at most `range_length` bytes for the `wanted` sections of a blob. Its first `held` bytes are in memory.
 ///
 /// Adjacent sections share a request. Other sections of `all` are never fetched (semantics 22).

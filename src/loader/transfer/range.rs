@@ -6,7 +6,7 @@ use std::sync::Arc;
 use bytes::{Buf, Bytes};
 use futures::TryStreamExt;
 use memmap2::MmapMut;
-use tokio::sync::{OwnedSemaphorePermit, mpsc};
+use tokio::sync::mpsc;
 
 use super::error::TransferError;
 use crate::segment::map_zeros;
@@ -15,13 +15,22 @@ use crate::store::{Dataset, ObjectName};
 /// The size of a buffer: one huge page.
 const BUFFER_BYTES: u64 = 2 << 20;
 
-/// What allows a request: a permit of its batch, and one of its download.
-pub(super) type Permits = [OwnedSemaphorePermit; 2];
+/// What allows a request: a permit of its download, and its memory.
+type Permits = Arc<dyn Send + Sync>;
+
+/// The pieces of one range, in order.
+pub(super) type Pieces = mpsc::UnboundedReceiver<Piece>;
 
 /// Bytes of a request. Its permits are returned when all of them are dropped.
 pub(super) struct Piece {
     pub(super) bytes: Bytes,
-    _permits: Arc<Permits>,
+    permits: Permits,
+}
+
+impl Piece {
+    pub(super) fn slice(&self, range: Range<usize>) -> Self {
+        Self { bytes: self.bytes.slice(range), permits: Arc::clone(&self.permits) }
+    }
 }
 
 /// Sends the bytes of `range` to the decoder while they arrive. If the request fails, the rest is read with retries.
@@ -29,7 +38,7 @@ pub(super) async fn fetch_range(
     dataset: Dataset,
     name: ObjectName,
     range: Range<u64>,
-    permits: Permits,
+    permits: impl Send + Sync + 'static,
     decoder: mpsc::UnboundedSender<Piece>,
 ) -> Result<(), TransferError> {
     let mut pieces = dataset.pieces(&name, range.clone());
@@ -49,7 +58,7 @@ pub(super) async fn fetch_range(
 /// Copies the bytes that have to wait for the decoder into mapped memory. The buffers of the HTTP client would stay with the allocator for good.
 struct Backlog {
     decoder: mpsc::UnboundedSender<Piece>,
-    permits: Arc<Permits>,
+    permits: Permits,
     missing: Range<u64>,
     /// With the number of filled bytes.
     buffer: Option<(MmapMut, usize)>,
@@ -85,22 +94,18 @@ impl Backlog {
 
     fn send(&self, bytes: Bytes) {
         // If the decoder has failed, it ends all requests.
-        let _ = self.decoder.send(Piece { bytes, _permits: Arc::clone(&self.permits) });
+        let _ = self.decoder.send(Piece { bytes, permits: Arc::clone(&self.permits) });
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use tokio::sync::Semaphore;
-
     use super::*;
 
     #[test]
     fn bytes_that_wait_leave_the_buffers_of_the_client() {
-        let permits = [(); 2].map(|()| Arc::new(Semaphore::new(1)).try_acquire_owned().unwrap());
         let (decoder, mut received) = mpsc::unbounded_channel();
-        let mut backlog =
-            Backlog { decoder, permits: Arc::new(permits), missing: 7..4_000_000, buffer: None };
+        let mut backlog = Backlog { decoder, permits: Arc::new(()), missing: 7..4_000_000, buffer: None };
         let all = b"eleven long".repeat(250_000);
         all.chunks(100_000).for_each(|piece| backlog.push(Bytes::copy_from_slice(piece)));
         backlog.flush();

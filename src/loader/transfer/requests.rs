@@ -23,6 +23,8 @@ pub(crate) struct Requests {
     permits: Arc<Semaphore>,
     /// Locked while a request waits for memory, so that datasets take turns however many requests each has.
     budget: Option<Arc<Mutex<Arc<DownloadBudget>>>>,
+    /// See [`Requests::needing_all_bytes`].
+    needs_all_bytes: bool,
     pub(super) progress: Arc<dyn Progress>,
 }
 
@@ -30,7 +32,7 @@ impl Requests {
     /// Applies the limits in `options`.
     pub(crate) fn new(options: &TransferOptions, progress: Arc<dyn Progress>) -> Self {
         let (options, permits) = (options.clone(), Arc::new(Semaphore::new(options.requests.max(1))));
-        Self { options, permits, budget: None, progress }
+        Self { options, permits, budget: None, needs_all_bytes: false, progress }
     }
 
     /// Applies `limits` to the blobs of `route`, within the memory that all datasets share. Their futures must be polled until they are dropped.
@@ -46,7 +48,23 @@ impl Requests {
         Self { budget: Some(Arc::new(Mutex::new(budget))), ..Self::new(&limits.options, progress) }
     }
 
-    /// Waits for memory, if this download has a budget. The caller must hold neither a lease nor a permit.
+    /// Sets whether all sections of each blob will be fetched. Their requests then do not wait for its header.
+    pub(crate) fn needing_all_bytes(self, needs_all_bytes: bool) -> Self {
+        Self { needs_all_bytes, ..self }
+    }
+
+    pub(crate) fn needs_all_bytes(&self) -> bool {
+        self.needs_all_bytes
+    }
+
+    /// Takes the memory for requests of these lengths, if this download has a budget and need not wait.
+    pub(super) fn try_lease_all(&self, lengths: impl Iterator<Item = u64>) -> Option<Vec<Lease>> {
+        let sizes: Vec<_> = lengths.map(|length| length.max(CONNECTION_BYTES)).collect();
+        let budget = self.budget.as_ref()?.try_lock().ok()?;
+        budget.try_lease_all(&sizes)
+    }
+
+    /// Waits for memory, if this download has a budget. A caller that holds a lease or a permit must not depend on it.
     pub(super) async fn lease(&self, bytes: RangeInclusive<u64>) -> Option<Lease> {
         let budget = self.budget.as_ref()?.lock().await;
         Some(
@@ -63,6 +81,11 @@ impl Requests {
     /// The maximum length of a request in bytes.
     pub(crate) fn range_length(&self) -> u64 {
         self.options.range_length.max(1)
+    }
+
+    /// Allows another request, if that needs no waiting.
+    pub(super) fn try_permit(&self) -> Option<OwnedSemaphorePermit> {
+        Arc::clone(&self.permits).try_acquire_owned().ok()
     }
 
     /// Waits until another request is allowed.

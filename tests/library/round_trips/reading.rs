@@ -57,7 +57,7 @@ impl Distant {
 async fn a_consumer_starts_and_refreshes_in_few_round_trips() {
     let distant = Distant::new();
     let mut producer = distant.producer().await;
-    drop(takes(4, "cold start", distant.consumer().start()).await.unwrap());
+    drop(takes(3, "cold start", distant.consumer().start()).await.unwrap());
     let bus = InProcessBus::new();
     let consumer = takes(1, "warm start", distant.consumer().bus(&bus).start()).await.unwrap();
     // The consumer looks at the store once more after its start.
@@ -77,7 +77,7 @@ async fn a_consumer_starts_and_refreshes_in_few_round_trips() {
 #[tokio::test(start_paused = true)]
 async fn a_command_loads_a_version_in_few_round_trips() {
     let distant = Distant::new().with_versions(8).await;
-    takes(4, "cold get", distant.load()).await;
+    takes(3, "cold get", distant.load()).await;
     takes(2, "warm get", distant.load()).await;
 }
 

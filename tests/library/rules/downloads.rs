@@ -34,9 +34,11 @@ async fn start(dataset: Dataset) -> Consumer {
 
 /// Starts 24 consumers, which get the header of the snapshot and nothing more. Returns them, and the bytes that they have requested.
 async fn stall(fixture: &Fixture, dataset: impl Fn() -> Dataset) -> (JoinSet<()>, u64) {
-    let (before, mut headers) = (fixture.store.transfers().ranges.len(), 0..24);
+    let (before, store) = (fixture.store.transfers().ranges.len(), fixture.store.clone());
+    let is_header = move || store.transfers().ranges.last().is_some_and(|range| range.start == 0);
     fixture.store.script(move |request| match request.starts_with("GET places/snapshots") {
-        true => headers.next().map_or(Answer::Block, |_| Answer::Delay(IDLE / 2)),
+        true if is_header() => Answer::Delay(IDLE / 2),
+        true => Answer::Block,
         false => Answer::Normal,
     });
     let starts = (0..24).map(|_| Box::pin(start(dataset())));

@@ -19,6 +19,7 @@ mod indexes;
 mod kept;
 mod listeners;
 mod mirrors;
+mod new_host;
 mod operator;
 mod overtaken;
 mod pace;
