@@ -7,7 +7,7 @@ use super::lines::{Input, Output, next};
 use crate::consumer::{ConsumerBuilder, ConsumerSettings, Meter};
 use crate::error::{Error, ErrorKind, Result};
 use crate::identifiers::Version;
-use crate::state::{DeclaredIndex, PACKED_ROWS, PARTIAL_TYPES};
+use crate::state::{DeclaredIndex, INDEX_CELLS, PACKED_ROWS, PARTIAL_TYPES};
 
 /// The format of views and conversation.
 const FORMAT: &str = "1";
@@ -105,7 +105,8 @@ impl Hello {
             [verb, type_name, fields @ ..] if verb == "key" => builder.known_key(type_name, fields),
             _ => builder,
         });
-        Ok(builder.settings(settings).plain_addresses(!self.says("knows", "addresses")))
+        let builder = builder.settings(settings).plain_addresses(!self.says("knows", "addresses"));
+        Ok(builder.index_cells(self.says("knows", INDEX_CELLS)))
     }
 
     fn index(&self, words: &[String]) -> Result<DeclaredIndex> {

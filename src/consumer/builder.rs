@@ -355,6 +355,12 @@ impl ConsumerBuilder {
         self
     }
 
+    /// Sets whether hash indexes may consist of cells, which older readers of an agent do not know.
+    pub(crate) fn index_cells(mut self, are_known: bool) -> Self {
+        self.indexes.needs_keys = !are_known;
+        self
+    }
+
     /// Sets how many old states are kept for a quick way back (keeps semantics 21). Default: 3.
     ///
     /// States usually share all unchanged data. After a refresh by snapshot they do not: with [`Memory::Heap`], an old state then takes as much memory as the

@@ -66,7 +66,7 @@ use crate::identity::variable;
 use crate::log::{LogEntry, Tail};
 use crate::progress::{Progress, Stage, Unit};
 use crate::schema::TypeFilter;
-use crate::state::{State, Table};
+use crate::state::{Indexer, State, Table};
 use crate::store::Dataset;
 use crate::unfilled::{FieldsByType, UNFILLED};
 use crate::workers;
@@ -142,6 +142,8 @@ pub struct VersionLoader {
     filter: TypeFilter,
     /// See [`VersionLoader::without_part_sums`].
     checks_parts: bool,
+    /// See [`VersionLoader::with_indexer`].
+    indexer: Option<Indexer>,
     progress: Arc<dyn Progress>,
     refused_blobs: Arc<RefusedBlobs>,
     /// See [`VersionLoader::notices_repair`].
@@ -199,11 +201,17 @@ impl VersionLoader {
             options: None,
             filter: TypeFilter::all(),
             checks_parts: true,
+            indexer: None,
             progress: Arc::new(()),
             refused_blobs: Arc::new(RefusedBlobs::new(dataset.environment().clone())),
             repaired: Arc::default(),
             has_fetched_snapshot: Arc::default(),
         }
+    }
+
+    /// Lets the pass that verifies a snapshot do a part of the work of `indexer`.
+    pub(crate) fn with_indexer(self, indexer: Indexer) -> Self {
+        Self { indexer: Some(indexer), ..self }
     }
 
     /// Tells whether the log was repaired since the last call. States that were loaded before may then come from a stolen key.
@@ -432,9 +440,9 @@ impl VersionLoader {
         let start = start.map(|loaded| Arc::clone(&loaded.state));
         let (expected, object) = (Arc::clone(manifest), target.name().to_string());
         let (refused_blobs, segments) = (Arc::clone(&self.refused_blobs), self.segments.clone());
-        let checks_parts = self.checks_parts;
+        let (checks_parts, indexer) = (self.checks_parts, self.indexer.clone());
         let state = workers::run(move || {
-            let state = build(start, &blobs, &refused_blobs, &segments)?;
+            let state = build(start, &blobs, &refused_blobs, &segments, indexer.as_ref())?;
             if let Err(error) = check(&state, &expected, object, checks_parts) {
                 // Any of the blobs may be the wrong one.
                 blobs.iter().for_each(|blob| refused_blobs.add(&blob.name));
@@ -500,6 +508,7 @@ fn build(
     blobs: &[Blob],
     refused_blobs: &RefusedBlobs,
     segments: &SegmentStore,
+    indexer: Option<&Indexer>,
 ) -> Result<State> {
     let refuse = |blob: &Blob, source: BlobError| {
         refused_blobs.add(&blob.name);
@@ -508,7 +517,7 @@ fn build(
     let (mut state, deltas) = match (start, blobs) {
         (Some(state), deltas) => (State::clone(&state), deltas),
         (None, [snapshot, deltas @ ..]) => {
-            let whole = snapshot.open().map_err(|error| refuse(snapshot, error))?;
+            let whole = snapshot.open(indexer).map_err(|error| refuse(snapshot, error))?;
             (snapshot.open_parts(whole, segments)?.map_err(|error| refuse(snapshot, error))?, deltas)
         }
         (None, []) => unreachable!("a route without a current state begins with a snapshot"),

@@ -1,18 +1,19 @@
 //! The base of a table: the shards of one snapshot.
 
 use std::ops::Range;
-use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, Mutex};
 
 use super::ShardedSections;
 use super::records::Records;
 use super::row::Row;
 use super::rows_fingerprint;
 use super::section::Section;
+use crate::format::sections::index::Buckets;
 use crate::format::sections::message::SectionError;
 use crate::format::sections::shard::{Populated, ShardKeys, ShardRows};
 use crate::format::sections::sharding::Sharding;
-use crate::identifiers::{Fingerprint, KeyHash, TypeId};
+use crate::identifiers::{ContentHash, Fingerprint, KeyHash, TypeId};
 use crate::index::bits::{SharedBits, ones};
 use crate::segment::SegmentBytes;
 use crate::wire::WireError;
@@ -29,6 +30,8 @@ pub(crate) struct Base {
     records: u64,
     /// Whether its consumer packs rows. The shards of an empty base cannot tell.
     pub(super) wants_packing: AtomicBool,
+    /// The recipe and the run of an index that was built while the slots were verified, until a state has it.
+    pub(super) first_run: Mutex<Option<(ContentHash, Arc<Buckets>)>>,
 }
 
 /// The rows of one shard and the perfect hash that finds them.
@@ -67,7 +70,7 @@ impl Base {
             shards.push(Shard { records, keys_section, keys, pilots, populated, first_slot });
         }
         let records = shards.iter().map(|shard| shard.populated.count(shard.records.words())).sum();
-        Ok(Self { sharding, shards, slots, records, wants_packing: AtomicBool::new(false) })
+        Ok(Self { sharding, shards, slots, records, ..Self::default() })
     }
 
     /// Returns the number of slots.

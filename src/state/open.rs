@@ -9,13 +9,13 @@ use rayon::prelude::*;
 use super::base::{Base, BaseError, Shard};
 use super::packed::KeptBytes;
 use super::rows_fingerprint::ROWS_AHEAD;
-use super::{ContentError, Section, State, Table};
+use super::{ContentError, FirstIndex, Section, State, Table};
 use crate::error::{Classify, ErrorKind};
 use crate::format::Tags;
 use crate::identifiers::{DatasetId, Fingerprint, KeySeed, TypeId, Version};
 use crate::index::bits::SharedBits;
 use crate::schema::{Schema, TypeFilter, TypeIndex};
-use crate::wire::prefetch_values;
+use crate::wire::{StructReader, prefetch_values};
 
 /// The least number of slots for one task.
 const BATCH: usize = 4096;
@@ -31,6 +31,8 @@ pub(crate) struct TypeSections {
     pub(crate) expected: Option<(u64, Fingerprint)>,
     /// The sections of each shard, in shard order.
     pub(crate) shards: Vec<ShardedSections>,
+    /// The index to build if the slots are verified.
+    pub(crate) first_index: Option<FirstIndex>,
 }
 
 impl State {
@@ -56,7 +58,7 @@ impl State {
         let open = |(index, sections): (usize, Option<TypeSections>)| {
             let mut table = Table::empty(&schema, TypeIndex(index as u32), seed);
             if let Some(sections) = sections {
-                table.open_base(sections.shards, sections.expected, verify)?;
+                table.open_base(sections.shards, sections.expected, verify, sections.first_index.as_ref())?;
             }
             Ok(Arc::new(table))
         };
@@ -92,8 +94,8 @@ impl State {
     pub(crate) fn open_part(&mut self, name: &str, shards: Vec<ShardedSections>) -> Result<(), OpenError> {
         let table = self.tables.iter_mut().find(|table| table.name() == name);
         let table = Arc::make_mut(table.expect("the state has the type"));
-        table.open_base(shards, None, false)?;
-        table.fingerprint = verify_base(table)?;
+        table.open_base(shards, None, false, None)?;
+        table.fingerprint = verify_base(table, None)?;
         Ok(())
     }
 }
@@ -105,6 +107,7 @@ impl Table {
         shards: Vec<ShardedSections>,
         expected: Option<(u64, Fingerprint)>,
         verify: bool,
+        first_index: Option<&FirstIndex>,
     ) -> Result<(), OpenError> {
         let base =
             Base::open(shards).map_err(|error| OpenError::Base { name: self.name().to_owned(), error })?;
@@ -112,7 +115,7 @@ impl Table {
         self.count = base.records();
         self.base = Arc::new(base);
         let (records, fingerprint) = expected.unwrap_or((self.count, Fingerprint::default()));
-        self.fingerprint = if verify { verify_base(self)? } else { fingerprint };
+        self.fingerprint = if verify { verify_base(self, first_index)? } else { fingerprint };
         Ok(self.check_content(records, fingerprint)?)
     }
 
@@ -121,7 +124,8 @@ impl Table {
         let expected = std::mem::take(&mut self.fingerprint);
         for (number, shard) in self.base.shards().iter().enumerate() {
             shard.records.read_ahead();
-            self.fingerprint = self.fingerprint.plus(verify_shards(self, number..number + 1)?);
+            verify_slots(self, number..number + 1)?;
+            self.fingerprint = self.fingerprint.plus(fingerprint_of(self, std::slice::from_ref(shard))?);
             shard.records.section().release();
         }
         Ok(self.check_content(self.count, expected)?)
@@ -129,36 +133,54 @@ impl Table {
 }
 
 /// Verifies all slots of the base and computes its fingerprint.
-fn verify_base(table: &Table) -> Result<Fingerprint, OpenError> {
-    verify_shards(table, 0..table.base.shards().len())
+fn verify_base(table: &Table, first_index: Option<&FirstIndex>) -> Result<Fingerprint, OpenError> {
+    if !first_index.is_some_and(|index| index.verify_and_build(table)) {
+        verify_slots(table, 0..table.base.shards().len())?;
+    }
+    fingerprint_of(table, table.base.shards())
 }
 
-fn verify_shards(table: &Table, numbers: Range<usize>) -> Result<Fingerprint, OpenError> {
-    let failed = |shard: &Shard, slot, problem| {
-        let (name, section) = (table.name().to_owned(), shard.records.section().name().to_string());
-        OpenError::Slot { name, section, slot, problem }
-    };
+/// Verifies all slots of the shards with these numbers.
+fn verify_slots(table: &Table, numbers: Range<usize>) -> Result<(), OpenError> {
     let shards = table.base.shards()[numbers.clone()].par_iter();
-    let slots = numbers.into_par_iter().zip(shards.clone()).flat_map(|(number, shard)| {
+    let slots = numbers.into_par_iter().zip(shards).flat_map(|(number, shard)| {
         let slots = (0..shard.records.len()).into_par_iter().with_min_len(BATCH);
         slots.map(move |slot| (number as u32, shard, slot))
     });
     slots.try_for_each(|(number, shard, slot)| {
-        verify_slot(table, number, shard, slot).map_err(|problem| failed(shard, slot, problem))
-    })?;
+        if let Some(ahead) = shard.records.get(slot + ROWS_AHEAD).filter(|_| !table.keys.is_number()) {
+            prefetch_values(ahead.reader());
+        }
+        let verified =
+            shard.records.row(slot).with_key(|record| verify_slot(table, number, shard, slot, record));
+        verified.map_err(|problem| wrong_slot(table, shard, slot, problem))
+    })
+}
+
+fn fingerprint_of(table: &Table, shards: &[Shard]) -> Result<Fingerprint, OpenError> {
     let type_id = TypeId::of(table.name());
-    let fingerprints = shards.map(|shard| {
-        shard.fingerprint(type_id).map_err(|(slot, error)| failed(shard, slot, malformed(error)))
+    let fingerprints = shards.par_iter().map(|shard| {
+        shard.fingerprint(type_id).map_err(|(slot, error)| wrong_slot(table, shard, slot, malformed(error)))
     });
     fingerprints.try_reduce(Fingerprint::default, |left, right| Ok(left.plus(right)))
 }
 
-/// Verifies that a slot has the right record. Returns the problem with the slot.
-fn verify_slot(table: &Table, number: u32, shard: &Shard, slot: u32) -> Result<(), String> {
-    if let Some(ahead) = shard.records.get(slot + ROWS_AHEAD).filter(|_| !table.keys.is_number()) {
-        prefetch_values(ahead.reader());
-    }
-    let hash = table.key_hash(shard.records.row(slot)).map_err(malformed)?;
+fn wrong_slot(table: &Table, shard: &Shard, slot: u32, problem: String) -> OpenError {
+    let (name, section) = (table.name().to_owned(), shard.records.section().name().to_string());
+    OpenError::Slot { name, section, slot, problem }
+}
+
+/// Verifies that `record`, which has at least its key, is the right one for a slot of the shard `number`.
+/// Returns the problem with the slot.
+#[inline]
+pub(super) fn verify_slot(
+    table: &Table,
+    number: u32,
+    shard: &Shard,
+    slot: u32,
+    record: StructReader<'_>,
+) -> Result<(), String> {
+    let hash = table.keys.hash_of(table.seed, record).map_err(malformed)?;
     if table.base.sharding().shard(hash) != number {
         return Err("has a record of another shard".to_owned());
     }

@@ -1,5 +1,6 @@
 //! The conversation with `hollowcast agent`. The readers in `bindings` test what its views say.
 
+mod cells;
 mod damage;
 #[cfg(target_os = "linux")]
 mod ends;

@@ -96,6 +96,7 @@ impl ConsumerBuilder {
         let loader = VersionLoader::new(&dataset, segments)
             .with_chosen_transfer(self.transfer)
             .with_types(self.types)
+            .with_indexer(indexer.clone())
             .with_progress(self.progress);
         loader.download_limits()?;
         let compactor = Compactor {

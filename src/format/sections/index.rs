@@ -6,7 +6,7 @@
 //! ascending row numbers as `u32`. A length or number below 255 is one byte; any other is the byte 255 and a `u32`.
 //! `starts` holds a `u32` offset into `groups` for each bucket, and then the end of the last one. In a hashed run, a
 //! key is in bucket `(hash >> 32) * buckets >> 32`. In a sorted run, `groups` may continue with a [guide](super::guide),
-//! from the next multiple of 64 bytes in the section.
+//! from the next multiple of 64 bytes in the section. A hashed run may have [cells](super::cells) in place of groups.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -70,9 +70,11 @@ pub(crate) struct Group<'a> {
 }
 
 impl Group<'_> {
-    /// Returns the size of the group if both of its lengths take five bytes.
-    pub(crate) fn most_bytes(&self) -> usize {
-        10 + self.key.len() + 4 * self.rows.len()
+    /// Returns the size of the group.
+    #[inline(always)]
+    pub(crate) fn bytes(&self) -> usize {
+        let length_bytes = |length: usize| if length < u8::MAX.into() { 1 } else { 5 };
+        length_bytes(self.key.len()) + length_bytes(self.rows.len()) + self.key.len() + 4 * self.rows.len()
     }
 
     /// Passes the bytes of the group to `append`.
@@ -189,6 +191,12 @@ impl Buckets {
         Groups(
             self.groups.bytes().get(self.start(buckets.start)..self.start(buckets.end)).unwrap_or_default(),
         )
+    }
+
+    /// Returns the cells in a bucket of a run that has [cells](super::cells). They are little-endian.
+    #[inline(always)]
+    pub(crate) fn cells(&self, bucket: u32) -> &[[u8; 4]] {
+        self.groups(bucket..bucket + 1).0.as_chunks().0
     }
 
     #[inline(always)]

@@ -1,5 +1,6 @@
 //! The content of sections: rows and keys of a shard, changes and patches of a type, and the slot bits and index runs that only a state directory stores.
 
+pub(crate) mod cells;
 pub mod changes;
 pub(crate) mod guide;
 pub(crate) mod index;

@@ -173,7 +173,7 @@ impl Table {
     ) -> Result<Self, CompactionError> {
         let shards = TableEncoder { table: self, segments, blob: None }.write_base(stopped)?;
         let (mut table, packs) = (self.emptied(), self.packs_changes());
-        table.open_base(shards, Some((self.count, self.fingerprint)), !packs)?;
+        table.open_base(shards, Some((self.count, self.fingerprint)), !packs, None)?;
         if packs {
             table.verify_shard_by_shard()?;
         }

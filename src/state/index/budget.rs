@@ -1,5 +1,9 @@
 //! The private memory for building runs. It depends neither on the size of a table nor on the number of cores.
 
+use std::ops::Range;
+
+use crate::format::sections::index::KeyOrder;
+
 /// The most indexes of a consumer that are built at the same time.
 pub(super) const INDEXES_AT_ONCE: usize = 4;
 /// The sorted keys that these indexes keep in memory together. Further ones go to the state directory.
@@ -30,5 +34,17 @@ impl Budget {
             batch_bytes: 1 << 20,
             keys: 1 << 15,
         }
+    }
+
+    /// Returns the most keys that are sorted at once. A sort by hashes needs a second copy of them.
+    pub(super) fn sorted_keys(&self, order: KeyOrder) -> usize {
+        if order == KeyOrder::Sorted { self.keys } else { self.keys / 2 }
+    }
+
+    /// Divides so many rows among the threads. There is at least one share.
+    pub(super) fn shares(&self, rows: u32) -> Vec<Range<u32>> {
+        let threads = rows.div_ceil(self.sorter_rows).clamp(1, self.sorters as u32);
+        let start = |thread: u32| thread.saturating_mul(rows.div_ceil(threads)).min(rows);
+        (0..threads).map(|thread| start(thread)..start(thread + 1)).collect()
     }
 }

@@ -3,36 +3,35 @@
 //! A derived section that contains only its recipe states that a table has no duplicates in a unique index. This recipe
 //! covers the fingerprint of the table instead of sections.
 
-use std::sync::Arc;
+use std::sync::{Arc, PoisonError};
 
 use rayon::prelude::*;
 
 use super::budget::{Budget, INDEXES_AT_ONCE};
 use super::count::Counts;
 use super::error::Problem;
+use super::first::FirstIndex;
 use super::links::Links;
 use super::plan::{Keys, Plan};
 use super::run::Run;
-use super::sort::RunBuilder;
+use super::source::{RunSource, SHARED_ROWS, is_shared};
 use super::span::Span;
+use super::span_keys::SpanKeys;
 use super::warnings::Warnings;
 use super::{Declarations, Index, IndexDefinition, IndexError, IndexKind, IntervalDefinition, IntervalIndex};
 use crate::cache::{CacheError, SegmentStore};
-use crate::format::sections::index::{Buckets, KeyOrder};
-use crate::identifiers::ContentHash;
-use crate::segment::Segment;
+use crate::format::sections::index::KeyOrder;
+use crate::identifiers::{ContentHash, KeySeed};
+use crate::schema::Schema;
 use crate::state::State;
 use crate::state::typed::table_index;
 use crate::workers::map_few_at_once;
-
-/// Results for fewer changed rows are not stored in the state directory, because computing them again takes about as long as writing their files.
-pub(super) const SHARED_ROWS: u64 = 1 << 12;
 
 /// Builds the indexes of one consumer. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Indexer {
     declared: Arc<Declarations>,
-    segments: SegmentStore,
+    source: RunSource,
     /// Whether it also merges the runs that are too large for a refresh to merge.
     merges: bool,
 }
@@ -44,7 +43,8 @@ impl Indexer {
         if let Some(at) = (0..names.len()).find(|at| names[..*at].contains(&names[*at])) {
             return Err(Problem::DeclaredTwice.of(names[at]));
         }
-        Ok(Self { declared: Arc::new(declared), segments, merges: false })
+        let source = RunSource { segments, may_use_cells: !declared.needs_keys };
+        Ok(Self { declared: Arc::new(declared), source, merges: false })
     }
 
     /// Tells whether no index is declared.
@@ -54,11 +54,10 @@ impl Indexer {
 
     /// Returns `state` with all indexes. Sorts only the rows that have no run in the `earlier` states of this indexer or in the state directory.
     pub(crate) fn index(&self, state: &State, earlier: &[Arc<State>]) -> Result<Arc<State>, IndexError> {
-        let keys = if self.declared.has_plain_addresses { Keys::PlainAddresses } else { Keys::Values };
         let definitions: Vec<_> = self.declared.indexes.iter().enumerate().collect();
         let indexes = map_few_at_once(&definitions, INDEXES_AT_ONCE, |(at, (definition, ignores_case))| {
             let earlier: Vec<_> = earlier.iter().map(|state| &state.indexes[*at]).collect();
-            let built = self.build(state, definition, keys, *ignores_case, &earlier);
+            let built = self.build(state, definition, self.keys(), *ignores_case, &earlier);
             built.map_err(|problem| problem.of(&definition.name))
         })?;
         let definitions: Vec<_> = self.declared.intervals.iter().enumerate().collect();
@@ -66,7 +65,36 @@ impl Indexer {
             let earlier: Vec<_> = earlier.iter().map(|state| &state.interval_indexes[*at]).collect();
             self.build_intervals(state, definition, &earlier).map_err(|problem| problem.of(definition.name()))
         })?;
+        for table in &state.tables {
+            *table.base.first_run.lock().unwrap_or_else(PoisonError::into_inner) = None;
+        }
         Ok(Arc::new(State { indexes: indexes.into(), interval_indexes: intervals.into(), ..state.clone() }))
+    }
+
+    /// Returns the index that is built while a snapshot of a type in `schema` is verified.
+    ///
+    /// Types are verified side by side, so only a few of them have one. [`Indexer::index`] reports a wrong field.
+    pub(crate) fn first_index(
+        &self,
+        schema: &Arc<Schema>,
+        seed: KeySeed,
+        type_name: &str,
+    ) -> Option<FirstIndex> {
+        let mut firsts: Vec<&(IndexDefinition, bool)> = Vec::new();
+        for declared in self.declared.indexes.iter().filter(|(index, _)| index.kind != IndexKind::Sorted) {
+            if firsts.iter().all(|(first, _)| first.type_name != declared.0.type_name) {
+                firsts.push(declared);
+            }
+        }
+        firsts.truncate(INDEXES_AT_ONCE);
+        let (definition, ignores_case) = firsts.iter().find(|(first, _)| first.type_name == type_name)?;
+        schema.find_type(type_name)?;
+        let plan = Plan::new(schema, seed, definition, self.keys(), *ignores_case).ok()?;
+        Some(FirstIndex { plan, source: self.source.clone(), budget: Budget::for_each_of(firsts.len()) })
+    }
+
+    fn keys(&self) -> Keys<'static> {
+        if self.declared.has_plain_addresses { Keys::PlainAddresses } else { Keys::Values }
     }
 
     /// Returns an indexed `state` that has [no runs to merge](State::has_runs_to_merge).
@@ -101,7 +129,7 @@ impl Indexer {
     fn links(&self, run: &Run) -> Result<Links, CacheError> {
         let recipe = ContentHash::of(format!("links {}", run.recipe).as_bytes());
         let is_shared = is_shared(&run.span) || u64::from(run.buckets.len()) >= SHARED_ROWS;
-        let target = if is_shared { &self.segments } else { &SegmentStore::heap() };
+        let target = if is_shared { &self.source.segments } else { &SegmentStore::heap() };
         let segment = match target.find_derived(recipe)? {
             Some(segment) => segment,
             None => target.finish_derived(recipe, Links::write(&run.buckets, target)?)?,
@@ -122,7 +150,7 @@ impl Indexer {
         if let (Some(part), IndexKind::Unique) = (table.part(), definition.kind) {
             return Err(Problem::UniqueInPart(part));
         }
-        let plan = Plan::new(state, definition, keys, ignores_case)?;
+        let plan = Plan::new(state.schema(), state.seed(), definition, keys, ignores_case)?;
         let spans = match plan.order {
             KeyOrder::Hashed(_) => Span::all(&table),
             KeyOrder::Sorted if self.merges => Span::merged(&table),
@@ -130,46 +158,23 @@ impl Indexer {
                 Span::few(&table, earlier.iter().flat_map(|index| &index.runs).map(|run| &run.span))
             }
         };
-        let found = spans.into_par_iter().map(|span| {
-            let recipe = plan.recipe(&span.names());
-            Ok((recipe, self.find(recipe, &span, earlier)?, span))
-        });
+        let keys_of = |span| SpanKeys { plan: &plan, table: &table, span, verifies_slots: false };
+        let found = spans.par_iter().map(|span| self.source.find(keys_of(span), earlier));
         let together =
             if plan.axis.is_some() { self.declared.intervals.len() } else { self.declared.indexes.len() };
         let budget = Budget::for_each_of(together.min(INDEXES_AT_ONCE));
         let mut runs = Vec::new();
         // Each run may take the whole budget.
-        for (recipe, found, span) in found.collect::<Result<Vec<_>, Problem>>()? {
-            let buckets = if let Some(buckets) = found {
-                buckets
-            } else {
-                let (segments, is_shared) = (&self.segments, is_shared(&span));
-                let builder = RunBuilder { order: plan.order, budget, segments, is_shared };
-                open(segments.finish_derived(recipe, builder.of_span(&plan, &table, &span)?)?)?
-            };
-            runs.push(Run { recipe, buckets, span });
+        for (found, span) in found.collect::<Result<Vec<_>, Problem>>()?.into_iter().zip(&spans) {
+            runs.push(found.map_or_else(|| self.source.build(keys_of(span), budget), Ok)?);
         }
         let warnings = Warnings::new(&definition.name, &plan, &table, earlier);
         let index =
             Index { definition: definition.clone(), plan, table, runs, warnings, counts: Counts::default() };
         if definition.kind == IndexKind::Unique {
-            index.check_unique(earlier, &self.segments)?;
+            index.check_unique(earlier, &self.source.segments)?;
         }
         Ok(index)
-    }
-
-    /// Finds a run in an earlier state, or maps it from the state directory. Returns `None` if it is missing or damaged.
-    fn find(
-        &self,
-        recipe: ContentHash,
-        span: &Span,
-        earlier: &[&Index],
-    ) -> Result<Option<Arc<Buckets>>, Problem> {
-        match earlier.iter().flat_map(|index| &index.runs).find(|run| run.recipe == recipe) {
-            Some(run) => Ok(Some(Arc::clone(&run.buckets))),
-            None if is_shared(span) => self.segments.find_derived(recipe)?.map(open).transpose(),
-            None => Ok(None),
-        }
     }
 }
 
@@ -181,13 +186,4 @@ impl State {
             index.plan.order == KeyOrder::Sorted && index.runs.len() > Span::merged(&index.table).len()
         })
     }
-}
-
-fn is_shared(span: &Span) -> bool {
-    span.is_base || span.rows() >= SHARED_ROWS
-}
-
-fn open(segment: Segment) -> Result<Arc<Buckets>, Problem> {
-    segment.prefault().map_err(CacheError::from)?;
-    Ok(Arc::new(Buckets::open(&Arc::new(segment))?))
 }

@@ -23,7 +23,7 @@ pub(super) fn merge(
 ) -> Result<(), Problem> {
     let cursors = batches.0.iter().copied().map(Groups).enumerate();
     let cursors = cursors.map(|(batch, rest)| Cursor { batch, rest, ahead: Vec::new() }).collect();
-    let mut rounds = Rounds { batches, order, round_keys, cursors };
+    let mut rounds = Rounds { batches, order, round_keys, cursors, scratch: Default::default() };
     let (mut sorted, mut next) = <([Words; ROUNDS_AT_ONCE], [Words; ROUNDS_AT_ONCE])>::default();
     rounds.sort_into(&mut sorted);
     loop {
@@ -47,6 +47,7 @@ struct Rounds<'b> {
     round_keys: usize,
     /// Those of the batches that have groups left.
     cursors: Vec<Cursor<'b>>,
+    scratch: [Words; ROUNDS_AT_ONCE],
 }
 
 struct Cursor<'b> {
@@ -63,8 +64,10 @@ impl Rounds<'_> {
             self.take(round);
         }
         let (batches, filled) = (self.batches, rounds.iter().take_while(|round| !round.is_empty()).count());
-        let rounds = rounds[..filled].par_iter_mut();
-        rounds.for_each(|round| batches.sort(bytemuck::cast_slice_mut(&mut round[..])));
+        let (order, rounds) = (self.order, rounds[..filled].par_iter_mut().zip(&mut self.scratch[..]));
+        rounds.for_each(|(round, scratch)| {
+            batches.sort(order, bytemuck::cast_slice_mut(&mut round[..]), scratch)
+        });
     }
 
     /// Fills `round` with the groups up to the highest key to which all batches have been read.

@@ -5,11 +5,15 @@
 
 mod axis;
 mod budget;
+mod cells;
 mod count;
+mod counting;
 mod declared;
 mod definition;
+mod direct;
 mod error;
 mod field;
+mod first;
 mod floor;
 mod fold;
 mod indexer;
@@ -20,13 +24,16 @@ mod merge;
 mod order;
 mod output;
 mod overlaps;
+mod pieces;
 mod plan;
 mod run;
 mod scan;
 mod search;
 mod shelf;
 mod sort;
+mod source;
 mod span;
+mod span_keys;
 #[cfg(test)]
 mod tests;
 mod typed;
@@ -46,6 +53,7 @@ pub(crate) use definition::Declarations;
 pub use definition::{IndexDefinition, IndexKind, IntervalDefinition};
 pub use error::IndexError;
 pub use field::IndexField;
+pub(crate) use first::FirstIndex;
 pub use floor::Floor;
 pub use fold::fold_case;
 pub(crate) use indexer::Indexer;
@@ -56,6 +64,7 @@ pub use typed::{SortedIndex, TypedIndex};
 pub use typed_intervals::TypedIntervalIndex;
 pub use typed_key::IndexKey;
 pub use value::IndexValue;
+pub(crate) use view::INDEX_CELLS;
 
 use super::{Row, State, Table};
 use crate::part::Part;

@@ -2,8 +2,9 @@
 
 use std::cmp::Ordering;
 
+use super::counting::sort_by_hash;
 use crate::format::sections::index::{Group, Groups, KeyOrder};
-use crate::segment::prefetch;
+use crate::segment::{Words, prefetch};
 use crate::state::rows_fingerprint::ROWS_AHEAD;
 
 /// The bits of a place that hold the offset in a batch. The others hold the number of the batch.
@@ -19,6 +20,11 @@ pub(super) type Ranked = [u64; 2];
 #[inline(always)]
 pub(super) fn place(batch: usize, offset: usize) -> u64 {
     (batch as u64) << OFFSET_BITS | offset as u64
+}
+
+/// A sort by numbers alone needs no branches.
+fn sort_by_rank(ranked: &mut [Ranked]) {
+    ranked.sort_unstable_by_key(|[rank, _]| *rank);
 }
 
 /// Receives groups in the order of their keys.
@@ -50,14 +56,17 @@ impl<'b> Batches<'b> {
         left[0].cmp(&right[0]).then_with(|| self.group(left).key.cmp(self.group(right).key))
     }
 
-    /// Sorts groups by their keys, and then by their places. Allocates nothing.
-    pub(super) fn sort(self, ranked: &mut [Ranked]) {
-        self.sort_with(ranked, NEW_RANKS);
+    /// Sorts groups by their keys, and then by their places. Only hashed ones need `scratch`.
+    pub(super) fn sort(self, order: KeyOrder, ranked: &mut [Ranked], scratch: &mut Words) {
+        match order {
+            KeyOrder::Hashed(_) => sort_by_hash(ranked, scratch),
+            KeyOrder::Sorted => sort_by_rank(ranked),
+        }
+        self.sort_ties(ranked, NEW_RANKS);
     }
 
-    fn sort_with(self, ranked: &mut [Ranked], new_ranks: u32) {
-        // A sort by numbers alone needs no branches.
-        ranked.sort_unstable_by_key(|[rank, _]| *rank);
+    /// Sorts the neighbours of equal rank.
+    fn sort_ties(self, ranked: &mut [Ranked], new_ranks: u32) {
         for tied in ranked.chunk_by_mut(|left, right| left[0] == right[0]).filter(|tied| tied.len() > 1) {
             if tied.len() < FEW_KEYS || new_ranks == 0 {
                 tied.sort_unstable_by_key(|ranked| (self.group(*ranked).key, ranked[1]));
@@ -66,7 +75,8 @@ impl<'b> Batches<'b> {
                 for ranked in &mut *tied {
                     ranked[0] = KeyOrder::Sorted.rank(&self.group(*ranked).key[shared..]);
                 }
-                self.sort_with(tied, new_ranks - 1);
+                sort_by_rank(tied);
+                self.sort_ties(tied, new_ranks - 1);
                 for ranked in tied {
                     ranked[0] = rank;
                 }
@@ -96,7 +106,7 @@ impl<'b> Batches<'b> {
             let first = self.group(equal[0]);
             sink.begin(equal[0][0], first.key);
             if equal.len() == 1 {
-                first.write(|bytes| sink.append(bytes));
+                sink.append(&self.bytes(equal[0])[..first.bytes()]);
                 continue;
             }
             // A record can have the same key several times.

@@ -1,20 +1,16 @@
 //! Writes the section of a run from front to back, without holding it in memory.
 
-use std::io::{self, Write};
-
 use super::error::Problem;
 use super::order::GroupSink;
+use super::pieces::Pieces;
 use super::shelf::{ByteList, Shelf, Shelved};
 use crate::cache::{CacheError, SectionWriter, SegmentStore};
 use crate::format::sections::guide::{NODE, NODE_BYTES, Sampler, guide_bytes};
 use crate::format::sections::index::{HEADER_BYTES, KeyOrder, bucket_of, guide_offset, header};
-use crate::segment::WordBuffer;
 
 /// The size of a mark: the upper half of a group's rank, and its offset. Buckets can be assigned only when the number of all groups is known.
 /// In a sorted run, a mark is only the offset, which leaves room for the notes of the samples.
 pub(super) const MARK_BYTES: usize = 8;
-/// Linux can map a file with huge pages if it was written in pieces of this size.
-const PIECE_BYTES: usize = 2 << 20;
 
 /// Takes the groups of a run, and adds its buckets, its guide and its header.
 pub(super) struct Output {
@@ -40,9 +36,7 @@ impl Output {
         // A group that is joined to another one saves more than the longer count can take.
         let bytes = with_guide(order, bytes.next_multiple_of(8) + 8, groups);
         let most_bytes = HEADER_BYTES + bytes + (4 * groups + 4).next_multiple_of(8);
-        let (writer, piece) =
-            (target.create(most_bytes as u64)?, WordBuffer::allocated(most_bytes.min(PIECE_BYTES) / 8));
-        let section = Pieces { writer, piece, filled: HEADER_BYTES, written: 0, failure: None };
+        let section = Pieces::new(target, most_bytes)?;
         let (round, earlier_rounds, sampler) = Default::default();
         Ok(Self { section, order, groups: 0, round, earlier_rounds, sampler, shelf })
     }
@@ -91,11 +85,7 @@ impl Output {
             }
         }
         (started..=buckets).for_each(|_| section.append(&(end as u32).to_le_bytes()));
-        section.pad();
-        section.flush();
-        section.check()?;
-        section.writer.overwrite_start(bytemuck::cast_slice(&header)).map_err(CacheError::of_section)?;
-        Ok(section.writer)
+        section.finish(header).map_err(Problem::Cache)
     }
 }
 
@@ -124,54 +114,5 @@ impl GroupSink for Output {
     #[inline(always)]
     fn append(&mut self, bytes: &[u8]) {
         self.section.append(bytes);
-    }
-}
-
-/// Collects bytes to whole pieces. An error is kept for later, so that appending costs no more than copying.
-struct Pieces {
-    writer: SectionWriter,
-    piece: WordBuffer,
-    filled: usize,
-    written: usize,
-    failure: Option<io::Error>,
-}
-
-impl Pieces {
-    #[inline(always)]
-    fn len(&self) -> usize {
-        self.written + self.filled
-    }
-
-    #[inline(always)]
-    fn append(&mut self, bytes: &[u8]) {
-        let room = &mut bytemuck::cast_slice_mut::<u64, u8>(&mut self.piece)[self.filled..];
-        let Some(room) = room.get_mut(..bytes.len()) else { return self.append_across(bytes) };
-        room.copy_from_slice(bytes);
-        self.filled += bytes.len();
-    }
-
-    #[cold]
-    fn append_across(&mut self, mut bytes: &[u8]) {
-        while let Some(fitting) = bytes.split_off(..8 * self.piece.len() - self.filled) {
-            self.append(fitting);
-            self.flush();
-        }
-        self.append(bytes);
-    }
-
-    /// Fills the last word with zeros.
-    fn pad(&mut self) {
-        self.append(&[0; 8][..self.len().next_multiple_of(8) - self.len()]);
-    }
-
-    fn flush(&mut self) {
-        if self.failure.is_none() {
-            self.failure = self.writer.write_all(&bytemuck::cast_slice(&self.piece)[..self.filled]).err();
-        }
-        self.written += std::mem::take(&mut self.filled);
-    }
-
-    fn check(&mut self) -> Result<(), CacheError> {
-        self.failure.take().map(CacheError::of_section).map_or(Ok(()), Err)
     }
 }

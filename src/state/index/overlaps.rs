@@ -44,8 +44,13 @@ impl<'s> Overlaps<'s> {
 
     fn search(state: &'s State, definition: &IntervalDefinition) -> Result<Self, Problem> {
         let table = &*state.tables[table_index(definition.type_name(), state)?];
-        let plan =
-            Plan::new(state, &definition.sorted, Keys::Intervals(definition), definition.ignores_case())?;
+        let plan = Plan::new(
+            state.schema(),
+            state.seed(),
+            &definition.sorted,
+            Keys::Intervals(definition),
+            definition.ignores_case(),
+        )?;
         let first = definition.equal_fields().len();
         let warning =
             plan.warning(table, first).filter(|_| !is_in_order(&plan, table, &plan.fields[first..]));

@@ -4,14 +4,16 @@ use std::sync::Arc;
 
 use super::axis::Axis;
 use super::definition::MAX_FIELDS;
+use super::direct::DirectField;
 use super::error::Problem;
 use super::field::Step;
 use super::{IndexDefinition, IndexField, IndexKind, IndexValue, IntervalDefinition};
 use crate::format::sections::index::KeyOrder;
-use crate::identifiers::ContentHash;
+use crate::format::sections::packed::Wanted;
+use crate::identifiers::{ContentHash, KeySeed};
 use crate::schema::{Schema, StructIndex};
-use crate::state::{Row, State};
-use crate::wire::{DynamicStruct, DynamicValue, prefetch_value};
+use crate::state::Row;
+use crate::wire::{DynamicStruct, DynamicValue, StructReader, prefetch_value};
 
 /// The most keys of one record. Fields of different lists multiply their number.
 pub(super) const MAX_RECORD_KEYS: u32 = 1 << 22;
@@ -30,6 +32,10 @@ pub(super) struct Plan {
     pub(super) ignores_case: bool,
     /// Is present if the keys are intervals.
     pub(super) axis: Option<Axis>,
+    /// Is present if the key is one field that can be read directly.
+    pub(super) direct: Option<DirectField>,
+    /// The pointers of a packed row that lead to the fields.
+    pub(super) wanted: Wanted,
 }
 
 /// What the keys of an index are made of.
@@ -42,9 +48,10 @@ pub(super) enum Keys<'d> {
 }
 
 impl Plan {
-    /// Compiles a definition whose type is in `state`.
+    /// Compiles a definition whose type is in `schema`.
     pub(super) fn new(
-        state: &State,
+        schema: &Arc<Schema>,
+        seed: KeySeed,
         definition: &IndexDefinition,
         keys: Keys<'_>,
         ignores_case: bool,
@@ -52,7 +59,7 @@ impl Plan {
         if !(1..=MAX_FIELDS).contains(&definition.fields.len()) {
             return Err(Problem::Fields(definition.fields.len()));
         }
-        let schema = Arc::clone(state.schema());
+        let schema = Arc::clone(schema);
         let record_type = schema.find_type(&definition.type_name).expect("a table has a type");
         let structure = schema.record_type(record_type).structure;
         let fields = definition.fields.iter().map(|path| IndexField::new(&schema, structure, path));
@@ -71,10 +78,27 @@ impl Plan {
         };
         let has_labels = fields.iter().any(IndexField::rewrites_texts);
         let order = match definition.kind {
-            IndexKind::Unique | IndexKind::Hash => KeyOrder::Hashed(state.seed()),
+            IndexKind::Unique | IndexKind::Hash => KeyOrder::Hashed(seed),
             IndexKind::Sorted => KeyOrder::Sorted,
         };
-        Ok(Self { schema, structure, fields, order, has_labels, ignores_case, axis })
+        let direct = match (&fields[..], &axis) {
+            ([field], None) => DirectField::new(&schema, structure, field),
+            _ => None,
+        };
+        let wanted = Wanted::only(Self::pointers(&fields));
+        Ok(Self { schema, structure, fields, order, has_labels, ignores_case, axis, direct, wanted })
+    }
+
+    /// Iterates over the pointers of a record that lead to `fields`.
+    pub(super) fn pointers(fields: &[IndexField]) -> impl Iterator<Item = u16> {
+        fields.iter().filter_map(|field| Some(field.pointer? as u16))
+    }
+
+    /// Tells whether `key` is the key of `row`, for a plan whose runs may have cells.
+    #[inline(always)]
+    pub(super) fn has_key(&self, row: Row<'_>, key: &[u8]) -> bool {
+        let Some(direct) = &self.direct else { return false };
+        row.with_pointers(&self.wanted, |record| direct.has_key(record, key))
     }
 
     /// Names the result of this plan for `input`. Other fields of the schema and the name of the index do not count.
@@ -94,6 +118,7 @@ impl Plan {
     }
 
     /// Starts to load the values that the keys of `row` consist of into the cache.
+    #[inline]
     pub(super) fn prefetch(&self, row: Row<'_>) {
         if !row.is_packed() {
             let pointers = self.fields.iter().filter_map(|field| field.pointer);
@@ -129,12 +154,25 @@ pub(super) struct KeyReader<'p> {
 
 impl KeyReader<'_> {
     /// Calls `each` with every key of `row`, and tells it whether the key contains a null. A key can be repeated.
-    pub(super) fn visit(&mut self, row: Row<'_>, mut each: impl FnMut(&[u8], bool)) -> Result<(), Problem> {
+    pub(super) fn visit(&mut self, row: Row<'_>, each: impl FnMut(&[u8], bool)) -> Result<(), Problem> {
+        let plan = self.plan;
+        row.with_pointers(&plan.wanted, |record| self.visit_record(record, each))
+    }
+
+    /// As [`KeyReader::visit`], for a record that has at least the wanted pointers of the plan.
+    #[inline(always)]
+    pub(super) fn visit_record(
+        &mut self,
+        record: StructReader<'_>,
+        mut each: impl FnMut(&[u8], bool),
+    ) -> Result<(), Problem> {
+        let plan = self.plan;
+        if let Some(direct) = &plan.direct {
+            return Ok(direct.visit(record, &mut self.key, each)?);
+        }
         self.keys_left = MAX_RECORD_KEYS;
-        row.with_record(|record| {
-            let record = DynamicStruct::new(&self.plan.schema, self.plan.structure, record);
-            self.follow(record, (0, 0), DynamicValue::Struct(record), &mut each)
-        })
+        let record = DynamicStruct::new(&plan.schema, plan.structure, record);
+        self.follow(record, (0, 0), DynamicValue::Struct(record), &mut each)
     }
 
     /// Continues with a step of a field from `value`.

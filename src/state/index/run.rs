@@ -3,8 +3,10 @@
 use std::ops::{Bound, Range};
 use std::sync::Arc;
 
+use super::Index;
 use super::key::Pattern;
 use super::span::Span;
+use crate::format::sections::cells::CellLayout;
 use crate::format::sections::guide::gallop;
 use crate::format::sections::index::{Buckets, Group, bucket_of};
 use crate::identifiers::ContentHash;
@@ -18,6 +20,8 @@ const AHEAD: u32 = 8;
 pub(super) struct Run {
     pub(super) recipe: ContentHash,
     pub(super) buckets: Arc<Buckets>,
+    /// Is present if the buckets have cells, and no keys.
+    pub(super) cells: Option<CellLayout>,
     pub(super) span: Span,
 }
 
@@ -48,11 +52,29 @@ impl Run {
         self.rows(table, self.buckets.group(bucket))
     }
 
-    /// Finds the group of a key in a hashed run. The group has no rows if the key is absent.
+    /// Returns the cells or row numbers of a hashed run that [`Run::confirm`] must judge for a key.
     #[inline(always)]
-    pub(super) fn hashed_group(&self, hash: u64, key: &[u8]) -> Group<'_> {
+    pub(super) fn candidates(&self, hash: u64, key: &[u8]) -> &[[u8; 4]] {
         let bucket = bucket_of(hash, self.buckets.len());
-        self.buckets.groups(bucket..bucket + 1).find(|group| group.key == key).unwrap_or_default()
+        if self.cells.is_some() {
+            return self.buckets.cells(bucket);
+        }
+        self.buckets.groups(bucket..bucket + 1).find(|group| group.key == key).unwrap_or_default().rows
+    }
+
+    /// Returns the row of a candidate, if it is live and has the key.
+    #[inline(always)]
+    pub(super) fn confirm<'s>(
+        &self,
+        index: &'s Index,
+        candidate: [u8; 4],
+        hash: u64,
+        key: &[u8],
+    ) -> Option<Row<'s>> {
+        let candidate = u32::from_le_bytes(candidate);
+        let Some(cells) = self.cells else { return self.span.live_row(&index.table, candidate) };
+        let row = self.span.checked_row(&index.table, cells.row(candidate, hash)?)?;
+        index.plan.has_key(row, key).then_some(row)
     }
 
     /// Finds the group of a whole key in a sorted run. The group has no rows if the key is absent.

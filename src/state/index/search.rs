@@ -1,12 +1,14 @@
 //! Searches in an index, with values that have the types of its fields.
 
 use std::ops::Bound::{self, Excluded, Included, Unbounded};
+use std::{iter, slice};
 
 use arrayvec::ArrayVec;
 use either::Either;
 
 use super::definition::MAX_FIELDS;
 use super::key::{Pattern, verbatim};
+use super::run::Run;
 use super::scan::Scan;
 use super::value::Values;
 use super::{Index, IndexField, IndexValue};
@@ -34,7 +36,9 @@ impl Index {
 
     fn first_hashed(&self, key: &[u8]) -> Option<Row<'_>> {
         let hash = self.plan.order.rank(key);
-        self.runs.iter().find_map(|run| run.rows(&self.table, run.hashed_group(hash, key)).next())
+        self.runs.iter().find_map(|run| {
+            run.candidates(hash, key).iter().find_map(|candidate| run.confirm(self, *candidate, hash, key))
+        })
     }
 
     /// Finds the records whose leading fields have these values.
@@ -47,7 +51,20 @@ impl Index {
 
     pub(super) fn hashed_rows(&self, key: impl AsRef<[u8]>) -> impl Iterator<Item = Row<'_>> {
         let hash = self.plan.order.rank(key.as_ref());
-        self.runs.iter().flat_map(move |run| run.rows(&self.table, run.hashed_group(hash, key.as_ref())))
+        let (mut runs, mut current) = (self.runs.iter(), None::<(&Run, slice::Iter<'_, [u8; 4]>)>);
+        iter::from_fn(move || {
+            let key = key.as_ref();
+            loop {
+                if let Some((run, candidates)) = &mut current
+                    && let Some(row) =
+                        candidates.find_map(|candidate| run.confirm(self, *candidate, hash, key))
+                {
+                    return Some(row);
+                }
+                let run = runs.next()?;
+                current = Some((run, run.candidates(hash, key).iter()));
+            }
+        })
     }
 
     fn sorted_rows(&self, pattern: Pattern) -> impl Iterator<Item = Row<'_>> {

@@ -21,10 +21,16 @@ impl ByteList {
 
     #[inline(always)]
     pub(super) fn append(&mut self, bytes: &[u8]) {
-        let end = self.length + bytes.len();
+        self.grow(bytes.len()).copy_from_slice(bytes);
+    }
+
+    /// Appends so many zeros, and returns them.
+    #[inline(always)]
+    pub(super) fn grow(&mut self, bytes: usize) -> &mut [u8] {
+        let (start, end) = (self.length, self.length + bytes);
         self.words.extend_zeros(end.div_ceil(8) - self.words.len());
-        bytemuck::cast_slice_mut::<u64, u8>(&mut self.words)[self.length..end].copy_from_slice(bytes);
         self.length = end;
+        &mut bytemuck::cast_slice_mut::<u64, u8>(&mut self.words)[start..end]
     }
 
     #[inline(always)]

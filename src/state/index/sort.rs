@@ -9,17 +9,10 @@ use super::error::Problem;
 use super::merge::merge;
 use super::order::{Batches, GroupSink, Ranked, place};
 use super::output::{MARK_BYTES, Output};
-use super::plan::Plan;
 use super::shelf::{ByteList, Shelf, Shelved};
-use super::span::Span;
 use crate::cache::{CacheError, SectionWriter, SegmentStore};
 use crate::format::sections::index::{Group, KeyOrder};
 use crate::segment::Words;
-use crate::state::Table;
-use crate::state::rows_fingerprint::ROWS_AHEAD;
-
-/// The number of rows that are located together, so that their values can be prefetched.
-const LOCATED_ROWS: u32 = 1 << 10;
 
 /// How and where a run is built.
 pub(super) struct RunBuilder<'a> {
@@ -31,27 +24,6 @@ pub(super) struct RunBuilder<'a> {
 }
 
 impl RunBuilder<'_> {
-    /// Writes the section with the keys of all rows in `span`.
-    pub(super) fn of_span(&self, plan: &Plan, table: &Table, span: &Span) -> Result<SectionWriter, Problem> {
-        let rows = u32::try_from(span.rows()).map_err(|_| Problem::TooLarge)?;
-        self.of_keys(rows, |numbers, sorter| {
-            let (mut reader, mut rows) = (plan.key_reader(), Vec::new());
-            for first in numbers.clone().step_by(LOCATED_ROWS as usize) {
-                let located = (first..numbers.end).take(LOCATED_ROWS as usize);
-                rows.clear();
-                rows.extend(located.filter_map(|number| Some((number, span.stored_row(table, number)?))));
-                for (at, (number, row)) in rows.iter().enumerate() {
-                    if let Some((_, ahead)) = rows.get(at + ROWS_AHEAD as usize) {
-                        plan.prefetch(*ahead);
-                    }
-                    reader.visit(*row, |key, _| sorter.push(key, *number))?;
-                }
-                sorter.check()?;
-            }
-            Ok(())
-        })
-    }
-
     /// Writes the section for `rows` rows. `read` pushes the keys of a range of them, row by row.
     pub(super) fn of_keys(
         &self,
@@ -60,14 +32,17 @@ impl RunBuilder<'_> {
     ) -> Result<SectionWriter, Problem> {
         let Self { order, budget, segments, is_shared } = *self;
         let shelf = Shelf::new(segments, budget.resident_bytes);
-        let sorters = rows.div_ceil(budget.sorter_rows).clamp(1, budget.sorters as u32);
-        let share = rows.div_ceil(sorters);
-        let sorters = (0..sorters).into_par_iter().map(|at| {
-            let [start, end] = [at, at + 1].map(|at| at.saturating_mul(share).min(rows));
-            let mut sorter = Sorter::new(self, &shelf, share as usize);
-            read(start..end, &mut sorter)?;
+        let shares = budget.shares(rows);
+        let share = shares[0].len();
+        let sorters = shares.into_par_iter().map(|numbers| {
+            let mut sorter = Sorter::new(self, &shelf, share);
+            // A full disk ends the work soon.
+            for first in numbers.clone().step_by(budget.keys) {
+                read(first..numbers.end.min(first.saturating_add(budget.keys as u32)), &mut sorter)?;
+                sorter.check()?;
+            }
             // The keys of a small run stay unsorted, in case no sorter fills a batch.
-            if share > budget.sorter_rows {
+            if share > budget.sorter_rows as usize {
                 sorter.end_last_batch();
             }
             sorter.check()?;
@@ -92,7 +67,7 @@ impl RunBuilder<'_> {
         let target = if is_shared || has_spilled { segments } else { &SegmentStore::heap() };
         let marks = Shelf::new(segments, if has_spilled { 0 } else { usize::MAX });
         let mut output = Output::new(target, order, marks, bytes, groups)?;
-        merge(Batches(&batches), order, budget.keys, &mut output)?;
+        merge(Batches(&batches), order, budget.sorted_keys(order), &mut output)?;
         drop((sorted, spilled));
         output.finish()
     }
@@ -108,7 +83,7 @@ impl RunBuilder<'_> {
         let ranked: &mut [Ranked] = bytemuck::cast_slice_mut(&mut ranked[..]);
         let batches: Vec<_> = sorters.iter().map(|sorter| sorter.unsorted.bytes()).collect();
         let bytes = batches.iter().map(|batch| batch.len()).sum();
-        Batches(&batches).sort(ranked);
+        Batches(&batches).sort(self.order, ranked, &mut Words::default());
 
         let target = if self.is_shared { self.segments } else { &SegmentStore::heap() };
         let marks = Shelf::new(self.segments, usize::MAX);
@@ -126,6 +101,8 @@ pub(super) struct Sorter<'a> {
     /// A group for each key of the next batch.
     unsorted: ByteList,
     ranked: Words,
+    scratch: Words,
+    most_keys: usize,
     joined: Joined,
     batches: Vec<Shelved>,
     failure: Option<CacheError>,
@@ -143,12 +120,15 @@ impl<'a> Sorter<'a> {
         let mut unsorted = ByteList::default();
         // A list doubles, and so never outgrows a batch.
         unsorted.reset((32 * rows).next_power_of_two().min(builder.budget.batch_bytes));
-        let ranked = Words::with_capacity(2 * rows.next_power_of_two().min(builder.budget.keys));
+        let most_keys = builder.budget.sorted_keys(builder.order);
+        let ranked = Words::with_capacity(2 * rows.next_power_of_two().min(most_keys));
         Self {
             builder,
             shelf,
             unsorted,
             ranked,
+            scratch: Words::default(),
+            most_keys,
             joined: Joined::default(),
             batches: Vec::new(),
             failure: None,
@@ -158,13 +138,13 @@ impl<'a> Sorter<'a> {
     #[inline]
     pub(super) fn push(&mut self, key: &[u8], row: u32) {
         let (group, budget) = (Group { key, rows: &[row.to_le_bytes()] }, &self.builder.budget);
-        if self.unsorted.len() + group.most_bytes() > budget.batch_bytes
-            || self.ranked.len() == 2 * budget.keys
+        if self.unsorted.len() + group.bytes() > budget.batch_bytes || self.ranked.len() == 2 * self.most_keys
         {
             self.end_batch();
         }
         self.ranked.extend_from_slice(&[self.builder.order.rank(key), place(0, self.unsorted.len())]);
-        group.write(|bytes| self.unsorted.append(bytes));
+        let mut room = self.unsorted.grow(group.bytes());
+        group.write(|bytes| room.split_off_mut(..bytes.len()).expect("it has room").copy_from_slice(bytes));
     }
 
     /// Fails if a batch could not be stored.
@@ -175,7 +155,7 @@ impl<'a> Sorter<'a> {
     /// Also frees the buffers.
     fn end_last_batch(&mut self) {
         self.end_batch();
-        (self.unsorted, self.ranked, self.joined.bytes) = Default::default();
+        (self.unsorted, self.ranked, self.scratch, self.joined.bytes) = Default::default();
     }
 
     #[inline(never)]
@@ -183,7 +163,7 @@ impl<'a> Sorter<'a> {
         if self.failure.is_none() && !self.ranked.is_empty() {
             let (unsorted, before) = ([self.unsorted.bytes()], self.joined.groups);
             let ranked: &mut [Ranked] = bytemuck::cast_slice_mut(&mut self.ranked[..]);
-            Batches(&unsorted).sort(ranked);
+            Batches(&unsorted).sort(self.builder.order, ranked, &mut self.scratch);
             self.joined.bytes.reset(self.unsorted.len());
             Batches(&unsorted).join(ranked, &mut self.joined);
             match self.shelf.put(&mut self.joined.bytes, MARK_BYTES * (self.joined.groups - before)) {

@@ -10,6 +10,8 @@ use std::ops::Range;
 
 use crate::cache::SectionName;
 use crate::index::directory::OverlayPosition;
+use crate::state::base::Shard;
+use crate::state::records::Records;
 use crate::state::table::DEAD;
 use crate::state::{Row, Table};
 
@@ -33,6 +35,18 @@ struct Part {
     number: u32,
     rows: u32,
     name: SectionName,
+}
+
+/// Consecutive rows of a span in one shard or changes section.
+pub(super) struct Piece<'t> {
+    /// The number of the shard or section.
+    pub(super) number: u32,
+    /// `None` for changes.
+    pub(super) shard: Option<&'t Shard>,
+    pub(super) records: &'t Records,
+    pub(super) rows: Range<u32>,
+    /// The number in the span of the row 0 of `records`.
+    pub(super) start: u32,
 }
 
 impl Span {
@@ -118,6 +132,21 @@ impl Span {
         self.parts.iter().map(|part| format!("{} ", part.name)).collect()
     }
 
+    /// Divides some rows by their shards or sections.
+    pub(super) fn pieces<'t>(
+        &self,
+        table: &'t Table,
+        numbers: Range<u32>,
+    ) -> impl Iterator<Item = Piece<'t>> {
+        self.parts.iter().zip(&self.starts).filter_map(move |(part, &start)| {
+            let rows = numbers.start.saturating_sub(start)..numbers.end.saturating_sub(start).min(part.rows);
+            let shard = self.is_base.then(|| &table.base.shards()[part.number as usize]);
+            let records =
+                shard.map_or_else(|| table.overlay.section(part.number).records(), |shard| &shard.records);
+            (!rows.is_empty()).then_some(Piece { number: part.number, shard, records, rows, start })
+        })
+    }
+
     /// Returns a row even if it is dead, because a run serves other states too. Returns `None` for an unused slot.
     pub(super) fn stored_row<'t>(&self, table: &'t Table, number: u32) -> Option<Row<'t>> {
         let (section, row) = self.locate(number)?;
@@ -125,9 +154,6 @@ impl Span {
             return Some(table.overlay.row(OverlayPosition { section, row }));
         }
         let shard = &table.base.shards()[section as usize];
-        if shard.records.packed().is_none() {
-            shard.records.read_ahead();
-        }
         shard.populated(row).then(|| shard.records.row(row))
     }
 
@@ -140,6 +166,18 @@ impl Span {
         }
         let is_live = table.slots.pair(2 * u64::from(number)) & DEAD == 0;
         is_live.then(|| table.base.shards()[section as usize].records.row(row))
+    }
+
+    /// As [`Span::live_row`], for any number. An unused slot has a copy of a record that may be dead.
+    #[inline(always)]
+    pub(super) fn checked_row<'t>(&self, table: &'t Table, number: u32) -> Option<Row<'t>> {
+        if !self.is_base {
+            return self.live_row(table, number);
+        }
+        let (section, row) = self.locate(number)?;
+        let shard = &table.base.shards()[section as usize];
+        let is_live = table.slots.pair(2 * u64::from(number)) & DEAD == 0;
+        (is_live && shard.populated(row)).then(|| shard.records.row(row))
     }
 
     /// Returns the number of a row's shard or section, and its number there.

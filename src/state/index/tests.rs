@@ -10,6 +10,7 @@ use super::error::Problem;
 use super::sort::RunBuilder;
 use crate::cache::tests::small_disk;
 use crate::cache::{SegmentStore, StateDirectory, StateDirectoryOptions, is_shortage};
+use crate::format::sections::cells::CellLayout;
 use crate::format::sections::index::{Buckets, KeyOrder};
 use crate::identifiers::KeySeed;
 use crate::segment::Segment;
@@ -57,10 +58,14 @@ fn expected(rows: &Rows, order: KeyOrder) -> Vec<u8> {
         groups.resize((32 + groups.len()).next_multiple_of(64) - 32, 0);
         groups.extend(expected_guide(&keys.keys().map(|(_, key)| *key).collect::<Vec<_>>()));
     }
+    section(&groups, &starts)
+}
+
+fn section(groups: &[u8], starts: &[u32]) -> Vec<u8> {
     let (words, bytes) = (groups.len().div_ceil(8) as u64, 4 * starts.len() as u64);
     let lists = [1 | 1 << 2 | 5 << 32 | words << 35, 1 | words << 2 | 2 << 32 | bytes << 35];
     let header = [(3 + words + bytes.div_ceil(8)) << 32, 2 << 48, lists[0], lists[1]];
-    let mut section = [bytemuck::cast_slice(&header), &groups[..]].concat();
+    let mut section = [bytemuck::cast_slice(&header), groups].concat();
     section.resize(section.len().next_multiple_of(8), 0);
     section.extend(starts.iter().flat_map(|start| start.to_le_bytes()));
     section.resize(section.len().next_multiple_of(8), 0);
@@ -185,6 +190,38 @@ fn a_record_may_have_the_keys_of_many_batches() {
 #[test]
 fn a_key_may_be_longer_than_all_buffers() {
     check(&rows_of(40, |row| if row % 20 == 3 { "5".repeat(5 << 20) } else { row.to_string() }));
+}
+
+#[test]
+fn cells_have_the_documented_bytes_with_any_budget() {
+    let (folder, order) = (tempfile::tempdir().unwrap(), KeyOrder::Hashed(KeySeed(5)));
+    for (rows, row_bits, buckets) in [(1, 0, 1), (7, 3, 2), (1000, 10, 250), (13_000_u32, 14, 3252_u64)] {
+        // Some rows are unused, and some share a key.
+        let key = |row: u32| (row % 50 != 3).then(|| if row % 20 == 1 { 0 } else { row }.to_le_bytes());
+        let mut expected = vec![Vec::new(); buckets as usize];
+        for (row, hash) in (0..rows).filter_map(|row| Some((row, order.rank(&key(row)?)))) {
+            let cell = (hash << row_bits) as u32 + row;
+            expected[(((hash >> 32) * buckets) >> 32) as usize].extend(cell.to_le_bytes());
+        }
+        let mut starts = vec![0_u32];
+        for bucket in &expected {
+            starts.push(starts[starts.len() - 1] + bucket.len() as u32);
+        }
+        let (expected, layout) = (section(&expected.concat(), &starts), CellLayout::for_rows(rows.into()));
+        for segments in [state_directory(&folder), SegmentStore::heap()] {
+            for budget in [TINY, Budget::for_each_of(1)] {
+                let builder = RunBuilder { order, budget, segments: &segments, is_shared: false };
+                let written = builder.of_cells(layout.unwrap(), rows, |numbers, batch| {
+                    for (row, key) in numbers.filter_map(|row| Some((row, key(row)?))) {
+                        batch.push(&key, row);
+                    }
+                    Ok(())
+                });
+                let run = written.unwrap().finish(None).unwrap().seal().unwrap();
+                assert!(run.section_bytes() == expected, "{rows} {budget:?}");
+            }
+        }
+    }
 }
 
 #[test]

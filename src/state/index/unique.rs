@@ -4,7 +4,7 @@ use rayon::prelude::*;
 
 use super::Index;
 use super::error::Problem;
-use super::indexer::SHARED_ROWS;
+use super::source::SHARED_ROWS;
 use crate::cache::SegmentStore;
 use crate::identifiers::ContentHash;
 use crate::state::Row;

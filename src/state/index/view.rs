@@ -1,6 +1,7 @@
 //! The lines of an index in a view.
 
 use super::fold::{PAIRS, UNICODE_VERSION};
+use super::plan::Plan;
 use super::run::Run;
 use super::{Index, IndexField, IntervalIndex};
 use crate::cache::CacheError;
@@ -9,7 +10,10 @@ use crate::lines::word;
 use crate::schema::Logical;
 use crate::segment::Segment;
 use crate::state::State;
-use crate::state::view::{Files, Parts, label_word, type_word};
+use crate::state::view::{Files, Parts, label_word, path_word, type_word};
+
+/// The feature of views and readers that know the lines `cells`.
+pub(crate) const INDEX_CELLS: &str = "index-cells";
 
 impl State {
     /// Returns the line with the table of case folding, if an index ignores letter case.
@@ -31,8 +35,11 @@ impl Index {
     pub(in crate::state) fn view(&self, parts: &Parts, files: &mut Files<'_>) -> Result<String, CacheError> {
         let mut lines = format!("index {} {}\n", word(&self.definition.name), self.definition.kind);
         lines.extend(self.fields().iter().enumerate().map(|(at, field)| self.field_lines(at, field)));
+        if self.runs.iter().any(|run| run.cells.is_some()) {
+            lines += &format!("needs {INDEX_CELLS}\n");
+        }
         for run in &self.runs {
-            lines += &run.view(parts, files)?;
+            lines += &run.view(&self.plan, parts, files)?;
         }
         Ok(lines)
     }
@@ -64,7 +71,7 @@ impl IntervalIndex {
         let fields = axis.equal.iter().chain([&axis.field]).enumerate();
         lines.extend(fields.map(|(at, field)| self.sorted.field_lines(at, field)));
         for (run, links) in self.runs() {
-            lines += &run.view(parts, files)?;
+            lines += &run.view(&self.sorted.plan, parts, files)?;
             lines += &format!("links {}\n", files.in_segment(links.recipe, &links.segment, 8)?);
         }
         Ok(lines)
@@ -72,12 +79,16 @@ impl IntervalIndex {
 }
 
 impl Run {
-    fn view(&self, parts: &Parts, files: &mut Files<'_>) -> Result<String, CacheError> {
+    fn view(&self, plan: &Plan, parts: &Parts, files: &mut Files<'_>) -> Result<String, CacheError> {
         let (segment, groups, starts) = self.buckets.places();
         let groups = files.in_segment(self.recipe, segment, groups)?;
         let starts = files.in_segment(self.recipe, segment, starts)?;
-        let mut lines =
-            format!("run {groups} {starts} {}{}\n", self.buckets.len(), parts.of_span(&self.span));
+        let (buckets, parts) = (self.buckets.len(), parts.of_span(&self.span));
+        if let Some((cells, direct)) = self.cells.zip(plan.direct.as_ref()) {
+            let field = path_word(&plan.schema, plan.structure, &direct.path);
+            return Ok(format!("cells {groups} {starts} {buckets} {} {field}{parts}\n", cells.row_bits));
+        }
+        let mut lines = format!("run {groups} {starts} {buckets}{parts}\n");
         if let Some((nodes, shared)) = self.buckets.guide_place() {
             lines += &format!("guide {} {shared}\n", files.in_segment(self.recipe, segment, nodes)?);
         }

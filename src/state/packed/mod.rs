@@ -50,14 +50,26 @@ impl<'s> Row<'s> {
     /// Returns the whole record, in `buffer` if it is packed.
     #[inline]
     pub(crate) fn read(self, buffer: &'s mut UnpackedRow) -> StructReader<'s> {
-        if self.unpack(&Wanted::ALL, buffer) { buffer.reader() } else { self.reader() }
+        self.read_pointers(&Wanted::ALL, buffer)
+    }
+
+    /// Returns a record that has at least the `wanted` pointers, in `buffer` if it is packed.
+    #[inline(always)]
+    pub(super) fn read_pointers(self, wanted: &Wanted, buffer: &'s mut UnpackedRow) -> StructReader<'s> {
+        if self.unpack(wanted, buffer) { buffer.reader() } else { self.reader() }
     }
 
     /// Passes the whole record to `read`.
     #[doc(hidden)]
     #[inline(always)]
     pub fn with_record<R>(self, read: impl FnOnce(StructReader<'_>) -> R) -> R {
-        if self.is_packed() { self.with_unpacked(&Wanted::ALL, read) } else { read(self.reader()) }
+        self.with_pointers(&Wanted::ALL, read)
+    }
+
+    /// Passes a record to `read` that has at least the `wanted` pointers.
+    #[inline(always)]
+    pub(super) fn with_pointers<R>(self, wanted: &Wanted, read: impl FnOnce(StructReader<'_>) -> R) -> R {
+        if self.is_packed() { self.with_unpacked(wanted, read) } else { read(self.reader()) }
     }
 
     /// Passes a record to `read` that has at least the key.

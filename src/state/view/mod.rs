@@ -9,7 +9,7 @@ use bytemuck::cast_slice;
 
 pub(super) use files::Files;
 pub(crate) use files::Written;
-pub(super) use schema::{label_word, type_word};
+pub(super) use schema::{label_word, path_word, type_word};
 
 use super::base::Shard;
 use super::index::Span;

@@ -37,7 +37,11 @@ pub(super) fn lines(schema: &Schema) -> String {
 
 /// Lists the fields of a key, each after a space.
 pub(super) fn key(schema: &Schema, record_type: &RecordType) -> String {
-    record_type.key.iter().map(|path| format!(" {}", numbers(schema, record_type.structure, path))).collect()
+    record_type
+        .key
+        .iter()
+        .map(|path| format!(" {}", path_word(schema, record_type.structure, path)))
+        .collect()
 }
 
 /// Writes a type as `List(Struct(Movie.Rating))`.
@@ -90,7 +94,7 @@ fn field_line(schema: &Schema, way: &Way, field: &Field) -> String {
     let conditions = if way.conditions.is_empty() { ABSENT.to_owned() } else { way.conditions.join(",") };
     let collection = match (&field.collection, value_type.innermost()) {
         (Some(Collection::Map { key }), Type::Struct(entry)) => {
-            format!("map={}", numbers(schema, *entry, key))
+            format!("map={}", path_word(schema, *entry, key))
         }
         (Some(_), _) => "set".to_owned(),
         (None, _) => ABSENT.to_owned(),
@@ -106,7 +110,7 @@ pub(in crate::state) fn label_word(label: Option<&Logical>) -> String {
 }
 
 /// Writes a path as the numbers of its `field` lines, one for each struct on the way: `3/0`.
-fn numbers(schema: &Schema, mut structure: StructIndex, path: &FieldPath) -> String {
+pub(in crate::state) fn path_word(schema: &Schema, mut structure: StructIndex, path: &FieldPath) -> String {
     let (mut rest, mut numbers) = (&path.0[..], Vec::new());
     while !rest.is_empty() {
         let leaves = leaves(schema, structure);

@@ -13,6 +13,7 @@ mod filter;
 pub(crate) mod fixture;
 mod fleet;
 mod history;
+mod index_cells;
 mod index_files;
 mod index_runs;
 mod indexes;

@@ -1,0 +1,77 @@
+//! Reads the keys of the rows in a span, from their plain or their packed form.
+
+use std::collections::HashSet;
+use std::ops::Range;
+
+use super::error::Problem;
+use super::plan::Plan;
+use super::span::{Piece, Span};
+use crate::format::sections::packed::{UnpackedRow, Wanted};
+use crate::state::Table;
+use crate::state::open::verify_slot;
+use crate::state::rows_fingerprint::ROWS_AHEAD;
+
+/// The most rows by which the keys of a span are judged.
+const SAMPLED_ROWS: u64 = 1 << 10;
+/// Keys are nearly distinct if at most one of so many sampled ones repeats an earlier one.
+const KEYS_PER_REPEAT: usize = 16;
+
+/// The keys that a plan gives the rows of a span, also the dead ones: a run serves other states too.
+#[derive(Clone, Copy)]
+pub(super) struct SpanKeys<'a> {
+    pub(super) plan: &'a Plan,
+    pub(super) table: &'a Table,
+    pub(super) span: &'a Span,
+    /// Whether [`SpanKeys::read`] also verifies that each slot of the base has the right record.
+    pub(super) verifies_slots: bool,
+}
+
+impl SpanKeys<'_> {
+    /// Passes the keys of some rows to `push`, in order and with the numbers of their rows.
+    #[inline]
+    pub(super) fn read(&self, numbers: Range<u32>, mut push: impl FnMut(&[u8], u32)) -> Result<(), Problem> {
+        let (mut reader, mut buffer, wanted) =
+            (self.plan.key_reader(), UnpackedRow::default(), self.wanted());
+        for Piece { number, shard, records, rows, start } in self.span.pieces(self.table, numbers) {
+            if records.packed().is_none() {
+                records.read_ahead();
+            }
+            for row in rows {
+                if let Some(ahead) = records.get(row + ROWS_AHEAD) {
+                    self.plan.prefetch(ahead);
+                }
+                let record = records.row(row).read_pointers(&wanted, &mut buffer);
+                if let Some(shard) = shard.filter(|_| self.verifies_slots) {
+                    verify_slot(self.table, number, shard, row, record).map_err(Problem::Slot)?;
+                }
+                if shard.is_none_or(|shard| shard.populated(row)) {
+                    reader.visit_record(record, |key, _| push(key, start + row))?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Tells whether hardly any key repeats in a sample. All processes take the same one.
+    pub(super) fn are_nearly_distinct(&self) -> Result<bool, Problem> {
+        let (mut reader, mut hashes, mut keys) = (self.plan.key_reader(), HashSet::new(), 0_usize);
+        let rows = self.span.rows();
+        let numbers = (0..rows).step_by(rows.div_ceil(SAMPLED_ROWS).max(1) as usize);
+        for row in numbers.filter_map(|number| self.span.stored_row(self.table, number as u32)) {
+            reader.visit(row, |key, _| {
+                keys += 1;
+                hashes.insert(self.plan.order.rank(key));
+            })?;
+        }
+        Ok(KEYS_PER_REPEAT * (keys - hashes.len()) <= keys)
+    }
+
+    /// Returns the pointers of a packed row that are read.
+    fn wanted(&self) -> Wanted {
+        match (self.verifies_slots, &self.table.keys) {
+            (false, _) => self.plan.wanted.clone(),
+            (true, keys) if keys.is_keyless() => Wanted::ALL,
+            (true, keys) => Wanted::only(keys.pointers().chain(Plan::pointers(&self.plan.fields))),
+        }
+    }
+}
