@@ -219,13 +219,15 @@ bench-uploads: ## Count the bytes that 2,000 small versions upload with a snapsh
 
 rivals: ## Measure Hollowcast beside its rivals, and write docs/performance.md; PARTS="files releases" chooses parts, OPTIONS=--help lists them and the options
 	scripts/servers.sh hollow sparkey duckdb releases $(if $(filter addresses,$(or $(PARTS),addresses)),geoip maxmind) \
-		$(if $(filter network,$(or $(PARTS),network)),versitygw) $(if $(filter service,$(or $(PARTS),service)),redis)
+		$(if $(filter starts,$(or $(PARTS),starts)),cities) $(if $(filter network,$(or $(PARTS),network)),versitygw) $(if $(filter service,$(or $(PARTS),service)),redis)
 	cargo build --release --locked -p hollowcast-rivals -p hollowcast-cli --no-default-features --features hollowcast-cli/parquet,hollowcast-cli/services
 	$(if $(filter languages,$(or $(PARTS),languages)),cargo rustc --release --locked -p hollowcast-node --crate-type cdylib)
 	target/release/hollowcast-rivals --program target/release/hollowcast --addon target/release/libhollowcast_node.$(if $(filter Darwin,$(shell uname)),dylib,so) \
 		--hollow $(SERVERS)/hollow/hollow.jar --sparkey $(SERVERS)/sparkey --duckdb $(SERVERS)/duckdb \
 		--geoip $(SERVERS)/geoip --maxmind $(SERVERS)/maxmind/maxmind-db.jar \
 		--releases $(SERVERS)/releases/emojibase=hexcode --releases $(SERVERS)/releases/browsers=id \
+		--starts $(SERVERS)/cities/cities.json=geonameid=name --starts cli/airports/01.csv.zst=icao=name \
+		--starts $(SERVERS)/releases/emojibase/release-1.json=hexcode=label --starts $(SERVERS)/releases/browsers/browsers-1.json=id \
 		--page docs/performance.md $(PARTS) $(OPTIONS)
 
 kv-programs:

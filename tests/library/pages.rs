@@ -26,11 +26,14 @@ fn the_program_on_the_page_for_rust_is_tested() {
 fn the_figures_in_the_readme_are_those_that_were_measured() {
     let measured = include_str!("../../docs/performance.md");
     let number = |cell: &'static str| cell.trim_matches([' ', '*']).split(' ').next().unwrap();
+    let header = measured.lines().find(|line| line.contains(" with sorted index |")).unwrap();
+    let columns = ["Hollowcast", "Netflix Hollow", "SQLite"]
+        .map(|name| header.split('|').position(|cell| cell.trim() == name).unwrap());
     for row in rows(include_str!("../../README.md"), "| | Hollowcast | Netflix Hollow | SQLite |") {
         let anchor = format!("<a id=\"{}\">", row[0].split_once('#').unwrap().1.trim_end_matches(')'));
         let cells: Vec<_> =
             measured.lines().find(|line| line.contains(&anchor)).unwrap().split('|').collect();
-        assert_eq!([row[1], row[2], row[3]].map(number), [cells[2], cells[4], cells[5]].map(number));
+        assert_eq!([row[1], row[2], row[3]].map(number), columns.map(|at| number(cells[at])));
     }
     let resident = measured.lines().find(|line| line.starts_with("| movies: resident bytes")).unwrap();
     let packed = number(resident.split('|').nth(3).unwrap());

@@ -115,9 +115,11 @@ abstract class Harness<M> {
         return sum;
     }
 
-    /** Collects garbage first, so that no step pays for the one before. */
+    /** Collects garbage and waits for free pages first, so that no step pays for the one before. */
     static Time time(Work work) throws Exception {
         System.gc();
+        System.out.println("waiting");
+        INPUT.readByte();
         long cpu = SYSTEM.getProcessCpuTime();
         long begun = System.nanoTime();
         work.run();

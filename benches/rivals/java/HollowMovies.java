@@ -16,6 +16,7 @@ import java.util.logging.LogManager;
 /** A producer and a consumer of Netflix Hollow. */
 final class HollowMovies extends Harness<HollowMovies.Movie> {
     private HollowProducer.Incremental producer;
+    private Path store;
     private long version;
     private HollowConsumer consumer;
     private HollowObjectTypeReadState movies;
@@ -40,9 +41,8 @@ final class HollowMovies extends Harness<HollowMovies.Movie> {
     long[] begin(Path folder, List<Movie> all) throws Exception {
         HollowProducer first = producerIn(folder).build();
         Time build = time(() -> first.runCycle(state -> all.parallelStream().forEach(state::add)));
-        producer = producerIn(folder).buildIncremental();
-        producer.initializeDataModel(Movie.class);
-        producer.restore(version, new HollowFilesystemBlobRetriever(folder));
+        store = folder;
+        producer = null;
         long start = time(() -> startConsumer(folder)).elapsed();
         long bytes = consumer.getStateEngine().calcApproxDataSize() + byId.approxHeapFootprintInBytes();
         return new long[] {version, build.elapsed(), build.cpu(), start, bytes, byTitle.approxHeapFootprintInBytes()};
@@ -81,6 +81,11 @@ final class HollowMovies extends Harness<HollowMovies.Movie> {
 
     @Override
     long[] change(List<Movie> upserts, int[] removed, List<String> oldTitles) throws Exception {
+        if (producer == null) {
+            producer = producerIn(store).buildIncremental();
+            producer.initializeDataModel(Movie.class);
+            producer.restore(version, new HollowFilesystemBlobRetriever(store));
+        }
         Time publish = time(() -> producer.runIncrementalCycle(state -> {
             upserts.forEach(state::addOrModify);
             for (int id : removed) {

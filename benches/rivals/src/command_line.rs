@@ -10,10 +10,11 @@ use crate::cost::{self, Cost};
 
 /// The name of the column of `--baseline`.
 pub(crate) const BASELINE: &str = "baseline";
-/// The name of the column with patches.
+/// The names of the columns with each form of deltas.
+pub(crate) const ROWS: &str = "--deltas rows";
 pub(crate) const PATCHES: &str = "--deltas fields";
 /// The type of published records.
-const TYPE: &str = "Record";
+pub(crate) const TYPE: &str = "Record";
 
 /// A program, with a dataset and a state directory.
 pub(crate) struct CommandLine<'p> {
@@ -32,7 +33,7 @@ impl<'p> CommandLine<'p> {
     pub(crate) fn run(&self, verb: &str, arguments: &[&str]) -> Result<(Vec<u8>, Cost)> {
         let mut command = Command::new(self.program);
         command.arg(verb).arg(&self.dataset).args(arguments).arg("--state-dir").arg(&self.state_directory);
-        cost::run(command.env_remove("HOLLOWCAST_BUS"))
+        cost::run(command.env_remove("HOLLOWCAST_BUS").env_remove("HOLLOWCAST_PACKED"))
     }
 
     /// Publishes a file. Returns `None` if it has the records of the version before.

@@ -1,13 +1,17 @@
 //! Lets the programs take turns.
 
+use std::fs;
 use std::thread::sleep;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
+use hollowcast_measure::generator::Movie;
 use tempfile::TempDir;
 
 use crate::figure::Figure;
+use crate::pages::Pages;
 use crate::program::{Column, Program, Reader};
+use crate::turns::turns;
 use crate::workload::{Question, Workload};
 
 /// These first versions are not measured, so that Java can compile its code.
@@ -18,40 +22,72 @@ const PAUSE: Duration = Duration::from_millis(200);
 /// All programs, and a folder for their files.
 pub(crate) struct Contest {
     programs: Vec<Box<dyn Program>>,
+    /// The positions of the programs, in the order of their turns in this round.
+    order: Vec<usize>,
     folder: TempDir,
 }
 
 impl Contest {
     pub(crate) fn new(programs: Vec<Box<dyn Program>>) -> Result<Self> {
-        Ok(Self { programs, folder: tempfile::tempdir()? })
+        Ok(Self { programs, order: Vec::new(), folder: tempfile::tempdir()? })
     }
 
     /// Returns the figures of each program, which publishes all records `beginnings` times and then changes them.
+    ///
+    /// With `shows_new_pages`, one more publication comes first, after the machine was idle.
     pub(crate) fn run(
         mut self,
         workload: &mut Workload,
         beginnings: u32,
         rounds: u32,
+        shows_new_pages: bool,
     ) -> Result<Vec<Column>> {
-        let (mut measured, mut ignored) = (self.empty_columns(), self.empty_columns());
         let movies = workload.movies();
+        let (mut measured, mut ignored) = (self.columns(Pages::Warm(movies.len())), self.columns(Pages::Any));
+        if shows_new_pages {
+            self.publish_on_new_pages(&movies, &mut measured)?;
+        }
         for beginning in 1..=beginnings {
             eprintln!("publishing all records, {beginning} of {beginnings}");
             let folder = self.folder.path().join(beginning.to_string());
+            self.rotate(beginning, beginnings);
             self.each(&mut measured, |program, column| {
                 let folder = folder.join(program.name());
-                std::fs::create_dir_all(&folder)?;
+                fs::create_dir_all(&folder)?;
                 program.begin(&folder, &movies, column)
             })?;
+            if beginning > 1 {
+                fs::remove_dir_all(folder.with_file_name((beginning - 1).to_string()))?;
+            }
         }
         for round in 1..=WARM_UP_ROUNDS + rounds {
             eprintln!("changing and reading, {round} of {}", WARM_UP_ROUNDS + rounds);
             let columns = if round > WARM_UP_ROUNDS { &mut measured } else { &mut ignored };
             let changes = workload.change();
+            self.rotate(round, rounds);
             self.each(columns, |program, column| program.change(&changes, column).map(|()| sleep(PAUSE)))?;
             Question::ALL.into_iter().try_for_each(|kind| self.ask(workload, kind, columns))?;
         }
         Ok(measured)
+    }
+
+    fn publish_on_new_pages(&mut self, movies: &[Movie], columns: &mut [Column]) -> Result<()> {
+        let turns = self.programs.iter_mut().zip(columns);
+        for (program, column) in turns.filter(|(program, _)| program.shows_new_pages()) {
+            eprintln!("publishing all records on new pages: {}", column.name);
+            let folder = self.folder.path().join("new").join(column.name);
+            fs::create_dir_all(&folder)?;
+            let mut own = Column { pages: Pages::New, ..Column::new(column.name) };
+            program.begin(&folder, movies, &mut own).context(column.name)?;
+            column.add(Figure::BuildNewPages, own.median(Figure::BuildCpu).expect("it has published"));
+        }
+        Ok(())
+    }
+
+    /// Chooses the order of a round.
+    fn rotate(&mut self, round: u32, rounds: u32) {
+        self.order = turns(self.programs.len(), round, rounds).collect();
+        self.order.sort_by_key(|at| self.programs[*at].is_follower());
     }
 
     /// Measures a kind of question. Other questions of the kind come first, which map pages and fill caches.
@@ -81,12 +117,14 @@ impl Contest {
         columns: &mut [Column],
         step: impl Fn(&mut dyn Program, &mut Column) -> Result<()>,
     ) -> Result<()> {
-        let mut turns = self.programs.iter_mut().zip(columns);
-        turns.try_for_each(|(program, column)| step(&mut **program, column).context(column.name))
+        self.order.iter().try_for_each(|at| {
+            let column = &mut columns[*at];
+            step(&mut *self.programs[*at], column).context(column.name)
+        })
     }
 
-    fn empty_columns(&self) -> Vec<Column> {
-        self.programs.iter().map(|program| Column::new(program.name())).collect()
+    fn columns(&self, pages: Pages) -> Vec<Column> {
+        self.programs.iter().map(|program| Column { pages, ..Column::new(program.name()) }).collect()
     }
 }
 
@@ -96,11 +134,10 @@ mod tests {
 
     #[test]
     fn all_programs_in_rust_give_the_right_answers() -> Result<()> {
-        let columns = Contest::new(crate::programs::Tools::default().rivals(true)?)?.run(
-            &mut Workload::new(2000),
-            2,
-            1,
-        )?;
+        // Packed rows need a disk, and the usual folder for temporary files may be on tmpfs.
+        let folder = tempfile::tempdir_in(std::env::current_exe()?.with_file_name(""))?;
+        let contest = Contest { folder, ..Contest::new(crate::programs::Tools::default().rivals(true)?)? };
+        let columns = contest.run(&mut Workload::new(2000), 2, 1, false)?;
         assert!(columns.iter().all(|column| column.median(Figure::Read(Question::Index)).is_some()));
         Ok(())
     }

@@ -8,8 +8,44 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use hollowcast_measure::own_memory::own_memory;
 
-/// The time between two looks at the memory of a process.
+/// The time between two looks at a process.
 const TICK: Duration = Duration::from_millis(10);
+/// A process is idle if it uses less than half a core in each of so many ticks.
+const IDLE_TICKS: u32 = 15;
+/// Work in the background that takes longer fails the run.
+const PATIENCE: Duration = Duration::from_secs(600);
+
+/// How long a step has taken.
+#[derive(Clone, Copy)]
+pub(crate) struct Times {
+    pub(crate) elapsed: Duration,
+    pub(crate) cpu: Duration,
+}
+
+/// Measures `work`, with the CPU time of all threads of this process.
+pub(crate) fn time<T>(work: impl FnOnce() -> T) -> (T, Times) {
+    let (cpu_before, begun) = (own_cpu_time(), Instant::now());
+    let result = work();
+    (result, Times { elapsed: begun.elapsed(), cpu: own_cpu_time() - cpu_before })
+}
+
+/// Waits until `cpu_time` hardly grows, so that work in the background does not slow down the next program.
+///
+/// `is_busy` is asked after each tick, and its own CPU time does not count.
+pub(crate) fn wait_until_idle(
+    cpu_time: impl Fn() -> Duration,
+    mut is_busy: impl FnMut() -> Result<bool>,
+) -> Result<()> {
+    let (begun, mut idle_ticks) = (Instant::now(), 0);
+    while idle_ticks < IDLE_TICKS {
+        ensure!(begun.elapsed() < PATIENCE, "the program is still busy after {PATIENCE:?}");
+        let (was_busy, before) = (is_busy()?, cpu_time());
+        std::thread::sleep(TICK);
+        let is_idle = !was_busy && cpu_time().saturating_sub(before) < TICK / 2;
+        idle_ticks = if is_idle { idle_ticks + 1 } else { 0 };
+    }
+    Ok(())
+}
 
 /// What a process has used.
 pub(crate) struct Cost {
@@ -45,12 +81,23 @@ pub(crate) fn own_cpu_time() -> Duration {
     cpu_time(libc::RUSAGE_SELF)
 }
 
-/// Returns the CPU time of a running process, in steps of 10 ms. Only Linux tells it.
+/// Returns the CPU time of a running process.
+#[cfg(target_os = "linux")]
 pub(crate) fn cpu_time_of(process: i32) -> Option<Duration> {
-    let status = std::fs::read_to_string(format!("/proc/{process}/stat")).ok()?;
-    // The fields `utime` and `stime`, counted from the end of the name.
-    let ticks = status.rsplit(')').next()?.split_whitespace().skip(11).take(2);
-    ticks.map(|ticks| Some(Duration::from_millis(10 * ticks.parse::<u64>().ok()?))).sum()
+    let (mut clock, mut time) = (0, MaybeUninit::<libc::timespec>::zeroed());
+    // SAFETY: the pointers are valid, and the struct consists of numbers, for which zeros are valid too.
+    let time = unsafe {
+        let is_known = libc::clock_getcpuclockid(process, &raw mut clock) == 0
+            && libc::clock_gettime(clock, time.as_mut_ptr()) == 0;
+        is_known.then_some(time.assume_init())?
+    };
+    Some(Duration::new(time.tv_sec as u64, time.tv_nsec as u32))
+}
+
+/// Only Linux tells the CPU time of a running process.
+#[cfg(not(target_os = "linux"))]
+pub(crate) fn cpu_time_of(_process: i32) -> Option<Duration> {
+    None
 }
 
 /// Adds the time in the program and in the kernel.

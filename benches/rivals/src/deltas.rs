@@ -13,11 +13,13 @@ use hollowcast_measure::generator::Movie;
 use hollowcast_measure::record::GeneratedRecord;
 use tokio::runtime::Runtime;
 
-use crate::command_line::{BASELINE, CommandLine, PATCHES};
+use crate::command_line::{BASELINE, CommandLine, PATCHES, ROWS};
 use crate::figure::Figure;
+use crate::pages::{self, Pages};
 use crate::program::Column;
 use crate::programs::Tools;
 use crate::table::Table;
+use crate::turns::turns;
 
 /// The time after a refresh in which work in the background can end.
 const PAUSE: Duration = Duration::from_millis(100);
@@ -39,8 +41,10 @@ pub(crate) fn measure(tools: &Tools, records: u32, repeats: u32) -> Result<Table
         starts.push((baseline.as_path(), &rows));
         columns.push(Column::new(BASELINE));
     }
-    for _ in 0..repeats {
-        for ((program, folder), column) in starts.iter().zip(&mut columns) {
+    for repeat in 0..repeats {
+        for at in turns(starts.len(), repeat, repeats) {
+            let ((program, folder), column) = (starts[at], &mut columns[at]);
+            pages::warm(records as usize);
             let (dataset, host) = (folder.join("store").join(Movie::DATASET), tempfile::tempdir()?);
             let command_line = CommandLine { program, dataset, state_directory: host.path().join("state") };
             let (_, cost) = command_line.run("watch", &["--until", &DEFAULT_SNAPSHOT_EVERY.to_string()])?;
@@ -56,11 +60,11 @@ fn publish(records: u32, rows: &Path, fields: &Path) -> Result<Vec<Column>> {
     eprintln!("publishing both forms of deltas");
     let runtime = Runtime::new()?;
     let mut forms = [
-        Form::begin(&runtime, "Hollowcast", Deltas::default(), records, rows)?,
+        Form::begin(&runtime, ROWS, Deltas::Rows, records, rows)?,
         Form::begin(&runtime, PATCHES, Deltas::Fields, records, fields)?,
     ];
-    for _ in 1..DEFAULT_SNAPSHOT_EVERY {
-        forms.iter_mut().try_for_each(|form| form.change(&runtime))?;
+    for version in 1..DEFAULT_SNAPSHOT_EVERY {
+        turns(2, version as u32, 2).try_for_each(|at| forms[at].change(&runtime))?;
         let [rows, fields] = forms.each_ref().map(|form| form.consumer.state().tables()[0].fingerprint());
         ensure!(rows == fields, "the consumers have different records");
     }
@@ -86,7 +90,9 @@ impl Form {
         let builder = consumer_builder(&setup.dataset, &folder.join("consumer"));
         let consumer =
             runtime.block_on(builder.index(IndexDefinition::hash("by_title", "Movie", ["title"])).start())?;
-        Ok(Self { setup, consumer, column: Column::new(name), delta_bytes: 0 })
+        // A change of 1 % needs far fewer pages than a start.
+        let column = Column { pages: Pages::Warm(records as usize / 10), ..Column::new(name) };
+        Ok(Self { setup, consumer, column, delta_bytes: 0 })
     }
 
     fn change(&mut self, runtime: &Runtime) -> Result<()> {

@@ -7,8 +7,11 @@ use crate::workload::Question;
 pub(crate) enum Figure {
     Build,
     BuildCpu,
+    BuildUpload,
+    BuildNewPages,
     Publish,
     PublishCpu,
+    PublishUpload,
     Start,
     LateStart,
     Refresh,
@@ -17,6 +20,7 @@ pub(crate) enum Figure {
     RawScan,
     Memory,
     MemoryIndexed,
+    MemoryPeak,
     SnapshotWritten,
     Snapshot,
     Delta,
@@ -55,6 +59,10 @@ impl Figure {
         match self {
             Self::Build => ("publish all records", "ms"),
             Self::BuildCpu => ("publish all records", "CPU ms"),
+            Self::BuildUpload | Self::PublishUpload => {
+                ("of that, a rival's compression and upload", "CPU ms")
+            }
+            Self::BuildNewPages => ("publish all records, on new pages", "CPU ms"),
             Self::Publish => ("publish changes of 1 %", "ms"),
             Self::PublishCpu => ("publish changes of 1 %", "CPU ms"),
             Self::Start => ("start a reader on a new host", "ms"),
@@ -71,6 +79,7 @@ impl Figure {
             Self::RawScan => ("its limit, a scan of the raw words", "ns"),
             Self::Memory => ("memory per record, without the index", "B"),
             Self::MemoryIndexed => ("memory per record, with the index", "B"),
+            Self::MemoryPeak => ("the same, peak in the page cache after a start", "B"),
             Self::SnapshotWritten => ("download of all records, as written", "MB"),
             Self::Snapshot => ("download of all records, compressed", "MB"),
             Self::Delta => ("download of a refresh, as written", "MB"),
@@ -93,6 +102,11 @@ impl Figure {
             Self::Publish => Some(Self::PublishCpu),
             _ => None,
         }
+    }
+
+    /// Tells whether the figure is only a share of another, so that it is compared with nothing.
+    pub(crate) fn is_share(self) -> bool {
+        matches!(self, Self::BuildUpload | Self::PublishUpload)
     }
 
     /// Returns the figure for the bytes that an answer allocates, if there is one.

@@ -10,9 +10,11 @@ use crate::catalogue;
 use crate::command_line::{BASELINE, CommandLine};
 use crate::cost::{self, Cost};
 use crate::figure::{Figure, Input};
+use crate::pages::Pages;
 use crate::program::Column;
 use crate::programs::Tools;
 use crate::table::Table;
+use crate::turns::turns;
 
 const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/duckdb_import.py");
 
@@ -42,9 +44,11 @@ pub(crate) fn measure(tools: &Tools, rows: u32, repeats: u32) -> Result<Table> {
         for series in
             [&[(Input::Csv, &csv), (Input::ChangedCsv, &changed)][..], &[(Input::Parquet, &parquet)]]
         {
-            for (importer, column) in &mut importers {
+            for at in turns(importers.len(), repeat, repeats) {
+                let (importer, column) = &mut importers[at];
                 let folder = tempfile::tempdir()?;
                 for (input, file) in series {
+                    Pages::Warm(rows as usize).before_publishing();
                     let (records, cost) = importer.import(file, folder.path()).context(column.name)?;
                     ensure!(records == u64::from(rows), "{} has {records} of {rows} records", column.name);
                     column.add(Figure::FileElapsed(*input), cost.elapsed.as_secs_f64());

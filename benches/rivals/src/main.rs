@@ -11,14 +11,19 @@ mod deltas;
 mod derived;
 mod figure;
 mod files;
+mod form;
 mod memory;
 mod network;
 mod packed;
+mod pages;
 mod program;
 mod programs;
 mod releases;
 mod service;
+mod starts;
 mod table;
+mod turns;
+mod upload;
 mod versions;
 mod workload;
 
@@ -33,6 +38,7 @@ use contest::Contest;
 use figure::Figure;
 use programs::Tools;
 use releases::Releases;
+use starts::RealData;
 use table::Table;
 use workload::Workload;
 
@@ -44,7 +50,7 @@ struct Arguments {
     /// Number of records; each round looks up a tenth as many keys or addresses
     #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u32).range(1000..))]
     records: u32,
-    /// Number of measured versions of movies, languages and producers, and of rounds of network, versions, service, memory and addresses
+    /// Number of measured versions of movies, languages and producers, and of rounds of starts, network, versions, service, memory and addresses
     #[arg(long, default_value_t = 7, value_parser = clap::value_parser!(u32).range(1..))]
     rounds: u32,
     /// How often files and first versions are published, and readers are started
@@ -53,6 +59,9 @@ struct Arguments {
     /// A folder with a file for each release of a dataset, in the order of their names, and the key: data/airports=icao; can be repeated
     #[arg(long, value_name = "FOLDER=KEY")]
     releases: Vec<Releases>,
+    /// A file of real records for starts, its key, and a field for a hash index: data/airports/1.csv=icao=name; can be repeated
+    #[arg(long, value_name = "FILE=KEY[=FIELD]")]
+    starts: Vec<RealData>,
     #[command(flatten)]
     tools: Tools,
     /// A page in which the tables of the measured parts are replaced
@@ -77,7 +86,9 @@ enum Part {
     Producers,
     /// Publish and follow them with both forms of deltas
     Deltas,
-    /// Start their readers from an S3 server behind a slow link
+    /// Start and refresh the read service, with plain and packed snapshots of the movies and of --starts
+    Starts,
+    /// Start their readers from an S3 server behind a slow link, and from a folder
     Network,
     /// Look them up in the read service, beside Redis
     Service,
@@ -111,6 +122,13 @@ fn main() -> Result<()> {
     }
     if arguments.has(Part::Deltas) {
         arguments.report("deltas", deltas::measure(tools, *records, *repeats)?)?;
+    }
+    if arguments.has(Part::Starts) {
+        let figures = starts::measure(tools, *records, *rounds, &arguments.starts)?;
+        let setting =
+            format!("{records} movies, medians of {rounds} starts. {}.\n\n", machine::description());
+        println!("\n{setting}{}", figures.table(tools.baseline.is_some()));
+        arguments.replace("starts", &format!("{setting}{}", figures.table(false)))?;
     }
     if arguments.has(Part::Network) {
         let table = network::measure(tools, *records, *rounds)?;
@@ -165,10 +183,15 @@ impl Arguments {
         if self.has(Part::Languages) {
             programs.extend(self.tools.languages());
         }
-        let mut columns = Contest::new(programs)?.run(&mut Workload::new(records), self.repeats, rounds)?;
+        let mut columns = Contest::new(programs)?.run(
+            &mut Workload::new(records),
+            self.repeats,
+            rounds,
+            self.has(Part::Movies),
+        )?;
         let readers = columns.split_off(count);
         let setting = format!("{records} records, medians of {rounds} versions");
-        let table = Table { setting, own_columns: 2, columns };
+        let table = Table { setting, own_columns: 3, columns };
         let mut parts = Vec::new();
         if self.has(Part::Movies) {
             parts.push(("figures", format!("{}{}", heading(&table), table.figures(true))));
@@ -190,7 +213,7 @@ impl Arguments {
     fn compare_producers(&self) -> Result<Table> {
         let Self { records, rounds, repeats, .. } = *self;
         let contest = Contest::new(self.tools.producers()?)?;
-        let mut columns = contest.run(&mut Workload::new(records), repeats, rounds)?;
+        let mut columns = contest.run(&mut Workload::new(records), repeats, rounds, false)?;
         for column in &mut columns {
             column.figures.retain(|figure, _| matches!(figure, Figure::Build | Figure::Publish));
         }

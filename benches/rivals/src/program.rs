@@ -10,16 +10,25 @@ use hollowcast_measure::generator::Movie;
 use hollowcast_measure::lookups::sum_of_answers;
 use hollowcast_measure::report::Samples;
 
-use crate::cost::own_cpu_time;
+use crate::cost::{self, Times};
 use crate::figure::Figure;
+use crate::pages::Pages;
+use crate::upload::upload;
 use crate::workload::{BATCH, Changes, Question, Questions};
-
-/// Only the first download of this size is measured.
-const COMPRESSED_ONCE_BYTES: u64 = 10_000_000;
 
 /// A writer and a reader of movies, with a key on `id` and an index on `title`. Each step adds its figures to the program's column.
 pub(crate) trait Program {
     fn name(&self) -> &'static str;
+
+    /// Tells whether the program reads the dataset of the first column, and so takes its turn after the others.
+    fn is_follower(&self) -> bool {
+        false
+    }
+
+    /// Tells whether the first publication is also measured on new pages, which takes long.
+    fn shows_new_pages(&self) -> bool {
+        false
+    }
 
     /// Publishes `movies` in an empty folder, and starts the reader.
     fn begin(&mut self, folder: &Path, movies: &[Movie], column: &mut Column) -> Result<()>;
@@ -102,11 +111,13 @@ pub(crate) trait Reader {
 pub(crate) struct Column {
     pub(crate) name: &'static str,
     pub(crate) figures: BTreeMap<Figure, Samples>,
+    /// The free pages that each of its steps finds.
+    pub(crate) pages: Pages,
 }
 
 impl Column {
     pub(crate) fn new(name: &'static str) -> Self {
-        Self { name, figures: BTreeMap::new() }
+        Self { name, figures: BTreeMap::new(), pages: Pages::Any }
     }
 
     pub(crate) fn add(&mut self, figure: Figure, value: f64) {
@@ -121,30 +132,53 @@ impl Column {
         self.add(figure, time.as_secs_f64() * 1e3);
     }
 
-    /// Adds the size of `files` as the figure `written`, and after compression as `compressed`.
-    pub(crate) fn add_download(
-        &mut self,
-        written: Figure,
-        compressed: Figure,
-        files: &[PathBuf],
-    ) -> Result<()> {
-        let bytes = files.iter().map(|file| Ok(file.metadata()?.len())).sum::<Result<u64>>()?;
-        // Compressing a whole database takes seconds, and its size hardly varies.
-        if bytes < COMPRESSED_ONCE_BYTES || !self.figures.contains_key(&compressed) {
-            self.add_megabytes(written, bytes);
-            self.add_megabytes(compressed, compressed_bytes(files)?);
+    /// Adds the elapsed time, and the CPU time if there is a figure for it.
+    pub(crate) fn add_times(&mut self, figure: Figure, times: Times) {
+        self.add_milliseconds(figure, times.elapsed);
+        if let Some(cpu) = figure.cpu() {
+            self.add_milliseconds(cpu, times.cpu);
         }
+    }
+
+    /// Compresses and uploads the `files` that a rival has written in `writing`. Adds the times of both steps
+    /// together as `figure`, and the sizes.
+    pub(crate) fn add_upload(&mut self, figure: Figure, writing: Times, files: &[PathBuf]) -> Result<()> {
+        let [share, written, compressed] = match figure {
+            Figure::Build => [Figure::BuildUpload, Figure::SnapshotWritten, Figure::Snapshot],
+            _ => [Figure::PublishUpload, Figure::Delta, Figure::DeltaCompressed],
+        };
+        let bytes = files.iter().map(|file| Ok(file.metadata()?.len())).sum::<Result<u64>>()?;
+        let store = tempfile::tempdir()?;
+        let (uploaded, times) = self.measure(share, || upload(files, store.path()));
+        self.add_times(
+            figure,
+            Times { elapsed: writing.elapsed + times.elapsed, cpu: writing.cpu + times.cpu },
+        );
+        self.add_milliseconds(share, times.cpu);
+        self.add_megabytes(written, bytes);
+        self.add_megabytes(compressed, uploaded?);
         Ok(())
     }
 
-    /// Adds the milliseconds that `work` takes, and its CPU time if there is a figure for it.
-    pub(crate) fn time<T>(&mut self, figure: Figure, work: impl FnOnce() -> T) -> T {
-        let (cpu_before, begun) = (own_cpu_time(), Instant::now());
-        let result = work();
-        self.add_milliseconds(figure, begun.elapsed());
-        if let Some(cpu) = figure.cpu() {
-            self.add_milliseconds(cpu, own_cpu_time() - cpu_before);
+    /// Prepares the free pages for the step that `figure` measures.
+    pub(crate) fn prepare(&self, figure: Figure) {
+        match figure {
+            Figure::Build => self.pages.before_publishing(),
+            Figure::Back => {}
+            _ => self.pages.before_step(),
         }
+    }
+
+    /// Returns the times of the step that `figure` measures, without adding them.
+    pub(crate) fn measure<T>(&self, figure: Figure, work: impl FnOnce() -> T) -> (T, Times) {
+        self.prepare(figure);
+        cost::time(work)
+    }
+
+    /// Adds the times that `work` takes.
+    pub(crate) fn time<T>(&mut self, figure: Figure, work: impl FnOnce() -> T) -> T {
+        let (result, times) = self.measure(figure, work);
+        self.add_times(figure, times);
         result
     }
 

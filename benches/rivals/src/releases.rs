@@ -7,7 +7,7 @@ use std::str::FromStr;
 use anyhow::{Context, Result, ensure};
 use serde_json::Value;
 
-use crate::command_line::{BASELINE, CommandLine, PATCHES};
+use crate::command_line::{BASELINE, CommandLine, ROWS};
 use crate::figure::Figure;
 use crate::packed;
 use crate::program::{Column, compressed_bytes};
@@ -40,10 +40,10 @@ impl Releases {
         eprintln!("publishing the releases in {}", self.folder.display());
         let (files, folder) = (self.files()?, tempfile::tempdir()?);
         let command_line = |program, name: &str| CommandLine::new(program, &folder.path().join(name));
-        let own = command_line(tools.program()?, "rows");
+        let own = command_line(tools.program()?, "default");
         let (first, counts) = self.publish("Hollowcast", &own, &files, &[])?;
-        let patches = command_line(own.program, "fields");
-        let mut columns = vec![first, self.publish(PATCHES, &patches, &files, &["--deltas", "fields"])?.0];
+        let rows = command_line(own.program, "rows");
+        let mut columns = vec![first, self.publish(ROWS, &rows, &files, &["--deltas", "rows"])?.0];
         if let Some(library) = &tools.hollow {
             columns.push(self.publish_with_hollow(library, &own, &counts).context(HOLLOW)?);
         }
@@ -121,7 +121,7 @@ impl Releases {
         let (mut input, folder) = (Vec::new(), tempfile::tempdir()?);
         packed::push_json(&mut input, &Value::Array(versions.collect::<Result<_>>()?));
         let mut java = Jvm::start(library, "HollowReleases", &[&folder.path().to_string_lossy(), &self.key])?;
-        let [memory, records] = java.call(&input)?;
+        let [memory, records] = java.process.call(&input)?;
         ensure!(
             counts.last() == Some(&records),
             "the last version has {records} records, expected {counts:?}"

@@ -17,6 +17,7 @@ use tokio::runtime::Runtime;
 use crate::cost;
 use crate::programs::Tools;
 use crate::table::{header, line};
+use crate::turns::turns;
 
 /// The rows of the table: the label, the keys of a request, the connections, and the records for each request of a round.
 const LOADS: [(&str, usize, usize, u32); 4] = [
@@ -49,10 +50,12 @@ pub(crate) fn measure(tools: &Tools, records: u32, rounds: u32) -> Result<String
     let redis = format!("Redis {}", release.context("Redis has not logged its version")?);
     let mut table = header(&["hollowcast serve", &redis, "ratio"]);
     for (label, keys, connections, records_per_request) in LOADS {
+        eprintln!("measuring the {label}");
         let (requests, mut samples) = ((records / records_per_request) as usize, <[Samples; 2]>::default());
-        for _ in 0..rounds {
+        for round in 0..rounds {
             let ids: Vec<_> = (0..requests * keys).map(|_| random.below(records.into()) as u32).collect();
-            for (server, samples) in servers.iter().zip(&mut samples) {
+            for at in turns(2, round, 2) {
+                let (server, samples) = (&servers[at], &mut samples[at]);
                 let (elapsed, cpu) = server.ask(&ids, keys, connections)?;
                 let time = if connections == 1 { Some(elapsed) } else { cpu };
                 samples.push(time.map_or(f64::NAN, |time| 1e6 * time.as_secs_f64() / requests as f64));

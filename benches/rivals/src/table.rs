@@ -29,7 +29,7 @@ impl Table {
         for (figure, own) in rows(&self.columns) {
             let cell = |(at, column): (usize, &Column)| match column.median(figure) {
                 None => "–".to_owned(),
-                Some(value) if at == 0 => digits(value),
+                Some(value) if at == 0 || figure.is_share() => digits(value),
                 Some(value) if at >= self.own_columns && value < own => {
                     format!("**{} ({} ×)**", digits(value), digits(value / own))
                 }
@@ -53,7 +53,7 @@ impl Table {
             let (name, unit) = figure.label();
             (!better.is_empty()).then(|| format!("- {name}, {unit}: {better}\n"))
         };
-        rows(&self.columns).filter_map(loss).collect()
+        rows(&self.columns).filter(|(figure, _)| !figure.is_share()).filter_map(loss).collect()
     }
 }
 

@@ -1,7 +1,5 @@
 //! A consumer in this process, with plain or packed rows and no index.
 
-use std::fs::{self, File};
-use std::io;
 use std::path::{Path, PathBuf};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
@@ -16,6 +14,7 @@ use hollowcast_measure::movies_capnp::movie;
 use tokio::runtime::Runtime;
 
 use crate::cost::own_cpu_time;
+use crate::pages::resident_bytes;
 use crate::program::Answer;
 use crate::workload::last_byte;
 
@@ -132,25 +131,6 @@ fn whole(movie: movie::Reader<'_>) -> u64 {
 
 fn rating(user: u32, score: f32, timestamp: u64) -> u64 {
     u64::from(user) + u64::from(score.to_bits()) + timestamp
-}
-
-/// Asks `mincore` about a file, or about all files below a folder. A file that was deleted meanwhile has no bytes.
-fn resident_bytes(path: &Path) -> io::Result<u64> {
-    if path.is_dir() {
-        return fs::read_dir(path)?.map(|entry| resident_bytes(&entry?.path())).sum();
-    }
-    let file = match File::open(path) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(0),
-        file => file?,
-    };
-    // SAFETY: the mapping is never read, and `sysconf` takes only a number.
-    let (map, page) = unsafe { (memmap2::Mmap::map(&file)?, libc::sysconf(libc::_SC_PAGESIZE) as usize) };
-    let mut pages = vec![0_u8; map.len().div_ceil(page)];
-    // SAFETY: the call writes one byte for each page of the mapping, for which `pages` has room.
-    match unsafe { libc::mincore(map.as_ptr().cast_mut().cast(), map.len(), pages.as_mut_ptr().cast()) } {
-        0 => Ok(pages.iter().map(|state| u64::from(state & 1) * page as u64).sum()),
-        _ => Err(io::Error::last_os_error()),
-    }
 }
 
 #[cfg(all(test, target_os = "linux"))]

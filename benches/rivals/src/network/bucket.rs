@@ -10,7 +10,7 @@ use hollowcast_processes::{Process, Ready, folder_of, free_address};
 use object_store::aws::AmazonS3Builder;
 
 use super::download::Client;
-use super::link;
+use super::link::Link;
 
 const NAME: &str = "rivals";
 /// The access key and its secret.
@@ -19,6 +19,7 @@ const KEY: &str = "dummy";
 pub(super) struct Bucket {
     /// The server keeps each object as a file in this folder.
     pub(super) folder: PathBuf,
+    pub(super) link: Arc<Link>,
     endpoint: String,
     _server: Process,
 }
@@ -32,11 +33,18 @@ impl Bucket {
         command.args(["--port", &address.to_string(), "--keep-alive", "--quiet", "posix"]).arg(root.path());
         command.env("ROOT_ACCESS_KEY_ID", KEY).env("ROOT_SECRET_ACCESS_KEY", KEY);
         let server = Process::start("versitygw", root, command, Ready::Listens(address)).await?;
-        Ok(Self { folder, endpoint: format!("http://{}", link::start(address)?), _server: server })
+        let link = Link::start(address)?;
+        Ok(Self { folder, endpoint: format!("http://{}", link.address), link, _server: server })
     }
 
     pub(super) fn dataset(&self, name: &str) -> Result<Dataset> {
         Ok(Store::open(format!("s3://{NAME}").as_str(), &self.options())?.dataset(name)?)
+    }
+
+    /// Returns the arguments with which a program `hollowcast` finds the dataset `name`.
+    pub(super) fn arguments(&self, name: &str) -> Vec<String> {
+        let options = self.options().map(|(key, value)| format!("--store-option={key}={value}"));
+        [format!("s3://{NAME}/{name}")].into_iter().chain(options).collect()
     }
 
     /// Returns a client of the library that Hollowcast uses too.

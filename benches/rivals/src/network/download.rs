@@ -63,6 +63,15 @@ impl Download {
         })
     }
 
+    /// Copies the plain files from the folder that holds the bucket to `folder`.
+    pub(super) fn copy(&self, bucket: &Path, folder: &Path) -> Result<()> {
+        for entry in fs::read_dir(bucket.join(&self.prefix))? {
+            let entry = entry?;
+            fs::copy(entry.path(), folder.join(entry.file_name()))?;
+        }
+        Ok(())
+    }
+
     /// Reads the manifest, and then restores all files in `folder`.
     pub(super) async fn fetch(&self, client: &Client, folder: &Path) -> Result<()> {
         let manifest = client.get(&format!("{}/manifest", self.prefix).into()).await?.bytes().await?;

@@ -69,22 +69,31 @@ impl<D: Database> Program for FileInBucket<D> {
         D::NAME
     }
 
+    fn shows_new_pages(&self) -> bool {
+        true
+    }
+
     fn begin(&mut self, folder: &Path, movies: &[Movie], column: &mut Column) -> Result<()> {
         self.original = folder.join(FILE);
         self.writer = D::Writer::default();
-        column.time(Figure::Build, || D::create(&mut self.writer, &self.original, movies))?;
+        let (result, times) =
+            column.measure(Figure::Build, || D::create(&mut self.writer, &self.original, movies));
+        result?;
+        column.add_upload(Figure::Build, times, slice::from_ref(&self.original))?;
         let bytes = self.fetch(Figure::Start, column)?;
         column.add(Figure::MemoryIndexed, bytes as f64 / movies.len() as f64);
-        column.add_download(Figure::SnapshotWritten, Figure::Snapshot, slice::from_ref(&self.original))
+        Ok(())
     }
 
     fn change(&mut self, changes: &Changes, column: &mut Column) -> Result<()> {
         let before = self.copy();
-        column.time(Figure::Publish, || D::change(&mut self.writer, &self.original, changes))?;
+        let (result, times) =
+            column.measure(Figure::Publish, || D::change(&mut self.writer, &self.original, changes));
+        result?;
+        column.add_upload(Figure::Publish, times, slice::from_ref(&self.original))?;
         self.fetch(Figure::Refresh, column)?;
         column.time(Figure::Back, || D::open(&before))?;
-        fs::remove_file(before)?;
-        column.add_download(Figure::Delta, Figure::DeltaCompressed, slice::from_ref(&self.original))
+        Ok(fs::remove_file(before)?)
     }
 
     fn answer(&mut self, questions: &Questions) -> Result<Option<Answer>> {

@@ -5,9 +5,11 @@ use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use anyhow::{Context, Result};
-use hollowcast::consumer::ConsumerBuilder;
+use hollowcast::consumer::{ConsumerBuilder, Packing};
 use hollowcast::segment::Words;
-use hollowcast::state::{IndexDefinition, SortedIndex, TypedIndex, TypedTable};
+use hollowcast::state::{
+    Index, IndexDefinition, IndexValue, SortedIndex, TableReader, TypedIndex, TypedTable,
+};
 use hollowcast::{Consumer, Dataset, Operator, State};
 use hollowcast_measure::dataset::{Setup, consumer_builder, published};
 use hollowcast_measure::generator::Movie;
@@ -16,16 +18,19 @@ use hollowcast_measure::record::GeneratedRecord;
 use rayon::prelude::*;
 use tokio::runtime::Runtime;
 
+use crate::cost::{own_cpu_time, wait_until_idle};
 use crate::figure::Figure;
+use crate::form::Form;
+use crate::pages::resident_bytes;
 use crate::program::{Answer, Column, Program, Reader};
 use crate::workload::{Changes, Questions, RANGE, last_byte};
 
 const INDEX: &str = "by_title";
-const NAME: &str = "Hollowcast";
+const STATE_DIRECTORY: &str = "consumer";
 
 /// Returns the dataset of the first column, given the folder of another program.
 pub(super) fn dataset_beside(folder: &Path) -> PathBuf {
-    folder.with_file_name(NAME).join("store").join(Movie::DATASET)
+    folder.with_file_name(Form::Plain.name()).join("store").join(Movie::DATASET)
 }
 
 /// The kind of the index.
@@ -35,27 +40,34 @@ pub(crate) enum Order {
 }
 
 pub(super) struct Hollowcast {
+    form: Form,
     order: Order,
     parts: Option<(Setup<Movie>, Consumer)>,
     runtime: Runtime,
 }
 
 impl Hollowcast {
-    pub(super) fn new(order: Order) -> Result<Self> {
-        Ok(Self { order, parts: None, runtime: Runtime::new()? })
+    pub(super) fn new(form: Form, order: Order) -> Result<Self> {
+        Ok(Self { form, order, parts: None, runtime: Runtime::new()? })
     }
 }
 
 impl Program for Hollowcast {
     fn name(&self) -> &'static str {
         match self.order {
-            Order::Hashed => NAME,
+            Order::Hashed => self.form.name(),
             Order::Sorted => "with sorted index",
         }
     }
 
+    fn shows_new_pages(&self) -> bool {
+        matches!(self.order, Order::Hashed)
+    }
+
     fn begin(&mut self, folder: &Path, movies: &[Movie], column: &mut Column) -> Result<()> {
-        let mut setup = self.runtime.block_on(Setup::new(0, folder, u64::MAX))?;
+        self.parts = None;
+        let setup = Setup::with(0, folder, |producer| self.form.producer(producer).snapshot_every(u64::MAX));
+        let mut setup = self.runtime.block_on(setup)?;
         let cycle = setup.producer.cycle(|writer| {
             movies.par_iter().try_for_each(|movie| writer.add::<movie::Owned>(|to| movie.write_to(to)))
         });
@@ -64,12 +76,14 @@ impl Program for Hollowcast {
             column.add_megabytes(figure, publication.bytes.snapshot.context("there is no snapshot")?);
         }
 
-        let builder = indexed_consumer(&setup.dataset, folder, &self.order);
+        let builder = indexed_consumer(&setup.dataset, folder, self.form, &self.order);
         let consumer = column.time(Figure::Start, || self.runtime.block_on(builder.start()))?;
         let state = consumer.state();
         let (records, index) = (state.tables()[0].memory_bytes(), state.indexes()[0].memory_bytes());
         column.add(Figure::Memory, records as f64 / movies.len() as f64);
         column.add(Figure::MemoryIndexed, (records + index) as f64 / movies.len() as f64);
+        let peak = finish_start(&consumer, folder)?;
+        column.add(Figure::MemoryPeak, peak as f64 / movies.len() as f64);
         self.parts = Some((setup, consumer));
         Ok(())
     }
@@ -104,7 +118,7 @@ impl Program for Hollowcast {
     }
 
     fn scan_raw_words(&self) -> Option<Answer> {
-        let state = self.parts.as_ref()?.1.state();
+        let state = self.parts.as_ref().filter(|_| self.form == Form::Plain)?.1.state();
         let (table, mut words) = (&state.tables()[0], Words::with_capacity(0));
         for row in table.rows().map(|row| row.reader()) {
             words.extend_from_slice(row.data_section());
@@ -120,15 +134,34 @@ impl Program for Hollowcast {
 }
 
 /// Configures a consumer with an index of titles, and a state directory in `folder`.
-pub(crate) fn indexed_consumer(dataset: &Dataset, folder: &Path, order: &Order) -> ConsumerBuilder {
-    consumer_builder(dataset, &folder.join("consumer")).index(match order {
+pub(crate) fn indexed_consumer(
+    dataset: &Dataset,
+    folder: &Path,
+    form: Form,
+    order: &Order,
+) -> ConsumerBuilder {
+    consumer_builder(dataset, &folder.join(STATE_DIRECTORY)).packed(form == Form::Packed).index(match order {
         Order::Hashed => IndexDefinition::hash(INDEX, "Movie", ["title"]),
         Order::Sorted => IndexDefinition::sorted(INDEX, "Movie", ["title"]),
     })
 }
 
+/// Waits for what an [`indexed_consumer`] does in the background after its start. Returns the most bytes that
+/// its files had in the page cache meanwhile.
+pub(crate) fn finish_start(consumer: &Consumer, folder: &Path) -> Result<u64> {
+    let (directory, mut peak) = (folder.join(STATE_DIRECTORY), 0);
+    wait_until_idle(own_cpu_time, || {
+        peak = peak.max(resident_bytes(&directory)?);
+        Ok(consumer.packing() == Some(Packing::Running))
+    })?;
+    Ok(peak)
+}
+
 /// Answers from an [`indexed_consumer`].
 pub(crate) fn answer_from(consumer: &Consumer, questions: &Questions) -> Result<Option<Answer>> {
+    if consumer.packing().is_some() {
+        return Ok(PackedView::new(consumer, &consumer.state())?.answer(questions));
+    }
     let (movies, by_title, sorted) =
         (consumer.table()?, consumer.index(INDEX)?, consumer.sorted_index(INDEX).ok());
     Ok(View { state: &consumer.state(), movies, by_title, sorted }.answer(questions))
@@ -164,6 +197,56 @@ impl Reader for View<'_> {
     fn years_from(&mut self, title: &str) -> Option<u64> {
         let movies = self.sorted.as_ref()?.range(self.state, title..);
         Some(movies.take(RANGE).map(|movie| u64::from(movie.get_year())).sum())
+    }
+
+    fn all_years(&mut self) -> u64 {
+        self.movies.iter(self.state).map(|movie| u64::from(movie.get_year())).sum()
+    }
+}
+
+/// Reads packed rows, and unpacks only the fields that it needs. The scan reads plain rows.
+struct PackedView<'s> {
+    state: &'s State,
+    movies: TypedTable<movie::Owned, u32>,
+    years: TableReader<movie::Owned, u32>,
+    titles: TableReader<movie::Owned, u32>,
+    by_title: &'s Index,
+}
+
+impl<'s> PackedView<'s> {
+    fn new(consumer: &Consumer, state: &'s State) -> Result<Self> {
+        let movies = consumer.table::<movie::Owned, u32>()?;
+        let (years, titles) = (movies.reader().only(["year"])?, movies.reader().only(["title"])?);
+        Ok(Self { state, movies, years, titles, by_title: state.index(INDEX).context("there is no index")? })
+    }
+}
+
+impl Reader for PackedView<'_> {
+    #[inline(always)]
+    fn year(&mut self, id: u32) -> u16 {
+        self.years.get(self.state, id).expect("the key exists").get_year()
+    }
+
+    fn years(&mut self, ids: &[u32]) -> u64 {
+        let mut sum = 0;
+        self.years.get_many(self.state, ids.iter().copied(), |movie| {
+            sum += u64::from(movie.expect("the key exists").get_year());
+        });
+        sum
+    }
+
+    fn title(&mut self, id: u32) -> u8 {
+        let movie = self.titles.get(self.state, id).expect("the key exists");
+        last_byte(movie.get_title().expect("each movie has a title").as_bytes())
+    }
+
+    fn year_by_title(&mut self, title: &str) -> u16 {
+        let row = self.by_title.get(&[IndexValue::Text(title)]).expect("a title is a text");
+        self.years.read(row.expect("the title exists")).get_year()
+    }
+
+    fn years_from(&mut self, _: &str) -> Option<u64> {
+        None
     }
 
     fn all_years(&mut self) -> u64 {

@@ -7,6 +7,7 @@ use anyhow::{Context, Result};
 use hollowcast_measure::generator::Movie;
 
 use super::jvm::Jvm;
+use crate::cost::Times;
 use crate::figure::Figure;
 use crate::packed;
 use crate::program::{Answer, Column, Downloaded, Program};
@@ -50,7 +51,36 @@ impl Java {
 
     /// Sends a command with its lists, and returns the numbers of the reply.
     fn call<const N: usize>(&mut self, command: &str, lists: &[Vec<u8>]) -> Result<[u64; N]> {
-        self.jvm.call(&[text(command), lists.concat()].concat()).context(command.to_owned())
+        self.measure(command, lists, &Column::new(""), &[])
+    }
+
+    /// Does the same for a command whose `steps` are measured for `column`.
+    fn measure<const N: usize>(
+        &mut self,
+        command: &str,
+        lists: &[Vec<u8>],
+        column: &Column,
+        steps: &[Figure],
+    ) -> Result<[u64; N]> {
+        let (input, mut steps) = ([text(command), lists.concat()].concat(), steps.iter());
+        let prepare = || _ = steps.next().inspect(|step| column.prepare(**step));
+        self.jvm.process.call_in_steps(&input, prepare).context(command.to_owned())
+    }
+
+    /// Adds the nanoseconds of a publication. Hollowcast's include its compression and upload already.
+    fn add_publication(
+        &self,
+        column: &mut Column,
+        figure: Figure,
+        times: [u64; 2],
+        blob: &str,
+    ) -> Result<()> {
+        let [elapsed, cpu] = times.map(Duration::from_nanos);
+        if matches!(self.library, Library::Hollowcast) {
+            column.add_times(figure, Times { elapsed, cpu });
+            return Ok(());
+        }
+        column.add_upload(figure, Times { elapsed, cpu }, &self.download(blob))
     }
 }
 
@@ -63,28 +93,34 @@ impl Program for Java {
         }
     }
 
+    /// The others work on a heap whose pages the JVM has touched at its start.
+    fn shows_new_pages(&self) -> bool {
+        matches!(self.library, Library::Sparkey)
+    }
+
     fn begin(&mut self, folder: &Path, movies: &[Movie], column: &mut Column) -> Result<()> {
         self.folder = folder.to_owned();
         let input = [text(&folder.to_string_lossy()), list(movies, packed::with_key)];
-        let [version, build, cpu, start, records, index] = self.call("begin", &input)?;
-        add_times(column, &[(Figure::Build, build), (Figure::BuildCpu, cpu), (Figure::Start, start)]);
+        let [version, build, cpu, start, records, index] =
+            self.measure("begin", &input, column, &[Figure::Build, Figure::Start])?;
+        add_times(column, &[(Figure::Start, start)]);
         column.add(Figure::Memory, records as f64 / movies.len() as f64);
         column.add(Figure::MemoryIndexed, (records + index) as f64 / movies.len() as f64);
-        column.add_download(
-            Figure::SnapshotWritten,
-            Figure::Snapshot,
-            &self.download(&format!("snapshot-{version}")),
-        )
+        self.add_publication(column, Figure::Build, [build, cpu], &format!("snapshot-{version}"))
     }
 
     fn change(&mut self, changes: &Changes, column: &mut Column) -> Result<()> {
         let old_titles = list(&changes.before, |movie| text(&movie.title));
         let input = [list(&changes.upserts, packed::with_key), ids(&changes.removed), old_titles];
-        let [version, publish, cpu, refresh, back] = self.call("change", &input)?;
-        add_times(column, &[(Figure::Publish, publish), (Figure::PublishCpu, cpu)]);
+        let [version, publish, cpu, refresh, back] =
+            self.measure("change", &input, column, &[Figure::Publish, Figure::Refresh])?;
         add_times(column, &[(Figure::Refresh, refresh), (Figure::Back, back)]);
-        let delta = self.download(&format!("delta-{}-{version}", version - 1));
-        column.add_download(Figure::Delta, Figure::DeltaCompressed, &delta)
+        self.add_publication(
+            column,
+            Figure::Publish,
+            [publish, cpu],
+            &format!("delta-{}-{version}", version - 1),
+        )
     }
 
     fn answer(&mut self, questions: &Questions) -> Result<Option<Answer>> {

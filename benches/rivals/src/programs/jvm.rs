@@ -19,7 +19,7 @@ const OWN_LIBRARY: &str =
     concat!(env!("CARGO_MANIFEST_DIR"), "/../../bindings/java/src/main/java/hollowcast");
 
 pub(crate) struct Jvm {
-    process: Process,
+    pub(crate) process: Process,
     _classes: TempDir,
 }
 
@@ -43,10 +43,5 @@ impl Jvm {
             .args(COLLECTOR);
         java.arg("-cp").arg(join_paths([library, classes.path()])?).arg(class).args(arguments);
         Ok(Self { process: Process::start(&mut java, JDK)?, _classes: classes })
-    }
-
-    /// Sends `input`, and returns the numbers of the reply.
-    pub(crate) fn call<const N: usize>(&mut self, input: &[u8]) -> Result<[u64; N]> {
-        self.process.call(input)
     }
 }

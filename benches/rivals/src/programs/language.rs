@@ -105,6 +105,10 @@ impl Program for Follower {
         }
     }
 
+    fn is_follower(&self) -> bool {
+        true
+    }
+
     fn begin(&mut self, folder: &Path, _: &[Movie], _: &mut Column) -> Result<()> {
         self.process = None;
         let (mut command, needed) = self.language.command(folder)?;

@@ -18,12 +18,13 @@ use anyhow::{Context, Result};
 use clap::Args;
 
 use self::hollowcast::Hollowcast;
+use crate::form::Form;
 use crate::program::{Downloaded, Program};
 use file::FileInBucket;
 use java::{Java, Library};
 use language::{Follower, Language};
 
-pub(crate) use self::hollowcast::{Order, answer_from, indexed_consumer};
+pub(crate) use self::hollowcast::{Order, answer_from, finish_start, indexed_consumer};
 pub(crate) use java::HOLLOW;
 pub(crate) use jvm::Jvm;
 pub(crate) use language::java_with_reader;
@@ -35,7 +36,7 @@ pub(crate) struct Tools {
     /// The built program hollowcast; only movies, network and Node do without it
     #[arg(long, value_name = "PROGRAM")]
     program: Option<PathBuf>,
-    /// Another program hollowcast, such as an older one, as a column of deltas, files and releases that the page does not get
+    /// Another program hollowcast, such as an older one, as a column of starts, network, deltas, files and releases that the page does not get
     #[arg(long, value_name = "PROGRAM")]
     pub(crate) baseline: Option<PathBuf>,
     /// The built addon for Node, which is left out without it
@@ -65,9 +66,11 @@ impl Tools {
 
     /// Returns the programs in the order of their columns: `all`, or only those that the readers in other languages are compared with.
     pub(crate) fn rivals(&self, all: bool) -> Result<Vec<Box<dyn Program>>> {
-        let mut programs: Vec<Box<dyn Program>> = vec![Box::new(Hollowcast::new(Order::Hashed)?)];
+        let mut programs: Vec<Box<dyn Program>> =
+            vec![Box::new(Hollowcast::new(Form::Plain, Order::Hashed)?)];
         if all {
-            programs.push(Box::new(Hollowcast::new(Order::Sorted)?));
+            programs.push(Box::new(Hollowcast::new(Form::Plain, Order::Sorted)?));
+            programs.push(Box::new(Hollowcast::new(Form::Packed, Order::Hashed)?));
         }
         if let Some(jar) = &self.hollow {
             programs.push(Box::new(Java::start(Library::Hollow, jar, &[])?));

@@ -23,11 +23,30 @@ impl Process {
 
     /// Sends `input`, and returns the numbers of the reply.
     pub(crate) fn call<const N: usize>(&mut self, input: &[u8]) -> Result<[u64; N]> {
+        self.call_in_steps(input, || {})
+    }
+
+    /// Does the same, and runs `prepare` whenever the process waits before a measured step.
+    pub(crate) fn call_in_steps<const N: usize>(
+        &mut self,
+        input: &[u8],
+        mut prepare: impl FnMut(),
+    ) -> Result<[u64; N]> {
         self.send(input)?;
-        let mut reply = String::new();
-        BufReader::new(self.0.stdout.as_mut().expect("it is piped")).read_line(&mut reply)?;
+        let mut reply = self.read_line()?;
+        while reply.trim_end() == "waiting" {
+            prepare();
+            self.send(b"\n")?;
+            reply = self.read_line()?;
+        }
         let numbers: Vec<u64> = reply.split_whitespace().flat_map(str::parse).collect();
         numbers.try_into().ok().with_context(|| format!("expected {N} numbers, found {reply:?}"))
+    }
+
+    fn read_line(&mut self) -> Result<String> {
+        let mut line = String::new();
+        BufReader::new(self.0.stdout.as_mut().expect("it is piped")).read_line(&mut line)?;
+        Ok(line)
     }
 }
 

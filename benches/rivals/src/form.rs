@@ -1,0 +1,36 @@
+//! The forms in which Hollowcast is measured.
+
+use hollowcast::producer::ProducerBuilder;
+
+/// How rows are published and held.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Form {
+    Plain,
+    /// Each host packs the rows of a plain snapshot.
+    Packed,
+}
+
+impl Form {
+    pub(crate) const ALL: [Self; 2] = [Self::Plain, Self::Packed];
+
+    /// Returns the name of its column.
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Plain => "Hollowcast",
+            Self::Packed => "packed by the host",
+        }
+    }
+
+    pub(crate) fn producer(self, builder: ProducerBuilder) -> ProducerBuilder {
+        match self {
+            Self::Plain | Self::Packed => builder,
+        }
+    }
+
+    /// Returns the options of `hollowcast publish`.
+    pub(crate) fn options(self) -> &'static [&'static str] {
+        match self {
+            Self::Plain | Self::Packed => &[],
+        }
+    }
+}
