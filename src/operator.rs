@@ -28,8 +28,8 @@ use crate::error::{Error, ErrorKind, Result};
 use crate::identifiers::Version;
 use crate::loader::{Chain, VersionName};
 use crate::log::{
-    Announcer, Decide, Decision, Log, LogError, Operation, Pin, Plan, RolloutError, SetPolicy, Staging,
-    StartRollout, Unpin, parse_ring,
+    Announcer, Decide, Decision, IfLoadable, Log, LogError, Operation, Pin, Plan, RolloutError, RolloutState,
+    SetPolicy, Staging, StartRollout, Unpin, parse_ring,
 };
 pub use crate::log::{EntryKind, Hold, HoldReason, LogEntry, ManifestReference, SnapshotReference, Target};
 use crate::store::Dataset;
@@ -125,7 +125,7 @@ impl Operator {
     /// finds the number of `previous` or of a time.
     ///
     /// # Errors
-    /// `NotFound` if the dataset or the version does not exist, or if the version is no longer kept.
+    /// `NotFound` if the dataset or the version does not exist, or if the version is no longer kept or loadable.
     pub async fn pin(&mut self, ring: &str, version: Version, why: &str) -> Result<OperatorOutcome> {
         self.add_pin(ring, version, why, false).await
     }
@@ -228,7 +228,14 @@ impl Operator {
 
     async fn decide(&mut self, decision: Decision, why: &str) -> Result<OperatorOutcome> {
         let seen = self.tail().await?;
-        self.append(&Decide::on(&seen, decision, self.log.writer(), why)?).await
+        let decide = Decide::on(&seen, decision, self.log.writer(), why)?;
+        // The log keeps the way back only while the rollout is active.
+        let done = seen.rollout.as_ref().filter(|rollout| rollout.state == RolloutState::Done);
+        let Some(before) = done.map(|rollout| rollout.before).filter(|_| decision == Decision::Back) else {
+            return self.append(&decide).await;
+        };
+        let bases = Chain::at(self.log.dataset(), seen).bases_of(before).await?;
+        self.append(&IfLoadable { operation: &decide, bases }).await
     }
 
     async fn add_pin(
@@ -247,7 +254,8 @@ impl Operator {
             why: why.to_owned(),
             yields,
         };
-        let outcome = self.append(&pin).await?;
+        let bases = chain.bases_of(pin.manifest).await?;
+        let outcome = self.append(&IfLoadable { operation: &pin, bases }).await?;
         if outcome.entry.target(&pin.ring).manifest == Some(pin.manifest) {
             self.warn_if_taken_back(&chain, version).await;
         }

@@ -111,7 +111,13 @@ impl Fleet {
                 .with_environment(dataset.environment().clone())
                 .with_retries(dataset.retries().clone()),
         };
-        Ok(Self { dataset: dataset.clone(), lookback: Lookback::new(dataset), home, known: BTreeMap::new() })
+        Ok(Self { home, ..Self::inside(dataset) })
+    }
+
+    /// Opens the reports in `fleet/` of the dataset, whatever `HOLLOWCAST_FLEET` says.
+    pub(crate) fn inside(dataset: &Dataset) -> Self {
+        let (home, known) = (dataset.clone(), BTreeMap::new());
+        Self { dataset: dataset.clone(), lookback: Lookback::new(dataset), home, known }
     }
 
     /// The dataset whose folder `fleet/` has the reports.
@@ -149,12 +155,14 @@ impl Fleet {
         Ok(members.collect())
     }
 
-    /// Deletes the reports of consumers that are gone. The newest report tells the time, so a wrong clock deletes nothing.
+    /// Deletes the reports of consumers that are gone. The store tells the time, by `now` or by the newest report,
+    /// so a wrong clock deletes nothing.
     ///
     /// Also deletes reports of trouble with a version below `floor`, which can quote its records.
-    pub(crate) async fn sweep(mut self, floor: Version) -> Result<()> {
+    pub(crate) async fn sweep(mut self, floor: Version, now: Option<SystemTime>) -> Result<()> {
         let listed = self.list().await?;
-        let Some(now) = listed.values().map(|object| object.modified).max() else { return Ok(()) };
+        let Some(newest) = listed.values().map(|object| object.modified).max() else { return Ok(()) };
+        let now = now.unwrap_or(newest);
         let gone =
             listed.values().filter(|object| object.modified + GONE < now).map(|object| object.name).collect();
         self.delete(gone).await?;

@@ -1,7 +1,9 @@
 //! The kept versions of a dataset.
 
 mod adopted;
+mod gaps;
 mod named;
+mod pages;
 mod previous;
 mod taken_back;
 
@@ -19,6 +21,7 @@ use crate::identifiers::{DatasetId, Version};
 use crate::keys::TrustError;
 use crate::log::{LogEntry, LogError, Tail};
 use crate::store::{Dataset, REQUESTS};
+pub use pages::{ListedVersion, VersionPages};
 pub(crate) use taken_back::RolloutHistory;
 pub use taken_back::TakenBack;
 
@@ -179,10 +182,7 @@ impl Chain {
     ) -> impl Stream<Item = Result<(ManifestReference, Manifest)>> {
         let manifests = stream::iter(links).map(move |link| async move {
             let reference = link.manifest_reference();
-            let mut manifest = Manifest { links: Vec::new(), ..self.manifest(&reference).await? };
-            manifest.patching.expanded_lengths =
-                manifest.patching.expanded_lengths.first().copied().into_iter().collect();
-            Ok((reference, manifest))
+            Ok((reference, without_links(self.manifest(&reference).await?)))
         });
         manifests.buffered(REQUESTS)
     }
@@ -281,6 +281,14 @@ impl Chain {
     pub async fn manifest(&self, reference: &ManifestReference) -> Result<Manifest> {
         manifest_of(&self.dataset, self.entry.dataset, reference).await
     }
+}
+
+/// Drops what a manifest says about the 256 versions before it.
+fn without_links(manifest: Manifest) -> Manifest {
+    let mut manifest = Manifest { links: Vec::new(), ..manifest };
+    manifest.patching.expanded_lengths =
+        manifest.patching.expanded_lengths.first().copied().into_iter().collect();
+    manifest
 }
 
 /// Fetches a manifest and checks that it belongs to the dataset with identity `expected`.

@@ -26,7 +26,8 @@ pub enum LoadError {
     },
     /// Neither deltas nor a snapshot lead to the version.
     #[error(
-        "no route leads to version {version}: the log names neither deltas nor a snapshot that lead to it"
+        "no route leads to version {version}: the log names neither deltas nor a snapshot that lead to it; choose a \
+         version that `hollowcast versions` does not mark as not loadable"
     )]
     NoRoute {
         /// The version.

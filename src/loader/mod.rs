@@ -39,7 +39,7 @@ pub use blob::BlobError;
 pub use chain::Chain;
 pub(crate) use chain::RolloutHistory;
 #[doc(hidden)]
-pub use chain::TakenBack;
+pub use chain::{ListedVersion, TakenBack, VersionPages};
 #[doc(hidden)]
 pub use cold_start::try_cold_start;
 pub(crate) use compaction::{COMPACTION_RETRY, DueTables, catch_panic};

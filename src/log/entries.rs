@@ -7,8 +7,9 @@ use futures::{Stream, StreamExt, TryStreamExt, future, stream};
 
 use super::entry::LogEntry;
 use super::error::LogError;
+use crate::announce::Announcement;
 use crate::identifiers::Sequence;
-use crate::store::{Dataset, ObjectKind, ObjectName, REQUESTS, StoreError};
+use crate::store::{Dataset, ListedObject, ObjectKind, ObjectName, REQUESTS, StoreError};
 
 /// Returns the newest `limit` entries, the oldest first.
 ///
@@ -33,7 +34,23 @@ pub(crate) async fn newest_first(
     dataset: &Dataset,
     limit: usize,
 ) -> Result<impl Stream<Item = Result<(Sequence, Bytes), LogError>>, LogError> {
-    Ok(read_newest(dataset, numbers_after(dataset, None).await?, limit))
+    Ok(read_newest(dataset, newest_numbers(dataset, limit).await?, limit))
+}
+
+/// Lists the numbers of the newest `limit` entries. The announced hint tells where the LIST can begin (rule R10).
+pub(crate) async fn newest_numbers(
+    dataset: &Dataset,
+    limit: usize,
+) -> Result<BTreeSet<Sequence>, StoreError> {
+    let hint =
+        if limit == usize::MAX || dataset.is_web() { None } else { Announcement::last(dataset).await? };
+    let before = hint.and_then(|hint| hint.sequence.0.checked_sub(limit as u64)).map(Sequence);
+    let mut numbers = numbers_after(dataset, before).await?;
+    // The hint may be wrong, and retention leaves gaps.
+    if before.is_some() && numbers.len() < limit {
+        numbers = numbers_after(dataset, None).await?;
+    }
+    Ok(numbers.into_iter().rev().take(limit).collect())
 }
 
 /// As [`newest_first`], for the entries above `known` and up to `last`. The cost does not depend on the length of the log.
@@ -60,15 +77,17 @@ pub(crate) async fn numbers_after(
     dataset: &Dataset,
     known: Option<Sequence>,
 ) -> Result<BTreeSet<Sequence>, StoreError> {
-    let listed = dataset.list(ObjectKind::Log, known.map(ObjectName::LogEntry).as_ref()).await?;
-    let numbers = listed.into_iter().filter_map(|object| match object.name {
-        ObjectName::LogEntry(sequence) => Some(sequence),
-        _ => None,
-    });
-    Ok(numbers.collect())
+    let add = |mut numbers: BTreeSet<Sequence>, object: ListedObject| {
+        if let ObjectName::LogEntry(number) = object.name {
+            numbers.insert(number);
+        }
+        numbers
+    };
+    dataset.fold_list(ObjectKind::Log, known.map(ObjectName::LogEntry).as_ref(), BTreeSet::new, add).await
 }
 
-fn read_newest(
+/// Reads the newest `limit` of these entries, the newest first.
+pub(crate) fn read_newest(
     dataset: &Dataset,
     numbers: BTreeSet<Sequence>,
     limit: usize,

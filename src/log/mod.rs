@@ -70,7 +70,7 @@ pub(crate) use announcer::Announcer;
 pub(crate) use append::ensure_fit;
 pub use append::{Appended, Log};
 pub use entries::last_entries;
-pub(crate) use entries::{newest_between, newest_first, numbers_after};
+pub(crate) use entries::{newest_between, newest_first, newest_numbers, numbers_after, read_newest};
 pub use entry::{
     EntryKind, Hold, HoldReason, LogEntry, ManifestReference, Rollout, RolloutState, Signature,
     SnapshotReference, StoredEntry, Target,
@@ -82,6 +82,7 @@ pub(crate) use marker::{Marker, Role};
 pub use operations::{
     AddSnapshot, Claim, Commit, Decide, Decision, Operation, Pin, RaiseFloor, SetPolicy, StartRollout, Unpin,
 };
+pub(crate) use operations::{Bases, IfLoadable};
 pub use ownership::Ownership;
 pub use plan::{Plan, Stage, Staging};
 pub use refusal::Refusal;

@@ -11,7 +11,7 @@ use crate::identifiers::Sequence;
 use crate::store::{Dataset, ObjectKind, ObjectName};
 
 /// The number of entries in memory above which those that a search has passed are dropped.
-const KEPT_ENTRIES: usize = 512;
+const KEPT_ENTRIES: usize = 128;
 
 /// Searches the entries up to a tail.
 ///

@@ -8,6 +8,7 @@ mod entries;
 mod error;
 mod freshness;
 mod promotion;
+mod reports;
 mod round;
 mod source;
 mod source_note;
@@ -41,6 +42,7 @@ use crate::log::{Announcer, LogEntry, Marker, Role, StoredEntry, Tail};
 use crate::progress::Progress;
 use crate::store::{Dataset, StoreError};
 use error::MirrorError;
+use reports::ReportSweeper;
 use round::{Round, first_marker};
 use source::{Relation, Source, damaged};
 
@@ -69,6 +71,7 @@ pub struct Mirror {
     /// The entry of the source that was announced last.
     announced: Sequence,
     completed: Option<Completed>,
+    reports: ReportSweeper,
     backoff: Backoff,
     /// The time to wait after a failure.
     pause: Option<Duration>,
@@ -131,6 +134,7 @@ impl Mirror {
             own: Tail::resume(to.clone(), Sequence(1)),
             announced: Sequence(0),
             completed: None,
+            reports: ReportSweeper::default(),
             backoff: Backoff::new(Duration::from_secs(1), AFTER_DAMAGE),
             pause: None,
             to,
@@ -188,10 +192,11 @@ impl Mirror {
                 let longest = if error.kind() == ErrorKind::Corrupt { AFTER_DAMAGE } else { CONFIRMATION };
                 self.backoff.next_pause().min(longest)
             });
-            if result.is_ok() {
+            if let Ok(report) = &result {
                 self.accepts_replaced = false;
                 self.backoff.reset();
                 self.warn_of_unfit_store().await;
+                self.reports.sweep_if_due(&self.to, &report.entry).await;
             }
             result
         }

@@ -17,6 +17,7 @@ use crate::omitted::Omissions;
 use crate::progress::{Progress, Stage, Unit};
 use crate::retention::obsolete::{attempt_of, obsolete_entries};
 use crate::retention::remnants::Remnants;
+use crate::retention::scope::list_up_to;
 use crate::store::{Dataset, ObjectKind, ObjectName, REQUESTS};
 
 /// What the mirror has already.
@@ -184,7 +185,10 @@ pub(super) async fn delete_old(to: &Dataset, tail: &LogEntry) -> Result<u64> {
     let is_old = |name: &ObjectName| {
         remnants.contains(name) || attempt_of(name).is_some_and(|(version, _)| version < tail.floor)
     };
-    let versions = delete(to, list(to).await?.into_keys().filter(is_old).collect()).await?;
+    let listed = list_up_to(to, tail.floor).await?.into_iter().map(|object| object.name);
+    let mut old: Vec<_> = listed.filter(is_old).collect();
+    old.sort_unstable();
+    let versions = delete(to, old).await?;
     let entries = obsolete_entries(to, tail).await?;
     Ok(versions + delete(to, entries.iter().map(|object| object.name).collect()).await?)
 }

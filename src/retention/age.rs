@@ -7,9 +7,11 @@ use std::time::Duration;
 use futures::StreamExt;
 
 use crate::environment::milliseconds;
-use crate::error::Result;
+use crate::error::{Error, Result};
+use crate::format::{MAX_LINKS, ManifestLink};
 use crate::identifiers::Version;
 use crate::loader::Chain;
+use crate::log::LogEntry;
 use crate::store::{Dataset, ObjectKind};
 
 /// Returns the oldest version that was the newest within `max_age`, or `limit` if that is older.
@@ -22,7 +24,7 @@ pub(super) async fn oldest_within(
     max_age: Duration,
     limit: Version,
 ) -> Result<Version> {
-    let (mut links, loss) = chain.readable_links().await?;
+    let (mut links, loss) = links_up_to(dataset, chain, limit).await?;
     links.reverse();
     let Some(mut oldest) = links.first().map(|link| link.version) else {
         return loss.map_or(Ok(Version::NONE), Err);
@@ -60,4 +62,24 @@ pub(super) async fn oldest_within(
         }
     }
     Ok(oldest.min(limit))
+}
+
+/// As [`Chain::readable_links`], but may leave out versions after `limit`. A pin can keep any number of them.
+async fn links_up_to(
+    dataset: &Dataset,
+    chain: &Chain,
+    limit: Version,
+) -> Result<(Vec<ManifestLink>, Option<Error>)> {
+    let tail = chain.entry();
+    let held = tail.named_versions().filter(|named| named.version >= limit).min_by_key(|named| named.version);
+    if let Some(held) =
+        held.filter(|held| tail.latest_version().0.saturating_sub(held.version.0) > MAX_LINKS as u64)
+    {
+        let mut earlier = LogEntry { latest: Some(held), ..tail.clone() };
+        earlier.snapshots.retain(|snapshot| snapshot.version <= held.version);
+        if let (links, None) = Chain::at(dataset, earlier).readable_links().await? {
+            return Ok((links, None));
+        }
+    }
+    chain.readable_links().await
 }

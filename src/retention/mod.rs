@@ -16,13 +16,18 @@
 //! ```
 
 mod age;
+mod backlog;
+mod limit;
 pub(crate) mod obsolete;
 mod policy;
 pub(crate) mod remnants;
+pub(crate) mod scope;
 
 use futures::{StreamExt, TryStreamExt, stream};
 
 pub use policy::RetentionPolicy;
+#[doc(hidden)]
+pub use {backlog::Backlog, limit::ShortHistory};
 
 use crate::error::Result;
 use crate::fleet::Fleet;
@@ -31,11 +36,14 @@ use crate::loader::Chain;
 use crate::log::{Log, LogEntry, LogError, RaiseFloor, Refusal};
 use crate::progress::{Progress, Stage, Unit};
 use crate::store::{Dataset, ListedObject, ObjectName, REQUESTS};
+use scope::Scope;
 
 /// Deletes old versions of a dataset.
 pub struct Retention {
     log: Log,
     policy: RetentionPolicy,
+    /// The tail for which the last run has deleted everything.
+    cleaned: Option<Box<LogEntry>>,
 }
 
 /// The result of [`Retention::run`] or [`Retention::plan`].
@@ -71,7 +79,7 @@ impl Retention {
     /// Creates a retention of `dataset`. The log names `writer` as its author.
     #[must_use]
     pub fn new(dataset: &Dataset, writer: impl Into<String>, policy: RetentionPolicy) -> Self {
-        Self { log: Log::new(dataset.clone(), writer), policy }
+        Self { log: Log::new(dataset.clone(), writer), policy, cleaned: None }
     }
 
     /// Sets the message that the log shows for the deletion of versions.
@@ -99,6 +107,8 @@ impl Retention {
     /// Raises the floor as far as the policy, the targets and the snapshots allow. Then deletes everything below it and what failed publications
     /// left, the reports of consumers that are gone, and the deltas and notes that can have values of deleted versions.
     ///
+    /// Keep the value between runs: a later run lists only the oldest and the newest versions.
+    ///
     /// A policy that keeps one version and no age also erases the findings in the remaining notes about refused versions.
     ///
     /// # Errors
@@ -112,32 +122,43 @@ impl Retention {
             Box::pin(Refusal::erase_reasons(self.log.dataset())).await?;
         }
         // The right to delete reports may belong to consumers alone.
-        if let Err(error) = async { Fleet::open(self.log.dataset())?.sweep(report.floor).await }.await {
+        if let Err(error) = async { Fleet::open(self.log.dataset())?.sweep(report.floor, None).await }.await {
             tracing::warn!(%error, "the reports of consumers that are gone cannot be deleted");
         }
         Ok(report)
     }
 
-    async fn raise_and_delete(&self, progress: &dyn Progress) -> Result<RetentionReport> {
+    /// Returns the history if the log cannot keep it for the `max_age` of the policy.
+    #[doc(hidden)]
+    pub async fn short_history(&self) -> Result<Option<ShortHistory>> {
+        let (dataset, max_age) = (self.log.dataset(), self.policy.max_age);
+        let find = |chain: Chain| async move { ShortHistory::find(dataset, chain.entry(), max_age).await };
+        Chain::despite_retention(dataset, find).await
+    }
+
+    async fn raise_and_delete(&mut self, progress: &dyn Progress) -> Result<RetentionReport> {
         let (mut raised, mut deleted) = (self.raise_floor().await, Vec::new());
         // What is obsolete under the old floor can make room for the entry with the new one.
         if raised.as_ref().is_err_and(|error| error.downcast_ref().is_some_and(LogError::is_full)) {
             let dataset = self.log.dataset();
-            deleted = obsolete::find(dataset, Chain::open(dataset).await?.entry()).await?;
+            deleted = obsolete::find(dataset, Chain::open(dataset).await?.entry(), Scope::All).await?;
             self.delete(&deleted, progress).await?;
             raised = self.raise_floor().await;
         }
-        let mut report = raised?;
+        let (mut report, tail) = raised?;
         self.delete(&report.objects, progress).await?;
+        self.cleaned = Some(Box::new(tail));
         report.objects.append(&mut deleted);
         Ok(report)
     }
 
-    async fn raise_floor(&self) -> Result<RetentionReport> {
+    /// Returns the new tail, too.
+    async fn raise_floor(&self) -> Result<(RetentionReport, LogEntry)> {
         let raised = Chain::despite_retention(self.log.dataset(), |chain| async move {
             let raise = self.new_floor(&chain).await?;
             let after = self.log.clone().append(&raise).await?.tail;
-            self.report(&raise, chain.entry(), &after).await
+            let report = self.report(&raise, chain.entry(), &after).await?;
+            Ok((report, after))
         });
         raised.await
     }
@@ -161,7 +182,8 @@ impl Retention {
             wanted: raise.keep_from.max(after.oldest_version()),
             oldest: after.oldest_version(),
             latest: after.latest_version(),
-            objects: obsolete::find(self.log.dataset(), after).await?,
+            objects: obsolete::find(self.log.dataset(), after, Scope::after(self.cleaned.as_deref(), after))
+                .await?,
         })
     }
 

@@ -3,36 +3,36 @@
 use std::collections::HashMap;
 
 use bytes::Bytes;
-use futures::future::try_join_all;
 use futures::{StreamExt, TryFutureExt, TryStreamExt, stream};
 
 use super::remnants::Remnants;
+use super::scope::Scope;
 use crate::error::Result;
-use crate::identifiers::{Attempt, Version};
+use crate::identifiers::{Attempt, Sequence, Version};
 use crate::loader::Chain;
 use crate::log::liveness::tail_if_owned;
 use crate::log::{LogEntry, Refusal, idle};
 use crate::store::{Dataset, ListedObject, ObjectKind, ObjectName, REQUESTS};
 
 /// Returns the objects that may be deleted after the log entry `tail`, in ascending order of versions, with log entries last.
-pub(super) async fn find(dataset: &Dataset, tail: &LogEntry) -> Result<Vec<ListedObject>> {
-    let chain = Chain::at(dataset, tail.clone());
-    let listed = try_join_all(ObjectKind::OF_VERSIONS.map(|kind| dataset.list(kind, None))).err_into();
+pub(super) async fn find(dataset: &Dataset, tail: &LogEntry, scope: Scope) -> Result<Vec<ListedObject>> {
+    let chain = Chain::at(dataset, LogEntry { floor: scope.oldest(tail.floor), ..tail.clone() });
+    let listed = scope.list(dataset, tail.floor).err_into();
     let refusals = Refusal::obsolete(dataset, tail.floor).err_into();
     let (staged, entries) = (abandoned(dataset), obsolete_entries(dataset, tail));
-    let ((links, lost), listed, refusals, staged, entries) =
+    let ((links, lost), mut objects, refusals, staged, entries) =
         futures::try_join!(chain.readable_links(), listed, refusals, staged, entries)?;
     if let Some(error) = lost {
         tracing::warn!(%error, "a manifest cannot be read; failed attempts at older versions are deleted later, with these versions");
     }
     let remnants = Remnants::at(tail.floor, &chain, &links).await?;
     let chain = links.into_iter().map(|link| (link.version, link.attempt)).collect();
-    let mut objects: Vec<_> = listed.into_iter().flatten().collect();
     let orphans = orphaned_snapshots(&objects, tail);
     objects.retain(|ListedObject { name, .. }| {
         is_obsolete(name, tail, &chain) || remnants.contains(name) || orphans.contains(name)
     });
     objects.sort_unstable_by_key(|object| (attempt_of(&object.name), object.name));
+    objects.dedup_by_key(|object| object.name);
     objects.extend(refusals);
     objects.extend(Box::pin(old_assessment(dataset, tail)).await?);
     objects.extend(staged);
@@ -106,7 +106,14 @@ async fn abandoned(dataset: &Dataset) -> Result<Vec<ListedObject>> {
 
 /// Returns the log entries before `tail` whose newest version is below the floor, and [idle claims](idle) if there are many.
 pub(crate) async fn obsolete_entries(dataset: &Dataset, tail: &LogEntry) -> Result<Vec<ListedObject>> {
-    let mut listed = dataset.list(ObjectKind::Log, None).await?;
+    // Each kept version has an entry after the obsolete ones. Few claims cannot be a third of all entries.
+    let kept = tail.latest_version().0.saturating_sub(tail.floor.0);
+    let mut listed = match tail.epoch.0 / 2 < kept {
+        true => {
+            dataset.list_until(&ObjectName::LogEntry(Sequence(tail.sequence.0.saturating_sub(kept)))).await?
+        }
+        false => dataset.list(ObjectKind::Log, None).await?,
+    };
     listed.sort_unstable_by_key(|entry| entry.name);
     let before_tail = listed.into_iter().filter(|object| object.name < tail.name());
     let reads: Vec<_> = before_tail.map(|object| read(dataset, object)).collect();

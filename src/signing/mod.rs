@@ -47,7 +47,7 @@ use crate::identifiers::Sequence;
 use crate::keys::PublicKey;
 use crate::loader::Chain;
 use crate::log::signature::{Annex, verify};
-use crate::log::{LogEntry, LogError, Tail, newest_between, newest_first};
+use crate::log::{LogEntry, LogError, Tail, newest_between, newest_first, newest_numbers, read_newest};
 use crate::store::Dataset;
 
 /// A log entry with the verdict on its signature.
@@ -104,6 +104,18 @@ pub async fn entries_between(
     limit: usize,
 ) -> Result<Vec<CheckedEntry>> {
     check_entries(dataset, newest_between(dataset, known, last, limit).await?).await
+}
+
+/// Lists the numbers of the newest `limit` entries, the oldest first, for [`entries_at`].
+#[doc(hidden)]
+pub async fn entry_numbers(dataset: &Dataset, limit: usize) -> Result<Vec<Sequence>> {
+    Ok(newest_numbers(dataset, limit).await?.into_iter().collect())
+}
+
+/// As [`entries`], for those with these numbers. A long log is read a part at a time.
+#[doc(hidden)]
+pub async fn entries_at(dataset: &Dataset, numbers: &[Sequence]) -> Result<Vec<CheckedEntry>> {
+    check_entries(dataset, read_newest(dataset, numbers.iter().copied().collect(), usize::MAX)).await
 }
 
 async fn check_entries(

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::fmt;
+use std::ops::ControlFlow::{self, Break, Continue};
 use std::sync::Arc;
 
 use futures::{TryStreamExt, future};
@@ -10,7 +11,7 @@ use object_store::path::{DELIMITER, Path};
 use object_store::{ListResult, ObjectMeta};
 
 use super::local::list_after;
-use super::{Dataset, StoreError};
+use super::{Dataset, ListedObject, ObjectName, StoreError};
 
 /// A client that can request a single page of a listing.
 #[derive(Clone)]
@@ -67,9 +68,8 @@ impl Dataset {
             let options = PaginatedListOptions { offset, ..PaginatedListOptions::default() };
             let fold_page = |folded, page: ListResult| {
                 let objects = page.objects.into_iter();
-                objects
-                    .filter(|object| after.is_none_or(|after| object.location > *after))
-                    .fold(folded, &step)
+                let later = objects.filter(|object| after.is_none_or(|after| object.location > *after));
+                Continue(later.fold(folded, &step))
             };
             return self.fold_pages(pages, folder, options, start(), fold_page).await;
         }
@@ -82,6 +82,21 @@ impl Dataset {
         self.retry(folder, || objects().try_fold(start(), fold)).await
     }
 
+    /// Lists the objects of a kind up to the name `last`, and perhaps later ones. A cloud is asked for no further page.
+    pub(crate) async fn list_until(&self, last: &ObjectName) -> Result<Vec<ListedObject>, StoreError> {
+        // A store without offsets may not sort its listings.
+        let Some(pages) = self.store().pages.as_ref().filter(|pages| pages.has_offsets) else {
+            return self.list(last.kind(), None).await;
+        };
+        let (folder, end) = (self.folder(last.kind()), self.path(last));
+        let add = |mut all: Vec<ListedObject>, page: ListResult| {
+            let is_enough = page.objects.last().is_some_and(|object| object.location >= end);
+            all.extend(page.objects.iter().filter_map(|object| self.listed(last.kind(), object)));
+            if is_enough { Break(all) } else { Continue(all) }
+        };
+        self.fold_pages(pages, &folder, PaginatedListOptions::default(), Vec::new(), add).await
+    }
+
     /// Lists the folders and objects directly in `folder`.
     pub(super) async fn list_children(&self, folder: &Path) -> Result<Children, StoreError> {
         let Some(pages) = &self.store().pages else {
@@ -89,7 +104,8 @@ impl Dataset {
             return Ok(Children::default().with(all));
         };
         let options = PaginatedListOptions { delimiter: Some(DELIMITER.into()), ..Default::default() };
-        self.fold_pages(pages, folder, options, Children::default(), Children::with).await
+        let add = |children: Children, page| Continue(children.with(page));
+        self.fold_pages(pages, folder, options, Children::default(), add).await
     }
 
     async fn fold_pages<T>(
@@ -98,13 +114,16 @@ impl Dataset {
         folder: &Path,
         mut options: PaginatedListOptions,
         mut folded: T,
-        step: impl Fn(T, ListResult) -> T,
+        step: impl Fn(T, ListResult) -> ControlFlow<T, T>,
     ) -> Result<T, StoreError> {
         let prefix = (!folder.as_ref().is_empty()).then(|| format!("{folder}{DELIMITER}"));
         loop {
             let request = || pages.client.list_paginated(prefix.as_deref(), options.clone());
             let page = self.retry(folder, request).await?;
-            folded = step(folded, page.result);
+            folded = match step(folded, page.result) {
+                Continue(folded) => folded,
+                Break(folded) => return Ok(folded),
+            };
             options.page_token = page.page_token.filter(|token| !token.is_empty());
             if options.page_token.is_none() {
                 return Ok(folded);

@@ -150,6 +150,17 @@ impl ObjectName {
         }
     }
 
+    /// For each kind that versions consist of, a name that sorts before those of all objects which start at `version`.
+    pub(crate) fn starts_of(version: Version) -> [Self; 4] {
+        let (from, to, attempt) = (version, Version::NONE, Attempt(0));
+        [
+            Self::Manifest { version, attempt },
+            Self::Snapshot { version, attempt },
+            Self::Delta { from, to, attempt },
+            Self::ReverseDelta { from, to, attempt },
+        ]
+    }
+
     /// The name of the file in its folder.
     #[must_use]
     pub fn file(&self) -> String {

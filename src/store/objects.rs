@@ -201,6 +201,11 @@ impl Dataset {
         Ok(self.retry(&path, || self.client().head(&path)).await?.size)
     }
 
+    /// Returns when the object at `path` was last written, by the store's clock.
+    pub(crate) async fn written_at(&self, path: &Path) -> Result<SystemTime, StoreError> {
+        Ok(self.retry(path, || self.client().head(path)).await?.last_modified.into())
+    }
+
     /// Deletes an object. Succeeds if it does not exist.
     pub async fn delete(&self, name: &ObjectName) -> Result<(), StoreError> {
         self.delete_at(&self.path(name)).await
@@ -240,17 +245,17 @@ impl Dataset {
     ) -> Result<T, StoreError> {
         assert!(after.is_none_or(|after| after.kind() == kind), "a LIST starts within its own kind");
         let (folder, after) = (self.folder(kind), after.map(|name| self.path(name)));
-        let fold = |folded, object: ObjectMeta| {
-            let name = self.name_of(&object.location);
-            match name.filter(|name| name.kind() == kind) {
-                Some(name) => step(
-                    folded,
-                    ListedObject { name, bytes: object.size, modified: object.last_modified.into() },
-                ),
-                None => folded,
-            }
+        let fold = |folded, object: ObjectMeta| match self.listed(kind, &object) {
+            Some(listed) => step(folded, listed),
+            None => folded,
         };
         self.fold_objects(&folder, after.as_ref(), start, fold).await
+    }
+
+    /// Describes an object of a listing, if it belongs to this dataset and is of this kind.
+    pub(super) fn listed(&self, kind: ObjectKind, object: &ObjectMeta) -> Option<ListedObject> {
+        let name = self.name_of(&object.location).filter(|name| name.kind() == kind)?;
+        Some(ListedObject { name, bytes: object.size, modified: object.last_modified.into() })
     }
 
     /// The name of the object at `path`, if it belongs to this dataset.

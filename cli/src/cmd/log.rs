@@ -4,25 +4,49 @@ use std::collections::HashMap;
 
 use anyhow::Result;
 use clap::Args;
+use clap::builder::RangedU64ValueParser;
 use hollowcast::format::{Manifest, ManifestReference};
 use hollowcast::loader::{Chain, LoadError};
 use hollowcast::log::{EntryKind, LogEntry};
 use hollowcast::rollout::ring_label;
 use hollowcast::signing::{self, CheckedEntry};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::arguments::{Common, DatasetUrl};
 use crate::describe::authors::{changes_json, changes_text};
 use crate::describe::holds::{DEFAULT_RING, hold_json, reason_name, rings_json};
+use crate::describe::listing::{Listed, Listing};
 use crate::describe::mirrors::warn_if_stopped;
 use crate::describe::rollouts::{holding_rollout, plan_json, plan_text, rollout_json};
-use crate::describe::signatures::{Signature, print_signed_table};
+use crate::describe::signatures::Signature;
+use crate::describe::table::Column;
+use crate::describe::table::Content::{Number, Text, Word};
 use crate::exit;
-use crate::output::{print_json, time};
+use crate::output::time;
+
+/// The number of entries that are in memory together.
+const PAGE: usize = 256;
+const COLUMNS: [Column; 11] = [
+    ("ENTRY", Number),
+    ("TIME", Word),
+    ("WHAT", Word),
+    ("EPOCH", Number),
+    ("OLDEST", Number),
+    ("NEWEST", Number),
+    ("TARGET", Number),
+    ("", Text),
+    ("BY", Text),
+    ("CHANGES", Text),
+    ("MESSAGE", Text),
+];
+/// The columns that a terminal can do without, the least important first.
+const OPTIONAL: [&str; 3] = ["EPOCH", "OLDEST", "CHANGES"];
 
 /// Print the control log: all publications, pins and other decisions, newest last
 ///
 /// The log of a signed dataset also shows who signed each entry. With a trust file, it tells which entries are not trusted, and why.
+///
+/// A terminal shows the newest 30 entries in 100 columns. A pipe, a file and --json get all of them in full.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast log ./data/airports
@@ -32,17 +56,21 @@ pub struct Log {
     #[arg(value_name = "URL")]
     dataset: DatasetUrl,
     /// Print only the newest ENTRIES entries
-    #[arg(long, value_name = "ENTRIES", value_parser = clap::value_parser!(u64).range(1..))]
-    limit: Option<u64>,
+    #[arg(long, value_name = "ENTRIES", value_parser = RangedU64ValueParser::<usize>::new().range(1..))]
+    limit: Option<usize>,
 }
 
 impl Log {
     /// Prints the entries.
     pub async fn run(&self, common: &Common) -> Result<u8> {
         let dataset = self.dataset.open(common)?;
-        let limit = self.limit.map_or(usize::MAX, |limit| limit as usize);
-        let (entries, is_checked) = (signing::entries(&dataset, limit).await?, dataset.checks_signatures()?);
-        if entries.is_empty() {
+        let length = Listing::length(self.limit, common.json);
+        // One more number tells whether there are older entries.
+        let all = signing::entry_numbers(&dataset, length.saturating_add(1)).await?;
+        let (older, numbers) = all.split_at(all.len().saturating_sub(length));
+        let newest = signing::entries_at(&dataset, &numbers[numbers.len().saturating_sub(1)..]).await?.pop();
+        let is_checked = dataset.checks_signatures()?;
+        if numbers.is_empty() {
             let none = LoadError::NoDataset { dataset: dataset.to_string() };
             return Err(hollowcast::Error::from(none).into());
         }
@@ -50,37 +78,62 @@ impl Log {
         // With a trust file, only a trusted tail vouches for manifests.
         let chain = match is_checked {
             true => Chain::open(&dataset).await.ok(),
-            false => entries.last().and_then(accepted).map(|newest| Chain::at(&dataset, newest.clone())),
+            false => newest.as_ref().and_then(accepted).map(|newest| Chain::at(&dataset, newest.clone())),
         };
-        let manifests = match chain {
-            Some(chain) => chain.readable(entries.iter().filter_map(committed)).await,
-            None => HashMap::new(),
+        let mut pages = numbers.chunks(PAGE);
+        let mut entries = signing::entries_at(&dataset, pages.next().unwrap_or_default()).await?;
+        let is_signed = entries.iter().chain(&newest).any(|entry| Signature::of(entry, is_checked).is_some());
+        let mut listing = match common.json {
+            true => Listing::json(self.limit),
+            false => Listing::table(&COLUMNS, &OPTIONAL, is_signed, self.limit),
         };
-        let rows = entries.iter().map(|checked| {
-            let manifest = committed(checked).and_then(|latest| manifests.get(&latest));
-            (checked, checked.entry.as_ref().map(|entry| Row { entry, manifest }))
-        });
-        if common.json {
-            let rows = rows.map(|(checked, row)| {
-                let mut json = row.map_or_else(|| json!({"entry": checked.sequence.0}), |row| row.json());
-                json["signature"] = json!(Signature::of(checked, is_checked).map(Signature::json));
-                json["repair"] = checked.is_repair.into();
-                json
+        loop {
+            let manifests = match &chain {
+                Some(chain) => chain.readable(entries.iter().filter_map(committed)).await,
+                None => HashMap::new(),
+            };
+            let lines = entries.iter().map(|checked| Line {
+                checked,
+                manifest: committed(checked).and_then(|latest| manifests.get(&latest)),
+                is_checked,
             });
-            print_json(&rows.collect::<Vec<_>>())?;
-        } else {
-            let rows = rows.map(|(checked, row)| {
-                let cells = row.map_or_else(|| unreadable(checked), |row| row.cells(checked.is_repair));
-                (cells, Signature::of(checked, is_checked))
-            });
-            print_signed_table(&HEADINGS, &[0, 3, 4, 5, 6], rows.collect())?;
+            let is_read = listing.print(&lines.collect::<Vec<_>>())?;
+            let Some(page) = pages.next().filter(|_| is_read) else { break };
+            entries = signing::entries_at(&dataset, page).await?;
         }
+        listing.finish(!older.is_empty())?;
         Ok(exit::DONE)
     }
 }
 
-const HEADINGS: [&str; 11] =
-    ["ENTRY", "TIME", "WHAT", "EPOCH", "OLDEST", "NEWEST", "TARGET", "", "BY", "CHANGES", "MESSAGE"];
+/// An object in the log, which may be no entry.
+struct Line<'e> {
+    checked: &'e CheckedEntry,
+    manifest: Option<&'e Manifest>,
+    is_checked: bool,
+}
+
+impl Line<'_> {
+    fn row(&self) -> Option<Row<'_>> {
+        self.checked.entry.as_ref().map(|entry| Row { entry, manifest: self.manifest })
+    }
+}
+
+impl Listed for Line<'_> {
+    fn cells(&self) -> Vec<String> {
+        self.row().map_or_else(|| unreadable(self.checked), |row| row.cells(self.checked.is_repair))
+    }
+
+    fn json(&self) -> Value {
+        let mut json = self.row().map_or_else(|| json!({"entry": self.checked.sequence.0}), |row| row.json());
+        json["repair"] = self.checked.is_repair.into();
+        json
+    }
+
+    fn signature(&self) -> Option<Signature<'_>> {
+        Signature::of(self.checked, self.is_checked)
+    }
+}
 
 /// Returns the entry unless the trust file refuses it.
 fn accepted(checked: &CheckedEntry) -> Option<&LogEntry> {
@@ -95,7 +148,7 @@ fn committed(checked: &CheckedEntry) -> Option<ManifestReference> {
 /// Returns the cells for an object in the log that is no entry.
 fn unreadable(checked: &CheckedEntry) -> Vec<String> {
     let mut cells = vec![checked.sequence.to_string()];
-    cells.resize(HEADINGS.len(), String::new());
+    cells.resize(COLUMNS.len(), String::new());
     cells
 }
 
@@ -129,7 +182,7 @@ impl Row<'_> {
         self.manifest.map(|manifest| &manifest.message).or(own)
     }
 
-    fn json(&self) -> serde_json::Value {
+    fn json(&self) -> Value {
         let Self { entry, manifest } = self;
         json!({
             "entry": entry.sequence.0,

@@ -5,6 +5,7 @@ use clap::Args;
 use hollowcast::Dataset;
 use hollowcast::identity::user_and_host;
 use hollowcast::retention::{Retention, RetentionPolicy, RetentionReport};
+use hollowcast_runtime::status::short_history_text;
 use serde_json::{Value, json};
 
 use crate::arguments::{Common, DatasetUrl};
@@ -17,6 +18,8 @@ use crate::session::Session;
 ///
 /// A version is kept if it is among the newest versions, is young enough, or is needed by a ring or a rollout. The versions back to the previous
 /// snapshot are kept too. Objects of failed publications are deleted. The command is safe at any time, from any host, also during a publication.
+///
+/// The log has room for 8,000 to 16,000 versions. If that is less than --max-age, a warning says how much is kept.
 ///
 /// With --max-age 0s, it also purges the deleted versions from the state directory of this host. Running consumers and producers purge theirs within minutes.
 /// With --keep 1 as well, it erases the findings of all refused versions, which can quote records.
@@ -59,6 +62,13 @@ impl Retain {
             message(format_args!("the state directory of this host was not purged: {error}"));
         }
         self.explain(&retained);
+        match Box::pin(retention.short_history()).await {
+            Ok(None) => {}
+            Ok(Some(history)) => {
+                message(format_args!("warning: {}", short_history_text(history, "--max-age", *self.max_age)));
+            }
+            Err(error) => message(format_args!("the length of the history cannot be checked: {error}")),
+        }
         if common.json {
             print_json(&self.json(&retained))?;
         } else {

@@ -1,9 +1,11 @@
 //! Text and JSON that several commands print about versions and the log.
 
 pub(crate) mod columns;
+pub(crate) mod listing;
 pub(crate) mod mirrors;
 pub(crate) mod refusals;
 pub(crate) mod signatures;
+pub(crate) mod table;
 
 use hollowcast::log::LogEntry;
 pub(crate) use hollowcast_records::describe::{authors, differences, holds, notes, rollouts};

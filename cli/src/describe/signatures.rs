@@ -1,10 +1,7 @@
 //! Who has signed an entry of the log.
 
-use anyhow::Result;
 use hollowcast::signing::{CheckedEntry, Signed};
 use serde_json::{Value, json};
-
-use crate::output::print_table;
 
 /// The number of characters that stand for a key without a name. They are its last ones, because all keys begin alike.
 const KEY_END: usize = 9;
@@ -53,23 +50,4 @@ impl<'e> Signature<'e> {
         json["refusal"] = json!(refusal);
         json
     }
-}
-
-/// Prints a table, with the column SIGNED BY after BY if any row has a signature. The columns in `numbers` are aligned to the right.
-pub(crate) fn print_signed_table(
-    headings: &[&str],
-    numbers: &[usize],
-    rows: Vec<(Vec<String>, Option<Signature<'_>>)>,
-) -> Result<()> {
-    let (mut rows, signatures): (Vec<_>, Vec<_>) = rows.into_iter().unzip();
-    let (mut headings, mut numbers) = (headings.to_vec(), numbers.to_vec());
-    if signatures.iter().any(Option::is_some) {
-        let at = headings.iter().position(|heading| *heading == "BY").expect("the table names authors") + 1;
-        headings.insert(at, "SIGNED BY");
-        numbers.iter_mut().filter(|column| **column >= at).for_each(|column| *column += 1);
-        for (row, signature) in rows.iter_mut().zip(signatures) {
-            row.insert(at, signature.map(Signature::text).unwrap_or_default());
-        }
-    }
-    print_table(&headings, &numbers, rows)
 }

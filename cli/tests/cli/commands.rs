@@ -211,6 +211,7 @@ fn json_output_has_these_members() {
         "epoch",
         "fingerprint",
         "late_snapshot",
+        "loadable",
         "message",
         "parent",
         "parts",

@@ -46,6 +46,7 @@ mod killed;
 mod labels;
 mod library;
 mod loads;
+mod long_lives;
 mod lookups;
 mod mirrors;
 mod mistakes;

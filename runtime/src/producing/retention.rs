@@ -8,12 +8,16 @@ use hollowcast::{Dataset, Result, Retention, RetentionPolicy, tasks};
 use humantime_serde::Serde;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer};
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 use tokio_util::task::AbortOnDropHandle;
 
 use super::metrics::ProducerMetrics;
 use super::outage::Outage;
 use crate::configuration::optional;
+use crate::status::short_history_text;
+
+/// The shortest time between two warnings of a short history.
+const WARNING_INTERVAL: Duration = Duration::from_secs(3600);
 
 /// The table `[retention]` of the configuration.
 #[derive(Clone, Debug, Deserialize)]
@@ -50,8 +54,9 @@ pub fn begin(
     Some(tasks::spawn("retention", state, |(dataset, configuration, metrics, every)| {
         Box::pin(async move {
             let mut outage = Outage::new("deleting old versions", dataset);
+            let mut cleaner = Cleaner::new(dataset, configuration);
             loop {
-                let pause = match run(dataset, configuration, metrics).await {
+                let pause = match cleaner.run(metrics).await {
                     Ok(()) => {
                         outage.ends();
                         *every
@@ -68,23 +73,49 @@ pub fn begin(
 #[doc(hidden)]
 pub async fn once(dataset: &Dataset, configuration: &RetentionConfiguration, metrics: &ProducerMetrics) {
     if configuration.every.is_some()
-        && let Err(error) = run(dataset, configuration, metrics).await
+        && let Err(error) = Cleaner::new(dataset, configuration).run(metrics).await
     {
         tracing::warn!("deleting old versions fails: {error}");
     }
 }
 
-async fn run(
-    dataset: &Dataset,
-    configuration: &RetentionConfiguration,
-    metrics: &ProducerMetrics,
-) -> Result<()> {
-    let policy = RetentionPolicy { versions: configuration.versions, max_age: configuration.max_age };
-    let result = Retention::new(dataset, user_and_host(), policy).run(&()).await;
-    metrics.retained(&result);
-    let report = result?;
-    if !report.objects.is_empty() {
-        tracing::info!("deleted {} objects, the oldest version is {}", report.objects.len(), report.oldest);
+/// Runs retention, and logs what it has done.
+struct Cleaner {
+    retention: Retention,
+    max_age: Duration,
+    /// When the length of the history was last found too short.
+    warned_at: Option<Instant>,
+}
+
+impl Cleaner {
+    fn new(dataset: &Dataset, configuration: &RetentionConfiguration) -> Self {
+        let RetentionConfiguration { versions, max_age, .. } = *configuration;
+        let retention = Retention::new(dataset, user_and_host(), RetentionPolicy { versions, max_age });
+        Self { retention, max_age, warned_at: None }
     }
-    Ok(())
+
+    async fn run(&mut self, metrics: &ProducerMetrics) -> Result<()> {
+        let result = self.retention.run(&()).await;
+        metrics.retained(&result);
+        let report = result?;
+        if !report.objects.is_empty() {
+            tracing::info!(
+                "deleted {} objects, the oldest version is {}",
+                report.objects.len(),
+                report.oldest
+            );
+        }
+        if self.warned_at.is_some_and(|at| at.elapsed() < WARNING_INTERVAL) {
+            return Ok(());
+        }
+        match self.retention.short_history().await {
+            Ok(None) => {}
+            Ok(Some(history)) => {
+                tracing::warn!("{}", short_history_text(history, "retention.max_age", self.max_age));
+                self.warned_at = Some(Instant::now());
+            }
+            Err(error) => tracing::warn!("the length of the history cannot be checked: {error}"),
+        }
+        Ok(())
+    }
 }

@@ -10,6 +10,7 @@ mod finding;
 mod holds;
 mod mirror;
 mod producer;
+mod retention;
 
 use std::fmt::Display;
 use std::time::{Duration, SystemTime};
@@ -25,6 +26,7 @@ pub use consumers::{Consumers, Delayed, predates_pin};
 pub use finding::{Finding, Note, Severity, Unchecked};
 pub use holds::CONTROLLER_NOTICE;
 pub use mirror::is_stale;
+pub use retention::{backlog_text, short_history_text};
 
 /// The most bytes that are downloaded for each served version. Of larger versions, only the start and the end of each file are read.
 const TRIAL_BYTES: u64 = 1 << 20;
@@ -73,6 +75,7 @@ impl Diagnosis {
         let checked = until(deadline, found.check_mirror(dataset)).await;
         found.settle("whether this is a stale mirror", checked);
         found.check_holds(&entry);
+        found.check_old_holds(&entry);
         let checked = until(deadline, found.check_consumers(fleet, &entry)).await;
         found.settle("consumers", checked);
         if found.mirror.is_some() || dataset.is_web() {
@@ -132,6 +135,9 @@ impl Diagnosis {
         self.settle("the stored files", checked);
         let checked = until(deadline, self.check_rules(dataset)).await;
         self.settle("the stored rules", checked);
+        if let Err(error) = until(deadline, self.check_history(dataset, entry)).await {
+            self.skip("the length of the history", error);
+        }
     }
 
     async fn check_newest(&mut self, dataset: &Dataset, entry: &LogEntry) -> Result<()> {

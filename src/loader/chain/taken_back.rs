@@ -217,7 +217,7 @@ impl RolloutHistory {
     }
 }
 
-fn unless_lost<T>(result: Result<T>) -> Result<Option<T>> {
+pub(super) fn unless_lost<T>(result: Result<T>) -> Result<Option<T>> {
     match result {
         // With keys, the versions from before the adoption cannot be read.
         Err(error) if error.is_loss() || error.kind() == ErrorKind::Untrusted => Ok(None),

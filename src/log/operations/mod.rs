@@ -4,6 +4,7 @@ mod add_snapshot;
 mod claim;
 mod commit;
 mod floor;
+mod loadable;
 mod pin;
 mod rings;
 mod rollout;
@@ -14,6 +15,7 @@ pub use claim::Claim;
 pub(super) use claim::fenced;
 pub use commit::Commit;
 pub use floor::RaiseFloor;
+pub(crate) use loadable::{Bases, IfLoadable};
 pub use pin::{Pin, Unpin};
 pub use rollout::{Decide, Decision, SetPolicy, StartRollout};
 

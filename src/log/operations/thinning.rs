@@ -7,8 +7,8 @@ use crate::log::entry::{LogEntry, SnapshotReference};
 ///
 /// Without the dropped snapshot, each kept version can still be reached from an older one by at most [`LogEntry::SNAPSHOT_REACH`] deltas and across
 /// no break. Of the candidates, the one that leaves the smallest gap goes, so snapshots are further apart the older they are. If there is no
-/// candidate, the oldest snapshot goes and the floor rises to the next one. If a pin keeps the floor from rising, a snapshot goes whose versions can
-/// then be reached only by reverse deltas from newer ones, if at all.
+/// candidate, the oldest snapshot goes and the floor rises to the next one. If a pin keeps the floor from rising, the oldest snapshot above it goes. That
+/// leaves one gap of versions that no new host can load, which begins at the pin and grows away from it.
 ///
 /// Snapshots that targets need are never dropped. If there are too many of them, the entry is too long and cannot be encoded.
 ///
@@ -20,16 +20,32 @@ pub(super) fn with_snapshot(entry: LogEntry, new: SnapshotReference) -> LogEntry
     let mut floor = entry.floor;
     if all.len() > LogEntry::SNAPSHOTS {
         let needed = needed(&all, new.version, &entry);
-        if let Some(place) = smallest_gap(&all, &needed, is_redundant) {
+        if let Some(place) = smallest_gap(&all, &needed) {
             all.remove(place);
         } else if !needed[0] && entry.oldest_needed() >= all[1].version {
             all.remove(0);
             floor = floor.max(all[0].version);
-        } else if let Some(place) = smallest_gap(&all, &needed, |_, _| true) {
+        } else if let Some(place) = (1..all.len() - 1).find(|place| !needed[*place]) {
             all.remove(place);
         }
     }
     LogEntry { snapshots: all, floor, ..entry }
+}
+
+impl LogEntry {
+    /// Tells whether the entry has no room for another snapshot, so that each new one costs the oldest versions.
+    pub(crate) fn is_at_capacity(&self) -> bool {
+        let all = &self.snapshots;
+        all.len() >= Self::SNAPSHOTS && smallest_gap(all, &needed(all, Version::NONE, self)).is_none()
+    }
+
+    /// Returns where the history begins if the limit of snapshots cuts it off: at the floor, or above the pins that
+    /// keep the floor from rising.
+    pub(crate) fn start_of_limited_history(&self) -> Option<Version> {
+        let needed = needed(&self.snapshots, Version::NONE, self);
+        let first = self.snapshots.get(needed.iter().position(|is_needed| !is_needed)?)?.version;
+        (self.is_at_capacity() && first > Version(1)).then_some(first)
+    }
 }
 
 /// Marks the snapshots that must stay: the new one, and the one from which a new consumer reaches each target by deltas.
@@ -42,13 +58,9 @@ fn needed(all: &[SnapshotReference], new: Version, entry: &LogEntry) -> Vec<bool
     needed
 }
 
-/// Finds the snapshot that leaves the smallest gap. The first and the last one must stay.
-fn smallest_gap(
-    all: &[SnapshotReference],
-    needed: &[bool],
-    is_candidate: impl Fn(&[SnapshotReference], usize) -> bool,
-) -> Option<usize> {
-    let places = (1..all.len() - 1).filter(|place| !needed[*place] && is_candidate(all, *place));
+/// Finds the redundant snapshot that leaves the smallest gap. The first and the last one must stay.
+fn smallest_gap(all: &[SnapshotReference], needed: &[bool]) -> Option<usize> {
+    let places = (1..all.len() - 1).filter(|place| !needed[*place] && is_redundant(all, *place));
     places.min_by_key(|place| gap_without(all, *place))
 }
 
@@ -146,6 +158,36 @@ mod tests {
                 "{version}: {versions:?}"
             );
         }
+    }
+
+    /// Three days with a version a second. Background snapshots are not evenly spaced.
+    #[test]
+    fn each_pin_leaves_one_gap_just_above_it_r6() {
+        for pins in [&[5][..], &[5, 40_000]] {
+            let (mut entry, mut version) = (tail([1].into_iter(), &[1, 1, 1]), 1);
+            while version < 260_000 {
+                version += 128 + version % 7;
+                for (place, target) in entry.targets.iter_mut().enumerate() {
+                    target.manifest =
+                        Some(manifest(pins.get(place).map_or(version, |pin| version.min(*pin))));
+                }
+                entry = with_snapshot(entry, snapshot(version));
+                let versions = versions(&entry);
+                for gap in versions.windows(2).filter(|pair| pair[1] - pair[0] > LogEntry::SNAPSHOT_REACH) {
+                    assert!(pins.iter().any(|pin| (gap[0]..gap[1]).contains(pin)), "{versions:?}");
+                }
+            }
+            let start = entry.start_of_limited_history().unwrap().0;
+            assert!((7_500..9_000).contains(&(version - start)), "{start}");
+            assert_eq!(entry.floor.0, 1);
+        }
+    }
+
+    #[test]
+    fn a_full_list_limits_the_history_only_if_no_snapshot_is_redundant() {
+        let start =
+            |step: u64| tail((1..=64).map(|place| place * step), &[64 * step]).start_of_limited_history();
+        assert_eq!((start(128), start(129)), (None, Some(Version(129))));
     }
 
     #[test]

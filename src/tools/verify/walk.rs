@@ -123,7 +123,11 @@ impl<'w> Walk<'w> {
             return Ok(());
         }
         self.report.versions += 1;
-        if self.loaded.is_none() && self.damage.is_empty() {
+        // Thinning leaves a gap above a pin if it has to drop the snapshot of a break. That is no damage.
+        let snapshots = || self.entry.snapshots.iter().map(|snapshot| snapshot.version);
+        let is_in_gap = snapshots().any(|version| version < manifest.version)
+            && snapshots().any(|version| version > manifest.version);
+        if self.loaded.is_none() && self.damage.is_empty() && !is_in_gap {
             self.damage.add(VerifyError::Unreachable { version: manifest.version });
         }
         if let Some(loaded) = &self.loaded {

@@ -19,6 +19,7 @@ mod index_runs;
 mod indexes;
 mod kept;
 mod listeners;
+mod long_lives;
 mod mirrors;
 mod new_host;
 mod operator;

@@ -1,14 +1,18 @@
 //! The options and steps of all commands that publish records.
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use clap::Args;
 use hollowcast::format::MAX_LINKS;
+use hollowcast::log::LogEntry;
 use hollowcast::producer::{CycleOptions, DEFAULT_SNAPSHOT_EVERY, Deltas, Producer, ProducerBuilder};
+use hollowcast::retention::Backlog;
 use hollowcast::{Dataset, Schema};
 use hollowcast_records::publication::{Checks, Draft, InputOptions, Publisher, Rules};
 use hollowcast_records::shell::for_shell;
+use hollowcast_runtime::status::backlog_text;
+use tokio::time::timeout;
 
 use super::report::{report, report_dry_run, report_refusal};
 use crate::arguments::{Common, TakeoverArgs, number_of_parts};
@@ -22,6 +26,9 @@ use crate::{bus, exit};
 
 /// What to do instead of changing records that a feed publishes.
 const FED_ADVICE: &str = "change the records there (in a key-value store, with `hollowcast-kv set`, `delete` or `load`); to end the feeding for good, stop the feed and publish again with --take-over";
+
+/// The longest time that the note on retention may delay the end of a command.
+const BACKLOG_PATIENCE: Duration = Duration::from_secs(5);
 
 const VERSION: &str = "The new version";
 const ROLLOUT: &str = "Release to consumers";
@@ -131,6 +138,7 @@ impl VersionArgs {
             return report_dry_run(&draft.dry_run(options).await?, common.json);
         }
         let (content, staging) = (draft.records.content(), options.staging.clone());
+        let dataset = draft.standby.dataset().clone();
         let receipt = match Box::pin(draft.publish(options)).await {
             Ok(receipt) => receipt,
             Err(error) => {
@@ -142,6 +150,14 @@ impl VersionArgs {
         };
         report(&receipt.outcome, &receipt.after, started.elapsed(), common.json)?;
         notes::of_publication(&receipt, content, &staging).into_iter().for_each(message);
+        note_backlog(&dataset, &receipt.after).await;
         Ok(exit::DONE)
+    }
+}
+
+/// Says if retention has much to delete. The version is published, so a store that fails now only costs the note.
+async fn note_backlog(dataset: &Dataset, tail: &LogEntry) {
+    if let Ok(Ok(Some(backlog))) = timeout(BACKLOG_PATIENCE, Backlog::find(dataset, tail)).await {
+        message(format_args!("note: {}", backlog_text(backlog)));
     }
 }

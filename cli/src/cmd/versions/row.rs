@@ -1,126 +1,52 @@
-//! `versions` lists the versions of a dataset.
+//! One version in the list.
 
-use std::collections::HashMap;
 use std::time::{Duration, SystemTime};
 
-use anyhow::Result;
-use clap::Args;
-use hollowcast::Dataset;
-use hollowcast::format::{Manifest, ManifestReference};
+use hollowcast::format::Manifest;
 use hollowcast::identifiers::Fingerprint;
-use hollowcast::loader::Chain;
-use hollowcast::log::{EntryKind, LogEntry, Rollout, RolloutState, SnapshotReference, Target};
+use hollowcast::log::{LogEntry, Rollout, RolloutState, SnapshotReference, Target};
 use hollowcast::rules;
-use hollowcast::signing::{self, CheckedEntry};
 use hollowcast::tools::Refusal;
 use serde_json::{Map, Value, json};
 
-use crate::arguments::{Common, DatasetUrl};
 use crate::describe::authors::{changes_json, changes_text};
 use crate::describe::holds::{DEFAULT_RING, hold_json, reason_name};
-use crate::describe::mirrors::warn_if_stopped;
-use crate::describe::refusals::{refusal_json, refusal_text, refusals_of, refused_after};
+use crate::describe::listing::Listed;
+use crate::describe::refusals::{refusal_json, refused_after};
 use crate::describe::rollouts::rollout_json;
-use crate::describe::signatures::{Signature, print_signed_table};
-use crate::exit;
-use crate::output::{bytes, print, print_json, time};
+use crate::describe::signatures::Signature;
+use crate::describe::table::Column;
+use crate::describe::table::Content::{Number, Text, Word};
+use crate::output::{bytes, time};
 
-/// A version usually takes a claim and a commit, and sometimes a snapshot.
-const ENTRIES_OF_A_VERSION: usize = 3;
-/// The entries that are read beyond those, for renewals, pins and rollouts.
-const OTHER_ENTRIES: usize = 500;
+pub(super) const COLUMNS: [Column; 10] = [
+    ("VERSION", Number),
+    ("TIME", Word),
+    ("BY", Text),
+    ("RECORDS", Number),
+    ("CHANGES", Text),
+    ("SNAPSHOT", Number),
+    ("DELTA", Number),
+    ("", Text),
+    ("MESSAGE", Text),
+    ("TAGS", Text),
+];
+/// The columns that a terminal can do without, the least important first.
+pub(super) const OPTIONAL: [&str; 3] = ["TAGS", "DELTA", "SNAPSHOT"];
 
-/// List the versions, newest first
-///
-/// CHANGES counts the records that were added (+), removed (-) and changed (~). The target is the version that consumers move to. A break is a version
-/// without a delta, and a late snapshot was added after its version. Below the list are the attempts to publish the next version that failed validation.
-///
-/// With --json, a version also has its parent, its epoch, its fingerprint, and the rings whose target it is; ring "" is the default ring. Its `refusals`
-/// are the refused attempts to publish the version after it. It is `unchecked` if the dataset had rules, and its writer did not run them.
-/// It is `taken_back` if its rollout was aborted, and none was finished later.
-#[derive(Args, Debug)]
-#[command(after_help = "Examples:
-  hollowcast versions ./data/airports
-  hollowcast versions ./data/airports --json")]
-pub struct Versions {
-    /// The dataset
-    #[arg(value_name = "URL")]
-    dataset: DatasetUrl,
+/// What the log and other objects say about a version.
+#[derive(Default)]
+pub(super) struct Marks<'m> {
+    /// Whether the dataset had rules that have not checked the version.
+    pub(super) evades_rules: bool,
+    /// Whether a rollout of the version was taken back, and none was finished later.
+    pub(super) is_taken_back: bool,
+    /// Whether no snapshot in the log leads to the version.
+    pub(super) is_in_gap: bool,
+    pub(super) signature: Option<Signature<'m>>,
 }
 
-impl Versions {
-    /// Prints the list.
-    pub async fn run(&self, common: &Common) -> Result<u8> {
-        let dataset = self.dataset.open(common)?;
-        let kept = Chain::despite_retention(&dataset, |chain| async move {
-            Ok((chain.manifests().await?, chain.entry().clone()))
-        });
-        let (manifests, entry, lost) = match kept.await {
-            Ok((manifests, entry)) => (manifests, entry, None),
-            Err(error) if error.is_loss() => {
-                let chain = Chain::open(&dataset).await?;
-                let known = chain.readable_manifests().await?;
-                if known.is_empty() {
-                    return Err(error.into());
-                }
-                (known, chain.entry().clone(), Some(error))
-            }
-            Err(error) => return Err(error.into()),
-        };
-        warn_if_stopped(&dataset).await;
-        // Refusals, rules and the entries with signatures are found by a LIST.
-        let (refusals, revisions) = match dataset.is_web() {
-            true => Default::default(),
-            false => (refusals_of(&dataset).await, rules::history(&dataset).await?),
-        };
-        let commits = signed_commits(&dataset, &entry, manifests.len()).await?;
-        let is_checked = dataset.checks_signatures()?;
-        let chain = Chain::at(&dataset, entry.clone());
-        let taken_back = chain.taken_back_among(entry.oldest_version()..=entry.latest_version()).await?;
-        let rows = manifests.iter().map(|(reference, manifest)| {
-            let signature = commits.get(reference).and_then(|commit| Signature::of(commit, is_checked));
-            let evades_rules = rules::is_unchecked(&revisions, manifest.version, &manifest.tags);
-            let is_taken_back = taken_back.contains(&manifest.version);
-            (Row { evades_rules, is_taken_back, ..Row::new(manifest, &entry, &refusals) }, signature)
-        });
-        if common.json {
-            let rows = rows.map(|(row, signature)| {
-                let mut json = row.json();
-                json["signature"] = json!(signature.map(Signature::json));
-                json
-            });
-            print_json(&rows.collect::<Vec<_>>())?;
-        } else {
-            let headings =
-                ["VERSION", "TIME", "BY", "RECORDS", "CHANGES", "SNAPSHOT", "DELTA", "", "MESSAGE", "TAGS"];
-            let rows = rows.map(|(row, signature)| (row.cells(), signature));
-            print_signed_table(&headings, &[0, 3, 5, 6], rows.collect())?;
-            let refused = refused_after(&refusals, entry.latest_version()).map(refusal_text);
-            print(refused.collect::<String>().as_bytes())?;
-        }
-        lost.map_or(Ok(exit::DONE), |error| Err(error.into()))
-    }
-}
-
-/// Returns the entries that have published the versions of a signed dataset, as far as they are among its newest entries.
-async fn signed_commits(
-    dataset: &Dataset,
-    tail: &LogEntry,
-    versions: usize,
-) -> Result<HashMap<ManifestReference, CheckedEntry>> {
-    if dataset.is_web() || signing::signer_of(dataset, tail).is_none() {
-        return Ok(HashMap::new());
-    }
-    let entries = signing::entries(dataset, versions * ENTRIES_OF_A_VERSION + OTHER_ENTRIES).await?;
-    let with_version = |checked: CheckedEntry| {
-        let commit = checked.entry.as_ref().filter(|entry| entry.kind == EntryKind::Commit)?;
-        Some((commit.latest?, checked))
-    };
-    // The first entry that names a version has published it.
-    Ok(entries.into_iter().rev().filter_map(with_version).collect())
-}
-
-struct Row<'m> {
+pub(super) struct Row<'m> {
     manifest: &'m Manifest,
     snapshot: Option<&'m SnapshotReference>,
     /// Rings whose target is this version.
@@ -129,14 +55,16 @@ struct Row<'m> {
     rollout: Option<&'m Rollout>,
     /// Refused attempts to publish the next version.
     refusals: Vec<&'m Refusal>,
-    /// Whether the dataset had rules that have not checked the version.
-    evades_rules: bool,
-    /// Whether a rollout of the version was taken back, and none was finished later.
-    is_taken_back: bool,
+    marks: Marks<'m>,
 }
 
 impl<'m> Row<'m> {
-    fn new(manifest: &'m Manifest, entry: &'m LogEntry, refusals: &'m [Refusal]) -> Self {
+    pub(super) fn new(
+        manifest: &'m Manifest,
+        entry: &'m LogEntry,
+        refusals: &'m [Refusal],
+        marks: Marks<'m>,
+    ) -> Self {
         let has_version = |target: &&Target| target.version() == manifest.version;
         Self {
             manifest,
@@ -144,8 +72,7 @@ impl<'m> Row<'m> {
             targets: entry.targets.iter().filter(has_version).collect(),
             rollout: entry.rollout.as_ref().filter(|rollout| rollout.version.version == manifest.version),
             refusals: refused_after(refusals, manifest.version).collect(),
-            evades_rules: false,
-            is_taken_back: false,
+            marks,
         }
     }
 
@@ -187,6 +114,33 @@ impl<'m> Row<'m> {
         self.targets.iter().find(|target| target.ring == DEFAULT_RING).copied()
     }
 
+    /// Returns remarks: gap, target, rings, rollout, break, late snapshot, rules, parts.
+    fn notes(&self) -> Vec<String> {
+        let mut notes = Vec::new();
+        notes.extend(self.marks.is_in_gap.then(|| "not loadable".to_owned()));
+        for target in &self.targets {
+            notes.push(if target.ring == DEFAULT_RING {
+                "target".to_owned()
+            } else {
+                format!("ring {}", target.ring)
+            });
+            let by_person = target.hold.iter().filter(|hold| !hold.reason.is_of_rollout());
+            notes.extend(by_person.map(|hold| reason_name(hold.reason).to_owned()));
+        }
+        notes.extend(self.marks.is_taken_back.then(|| "rollout taken back".to_owned()));
+        let state = self.rollout.map(|rollout| rollout.state);
+        let other = state.filter(|state| !matches!(state, RolloutState::Done | RolloutState::TakenBack));
+        notes.extend(other.map(|state| format!("rollout {state}")));
+        notes.extend(self.is_break().then(|| "break".to_owned()));
+        notes.extend(self.has_late_snapshot().then(|| "late snapshot".to_owned()));
+        notes.extend(self.marks.evades_rules.then(|| "not checked by the rules".to_owned()));
+        let parts = self.manifest.parts.count();
+        notes.extend((parts > 1).then(|| format!("{parts} parts")));
+        notes
+    }
+}
+
+impl Listed for Row<'_> {
     fn json(&self) -> Value {
         let types = self.manifest.types.iter();
         let records: Map<String, Value> =
@@ -209,6 +163,7 @@ impl<'m> Row<'m> {
                 "delta": self.delta_bytes(),
                 "reverse": self.reverse_bytes(),
             },
+            "loadable": !self.marks.is_in_gap,
             "late_snapshot": self.has_late_snapshot(),
             "parts": self.manifest.parts.count(),
             "fingerprint": self.fingerprint().to_string(),
@@ -216,9 +171,9 @@ impl<'m> Row<'m> {
             "pinned": self.default_target().is_some_and(Target::is_pinned),
             "rings": self.targets.iter().map(ring).collect::<Vec<_>>(),
             "rollout": self.rollout.map(rollout_json),
-            "taken_back": self.is_taken_back,
+            "taken_back": self.marks.is_taken_back,
             "tags": self.manifest.listed_tags(),
-            "unchecked": self.evades_rules,
+            "unchecked": self.marks.evades_rules,
             "refusals": self.refusals.iter().map(|refusal| refusal_json(refusal)).collect::<Vec<_>>(),
         })
     }
@@ -242,28 +197,8 @@ impl<'m> Row<'m> {
         ]
     }
 
-    /// Returns remarks: target, rings, rollout, break, late snapshot, rules, parts.
-    fn notes(&self) -> Vec<String> {
-        let mut notes = Vec::new();
-        for target in &self.targets {
-            notes.push(if target.ring == DEFAULT_RING {
-                "target".to_owned()
-            } else {
-                format!("ring {}", target.ring)
-            });
-            let by_person = target.hold.iter().filter(|hold| !hold.reason.is_of_rollout());
-            notes.extend(by_person.map(|hold| reason_name(hold.reason).to_owned()));
-        }
-        notes.extend(self.is_taken_back.then(|| "rollout taken back".to_owned()));
-        let state = self.rollout.map(|rollout| rollout.state);
-        let other = state.filter(|state| !matches!(state, RolloutState::Done | RolloutState::TakenBack));
-        notes.extend(other.map(|state| format!("rollout {state}")));
-        notes.extend(self.is_break().then(|| "break".to_owned()));
-        notes.extend(self.has_late_snapshot().then(|| "late snapshot".to_owned()));
-        notes.extend(self.evades_rules.then(|| "not checked by the rules".to_owned()));
-        let parts = self.manifest.parts.count();
-        notes.extend((parts > 1).then(|| format!("{parts} parts")));
-        notes
+    fn signature(&self) -> Option<Signature<'_>> {
+        self.marks.signature
     }
 }
 
@@ -271,11 +206,11 @@ impl<'m> Row<'m> {
 mod tests {
     use std::time::SystemTime;
 
-    use hollowcast::format::{BlobReference, Tags};
+    use hollowcast::format::{BlobReference, ManifestReference, Tags};
     use hollowcast::identifiers::{
         Attempt, ContentHash, DatasetId, Epoch, KeySeed, Nonce, Sequence, Version,
     };
-    use hollowcast::log::{Hold, HoldReason};
+    use hollowcast::log::{EntryKind, Hold, HoldReason};
 
     use super::*;
 
@@ -349,7 +284,7 @@ mod tests {
         let blob = BlobReference { name: "deltas/x".to_owned(), length: 9, hash: ContentHash([0; 16]) };
         let (first, second, third) = (manifest(1, None), manifest(2, Some(blob)), manifest(3, None));
         let entry = entry();
-        let row = |manifest| Row::new(manifest, &entry, &[]);
+        let row = |manifest| Row::new(manifest, &entry, &[], Marks::default());
         assert_eq!(row(&first).notes(), Vec::<String>::new(), "the first version is not a break");
         assert_eq!(row(&second).notes(), ["ring canary", "pinned", "late snapshot"]);
         assert_eq!(row(&third).notes(), ["target", "break"]);

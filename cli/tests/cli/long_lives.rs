@@ -1,0 +1,97 @@
+//! What the commands say about a dataset with a long history.
+
+use std::fs::{self, File};
+use std::time::{Duration, SystemTime};
+
+use serde_json::Value;
+
+use crate::support::Sandbox;
+
+/// Publishes these versions as breaks, each of which takes one of the 64 snapshots for good.
+fn break_at(sandbox: &Sandbox, versions: std::ops::RangeInclusive<u32>) {
+    for version in versions {
+        let column = if version % 2 == 0 { "--column=n=Text" } else { "--column=n=Int64" };
+        let message = format!("--message={}", "a long explanation ".repeat(8));
+        let options = ["--type=Item", "--key=id", "--accept-break", column, &message];
+        sandbox.publish("items.csv", &format!("id,n\n1,{version}\n"), &options).succeeds();
+    }
+}
+
+fn column(rows: &Value, name: &str) -> Vec<Value> {
+    rows.as_array().unwrap().iter().map(|row| row[name].clone()).collect()
+}
+
+/// Runs a command with a pseudo-terminal as its output, and returns the rows of its table.
+#[cfg(target_os = "linux")]
+fn on_a_terminal(sandbox: &Sandbox, verb: &str) -> Vec<String> {
+    use crate::support::RunResult;
+    use crate::support::waiting::WithDeadline;
+
+    let program = sandbox.program().get_program().to_str().unwrap().to_owned();
+    let line = format!("'{program}' {verb} '{}'", sandbox.dataset().display());
+    let output = std::process::Command::new("script").args(["-qec", &line, "/dev/null"]).run_to_end();
+    let text = RunResult::from(output).succeeds().stdout;
+    assert!(text.lines().all(|line| line.chars().count() <= 100), "{text}");
+    assert!(text.contains("these are the newest 30; pass --limit"), "{text}");
+    let numbers = text.lines().filter_map(|line| line.split_whitespace().next());
+    numbers.filter(|word| word.parse::<u64>().is_ok()).map(str::to_owned).collect()
+}
+
+#[test]
+fn a_forgotten_pin_and_a_full_log_are_explained_semantics_14() {
+    let sandbox = Sandbox::new();
+    break_at(&sandbox, 1..=1);
+    sandbox.run("pin", &["1", "--ring=legacy"]).succeeds();
+    break_at(&sandbox, 2..=66);
+
+    let table = sandbox.run("versions", &[]).succeeds().stdout;
+    let marked = table.lines().filter(|line| line.contains("not loadable"));
+    assert_eq!(marked.map(|line| line.split_whitespace().next().unwrap()).collect::<Vec<_>>(), ["3", "2"]);
+    assert_eq!(table.lines().count(), 67);
+    let entries = column(&sandbox.run("log", &["--json"]).json(), "entry");
+    for (verb, options) in [("pin", &["3"][..]), ("rollback", &["3", "--accept-break"])] {
+        sandbox.run(verb, options).fails(4, &["version 3 is not loadable", "the next loadable version is 4"]);
+    }
+    let newest = column(&sandbox.run("log", &["--limit=2", "--json"]).json(), "entry");
+    assert_eq!(newest, entries[entries.len() - 2..], "the refusals have changed nothing");
+    assert_eq!(column(&sandbox.run("versions", &["--limit=2", "--json"]).json(), "version"), [66, 65]);
+    let status = sandbox.run("status", &["--json"]).json();
+    assert_eq!(column(&status["notes"], "kind"), ["pin_blocks_retention", "short_history"]);
+    assert!(status["notes"][0]["message"].as_str().unwrap().contains("ring legacy is pinned at version 1"));
+    #[cfg(target_os = "linux")]
+    {
+        let (versions, log) = (on_a_terminal(&sandbox, "versions"), on_a_terminal(&sandbox, "log"));
+        assert_eq!((versions.len(), versions[0].as_str()), (30, "66"));
+        assert_eq!((log.len(), log[29].clone()), (30, entries.len().to_string()));
+    }
+
+    sandbox.run("unpin", &["--ring=legacy"]).succeeds();
+    break_at(&sandbox, 67..=67);
+    let status = sandbox.run("status", &["--json"]).succeeds().json();
+    assert_eq!(status["status"], "ok");
+    assert_eq!(column(&status["notes"], "kind"), ["short_history"]);
+    let warning = sandbox.run("retain", &["--dry-run"]).succeeds().stderr;
+    assert!(warning.contains("warning: only 64 versions of the last "), "{warning}");
+    assert!(warning.contains("--max-age is 7days") && warning.contains("--from"), "{warning}");
+    assert!(!sandbox.run("retain", &["--max-age=0s"]).succeeds().stderr.contains("warning"));
+}
+
+#[test]
+fn a_mirror_deletes_the_reports_of_consumers_that_are_gone_semantics_14() {
+    let sandbox = Sandbox::new();
+    break_at(&sandbox, 1..=1);
+    let mirror = sandbox.folder().join("copy/airports");
+    let copy = || sandbox.run("mirror", &[mirror.to_str().unwrap()]).succeeds();
+    copy();
+    fs::create_dir(mirror.join("fleet")).unwrap();
+    let reports = [23, 25].map(|hours: u64| {
+        let path = mirror.join(format!("fleet/{hours:016x}"));
+        File::create(&path)
+            .unwrap()
+            .set_modified(SystemTime::now() - Duration::from_secs(hours * 3600))
+            .unwrap();
+        path
+    });
+    copy();
+    assert_eq!(reports.map(|path| path.exists()), [true, false]);
+}
