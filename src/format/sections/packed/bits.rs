@@ -4,6 +4,10 @@ use super::Damage;
 
 /// The number of valid bits that [`peek`] returns at least.
 pub(super) const PEEKED_BITS: u32 = 57;
+/// The most bits that [`BitWriter::put`] takes at a time.
+pub(super) const PUT_BITS: u32 = 56;
+/// The room that a full [`BitWriter`] gains.
+const GROWTH_BYTES: usize = 1 << 10;
 
 /// Returns the number of bits that `number` needs.
 pub(super) fn width_of(number: u64) -> u32 {
@@ -32,38 +36,74 @@ pub(super) fn wide(bytes: &[u8], at: usize, width: u32) -> Result<u64, Damage> {
 /// A growing string of bits.
 #[derive(Default)]
 pub(super) struct BitWriter {
-    words: Vec<u64>,
-    /// The bits after `words`.
+    /// The string, followed by room with any content.
+    buffer: Vec<u8>,
+    /// The number of complete bytes.
+    length: usize,
+    /// The fewer than 8 bits after them.
     rest: u64,
     rest_bits: u32,
 }
 
 impl BitWriter {
     pub(super) fn clear(&mut self) {
-        self.words.clear();
-        (self.rest, self.rest_bits) = (0, 0);
+        (self.length, self.rest, self.rest_bits) = (0, 0, 0);
     }
 
-    /// Appends `value`, which must fit into `width` bits.
+    /// Appends `value`, which must fit into `width` bits, for a width of up to [`PUT_BITS`].
+    ///
+    /// It always stores a whole word, because no processor could predict when one is full.
     #[inline(always)]
     pub(super) fn put(&mut self, value: u64, width: u32) {
-        self.rest |= value << self.rest_bits;
-        if self.rest_bits + width >= 64 {
-            self.words.push(self.rest);
-            self.rest = value >> 1 >> (63 - self.rest_bits);
-        }
-        self.rest_bits = (self.rest_bits + width) % 64;
+        let (word, bits) = (self.rest | value << self.rest_bits, self.rest_bits + width);
+        self.store(self.length, word);
+        self.length += bits as usize / 8;
+        (self.rest, self.rest_bits) = (word >> (bits / 8 * 8), bits % 8);
     }
 
-    /// Ends the string with at least 8 zero bytes. Returns its number of bytes without them.
+    /// As [`BitWriter::put`], for a width of 32 to 64.
+    pub(super) fn put_wide(&mut self, value: u64, width: u32) {
+        self.put(low(value, 32), 32);
+        self.put(value >> 32, width - 32);
+    }
+
+    /// Returns the number of bits.
+    #[inline]
+    pub(super) fn len(&self) -> usize {
+        8 * self.length + self.rest_bits as usize
+    }
+
+    /// Returns the bits from bit `start` on and their number, if they are at most 32.
+    pub(super) fn since(&self, start: usize) -> Option<(u32, u8)> {
+        let width = Some(self.len() - start).filter(|width| *width <= 32)?;
+        Some((low(peek(&self.buffer, start).ok()?, width as u32) as u32, width as u8))
+    }
+
+    /// Ends the string with 8 zero bytes. Returns its number of bytes without them.
+    #[inline]
     pub(super) fn finish(&mut self) -> usize {
-        let length = 8 * self.words.len() + self.rest_bits.div_ceil(8) as usize;
-        self.words.extend([self.rest, 0]);
-        length
+        self.put(0, (8 - self.rest_bits) % 8);
+        self.store(self.length, 0);
+        self.length
     }
 
     /// Returns the bytes of a finished string, with the zeros.
+    #[inline]
     pub(super) fn bytes(&self) -> &[u8] {
-        bytemuck::cast_slice(&self.words)
+        &self.buffer[..self.length + 8]
+    }
+
+    #[inline(always)]
+    fn store(&mut self, at: usize, word: u64) {
+        match self.buffer.get_mut(at..at + 8) {
+            Some(bytes) => bytes.copy_from_slice(&word.to_le_bytes()),
+            None => self.grow_and_store(at, word),
+        }
+    }
+
+    #[cold]
+    fn grow_and_store(&mut self, at: usize, word: u64) {
+        self.buffer.resize(at + GROWTH_BYTES, 0);
+        self.buffer[at..at + 8].copy_from_slice(&word.to_le_bytes());
     }
 }

@@ -6,10 +6,12 @@
 mod bits;
 mod code;
 mod coder;
+mod draft;
 mod fields;
 mod model;
 mod reader;
 mod row;
+mod row_packer;
 mod sharing;
 mod similar;
 mod tokens;

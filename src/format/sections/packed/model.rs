@@ -5,7 +5,8 @@ use std::rc::Rc;
 
 use hashbrown::HashMap;
 
-use super::coder::{Coder, Draft, Sample};
+use super::coder::Coder;
+use super::draft::{Draft, Sample};
 use super::sharing::{Divided, Pointers, Sharing};
 use super::similar::{Texts, learn_tokens};
 use super::tokens::Tokens;
@@ -34,9 +35,19 @@ pub(super) struct FieldCoder<'a> {
     /// The header of each shared subtree.
     pub(super) shared: HashMap<Movable<'a>, u64>,
     pub(super) tokens: Rc<Tokens>,
-    /// The lanes of each data word: shift, width and coder.
-    pub(super) lanes: Vec<Vec<(u32, u32, Coder)>>,
+    /// In the order of their bits.
+    pub(super) lanes: Vec<LaneCoder>,
+    /// The number of words that the lanes cover.
+    pub(super) data_words: usize,
     pub(super) children: std::ops::Range<usize>,
+}
+
+/// How a part of a data word is written.
+pub(super) struct LaneCoder {
+    pub(super) word: usize,
+    pub(super) shift: u32,
+    pub(super) mask: u64,
+    pub(super) coder: Coder,
 }
 
 /// The coders of a shard, and the areas `fields` and `tables` that describe them.
@@ -182,9 +193,10 @@ impl<'a> Model<'a> {
             self.fields[counts] += drafts.len() as u64;
             let place = |(shift, width, draft): (u32, u32, Draft)| {
                 self.fields.push(64 * word as u64 + u64::from(shift));
-                (shift, width, draft.place(&mut self.fields, &mut self.tables))
+                let coder = draft.place(&mut self.fields, &mut self.tables);
+                LaneCoder { word, shift, mask: lane_of(u64::MAX, 0, width), coder }
             };
-            lanes.push(drafts.into_iter().map(place).collect());
+            lanes.extend(drafts.into_iter().map(place));
         }
         for index in 0..children {
             let (mut places, share) =
@@ -204,6 +216,7 @@ impl<'a> Model<'a> {
             shared,
             tokens,
             lanes,
+            data_words: data,
             children: first_child..first_child + children,
         });
     }
@@ -225,8 +238,7 @@ impl<'a> Model<'a> {
 }
 
 /// Returns the `width` bits of `word` from bit `shift` on.
-#[inline(always)]
-pub(super) fn lane_of(word: u64, shift: u32, width: u32) -> u64 {
+fn lane_of(word: u64, shift: u32, width: u32) -> u64 {
     word >> shift & u64::MAX >> (64 - width)
 }
 

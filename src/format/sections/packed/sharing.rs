@@ -7,7 +7,7 @@ use std::cmp::Reverse;
 use hashbrown::HashMap;
 
 use super::bits::width_of;
-use super::coder::expected_uses;
+use super::draft::expected_uses;
 use super::value::{Movable, Value, empty_elements, movable};
 use super::{StaysPlain, header};
 
@@ -19,6 +19,8 @@ const MAX_PAIRS: usize = 100_000;
 /// sample. Otherwise the saving is not worth the search.
 const MIN_SINGLE_WORDS: usize = 6;
 const MAX_SINGLE_WEIGHT: f64 = 2.0;
+/// A field that begins with so many distinct values has too few repeated ones to search for them.
+const DISTINCT_VALUES: usize = 2048;
 
 /// The sampled pointers that lead to a field.
 pub(super) struct Pointers {
@@ -128,10 +130,15 @@ impl<'a> Sharing<'a> {
 
 /// Returns the distinct values of a field, and for each of its places the index of the value.
 fn count(plain: &[u64], field: &Pointers) -> Result<(Vec<Distinct>, Vec<u32>), StaysPlain> {
-    let (mut known, mut values, mut indexes) = (HashMap::new(), Vec::new(), Vec::new());
+    let mut known = HashMap::with_capacity(field.places.len().min(2 * DISTINCT_VALUES));
+    let (mut values, mut indexes) = (Vec::new(), Vec::new());
     for &at in &field.places {
-        let (own, next) = (movable(plain, at as usize)?, values.len());
-        let index = if own.1.len() <= MAX_SUBTREE_WORDS { *known.entry(own).or_insert(next) } else { next };
+        let next = values.len();
+        let is_distinct =
+            next >= DISTINCT_VALUES && next == indexes.len() && field.weight > MAX_SINGLE_WEIGHT;
+        let own = if is_distinct { None } else { Some(movable(plain, at as usize)?) };
+        let own = own.filter(|own| own.1.len() <= MAX_SUBTREE_WORDS);
+        let index = own.map_or(next, |own| *known.entry(own).or_insert(next));
         if index == next {
             values.push(Distinct { at, count: 0, saved_bits: 0.0 });
         }

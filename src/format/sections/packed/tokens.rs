@@ -19,19 +19,23 @@ const PROVEN_BYTES: u64 = 4;
 const COMPARED_BYTES: usize = 16 << 10;
 /// Longer texts are sampled in pieces.
 const PIECE_BYTES: usize = 256;
-/// Stands for the number of a byte that is no token.
-const MISSING: u16 = u16::MAX;
+/// The places of the filter, which is then wrong about one in 40 searches. The hash table has half as many.
+const PLACES_A_TOKEN: usize = 8;
+const HASH_BITS: u32 = u16::BITS;
+const MULTIPLIER: u64 = 0x9E37_79B9_7F4A_7C15;
+/// Stands for a number in an unused place of the hash table.
+const FREE: u16 = u16::MAX;
 
 /// The tokens of a field, or of several similar ones.
 pub(super) struct Tokens {
     /// Up to 7 bytes each, and their number in the highest byte.
     pub(super) words: Vec<u64>,
-    /// The number of each token of one byte.
-    singles: [u16; 256],
-    /// The number of each longer token.
-    numbers: HashMap<u64, u16>,
-    /// By a hash of two bytes: a bit for each length of the tokens that may begin with them.
+    /// A hash table with linear probing, of indexes in `words`. Unlike a `HashMap`, it fits into the fastest cache.
+    numbers: Vec<u16>,
+    /// A filter for the tokens of several bytes: each sets the bit of its length at its [place](Tokens::place).
     lengths: Vec<u8>,
+    /// The bits of a hash that a place lacks.
+    unused_bits: u32,
 }
 
 impl Tokens {
@@ -48,8 +52,7 @@ impl Tokens {
         let mut tokens = Self::new(singles.clone());
         for (round, bytes) in ROUND_BYTES_A_TOKEN.map(|bytes| bytes * room).into_iter().enumerate() {
             let step = total / bytes + 1;
-            let gains = tokens.gains(sample(texts, step, round), 4 * bytes);
-            let best = gains.into_iter().take(room - singles.len());
+            let best = tokens.best(sample(texts, step, round), 4 * bytes, room - singles.len());
             tokens = Self::new(singles.iter().copied().chain(best).collect());
         }
         // Narrower numbers can save more than the rarer tokens do. Random bytes are shortest as single bytes.
@@ -64,48 +67,54 @@ impl Tokens {
     }
 
     fn new(words: Vec<u64>) -> Self {
-        let lengths = vec![0; (4 * words.len()).next_power_of_two()];
-        let mut tokens =
-            Self { words: Vec::new(), singles: [MISSING; 256], numbers: HashMap::new(), lengths };
-        for (number, word) in (0..).zip(&words) {
-            if word >> 56 == 1 {
-                tokens.singles[usize::from(*word as u8)] = number;
-            } else {
-                tokens.numbers.insert(*word, number);
-                let place = tokens.place(*word);
-                tokens.lengths[place] |= 1 << (word >> 56);
+        let places = (PLACES_A_TOKEN * words.len()).next_power_of_two();
+        let (numbers, lengths) = (vec![FREE; places.div_ceil(2)], vec![0; places]);
+        let mut tokens = Self { words, numbers, lengths, unused_bits: HASH_BITS - places.ilog2() };
+        // The frequent tokens come first, so they need no second probe.
+        for number in 0..tokens.words.len() {
+            let word = tokens.words[number];
+            let mut at = tokens.home(word);
+            while tokens.numbers[at] != FREE {
+                at = (at + 1) % tokens.numbers.len();
+            }
+            tokens.numbers[at] = number as u16;
+            if let length @ 2.. = (word >> 56) as usize {
+                let place = tokens.place(word, length);
+                tokens.lengths[place] |= 1 << length;
             }
         }
-        Self { words, ..tokens }
+        tokens
     }
 
-    /// Returns the candidates for the next round, the best first. Stops after about `most_bytes` bytes.
-    fn gains<'t>(&self, texts: impl Iterator<Item = &'t [u8]>, most_bytes: usize) -> Vec<u64> {
-        let (mut counts, mut read) = (HashMap::<u64, u32>::new(), 0);
+    /// Returns up to `count` candidates for the next round, the best first. Stops after about `most_bytes` bytes.
+    fn best<'t>(&self, texts: impl Iterator<Item = &'t [u8]>, most_bytes: usize, count: usize) -> Vec<u64> {
+        let (mut uses, mut pairs, mut read) = (vec![0_u32; self.words.len()], Vec::new(), 0);
         for text in texts {
-            let (mut at, mut before) = (0, 0);
-            while at < text.len() {
-                let (_, length) = self.longest(&text[at..]);
-                if length > 1 {
-                    *counts.entry(token(window(&text[at..]), length)).or_default() += 1;
+            let mut before = (0, 0);
+            self.for_each_token(text, |number, bytes, length| {
+                uses[usize::from(number)] += 1;
+                if (1..LONGEST).contains(&before.1) {
+                    pairs.push(token(before.0, LONGEST.min(before.1 + length)));
                 }
-                if (1..LONGEST).contains(&before) {
-                    let pair = token(window(&text[at - before..]), LONGEST.min(before + length));
-                    *counts.entry(pair).or_default() += 1;
-                }
-                (at, before) = (at + length, length);
-            }
+                before = (bytes, length);
+            });
             read += text.len();
             if read > most_bytes {
                 break;
             }
         }
-        let gains = counts.into_iter().filter_map(|(word, count)| {
-            let is_token = self.numbers.contains_key(&word);
-            let bytes = (word >> 56) + if is_token { PROVEN_BYTES } else { 0 };
-            (is_token || count > 1).then_some((Reverse(u64::from(count) * bytes), word))
-        });
-        let mut gains: Vec<_> = gains.collect();
+        let mut counts = HashMap::<u64, u32>::with_capacity(pairs.len() / 2);
+        pairs.into_iter().for_each(|pair| *counts.entry(pair).or_default() += 1);
+        // No pair is a token, since that would have been the longest one.
+        let gain = |word: u64, count: u32, bonus| (Reverse(u64::from(count) * ((word >> 56) + bonus)), word);
+        let proven = self.words.iter().zip(uses).filter(|(word, uses)| **word >> 56 > 1 && *uses > 0);
+        let repeated = counts.into_iter().filter(|(_, count)| *count > 1);
+        let mut gains: Vec<_> = proven.map(|(word, uses)| gain(*word, uses, PROVEN_BYTES)).collect();
+        gains.extend(repeated.map(|(word, count)| gain(word, count, 0)));
+        if count < gains.len() {
+            gains.select_nth_unstable(count);
+            gains.truncate(count);
+        }
         gains.sort_unstable();
         gains.into_iter().map(|(_, word)| word).collect()
     }
@@ -117,37 +126,77 @@ impl Tokens {
 
     /// Returns the numbers of the tokens of `text`, in the buffer `numbers`. Returns `None` if a byte is no token.
     #[inline]
-    pub(super) fn cut<'n>(&self, mut text: &[u8], numbers: &'n mut Vec<u16>) -> Option<&'n [u16]> {
+    pub(super) fn cut<'n>(&self, text: &[u8], numbers: &'n mut Vec<u16>) -> Option<&'n [u16]> {
         numbers.clear();
-        while !text.is_empty() {
-            let (number, length) = self.longest(text);
-            if number == MISSING {
-                return None;
-            }
-            numbers.push(number);
-            text = &text[length..];
-        }
-        Some(numbers)
+        self.for_each_token(text, |number, _, _| numbers.push(number)).then_some(numbers)
     }
 
-    /// Returns the number and the length of the longest token that `text` begins with.
+    /// Cuts `text` into its longest tokens. Returns false at the first byte that is no token.
+    ///
+    /// `each` gets the number of a token, up to 8 bytes from its start on, and its length.
     #[inline(always)]
-    fn longest(&self, text: &[u8]) -> (u16, usize) {
-        let bytes = window(text);
-        let mut lengths = low(self.lengths[self.place(bytes)].into(), text.len().min(LONGEST) as u32 + 1);
-        while let Some(length) = lengths.checked_ilog2() {
-            if let Some(number) = self.numbers.get(&token(bytes, length as usize)) {
-                return (*number, length as usize);
+    fn for_each_token(&self, text: &[u8], mut each: impl FnMut(u16, u64, usize)) -> bool {
+        let short;
+        let padded = match text.len() {
+            8.. => text,
+            _ => {
+                short = text.iter().rev().fold(0, |word, byte| word << 8 | u64::from(*byte)).to_le_bytes();
+                &short
+            }
+        };
+        let mut at = 0;
+        while at < text.len() {
+            let from = at.min(padded.len() - 8);
+            let word = padded[from..].first_chunk().expect("8 bytes are left");
+            let bytes = u64::from_le_bytes(*word) >> (8 * (at - from));
+            let Some((number, length)) = self.longest(bytes, text.len() - at) else { return false };
+            each(number, bytes, length);
+            at += length;
+        }
+        true
+    }
+
+    /// Returns the number and the length of the longest token that the first `most` of `bytes` begin with.
+    ///
+    /// The filter is asked about all lengths at once, so that the first search nearly always succeeds.
+    #[inline(always)]
+    fn longest(&self, bytes: u64, most: usize) -> Option<(u16, usize)> {
+        let mut lengths = 1 << 1;
+        for length in [2, 3, 4, 5, 6, LONGEST] {
+            lengths |= self.lengths[self.place(bytes, length)] & 1 << length;
+        }
+        let mut lengths = low(lengths.into(), most.min(LONGEST) as u32 + 1);
+        loop {
+            let length = lengths.checked_ilog2()? as usize;
+            if let Some(number) = self.number_of(token(bytes, length)) {
+                return Some((number, length));
             }
             lengths ^= 1 << length;
         }
-        (self.singles[usize::from(bytes as u8)], 1)
     }
 
-    /// Returns the index in `lengths` for the first two of `bytes`.
     #[inline(always)]
-    fn place(&self, bytes: u64) -> usize {
-        (low(bytes, 16).wrapping_mul(0x9E37_79B9_7F4A_7C15) >> 40) as usize & (self.lengths.len() - 1)
+    fn number_of(&self, token: u64) -> Option<u16> {
+        let mut at = self.home(token);
+        while *self.words.get(usize::from(self.numbers[at]))? != token {
+            at = (at + 1) & (self.numbers.len() - 1);
+        }
+        Some(self.numbers[at])
+    }
+
+    /// Returns the index in `numbers` where the search for a token begins.
+    #[inline(always)]
+    fn home(&self, token: u64) -> usize {
+        (token.wrapping_mul(MULTIPLIER) >> (u64::BITS - HASH_BITS + 1)) as usize >> self.unused_bits
+    }
+
+    /// Returns the index in `lengths` for the first `length` of `bytes`, which are at least two.
+    ///
+    /// The lower bits of a product do not depend on the higher ones of its factors, so one serves all lengths.
+    #[inline(always)]
+    fn place(&self, bytes: u64, length: usize) -> usize {
+        let hash = (bytes.wrapping_mul(MULTIPLIER) >> (8 * length as u32 - HASH_BITS)) as u16;
+        usize::from(hash) >> self.unused_bits
     }
 }
 
@@ -164,13 +213,4 @@ fn sample<'t>(texts: &'t [&[u8]], step: usize, round: usize) -> impl Iterator<It
 #[inline(always)]
 fn token(bytes: u64, length: usize) -> u64 {
     low(bytes, 8 * length as u32) | (length as u64) << 56
-}
-
-/// Returns the first 8 bytes of `text`, padded with zeros.
-#[inline(always)]
-fn window(text: &[u8]) -> u64 {
-    match text.first_chunk() {
-        Some(bytes) => u64::from_le_bytes(*bytes),
-        None => text.iter().rev().fold(0, |word, byte| word << 8 | u64::from(*byte)),
-    }
 }

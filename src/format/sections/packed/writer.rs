@@ -3,14 +3,11 @@
 use std::io::{self, BufWriter, Write};
 
 use super::bits::{BitWriter, width_of};
-use super::fields::{self, Field};
-use super::model::{FieldCoder, Model, lane_of};
+use super::model::Model;
 use super::reader::directory_words;
-use super::unpack::{Elements, Unpacker};
-use super::value::{Value, empty_elements, movable};
-use super::{BLOCK_SLOTS, FORMAT, HEAD_WORDS, MAX_ROW_WORDS, PackError, ROOT, StaysPlain, Wanted, header};
+use super::row_packer::RowPacker;
+use super::{BLOCK_SLOTS, FORMAT, HEAD_WORDS, PackError, ROOT, StaysPlain};
 use crate::format::sections::shard::ShardRows;
-use crate::wire::subtree;
 
 /// The start of each row is kept in memory until the end.
 const MAX_SLOTS: u32 = 1 << 21;
@@ -33,22 +30,22 @@ pub fn pack(plain: &[u64], out: &mut dyn Write) -> Result<[u8; HEAD_BYTES], Pack
     for words in [&[0; 1 + HEAD_WORDS][..], &model.fields, &model.tables] {
         out.write_all(bytemuck::cast_slice(words))?;
     }
-    let (mut scratch, mut before) = (Scratch::default(), BitWriter::default());
+    let (mut rows, mut before) = (packer.rows(), BitWriter::default());
     let (mut starts, mut end) = (Vec::<u32>::with_capacity(slots as usize), 0);
     for slot in 0..slots {
-        let length = packer.row(slot, &mut scratch)?;
+        let length = rows.pack(slot)?;
         // An unused slot repeats the row before it.
-        if !(slot as usize).is_multiple_of(BLOCK_SLOTS) && scratch.bits.bytes() == before.bytes() {
+        if !(slot as usize).is_multiple_of(BLOCK_SLOTS) && rows.bits.bytes() == before.bytes() {
             starts.push(starts[starts.len() - 1]);
             continue;
         }
         starts.push(end as u32);
         end += length;
         packer.section_bytes(end, 0)?;
-        out.write_all(&scratch.bits.bytes()[..length])?;
-        std::mem::swap(&mut scratch.bits, &mut before);
+        out.write_all(&rows.bits.bytes()[..length])?;
+        std::mem::swap(&mut rows.bits, &mut before);
     }
-    drop((scratch, before));
+    drop((rows, before));
     let blocks = starts.chunks(BLOCK_SLOTS);
     let offset_bits = blocks.map(|own| width_of((own[own.len() - 1] - own[0]).into())).max().unwrap_or(0);
     let words = packer.section_bytes(end, offset_bits)? / 8 - 1;
@@ -78,11 +75,12 @@ pub fn pack_to_words(plain: &[u64]) -> Result<Vec<u64>, PackError> {
 
 /// Estimates the bytes that [`pack`] would write, from some rows that are spread over the shard.
 pub fn estimate(plain: &[u64]) -> Result<u64, StaysPlain> {
-    let (packer, mut scratch) = (Packer::new(plain)?, Scratch::default());
+    let packer = Packer::new(plain)?;
+    let mut row_packer = packer.rows();
     let ShardRows { rows, populated } = packer.shard;
     let slots = (0..rows.len()).step_by((rows.len() / ESTIMATED_ROWS + 1) as usize);
     let count = slots.len().max(1);
-    let bytes = slots.map(|slot| packer.row(slot, &mut scratch)).sum::<Result<usize, _>>()?;
+    let bytes = slots.map(|slot| row_packer.pack(slot)).sum::<Result<usize, _>>()?;
     let offset_bits = width_of((bytes * BLOCK_SLOTS / count) as u64);
     Ok(packer.section_bytes(bytes * populated.count(plain) as usize / count, offset_bits)? as u64)
 }
@@ -97,25 +95,6 @@ struct Packer<'a> {
     plain: &'a [u64],
     shard: ShardRows,
     model: Model<'a>,
-    /// The fields as a reader will see them.
-    fields: Vec<Field>,
-}
-
-/// The memory for packing a row.
-#[derive(Default)]
-struct Scratch {
-    bits: BitWriter,
-    tokens: Vec<u16>,
-    unpacked: Vec<u64>,
-    /// How many more words the row may have. An element without bits counts as a word.
-    words_left: usize,
-}
-
-impl Scratch {
-    fn spend(&mut self, words: usize) -> Result<(), StaysPlain> {
-        self.words_left = self.words_left.checked_sub(words).ok_or(StaysPlain::RowTooLarge)?;
-        Ok(())
-    }
 }
 
 impl<'a> Packer<'a> {
@@ -125,8 +104,11 @@ impl<'a> Packer<'a> {
             return Err(StaysPlain::TooManySlots);
         }
         let model = Model::learn(plain, &shard)?;
-        let fields = fields::parse(&model.fields, model.tables.len()).expect("the model keeps the limits");
-        Ok(Self { plain, shard, model, fields })
+        Ok(Self { plain, shard, model })
+    }
+
+    fn rows(&self) -> RowPacker<'_> {
+        RowPacker::new(self.plain, self.shard.rows, &self.model)
     }
 
     /// Returns the size of the section with its frame. Fails if that is too large.
@@ -151,96 +133,11 @@ impl<'a> Packer<'a> {
         for block in starts.chunks(BLOCK_SLOTS) {
             block.iter().for_each(|start| bits.put((start - block[0]).into(), offset_bits));
         }
+        // The area has whole words, and ends with one of zeros.
+        bits.put_wide(0, 64);
         bits.finish();
         out.write_all(&bits.bytes()[..8 * offsets])?;
         let mut words = (0..populated as u32).map(|block| self.shard.populated.block(self.plain, block));
         words.try_for_each(|word| out.write_all(&word.to_le_bytes()))
-    }
-
-    /// Packs the row in `slot` into `scratch.bits`, and verifies it. Returns its number of bytes.
-    fn row(&self, slot: u32, scratch: &mut Scratch) -> Result<usize, StaysPlain> {
-        let (row, width) = (self.shard.rows.row(self.plain, slot), self.shard.rows.width());
-        let (data, pointers) = (usize::from(width.data_words), usize::from(width.pointer_words));
-        scratch.bits.clear();
-        scratch.words_left = MAX_ROW_WORDS - 1 - data - pointers;
-        let record = Elements { start: row.start() as usize, count: 1, data, pointers };
-        self.elements(&self.model.coders[0], record, scratch)?;
-        let length = scratch.bits.finish();
-
-        let unpacker =
-            Unpacker::new(&self.fields, &self.model.tables, scratch.bits.bytes(), &mut scratch.unpacked);
-        let words = unpacker.row(0, width, &Wanted::ALL).map_err(|_| StaysPlain::Irregular)?;
-        let unpacked = &scratch.unpacked[..words];
-        let mut is_equal = unpacked[1..=data] == *row.data_section();
-        for index in 0..u32::from(width.pointer_words) {
-            is_equal &=
-                subtree(unpacked, 1 + data as u32 + index)? == subtree(self.plain, row.pointer_at(index))?;
-        }
-        if is_equal { Ok(length) } else { Err(StaysPlain::Irregular) }
-    }
-
-    fn elements(
-        &self,
-        field: &FieldCoder<'a>,
-        elements: Elements,
-        scratch: &mut Scratch,
-    ) -> Result<(), StaysPlain> {
-        for start in elements.starts() {
-            for (word, lanes) in self.plain[start..start + elements.data].iter().zip(&field.lanes) {
-                for (shift, width, coder) in lanes {
-                    coder.put(lane_of(*word, *shift, *width), &mut scratch.bits);
-                }
-            }
-            for (index, child) in
-                self.model.coders[field.children.start..][..elements.pointers].iter().enumerate()
-            {
-                self.pointer(child, start + elements.data + index, scratch)?;
-            }
-        }
-        Ok(())
-    }
-
-    #[inline(always)]
-    fn pointer(&self, field: &FieldCoder<'a>, at: usize, scratch: &mut Scratch) -> Result<(), StaysPlain> {
-        if self.plain[at] != 0 && !field.shared.is_empty() {
-            let own = movable(self.plain, at)?;
-            if let Some(header) = field.shared.get(&own) {
-                field.header.put(*header, &mut scratch.bits);
-                return scratch.spend(own.1.len());
-            }
-        }
-        let value = Value::at(self.plain, at)?;
-        match value {
-            Value::Null => field.header.put(header::NULL, &mut scratch.bits),
-            Value::Bytes(kind, bytes)
-                if bytes.len() <= 8 * scratch.words_left
-                    && field.tokens.cut(bytes, &mut scratch.tokens).is_some() =>
-            {
-                scratch.spend((bytes.len() + usize::from(kind == header::TEXT)).div_ceil(8))?;
-                field.header.put(header::of(kind, scratch.tokens.len(), 0), &mut scratch.bits);
-                let width = field.tokens.bits();
-                scratch.tokens.iter().for_each(|number| scratch.bits.put((*number).into(), width));
-            }
-            Value::Object(word, elements)
-                if elements.data <= field.lanes.len()
-                    && elements.pointers <= field.children.len()
-                    && elements.count >> header::COUNT_BITS == 0 =>
-            {
-                scratch.spend(
-                    elements.words() + usize::from(word >> header::COUNT_BITS & 7 == header::STRUCTS),
-                )?;
-                scratch.spend(value.empty_elements())?;
-                field.header.put(word, &mut scratch.bits);
-                self.elements(field, elements, scratch)?;
-            }
-            _ => {
-                let (lead, words) = movable(self.plain, at)?;
-                scratch.spend(words.len())?;
-                scratch.spend(empty_elements((lead, words))?)?;
-                field.header.put(header::of(header::VERBATIM, 0, 0), &mut scratch.bits);
-                [lead].iter().chain(words).for_each(|word| scratch.bits.put(*word, 64));
-            }
-        }
-        Ok(())
     }
 }
