@@ -40,6 +40,38 @@ pub(crate) fn write_text(text: &str, out: &mut Vec<u8>) {
     out.push(b'"');
 }
 
+/// Appends the text of Cap'n Proto in `words` as a JSON string, if it is ASCII without escapes. Otherwise appends nothing, and returns false.
+///
+/// `length` is its number of bytes with the terminating zero, and ends within the last word.
+#[inline(always)]
+pub(crate) fn write_plain_text(words: &[u64], length: usize, out: &mut Vec<u8>) -> bool {
+    let Some((last, full)) = words.split_last() else { return false };
+    let (start, last_bytes) = (out.len(), (length - 1) % 8);
+    let needs_care = |word: u64| special_bytes(word) | word & HIGH != 0;
+    // Spaces stand in for the terminating zero and the padding.
+    if last >> (8 * last_bytes) != 0 || needs_care(last | (LOW * 0x20) << (8 * last_bytes)) {
+        return false;
+    }
+    out.push(b'"');
+    for word in full {
+        if needs_care(*word) {
+            out.truncate(start);
+            return false;
+        }
+        out.extend_from_slice(&word.to_le_bytes());
+    }
+    put_first(&(last | u64::from(b'"') << (8 * last_bytes)).to_le_bytes(), last_bytes + 1, out);
+    true
+}
+
+/// Appends the first `length` of `bytes`. To append all and take some back needs neither a branch nor a call of `memcpy`.
+#[inline(always)]
+pub(crate) fn put_first<const N: usize>(bytes: &[u8; N], length: usize, out: &mut Vec<u8>) {
+    let end = out.len() + length;
+    out.extend_from_slice(bytes);
+    out.truncate(end);
+}
+
 /// Sets the top bit of the lowest byte that needs an escape. Higher bits are undefined.
 #[inline]
 fn special_bytes(word: u64) -> u64 {
@@ -97,6 +129,17 @@ mod tests {
     }
 
     proptest! {
+        #[test]
+        fn exactly_the_plain_texts_are_written_by_words(text in "[ -~]{0,20}[\\x00\n\u{7f}é]?[a-z]{0,9}") {
+            let mut words = vec![0_u64; text.len() / 8 + 1];
+            bytemuck::cast_slice_mut(&mut words)[..text.len()].copy_from_slice(text.as_bytes());
+            let is_plain = text.is_ascii() && text.bytes().all(is_plain);
+            let mut out = b"[".to_vec();
+            prop_assert_eq!(write_plain_text(&words, text.len() + 1, &mut out), is_plain);
+            let expected = if is_plain { format!("[\"{text}\"") } else { "[".to_owned() };
+            prop_assert_eq!(out, expected.into_bytes());
+        }
+
         #[test]
         fn plain_bytes_are_counted_like_one_by_one(
             bytes in prop::collection::vec(prop_oneof![any::<u8>(), 0x1eu8..0x24, 0x5au8..0x5e, Just(b'a'), Just(0xa2)], 0..40)

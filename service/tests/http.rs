@@ -133,6 +133,22 @@ async fn records_are_read_by_key_in_any_version() {
     assert_eq!(parse(&body)["title"].as_str(), Some(title(0).as_str()));
 }
 
+/// The thread of a request prints 33 records itself, most of 512, and none of 513.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_batch_of_any_size_has_the_answers_of_single_lookups() {
+    let service = Service::start(|_, _| {}).await;
+    let mut answers = Vec::new();
+    for id in 95..102 {
+        let (status, _, body) = service.get(&format!("/api/movies/Movie/{id}"), "").await;
+        answers.push((id.to_string(), if status == 200 { body } else { "null".to_owned() }));
+    }
+    for count in [1, 32, 33, 512, 513] {
+        let (keys, records): (Vec<_>, Vec<_>) = answers.iter().cloned().cycle().take(count).unzip();
+        let (status, _, body) = service.post("/api/movies/Movie", &format!("[{}]", keys.join(","))).await;
+        assert!(status == 200 && body == format!("[{}]", records.join(",")), "{count} keys: {body}");
+    }
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn errors_are_json_and_tell_the_reason() {
     let service = Service::start(|_, _| {}).await;

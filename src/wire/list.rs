@@ -1,6 +1,6 @@
 //! Reads lists in place.
 
-use super::pointer::{Shape, Target};
+use super::pointer::{Shape, Target, byte_list};
 use super::{Pointer, StructReader, WireError};
 
 /// The size of the elements of a list.
@@ -210,6 +210,13 @@ impl<'a> ListReader<'a> {
             return Err(self.no_such_element(index));
         }
         Pointer::at(self.words, self.start + index)
+    }
+
+    /// As [`StructReader::byte_list`], for an element of a list of pointers.
+    #[inline(always)]
+    pub(crate) fn byte_list(self, index: u32) -> Option<(&'a [u64], u32)> {
+        let is_pointer = self.shape.code() == ElementSize::Pointer.code() && index < self.len;
+        byte_list(self.words, is_pointer.then(|| self.start + index)?)
     }
 
     /// Returns the struct at `index` in a list of structs.

@@ -3,7 +3,7 @@
 //! Fields beyond the width of a struct read as zero or null, because records that are older than a field have no space for it. Stored bits are
 //! combined with the default by XOR, so zero is the default.
 
-use super::pointer::{addressable, out_of_bounds, target};
+use super::pointer::{addressable, byte_list, out_of_bounds, target};
 use super::{ListReader, WireError};
 
 /// The target of a pointer.
@@ -235,12 +235,17 @@ impl<'a> StructReader<'a> {
         self.pointer(index)?.text()
     }
 
+    /// Returns the words and the number of bytes of the text or data at pointer `index`. `None` for any other pointer.
+    #[inline(always)]
+    pub(crate) fn byte_list(self, index: u32) -> Option<(&'a [u64], u32)> {
+        byte_list(self.words, (index < self.widths >> 16).then(|| self.pointer_at(index))?)
+    }
+
     /// Returns the text at pointer `index` with few instructions, or `None` if it is null or malformed.
     #[cfg(feature = "derive")]
     #[inline(always)]
     pub(crate) fn valid_text(self, index: u32) -> Option<&'a str> {
-        let at = (index < self.widths >> 16).then(|| self.pointer_at(index))?;
-        let (words, len) = super::pointer::byte_list(self.words, at)?;
+        let (words, len) = self.byte_list(index)?;
         str::from_utf8(bytemuck::cast_slice(words).get(..len as usize)?.strip_suffix(&[0_u8])?).ok()
     }
 

@@ -64,8 +64,19 @@ impl KeyParser {
 
     /// Returns the bytes of a key, in the format of `hollowcast::wire::KeyPlan`.
     pub fn parse(&self, text: &str) -> Result<Vec<u8>, InputError> {
-        let bytes = if let [field] = self.fields.as_slice() { field.bytes(text) } else { self.row(text) };
-        bytes.map_err(|fault| fault.in_key(text))
+        let mut bytes = Vec::new();
+        self.append(text, &mut bytes)?;
+        Ok(bytes)
+    }
+
+    /// As [`KeyParser::parse`], but appends the bytes to `out`. After an error, `out` may have some of them.
+    #[doc(hidden)]
+    pub fn append(&self, text: &str, out: &mut Vec<u8>) -> Result<(), InputError> {
+        let written = match self.fields.as_slice() {
+            [field] => field.write(text, out),
+            _ => self.row(text).map(|bytes| out.extend(bytes)),
+        };
+        written.map_err(|fault| fault.in_key(text))
     }
 
     /// Returns the one spelling of a key that has no needless signs, capitals or quotes. `bytes` must be a key of this type.

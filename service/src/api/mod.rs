@@ -2,11 +2,13 @@
 //!
 //! The router and its description at `/api/openapi.json` are made from the same handlers.
 
+mod batch_answer;
 mod budget;
 mod datasets;
 mod error;
 mod events;
 mod extract;
+mod key_list;
 mod records;
 mod revision;
 mod shortcut;

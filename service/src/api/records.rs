@@ -1,20 +1,19 @@
 //! Records by key, and searches.
 
-use std::borrow::Cow;
 use std::time::{Duration, Instant};
 
-use axum::body::{Body, Bytes};
+use axum::body::Body;
 use axum::http::header::{CONTENT_TYPE, X_CONTENT_TYPE_OPTIONS};
 use axum::http::{HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
 use serde::{Deserialize, Serialize};
-use tokio::task::spawn_blocking;
 use utoipa::openapi::{ArrayBuilder, OpenApi, RefOr, Schema};
 use utoipa::{IntoParams, PartialSchema};
 
-use super::budget::{Budget, LargeAnswer};
+use super::batch_answer::print_batch;
 use super::error::{ApiError, Errors, ForeignKeyAnswer};
 use super::extract::{AtVersion, Json, Path, Query, limit};
+use super::key_list::KeyList;
 use super::revision::{KnownVersions, numbered, tagged};
 use crate::read::answers::{RecordHistory, RecordPage};
 use crate::read::{ReadError, RecordQuery, VersionParameter, View, Visible};
@@ -23,8 +22,6 @@ use crate::read::{ReadError, RecordQuery, VersionParameter, View, Visible};
 const SEARCH_TIME: Duration = Duration::from_secs(2);
 /// The longest search for changes of a record, which reads all kept versions.
 const HISTORY_TIME: Duration = Duration::from_secs(5);
-/// The memory for answers to lists of keys, which may name the same large record many times.
-static BATCHES: Budget = Budget::new(64 << 20);
 
 /// The place of a record.
 #[derive(Deserialize, IntoParams)]
@@ -179,16 +176,6 @@ pub(super) fn describe_warnings(description: &mut OpenApi) {
     page.properties.insert("warnings".to_owned(), warnings.into());
 }
 
-/// A key in a list.
-#[derive(Deserialize)]
-#[serde(untagged, expecting = "expected a key: text or a number")]
-pub(super) enum Key {
-    /// As in an address.
-    Text(String),
-    /// The key of a type with numbers.
-    Number(serde_json::Number),
-}
-
 /// Records by a list of keys
 ///
 /// The answer has the records in the order of the keys, and null for keys without a record. All come from the same version.
@@ -207,37 +194,11 @@ pub(super) async fn batch(
     datasets: Visible,
     Path(TypePlace { dataset, type_name }): Path<TypePlace>,
     Query(at): Query<AtVersion>,
-    Json(keys): Json<Vec<Key>>,
+    Json(keys): Json<KeyList>,
 ) -> Result<Response, ApiError> {
     let view = view(&datasets, &dataset, at.version, at.at_least.as_deref()).await?;
-    let read = view.clone();
-    // Thousands of lookups would delay the other requests of this thread.
-    let printed = spawn_blocking(move || print_all(&read, &type_name, &keys)).await;
-    Ok(tagged(&view, json(printed.expect("lookups do not panic")?)))
-}
-
-fn print_all(view: &View, type_name: &str, keys: &[Key]) -> Result<Bytes, ApiError> {
-    if keys.is_empty() {
-        return Ok(Bytes::from_static(b"[]"));
-    }
-    let mut answer = LargeAnswer::new(&BATCHES);
-    answer.text.push(b'[');
-    let keys = keys.iter().map(|key| match key {
-        Key::Text(key) => Cow::from(key),
-        Key::Number(key) => key.to_string().into(),
-    });
-    for (position, print) in view.record_printers(type_name, keys)?.enumerate() {
-        let text = &mut answer.text;
-        if position > 0 {
-            text.push(b',');
-        }
-        if !print(text)? {
-            text.extend_from_slice(b"null");
-        }
-        answer.charge()?;
-    }
-    answer.text.push(b']');
-    Ok(Bytes::from_owner(answer))
+    let text = print_batch(view.clone(), type_name, keys).await?;
+    Ok(tagged(&view, json(text)))
 }
 
 /// The past of a record

@@ -29,9 +29,13 @@ impl HeldPart {
 }
 
 /// Fails if one of `keys` belongs to another part than `table`, which is of `state`.
-pub(super) fn refuse_foreign(state: &State, table: &Table, keys: &[Vec<u8>]) -> Result<(), ReadError> {
+pub(super) fn refuse_foreign<'k>(
+    state: &State,
+    table: &Table,
+    keys: impl Iterator<Item = &'k [u8]>,
+) -> Result<(), ReadError> {
     let Some(held) = table.part() else { return Ok(()) };
-    let parts: Vec<Part> = keys.iter().map(|key| table.part_of(key, held.count())).collect();
+    let parts: Vec<Part> = keys.map(|key| table.part_of(key, held.count())).collect();
     match parts.iter().find(|part| **part != held).copied() {
         Some(part) => {
             let (type_name, version) = (table.name().to_owned(), state.version().0);

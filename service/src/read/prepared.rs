@@ -111,6 +111,11 @@ impl TypePlan {
     pub(super) fn key(&self, text: &str) -> Result<Vec<u8>, ReadError> {
         Ok(self.keys.as_ref().map_err(Clone::clone)?.parse(text)?)
     }
+
+    /// Appends the bytes of a key to `out`.
+    pub(super) fn append_key(&self, text: &str, out: &mut Vec<u8>) -> Result<(), ReadError> {
+        Ok(self.keys.as_ref().map_err(Clone::clone)?.append(text, out)?)
+    }
 }
 
 impl From<InputError> for ReadError {

@@ -1,5 +1,6 @@
 //! Reads the records of one version.
 
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -12,12 +13,21 @@ use super::part::refuse_foreign;
 use super::prepared::{Prepared, TypePlan};
 use super::{ReadError, download, schema, search};
 
+/// The number of records of a batch that are loaded from memory together, before the first is printed.
+const KEYS_AT_ONCE: usize = 32;
+
 /// A version that stays in memory while the view lives. Cheap to clone.
 #[derive(Clone)]
 pub struct View {
     pub(super) version: Arc<Prepared>,
     /// Keeps an older version loaded.
     _lease: Option<Arc<Lease>>,
+}
+
+/// The bytes of some keys, in one buffer.
+pub(crate) struct ParsedKeys {
+    bytes: Vec<u8>,
+    places: Vec<Range<usize>>,
 }
 
 /// Selects records of a type.
@@ -80,7 +90,7 @@ impl View {
         let key = plan.key(key)?;
         let row = table.get_bytes(&key);
         if row.is_none() {
-            refuse_foreign(&self.version.state, table, &[key])?;
+            refuse_foreign(&self.version.state, table, [&key[..]].into_iter())?;
         }
         self.print(plan, row, out)
     }
@@ -91,16 +101,38 @@ impl View {
             && self.version.state.schema().find_type(type_name).is_some()
     }
 
+    /// Returns the bytes of keys of a type. Fails as [`View::record`] does.
+    pub(crate) fn parse_keys<'k>(
+        &self,
+        type_name: &str,
+        texts: impl ExactSizeIterator<Item = &'k str>,
+    ) -> Result<ParsedKeys, ReadError> {
+        let (plan, table) = self.version.find(type_name)?;
+        let mut bytes = Vec::with_capacity(size_of::<u64>() * texts.len());
+        let mut places = Vec::with_capacity(texts.len());
+        for text in texts {
+            let start = bytes.len();
+            plan.append_key(text, &mut bytes)?;
+            places.push(start..bytes.len());
+        }
+        refuse_foreign(&self.version.state, table, places.iter().map(|place| &bytes[place.clone()]))?;
+        Ok(ParsedKeys { bytes, places })
+    }
+
     /// Returns, for each key, a function that does what [`View::print_record`] does. The records are looked up together, which is faster.
     pub(crate) fn record_printers(
         &self,
         type_name: &str,
-        keys: impl Iterator<Item: AsRef<str>>,
+        keys: &ParsedKeys,
     ) -> Result<impl Iterator<Item = impl FnOnce(&mut Vec<u8>) -> Result<bool, ReadError>>, ReadError> {
         let (plan, table) = self.version.find(type_name)?;
-        let keys = keys.map(|key| plan.key(key.as_ref())).collect::<Result<Vec<_>, _>>()?;
-        refuse_foreign(&self.version.state, table, &keys)?;
-        Ok(table.get_many_bytes(keys).map(move |row| move |out: &mut Vec<u8>| self.print(plan, row, out)))
+        let rows = keys.places.chunks(KEYS_AT_ONCE).flat_map(move |places| {
+            let mut rows = Vec::with_capacity(places.len());
+            rows.extend(table.get_many_bytes(places.iter().map(|place| &keys.bytes[place.clone()])));
+            rows.iter().flatten().for_each(Row::prefetch_values);
+            rows
+        });
+        Ok(rows.map(move |row| move |out: &mut Vec<u8>| self.print(plan, row, out)))
     }
 
     fn print(&self, plan: &TypePlan, row: Option<Row<'_>>, out: &mut Vec<u8>) -> Result<bool, ReadError> {

@@ -95,8 +95,9 @@ impl<'s> Row<'s> {
     }
 
     /// Begins to load the values of a plain row. A packed row has them within itself.
+    #[doc(hidden)]
     #[inline(always)]
-    pub(super) fn prefetch_values(&self) {
+    pub fn prefetch_values(&self) {
         if !self.is_packed() {
             prefetch_values(self.reader());
         }

@@ -5,6 +5,9 @@ use crate::schema::{
 };
 use crate::wire::{ElementSize, data_bits, element_size};
 
+/// The longest prefix of a member that is printed with stores of a fixed size.
+pub(super) const SHORT_PREFIX_BYTES: usize = 32;
+
 /// Prints records of a schema as JSON.
 #[derive(Debug)]
 pub struct JsonPrinter {
@@ -31,6 +34,8 @@ pub(super) struct MemberPlan {
     pub(super) name: Box<str>,
     /// `,"name":`. The first field of an object omits the comma.
     pub(super) prefix: Box<[u8]>,
+    /// The first bytes of `prefix`, padded with zeros.
+    pub(super) padded_prefix: [u8; SHORT_PREFIX_BYTES + 1],
     /// The discriminant value of a union member.
     pub(super) discriminant: Option<u16>,
     pub(super) value: ValuePlan,
@@ -147,6 +152,7 @@ impl MemberPlan {
         let prefix = [b",", &*json_string(field.shown_name()), b":"].concat();
         Self {
             name: field.shown_name().into(),
+            padded_prefix: std::array::from_fn(|at| prefix.get(at).copied().unwrap_or(0)),
             prefix: prefix.into(),
             discriminant: field.discriminant,
             value: ValuePlan::new(schema, &field.kind, schema.logical(parent, field)),

@@ -21,6 +21,7 @@
 
 mod compare;
 mod compile;
+mod number;
 mod print;
 #[cfg(feature = "serde")]
 mod serialize;

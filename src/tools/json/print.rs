@@ -3,9 +3,10 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
-use super::compile::{ElementPlan, ListPlan, MemberPlan, Scalar, StructPlan, ValuePlan};
+use super::compile::{ElementPlan, ListPlan, MemberPlan, SHORT_PREFIX_BYTES, Scalar, StructPlan, ValuePlan};
+use super::number::{Float, write_float, write_signed, write_unsigned};
 use super::{JsonError, JsonPrinter, MAX_RECORD};
-use crate::json_text::write_text;
+use crate::json_text::{put_first, write_plain_text, write_text};
 use crate::schema::{StructIndex, is_compact_json};
 use crate::wire::{ListReader, MAX_NESTING, StructReader};
 
@@ -78,8 +79,11 @@ impl<'a> Printing<'a> {
     }
 
     fn structure(&mut self, index: StructIndex, reader: StructReader<'_>) -> Result<(), JsonError> {
-        let printer = self.printer;
-        let plan = &printer.structs[index.0 as usize];
+        self.object(&self.printer.structs[index.0 as usize], reader)
+    }
+
+    #[inline(always)]
+    fn object(&mut self, plan: &StructPlan, reader: StructReader<'_>) -> Result<(), JsonError> {
         let active = active_member(plan, reader)?;
         self.out.push(b'{');
         let mut skipped = 1;
@@ -94,7 +98,7 @@ impl<'a> Printing<'a> {
     }
 
     /// Prints the name without its first `skipped` bytes, and the value.
-    #[inline]
+    #[inline(always)]
     fn member(
         &mut self,
         member: &MemberPlan,
@@ -102,8 +106,21 @@ impl<'a> Printing<'a> {
         reader: StructReader<'_>,
     ) -> Result<(), JsonError> {
         self.room(member.prefix.len())?;
-        self.out.extend_from_slice(&member.prefix[skipped..]);
-        self.value(&member.value, reader)
+        match member.padded_prefix[skipped..].first_chunk::<SHORT_PREFIX_BYTES>() {
+            Some(padded) if member.prefix.len() <= SHORT_PREFIX_BYTES => {
+                put_first(padded, member.prefix.len() - skipped, self.out);
+            }
+            _ => self.out.extend_from_slice(&member.prefix[skipped..]),
+        }
+        // Most members are numbers and plain texts, which are not worth a call.
+        match member.value {
+            ValuePlan::Data { offset, width, scalar, default } => {
+                self.scalar(scalar, reader.bits(offset, width) ^ default);
+            }
+            ValuePlan::Text { pointer } if self.plain_text(reader.byte_list(pointer)) => {}
+            _ => self.value(&member.value, reader)?,
+        }
+        Ok(())
     }
 
     fn value(&mut self, plan: &ValuePlan, reader: StructReader<'_>) -> Result<(), JsonError> {
@@ -155,16 +172,19 @@ impl<'a> Printing<'a> {
         Ok(())
     }
 
-    #[inline]
+    #[inline(always)]
     fn element(&mut self, plan: &ElementPlan, list: ListReader<'_>, index: u32) -> Result<(), JsonError> {
         match plan {
             ElementPlan::Void => self.null(),
             ElementPlan::Data(scalar) => self.scalar(*scalar, list.bits(index)),
+            ElementPlan::Text if self.plain_text(list.byte_list(index)) => {}
             ElementPlan::Text => self.text(list.pointer(index)?.text()?)?,
             ElementPlan::Json => self.json(list.pointer(index)?.text()?)?,
             ElementPlan::Entry(entry) => self.entry(*entry, list.structure(index)?)?,
             ElementPlan::Bytes => self.bytes(list.pointer(index)?.data()?)?,
-            ElementPlan::Struct(structure) => self.structure(*structure, list.structure(index)?)?,
+            ElementPlan::Struct(structure) => {
+                self.object(&self.printer.structs[structure.0 as usize], list.structure(index)?)?;
+            }
             ElementPlan::List(inner) => self.list(inner, list.pointer(index)?.list()?)?,
         }
         Ok(())
@@ -208,6 +228,15 @@ impl<'a> Printing<'a> {
         self.out.extend_from_slice(b"null");
     }
 
+    /// Prints a valid text of ASCII without escapes, as most are. Leaves all others, and their errors, to [`Printing::text`].
+    #[inline(always)]
+    fn plain_text(&mut self, text: Option<(&[u64], u32)>) -> bool {
+        text.is_some_and(|(words, length)| {
+            self.out.len() + 6 * length as usize <= self.end
+                && write_plain_text(words, length as usize, self.out)
+        })
+    }
+
     #[inline]
     fn text(&mut self, text: Option<&str>) -> Result<(), JsonError> {
         match text {
@@ -236,39 +265,48 @@ impl<'a> Printing<'a> {
         Ok(())
     }
 
-    #[inline]
+    #[inline(always)]
     fn scalar(&mut self, scalar: Scalar, bits: u64) {
         match scalar {
-            Scalar::Bool => self.out.extend_from_slice(if bits == 0 { b"false" } else { b"true" }),
-            Scalar::Int8 => self.integer((bits as u8).cast_signed()),
-            Scalar::Int16 => self.integer((bits as u16).cast_signed()),
-            Scalar::Int32 => self.integer((bits as u32).cast_signed()),
-            Scalar::Int64 => self.integer(bits.cast_signed()),
-            Scalar::UInt8 | Scalar::UInt16 | Scalar::UInt32 | Scalar::UInt64 => self.integer(bits),
+            Scalar::Bool => {
+                put_first(if bits == 0 { b"false" } else { b"true " }, 4 + usize::from(bits == 0), self.out)
+            }
+            Scalar::Int8 | Scalar::Int16 | Scalar::Int32 | Scalar::Int64 => {
+                let unused = match scalar {
+                    Scalar::Int8 => 56,
+                    Scalar::Int16 => 48,
+                    Scalar::Int32 => 32,
+                    _ => 0,
+                };
+                write_signed((bits << unused).cast_signed() >> unused, self.out);
+            }
+            Scalar::UInt8 | Scalar::UInt16 | Scalar::UInt32 | Scalar::UInt64 => {
+                write_unsigned(bits, self.out)
+            }
             Scalar::Float32 => self.float(f32::from_bits(bits as u32), bits),
             Scalar::Float64 => self.float(f64::from_bits(bits), bits),
             Scalar::Enum(index) => {
                 let names = &self.printer.enums[index.0 as usize];
                 match names.get(bits as usize) {
                     Some(name) => self.out.extend_from_slice(name),
-                    None => self.integer(bits),
+                    None => self.bits(bits),
                 }
             }
         }
     }
 
-    #[inline]
-    fn integer<I: itoa::Integer>(&mut self, value: I) {
-        self.out.extend_from_slice(itoa::Buffer::new().format(value).as_bytes());
+    #[cold]
+    fn bits(&mut self, bits: u64) {
+        write_unsigned(bits, self.out);
     }
 
-    #[inline]
-    fn float<F: zmij::Float + Into<f64> + Copy>(&mut self, value: F, bits: u64) {
+    #[inline(always)]
+    fn float(&mut self, value: impl Float, bits: u64) {
         let wide: f64 = value.into();
         if wide.is_finite() {
-            self.out.extend_from_slice(zmij::Buffer::new().format_finite(value).as_bytes());
+            write_float(value, self.out);
         } else if wide.is_nan() && self.nans == Nans::ByBits {
-            self.integer(bits);
+            self.bits(bits);
         } else if wide.is_nan() {
             self.out.extend_from_slice(b"\"NaN\"");
         } else if wide > 0.0 {
