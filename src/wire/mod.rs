@@ -83,5 +83,8 @@ pub use record_builder::{ListPosition, PointerPosition, RecordBuilder, RecordBui
 pub(crate) use reference::{HeldKey, ReferencePlan};
 pub(crate) use slot::data_bits;
 pub use slot::element_size;
+pub(crate) use subtree::subtree_of_root;
 pub use subtree::{Child, Subtree, subtree};
-pub(crate) use values::{are_equal, has_values_of, prefetch_struct, prefetch_value, prefetch_values};
+pub(crate) use values::{
+    are_equal, has_values_of, prefetch_message, prefetch_struct, prefetch_value, prefetch_values,
+};

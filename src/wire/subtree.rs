@@ -6,7 +6,9 @@
 use super::ElementSize;
 use super::WireError;
 use super::limits::{MAX_NESTING, MAX_RECORD_WORDS};
-use super::pointer::{Target, byte_list, relocated_pointer, target, without_distance};
+use super::pointer::{
+    EMPTY_STRUCT, Target, byte_list, distance, relocated_pointer, target, without_distance,
+};
 
 /// The target of a pointer in a canonical message or row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -65,6 +67,29 @@ pub fn subtree(words: &[u64], at: u32) -> Result<Child<'_>, WireError> {
             Ok(Child::Subtree(Subtree::new(words[at as usize], text)))
         }
         _ => any_subtree(words, at),
+    }
+}
+
+/// As [`subtree`], for the pointer in word `at` of the root of a canonical `message`, whose last pointer is before word `end`.
+///
+/// It reads no value, because each subtree ends where the next one begins.
+///
+/// # Panics
+///
+/// May panic if the message is not canonical, so it must come from [`CopyPlans`](super::CopyPlans) or `gather`.
+#[inline(always)]
+pub(crate) fn subtree_of_root(message: &[u64], at: usize, end: usize) -> Child<'_> {
+    let start_of = |at: usize| (at as i64 + 1 + distance(message[at])) as usize;
+    match message[at] {
+        0 => Child::Null,
+        EMPTY_STRUCT => Child::EmptyStruct,
+        pointer => {
+            let next = (at + 1..end).find(|next| has_target(message[*next]));
+            Child::Subtree(Subtree::new(
+                pointer,
+                &message[start_of(at)..next.map_or(message.len(), start_of)],
+            ))
+        }
     }
 }
 
@@ -136,6 +161,7 @@ impl Body {
 }
 
 /// Returns whether a pointer is neither null nor leads to an empty struct.
+#[inline]
 fn has_target(pointer: u64) -> bool {
     pointer & 3 != 0 || pointer >> 32 != 0
 }

@@ -21,6 +21,13 @@ pub(crate) fn prefetch_struct(row: StructReader<'_>) {
     }
 }
 
+/// Begins to load a message, or the first kilobyte of a long one.
+#[inline(always)]
+pub(crate) fn prefetch_message(message: &[u64]) {
+    let first = &message[..message.len().min(16 * CACHE_LINE_WORDS)];
+    first.iter().step_by(CACHE_LINE_WORDS).chain(first.last()).for_each(prefetch);
+}
+
 /// Begins to load the first two cache lines of each value that a struct points to.
 #[inline]
 pub(crate) fn prefetch_values(row: StructReader<'_>) {

@@ -4,7 +4,10 @@ use hashbrown::HashTable;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::message::{SectionBuilder, SectionError};
-use crate::wire::{Child, EMPTY_STRUCT, StructReader, are_equal, moved_pointer, subtree, without_zeros};
+use crate::wire::{
+    Child, EMPTY_STRUCT, StructReader, WireError, are_equal, moved_pointer, subtree, subtree_of_root,
+    without_zeros,
+};
 
 /// The width of a row: the struct size that the stored schema declares.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -60,6 +63,31 @@ impl RowWriter {
         row: u32,
         record: StructReader<'_>,
     ) -> Result<(), SectionError> {
+        self.put_with(section, row, record, |at| subtree(record.segment(), at))
+    }
+
+    /// As [`RowWriter::put`], for a message that this process has made. That needs no checks, which is faster.
+    #[inline]
+    pub(super) fn put_own_message(
+        &mut self,
+        section: &mut SectionBuilder,
+        row: u32,
+        message: &[u64],
+    ) -> Result<(), SectionError> {
+        let root = StructReader::root(message)?;
+        let end = root.pointer_at(root.pointer_words().into()) as usize;
+        self.put_with(section, row, root, |at| Ok(subtree_of_root(message, at as usize, end)))
+    }
+
+    /// Writes `record` into row `row`. `child` returns the target of the pointer in a word of its segment.
+    #[inline(always)]
+    fn put_with<'r>(
+        &mut self,
+        section: &mut SectionBuilder,
+        row: u32,
+        record: StructReader<'r>,
+        child: impl Fn(u32) -> Result<Child<'r>, WireError>,
+    ) -> Result<(), SectionError> {
         let (data, pointers) =
             (without_zeros(record.data_section()), without_zeros(record.pointer_section()).len());
         if data.len() > usize::from(self.width.data_words) || pointers > usize::from(self.width.pointer_words)
@@ -72,7 +100,7 @@ impl RowWriter {
         let first_pointer = at + usize::from(self.width.data_words);
         for index in 0..pointers {
             let at = first_pointer + index;
-            section.words_mut()[at] = match subtree(record.segment(), record.pointer_at(index as u32))? {
+            section.words_mut()[at] = match child(record.pointer_at(index as u32))? {
                 Child::Null => 0,
                 Child::EmptyStruct => EMPTY_STRUCT,
                 Child::Subtree(subtree) => {

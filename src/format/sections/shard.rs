@@ -9,7 +9,7 @@ use super::rows::{RowList, RowWidth, RowWriter};
 use crate::identifiers::KeyHash;
 use crate::index::perfect_hash::{BuildError, PerfectHash, PerfectHashRef};
 use crate::segment::{Words, prefetch};
-use crate::wire::{StructReader, prefetch_struct, prefetch_values};
+use crate::wire::{StructReader, prefetch_message, prefetch_struct, prefetch_values};
 
 const ROWS_RECORDS: u16 = 0;
 const ROWS_POPULATED: u16 = 1;
@@ -46,7 +46,35 @@ pub enum ShardError {
 #[derive(Debug)]
 pub struct ShardRecords<'r> {
     hashes: Vec<u64>,
-    records: Vec<StructReader<'r>>,
+    records: Vec<Source<'r>>,
+}
+
+/// The words of a record that is to be written.
+#[derive(Clone, Copy, Debug)]
+enum Source<'r> {
+    /// Its values may lie anywhere in its segment.
+    Row(StructReader<'r>),
+    /// A canonical message that this process has made.
+    Message(&'r [u64]),
+}
+
+impl Source<'_> {
+    /// Begins to load all that can be found without reading.
+    #[inline(always)]
+    fn prefetch(self) {
+        match self {
+            Self::Row(row) => prefetch_struct(row),
+            Self::Message(message) => prefetch_message(message),
+        }
+    }
+
+    /// Begins to load the rest.
+    #[inline(always)]
+    fn prefetch_values(self) {
+        if let Self::Row(row) = self {
+            prefetch_values(row);
+        }
+    }
 }
 
 impl<'r> ShardRecords<'r> {
@@ -60,12 +88,23 @@ impl<'r> ShardRecords<'r> {
     #[inline]
     pub fn push(&mut self, hash: KeyHash, record: StructReader<'r>) {
         self.hashes.push(hash.0);
-        self.records.push(record);
+        self.records.push(Source::Row(record));
+    }
+
+    /// Adds a canonical message that this process has made, without reading it.
+    #[inline]
+    pub(crate) fn push_own_message(&mut self, hash: KeyHash, message: &'r [u64]) {
+        self.hashes.push(hash.0);
+        self.records.push(Source::Message(message));
     }
 
     /// Iterates over the records with the key hash `hash`.
     pub fn with_hash(&self, hash: u64) -> impl Iterator<Item = StructReader<'r>> {
-        self.hashes.iter().zip(&self.records).filter(move |(own, _)| **own == hash).map(|(_, record)| *record)
+        let found = self.hashes.iter().zip(&self.records).filter(move |(own, _)| **own == hash);
+        found.map(|(_, record)| match *record {
+            Source::Row(row) => row,
+            Source::Message(message) => StructReader::root(message).expect("a canonical message has a root"),
+        })
     }
 
     /// Writes the shard. `expected_bytes` is a hint for its size.
@@ -97,17 +136,20 @@ impl<'r> ShardRecords<'r> {
             let used = (first..).zip(own).filter(|(_, index)| **index != UNUSED);
             let group: ArrayVec<(u32, _), GROUP> =
                 used.map(|(slot, index)| (slot, self.records[*index as usize])).collect();
-            group.iter().for_each(|(_, record)| prefetch_struct(*record));
+            group.iter().for_each(|(_, record)| record.prefetch());
             group
         });
         let mut groups = groups.peekable();
         while let Some(group) = groups.next() {
-            group.iter().for_each(|(_, record)| prefetch_values(*record));
+            group.iter().for_each(|(_, record)| record.prefetch_values());
             // The next group arrives in the cache while this one is written.
             groups.peek();
             for (slot, record) in &group {
                 populated[*slot as usize / 8] |= 1 << (slot % 8);
-                rows.put_record(&mut section, *slot, *record)?;
+                match *record {
+                    Source::Row(row) => rows.put_record(&mut section, *slot, row)?,
+                    Source::Message(message) => rows.put_own_message(&mut section, *slot, message)?,
+                }
             }
         }
         fill_unused(&mut rows, &mut section, slots, &populated);

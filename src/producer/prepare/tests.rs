@@ -92,7 +92,7 @@ fn shards_may_be_wider_or_narrower_than_partitions() {
         let hashes: Vec<_> = hashes.collect();
         for shard in 0..sharding.shards() {
             let mut records = ShardRecords::with_capacity(0);
-            partitions.collect(sharding, shard, &mut records).unwrap();
+            partitions.collect(sharding, shard, &mut records);
             for (id, hash) in hashes.iter().filter(|(_, hash)| sharding.shard(*hash).abs_diff(shard) <= 1) {
                 let found: Vec<u64> = records.with_hash(hash.0).map(|record| record.u64(0)).collect();
                 assert_eq!(found, Vec::from_iter((sharding.shard(*hash) == shard).then_some(*id)));

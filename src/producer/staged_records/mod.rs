@@ -3,6 +3,7 @@
 //! Each record is appended to one of 256 partitions of its type, by the first bits of its key hash. Shards and changes sections are cut by the same
 //! bits, so each of them can be written from a few partitions.
 
+mod batch;
 mod key_index;
 mod partition;
 mod partitions;
@@ -12,12 +13,13 @@ mod small_number;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
-use super::CycleKind;
+use super::{CycleKind, ProducerError};
 use crate::cache::{CacheError, Spool};
 use crate::format::sections::sharding::Sharding;
 use crate::identifiers::KeyHash;
 use crate::state::{Position, State, Table};
 use crate::wire::{CopyError, KeyError, KeyPlan, StructReader, WireError, row_equals};
+use batch::{BATCHES, Batch};
 use key_index::KeyIndex;
 use partition::CHUNK_WORDS;
 pub(super) use partition::{Entry, Partition, Statement, Totals};
@@ -26,8 +28,11 @@ pub(super) use seen_rows::SeenRows;
 use small_number::SmallNumber;
 
 const PARTITION_BITS: u32 = 8;
+const PARTITIONS: usize = 1 << PARTITION_BITS;
 /// The smallest buffer of a partition, however many types there are: 1 KiB.
 const LEAST_BUFFER_WORDS: usize = 128;
+/// A batch is as large as the buffers of so many partitions. The types share 256 KiB for each thread.
+const BUFFERS_A_BATCH: usize = 2;
 
 /// The records that a cycle has stated so far, from many threads.
 ///
@@ -43,11 +48,14 @@ pub(super) struct StagedRecords {
 }
 
 struct StagedType {
+    name: String,
     /// Whether unstated records of the parent are kept in a full cycle too.
     is_carried_over: AtomicBool,
     seen: SeenRows,
     /// Created for the first entry.
     partitions: OnceLock<Vec<Mutex<OpenPartition>>>,
+    /// The records whose entries no [`KeyIndex`] needs to find. Created for the first one.
+    batches: OnceLock<Vec<Mutex<Batch>>>,
 }
 
 /// Has cache lines of its own, so that threads in other partitions do not disturb it.
@@ -93,9 +101,11 @@ impl StagedRecords {
     pub(super) fn new(kind: CycleKind, parent: &State, spool: Spool) -> Self {
         let is_incremental = kind == CycleKind::Incremental;
         let types = parent.tables().iter().map(|table| StagedType {
+            name: table.name().to_owned(),
             is_carried_over: AtomicBool::new(false),
             seen: if is_incremental { SeenRows::default() } else { SeenRows::none_of(table) },
             partitions: OnceLock::new(),
+            batches: OnceLock::new(),
         });
         let buffer_words = (CHUNK_WORDS / types.len().max(1)).max(LEAST_BUFFER_WORDS);
         Self { is_incremental, spool, buffer_words, types: types.collect() }
@@ -127,7 +137,7 @@ impl StagedRecords {
             Some((position, row)) => {
                 let is_first = !staged.seen.mark(position);
                 if is_first && !row_equals(row.reader(), message) {
-                    self.push(staged, parent, hash, statement)?;
+                    self.push(staged, parent, hash, message)?;
                 }
                 is_first
             }
@@ -156,11 +166,12 @@ impl StagedRecords {
         statement: Statement<'_>,
     ) -> Result<bool, StageError> {
         if !self.is_incremental
+            && let Statement::Put(message) = statement
             && let Some(number) = SmallNumber::of(&parent.keys, parent.seed, key)
         {
             let is_new = staged.lock_at(number.tag % (1 << PARTITION_BITS)).numbers.insert(number);
             if is_new {
-                self.push(staged, parent, hash, statement)?;
+                self.push(staged, parent, hash, message)?;
             }
             return Ok(is_new);
         }
@@ -189,20 +200,59 @@ impl StagedRecords {
         Ok(true)
     }
 
-    /// Adds an entry whose key is known to have none.
+    /// Adds a record whose key is known to have no entry. It may wait in the batch of this thread.
     fn push(
         &self,
         staged: &StagedType,
         parent: &Table,
         hash: KeyHash,
-        statement: Statement<'_>,
+        message: &[u64],
     ) -> Result<(), StageError> {
-        let totals = Totals::of(parent, statement)?;
-        staged.lock(hash).entries.push((&self.spool, self.buffer_words), hash, statement, totals).map(drop)
+        let totals = Totals::of(parent, Statement::Put(message))?;
+        let batch_words = BUFFERS_A_BATCH * self.buffer_words;
+        // A batch would have few such records of any partition.
+        if message.len() > batch_words / PARTITIONS {
+            return self.add_entries(&mut staged.lock(hash), [(hash, message, totals)]);
+        }
+        let batches = staged.batches.get_or_init(|| (0..BATCHES).map(|_| Mutex::default()).collect());
+        let number = batch::of_this_thread();
+        let mut batch = batches[number].lock().unwrap_or_else(PoisonError::into_inner);
+        batch.push(hash, message, totals);
+        if batch.words() < batch_words { Ok(()) } else { self.drain(staged, number, &mut batch) }
+    }
+
+    /// Moves the records of the batch with this `number` to their partitions.
+    fn drain(&self, staged: &StagedType, number: usize, batch: &mut Batch) -> Result<(), StageError> {
+        // Threads that began with the same partition would wait for each other at all of them.
+        let first = number * PARTITIONS / BATCHES;
+        batch.drain(first, |partition, records| self.add_entries(&mut staged.lock_at(partition), records))
+    }
+
+    fn add_entries<'m>(
+        &self,
+        partition: &mut OpenPartition,
+        records: impl IntoIterator<Item = (KeyHash, &'m [u64], Totals)>,
+    ) -> Result<(), StageError> {
+        for (hash, message, totals) in records {
+            partition.entries.push(
+                (&self.spool, self.buffer_words),
+                hash,
+                Statement::Put(message),
+                totals,
+            )?;
+        }
+        Ok(())
     }
 
     /// Returns what was stated of each type, and frees the indexes of the keys.
-    pub(super) fn finish(self) -> Result<Vec<StatedType>, CacheError> {
+    pub(super) fn finish(self) -> Result<Vec<StatedType>, ProducerError> {
+        for staged in &self.types {
+            for (number, batch) in staged.batches.get().into_iter().flatten().enumerate() {
+                let drained =
+                    self.drain(staged, number, &mut batch.lock().unwrap_or_else(PoisonError::into_inner));
+                drained.map_err(|error| ProducerError::stage(&staged.name, "", error))?;
+            }
+        }
         let spool = Arc::new(self.spool.map()?);
         let stated = self.types.into_iter().map(|staged| {
             let all = staged.partitions.into_inner().unwrap_or_default().into_iter().map(|open| {

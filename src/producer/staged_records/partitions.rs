@@ -11,7 +11,6 @@ use crate::format::sections::shard::ShardRecords;
 use crate::format::sections::sharding::{ShardSizes, Sharding};
 use crate::identifiers::KeyHash;
 use crate::state::AddedRecords;
-use crate::wire::{StructReader, WireError};
 
 /// The last statement about each key of a type.
 #[derive(Default)]
@@ -61,19 +60,11 @@ impl AddedRecords for Partitions {
         }
     }
 
-    fn collect<'r>(
-        &'r self,
-        sharding: Sharding,
-        shard: u32,
-        into: &mut ShardRecords<'r>,
-    ) -> Result<(), WireError> {
+    fn collect<'r>(&'r self, sharding: Sharding, shard: u32, into: &mut ShardRecords<'r>) {
         let numbers = partitioning().overlapping(sharding, shard);
         for partition in numbers.filter_map(|number| self.all.get(number as usize)) {
-            let mut records = self.records(partition).filter(|(hash, _)| sharding.shard(*hash) == shard);
-            records.try_for_each(|(hash, message)| {
-                StructReader::root(message).map(|record| into.push(hash, record))
-            })?;
+            let records = self.records(partition).filter(|(hash, _)| sharding.shard(*hash) == shard);
+            records.for_each(|(hash, message)| into.push_own_message(hash, message));
         }
-        Ok(())
     }
 }

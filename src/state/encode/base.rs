@@ -11,7 +11,7 @@ use crate::format::sections::sharding::{ShardSizes, Sharding};
 use crate::index::perfect_hash::BuildError;
 use crate::segment::Words;
 use crate::state::{Position, Row, ShardedSections, Table};
-use crate::wire::{StructReader, WireError, key_text};
+use crate::wire::{StructReader, key_text};
 use crate::workers::{Spares, map_few_at_once, threads_for};
 
 /// The memory for a record besides its row: its place in the list of the shard, and in the construction of the perfect hash.
@@ -23,12 +23,7 @@ pub(crate) trait AddedRecords: Sync {
     fn measure(&self, sizes: &mut ShardSizes);
 
     /// Adds the records of one shard to `into`.
-    fn collect<'r>(
-        &'r self,
-        sharding: Sharding,
-        shard: u32,
-        into: &mut ShardRecords<'r>,
-    ) -> Result<(), WireError>;
+    fn collect<'r>(&'r self, sharding: Sharding, shard: u32, into: &mut ShardRecords<'r>);
 }
 
 /// Writes the records of a table, and further ones, as a base.
@@ -154,8 +149,9 @@ impl<'e> BaseEncoder<'e> {
         for (hash, position) in table.overlay.rows_of_shard(sharding, shard) {
             records.push(hash, table.row(Position::Overlay(position)).reader());
         }
-        let added = self.added.map_or(Ok(()), |added| added.collect(sharding, shard, &mut records));
-        added.map_err(|error| EncodeError::record(table.name(), error))?;
+        if let Some(added) = self.added {
+            added.collect(sharding, shard, &mut records);
+        }
         Ok(records)
     }
 }
