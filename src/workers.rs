@@ -52,18 +52,25 @@ static POOL: Pool = Pool::new(|| {
 /// A thread for work that is not urgent, which would delay urgent work in the pool.
 static BACKGROUND: Pool = Pool::new(|| {
     let builder = ThreadPoolBuilder::new().num_threads(1).thread_name(|_| "hollowcast-background".to_owned());
-    // On a busy host, refreshes and the program itself come first. Only Linux has a priority for each thread.
-    #[cfg(target_os = "linux")]
-    let builder = builder.start_handler(|_| _ = rustix::process::nice(10));
+    let builder = builder.start_handler(|_| {
+        IS_IN_BACKGROUND.set(true);
+        // On a busy host, refreshes and the program itself come first. Only Linux has a priority for each thread.
+        #[cfg(target_os = "linux")]
+        let _ = rustix::process::nice(10);
+    });
     builder.build().expect("a process can start one more thread")
 });
 
 /// The longest pause between two pieces of background work. Refreshes that the work has delayed catch up meanwhile.
 const LONGEST_REST: Duration = Duration::from_secs(1);
 
+/// The data for which [`OwnThreads::beside_pool`] starts a thread: about a shard, which one thread compresses.
+const BYTES_PER_THREAD: u64 = 16 << 20;
+
 thread_local! {
     /// Whether this thread does the work of the pools itself.
     static WORKS_IN_PLACE: Cell<bool> = const { Cell::new(false) };
+    static IS_IN_BACKGROUND: Cell<bool> = const { Cell::new(false) };
 }
 
 tokio::task_local! {
@@ -84,9 +91,12 @@ impl OwnThreads {
         }))
     }
 
-    /// Starts as many threads as the pool has, for long work that would keep the pool from other work.
-    pub(crate) fn beside_pool() -> Self {
-        Self::start((!is_simulated()).then(|| POOL.threads().current_num_threads()))
+    /// Starts threads for long work on `bytes` of data, which would keep the pool from other work.
+    ///
+    /// Their number follows the data, because the allocator keeps the buffers of each thread that has worked.
+    pub(crate) fn beside_pool(bytes: u64) -> Self {
+        let wanted = usize::try_from(bytes.div_ceil(BYTES_PER_THREAD)).unwrap_or(usize::MAX);
+        Self::start((!is_simulated()).then(|| wanted.min(POOL.threads().current_num_threads())))
     }
 
     /// Awaits `future`, whose calls of [`run`] use these threads.
@@ -110,6 +120,11 @@ pub fn on_one_thread<T: Send>(simulation: impl FnOnce() -> T + Send) -> T {
 /// Tells whether this is the thread of [`on_one_thread`].
 pub(crate) fn is_simulated() -> bool {
     WORKS_IN_PLACE.get()
+}
+
+/// Tells whether this is the thread of [`run_in_background`].
+pub(crate) fn is_in_background() -> bool {
+    IS_IN_BACKGROUND.get()
 }
 
 /// Runs `work` in the pool, whose other threads run its parallel iterators. A panic is passed to the caller.
@@ -221,6 +236,14 @@ mod tests {
             assert!(runtime.block_on(run(is_here)) && runtime.block_on(run_in_background(is_here)));
             assert!(work(is_here));
         });
+    }
+
+    #[tokio::test]
+    async fn the_threads_beside_the_pool_follow_the_data() {
+        for (bytes, expected) in [(0, 1), (130_000, 1), (1 << 40, run(rayon::current_num_threads).await)] {
+            let threads = OwnThreads::beside_pool(bytes);
+            assert_eq!(threads.scope(run(rayon::current_num_threads)).await, expected);
+        }
     }
 
     #[tokio::test]

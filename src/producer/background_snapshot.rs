@@ -59,7 +59,7 @@ impl Producer {
         };
         let task = tokio::spawn(async move {
             // Compressing a section can take seconds, for which cycles must not wait.
-            let threads = workers::OwnThreads::beside_pool();
+            let threads = workers::OwnThreads::beside_pool(loaded.state.disk_bytes());
             tasks::catch("snapshot", threads.scope(Box::pin(builder.build_of(&loaded, None)))).await?
         });
         self.background_snapshot.0 = Some(AbortOnDropHandle::new(task));

@@ -20,6 +20,8 @@ mod renewing;
 mod s3;
 #[cfg(any(feature = "s3", feature = "gcs", feature = "azure"))]
 mod settings;
+#[cfg(any(feature = "s3", feature = "gcs", feature = "azure"))]
+mod short_answer;
 
 use std::sync::Arc;
 use std::time::Duration;

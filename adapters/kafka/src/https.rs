@@ -1,7 +1,7 @@
-//! The certificates for a token endpoint or a schema registry.
+//! The certificates for a token endpoint or a schema registry, and their answers.
 
-use anyhow::{Context, Error, Result};
-use reqwest::{Certificate, Client, ClientBuilder, Url};
+use anyhow::{Context, Error, Result, ensure};
+use reqwest::{Certificate, Client, ClientBuilder, Response, Url};
 
 use crate::settings::Properties;
 
@@ -33,6 +33,20 @@ pub(crate) fn with_certificate(builder: ClientBuilder, properties: &Properties) 
         Ok(identity) => builder.identity(identity),
         Err(_) => builder,
     })
+}
+
+/// Reads the body of an answer, and fails as soon as it has more than `limit` bytes.
+pub(crate) async fn body_of(mut answer: Response, limit: usize) -> Result<Vec<u8>> {
+    let mut body = Vec::new();
+    while let Some(piece) = answer.chunk().await.map_err(reqwest::Error::without_url)? {
+        ensure!(
+            body.len() + piece.len() <= limit,
+            "its answer has more than {} MiB; check the URL",
+            limit >> 20
+        );
+        body.extend_from_slice(&piece);
+    }
+    Ok(body)
 }
 
 /// Reads `NAME.location`, or else `NAME.pem`.

@@ -11,8 +11,6 @@ use super::{ReadError, RecordQuery, search};
 pub(crate) const DOWNLOAD_RECORDS: usize = 100_000;
 /// The most bytes of a download. It is built in memory, so that an error never leaves a visitor with part of a file.
 const BYTES: usize = 32 << 20;
-/// The number of records between two checks of that limit.
-const BATCH: usize = 256;
 
 /// Returns the file, or an error if it would lack a match.
 pub(super) fn csv(
@@ -44,8 +42,9 @@ pub(super) fn csv(
     };
     let mut file = print(&[])?;
     let header = file.len();
-    for batch in rows.chunks(BATCH) {
-        let text = print(batch)?;
+    // A single record can be larger than the limit.
+    for row in rows.chunks(1) {
+        let text = print(row)?;
         if file.len() + text.len() - header > BYTES {
             return Err(too_large());
         }

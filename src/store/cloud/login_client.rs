@@ -10,6 +10,7 @@ use serde_json::Value;
 
 use super::connector::Connector;
 use super::options::NO_PROXY;
+use super::short_answer;
 use crate::store::answer::Answer;
 use crate::store::login::LoginError;
 use crate::store::{Cause, Failure};
@@ -62,7 +63,7 @@ impl LoginClient {
         }
         let response = self.client()?.execute(request).await.map_err(RequestError::unanswered)?;
         let status = response.status();
-        let body = response.into_body().bytes().await.map_err(RequestError::unanswered)?;
+        let body = short_answer::read(response.into_body()).await.map_err(RequestError::unanswered)?;
         let body = String::from_utf8_lossy(&body).into_owned();
         if status.is_success() {
             return Ok(body);

@@ -10,6 +10,7 @@ use object_store::client::{HttpClient, HttpConnector, HttpError, HttpRequest, Ht
 
 use super::connector::failed;
 use super::s3::hosts;
+use super::short_answer;
 use crate::store::answer::{Answer, element};
 
 /// Builds a client that follows its bucket to another region than the configured one.
@@ -110,7 +111,7 @@ async fn named_region(answer: HttpResponse) -> Result<(HttpResponse, Option<Stri
         return Ok((answer, None));
     }
     let (head, body) = answer.into_parts();
-    let body = body.bytes().await?;
+    let body = short_answer::read(body).await?;
     let header = head.headers.get("x-amz-bucket-region").and_then(|region| region.to_str().ok());
     let region = header.map(str::to_owned).or_else(|| element(&String::from_utf8_lossy(&body), "Region"));
     // It becomes a part of a host name.

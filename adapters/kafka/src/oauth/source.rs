@@ -8,6 +8,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use reqwest::Url;
 use reqwest::redirect::Policy;
 use serde_json::Value;
+use tokio::io::AsyncReadExt;
 use tokio::process::Command;
 use tokio::time::{sleep, timeout};
 
@@ -21,6 +22,8 @@ const COMMAND: &str = "sasl.oauthbearer.token.command";
 const ENDPOINT: &str = "sasl.oauthbearer.token.endpoint.url";
 /// The longest wait for a command or an endpoint.
 const PATIENCE: Duration = Duration::from_secs(30);
+/// The most bytes from a command or an endpoint.
+const ANSWER_BYTES: usize = 1 << 20;
 /// The pauses before an endpoint is asked again after a server error.
 const RETRIES: [Duration; 2] = [Duration::from_millis(200), Duration::from_secs(1)];
 /// The time after which a file is read again.
@@ -105,14 +108,22 @@ fn wait_for(answer: impl Future<Output = Result<Vec<u8>>>) -> Result<Vec<u8>> {
 }
 
 async fn run(command: &str) -> Result<Vec<u8>> {
-    let output =
-        Command::new("sh").args(["-c", command]).stdin(Stdio::null()).kill_on_drop(true).output().await?;
+    let mut shell = Command::new("sh");
+    shell.args(["-c", command]).stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null());
+    let mut child = shell.kill_on_drop(true).spawn()?;
+    let (pipe, mut output) = (child.stdout.take().expect("the output is a pipe"), Vec::new());
+    pipe.take(ANSWER_BYTES as u64 + 1).read_to_end(&mut output).await?;
     ensure!(
-        output.status.success(),
-        "it failed ({}); run it yourself to see its messages, which may contain secrets",
-        output.status
+        output.len() <= ANSWER_BYTES,
+        "it prints more than {} MiB; it must print only the token",
+        ANSWER_BYTES >> 20
     );
-    Ok(output.stdout)
+    let status = child.wait().await?;
+    ensure!(
+        status.success(),
+        "it failed ({status}); run it yourself to see its messages, which may contain secrets"
+    );
+    Ok(output)
 }
 
 async fn request(url: &Url, id: &str, secret: &str, properties: &Properties) -> Result<Vec<u8>> {
@@ -138,9 +149,9 @@ async fn request(url: &Url, id: &str, secret: &str, properties: &Properties) -> 
         }
     }
     let answer = answer.map_err(reqwest::Error::without_url)?;
-    let (status, body) = (answer.status(), answer.bytes().await.map_err(reqwest::Error::without_url)?);
+    let (status, body) = (answer.status(), https::body_of(answer, ANSWER_BYTES).await?);
     if status.is_success() {
-        return Ok(body.into());
+        return Ok(body);
     }
     let details: Value = serde_json::from_slice(&body).unwrap_or_default();
     let lines =
@@ -166,6 +177,13 @@ fn for_header(text: &str, properties: &Properties) -> String {
 mod tests {
     use super::*;
     use crate::settings::Settings;
+
+    #[test]
+    fn a_command_that_prints_without_end_is_stopped() {
+        let error = wait_for(run("yes")).unwrap_err().to_string();
+        assert!(error.contains("more than 1 MiB"), "{error}");
+        assert_eq!(wait_for(run("echo token; echo noise >&2")).unwrap(), b"token\n");
+    }
 
     #[test]
     fn a_secret_is_url_encoded_on_request() {

@@ -19,6 +19,7 @@ use url::Url;
 
 use crate::store::REQUESTS;
 use crate::store::answer::Answer;
+use crate::store::cloud::short_answer;
 
 /// Leaves all requests but deletions to `object_store`.
 #[derive(Debug)]
@@ -50,7 +51,7 @@ impl Deleter {
         }
         let response = self.client.execute(request).await.map_err(failed)?;
         let status = response.status();
-        let body = response.into_body().bytes().await.map_err(failed)?;
+        let body = short_answer::read(response.into_body()).await.map_err(failed)?;
         if status.is_success() {
             return Ok(path);
         }
