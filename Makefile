@@ -129,6 +129,11 @@ test-large-fleet: ## Count what 10 and 1,000 consumers behind nginx ask of an S3
 	$(if $(HOLLOWCAST_PROGRAM),,cargo build --profile examples --locked -p hollowcast-cli --bin hollowcast --no-default-features --features services,s3)
 	python3 -B scripts/large_fleet.py $(or $(HOLLOWCAST_PROGRAM),$(or $(CARGO_TARGET_DIR),target)/examples/hollowcast) $(OPTIONS)
 
+.PHONY: test-many-datasets
+test-many-datasets: ## Let `serve` follow 500 small datasets through 300 versions with 8,192 open files; OPTIONS=--help lists the options; HOLLOWCAST_PROGRAM may name a built program
+	$(if $(HOLLOWCAST_PROGRAM),,cargo build --profile examples --locked -p hollowcast-cli --bin hollowcast --no-default-features --features services)
+	python3 -B scripts/many_datasets.py $(or $(HOLLOWCAST_PROGRAM),$(or $(CARGO_TARGET_DIR),target)/examples/hollowcast) $(OPTIONS)
+
 test-rollouts: ## Try rollouts on 200 consumers with bad data, kills and outages, and check the figures; OPTIONS=--help lists the options
 	scripts/servers.sh nats-server
 	cargo run --profile examples --locked -p hollowcast-rollout-trials -- $(OPTIONS)

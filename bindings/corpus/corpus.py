@@ -118,7 +118,7 @@ def indexes(trial: Trial) -> None:
 
 
 def compactions(trial: Trial) -> None:
-    """After 64 deltas, a table with many changes gets a new base, and one with few gets merged changes."""
+    """Small changes are merged again and again. In the end, the table with many changes gets a new base."""
     types = [
         Struct(name, [Field("id", "Int64"), Field("n", "Float64")], ["id"]) for name in ("Small", "Large")
     ]

@@ -262,10 +262,7 @@ def random_intervals(seed: int, trial: Trial) -> None:
 
 
 def intervals_in_compactions(trial: Trial) -> None:
-    """Once 64 deltas have live records, the small table gets a new base, and the large one merged changes.
-
-    That happens in the background, so some more versions follow.
-    """
+    """In the background, the small table gets a new base, and the large one merged changes."""
     history(trial, 0, [600, 2500], versions=76, changes=3, checked=[2, 64, 76])
 
 

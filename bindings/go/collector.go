@@ -1,7 +1,12 @@
 package hollowcast
 
 import (
+	"fmt"
+	"math"
+	"os"
 	"runtime"
+	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -20,6 +25,16 @@ const (
 
 // process has the mappings of all consumers, because collections and the system's limit on mappings are shared too.
 var process = collector{regions: map[weak.Pointer[mapping]]region{}}
+
+// maxMappings returns vm.max_map_count. Only Linux has that limit.
+var maxMappings = sync.OnceValue(func() int64 {
+	text, _ := os.ReadFile("/proc/sys/vm/max_map_count")
+	limit, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64)
+	if err != nil {
+		return math.MaxInt64
+	}
+	return limit
+})
 
 // collector unmaps the files that nothing refers to.
 type collector struct {
@@ -53,6 +68,20 @@ type usage struct {
 func (u *usage) add(sign int64, bytes []byte) {
 	u.files.Add(sign)
 	u.bytes.Add(sign * int64(len(bytes)))
+}
+
+// admit fails if files take seven eighths of the limit on mappings, even after a collection. The runtime needs the rest,
+// and ends the process if it gets none.
+func (c *collector) admit(limit int64) error {
+	isFull := func() bool { return c.mapped.files.Load() >= limit-limit/8 }
+	if isFull() {
+		c.release()
+	}
+	if isFull() {
+		return fmt.Errorf("this process may have %d mappings, one for each file in use: "+
+			"raise the limit (sysctl vm.max_map_count) and restart, or keep fewer datasets and old states", limit)
+	}
+	return nil
 }
 
 func (c *collector) adopt(file *mapping, used *usage) {

@@ -36,6 +36,9 @@ func mapFile(path, name string, length int, used *usage) (*mapping, error) {
 	if err != nil || info.Size() != int64(length) {
 		return nil, fmt.Errorf("%s does not have %d bytes", path, length)
 	}
+	if err := process.admit(maxMappings()); err != nil {
+		return nil, fmt.Errorf("cannot map %s: %w", path, err)
+	}
 	bytes, err := syscall.Mmap(int(file.Fd()), 0, length, syscall.PROT_READ, syscall.MAP_SHARED)
 	if err != nil {
 		return nil, fmt.Errorf("cannot map %s: %w", path, err)

@@ -210,7 +210,9 @@ impl StateDirectory {
     pub fn create(&self, expected_length: u64) -> Result<SectionWriter, CacheError> {
         self.ensure_exists()?;
         self.0.budget.make_room(self, expected_length);
-        Ok(SectionWriter::to_file(self.clone(), self.create_temporary()?))
+        let file = self.create_temporary()?;
+        open_files::admit(file.as_file(), file.path())?;
+        Ok(SectionWriter::to_file(self.clone(), file))
     }
 
     /// Maps the complete section in `file` and moves it to its final path. Its bytes are hashed unless their name is known.
@@ -264,6 +266,7 @@ impl StateDirectory {
         metadata: &Metadata,
         is_trusted: bool,
     ) -> Result<Option<Segment>, CacheError> {
+        open_files::admit(&file, &self.segment_path(name))?;
         match Segment::mapped(file) {
             Ok(segment) if is_trusted || self.name_of(segment.section_bytes()) == name => {
                 self.0.mappings.add(name, &segment);

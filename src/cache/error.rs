@@ -76,7 +76,7 @@ pub enum CacheError {
     /// The process has reached its limit of open files.
     #[error(
         "cannot {action} {path}: {source}; this process may have {limit} open files, one for each section in use: \
-         raise its limit (`ulimit -n`, `LimitNOFILE=` in a systemd unit) or load fewer types"
+         raise its limit (`ulimit -n`, `LimitNOFILE=` in a systemd unit) or load fewer types or datasets"
     )]
     TooManyFiles {
         /// The failed operation.
@@ -128,6 +128,19 @@ pub enum CacheError {
         /// Path of the file.
         path: PathBuf,
         /// Error of the operating system.
+        source: io::Error,
+    },
+    /// The process is close to its limit of memory mappings.
+    #[error(
+        "cannot map {path}: this process may have {limit} mappings, one for each section in use: \
+         raise the limit (`sysctl vm.max_map_count`) and restart, or load fewer datasets"
+    )]
+    TooManyMappings {
+        /// Path of the file.
+        path: PathBuf,
+        /// Maximum number of mappings.
+        limit: u64,
+        /// The error that the operating system gives at the limit.
         source: io::Error,
     },
 }
@@ -186,7 +199,8 @@ impl Classify for CacheError {
             | Self::NotADirectory { .. }
             | Self::Denied { .. }
             | Self::NoLocks { .. }
-            | Self::TooManyFiles { .. } => ErrorKind::Invalid,
+            | Self::TooManyFiles { .. }
+            | Self::TooManyMappings { .. } => ErrorKind::Invalid,
             Self::NoSpace { .. } | Self::TooSmall { .. } => ErrorKind::Unavailable,
             Self::ServedState { .. } => ErrorKind::Corrupt,
             Self::Segment(source) => source.kind(),

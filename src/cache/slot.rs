@@ -5,10 +5,10 @@
 
 use std::fs::{File, OpenOptions, TryLockError};
 use std::io::{self, Read};
-use std::os::unix::fs::{FileExt, OpenOptionsExt};
+use std::os::unix::fs::{FileExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
-use super::{CacheError, StateDirectory};
+use super::{CacheError, StateDirectory, old_names};
 use crate::identifiers::ContentHash;
 
 /// A small file that this process owns until it drops it or ends.
@@ -21,7 +21,7 @@ pub(crate) struct Slot {
 impl StateDirectory {
     /// Takes the first free slot of `key`, and returns it with the content that its last owner left.
     pub(crate) fn claim_slot(&self, key: &str) -> Result<(Slot, Vec<u8>), CacheError> {
-        let folder = self.path().join("consumers");
+        let folder = self.journals_folder();
         self.create_folder(&folder)?;
         let mut number = 0;
         loop {
@@ -33,6 +33,10 @@ impl StateDirectory {
             }
             number += 1;
         }
+    }
+
+    pub(super) fn journals_folder(&self) -> PathBuf {
+        self.path().join("consumers")
     }
 }
 
@@ -49,12 +53,21 @@ fn claim(path: &Path) -> io::Result<Option<(File, Vec<u8>)>> {
         Err(TryLockError::WouldBlock) => return Ok(None),
         locked => locked?,
     }
+    // Another process has deleted it as the file of an old name.
+    if file.metadata()?.nlink() == 0 {
+        return Ok(None);
+    }
     let mut content = Vec::new();
     file.read_to_end(&mut content)?;
     Ok(Some((file, content)))
 }
 
 impl Slot {
+    /// Marks the file as used, so that it is still there after a restart.
+    pub(crate) fn renew(&self) {
+        old_names::renew(&self.file);
+    }
+
     /// Replaces the content in place, since the lock belongs to this file. It does not wait for the disk.
     pub(crate) fn write(&self, content: &[u8]) -> Result<(), CacheError> {
         let written =

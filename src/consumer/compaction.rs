@@ -10,7 +10,7 @@ use super::follower::with_room;
 use super::listener::{Compacted, RefreshListener};
 use super::packing::Packer;
 use super::{Consumer, Shared};
-use crate::cache::SegmentStore;
+use crate::cache::{FilePressure, SegmentStore, is_at_process_limit};
 use crate::error::Result;
 use crate::listeners::Listeners;
 use crate::loader::{COMPACTION_RETRY, DueTables, Purger, VersionLoader, catch_panic};
@@ -50,9 +50,16 @@ impl Consumer {
 
 impl Shared {
     /// Keeps the tables and the indexes of the current state compact, and free of the rows of deleted versions.
+    /// Also deletes the files of old consumer names.
     pub(super) async fn keep_compacted(&self) {
-        futures::future::join3(self.keep_tables_compacted(), self.keep_runs_merged(), self.keep_purged())
-            .await;
+        let names = self.keep_names_current().boxed();
+        futures::future::join4(
+            self.keep_tables_compacted(),
+            self.keep_runs_merged(),
+            self.keep_purged(),
+            names,
+        )
+        .await;
     }
 
     /// Compacts the current state whenever it reaches a threshold, and keeps the kept states within the budget.
@@ -66,16 +73,22 @@ impl Shared {
         }
     }
 
-    /// Compacts before a refresh if the steps take too much of the disk. Refreshes could otherwise leave no space for the compaction, nor for themselves.
+    /// Compacts before a refresh if the steps take too much of the disk, or if the process is short of files.
+    /// Refreshes could otherwise leave no room for the compaction, nor for themselves.
     ///
     /// After a failure, the steps must grow as much again, because each try writes all data.
     pub(super) async fn compact_if_crowded(&self) {
         let Compactor { loader, thresholds, turn, .. } = &self.compactor;
         let Some(directory) = loader.segments().state_directory() else { return };
-        let step_bytes = || self.state.load().step_bytes(thresholds);
-        if directory.is_crowded_by(step_bytes()) {
+        let is_crowded = |failed_at: u64| {
+            let state = self.state.load();
+            let lacks_files = failed_at == 0 && FilePressure::of_process() == FilePressure::High;
+            directory.is_crowded_by(state.step_bytes(thresholds).saturating_sub(failed_at))
+                || lacks_files && state.is_compaction_due(&self.compactor.thresholds_for(&state))
+        };
+        if is_crowded(0) {
             let mut failed_at = turn.lock().await;
-            if directory.is_crowded_by(step_bytes().saturating_sub(*failed_at)) {
+            if is_crowded(*failed_at) {
                 self.compact_while_due(&mut failed_at).await;
             }
         }
@@ -91,7 +104,11 @@ impl Shared {
                 let due = DueTables::Reaching(compactor.thresholds_for(&self.state.load()));
                 if let Err(error) = self.compact_with_room(due).await {
                     tracing::warn!(%error, "the compaction failed; the state stays in use as it is");
-                    *failed_at = self.state.load().step_bytes(&compactor.thresholds);
+                    // Another dataset may close files at any time.
+                    *failed_at = match is_at_process_limit(&error) {
+                        true => 0,
+                        false => self.state.load().step_bytes(&compactor.thresholds),
+                    };
                     return false;
                 }
             }
@@ -119,11 +136,13 @@ impl Shared {
         }
     }
 
-    /// Drops all kept states but the last one if the mapped sections exceed the budget. That also makes room for other datasets and processes.
+    /// Drops all kept states but the last one if the mapped sections exceed the budget, or if the process is short of files.
+    /// That also makes room for other datasets and processes.
     async fn keep_within_budget(&self) {
         let Some(directory) = self.compactor.loader.segments().state_directory().cloned() else { return };
         let keeps_several = self.follower.lock().await.keeps_several();
-        if keeps_several && workers::run(move || directory.exceeds_budget()).await {
+        let is_short = move || FilePressure::of_process() == FilePressure::High || directory.exceeds_budget();
+        if keeps_several && workers::run(is_short).await {
             self.follower.lock().await.keep_only_last();
         }
     }

@@ -31,6 +31,7 @@ mod index_merge;
 mod kept;
 mod listener;
 mod meter;
+mod old_names;
 mod packing;
 mod purge;
 mod reaper;

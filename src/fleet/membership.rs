@@ -268,6 +268,11 @@ impl Membership {
         facts.slot = None;
     }
 
+    /// Marks the journal as used.
+    pub(crate) fn renew_journal(&self) {
+        self.facts().slot.iter().for_each(Slot::renew);
+    }
+
     /// Writes the journal again, because of an event in the process.
     pub(super) fn save(&self) {
         self.facts().save();

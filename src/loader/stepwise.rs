@@ -1,4 +1,4 @@
-//! Takes a route whose deltas together take too much of the state directory.
+//! Takes a route whose deltas together take too much of the state directory, or too many open files.
 //!
 //! Producers add snapshots by the compressed size of deltas. Deltas that compress much better than the rest of the dataset can therefore take
 //! many times its space.
@@ -9,11 +9,14 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 
 use super::{Loaded, Route, VersionLoader, build};
-use crate::cache::is_shortage;
+use crate::cache::{ExpectedFiles, FilePressure, is_at_process_limit, is_shortage};
 use crate::error::{Error, Result};
 use crate::format::{Manifest, ManifestReference};
 use crate::state::{Compaction, CompactionThresholds};
 use crate::workers;
+
+/// A route with up to this many blobs needs hardly more files than its compactions would.
+const FEW_BLOBS: usize = 4;
 
 impl VersionLoader {
     /// Tells whether [`VersionLoader::take_stepwise`] could save space on `route`.
@@ -32,7 +35,11 @@ impl VersionLoader {
         manifest: &Arc<Manifest>,
         target: &ManifestReference,
     ) -> Result<(Loaded, u64)> {
-        let (loaded, fetched_bytes) = self.take(route, current, manifest, target).await?;
+        let Some((loaded, fetched_bytes)) =
+            self.take_if_files_suffice(route, current, manifest, target).await?
+        else {
+            return self.take_stepwise(route, current, manifest, target).await;
+        };
         if !self.has_steps(route) || !loaded.state.crowds(&self.segments, &CompactionThresholds::default()) {
             return Ok((loaded, fetched_bytes));
         }
@@ -43,6 +50,28 @@ impl VersionLoader {
             taken => taken?,
         };
         Ok((loaded, fetched_bytes + more_bytes))
+    }
+
+    /// As [`VersionLoader::take`]. Returns `None` if the process has too few files for all deltas at once.
+    async fn take_if_files_suffice(
+        &self,
+        route: &Route,
+        current: Option<&Loaded>,
+        manifest: &Arc<Manifest>,
+        target: &ManifestReference,
+    ) -> Result<Option<(Loaded, u64)>> {
+        if !self.has_steps(route) || self.segments.state_directory().is_none() {
+            return self.take(route, current, manifest, target).await.map(Some);
+        }
+        let blobs = route.blobs().count();
+        let _expected = ExpectedFiles::add(blobs);
+        if blobs > FEW_BLOBS && FilePressure::of_process() > FilePressure::Low {
+            return Ok(None);
+        }
+        match self.take(route, current, manifest, target).await {
+            Err(error) if is_at_process_limit(&error) => Ok(None),
+            taken => taken.map(Some),
+        }
     }
 
     /// As [`VersionLoader::take`], but fetches one blob at a time, and compacts in between. Nobody sees the versions on the way.

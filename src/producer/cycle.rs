@@ -164,6 +164,7 @@ impl Producer {
         }
         self.take_background_snapshot().await;
         self.purge_if_due().await;
+        self.compact_if_files_are_short().await;
         if self.is_stale { self.restore().await } else { Ok(()) }
     }
 

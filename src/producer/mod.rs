@@ -102,12 +102,13 @@ pub use validate::{RangeValidator, Scope};
 pub use writer::{ChangeWriter, Writer};
 
 use crate::announce::{HintWriter, PATIENCE};
+use crate::cache::FilePressure;
 use crate::error::Result;
 use crate::identifiers::{Epoch, Version};
-use crate::loader::{Purger, VersionLoader};
+use crate::loader::{DueTables, Purger, VersionLoader};
 use crate::log::{Log, LogEntry, Ownership};
 use crate::schema::Schema;
-use crate::state::State;
+use crate::state::{CompactionThresholds, State};
 use crate::store::Dataset;
 use background_snapshot::BackgroundSnapshot;
 use builder::Settings;
@@ -220,6 +221,21 @@ impl Producer {
         if self.purger.is_due(&self.loader, &self.entry) {
             self.take_background_snapshot().await;
             self.purger.purge(&self.loader, &self.entry, &mut self.newest.state).boxed().await;
+        }
+    }
+
+    /// Merges the changes since the last snapshot if the process nears its limit of open files or of mappings.
+    async fn compact_if_files_are_short(&mut self) {
+        if FilePressure::of_process() == FilePressure::Low {
+            return;
+        }
+        let state = &mut self.newest.state;
+        let thresholds = CompactionThresholds::default().on_disk(state, self.loader.segments());
+        if state.is_compaction_due(&thresholds)
+            && let Err(error) =
+                self.loader.compact_in_place(state, DueTables::Reaching(thresholds)).boxed().await
+        {
+            tracing::warn!(%error, "the state of the producer cannot be compacted");
         }
     }
 

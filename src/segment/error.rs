@@ -29,7 +29,8 @@ pub enum SegmentError {
     },
     /// The operating system cannot map the file of a section, or cannot read it.
     #[error(
-        "cannot map a section: {source}; check the free memory, the limit of the address space (`ulimit -v`) and the disk of the state directory"
+        "cannot map a section: {source}; check the free memory, the limits of the address space (`ulimit -v`) \
+         and of mappings (`vm.max_map_count`), and the disk of the state directory"
     )]
     Mapping {
         /// Error of the operating system.

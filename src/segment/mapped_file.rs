@@ -1,10 +1,13 @@
 //! The file of a segment, and its pages in the page cache.
 
 use std::fs::File;
-use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicU64};
 
 use memmap2::{Advice, Mmap};
+
+/// The number of mapped files in this process.
+static COUNT: AtomicU64 = AtomicU64::new(0);
 
 /// A mapped file. All its methods are hints to the system: they change no byte, and cannot fail.
 pub(crate) struct MappedFile {
@@ -21,7 +24,13 @@ pub(crate) struct MappedFile {
 impl MappedFile {
     pub(super) fn new(map: Mmap, file: File) -> Self {
         let (is_flushed, is_random, is_lent) = Default::default();
+        COUNT.fetch_add(1, Relaxed);
         Self { map, file, is_flushed, is_random, is_lent }
+    }
+
+    /// Returns the number of mapped files in this process.
+    pub(crate) fn count() -> u64 {
+        COUNT.load(Relaxed)
     }
 
     /// Removes the pages from memory, except those that another mapping uses. The first call waits for the disk.
@@ -41,6 +50,12 @@ impl MappedFile {
             self.is_random.store(false, Relaxed);
             let _ = self.map.advise(Advice::Normal);
         }
+    }
+}
+
+impl Drop for MappedFile {
+    fn drop(&mut self) {
+        COUNT.fetch_sub(1, Relaxed);
     }
 }
 

@@ -51,6 +51,8 @@ mod lookups;
 mod mirrors;
 mod mistakes;
 mod names;
+#[cfg(all(feature = "services", target_os = "linux"))]
+mod open_files;
 mod operations;
 #[cfg(target_os = "linux")]
 mod packed;

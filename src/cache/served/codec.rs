@@ -53,7 +53,7 @@ impl ServedState {
     }
 
     /// Decodes stored bytes.
-    pub(super) fn decode(bytes: &[u8]) -> capnp::Result<Self> {
+    pub(in crate::cache) fn decode(bytes: &[u8]) -> capnp::Result<Self> {
         let (hash, mut message) = bytes.split_at_checked(HASH_BYTES).ok_or_else(|| invalid("the length"))?;
         if ContentHash::of(message).0 != hash {
             return Err(invalid("the hash"));

@@ -83,6 +83,18 @@ impl ServedState {
     /// the list apart from the tags, which older releases would show and publish again.
     pub(crate) const UNFILLED: &'static str = "\u{1}unfilled";
 
+    /// Stands between the ring and the name in the key of a fallback. No name of a ring has a control character.
+    const FALLBACK: &'static str = "\u{1}before ";
+
+    /// Returns the key of the state that the consumer `name` served before its last move forward.
+    pub(crate) fn fallback_key(ring: &str, name: &str) -> String {
+        format!("{ring}{}{name}", Self::FALLBACK)
+    }
+
+    pub(super) fn is_fallback(&self) -> bool {
+        self.ring.contains(Self::FALLBACK)
+    }
+
     /// Returns the oldest version whose rows the sections may have.
     pub(crate) fn oldest_version(&self) -> Version {
         let steps = self.types.iter().flat_map(|recorded| &recorded.overlay);

@@ -10,7 +10,7 @@ use std::{fs, io};
 
 use super::ServedState;
 use super::file::read;
-use crate::cache::{CacheError, StateDirectory, temporary};
+use crate::cache::{CacheError, StateDirectory, old_names, temporary};
 use crate::identifiers::{ContentHash, DatasetId};
 use crate::schema::TypeFilter;
 
@@ -55,6 +55,12 @@ impl Records<'_> {
         directory.write_unless_older(&with_url(&legacy, url), state)?;
         // The note of the dataset comes last, because a start that finds it expects a record.
         if is_new_url { directory.note_dataset_at(url, dataset) } else { Ok(()) }
+    }
+
+    /// Marks the record of `ring` as used, if there is one.
+    pub(crate) fn renew(&self, ring: &str, filter: &TypeFilter) {
+        let path = with_url(&self.directory.served_state_path(self.dataset, ring, filter), self.url);
+        fs::File::open(path).iter().for_each(old_names::renew);
     }
 
     /// Deletes the records of this URL for which `is_lost` holds, whatever their ring and types.

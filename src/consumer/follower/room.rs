@@ -3,6 +3,8 @@
 //! Refreshes, compactions and packing all run in [`with_room`], which gives up old states for them. A version
 //! that does not fit even then is refused, until [`OversizedVersions`](super::OversizedVersions) allows
 //! another try. Unused files are evicted one layer below, by the state directory.
+//!
+//! Old states also hold open files and mappings, so a lack of those frees them too.
 
 use std::borrow::BorrowMut;
 use std::sync::Arc;
@@ -11,7 +13,7 @@ use tokio::sync::Mutex;
 
 use super::Follower;
 use super::oversized::FailedLoad;
-use crate::cache::{CacheError, StateDirectory, is_shortage};
+use crate::cache::{CacheError, StateDirectory, is_at_process_limit, is_shortage};
 use crate::consumer::RefreshListener;
 use crate::consumer::reaper::Reaper;
 use crate::error::{Error, Result};
@@ -21,7 +23,7 @@ use crate::log::LogEntry;
 use crate::state::{IndexError, State};
 use crate::workers;
 
-/// Runs `work`. If it fails for lack of space, frees old states and runs it again, for as long as that frees any.
+/// Runs `work`. If it fails for lack of space or of files, frees old states and runs it again, for as long as that frees any.
 ///
 /// The follower is locked only between two tries, so `work` may lock it too.
 pub(in crate::consumer) async fn with_room<T, Try: Future<Output = Result<T>>>(
@@ -34,7 +36,7 @@ pub(in crate::consumer) async fn with_room<T, Try: Future<Output = Result<T>>>(
         // The task of the reaper may make room while the work runs.
         let freed_before = reaper.freed();
         let error = match work().await {
-            Err(error) if is_lack_of_space(&error) => error,
+            Err(error) if is_lack_of_room(&error) => error,
             done => return done,
         };
         let mut locked = follower.lock().await;
@@ -50,9 +52,11 @@ pub(in crate::consumer) async fn with_room<T, Try: Future<Output = Result<T>>>(
     }
 }
 
-fn is_lack_of_space(error: &Error) -> bool {
+fn is_lack_of_room(error: &Error) -> bool {
     let of_index = error.downcast_ref().and_then(IndexError::of_cache);
-    is_shortage(error) || of_index.is_some_and(|error| is_shortage(error))
+    let is_lack =
+        |error: &(dyn std::error::Error + 'static)| is_shortage(error) || is_at_process_limit(error);
+    is_lack(error) || of_index.is_some_and(|error| is_lack(error))
 }
 
 impl Follower {
@@ -119,7 +123,7 @@ impl Follower {
         if has_kept {
             tracing::info!(
                 states = kept.len(),
-                "dropping the kept states, because the disk of the state directory is full"
+                "dropping the kept states, because disk space or open files are short"
             );
         }
         // The task of the reaper would free them too late for the next try.

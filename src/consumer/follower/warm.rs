@@ -154,7 +154,20 @@ impl Follower {
     }
 
     pub(super) fn fallback_key(&self) -> String {
-        format!("{}\u{1}before {}", self.identity.ring, self.identity.name)
+        ServedState::fallback_key(&self.identity.ring, &self.identity.name)
+    }
+
+    /// Returns the work that marks the journal and the fallback as used. It blocks on the file system.
+    pub(in crate::consumer) fn renewal_of_name(&self) -> impl FnOnce() + Send + use<> {
+        let (loader, membership, key) = (self.loader.clone(), self.membership.clone(), self.fallback_key());
+        let dataset = self.loaded.as_ref().map(|loaded| loaded.state.dataset());
+        move || {
+            membership.iter().for_each(|membership| membership.renew_journal());
+            if let Some((directory, dataset)) = loader.segments().state_directory().zip(dataset) {
+                Records { directory, url: &loader.dataset().identity(), dataset }
+                    .renew(&key, loader.filter());
+            }
+        }
     }
 }
 

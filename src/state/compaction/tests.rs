@@ -264,6 +264,18 @@ fn tables_with(segments: &SegmentStore, steps: &[u64]) -> State {
     State { tables: tables.collect(), ..chain(segments, 0).1 }
 }
 
+/// Makes the first step of each table look too large for a cheap merge.
+fn with_large_steps(mut state: State) -> State {
+    for table in &mut state.tables {
+        if let Some(step) = Arc::make_mut(table).applied.first_mut() {
+            let mut large = AppliedStep::new((step.from, step.to), step.fingerprint, Vec::new());
+            large.sections = vec![SectionName { length: 1 << 20, ..step.sections[0] }];
+            *step = Arc::new(large);
+        }
+    }
+    state
+}
+
 /// Returns the positions of all tables whose changes are due to be merged.
 fn tables_to_merge(state: &State, thresholds: &CompactionThresholds) -> Vec<usize> {
     let due = state.due_tables(thresholds).filter(|(_, kind)| *kind == CompactionKind::Changes);
@@ -276,7 +288,7 @@ fn the_files_of_all_tables_are_bounded_together() {
     let segments = mapped(&folder, u64::MAX);
     let at = |files| CompactionThresholds { files, ..CompactionThresholds::default() };
     // The first step of a table does not count: 39 + 2 + 19 + 0 + 8 files.
-    let state = tables_with(&segments, &[40, 3, 20, 0, 9]);
+    let state = with_large_steps(tables_with(&segments, &[40, 3, 20, 0, 9]));
     assert_eq!(tables_to_merge(&state, &at(69)), [0; 0]);
     assert_eq!(tables_to_merge(&state, &at(68)), [0, 2], "the tables with more files than the average");
     let merged = compaction(&state, &at(68), &segments).finish(&state).unwrap();
@@ -289,6 +301,16 @@ fn the_files_of_all_tables_are_bounded_together() {
     assert_eq!(tables_to_merge(&many, &at(1)), [0; 0], "each table has few files");
     let on_heap = tables_with(&SegmentStore::heap(), &[40, 40]);
     assert_eq!(tables_to_merge(&on_heap, &at(1)), [0; 0], "the heap has no files");
+}
+
+#[test]
+fn small_changes_are_merged_after_a_few_steps() {
+    let folder = tempfile::tempdir().unwrap();
+    let state = tables_with(&mapped(&folder, u64::MAX), &[8, 9]);
+    let usual = CompactionThresholds::default();
+    assert_eq!(tables_to_merge(&state, &usual), [1]);
+    assert_eq!(tables_to_merge(&state, &CompactionThresholds { files: usize::MAX, ..usual }), [0; 0]);
+    assert_eq!(tables_to_merge(&with_large_steps(state), &usual), [0; 0]);
 }
 
 #[test]

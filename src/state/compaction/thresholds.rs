@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::cache::SegmentStore;
+use crate::cache::{FilePressure, SegmentStore};
 use crate::identifiers::Version;
 use crate::state::base::Shard;
 use crate::state::{State, Table};
@@ -11,7 +11,7 @@ use crate::state::{State, Table};
 ///
 /// A table is compacted when many of its records have changed since its base was written, or when its changes are spread over many sections, steps
 /// or files. The defaults suit nearly all datasets. Whatever they are, a table with packed rows is also compacted when its changes take a quarter of
-/// the bytes of its base.
+/// the bytes of its base. Changes are merged sooner when the process nears its limit of open files or of mappings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CompactionThresholds {
     /// A new base is written when more than one in `base_share` records has changed. Default: 8.
@@ -24,12 +24,16 @@ pub struct CompactionThresholds {
     /// The changes are merged after this many steps. A restart replays each step. Default: 256.
     pub steps: usize,
     /// The tables with the most files are compacted when the steps of all tables keep this many files open. Applies only with a state directory.
-    /// Default: 512. That is half of the usual limit of a process.
+    /// Default: 512. That is half of the usual limit of a process. A table with small changes is compacted at a 64th of this number, but at least 8.
     pub files: usize,
 }
 
 /// Tables with fewer files are not compacted to close files, because each compaction writes all changes since the base.
 const FEW_FILES: usize = 8;
+/// A compaction that writes up to this many bytes costs little, so it does not wait for many files.
+const CHEAP_BYTES: u64 = 1 << 20;
+/// Such a compaction is due at this share of [`CompactionThresholds::files`].
+const CHEAP_SHARE: usize = 64;
 
 /// The changes of a packed table are plain. It is compacted when they take this share of the bytes of its base.
 const PACKED_SHARE: u64 = 4;
@@ -43,9 +47,25 @@ impl Default for CompactionThresholds {
 }
 
 impl CompactionThresholds {
-    /// Returns the thresholds for `state`. They merge all steps if these take too much of the disk.
+    /// Returns the thresholds for `state`. They are lower if its steps take too much of the disk, or if the
+    /// process is short of files.
     pub(crate) fn on_disk(self, state: &State, segments: &SegmentStore) -> Self {
-        if state.crowds(segments, &self) { Self { steps: 2, base_records: 0, ..self } } else { self }
+        match segments.state_directory() {
+            None => self,
+            Some(_) if state.crowds(segments, &self) => Self { steps: 2, base_records: 0, ..self },
+            Some(_) => self.under(FilePressure::of_process(), state),
+        }
+    }
+
+    /// A large base allows more steps: they add little to its files, and merging them costs more.
+    fn under(self, pressure: FilePressure, state: &State) -> Self {
+        let shards = state.tables().iter().map(|table| table.base.shards().len()).max().unwrap_or(0);
+        let steps = match pressure {
+            FilePressure::Low => self.steps,
+            FilePressure::Raised => shards.max(4),
+            FilePressure::High => (shards / 4).max(2),
+        };
+        Self { steps: steps.min(self.steps), ..self }
     }
 }
 
@@ -129,12 +149,27 @@ impl Table {
         let sections = (self.overlay.live_sections().count() + 1).saturating_sub(first);
         let is_history_long = sections >= thresholds.sections.max(2)
             || self.applied.len() >= thresholds.steps.max(2)
-            || self.files() >= files;
+            || self.files() >= files
+            || self.is_cheap_merge_due(thresholds);
         match is_history_long {
             true if is_base_outdated => Some(CompactionKind::Base),
             true => Some(CompactionKind::Changes),
             false => self.overlay.is_merge_due().then_some(CompactionKind::Levels),
         }
+    }
+
+    /// Small changes are merged after a few steps, so that many datasets fit into one process.
+    fn is_cheap_merge_due(&self, thresholds: &CompactionThresholds) -> bool {
+        if self.files() < FEW_FILES.max(thresholds.files / CHEAP_SHARE) {
+            return false;
+        }
+        let rewritten =
+            if self.is_base_outdated(thresholds) { self.base.bytes() } else { self.slots.len() / 8 };
+        rewritten + self.bytes_of_steps() <= CHEAP_BYTES
+    }
+
+    fn bytes_of_steps(&self) -> u64 {
+        self.applied.iter().flat_map(|step| &step.sections).map(|name| name.length).sum()
     }
 
     /// Keeps the plain changes small beside a packed base. Merging them is enough if the same records change again and again.
@@ -144,7 +179,7 @@ impl Table {
         }
         let shards = || self.base.shards().iter();
         let most = PACKED_CHANGES_BYTES.max(shards().map(Shard::bytes).sum::<u64>() / PACKED_SHARE);
-        let bytes: u64 = self.applied.iter().flat_map(|step| &step.sections).map(|name| name.length).sum();
+        let bytes = self.bytes_of_steps();
         let plain: u64 = shards().map(|shard| shard.records.section().name().length).sum();
         let merged = changed.saturating_mul(plain / self.base.records().max(1));
         let is_merge_enough = self.applied.len() > 1 && merged < most / 2;
@@ -251,6 +286,16 @@ mod tests {
         parts.sections = vec![step.sections[0]; 9];
         table.applied = vec![Arc::new(parts)];
         assert_eq!(table.due_compaction(&CompactionThresholds { sections: 2, ..SMALL }, usize::MAX), None);
+    }
+
+    #[test]
+    fn a_lack_of_files_lowers_the_steps() {
+        let steps = |thresholds: CompactionThresholds| {
+            [FilePressure::Low, FilePressure::Raised, FilePressure::High]
+                .map(|pressure| thresholds.under(pressure, &zeros(100).1).steps)
+        };
+        assert_eq!(steps(CompactionThresholds::default()), [256, 4, 2]);
+        assert_eq!(steps(CompactionThresholds { steps: 3, ..SMALL }), [3, 3, 2]);
     }
 
     #[test]

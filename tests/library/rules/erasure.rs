@@ -4,7 +4,7 @@ use std::fs;
 use std::sync::Arc;
 use std::time::Duration;
 
-use hollowcast::consumer::{ConsumerBuilder, RefreshRoute};
+use hollowcast::consumer::{CompactionThresholds, ConsumerBuilder, RefreshRoute};
 use hollowcast::producer::{CycleOptions, Deltas};
 use hollowcast::rollout::{Controller, Staging};
 use hollowcast::tools::Refusal;
@@ -86,6 +86,30 @@ async fn consumers_that_share_a_directory_purge_it_and_still_restart_offline_sem
     }
 }
 
+/// No process maps the files of the stopped consumer, and its version is the oldest one that is kept.
+#[tokio::test(start_paused = true)]
+async fn a_purge_spares_what_a_stopped_consumer_needs_semantics_14_24() {
+    let fixture = Fixture::new();
+    let mut producer = with_marked_city(fixture.producer().await).await;
+    drop(on_host(&fixture).ring("erased").start().await.unwrap());
+    delete_marked_city(&mut producer).await;
+    delete_history(&fixture).await;
+    let oldest_kept = cities(&on_host(&fixture).ring("stopped").start().await.unwrap().read());
+    grow(&mut producer, 1).await;
+    fixture.snapshot_builder().build(None).await.unwrap();
+
+    let events = Arc::new(Events::default());
+    let running = on_host(&fixture).listener(events.clone()).start().await.unwrap();
+    assert_eq!(events.refreshes()[0].blobs, 1, "it has a snapshot of its own");
+    assert!(is_on_host(&fixture));
+    sleep(STATED).await;
+    assert!(!is_on_host(&fixture));
+    drop(running);
+    fixture.store.script(|_| Answer::Fail);
+    let offline = on_host(&fixture).ring("stopped").start().await.unwrap();
+    assert_eq!((offline.read().version(), cities(&offline.read())), (Version(2), oldest_kept));
+}
+
 #[tokio::test(start_paused = true)]
 async fn a_state_in_use_stays_until_it_is_released_semantics_14() {
     let fixture = Fixture::new();
@@ -112,7 +136,9 @@ async fn routine_retention_rewrites_a_base_once_in_its_window_semantics_14() {
         let (fixture, events) = (Fixture::new(), Arc::new(Events::default()));
         let producer = fixture.producer_builder(schema()).snapshot_every(1).start().await.unwrap();
         let mut producer = with_marked_city(producer).await;
-        let consumer = on_host(&fixture).listener(events.clone()).start().await.unwrap();
+        let only_purges = CompactionThresholds { files: usize::MAX, ..CompactionThresholds::default() };
+        let consumer =
+            on_host(&fixture).compaction(only_purges).listener(events.clone()).start().await.unwrap();
         for version in 2..=26 {
             published(producer.incremental(|writer| upsert(writer, &[(first_id + version, "New")])).await);
             assert_eq!(consumer.refresh().await.unwrap().to.0, u64::from(version));

@@ -22,6 +22,7 @@ mod listeners;
 mod long_lives;
 mod mirrors;
 mod new_host;
+mod old_names;
 mod operator;
 mod overtaken;
 mod pace;

@@ -1,7 +1,10 @@
 package hollowcast;
 
+import java.io.IOException;
 import java.lang.ref.ReferenceQueue;
 import java.lang.ref.WeakReference;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -19,6 +22,7 @@ final class Collector {
     /** Well below the 65,530 mappings that Linux allows a process by default. */
     private static final int MOST_RETIRED_FILES = 10_000;
     private static final long PAUSE_NANOS = 60_000_000_000L;
+    private static final long URGENT_PAUSE_NANOS = 1_000_000_000;
     private static final long FIRST_PAUSE_NANOS = 500_000_000;
     /** Requests may still use the old state at the first collection. What survives the second is kept on purpose. */
     private static final int COLLECTIONS_PER_VIEW = 2;
@@ -31,6 +35,42 @@ final class Collector {
     private final AtomicInteger repeats = new AtomicInteger();
     private long collectedAtNanos = System.nanoTime() - PAUSE_NANOS;
     private volatile boolean isIgnored;
+    private final int maxMappings;
+    /** The mapped files of all consumers. One that was collected counts until its consumer has noticed that. */
+    private final AtomicInteger files = new AtomicInteger();
+
+    Collector() {
+        this(readMaxMappings());
+    }
+
+    Collector(int maxMappings) {
+        this.maxMappings = maxMappings;
+    }
+
+    private static int readMaxMappings() {
+        try {
+            return Integer.parseInt(String.join("", Files.readAllLines(Path.of("/proc/sys/vm/max_map_count"))));
+        } catch (IOException | NumberFormatException onlyLinuxHasThisLimit) {
+            return Integer.MAX_VALUE;
+        }
+    }
+
+    void countFiles(int change) {
+        files.addAndGet(change);
+    }
+
+    /** Fails if files take seven eighths of the limit on mappings. The JVM needs the rest, and ends if it gets none. */
+    void admit(Path path) throws IOException {
+        int most = maxMappings - maxMappings / 8;
+        if (files.get() >= most) {
+            members.forEach(Mappings::usage);
+        }
+        if (files.get() >= most) {
+            throw new IOException("cannot map " + path + ": this process may have " + maxMappings
+                    + " mappings, one for each file in use: raise the limit (sysctl vm.max_map_count) and restart, "
+                    + "or keep fewer datasets and old states");
+        }
+    }
 
     void add(Mappings mappings) {
         members.add(mappings);
@@ -45,18 +85,23 @@ final class Collector {
         return isIgnored ? IGNORED : "the program still refers to their states or records";
     }
 
-    /** Collects if old mappings have piled up, at most once a minute. Returns whether it has. */
+    /**
+     * Collects if old mappings have piled up, and returns whether it has. That happens at most once a minute, unless
+     * files take half of the limit on mappings.
+     */
     boolean collectIfMuch(long nowNanos) {
         if (!turn.tryLock()) {
             return false;
         }
         try {
-            if (repeats.get() >= COLLECTIONS_PER_VIEW || nowNanos - collectedAtNanos < PAUSE_NANOS) {
+            boolean isUrgent = files.get() >= maxMappings / 2;
+            long pause = isUrgent ? URGENT_PAUSE_NANOS : PAUSE_NANOS;
+            if (repeats.get() >= COLLECTIONS_PER_VIEW || nowNanos - collectedAtNanos < pause) {
                 return false;
             }
             Mappings.Usage all = total();
             return (all.retiredBytes() > Math.max((all.bytes() - all.retiredBytes()) / 2, MOST_RETIRED_BYTES)
-                    || all.retiredFiles() > MOST_RETIRED_FILES) && collect(nowNanos);
+                    || all.retiredFiles() > Math.min(MOST_RETIRED_FILES, maxMappings / 4)) && collect(nowNanos);
         } finally {
             turn.unlock();
         }

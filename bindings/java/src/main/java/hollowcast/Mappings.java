@@ -51,6 +51,7 @@ final class Mappings {
         var identity = new Identity(path, found.fileKey(), length);
         ByteBuffer buffer = find(identity);
         if (buffer == null) {
+            collector.admit(path);
             try (FileChannel file = FileChannel.open(path)) {
                 // Lookups should not pay for page faults.
                 buffer = file.map(FileChannel.MapMode.READ_ONLY, 0, length).load().order(ByteOrder.LITTLE_ENDIAN);
@@ -67,6 +68,7 @@ final class Mappings {
     private synchronized void add(Mapping mapping) {
         if (mapped.put(mapping.file, mapping) == null) {
             bytes += mapping.file.length;
+            collector.countFiles(1);
         }
         collector.noteRetirement();
     }
@@ -87,6 +89,7 @@ final class Mappings {
         for (var gone = (Mapping) collected.poll(); gone != null; gone = (Mapping) collected.poll()) {
             if (mapped.remove(gone.file, gone)) {
                 bytes -= gone.file.length;
+                collector.countFiles(-1);
             }
         }
         return new Usage(bytes, bytes - currentBytes, mapped.size() - currentFiles);

@@ -56,6 +56,22 @@ class MappingsTest extends Fixture {
     }
 
     @Test
+    void theLimitOfMappingsHastensCollectionsAndIsNamed() throws Exception {
+        Path path = sparse("small", 8);
+        var limited = new Collector(80);
+        var kept = new ArrayList<ByteBuffer>();
+        while (kept.size() < 70) {
+            kept.add(new Mappings(limited).map(path, 8));
+        }
+        String message = assertThrows(IOException.class, () -> new Mappings(limited).map(path, 8)).getMessage();
+        assertTrue(message.contains("80 mappings") && message.contains("vm.max_map_count"), message);
+        assertTrue(limited.collectIfMuch(now));
+        kept.clear();
+        assertTrue(limited.collectIfMuch(now + 30 * SECOND));
+        assertEquals(8, new Mappings(limited).map(path, 8).capacity());
+    }
+
+    @Test
     @EnabledOnOs(OS.LINUX)
     void aReleaseEndsWhenTheFilesAreUnmapped() throws Exception {
         Path path = sparse("old", 1 << 16);
