@@ -92,7 +92,7 @@ impl VersionLoader {
                 fetched_bytes += blob.fetched.fetched_bytes;
                 let (refused_blobs, segments) = (Arc::clone(&self.refused_blobs), self.segments.clone());
                 let next = workers::run(move || {
-                    let next = build(state, std::slice::from_ref(&blob), &refused_blobs, &segments)?;
+                    let next = build(state, std::slice::from_ref(&blob), &refused_blobs, &segments, None)?;
                     // A restart needs the seals. It finds no record of the state unless that matches the manifest in the end.
                     blob.seal();
                     let thresholds = CompactionThresholds::default().on_disk(&next, &segments);
