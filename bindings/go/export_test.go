@@ -1,7 +1,9 @@
 package hollowcast
 
 import (
+	"encoding/binary"
 	"math"
+	"slices"
 	"testing"
 	"time"
 )
@@ -45,3 +47,28 @@ func FirstShard(table *Table) string { return table.parts[0].first.file.name }
 
 // HasFilter tells whether searches can skip the runs of changes.
 func HasFilter(index *Intervals) bool { return index.filter.isBuilt.Load() }
+
+// CellRuns counts the runs of an index that have no keys.
+func CellRuns(index *Index) (count int) {
+	for _, run := range index.runs {
+		if run.field != nil {
+			count++
+		}
+	}
+	return count
+}
+
+// DamagedIndex returns an index whose first run has other numbers in its cells, or in its offsets.
+func DamagedIndex(index *Index, toCells, toStarts uint32) *Index {
+	add := func(intact []byte, added uint32) (damaged []byte) {
+		for number := range slices.Chunk(intact, 4) {
+			damaged = binary.LittleEndian.AppendUint32(damaged, binary.LittleEndian.Uint32(number)+added)
+		}
+		return damaged
+	}
+	copied := *index
+	copied.runs = slices.Clone(index.runs)
+	first := &copied.runs[0]
+	first.groups, first.starts = add(first.groups, toCells), add(first.starts, toStarts)
+	return &copied
+}

@@ -36,6 +36,10 @@ type run struct {
 	firstRows []int
 	// A sorted run may have a guide, whose samples all begin with the shared bytes. Intervals have links.
 	guide, shared, links []byte
+	// If a field is set, groups holds cells instead: rowBits bits with a number below rows, and some of a hash.
+	field   *slot
+	rowBits uint8
+	rows    int
 }
 
 // pattern matches one key, or all keys that begin with its bytes.
@@ -184,7 +188,14 @@ func (x *Index) findHashed(wanted []byte, yield func(Record) bool) {
 		if run.buckets == 0 {
 			continue
 		}
-		for rest := run.bucket(int(hash >> 32 * uint64(run.buckets) >> 32)); len(rest) > 0; {
+		bucket := int(hash >> 32 * uint64(run.buckets) >> 32)
+		if run.field != nil {
+			if !run.visitCells(bucket, hash, wanted, yield) {
+				return
+			}
+			continue
+		}
+		for rest := run.bucket(bucket); len(rest) > 0; {
 			var key, rows []byte
 			if key, rows, rest = cutGroup(rest); bytes.Equal(key, wanted) && !run.visit(rows, yield) {
 				return
@@ -267,18 +278,22 @@ func (r *run) key(bucket int) []byte {
 // visit passes the rows that are not dead to yield, and returns false if that does.
 func (r *run) visit(rows []byte, yield func(Record) bool) bool {
 	for ; len(rows) > 0; rows = rows[4:] {
-		number := int(binary.LittleEndian.Uint32(rows))
-		// A branch would be guessed wrong in half of the steps.
-		at := 0
-		for count := len(r.firstRows); count > 1; count -= count >> 1 {
-			at += count >> 1 & ((r.firstRows[at+count>>1] - number - 1) >> 63)
-		}
-		part, row := r.parts[at], number-r.firstRows[at]
+		part, row := r.locate(int(binary.LittleEndian.Uint32(rows)))
 		if part.marksOf(row)&dead == 0 && !yield(part.first.next(row)) {
 			return false
 		}
 	}
 	return true
+}
+
+// locate returns the part of a row, and its number there.
+func (r *run) locate(number int) (*part, int) {
+	// A branch would be guessed wrong in half of the steps.
+	at := 0
+	for count := len(r.firstRows); count > 1; count -= count >> 1 {
+		at += count >> 1 & ((r.firstRows[at+count>>1] - number - 1) >> 63)
+	}
+	return r.parts[at], number - r.firstRows[at]
 }
 
 func cutGroup(groups []byte) (key, rows, rest []byte) {

@@ -125,20 +125,25 @@ func (v *viewReader) tableLine(line lines.Line) {
 	case "warning":
 		v.warning(line.Text(1))
 	case "run":
-		added := run{groups: v.bytes(line.Word(1)), starts: v.bytes(line.Word(2)), buckets: int(line.Number(3))}
-		added.parts = v.parts(line.From(4))
-		rows := 0
-		for _, part := range added.parts {
-			added.firstRows = append(added.firstRows, rows)
-			rows += part.count
-		}
-		v.index.runs = append(v.index.runs, added)
-		v.run = &v.index.runs[len(v.index.runs)-1]
+		v.beginRun(line, line.From(4))
+	case "cells":
+		v.beginRun(line, line.From(6))
+		v.run.rowBits, v.run.field = uint8(line.Number(4)), v.table.layout.slots[line.Number(5)]
 	case "guide":
 		v.run.guide, v.run.shared = v.bytes(line.Word(1)), v.run.key(7)[:line.Number(2)]
 	case "links":
 		v.run.links = v.bytes(line.Word(1))[:8*v.run.buckets]
 	}
+}
+
+func (v *viewReader) beginRun(line lines.Line, parts []string) {
+	added := run{groups: v.bytes(line.Word(1)), starts: v.bytes(line.Word(2)), buckets: int(line.Number(3)), parts: v.parts(parts)}
+	for _, part := range added.parts {
+		added.firstRows = append(added.firstRows, added.rows)
+		added.rows += part.count
+	}
+	v.index.runs = append(v.index.runs, added)
+	v.run = &v.index.runs[len(v.index.runs)-1]
 }
 
 // warning logs a warning about intervals at once. That of a sorted index waits for a range over its field.

@@ -15,7 +15,8 @@ import java.util.stream.Stream;
 /** The options of a {@link Consumer}. Checks and listeners run on the consumer's thread, and delay the next version. */
 public final class ConsumerBuilder {
     Converters converters = Converters.NONE;
-    private final StringBuilder hello = new StringBuilder("hello 1\nknows addresses\nknows unfilled\n");
+    private final StringBuilder hello =
+            new StringBuilder("hello 1\nknows addresses\nknows unfilled\nknows " + CellRun.FEATURE + "\n");
     private final List<Consumer.Check> checks = new ArrayList<>();
     private final List<BiConsumer<State, State>> changeListeners = new ArrayList<>();
     private final List<java.util.function.Consumer<HollowcastException>> failureListeners = new ArrayList<>();

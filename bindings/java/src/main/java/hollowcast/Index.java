@@ -26,6 +26,7 @@ public final class Index {
     private final boolean isReversed;
     private final List<Column> columns;
     private final List<Run> runs;
+    private final CellRun[] cellRuns;
 
     /** An indexed field, with its name for errors. {@code folding} is null unless letter case is ignored. */
     record Column(String name, ValueType type, String label, IntBuffer folding, String warning, Converters converters) {
@@ -37,11 +38,12 @@ public final class Index {
     /** Matches one key, or all keys that begin with its bytes. */
     private record Bound(byte[] bytes, boolean isPrefix) { }
 
-    Index(Line line, Table table, List<Column> columns, List<Run> runs) {
-        this(line, table, columns, runs, false);
+    Index(Line line, Table table, List<Column> columns, List<Run> runs, CellRun[] cellRuns) {
+        this(line, table, columns, runs, cellRuns, false);
     }
 
-    private Index(Line line, Table table, List<Column> columns, List<Run> runs, boolean isReversed) {
+    private Index(Line line, Table table, List<Column> columns, List<Run> runs, CellRun[] cellRuns,
+            boolean isReversed) {
         this.line = line;
         this.table = table;
         name = line.text(1);
@@ -49,6 +51,7 @@ public final class Index {
         this.isReversed = isReversed;
         this.columns = columns;
         this.runs = runs;
+        this.cellRuns = cellRuns;
     }
 
     /** Returns the first record that {@link #find} would return, or null. */
@@ -98,7 +101,7 @@ public final class Index {
      */
     public Index reversed() {
         checkSorted();
-        return new Index(line, table, columns, runs, !isReversed);
+        return new Index(line, table, columns, runs, cellRuns, !isReversed);
     }
 
     /** Lets the searches return a generated class. It throws {@link IllegalArgumentException} for another type. */
@@ -161,15 +164,37 @@ public final class Index {
         }
     }
 
-    /** The records of one key in hashed runs. */
+    /** The records of one key in hashed runs, first in those of cells. */
     private final class Equal extends Rows {
         private final byte[] key;
         private final long hash;
         private int run;
+        private int cellRun = -1;
+        private int cell;
+        private int end;
 
         Equal(byte[] key) {
             this.key = key;
             hash = Xxh3.hash(key, table.seed);
+        }
+
+        @Override
+        Struct advance() {
+            while (cell < end || cellRun + 1 < cellRuns.length) {
+                if (cell < end) {
+                    Struct record = cellRuns[cellRun].recordAt(cell, hash, key);
+                    cell += 4;
+                    if (record != null) {
+                        return record;
+                    }
+                } else {
+                    CellRun next = cellRuns[++cellRun];
+                    int bucket = Part.scale(hash, next.buckets());
+                    cell = next.startOf(bucket);
+                    end = next.startOf(bucket + 1);
+                }
+            }
+            return super.advance();
         }
 
         @Override

@@ -101,7 +101,7 @@ final class Keys {
         return true;
     }
 
-    private static boolean isEqual(ByteBuffer file, int inFile, byte[] key, int inKey, int length) {
+    static boolean isEqual(ByteBuffer file, int inFile, byte[] key, int inKey, int length) {
         long difference = 0;
         int at = 0;
         for (; at + 8 <= length; at += 8) {

@@ -197,12 +197,27 @@ public final class Struct {
         return value instanceof Struct nested ? nested.toMap() : value;
     }
 
-    private boolean isNull(Slot slot) {
+    boolean isNull(Slot slot) {
         if (packed != null && slot != null && slot.type().isPointer() && isOwn(slot)) {
             return unpacker().isNull(slot);
         }
         Struct holder = slot == null || slot.type().kind() == Kind.UNKNOWN ? null : holder(slot);
         return holder == null || slot.type().isPointer() && holder.target(slot) == Values.NULL;
+    }
+
+    /** Tells whether a Text without a default consists of the bytes from a position on. */
+    boolean hasText(Slot slot, byte[] bytes, int from) {
+        if (packed != null && isOwn(slot)) {
+            Unpacker unpacker = new Unpacker(packed, at, null);
+            int length = unpacker.unpackText(slot);
+            if (length >= 0) {
+                return unpacker.hasUnpacked(length, bytes, from);
+            }
+        }
+        Struct holder = holder(slot);
+        long target = holder == null ? Values.NULL : holder.target(slot);
+        return target != Values.NULL && Values.length(slot.type(), target) == bytes.length - from
+                && Keys.isEqual(holder.file, (int) target, bytes, from, bytes.length - from);
     }
 
     private boolean getBoolean(Slot slot) {

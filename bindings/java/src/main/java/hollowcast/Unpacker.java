@@ -69,6 +69,17 @@ final class Unpacker {
 
     /** Returns null unless the field has a text that is shared or made of tokens, as nearly all are. */
     String text(Slot slot) {
+        int length = unpackText(slot);
+        return length < 0 ? null : new String(out, 0, length, UTF_8);
+    }
+
+    /** Tells whether the text that was unpacked consists of the bytes from a position on. */
+    boolean hasUnpacked(int length, byte[] bytes, int from) {
+        return Arrays.equals(out, 0, length, bytes, from, bytes.length);
+    }
+
+    /** Unpacks a text and returns its length, or -1 where {@link #text} returns null. */
+    int unpackText(Slot slot) {
         Path field = seek(slot);
         int header = field == null ? NULL : (int) number(field.header());
         int count = header & 0x1FFFFFFF;
@@ -78,14 +89,14 @@ final class Unpacker {
             out = new byte[length];
             section.tables.get(8 * count + 8, out);
             rememberEnd(slot);
-            return new String(out, UTF_8);
+            return length;
         } else if (header >>> 29 != TEXT) {
-            return null;
+            return -1;
         }
         out = new byte[8 + 7 * Math.min(count, 64)];
         int length = tokens(field, count, 0);
         rememberEnd(slot);
-        return new String(out, 0, length, UTF_8);
+        return length;
     }
 
     /** Returns a plain struct in which only one pointer can be read. */

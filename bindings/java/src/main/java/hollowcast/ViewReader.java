@@ -38,7 +38,8 @@ final class ViewReader {
                     return "it has only a part of a type, but the program has not asked for one";
                 }
             } else if (line.verb().equals("needs") && !line.text(1).equals("index-on-long-decimal")
-                    && !line.text(1).equals(PACKED_ROWS) && !line.text(1).equals("periods")) {
+                    && !line.text(1).equals(PACKED_ROWS) && !line.text(1).equals("periods")
+                    && !line.text(1).equals(CellRun.FEATURE)) {
                 return "it needs the feature " + line.text(1) + ", which this release of the Java reader lacks";
             } else if (line.verb().equals("file") && line.number(2) > Integer.MAX_VALUE) {
                 return "the file " + line.text(1) + " exceeds the 2 GiB that Java can map; declare a smaller index";
@@ -137,7 +138,9 @@ final class ViewReader {
             intervals.put(name, new IntervalIndex(name, table.name(), columns, excludesEnd, runs));
             columns.forEach(IndexWarnings::logOnce);
         } else {
-            indexes.put(name, new Index(lines.get(0), table, columns, runs));
+            CellRun[] cellRuns = lines.stream().filter(line -> line.verb().equals("cells") && line.count(3) > 0)
+                    .map(line -> cellRun(line, table.layout, parts)).toArray(CellRun[]::new);
+            indexes.put(name, new Index(lines.get(0), table, columns, runs, cellRuns));
         }
     }
 
@@ -156,6 +159,11 @@ final class ViewReader {
             }
         }
         return new Run(restFrom(run.word(1)), starts, run.count(3), chosen(parts, run.from(4)), guide, shared, links);
+    }
+
+    private CellRun cellRun(Line line, Layout layout, List<Part> parts) {
+        return new CellRun(restFrom(line.word(1)), range(line.word(2), 4 * line.number(3) + 4), line.count(3),
+                line.count(4), layout.at(line.word(5)), chosen(parts, line.from(6)));
     }
 
     private Part part(Line line, Layout layout) {

@@ -1,0 +1,42 @@
+package hollowcast
+
+import "encoding/binary"
+
+// cellsFeature is needed by a view with runs that have no keys.
+const cellsFeature = "index-cells"
+
+// visitCells passes the records with a key to yield, and returns false if that does. A cell only suggests a row, so a
+// damaged one yields no wrong record. The caller keeps the table alive.
+func (r *run) visitCells(bucket int, hash uint64, key []byte, yield func(Record) bool) bool {
+	bounds := binary.LittleEndian.Uint64(r.starts[4*bucket:])
+	end, tag := min(int(bounds>>32), len(r.groups)), uint32(hash)<<r.rowBits
+	for at := int(uint32(bounds)); at+4 <= end; at += 4 {
+		number := int(binary.LittleEndian.Uint32(r.groups[at:]) ^ tag)
+		if number >= r.rows {
+			continue
+		}
+		part, row := r.locate(number)
+		if record := part.first.next(row); part.isAlive(row) && hasIndexKey(record.read(r.field), key) && !yield(record) {
+			return false
+		}
+	}
+	return true
+}
+
+// hasIndexKey tells whether a plain text, an integer or null has these bytes in an index of one field.
+func hasIndexKey(stored Value, key []byte) bool {
+	switch {
+	case stored.IsNull() || key[0] == 0:
+		return stored.IsNull() && key[0] == 0
+	case stored.kind() != kindText:
+		var buffer [9]byte
+		number := integer{stored.Uint(), stored.kind() == kindInt && stored.Int() < 0}
+		return string(appendIndexInteger(buffer[:0], number)) == string(key)
+	case key[0] == 1:
+		key = key[1:]
+	}
+	if stored.isPacked() {
+		return stored.hasPackedBytes(key)
+	}
+	return string(stored.mapped()) == string(key)
+}

@@ -1,0 +1,54 @@
+package hollowcast;
+
+import hollowcast.ValueType.Kind;
+import java.nio.ByteBuffer;
+
+/**
+ * A hashed run without keys. A cell only suggests a row, whose field is compared, so a damaged one finds no wrong
+ * record. It has a bucket.
+ *
+ * @param cells reaches to the end of the file
+ * @param rowBits the number of the lowest bits of a cell that hold its row; the others are from the hash
+ */
+record CellRun(ByteBuffer cells, ByteBuffer starts, int buckets, int rowBits, Slot field, Part[] parts) {
+    /** The feature of views and readers that know such runs. */
+    static final String FEATURE = "index-cells";
+
+    /** Returns the position of the first cell in a bucket, or of the end. */
+    int startOf(int bucket) {
+        return Math.max(Math.min(starts.getInt(4 * bucket), cells.capacity()), 0) & -4;
+    }
+
+    /** Returns the record of the cell at a position; null unless it is live and has the key. */
+    Struct recordAt(int at, long hash, byte[] key) {
+        int row = cells.getInt(at) ^ (int) hash << rowBits;
+        if (row >>> rowBits != 0) {
+            return null;
+        }
+        for (Part part : parts) {
+            if (row < part.count()) {
+                boolean isLive = !part.isCopy(row) && (part.marksOf(row) & Part.DEAD) == 0;
+                Struct record = isLive ? part.record(row) : null;
+                return isLive && hasKey(record, key) ? record : null;
+            }
+            row -= part.count();
+        }
+        return null;
+    }
+
+    private boolean hasKey(Struct record, byte[] key) {
+        if (key[0] == 0) {
+            return record.isNull(field);
+        } else if (field.type().kind() == Kind.TEXT) {
+            return record.hasText(field, key, key[0] == 1 ? 1 : 0);
+        }
+        boolean isNegative = key[0] > 0;
+        long number = isNegative ? -1 : 0;
+        for (int at = 1; at < key.length; at++) {
+            number = number << 8 | key[at] & 0xFF;
+        }
+        // A key may be beyond 64 bits, and the highest bit of a UInt64 is no sign.
+        boolean fits = key.length <= 9 && isNegative == (field.type().kind() == Kind.INT && number < 0);
+        return fits && !record.isNull(field) && field.type().toLong(record.bits(field)) == number;
+    }
+}
