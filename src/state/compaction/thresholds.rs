@@ -163,8 +163,11 @@ impl Table {
         if self.files() < FEW_FILES.max(thresholds.files / CHEAP_SHARE) {
             return false;
         }
-        let rewritten =
-            if self.is_base_outdated(thresholds) { self.base.bytes() } else { self.slots.len() / 8 };
+        let rewritten = if self.is_base_outdated(thresholds) {
+            self.base.shards().iter().map(Shard::bytes).sum()
+        } else {
+            self.slots.len() / 8
+        };
         rewritten + self.bytes_of_steps() <= CHEAP_BYTES
     }
 
