@@ -37,7 +37,7 @@ struct TypeTransition {
 
 struct Section {
   kind @0 :UInt16;
-  # 1 rows, 2 keys, 3 changes, 4 patches. Readers skip kinds that they do not know.
+  # 1 rows, 2 keys, 3 changes, 4 patches, 5 packed rows. Readers skip kinds that they do not know.
   codec @1 :UInt16;
   # How it is stored: 0 plain, 1 one zstd frame.
   part @2 :UInt32;
@@ -53,4 +53,6 @@ struct Section {
   # Bytes once decoded.
   hash @8 :Hash;
   # Of the plain bytes.
+  unpackedWords @9 :UInt32;
+  # For packed rows: about the length of the rows section that they unpack to, in words. Otherwise 0.
 }

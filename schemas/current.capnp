@@ -25,6 +25,8 @@ struct Current {
   # The ring whose target this was; "" is everyone without another.
   unfilled @13 :Text;
   # The fields that the version does not fill, as JSON: {"Item":["Item.price"]}. Null if the writer of this file did not know.
+  hasPackedSnapshots @14 :Bool;
+  # The setting of the dataset at this version.
 
   struct Tag {
     key @0 :Text;
@@ -43,6 +45,7 @@ struct Current {
 
   struct BaseShard {
     rows @0 :SectionName;
+    # Packed rows, if the snapshot had them.
     keys @1 :SectionName;
   }
 

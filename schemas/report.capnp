@@ -30,6 +30,8 @@ struct Report {
   # Whether it may read more than those.
   unconfirmedMs @16 :UInt64;
   # The time since the log last showed the served version as the consumer's target. 0 up to release 0.2.1.
+  readsPackedSnapshots @17 :Bool;
+  # False up to release 0.2.1.
 
   enum Signatures {
     unknown @0;

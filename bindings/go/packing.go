@@ -15,10 +15,11 @@ import (
 const packedRowsFeature = "packed-rows"
 
 // Packed chooses packed rows, which take less memory and give the same answers. The default is the variable
-// HOLLOWCAST_PACKED, or else the setting of the agent. The state directory must be on a disk.
+// HOLLOWCAST_PACKED, or else the setting of the agent, or else whether the dataset has packed snapshots. The state
+// directory must be on a disk.
 //
-// The consumer starts with plain rows while the agent packs them; see [Consumer.Packing]. A list or nested record is
-// unpacked each time that its field is read.
+// Without packed snapshots, the consumer starts with plain rows while the agent packs them; see [Consumer.Packing]. A
+// list or nested record is unpacked each time that its field is read.
 func Packed(isPacked bool) Option { return func(all *options) { all.packed = &isPacked } }
 
 // Packing returns "packing" until the plain rows have left memory, and then "packed". Without packed rows, it is "".

@@ -137,7 +137,10 @@ export interface Options {
   stateDirectory?: string;
   /** The size and permissions of the state directory. */
   stateOptions?: StateOptions;
-  /** Holds the rows packed, in much less memory. Default: the variable `HOLLOWCAST_PACKED`, or else false. */
+  /**
+   * Holds the rows packed, in much less memory. Default: the variable `HOLLOWCAST_PACKED`, or else whether the dataset
+   * has packed snapshots.
+   */
   packed?: boolean;
   /** The file with the public keys of signed datasets. Default: the variable `HOLLOWCAST_TRUST`. */
   trust?: string;

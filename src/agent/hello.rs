@@ -105,7 +105,8 @@ impl Hello {
             [verb, type_name, fields @ ..] if verb == "key" => builder.known_key(type_name, fields),
             _ => builder,
         });
-        let builder = builder.settings(settings).plain_addresses(!self.says("knows", "addresses"));
+        let builder =
+            builder.settings(settings).unpacks_lookups().plain_addresses(!self.says("knows", "addresses"));
         Ok(builder.index_cells(self.says("knows", INDEX_CELLS)))
     }
 

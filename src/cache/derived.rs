@@ -6,15 +6,21 @@
 //! A note is one line: the recipe, a space, and the name of the section.
 
 use std::fs;
+use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use super::{CacheError, SectionName, SectionWriter, SegmentStore, StateDirectory};
+use super::{CacheError, PendingSeal, SectionName, SectionWriter, SegmentStore, StateDirectory};
 use crate::identifiers::ContentHash;
 use crate::segment::Segment;
 
 /// Returns the recipe for the packed form of a rows section. The number is the format of packed sections.
 pub(crate) fn packing_recipe(rows: SectionName) -> ContentHash {
     ContentHash::of(format!("packed 1 {rows}").as_bytes())
+}
+
+/// Returns the recipe for the plain form of packed rows that a snapshot had.
+pub(crate) fn unpacking_recipe(packed: SectionName) -> ContentHash {
+    ContentHash::of(format!("unpacked 1 {packed}").as_bytes())
 }
 
 impl SegmentStore {
@@ -59,6 +65,17 @@ impl SegmentStore {
         Ok((name, segment))
     }
 
+    /// Stores a section that was computed from sections that are not verified yet. The caller seals it afterwards.
+    pub(crate) fn store_unsealed(
+        &self,
+        bytes: &[u8],
+    ) -> Result<(SectionName, Segment, PendingSeal), CacheError> {
+        let mut writer = self.create(bytes.len() as u64)?;
+        writer.write_all(bytes).map_err(CacheError::of_section)?;
+        let (segment, seal) = writer.finish(None)?.split();
+        Ok((seal.name().unwrap_or_else(|| SectionName::of(bytes)), segment, seal))
+    }
+
     /// Notes that `recipe` results in the stored section `name`.
     pub(crate) fn note_derived(&self, recipe: ContentHash, name: SectionName) {
         if let Some(directory) = self.state_directory() {
@@ -83,9 +100,10 @@ impl StateDirectory {
         }
     }
 
-    /// Returns the name of the packed form of a rows section, if the host has packed it.
-    pub(super) fn packed_name(&self, rows: SectionName) -> Option<SectionName> {
-        read_note(&self.note_path(packing_recipe(rows)))
+    /// Returns the name of the other form of plain or packed rows, if the host has computed it.
+    pub(super) fn other_form(&self, rows: SectionName) -> Option<SectionName> {
+        let recipes = [packing_recipe(rows), unpacking_recipe(rows)];
+        recipes.into_iter().find_map(|recipe| read_note(&self.note_path(recipe)))
     }
 
     fn note_path(&self, recipe: ContentHash) -> PathBuf {

@@ -18,7 +18,7 @@
 //!   current/<dataset id>.<hash of a URL>    the last state that was served from that URL; up to release 0.2.0 without the extension
 //!           <dataset id>-<hash>.<the same>  the same for a ring, a place, some of the types, a fallback, or tools
 //!   consumers/<hash>-<number>               the journal of a named consumer, locked by its process
-//!   derived/<recipe>                        the name of a section that the host has computed, such as a run of an index, an expansion of patches or packed rows
+//!   derived/<recipe>                        the name of a section that the host has computed, such as a run of an index, an expansion of patches, or the other form of rows
 //!   origins/<hash of a URL>                 the id of the dataset at that URL
 //!   origins/<hash of a URL>.retired         the dataset at that URL was deleted
 //!   signed/                                 the same folders for processes with keys, with digests as the names of sections
@@ -53,7 +53,7 @@ mod store;
 mod temporary;
 mod writer;
 
-pub(crate) use derived::packing_recipe;
+pub(crate) use derived::{packing_recipe, unpacking_recipe};
 pub use directory::StateDirectory;
 pub use error::CacheError;
 pub(crate) use limit::{BLOCK, Charge};

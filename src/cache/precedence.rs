@@ -53,8 +53,9 @@ impl StateSources<'_> {
         Ok(if own.is_some() { own } else { self.setting("limit", "HOLLOWCAST_STATE_LIMIT")?.value })
     }
 
-    pub(crate) fn packs_rows(&self) -> Result<bool> {
-        Ok(self.setting("packed", "HOLLOWCAST_PACKED")?.value == Some(1))
+    /// Returns `None` if no source chooses the form of rows.
+    pub(crate) fn packs_rows(&self) -> Result<Option<bool>> {
+        Ok(self.setting("packed", "HOLLOWCAST_PACKED")?.value.map(|value| value == 1))
     }
 }
 
@@ -81,6 +82,6 @@ impl Store {
     /// Tells whether consumers pack their rows by default.
     #[doc(hidden)]
     pub fn packs_rows(&self) -> Result<bool> {
-        self.state_sources().packs_rows()
+        Ok(self.state_sources().packs_rows()? == Some(true))
     }
 }

@@ -6,7 +6,7 @@ use std::collections::HashSet;
 use std::fs::File;
 use std::path::PathBuf;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
 use super::space::is_in_memory;
 use super::{SectionName, StateDirectory};
@@ -15,13 +15,19 @@ use crate::segment::{MappedFile, Segment, release_file};
 
 /// The files that were mapped through one [`StateDirectory`] and its clones, if it [tracks](StateDirectory::track_files) them.
 #[derive(Debug, Default)]
-pub(super) struct Mappings(OnceLock<Mutex<Vec<(SectionName, Weak<MappedFile>)>>>);
+pub(super) struct Mappings(Mutex<Option<Vec<Mapping>>>);
+
+type Mapping = (SectionName, Weak<MappedFile>);
 
 impl Mappings {
     pub(super) fn add(&self, name: SectionName, segment: &Segment) {
-        if let Some((all, file)) = self.0.get().zip(segment.file()) {
-            all.lock().unwrap_or_else(PoisonError::into_inner).push((name, Arc::downgrade(file)));
+        if let Some((all, file)) = self.lock().as_mut().zip(segment.file()) {
+            all.push((name, Arc::downgrade(file)));
         }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Option<Vec<Mapping>>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -42,8 +48,13 @@ impl StateDirectory {
     /// Remembers the files that are mapped from now on, for [`StateDirectory::idle_files`]. Fails if their pages cannot leave memory.
     pub(crate) fn track_files(&self) -> Result<()> {
         self.expect_disk()?;
-        self.mappings().0.get_or_init(Mutex::default);
+        self.mappings().lock().get_or_insert_default();
         Ok(())
+    }
+
+    /// Reverses [`StateDirectory::track_files`].
+    pub(crate) fn stop_tracking_files(&self) {
+        *self.mappings().lock() = None;
     }
 
     /// Fails if packed rows are refused here.
@@ -62,13 +73,13 @@ impl StateDirectory {
 
     /// Returns the tracked files except the `needed` ones. A file that is no longer mapped is returned once.
     pub(crate) fn idle_files<'s>(&self, needed: impl Iterator<Item = &'s Segment>) -> Vec<IdleFile> {
-        let Some(all) = self.mappings().0.get() else { return Vec::new() };
         let needed: HashSet<_> = needed.filter_map(Segment::file).map(Arc::as_ptr).collect();
         let is_needed = |file: &Weak<MappedFile>| {
             needed.contains(&file.as_ptr())
                 || file.upgrade().is_some_and(|file| file.is_lent.load(Ordering::Relaxed))
         };
-        let mut all = all.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.mappings().lock();
+        let Some(all) = all.as_mut() else { return Vec::new() };
         // A file can have several mappings.
         let needed: HashSet<_> =
             all.iter().filter(|(_, file)| is_needed(file)).map(|(name, _)| *name).collect();

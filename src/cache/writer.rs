@@ -110,7 +110,7 @@ impl UnsealedSection {
 }
 
 /// Seals a section after its structure was verified. Does nothing for a section on the heap.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct PendingSeal(Option<(StateDirectory, SectionName, Metadata)>);
 
 impl PendingSeal {

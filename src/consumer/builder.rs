@@ -54,6 +54,8 @@ pub struct ConsumerBuilder {
     state_directory: Option<StateDirectoryOptions>,
     state_limit: Option<u64>,
     packed: Option<bool>,
+    /// See [`ConsumerBuilder::unpacks_lookups`].
+    unpacks_lookups: bool,
     ring: Option<String>,
     host: Option<String>,
     /// Prevail over the environment variables of the process.
@@ -101,6 +103,7 @@ impl ConsumerBuilder {
             state_directory: None,
             state_limit: None,
             packed: None,
+            unpacks_lookups: false,
             ring: None,
             host: None,
             variables: BTreeMap::new(),
@@ -197,7 +200,8 @@ impl ConsumerBuilder {
 
     /// Sets whether rows are held packed, in much less memory. Default: the variable `HOLLOWCAST_PACKED`, or else no.
     ///
-    /// The consumer starts with plain rows, and packs them in the background; see [`Consumer::packing`]. Then read with a
+    /// If the dataset has [packed snapshots](crate::producer::ProducerBuilder::packed_snapshots), the consumer starts
+    /// with their rows. Otherwise it starts with plain rows, and packs them in the background; see [`Consumer::packing`]. Then read with a
     /// [`TableReader`](crate::state::TableReader) or a [`RowBuffer`](crate::state::RowBuffer). All other methods keep their answers, but those that
     /// lend a record read its plain row from the disk.
     ///
@@ -205,6 +209,17 @@ impl ConsumerBuilder {
     #[must_use]
     pub fn packed(mut self, is_packed: bool) -> Self {
         self.packed = Some(is_packed);
+        self
+    }
+
+    /// Says that no lookup of the program reads a plain row, as in all front ends.
+    ///
+    /// Rows are then packed by default if the dataset has packed snapshots, and such a snapshot is served at the
+    /// start before it is unpacked. A scan may wait for that.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn unpacks_lookups(mut self) -> Self {
+        self.unpacks_lookups = true;
         self
     }
 

@@ -6,6 +6,7 @@ mod keys;
 mod mirror;
 mod oversized;
 mod pace;
+mod packed;
 mod room;
 mod transfer;
 mod warm;
@@ -420,7 +421,7 @@ impl Follower {
 
     /// Whether the current state stays because it is the pinned version.
     fn stays(&self, entry: &LogEntry, pin: Option<Version>) -> bool {
-        let Some(loaded) = &self.loaded else { return false };
+        let Some(loaded) = self.loaded.as_ref().filter(|_| !self.has_wrong_snapshot()) else { return false };
         // A pin names a version of one dataset, and outlasts it. A state that was only recorded was never pinned.
         let outlasts = self.position.is_pinned() && loaded.state.dataset() != entry.dataset;
         pin == Some(loaded.state.version()) && self.pinned == pin && (self.own().is_some() || outlasts)

@@ -1,6 +1,8 @@
 //! Packs the rows of a consumer, and keeps all other files out of memory.
 //!
 //! The first state is served plain and packed in the background. Later bases are packed before they are shown. If packing fails, plain rows serve.
+//!
+//! A first state from a packed snapshot goes the other way: it is served packed, and unpacked and checked in the background.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -121,8 +123,16 @@ impl Shared {
     pub(super) async fn keep_packed(&self) {
         let Some(packer) = &self.compactor.packer else { return };
         let (clock, mut retry_at, mut is_prompted) = (&self.environment.clock, Duration::ZERO, true);
+        let mut has_reloaded = false;
         loop {
             let turn = self.compactor.turn.lock().await;
+            if (is_prompted || clock.monotonic() >= retry_at)
+                && let Err(error) = self.finish_unpacking().await
+                && !self.state.load().has_failed_check()
+            {
+                tracing::warn!(%error, "the rows cannot be unpacked, so their fingerprints are not checked yet");
+                retry_at = clock.monotonic() + COMPACTION_RETRY;
+            }
             if (is_prompted || clock.monotonic() >= retry_at)
                 && let Err(error) = self.finish_packing(packer).await
             {
@@ -131,12 +141,39 @@ impl Shared {
             }
             self.release_idle_files(false).await;
             drop(turn);
+            // If this fails too, the ordinary refreshes go on trying.
+            if !has_reloaded && self.state.load().has_failed_check() {
+                has_reloaded = true;
+                self.try_refresh(None).boxed().await;
+            }
             is_prompted = tokio::select! {
                 biased;
                 () = packer.has_work.notified() => true,
                 () = clock.sleep(RELEASE_INTERVAL) => false,
             };
         }
+    }
+
+    /// Unpacks the snapshot of the current state and checks its fingerprints, unless that was done. The caller has the turn.
+    pub(super) fn finish_unpacking(&self) -> BoxFuture<'_, Result<()>> {
+        async move {
+            let state = self.state.load_full();
+            let Some(object) = state.unchecked_snapshot().map(str::to_owned) else { return Ok(()) };
+            let stop = CancellationToken::new();
+            let _stop_when_dropped = stop.clone().drop_guard();
+            let check = || {
+                let (state, stop) = (Arc::clone(&state), stop.clone());
+                catch_panic(workers::run_in_background(move || {
+                    Ok::<_, Error>(state.check_snapshot(|| stop.is_cancelled())?)
+                }))
+            };
+            let Err(error) = with_room(&self.follower, &self.reaper, check).await? else { return Ok(()) };
+            let error = self.follower.lock().await.refuse_snapshot(&state, object, error);
+            tracing::error!(%error, "the served snapshot has failed its check; loading the version on another route");
+            self.compactor.packer.iter().for_each(|packer| packer.has_work.notify_one());
+            Err(error)
+        }
+        .boxed()
     }
 
     /// Packs the current state, passes it to a program in another process, and tells the listeners.

@@ -35,16 +35,25 @@ pub struct Demand {
     pub readers: Vec<FieldReader>,
     /// Why the reports could not be read.
     pub failure: Option<String>,
+    /// The consumers whose release cannot read packed snapshots, each as its program and host.
+    pub without_packed_snapshots: BTreeSet<String>,
 }
 
 impl Fleet {
     /// Reads which fields the consumers of [`Fleet::survey`] name. It writes nothing.
     #[doc(hidden)]
     pub async fn demand(&mut self, entry: &LogEntry) -> Result<Demand> {
-        let readers = self.standings_by_own_clock(entry).await?.into_iter().map(|(standing, details)| {
-            FieldReader { program: standing.report.name, target: standing.target, named: details.named }
+        let standings = self.standings_by_own_clock(entry).await?;
+        let older = standings.iter().filter(|(_, details)| !details.reads_packed_snapshots);
+        let without_packed_snapshots = older
+            .map(|(standing, _)| format!("{} on {}", standing.report.name, standing.report.host))
+            .collect();
+        let readers = standings.into_iter().map(|(standing, details)| FieldReader {
+            program: standing.report.name,
+            target: standing.target,
+            named: details.named,
         });
-        Ok(Demand { readers: readers.collect(), failure: None })
+        Ok(Demand { readers: readers.collect(), failure: None, without_packed_snapshots })
     }
 }
 
@@ -65,7 +74,7 @@ impl Demand {
                 Err(Error::new(ErrorKind::Unavailable, "the store did not answer in time"))
             }
         };
-        read.unwrap_or_else(|error| Self { readers: Vec::new(), failure: Some(error.to_string()) })
+        read.unwrap_or_else(|error| Self { failure: Some(error.to_string()), ..Self::default() })
     }
 
     /// Adds the readers of its [lost fields](Error::lost_fields) to a refusal. Other errors stay as they are.
@@ -126,7 +135,7 @@ impl Demand {
     #[must_use]
     pub fn unmet(&self, version: Version, filled: &FieldsByType) -> Vec<String> {
         let readers = self.readers.iter().filter(|reader| reader.target == version).cloned().collect();
-        let reached = Self { readers, failure: None };
+        let reached = Self { readers, ..Self::default() };
         let mut missing = FieldsByType::default();
         reached.by_program().into_values().for_each(|named| missing.merge(named.without(filled)));
         reached.uses(&missing)

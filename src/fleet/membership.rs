@@ -347,6 +347,7 @@ impl Membership {
             unconfirmed: facts.confirmed_at.map_or(report.uptime, age),
             pace,
             named: facts.named.clone(),
+            reads_packed_snapshots: true,
         };
         (report, details, facts.trial)
     }

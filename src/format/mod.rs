@@ -47,7 +47,7 @@ pub use manifest::{
 pub(crate) use manifest::{RangeSums, ensure_storable};
 pub use message::{MAX_NAME_LENGTH, MAX_TAGS, MAX_TEXT_LENGTH, Tags};
 pub use preamble::{
-    BLOB_FORMAT_VERSION, BlobKind, MAX_HEADER_LENGTH, PATCHES_FORMAT_VERSION, PREAMBLE_LENGTH, Preamble,
-    head_length,
+    BLOB_FORMAT_VERSION, BlobKind, MAX_HEADER_LENGTH, PACKED_FORMAT_VERSION, PATCHES_FORMAT_VERSION,
+    PREAMBLE_LENGTH, Preamble, head_length,
 };
 pub use section::SectionDecoder;

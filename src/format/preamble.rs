@@ -3,7 +3,7 @@
 //! | offset | bytes | field |
 //! |---|---|---|
 //! | 0 | 8 | magic `89 48 43 42 0d 0a 1a 0a`: a byte outside ASCII, `HCB`, and line ends that a transfer in text mode would change |
-//! | 8 | 4 | format version: 1, or 2 with patches |
+//! | 8 | 4 | format version: 1, 2 with patches, or 3 with packed rows |
 //! | 12 | 4 | kind: 1 snapshot, 2 delta, 3 reverse delta |
 //! | 16 | 8 | offset of the header, 64 |
 //! | 24 | 8 | length of the header in bytes, a multiple of 8 |
@@ -18,10 +18,12 @@ use crate::identifiers::ContentHash;
 
 /// Length of the preamble, in bytes.
 pub const PREAMBLE_LENGTH: usize = 64;
-/// The format version of a blob without patches.
+/// The format version of a blob without patches or packed rows.
 pub const BLOB_FORMAT_VERSION: u32 = 1;
 /// The format version of a blob with patches. Readers of version 1 refuse it, and would otherwise skip the patches.
 pub const PATCHES_FORMAT_VERSION: u32 = 2;
+/// The format version of a snapshot with packed rows. Older readers refuse it, and would otherwise report damage.
+pub const PACKED_FORMAT_VERSION: u32 = 3;
 /// Maximum length of a header, in bytes: room for [`MAX_SECTIONS`](super::MAX_SECTIONS) and a schema.
 pub const MAX_HEADER_LENGTH: u64 = 32 << 20;
 
@@ -99,11 +101,11 @@ impl Preamble {
     pub fn parse(bytes: &[u8], object: &str) -> Result<Self, FormatError> {
         let header_length = head_length(bytes, object)? - PREAMBLE_LENGTH as u64;
         let version = u32::from_le_bytes(field(bytes, VERSION_AT));
-        if ![BLOB_FORMAT_VERSION, PATCHES_FORMAT_VERSION].contains(&version) {
+        if ![BLOB_FORMAT_VERSION, PATCHES_FORMAT_VERSION, PACKED_FORMAT_VERSION].contains(&version) {
             return Err(FormatError::UnknownFormatVersion {
                 object: object.to_owned(),
                 found: version,
-                supported: PATCHES_FORMAT_VERSION,
+                supported: PACKED_FORMAT_VERSION,
             });
         }
         let corrupt = |at: usize, flaw: Flaw| flaw.at(object, at as u64);

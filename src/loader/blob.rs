@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use super::fetch::FetchedSections;
-use crate::cache::PendingSeal;
 use crate::error::{Classify, ErrorKind};
 use crate::format::sections::message::SectionError;
 use crate::format::{BlobDescription, BlobHeader, SectionKind};
@@ -52,7 +51,7 @@ impl Blob {
             types.collect::<Result<Vec<_>, _>>()?,
             !self.fetched.seals.is_empty(),
         );
-        Ok(state?.narrowed(&self.filter))
+        Ok(state?.narrowed(&self.filter).with_deferred_check(&self.name))
     }
 
     /// Returns the step of a delta or reverse delta. Types with patches have no sections in it.
@@ -74,9 +73,9 @@ impl Blob {
         })
     }
 
-    /// Seals the sections in the state directory, after the state was verified.
-    pub(super) fn seal(self) {
-        self.fetched.seals.into_iter().for_each(PendingSeal::seal_if_possible);
+    /// Seals the sections in the state directory, after they have led to `state`.
+    pub(super) fn seal(self, state: &State) {
+        state.seal_when_checked(self.fetched.seals);
     }
 
     /// Returns the sections of one kind and type in order. The header contains all of them or none.
@@ -113,6 +112,9 @@ pub enum BlobError {
     /// A section of changes is invalid.
     #[error("a section of changes cannot be used: {0}")]
     Section(#[from] SectionError),
+    /// A section of packed rows is invalid.
+    #[error("a section of packed rows cannot be used: {0}")]
+    Packed(#[source] SectionError),
     /// A record is malformed.
     #[error("a record cannot be read: {0}")]
     Record(#[from] WireError),

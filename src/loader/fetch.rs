@@ -89,7 +89,7 @@ pub(super) async fn fetch_sections(
         if let Some(directory) = directory.state_directory() {
             let missing = found.iter().filter(|(_, segment)| segment.is_none());
             directory
-                .expect_room(missing.map(|(entry, _)| entry.plain_length).fold(0, u64::saturating_add))?;
+                .expect_room(missing.map(|(entry, _)| entry.host_bytes()).fold(0, u64::saturating_add))?;
         }
         Result::<_>::Ok(found)
     };
@@ -151,7 +151,7 @@ impl SectionSink for SegmentStore {
         let name = name_of(section);
         let (segment, seal) = writer.finish(Some(name))?.split();
         let stored = Section::new(name, segment);
-        let is_rows = section.id.kind == SectionKind::Rows;
+        let is_rows = section.id.kind == SectionKind::Rows && section.unpacked_length.is_none();
         let stored = if is_rows { stored.with_fingerprint(section.id.type_id) } else { stored };
         Ok((Arc::new(stored), seal))
     }

@@ -15,6 +15,7 @@ mod fetch;
 mod key_change;
 mod local_failure;
 mod new_host;
+mod packed;
 mod partial;
 mod plan;
 mod purge;
@@ -45,6 +46,7 @@ pub use cold_start::try_cold_start;
 pub(crate) use compaction::{COMPACTION_RETRY, DueTables, catch_panic};
 pub use error::LoadError;
 pub(crate) use key_change::KeyChange;
+pub(crate) use packed::RowForm;
 pub use plan::Route;
 pub(crate) use purge::{Cutoff, Purger};
 pub use version_name::VersionName;
@@ -144,6 +146,9 @@ pub struct VersionLoader {
     checks_parts: bool,
     /// See [`VersionLoader::with_indexer`].
     indexer: Option<Indexer>,
+    row_form: RowForm,
+    /// See [`VersionLoader::deferring_checks`].
+    defers_checks: bool,
     progress: Arc<dyn Progress>,
     refused_blobs: Arc<RefusedBlobs>,
     /// See [`VersionLoader::notices_repair`].
@@ -202,6 +207,8 @@ impl VersionLoader {
             filter: TypeFilter::all(),
             checks_parts: true,
             indexer: None,
+            row_form: RowForm::Plain,
+            defers_checks: false,
             progress: Arc::new(()),
             refused_blobs: Arc::new(RefusedBlobs::new(dataset.environment().clone())),
             repaired: Arc::default(),
@@ -448,7 +455,7 @@ impl VersionLoader {
                 blobs.iter().for_each(|blob| refused_blobs.add(&blob.name));
                 return Err(error.into());
             }
-            blobs.into_iter().filter(|_| checks_parts).for_each(Blob::seal);
+            blobs.into_iter().filter(|_| checks_parts).for_each(|blob| blob.seal(&state));
             Ok::<_, Error>(Arc::new(state.with_unfilled_list(Some(unfilled_of(&expected)))))
         });
         let (state, manifest) = (state.await?, Some(Arc::clone(manifest)));

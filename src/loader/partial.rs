@@ -68,7 +68,7 @@ impl VersionLoader {
                 let fetched = self.fetch_old_rows(&mut blob, &reverse, &shared, requests).await;
                 fetched.map_err(|error| self.blame(&reverse, error))?;
             }
-            Ok(blob)
+            self.open_packed_rows(blob, manifest).await
         }
         .boxed()
     }

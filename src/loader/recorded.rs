@@ -34,24 +34,26 @@ impl VersionLoader {
         workers::run(find).await
     }
 
-    /// Loads a recorded state from the state directory, without the network. Lookups do not wait for the disk if all pages are `prefaulted`.
+    /// Loads a recorded state from the state directory, without the network. Lookups do not wait for the disk if all pages are `prefaulted`,
+    /// which applies only to plain rows.
     ///
     /// # Errors
     /// `NotFound` if a section was deleted or the record lacks a type; `Corrupt` if the record does not fit its sections.
     pub(crate) fn reopen(&self, served: &ServedState, prefaulted: bool) -> Result<Loaded> {
+        let is_packed = self.row_form.is_packed(served.tags.contains_key(ServedState::PACKED));
         let state = State::reopen(served, &self.filter, |names| {
-            names.par_iter().map(|name| self.reopen_section(*name, prefaulted)).collect()
+            names.par_iter().map(|name| self.reopen_section(*name, is_packed, prefaulted)).collect()
         })?;
         Ok(Loaded { state: Arc::new(state), reference: served.manifest, manifest: None })
     }
 
-    fn reopen_section(&self, name: SectionName, prefaulted: bool) -> Result<Arc<Section>> {
-        let found = self.segments.find(&name)?;
-        let segment = found.ok_or_else(|| LoadError::SectionGone { name: name.to_string() })?;
-        if prefaulted {
-            segment.prefault()?;
+    fn reopen_section(&self, name: SectionName, is_packed: bool, prefaulted: bool) -> Result<Arc<Section>> {
+        let found = self.find_recorded(name, is_packed)?;
+        let section = found.ok_or_else(|| LoadError::SectionGone { name: name.to_string() })?;
+        if prefaulted && !is_packed {
+            section.segment().prefault()?;
         }
-        Ok(Arc::new(Section::new(name, segment)))
+        Ok(section)
     }
 
     /// Records the newest version, which log entry `sequence` names, for processes that load it next. A failure costs them only time.
@@ -75,7 +77,10 @@ impl VersionLoader {
             let Some(directory) = self.segments.state_directory().cloned() else { return Ok(()) };
             let (loaded, origin) = (loaded.clone().with_unfilled_list(), self.dataset.identity());
             let recorded = workers::run_blocking(move || {
-                let served = loaded.state.record(ring, sequence, loaded.reference, confirmed_at);
+                let mut served = loaded.state.record(ring, sequence, loaded.reference, confirmed_at);
+                if loaded.has_packed_snapshots() {
+                    served.tags.insert(ServedState::PACKED.to_owned(), String::new());
+                }
                 Records { directory: &directory, url: &origin, dataset: served.dataset }
                     .write(&served, loaded.state.filter())
             });

@@ -87,14 +87,16 @@ impl VersionLoader {
             let last = blobs.pop().expect("the route has steps");
             let start = current.filter(|_| !matches!(route, Route::Snapshot { .. }));
             let (mut state, mut fetched_bytes) = (start.map(|loaded| Arc::clone(&loaded.state)), 0);
+            // The compactions on the way need plain rows.
+            let checking = self.clone().deferring_checks(false);
             for reference in blobs {
-                let blob = self.fetch_on_route(reference, manifest, &requests).await?;
+                let blob = checking.fetch_on_route(reference, manifest, &requests).await?;
                 fetched_bytes += blob.fetched.fetched_bytes;
                 let (refused_blobs, segments) = (Arc::clone(&self.refused_blobs), self.segments.clone());
                 let next = workers::run(move || {
                     let next = build(state, std::slice::from_ref(&blob), &refused_blobs, &segments, None)?;
                     // A restart needs the seals. It finds no record of the state unless that matches the manifest in the end.
-                    blob.seal();
+                    blob.seal(&next);
                     let thresholds = CompactionThresholds::default().on_disk(&next, &segments);
                     let compacted = Compaction::of(&next, &thresholds, &segments, || false)?.finish(&next);
                     Ok::<_, Error>(Arc::new(compacted.unwrap_or(next)))

@@ -47,6 +47,8 @@ pub(super) struct Settings {
     pub(super) deltas: Option<Deltas>,
     /// `None` keeps the choice of the newest version.
     pub(super) parts: Option<u32>,
+    /// `None` keeps the choice of the newest version.
+    pub(super) packed_snapshots: Option<bool>,
     pub(super) background_snapshots: bool,
     /// `None` chooses by the size of each snapshot.
     pub(super) background_compression: Option<Compression>,
@@ -92,6 +94,7 @@ impl ProducerBuilder {
             snapshot_every: DEFAULT_SNAPSHOT_EVERY,
             deltas: None,
             parts: None,
+            packed_snapshots: None,
             background_snapshots: false,
             background_compression: None,
             break_if_unreadable: false,
@@ -128,7 +131,7 @@ impl ProducerBuilder {
         self
     }
 
-    /// Passes the warnings about lost fields and versions that were taken back to `warn`, instead of the log.
+    /// Passes the warnings, such as those about lost fields, to `warn`, instead of the log.
     #[doc(hidden)]
     #[must_use]
     pub fn warnings(mut self, warn: impl Fn(&str) + Send + Sync + 'static) -> Self {
@@ -236,6 +239,19 @@ impl ProducerBuilder {
     #[must_use]
     pub fn parts(mut self, count: u32) -> Self {
         self.settings.parts = Some(count);
+        self
+    }
+
+    /// Sets whether snapshots have packed rows. Default: as in the newest version, and no in a new dataset.
+    ///
+    /// Such a snapshot is smaller, and a consumer of [packed rows](crate::consumer::ConsumerBuilder::packed) serves
+    /// its bytes as they are. Packing takes the producer longer than compressing.
+    ///
+    /// Release 0.2.1 and older cannot read it, so upgrade all consumers, agents, mirrors and writers first. The
+    /// manifest keeps the choice. A new one is published even if no record has changed, in a version with a snapshot.
+    #[must_use]
+    pub fn packed_snapshots(mut self, are_packed: bool) -> Self {
+        self.settings.packed_snapshots = Some(are_packed);
         self
     }
 

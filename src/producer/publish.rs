@@ -6,6 +6,7 @@ use futures::{FutureExt, StreamExt, TryFutureExt, TryStreamExt, stream};
 
 use super::left_behind::LeftBehind;
 use super::loss_warning::LossWarning;
+use super::packed_warning::PackedWarning;
 use super::prepare::{Blobs, Prepared};
 use super::{CycleOptions, CycleStep, Producer, Publication};
 use crate::environment::milliseconds;
@@ -38,7 +39,11 @@ impl Producer {
         {
             warning.tell(self.log.dataset().clone()).await;
         }
-        let Prepared { state, blobs, counts, dropped_types, deltas, parts, unfilled } = prepared;
+        if let Some(warning) = PackedWarning::of(&self.settings, &self.newest, &prepared) {
+            warning.tell(self.log.dataset().clone()).await;
+        }
+        let Prepared { state, blobs, counts, dropped_types, deltas, has_packed_snapshots, parts, unfilled } =
+            prepared;
         let Blobs { delta, reverse, snapshot, expanded_length } = blobs;
         let (old, version) = (self.version(), state.version());
         let attempt = Attempt(self.log.dataset().environment().random.next_u64());
@@ -54,6 +59,7 @@ impl Producer {
         let references = Blobs { delta, reverse, snapshot, expanded_length };
         let bytes = references.bytes(|blob| blob.length);
         let mut manifest = self.manifest(&state, attempt, &references, &counts);
+        manifest.set_packed_snapshots(has_packed_snapshots);
         self.list_omissions(&mut manifest.tags);
         self.list_unfilled(&unfilled, &mut manifest.tags);
         let patching = Patching::after(self.newest.manifest.as_deref(), deltas, expanded_length);

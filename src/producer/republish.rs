@@ -39,7 +39,9 @@ pub(crate) async fn republish(
     progress.stage(Stage { name: "writing the snapshot", unit: Unit::Records, total: None });
     let (mut state, segments) = (State::clone(&old.state), loader.segments().clone());
     let temporary_folder = segments.state_directory().map(StateDirectory::temporary_folder);
-    let options = BlobWriterOptions { temporary_folder, digests: true, ..BlobWriterOptions::default() };
+    let packs_rows = parent.has_packed_snapshots();
+    let options =
+        BlobWriterOptions { temporary_folder, digests: true, packs_rows, ..BlobWriterOptions::default() };
     let (_, blob) = workers::run(move || {
         let (seed, tags) = (state.seed(), state.tags().clone());
         let step = Step { to: version, seed, schema: None, tags, types: Vec::new() };

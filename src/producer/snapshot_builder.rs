@@ -64,7 +64,7 @@ impl SnapshotBuilder {
             compression,
             temporary_folder,
             digests: loader.dataset().digests().is_some(),
-            cut: None,
+            ..BlobWriterOptions::default()
         };
         Self {
             log: Log::new(loader.dataset().clone(), writer),
@@ -121,7 +121,11 @@ impl SnapshotBuilder {
         progress.stage(Stage { name: "writing the snapshot", unit: Unit::Records, total: None });
         let (state, segments) = (Arc::clone(&loaded.state), self.loader.segments().clone());
         let compression = self.compression.unwrap_or_else(|| compression_for(state.disk_bytes()));
-        let blobs = BlobWriterOptions { compression, ..self.blobs.clone() };
+        let blobs = BlobWriterOptions {
+            compression,
+            packs_rows: loaded.has_packed_snapshots(),
+            ..self.blobs.clone()
+        };
         let (compaction, blob) = workers::run(move || {
             let (opened, blob) =
                 with_room(segments.state_directory(), || snapshot_of(&state, &segments, &blobs))?;

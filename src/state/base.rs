@@ -41,6 +41,7 @@ pub(crate) struct Shard {
     pub(crate) keys_section: Arc<Section>,
     pub(super) keys: ShardKeys,
     pilots: SegmentBytes,
+    /// Holds only while the rows are not packed.
     pub(super) populated: Populated,
     /// The number of slots in all shards before this one.
     pub(crate) first_slot: u64,
@@ -57,8 +58,7 @@ impl Base {
         let mut shards = Vec::with_capacity(sections.len());
         let mut slots = 0;
         for (rows_section, keys_section) in sections {
-            let ShardRows { rows, populated } = ShardRows::open(rows_section.words())?;
-            let records = Records::open(rows_section, rows)?;
+            let (records, populated) = Records::of_shard(rows_section)?;
             let keys = ShardKeys::open(keys_section.words())?;
             if keys.slots() != records.len() {
                 return Err(BaseError::Slots { rows: records.len(), keys: keys.slots() });
@@ -69,7 +69,7 @@ impl Base {
             slots += u64::from(keys.slots());
             shards.push(Shard { records, keys_section, keys, pilots, populated, first_slot });
         }
-        let records = shards.iter().map(|shard| shard.populated.count(shard.records.words())).sum();
+        let records = shards.iter().map(Shard::count).sum();
         Ok(Self { sharding, shards, slots, records, ..Self::default() })
     }
 
@@ -85,6 +85,11 @@ impl Base {
 
     pub(crate) fn shards(&self) -> &[Shard] {
         &self.shards
+    }
+
+    /// Tells whether a shard is yet to be unpacked.
+    pub(super) fn lacks_plain_rows(&self) -> bool {
+        self.shards.iter().any(|shard| shard.records.section_if_present().is_none())
     }
 
     /// Returns the shards whose hash range overlaps that of `shard` in the sharding `other`.
@@ -123,8 +128,18 @@ impl Base {
 impl Shard {
     /// Returns the size of rows and keys in bytes, in the form that lookups read.
     pub(crate) fn bytes(&self) -> u64 {
-        let rows = self.records.packed().map_or(self.records.section(), |packed| &packed.section);
+        let rows = self.records.packed().map_or_else(|| self.records.section(), |packed| &packed.section);
         rows.name().length + self.keys_section.name().length
+    }
+
+    /// Returns the number of records, dead ones included.
+    fn count(&self) -> u64 {
+        match &self.records.published {
+            Some(published) => {
+                published.rows().populated().iter().map(|bits| u64::from(bits.count_ones())).sum()
+            }
+            None => self.populated.count(self.records.words()),
+        }
     }
 
     /// Returns the slot of `hash` within this shard; 0 if the shard has no slots.
@@ -181,7 +196,11 @@ impl Shard {
     /// Returns the fingerprint of the records, which are of type `type_id`. An error comes with the slot of its record.
     pub(crate) fn fingerprint(&self, type_id: TypeId) -> Result<Fingerprint, (u32, WireError)> {
         let records = &self.records;
-        let compute = || rows_fingerprint::of_rows(records.words(), records.rows(), &self.populated, type_id);
+        let compute = || {
+            let ShardRows { rows, populated } =
+                ShardRows::open(records.words()).expect("it was opened before");
+            rows_fingerprint::of_rows(records.words(), &rows, &populated, type_id)
+        };
         records.section().fingerprint().map_or_else(compute, Ok)
     }
 
@@ -189,7 +208,7 @@ impl Shard {
     #[inline]
     pub(crate) fn populated(&self, slot: u32) -> bool {
         match self.records.packed() {
-            Some(packed) => packed.rows.populated()[slot as usize / 64] >> (slot % 64) & 1 == 1,
+            Some(packed) => packed.rows.is_populated(slot),
             None => self.populated.get(self.records.words(), slot),
         }
     }

@@ -89,7 +89,7 @@ fn recipe(table: &Table, patches: &Section, segments: &SegmentStore) -> ContentH
     // Other records can be made to have the same fingerprint. The names of the sections are digests here, and leave no such doubt.
     inputs.extend(Digest::of(patches.segment().section_bytes()).0);
     let shards = table.base.shards().iter();
-    let base = shards.flat_map(|shard| [shard.records.section().name(), shard.keys_section.name()]);
+    let base = shards.flat_map(|shard| [shard.records.name(), shard.keys_section.name()]);
     let steps = table.applied.iter().flat_map(|step| step.sections.iter().copied());
     inputs.extend(base.chain(steps).flat_map(|name| name.hash.0));
     Digest::of(&inputs).name()

@@ -80,6 +80,7 @@ pub(crate) use natural_key::natural_key_bytes;
 pub use natural_key::{KeyValue, KeyValues, NaturalKey};
 pub use open::OpenError;
 pub(crate) use open::{ShardedSections, TypeSections};
+pub(crate) use packed::PublishedRows;
 pub use packed::{RowBuffer, TableReader};
 pub use partial::{ForeignKey, PartTable};
 pub use reference::Reference;
@@ -137,6 +138,7 @@ pub struct State {
     /// As `indexes`.
     interval_indexes: Arc<[IntervalIndex]>,
     kept_bytes: packed::KeptBytes,
+    snapshot: packed::SnapshotFacts,
     /// Shared by the states with the same schema and types.
     #[cfg(feature = "derive")]
     bindings: Arc<derived::Bindings>,
@@ -166,6 +168,7 @@ impl State {
             indexes: Arc::default(),
             interval_indexes: Arc::default(),
             kept_bytes: packed::KeptBytes::default(),
+            snapshot: packed::SnapshotFacts::default(),
             #[cfg(feature = "derive")]
             bindings: Arc::default(),
         }
@@ -302,11 +305,11 @@ impl State {
         tables.chain(self.indexes.iter().map(Index::memory_bytes)).chain(intervals).sum()
     }
 
-    /// Tells whether no file of the state was truncated or written. Costs a system call for each.
+    /// Tells whether no file of the state was truncated or written, and no late check has failed. Costs a system call for each file.
     #[doc(hidden)]
     #[must_use]
     pub fn is_intact(&self) -> bool {
-        self.segments().all(Segment::is_intact)
+        !self.has_failed_check() && self.segments().all(Segment::is_intact)
     }
 
     /// Returns the addresses of all mapped memory that the state reads.

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use rayon::prelude::*;
 
 use super::base::{Base, BaseError, Shard};
-use super::packed::KeptBytes;
+use super::packed::{KeptBytes, SnapshotFacts};
 use super::rows_fingerprint::ROWS_AHEAD;
 use super::{ContentError, FirstIndex, Section, State, Table};
 use crate::error::{Classify, ErrorKind};
@@ -15,7 +15,7 @@ use crate::format::Tags;
 use crate::identifiers::{DatasetId, Fingerprint, KeySeed, TypeId, Version};
 use crate::index::bits::SharedBits;
 use crate::schema::{Schema, TypeFilter, TypeIndex};
-use crate::wire::{StructReader, prefetch_values};
+use crate::wire::StructReader;
 
 /// The least number of slots for one task.
 const BATCH: usize = 4096;
@@ -85,6 +85,7 @@ impl State {
             indexes: Arc::default(),
             interval_indexes: Arc::default(),
             kept_bytes: KeptBytes::default(),
+            snapshot: SnapshotFacts::default(),
             #[cfg(feature = "derive")]
             bindings: Arc::default(),
         })
@@ -114,8 +115,11 @@ impl Table {
         self.slots = SharedBits::new(2 * base.slots());
         self.count = base.records();
         self.base = Arc::new(base);
+        self.attach_published();
         let (records, fingerprint) = expected.unwrap_or((self.count, Fingerprint::default()));
-        self.fingerprint = if verify { verify_base(self, first_index)? } else { fingerprint };
+        let found = if verify { verify_base(self, first_index)? } else { fingerprint };
+        // `State::check_snapshot` sums up the shards that are yet to be unpacked.
+        self.fingerprint = if self.base.lacks_plain_rows() { fingerprint } else { found };
         Ok(self.check_content(records, fingerprint)?)
     }
 
@@ -149,7 +153,7 @@ fn verify_slots(table: &Table, numbers: Range<usize>) -> Result<(), OpenError> {
     });
     slots.try_for_each(|(number, shard, slot)| {
         if let Some(ahead) = shard.records.get(slot + ROWS_AHEAD).filter(|_| !table.keys.is_number()) {
-            prefetch_values(ahead.reader());
+            ahead.prefetch_values();
         }
         let verified =
             shard.records.row(slot).with_key(|record| verify_slot(table, number, shard, slot, record));
@@ -157,16 +161,18 @@ fn verify_slots(table: &Table, numbers: Range<usize>) -> Result<(), OpenError> {
     })
 }
 
-fn fingerprint_of(table: &Table, shards: &[Shard]) -> Result<Fingerprint, OpenError> {
+/// Leaves out the shards that are yet to be unpacked.
+pub(super) fn fingerprint_of(table: &Table, shards: &[Shard]) -> Result<Fingerprint, OpenError> {
     let type_id = TypeId::of(table.name());
-    let fingerprints = shards.par_iter().map(|shard| {
+    let shards = shards.par_iter().filter(|shard| shard.records.section_if_present().is_some());
+    let fingerprints = shards.map(|shard| {
         shard.fingerprint(type_id).map_err(|(slot, error)| wrong_slot(table, shard, slot, malformed(error)))
     });
     fingerprints.try_reduce(Fingerprint::default, |left, right| Ok(left.plus(right)))
 }
 
 fn wrong_slot(table: &Table, shard: &Shard, slot: u32, problem: String) -> OpenError {
-    let (name, section) = (table.name().to_owned(), shard.records.section().name().to_string());
+    let (name, section) = (table.name().to_owned(), shard.records.name().to_string());
     OpenError::Slot { name, section, slot, problem }
 }
 

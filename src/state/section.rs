@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::packed::PublishedRows;
 use super::rows_fingerprint;
 use crate::cache::{CacheError, SectionName, SegmentStore};
 use crate::identifiers::{Fingerprint, TypeId};
@@ -14,12 +15,30 @@ pub(crate) struct Section {
     segment: Arc<Segment>,
     /// The fingerprint of its records, if it is known.
     fingerprint: Option<Fingerprint>,
+    pub(super) form: Form,
+}
+
+/// The relation of a section to the packed rows of a snapshot.
+#[derive(Debug)]
+pub(super) enum Form {
+    /// It has none.
+    Ordinary,
+    /// It has the plain form of the packed rows with this name.
+    UnpackedFrom(SectionName),
+    /// It has these packed rows.
+    Packed(Arc<PublishedRows>),
 }
 
 impl Section {
     /// Names a segment. The caller has checked that its bytes match `name`.
     pub(crate) fn new(name: SectionName, segment: Segment) -> Self {
-        Self { name, segment: Arc::new(segment), fingerprint: None }
+        Self { name, segment: Arc::new(segment), fingerprint: None, form: Form::Ordinary }
+    }
+
+    /// Returns the same bytes with another form.
+    pub(super) fn with_form(&self, form: Form) -> Arc<Self> {
+        let segment = Arc::clone(&self.segment);
+        Arc::new(Self { name: self.name, segment, fingerprint: self.fingerprint, form })
     }
 
     /// Stores a section that this process has built. `framed` includes its frame.

@@ -32,10 +32,7 @@ impl State {
                 .base
                 .shards()
                 .iter()
-                .map(|shard| ServedShard {
-                    rows: shard.records.section().name(),
-                    keys: shard.keys_section.name(),
-                })
+                .map(|shard| ServedShard { rows: shard.records.name(), keys: shard.keys_section.name() })
                 .collect(),
             overlay: table
                 .applied
@@ -98,7 +95,9 @@ impl State {
         let (dataset, version, seed) = (current.dataset, current.manifest.version, current.key_seed);
         let mut tags = current.tags.clone();
         let unfilled = tags.remove(ServedState::UNFILLED).and_then(|list| FieldsByType::from_json(&list));
-        let state = Self::open(dataset, version, seed, schema, tags, bases.collect(), false)?;
+        let is_recorded_as_packed = tags.remove(ServedState::PACKED).is_some();
+        let mut state = Self::open(dataset, version, seed, schema, tags, bases.collect(), false)?;
+        state.snapshot.is_recorded_as_packed = is_recorded_as_packed;
         let mut state = state.narrowed(filter).with_unfilled_list(unfilled);
         for recorded in types() {
             state.replay(recorded, section, |name| find(&[name]).ok()?.pop())?;

@@ -119,7 +119,9 @@ impl Table {
 
     /// Iterates over the sections of the base and of the steps that are files.
     pub(super) fn mapped_sections(&self) -> impl Iterator<Item = &Arc<Section>> {
-        let base = self.base.shards().iter().flat_map(|shard| [shard.records.section(), &shard.keys_section]);
+        let shards = self.base.shards().iter();
+        let base = shards
+            .flat_map(|shard| shard.records.section_if_present().into_iter().chain([&shard.keys_section]));
         let base = base.chain(self.packed_shards().map(|(_, packed)| &packed.section));
         base.chain(self.applied.iter().flat_map(|step| step.held.iter().chain(&step.slots)))
     }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strconv"
 
 	"hollowcast"
 	"hollowcast/internal/jsonfields"
@@ -90,6 +91,10 @@ func AcceptBreak() Option { return flag("--accept-break") }
 
 // DryRun runs the checks and publishes nothing.
 func DryRun() Option { return flag("--dry-run") }
+
+// PackedSnapshots sets whether snapshots have packed rows, from which new hosts start fastest. Release 0.2.1 and older
+// cannot read them. The dataset keeps the choice, and begins without.
+func PackedSnapshots(arePacked bool) Option { return flag("--packed=" + strconv.FormatBool(arePacked)) }
 
 // HoldBack publishes the version, but keeps consumers at theirs until an operator releases them.
 func HoldBack(why string) Option { return flag("--hold-back=" + why) }

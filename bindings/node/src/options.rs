@@ -86,6 +86,7 @@ impl Options {
         };
         let mut builder = Consumer::builder(&dataset)
             .settings(settings)
+            .unpacks_lookups()
             .listener(meter.clone())
             .listener(collector())
             .listener(Arc::new(sender.clone()));

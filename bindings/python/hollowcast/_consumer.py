@@ -69,7 +69,7 @@ def open(
             one, and refuses by raising or by returning `False`. There is no old state at the start and on the way
             to an older version. It runs in another thread, and must not use this consumer.
         packed: Holds the rows packed, in much less memory; see `docs/packed.md`. Default:
-            `$HOLLOWCAST_PACKED`, or else no.
+            `$HOLLOWCAST_PACKED`, or else whether the dataset has packed snapshots.
         name: Joins the fleet under the name of the program, and reports to rollouts and `hollowcast fleet`.
         ring: The part of the fleet, such as `"canary"`. Default: `$HOLLOWCAST_RING`.
         leave_on_sigterm: Installs a handler of SIGTERM, so that the signal does not count as a crash. The process

@@ -43,6 +43,7 @@ def publish(
     hold_back: str | None = None,
     deltas: Literal["rows", "fields"] | None = None,
     parts: int | None = None,
+    packed_snapshots: bool | None = None,
     columns: Mapping[str, str] | None = None,
     fill: Mapping[str, str] | None = None,
     include: Names = (),

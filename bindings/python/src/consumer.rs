@@ -120,7 +120,8 @@ impl Consumer {
         let (dataset, last_refresh) = (py.detach(|| location.dataset())?, Arc::<LastRefresh>::default());
         let meter = Meter::new(options.metrics_name.as_deref());
         let required = std::mem::take(&mut options.required_fields).into_iter();
-        let builder = hollowcast::Consumer::builder(&dataset).settings(options.settings(&location)?);
+        let builder =
+            hollowcast::Consumer::builder(&dataset).settings(options.settings(&location)?).unpacks_lookups();
         let builder = required.fold(builder, |builder, (name, fields)| builder.name_fields(&name, fields));
         let builder = builder.listener(meter.clone()).listener(last_refresh.clone());
         let builder = candidates.into_iter().fold(builder, |builder, candidates| candidates.connect(builder));

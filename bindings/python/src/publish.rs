@@ -53,6 +53,7 @@ pub(crate) struct Options {
     deletes: ByType<Vec<Vec<String>>>,
     deltas: Option<String>,
     parts: Option<u32>,
+    packed_snapshots: Option<bool>,
     dry_run: bool,
     hold_back: Option<String>,
     message: String,
@@ -184,6 +185,9 @@ impl Options {
         }
         if let Some(parts) = self.parts {
             producer = producer.parts(parts);
+        }
+        if let Some(are_packed) = self.packed_snapshots {
+            producer = producer.packed_snapshots(are_packed);
         }
         Ok(producer)
     }

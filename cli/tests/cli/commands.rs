@@ -213,6 +213,7 @@ fn json_output_has_these_members() {
         "late_snapshot",
         "loadable",
         "message",
+        "packed_snapshots",
         "parent",
         "parts",
         "pinned",

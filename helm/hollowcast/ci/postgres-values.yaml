@@ -7,6 +7,7 @@ producer:
   config:
     snapshot_every: 256
     deltas: fields
+    packed_snapshots: true
     postgres:
       url: postgres://hollowcast@database.example.com/shop?sslmode=verify-full
       publication: shop

@@ -116,9 +116,8 @@ impl<'s, 'c> Planner<'s, 'c> {
         let (fields, mut best) = best?;
         if has_lists(fields) {
             // A record is found once for each matching element.
-            let address = |row: &Row<'_>| row.reader().data_section().as_ptr();
-            best.rows.sort_unstable_by_key(address);
-            best.rows.dedup_by_key(|row| address(row));
+            best.rows.sort_unstable_by_key(Row::identity);
+            best.rows.dedup_by_key(|row| row.identity());
         }
         Some(best)
     }

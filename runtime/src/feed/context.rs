@@ -44,6 +44,8 @@ pub struct SourceContext {
     pub deltas: Option<Deltas>,
     /// Into how many parts consumers may split a type; none keeps the choice of the dataset.
     pub parts: Option<u32>,
+    /// Whether snapshots have packed rows; none keeps the choice of the dataset.
+    pub packed_snapshots: Option<bool>,
     /// The time beyond the interval for which changes may be held up before the feed is not ready; none for no limit.
     pub max_lag: Option<Duration>,
 }
@@ -67,6 +69,7 @@ impl SourceContext {
             replace_version: 0,
             deltas: None,
             parts: None,
+            packed_snapshots: None,
             max_lag: None,
         }
     }

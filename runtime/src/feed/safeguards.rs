@@ -28,6 +28,8 @@ impl Safeguards {
     pub(super) fn add_to(&self, producer: ProducerBuilder) -> ProducerBuilder {
         let producer = self.context.deltas.into_iter().fold(producer, ProducerBuilder::deltas);
         let producer = self.context.parts.into_iter().fold(producer, ProducerBuilder::parts);
+        let producer =
+            self.context.packed_snapshots.into_iter().fold(producer, ProducerBuilder::packed_snapshots);
         self.checks.add_to_feed_with_rules(&self.rules, obey_stored_rules(producer)).wording(self.wording)
     }
 

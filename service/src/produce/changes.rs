@@ -79,6 +79,7 @@ impl ProducerConfiguration {
         context.new_type = self.source.new_type;
         context.deltas = self.source.deltas;
         context.parts = self.source.parts;
+        context.packed_snapshots = self.source.packed_snapshots;
         context.replace_version = self.source.replace_version;
         context.max_lag = self.source.max_lag;
         Ok(context)

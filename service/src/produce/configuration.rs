@@ -173,6 +173,9 @@ pub struct SourceConfiguration {
     /// Into how many parts consumers may split a type; none keeps the choice of the dataset. Its key is outside this table.
     #[serde(skip)]
     pub parts: Option<u32>,
+    /// Whether snapshots have packed rows; none keeps the choice of the dataset. Its key is outside this table.
+    #[serde(skip)]
+    pub packed_snapshots: Option<bool>,
     /// The names of the tables of streaming sources that have a URL.
     #[serde(skip)]
     pub streams: Vec<&'static str>,

@@ -210,6 +210,9 @@ impl ProducerService {
         if let Some(parts) = self.configuration.source.parts {
             producer = producer.parts(parts);
         }
+        if let Some(are_packed) = self.configuration.source.packed_snapshots {
+            producer = producer.packed_snapshots(are_packed);
+        }
         self.publisher.stand_by(producer)
     }
 

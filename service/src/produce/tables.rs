@@ -34,6 +34,8 @@ pub(super) struct Tables {
     deltas: Option<Deltas>,
     #[serde(deserialize_with = "parts")]
     parts: Option<u32>,
+    #[serde(deserialize_with = "packed_snapshots")]
+    packed_snapshots: Option<bool>,
     store: BTreeMap<String, String>,
     source: SourceConfiguration,
     postgres: StreamTable,
@@ -77,6 +79,7 @@ impl From<Tables> for ProducerConfiguration {
                 snapshot_every,
                 deltas: tables.deltas,
                 parts: tables.parts,
+                packed_snapshots: tables.packed_snapshots,
                 streams,
                 rules,
                 dataset_settings,
@@ -108,4 +111,20 @@ fn parts<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u32>, D::E
 
 fn deltas<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Deltas>, D::Error> {
     optional::<String, D>(deserializer)?.map(|text| text.parse().map_err(D::Error::custom)).transpose()
+}
+
+/// A variable, and the empty default, are texts.
+fn packed_snapshots<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<bool>, D::Error> {
+    #[derive(Deserialize)]
+    #[serde(untagged)]
+    enum Switch {
+        Bool(bool),
+        Text(String),
+    }
+    let wrong = || D::Error::custom("expected true, false or \"\"");
+    match Switch::deserialize(deserializer).map_err(|_| wrong())? {
+        Switch::Bool(is_on) => Ok(Some(is_on)),
+        Switch::Text(text) if text.is_empty() => Ok(None),
+        Switch::Text(text) => text.parse().map(Some).map_err(|_| wrong()),
+    }
 }

@@ -188,7 +188,7 @@ fn bounded<T>(items: Vec<T>, name: &str) -> Result<Vec<T>, ReadError> {
     }
 }
 
-/// Whether two rows of a table are the same. Rows with a key are never empty, so each has its own address.
+/// Whether two rows of a table are the same.
 fn is_same(left: Row<'_>, right: Row<'_>) -> bool {
-    std::ptr::eq(left.reader().data_section().as_ptr(), right.reader().data_section().as_ptr())
+    left.identity() == right.identity()
 }

@@ -39,7 +39,9 @@ impl ServedState {
         if let Some(list) = self.tags.get(Self::UNFILLED) {
             root.set_unfilled(list.as_str());
         }
-        let own: Vec<_> = self.tags.iter().filter(|(key, _)| *key != Self::UNFILLED).collect();
+        root.set_has_packed_snapshots(self.tags.contains_key(Self::PACKED));
+        let own = self.tags.iter().filter(|(key, _)| *key != Self::UNFILLED && *key != Self::PACKED);
+        let own: Vec<_> = own.collect();
         let mut tags = root.reborrow().init_tags(own.len() as u32);
         for (index, (key, value)) in (0..).zip(own) {
             let mut tag = tags.reborrow().get(index);
@@ -78,6 +80,9 @@ impl ServedState {
         }
         if root.has_unfilled() {
             tags.insert(Self::UNFILLED.to_owned(), root.get_unfilled()?.to_string()?);
+        }
+        if root.get_has_packed_snapshots() {
+            tags.insert(Self::PACKED.to_owned(), String::new());
         }
         Ok(Self {
             dataset: DatasetId(sixteen(root.get_dataset()?)?),

@@ -66,7 +66,7 @@ impl StateDirectory {
             if let Ok(Some(state)) = read(&path) {
                 sections.extend(state.sections());
                 let shards = state.types.iter().flat_map(|recorded| &recorded.base);
-                sections.extend(shards.filter_map(|shard| self.packed_name(shard.rows)));
+                sections.extend(shards.filter_map(|shard| self.other_form(shard.rows)));
             }
         }
         sections

@@ -83,6 +83,9 @@ impl ServedState {
     /// the list apart from the tags, which older releases would show and publish again.
     pub(crate) const UNFILLED: &'static str = "\u{1}unfilled";
 
+    /// In the same way, the key that is present if the dataset has packed snapshots.
+    pub(crate) const PACKED: &'static str = "\u{1}packed";
+
     /// Stands between the ring and the name in the key of a fallback. No name of a ring has a control character.
     const FALLBACK: &'static str = "\u{1}before ";
 

@@ -11,6 +11,7 @@ use crate::error::Result;
 use crate::fleet::Place;
 use crate::identifiers::Version;
 use crate::identity::host;
+use crate::loader::RowForm;
 use crate::schema::TypeFilter;
 use crate::state::DeclaredIndex;
 
@@ -69,7 +70,7 @@ pub(super) struct Storage {
     pub(super) memory: Memory,
     pub(super) options: StateDirectoryOptions,
     pub(super) limit: Option<u64>,
-    pub(super) is_packed: bool,
+    pub(super) row_form: RowForm,
 }
 
 impl ConsumerBuilder {
@@ -117,11 +118,16 @@ impl ConsumerBuilder {
         let is_mapped = matches!(memory, Memory::Mapped(_));
         let variable = |name: &str| text(name).filter(|_| is_mapped);
         let sources = StateSources { store: self.dataset.store(), variable: &variable };
+        let row_form = match if self.packed.is_some() { self.packed } else { sources.packs_rows()? } {
+            Some(true) => RowForm::Packed,
+            None if self.unpacks_lookups => RowForm::AsPublished,
+            Some(false) | None => RowForm::Plain,
+        };
         Ok(Storage {
             memory,
             options: self.state_directory.take().map_or_else(|| sources.options(), Ok)?,
             limit: sources.limit(self.state_limit)?,
-            is_packed: self.packed.map_or_else(|| sources.packs_rows(), Ok)?,
+            row_form,
         })
     }
 }

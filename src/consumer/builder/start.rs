@@ -19,11 +19,11 @@ use crate::consumer::packing::Packer;
 use crate::consumer::reaper::Reaper;
 use crate::consumer::{Consumer, ConsumerError, Meter, RefreshListener, Shared, StateChange};
 use crate::environment::{Backoff, Environment};
-use crate::error::{ErrorKind, Result};
+use crate::error::{Error, ErrorKind, Result};
 use crate::fleet::{Fleet, Membership, Reporter, Starting};
 use crate::keys::TrustError;
 use crate::listeners::Listeners;
-use crate::loader::{Purger, VersionLoader};
+use crate::loader::{Purger, RowForm, VersionLoader};
 use crate::log::{LogError, check_ring_name};
 use crate::part::Part;
 use crate::state::Indexer;
@@ -42,7 +42,7 @@ impl ConsumerBuilder {
     /// `NotFound` or `Unavailable` if there is no state after the time set with [`ConsumerBuilder::wait`]; at once if a chosen type or the pinned version does
     /// not exist, if data is corrupt, or if the program refuses the target and no rollout names a version before it.
     pub async fn start(mut self) -> Result<Consumer> {
-        let Storage { memory, options, limit, is_packed } = self.resolve()?;
+        let Storage { memory, options, limit, row_form } = self.resolve()?;
         check_ring_name(&self.identity.ring)?;
         if let Some((index, count, types)) = self.part.take() {
             let part = Part::new(index, count)?;
@@ -53,9 +53,9 @@ impl ConsumerBuilder {
             self.identity.part = Some(part);
         }
         let segments = memory.open_with_limit(&self.dataset, options, limit)?;
-        let packer = is_packed.then(|| Packer::new(&segments)).transpose()?;
+        let rows = RowChoice::new(row_form, &segments)?;
         if self.identity.name.is_empty() {
-            return Box::pin(self.follow(segments, packer, None)).await;
+            return Box::pin(self.follow(segments, rows, None)).await;
         }
         let fleet = Fleet::open(&self.dataset)?;
         let membership = Membership::open(
@@ -69,7 +69,7 @@ impl ConsumerBuilder {
         let starting = Starting::begin(&reporter);
         // The program may die again as soon as it has a state.
         reporter.deliver_trouble(self.first_refresh).await;
-        let started = Box::pin(self.follow(segments, packer, Some(membership))).await;
+        let started = Box::pin(self.follow(segments, rows, Some(membership))).await;
         if started.is_err() {
             reporter.leave().await;
         }
@@ -81,7 +81,7 @@ impl ConsumerBuilder {
     async fn follow(
         mut self,
         segments: SegmentStore,
-        packer: Option<Arc<Packer>>,
+        RowChoice { form, packer, obstacle }: RowChoice,
         membership: Option<Arc<Membership>>,
     ) -> Result<Consumer> {
         let environment = self.dataset.environment().clone();
@@ -96,10 +96,12 @@ impl ConsumerBuilder {
         let loader = VersionLoader::new(&dataset, segments)
             .with_chosen_transfer(self.transfer)
             .with_types(self.types)
+            .with_row_form(form)
+            .deferring_checks(self.unpacks_lookups)
             .with_indexer(indexer.clone())
             .with_progress(self.progress);
         loader.download_limits()?;
-        let compactor = Compactor {
+        let mut compactor = Compactor {
             thresholds: self.compaction,
             loader: loader.clone(),
             indexer: indexer.clone(),
@@ -133,6 +135,12 @@ impl ConsumerBuilder {
         if !is_served {
             first_state(&mut follower, &mut *watcher, self.wait, &environment).await?;
         }
+        if !follower.keep_row_form() {
+            compactor.packer = None;
+        }
+        if let Some(error) = obstacle.filter(|_| follower.has_packed_snapshots()) {
+            tracing::info!(%error, "the dataset has packed snapshots, but this consumer uses plain rows");
+        }
         let shared = Arc::new(Shared::new(follower, compactor, listeners, environment.clone()));
         shared.tell_changed(&StateChange::first(shared.state.load_full()));
         let first = if is_served {
@@ -150,6 +158,28 @@ impl ConsumerBuilder {
             tasks::spawn("reaper", Arc::clone(&shared.reaper), |reaper| Arc::clone(reaper).run().boxed()),
         ];
         Ok(Consumer { shared, tasks: Arc::new(tasks), reporter: None, bus_status, meter })
+    }
+}
+
+/// The form of rows, before the first state is known.
+struct RowChoice {
+    form: RowForm,
+    /// `None` for plain rows.
+    packer: Option<Arc<Packer>>,
+    /// Why the rows cannot be as they are published.
+    obstacle: Option<Error>,
+}
+
+impl RowChoice {
+    /// Fails if packed rows were asked for, and cannot work in `segments`.
+    fn new(form: RowForm, segments: &SegmentStore) -> Result<Self> {
+        match (form != RowForm::Plain).then(|| Packer::new(segments)).transpose() {
+            Ok(packer) => Ok(Self { form, packer, obstacle: None }),
+            Err(error) if form == RowForm::AsPublished => {
+                Ok(Self { form: RowForm::Plain, packer: None, obstacle: Some(error) })
+            }
+            Err(error) => Err(error),
+        }
     }
 }
 

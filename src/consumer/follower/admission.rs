@@ -168,7 +168,7 @@ impl Follower {
     }
 
     pub(super) fn serves(&self, version: &ManifestReference) -> bool {
-        self.own().is_some_and(|loaded| loaded.reference == *version)
+        self.own().is_some_and(|loaded| loaded.reference == *version) && !self.has_wrong_snapshot()
     }
 
     /// The current state, if it comes before `version` of `dataset`.

@@ -80,7 +80,7 @@ impl Follower {
         let _loading = self.begin_load(target);
         // Reading a file that was truncated would end the process.
         let is_intact = self.loaded.as_ref().is_none_or(|loaded| loaded.state.is_intact());
-        if !is_intact {
+        if !is_intact && !self.has_wrong_snapshot() {
             tracing::warn!(
                 "files in use were changed in the state directory; loading the next version without them"
             );
@@ -138,7 +138,8 @@ impl Follower {
 
     /// Gives a state that follows the current one its packed rows.
     pub(super) async fn pack(&self, new: &Loaded) {
-        if let Some(packer) = &self.packer {
+        let is_packed = self.loader.row_form().is_packed(new.has_packed_snapshots());
+        if let Some(packer) = self.packer.as_ref().filter(|_| is_packed) {
             Box::pin(packer.prepare(&new.state, self.loaded.as_ref().map(|loaded| &*loaded.state))).await;
         }
     }

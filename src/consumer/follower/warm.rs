@@ -77,10 +77,10 @@ impl Follower {
     }
 
     async fn reopen(&self, keys: Vec<String>) -> Result<Option<(ServedState, Loaded, Provenance)>> {
-        let (loader, prefaulted) = (self.loader.clone(), self.packer.is_none());
+        let loader = self.loader.clone();
         let find = move || {
             for provenance in [Provenance::Own, Provenance::Unknown] {
-                if let Some((record, loaded)) = last_served(&loader, provenance, &keys, prefaulted)? {
+                if let Some((record, loaded)) = last_served(&loader, provenance, &keys)? {
                     return Ok(Some((record, loaded, provenance)));
                 }
             }
@@ -176,7 +176,6 @@ fn last_served(
     loader: &VersionLoader,
     provenance: Provenance,
     keys: &[String],
-    prefaulted: bool,
 ) -> Result<Option<(ServedState, Loaded)>> {
     let Some(directory) = loader.segments().state_directory() else { return Ok(None) };
     let url = loader.dataset().identity();
@@ -190,7 +189,7 @@ fn last_served(
     let mut records = records.iter().filter(|record| Some(&record.ring) == key);
     let types = loader.filter();
     Ok(records.find_map(|record| {
-        let loaded = usable(loader.reopen(record, prefaulted))?;
+        let loaded = usable(loader.reopen(record, true))?;
         // Only the store can tell a misspelt type from one that a later version adds. An earlier start with these types has asked it.
         let are_known = types.unknown_to(loaded.state.schema()).is_empty() || at_url.has(&record.ring, types);
         are_known.then(|| (record.clone(), loaded))

@@ -15,7 +15,8 @@ use super::super::header::{
 };
 use super::super::manifest::BlobReference;
 use super::super::preamble::{
-    BLOB_FORMAT_VERSION, MAX_HEADER_LENGTH, PATCHES_FORMAT_VERSION, PREAMBLE_LENGTH, Preamble,
+    BLOB_FORMAT_VERSION, MAX_HEADER_LENGTH, PACKED_FORMAT_VERSION, PATCHES_FORMAT_VERSION, PREAMBLE_LENGTH,
+    Preamble,
 };
 use super::finished::{FinishedBlob, Piece};
 use super::range_cut::RangeCut;
@@ -30,6 +31,10 @@ use crate::workers::Spares;
 const BLOCK_BYTES: usize = 256;
 /// The length of the header of a zstd block.
 const BLOCK_HEADER_BYTES: usize = 3;
+/// The number of pieces of a section that are compressed to estimate all of it.
+const SAMPLES: usize = 16;
+/// The length of each of these pieces.
+const SAMPLE_BYTES: usize = 8 << 10;
 
 /// The compression of sections in the store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,6 +55,17 @@ impl Default for Compression {
     }
 }
 
+impl Compression {
+    /// Estimates the length of a section in a blob, from a sample.
+    pub(crate) fn stored_length(self, plain: &[u8]) -> u64 {
+        let Self::Zstd { level } = self else { return plain.len() as u64 };
+        let pieces = plain.chunks(plain.len().div_ceil(SAMPLES).max(SAMPLE_BYTES));
+        let sample = pieces.map(|piece| &piece[..piece.len().min(SAMPLE_BYTES)]).collect::<Vec<_>>().concat();
+        let compressed = zstd::bulk::compress(&sample, level).map_or(sample.len(), |bytes| bytes.len());
+        plain.len() as u64 * compressed as u64 / sample.len() as u64
+    }
+}
+
 /// Options of a [`BlobWriter`].
 #[derive(Clone, Debug, Default)]
 pub struct BlobWriterOptions {
@@ -61,12 +77,15 @@ pub struct BlobWriterOptions {
     pub digests: bool,
     /// Set for the blobs of a task, which have one range of one type.
     pub cut: Option<RangeCut>,
+    /// Whether the shards of a snapshot are packed. Default: no.
+    pub packs_rows: bool,
 }
 
 /// Collects the sections of a blob, from many threads at once.
 #[derive(Debug)]
 pub struct BlobWriter {
     pub(crate) cut: Option<RangeCut>,
+    pub(crate) packs_rows: bool,
     compression: Compression,
     has_digests: bool,
     file: TemporaryFile,
@@ -98,6 +117,7 @@ impl BlobWriter {
         let file = TemporaryFile::new(options.temporary_folder.as_deref())?;
         Ok(Self {
             cut: options.cut,
+            packs_rows: options.packs_rows,
             compression: options.compression,
             has_digests: options.digests,
             file,
@@ -120,25 +140,52 @@ impl BlobWriter {
     pub(crate) fn add_hashed(
         &self,
         id: SectionId,
+        hashed: (&[u8], ContentHash),
+        starts: &[usize],
+    ) -> Result<(), FormatError> {
+        self.add(id, hashed, starts, self.compression, None)
+    }
+
+    /// Adds the packed form of a rows section that has `unpacked_length` bytes.
+    ///
+    /// It is compressed only if that saves a tenth, because each host pays for decompressing it.
+    pub fn add_packed(&self, id: SectionId, packed: &[u8], unpacked_length: u64) -> Result<(), FormatError> {
+        let with_padding = packed.len() as u64 + SECTION_ALIGNMENT;
+        let saves_a_tenth = 10 * self.compression.stored_length(packed) <= 9 * with_padding;
+        let compression = if saves_a_tenth { self.compression } else { Compression::Plain };
+        self.add(id, (packed, ContentHash::of(packed)), &[], compression, Some(unpacked_length))
+    }
+
+    fn add(
+        &self,
+        id: SectionId,
         (plain, hash): (&[u8], ContentHash),
         starts: &[usize],
+        compression: Compression,
+        unpacked_length: Option<u64>,
     ) -> Result<(), FormatError> {
         let plain_length = plain.len() as u64;
         ensure(plain_length <= MAX_SECTION_LENGTH, || {
             Flaw::new(id, format!("at most {MAX_SECTION_LENGTH} bytes"), plain_length)
         })
         .map_err(Flaw::refused)?;
-        let (codec, stored) = self.encode(plain, starts).map_err(|error| self.file.error(error))?;
+        let (codec, stored) =
+            self.encode(plain, starts, compression).map_err(|error| self.file.error(error))?;
         let stored_length = stored.written();
-        let entry = SectionEntry { id, codec, offset: 0, stored_length, plain_length, hash };
+        let entry = SectionEntry { id, codec, offset: 0, stored_length, plain_length, hash, unpacked_length };
         let digest = self.has_digests.then(|| Digest::of(plain));
         let section = EncodedSection { entry, position: stored.start, digest };
         self.sections.lock().unwrap_or_else(PoisonError::into_inner).push(section);
         Ok(())
     }
 
-    fn encode(&self, plain: &[u8], starts: &[usize]) -> io::Result<(Codec, RangeWriter<'_>)> {
-        match self.compression {
+    fn encode(
+        &self,
+        plain: &[u8],
+        starts: &[usize],
+        compression: Compression,
+    ) -> io::Result<(Codec, RangeWriter<'_>)> {
+        match compression {
             Compression::Plain => {
                 let mut out = self.file.reserve(plain.len() as u64);
                 out.write_all(plain)?;
@@ -208,8 +255,7 @@ impl BlobWriter {
         .map_err(Flaw::refused)?;
         let length = place(&mut entries, PREAMBLE_LENGTH as u64 + header_length);
         let header = encode(&entries);
-        let has_patches = entries.iter().any(|entry| entry.id.kind == SectionKind::Patches);
-        let version = if has_patches { PATCHES_FORMAT_VERSION } else { BLOB_FORMAT_VERSION };
+        let version = format_version(&entries);
         let head = [&Preamble::of(description.kind, &header).encode_as(version), header.as_slice()].concat();
 
         let mut out = self.file.reserve(head.len() as u64);
@@ -223,6 +269,17 @@ impl BlobWriter {
         let reference = BlobReference { name: "a new blob".to_owned(), length, hash: ContentHash::of(&head) };
         let header = BlobHeader::parse(&head, &reference).expect("a written header is valid");
         Ok(FinishedBlob::new(header, self.has_digests.then(|| Digest::of(&head)), pieces, self.file))
+    }
+}
+
+/// Returns the oldest format that has all these sections.
+fn format_version(entries: &[SectionEntry]) -> u32 {
+    if entries.iter().any(|entry| entry.unpacked_length.is_some()) {
+        PACKED_FORMAT_VERSION
+    } else if entries.iter().any(|entry| entry.id.kind == SectionKind::Patches) {
+        PATCHES_FORMAT_VERSION
+    } else {
+        BLOB_FORMAT_VERSION
     }
 }
 

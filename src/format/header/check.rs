@@ -108,6 +108,10 @@ fn check_section(section: &SectionEntry, kind: BlobKind, types: &HashSet<TypeId>
     ensure(plain_length <= MAX_SECTION_LENGTH, || {
         flaw("the plain length", format!("at most {MAX_SECTION_LENGTH}"), plain_length)
     })?;
+    let unpacked_length = section.unpacked_length.unwrap_or(0);
+    ensure(unpacked_length <= MAX_SECTION_LENGTH, || {
+        flaw("the unpacked length", format!("at most {MAX_SECTION_LENGTH}"), unpacked_length)
+    })?;
     // Readers plan the requests for a section before they have seen any of its bytes.
     ensure(stored_length <= 2 * MAX_SECTION_LENGTH, || {
         flaw("the stored length", format!("at most {}", 2 * MAX_SECTION_LENGTH), stored_length)

@@ -14,6 +14,9 @@ use super::{BlobDescription, Codec, SectionEntry, SectionId, SectionKind, TypeTr
 use crate::generated::blob_capnp::{header, section, type_transition};
 use crate::identifiers::{KeySeed, TypeId, Version};
 
+/// The stored kind of packed rows.
+const PACKED_ROWS: u16 = 5;
+
 /// Encodes a header. Its length depends on the number of sections and not on their offsets.
 pub(in crate::format) fn encode(description: &BlobDescription, sections: &[SectionEntry]) -> Vec<u8> {
     let mut message = Builder::new_default();
@@ -48,7 +51,8 @@ fn write_types(types: &[TypeTransition], mut stored: struct_list::Builder<type_t
 fn write_sections(sections: &[SectionEntry], mut stored: struct_list::Builder<section::Owned>) {
     for (at, section) in sections.iter().enumerate() {
         let mut entry = stored.reborrow().get(at as u32);
-        entry.set_kind(section.id.kind as u16);
+        entry.set_kind(if section.unpacked_length.is_some() { PACKED_ROWS } else { section.id.kind as u16 });
+        entry.set_unpacked_words((section.unpacked_length.unwrap_or(0) / 8) as u32);
         entry.set_codec(section.codec as u16);
         entry.set_part(section.id.part);
         entry.set_parts(section.id.parts);
@@ -114,7 +118,9 @@ fn read_sections(
 
 /// Returns `None` for a section of an unknown kind: later releases may add kinds, with codecs and hashes of their own.
 fn read_section(stored: section::Reader) -> Result<Option<SectionEntry>, Flaw> {
-    let Some(kind) = SectionKind::from_stored(stored.get_kind()) else { return Ok(None) };
+    let is_packed = stored.get_kind() == PACKED_ROWS;
+    let kind = if is_packed { Some(SectionKind::Rows) } else { SectionKind::from_stored(stored.get_kind()) };
+    let Some(kind) = kind else { return Ok(None) };
     let type_id = TypeId(stored.get_type_id());
     let id = SectionId { type_id, kind, part: stored.get_part(), parts: stored.get_parts() };
     let codec = Codec::from_stored(stored.get_codec()).ok_or_else(|| {
@@ -127,5 +133,6 @@ fn read_section(stored: section::Reader) -> Result<Option<SectionEntry>, Flaw> {
         stored_length: stored.get_stored_length(),
         plain_length: stored.get_plain_length(),
         hash: message::read_hash(stored.get_hash()?)?,
+        unpacked_length: is_packed.then(|| 8 * u64::from(stored.get_unpacked_words())),
     }))
 }

@@ -8,7 +8,8 @@ use crate::part::Part;
 /// The content of a section. The numbers are those of the format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum SectionKind {
-    /// Rows of a shard, in a snapshot.
+    /// Rows of a shard, in a snapshot. Packed ones have an [`unpacked_length`](SectionEntry::unpacked_length), and
+    /// are stored under a number of their own.
     Rows = 1,
     /// Perfect hash of a shard, in a snapshot.
     Keys = 2,
@@ -92,6 +93,8 @@ pub struct SectionEntry {
     pub plain_length: u64,
     /// Hash of the decoded bytes.
     pub hash: ContentHash,
+    /// Set if the decoded bytes are packed rows: about the length of the rows section that they unpack to.
+    pub unpacked_length: Option<u64>,
 }
 
 impl SectionEntry {
@@ -99,5 +102,10 @@ impl SectionEntry {
     #[must_use]
     pub fn end(&self) -> u64 {
         self.offset + self.stored_length
+    }
+
+    /// Returns the bytes that the section takes on a host. Packed rows count with both of their forms.
+    pub(crate) fn host_bytes(&self) -> u64 {
+        self.plain_length + self.unpacked_length.unwrap_or(0)
     }
 }

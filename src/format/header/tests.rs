@@ -31,6 +31,7 @@ fn entry(offset: u64) -> SectionEntry {
         stored_length: 100,
         plain_length: 200,
         hash: ContentHash([1; 16]),
+        unpacked_length: None,
     }
 }
 

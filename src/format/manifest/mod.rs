@@ -174,6 +174,20 @@ impl Manifest {
     /// The tag that marks a version whose producer has declared its fields, as those in Go and Java do.
     pub(crate) const DECLARED_TAG: &'static str = "hollowcast.declared";
 
+    /// The tag that marks a version whose dataset has packed snapshots. Every writer passes it on.
+    const PACKED_TAG: &'static str = "hollowcast.packed";
+
+    /// Tells whether the owner has chosen packed snapshots, for this version and the next ones.
+    #[must_use]
+    pub fn has_packed_snapshots(&self) -> bool {
+        self.tags.contains_key(Self::PACKED_TAG)
+    }
+
+    pub(crate) fn set_packed_snapshots(&mut self, are_packed: bool) {
+        self.tags.remove(Self::PACKED_TAG);
+        self.tags.extend(are_packed.then(|| (Self::PACKED_TAG.to_owned(), "true".to_owned())));
+    }
+
     /// Returns the tags to show in a list of versions.
     #[doc(hidden)]
     #[must_use]
@@ -181,6 +195,7 @@ impl Manifest {
         let mut tags = self.tags.clone();
         tags.retain(|tag, _| !super::OMITTED.iter().chain([&super::UNFILLED]).any(|list| list.owns(tag)));
         tags.remove(Self::DECLARED_TAG);
+        tags.remove(Self::PACKED_TAG);
         tags
     }
 

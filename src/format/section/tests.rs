@@ -14,6 +14,7 @@ fn entry(codec: Codec, stored: &[u8], plain: &[u8]) -> SectionEntry {
         stored_length: stored.len() as u64,
         plain_length: plain.len() as u64,
         hash: ContentHash::of(plain),
+        unpacked_length: None,
     }
 }
 

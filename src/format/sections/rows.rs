@@ -124,6 +124,13 @@ impl RowWriter {
         }
     }
 
+    /// Gives row `row` pointers that every reader refuses, so that its fields read as errors and not as absent.
+    pub(super) fn mark_as_damaged(&self, section: &mut SectionBuilder, row: u32) {
+        const CAPABILITY: u64 = 3;
+        let first = self.first_word(row) + usize::from(self.width.data_words);
+        section.words_mut()[first..first + usize::from(self.width.pointer_words)].fill(CAPABILITY);
+    }
+
     fn first_word(&self, row: u32) -> usize {
         self.first_row + row as usize * self.width.words() as usize
     }

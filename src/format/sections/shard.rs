@@ -11,8 +11,8 @@ use crate::index::perfect_hash::{BuildError, PerfectHash, PerfectHashRef};
 use crate::segment::{Words, prefetch};
 use crate::wire::{StructReader, prefetch_message, prefetch_struct, prefetch_values};
 
-const ROWS_RECORDS: u16 = 0;
-const ROWS_POPULATED: u16 = 1;
+pub(super) const ROWS_RECORDS: u16 = 0;
+pub(super) const ROWS_POPULATED: u16 = 1;
 const KEYS_PILOTS: u16 = 0;
 const KEYS_CONSTANT: u32 = 0;
 const KEYS_SLOTS: u32 = 1;

@@ -116,6 +116,7 @@ mod tests {
             stored_length,
             plain_length: stored_length,
             hash: ContentHash([0; 16]),
+            unpacked_length: None,
         }
     }
 

@@ -91,6 +91,7 @@ impl Build {
             has_delta: preparation.allows_delta(),
             // The size of this delta is known too late. If it makes a snapshot due, the next version has one.
             has_snapshot: !preparation.allows_delta() || preparation.snapshot.is_due(1),
+            packs_rows: preparation.blobs.packs_rows,
             compression: settings.blobs.compression,
             parts: preparation.parts,
             rules: rules_of(&validators)?,

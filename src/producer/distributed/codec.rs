@@ -97,7 +97,7 @@ structs! {
     Version { 0 }
     ChangeCounts { added, removed, changed }
     ManifestReference { version, attempt, hash }
-    SectionEntry { id, codec, offset, stored_length, plain_length, hash }
+    SectionEntry { id, codec, offset, stored_length, plain_length, hash, unpacked_length }
     SectionId { type_id, kind, part, parts }
     StagedSection { object, entry, digest, stored_hash }
 }

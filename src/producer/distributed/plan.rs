@@ -31,6 +31,7 @@ pub struct Plan {
     pub(super) is_signed: bool,
     pub(super) has_delta: bool,
     pub(super) has_snapshot: bool,
+    pub(super) packs_rows: bool,
     pub(super) compression: Compression,
     /// The number of parts whose sums the manifest has.
     pub(super) parts: u32,
@@ -60,7 +61,8 @@ pub(super) struct TypePlan {
 
 structs! {
     Plan {
-        id, dataset, epoch, parent, schema, seed, is_reseeded, is_signed, has_delta, has_snapshot, compression, parts, rules, types,
+        id, dataset, epoch, parent, schema, seed, is_reseeded, is_signed, has_delta, has_snapshot, packs_rows, compression,
+        parts, rules, types,
     }
     TypePlan { name, tasks, has_input, has_records, is_continued, has_patches, shards, changes, is_fixed }
 }

@@ -180,14 +180,14 @@ fn preparation(
     let parent = if planned.is_continued { published.clone().with_schema(schema()) } else { empty };
     let segments = loader.segments().clone();
     let temporary_folder = segments.state_directory().map(StateDirectory::temporary_folder);
-    let (compression, digests) = (plan.compression, plan.is_signed);
+    let (compression, digests, packs_rows) = (plan.compression, plan.is_signed, plan.packs_rows);
     Preparation {
         published: Arc::new(published),
         parent: Arc::new(parent),
         is_break: !plan.has_delta,
         counts_before: Vec::new(),
         segments,
-        blobs: BlobWriterOptions { compression, temporary_folder, digests, cut: Some(cut) },
+        blobs: BlobWriterOptions { compression, temporary_folder, digests, cut: Some(cut), packs_rows },
         tags: Tags::new(),
         publishes_schema: false,
         unfilled: crate::unfilled::FieldsByType::default(),

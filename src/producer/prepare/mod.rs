@@ -42,6 +42,7 @@ pub(super) struct Prepared {
     pub(super) dropped_types: Vec<String>,
     /// The choice that the manifest keeps.
     pub(super) deltas: Deltas,
+    pub(super) has_packed_snapshots: bool,
     pub(super) parts: PartSums,
     pub(super) unfilled: FieldsByType,
 }
@@ -82,7 +83,8 @@ pub(super) struct Preparation {
     pub(super) tags: Tags,
     /// The fields that the next version does not fill.
     pub(super) unfilled: FieldsByType,
-    /// The tags, or the lists of unfilled fields and omitted columns, alone justify a version.
+    /// The tags alone justify a version, or those that only the manifest has: unfilled fields, omitted columns, and
+    /// the choice of packed snapshots.
     pub(super) has_new_tags: bool,
     /// Any change of the schema justifies a version, and not only a new logical type.
     pub(super) publishes_schema: bool,
@@ -121,6 +123,11 @@ impl Preparation {
         let deltas = [kept.unwrap_or(chosen), chosen];
         let kept_parts = newest.manifest.as_ref().map(|manifest| manifest.parts.clone());
         let parts = settings.parts.or(kept_parts.as_ref().map(PartSums::count)).unwrap_or(1);
+        let packs_rows = settings.packed_snapshots.unwrap_or_else(|| newest.has_packed_snapshots());
+        let changes_packing = newest.reference.is_some() && packs_rows != newest.has_packed_snapshots();
+        // Consumers that refuse patches or packed rows need a version to continue from. Those that want packed
+        // rows should not have to wait for the next snapshot.
+        let needs_snapshot = deltas == [Deltas::Fields, Deltas::Rows] || changes_packing;
         let version = newest.state.version().next();
         if let Some(warning) = kept_parts.as_ref().and_then(|kept| kept.warning_of_fewer(version, parts)) {
             tracing::warn!("{warning}");
@@ -131,10 +138,11 @@ impl Preparation {
             is_break: break_reason.is_some(),
             counts_before,
             segments: loader.segments().clone(),
-            blobs: settings.blobs.clone(),
+            blobs: BlobWriterOptions { packs_rows, ..settings.blobs.clone() },
             tags: options.tags.clone(),
             unfilled,
             has_new_tags: has_new_list
+                || changes_packing
                 || settings.has_new_omissions(newest)
                 || options.publish_tags && options.tags != *newest.state.tags(),
             publishes_schema: settings.publishes_schema && newest.reference.is_some(),
@@ -142,8 +150,7 @@ impl Preparation {
             deltas,
             parts,
             kept_parts,
-            // Consumers that refuse patches need a version to continue from.
-            snapshot: if deltas == [Deltas::Fields, Deltas::Rows] { SnapshotDue::Always } else { snapshot },
+            snapshot: if needs_snapshot { SnapshotDue::Always } else { snapshot },
             seeds: (0..SEEDS).map(|_| KeySeed(random.next_u64())).collect(),
         }
     }
@@ -193,6 +200,7 @@ impl Preparation {
             counts,
             dropped_types,
             deltas: self.deltas[1],
+            has_packed_snapshots: self.blobs.packs_rows,
             parts,
             unfilled: self.unfilled.clone(),
         }

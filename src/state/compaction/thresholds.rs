@@ -183,7 +183,7 @@ impl Table {
         let shards = || self.base.shards().iter();
         let most = PACKED_CHANGES_BYTES.max(shards().map(Shard::bytes).sum::<u64>() / PACKED_SHARE);
         let bytes = self.bytes_of_steps();
-        let plain: u64 = shards().map(|shard| shard.records.section().name().length).sum();
+        let plain: u64 = shards().map(|shard| shard.records.plain_bytes()).sum();
         let merged = changed.saturating_mul(plain / self.base.records().max(1));
         let is_merge_enough = self.applied.len() > 1 && merged < most / 2;
         (bytes > most).then_some(if is_merge_enough { CompactionKind::Changes } else { CompactionKind::Base })

@@ -6,6 +6,7 @@ use rayon::prelude::*;
 
 use super::{EncodeError, TableEncoder, hash_of};
 use crate::format::SectionKind;
+use crate::format::sections::packed::PACKING_MEMORY_BYTES;
 use crate::format::sections::shard::{ShardError, ShardRecords};
 use crate::format::sections::sharding::{ShardSizes, Sharding};
 use crate::index::perfect_hash::BuildError;
@@ -66,6 +67,8 @@ pub(crate) fn write_bases(
         .flat_map(|(base, split)| own(base, split).map(move |shard| (base, *split, shard)));
     let shards: Vec<_> = shards.collect();
     let largest = splits.iter().map(Split::memory_bytes).max().unwrap_or(0);
+    let packs_rows = bases.iter().any(|base| base.encoder.blob.is_some_and(|blob| blob.packs_rows));
+    let largest = if packs_rows { largest + largest.min(PACKING_MEMORY_BYTES) } else { largest };
     let spares = Spares::new();
     let written = map_few_at_once(&shards, threads_for(largest), |(base, split, shard)| match stopped() {
         true => Err(EncodeError::Cancelled { type_name: base.encoder.table.name().to_owned() }),
@@ -127,7 +130,7 @@ impl<'e> BaseEncoder<'e> {
         drop(records);
         let sources = &table.base.shards()[table.base.overlapping(split.sharding, shard)];
         sources.iter().for_each(|source| source.records.release_if_packed());
-        let rows = encoder.add_section(&sections.rows, SectionKind::Rows, shard, split.sharding)?;
+        let rows = encoder.add_rows(&sections.rows, shard, split.sharding)?;
         if table.packs_changes() {
             rows.release();
         }

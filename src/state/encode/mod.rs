@@ -7,6 +7,7 @@ mod base;
 mod changes;
 mod cut;
 mod error;
+mod packed;
 mod patches;
 mod since;
 

@@ -56,7 +56,7 @@ impl Span {
         let changes = table.overlay.live_sections().map(|(number, live)| (number, live.section.records()));
         let parts = shards.chain(changes);
         let parts: Vec<_> = parts
-            .map(|(number, records)| Part { number, rows: records.len(), name: records.section().name() })
+            .map(|(number, records)| Part { number, rows: records.len(), name: records.name() })
             .collect();
         let (shards, changes) = parts.split_at(table.base.shards().len());
         let next = table.overlay.next_number();

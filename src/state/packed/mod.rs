@@ -1,11 +1,13 @@
-//! Packed rows: a second, smaller form of the shards, which a host derives like an index (docs/internals/packed-rows.md).
+//! Packed rows: a second, smaller form of the shards, which a snapshot has or a host derives (docs/internals/packed-rows.md).
 //!
 //! The plain shard stays mapped, so a [`Row`] can always be read in place. Code that must not wait for the disk unpacks the row instead. If that
 //! fails, the packed file was damaged after it was verified, and the plain row answers.
 
 mod buffer;
+mod deferred;
 mod keys;
 mod packing;
+mod published;
 mod reader;
 
 use std::cell::Cell;
@@ -13,7 +15,9 @@ use std::collections::HashSet;
 use std::sync::Arc;
 
 pub use buffer::RowBuffer;
+pub(super) use deferred::SnapshotFacts;
 pub(super) use keys::KeptBytes;
+pub(crate) use published::PublishedRows;
 pub use reader::TableReader;
 
 use super::base::Shard;
@@ -38,6 +42,14 @@ impl<'s> Row<'s> {
     #[must_use]
     pub fn is_packed(&self) -> bool {
         self.place().0.packed().is_some()
+    }
+
+    /// Returns a value that tells the rows of a state apart, without reading them. Rows of one section sort in their order.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn identity(&self) -> (usize, u32) {
+        let (records, slot) = self.place();
+        (std::ptr::from_ref(records).addr(), slot)
     }
 
     /// Unpacks the row into `buffer`. Returns false if it must be read in place.
@@ -128,7 +140,8 @@ impl State {
 
     /// Returns the size of the state with both forms of its rows.
     pub(crate) fn disk_bytes(&self) -> u64 {
-        self.memory_bytes() + self.replaced_rows().map(|section| section.name().length).sum::<u64>()
+        let packed = self.tables.iter().flat_map(|table| table.packed_shards());
+        self.memory_bytes() + packed.map(|(shard, _)| shard.records.plain_bytes()).sum::<u64>()
     }
 
     /// Iterates over the segments that lookups and refreshes read.
@@ -140,6 +153,7 @@ impl State {
 
     /// Iterates over the plain rows that have a packed form.
     fn replaced_rows(&self) -> impl Iterator<Item = &Arc<Section>> {
-        self.tables.iter().flat_map(|table| table.packed_shards()).map(|(shard, _)| shard.records.section())
+        let packed = self.tables.iter().flat_map(|table| table.packed_shards());
+        packed.filter_map(|(shard, _)| shard.records.section_if_present())
     }
 }

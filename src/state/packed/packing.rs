@@ -79,7 +79,7 @@ impl Table {
             records.packing.get_or_init(|| None);
             return Ok(true);
         }
-        Ok(self.attach(records, Section::new(name, segment)))
+        Ok(self.attach(records, Arc::new(Section::new(name, segment))))
     }
 
     fn pack(&self, records: &Records, segments: &SegmentStore) -> Result<(), CacheError> {
@@ -95,7 +95,7 @@ impl Table {
                 written.map_err(CacheError::of_section)?;
                 let (name, segment) = segments.finish_named(recipe, pieces.writer)?;
                 let name = name.unwrap_or_else(|| SectionName::of(segment.section_bytes()));
-                let is_attached = self.attach(records, Section::new(name, segment));
+                let is_attached = self.attach(records, Arc::new(Section::new(name, segment)));
                 assert!(is_attached, "a section that was just packed has the rows of its shard");
             }
             Err(PackError::StaysPlain(reason)) => {
@@ -108,14 +108,24 @@ impl Table {
         Ok(())
     }
 
+    /// Lets lookups read the shards that were published packed in that form.
+    pub(in crate::state) fn attach_published(&self) {
+        for records in self.base.shards().iter().map(|shard| &shard.records) {
+            if let Some(published) = &records.published {
+                let is_attached = self.attach(records, Arc::clone(published.packed_section()));
+                assert!(is_attached, "the shard was opened from these packed rows");
+            }
+        }
+    }
+
     /// Returns false if `section` is no packed form of `records`.
-    fn attach(&self, records: &Records, section: Section) -> bool {
-        let fits = |rows: &PackedRows| rows.len() == records.len() && rows.width() == records.rows().width();
+    fn attach(&self, records: &Records, section: Arc<Section>) -> bool {
+        let fits = |rows: &PackedRows| rows.len() == records.len() && rows.width() == records.width();
         let Some(rows) = PackedRows::open(Arc::clone(section.segment())).ok().filter(fits) else {
             return false;
         };
         let key = if self.keys.is_keyless() { Wanted::ALL } else { Wanted::only(self.keys.pointers()) };
-        records.packing.get_or_init(|| Some(Packed { section: Arc::new(section), rows, key }));
+        records.packing.get_or_init(|| Some(Packed { section, rows, key }));
         true
     }
 }

@@ -134,7 +134,7 @@ fn rows(records: &Records, files: &mut Files<'_>) -> Result<String, CacheError> 
 }
 
 fn shape(records: &Records) -> String {
-    let width = records.rows().width();
+    let width = records.width();
     format!("{} {} {}", records.len(), width.data_words, width.pointer_words)
 }
 

@@ -114,7 +114,7 @@ impl<'m> Row<'m> {
         self.targets.iter().find(|target| target.ring == DEFAULT_RING).copied()
     }
 
-    /// Returns remarks: gap, target, rings, rollout, break, late snapshot, rules, parts.
+    /// Returns remarks: gap, target, rings, rollout, break, late snapshot, rules, packed snapshot, parts.
     fn notes(&self) -> Vec<String> {
         let mut notes = Vec::new();
         notes.extend(self.marks.is_in_gap.then(|| "not loadable".to_owned()));
@@ -134,6 +134,8 @@ impl<'m> Row<'m> {
         notes.extend(self.is_break().then(|| "break".to_owned()));
         notes.extend(self.has_late_snapshot().then(|| "late snapshot".to_owned()));
         notes.extend(self.marks.evades_rules.then(|| "not checked by the rules".to_owned()));
+        let is_packed = self.manifest.has_packed_snapshots() && self.snapshot_bytes().is_some();
+        notes.extend(is_packed.then(|| "packed".to_owned()));
         let parts = self.manifest.parts.count();
         notes.extend((parts > 1).then(|| format!("{parts} parts")));
         notes
@@ -166,6 +168,7 @@ impl Listed for Row<'_> {
             "loadable": !self.marks.is_in_gap,
             "late_snapshot": self.has_late_snapshot(),
             "parts": self.manifest.parts.count(),
+            "packed_snapshots": self.manifest.has_packed_snapshots(),
             "fingerprint": self.fingerprint().to_string(),
             "target": self.default_target().is_some(),
             "pinned": self.default_target().is_some_and(Target::is_pinned),

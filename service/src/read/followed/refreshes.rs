@@ -95,7 +95,7 @@ impl Followed {
     }
 
     fn consumer(&self, options: &Options, listeners: &[Arc<dyn RefreshListener>]) -> ConsumerBuilder {
-        let builder = Consumer::builder(&self.dataset);
+        let builder = Consumer::builder(&self.dataset).unpacks_lookups();
         let builder = options.bus.iter().fold(builder, |builder, bus| builder.bus(bus));
         listeners.iter().fold(builder, |builder, listener| builder.listener(Arc::clone(listener)))
     }

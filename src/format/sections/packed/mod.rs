@@ -9,6 +9,7 @@ mod coder;
 mod draft;
 mod fields;
 mod model;
+mod plain;
 mod reader;
 mod row;
 mod row_packer;
@@ -19,6 +20,7 @@ mod unpack;
 mod value;
 mod writer;
 
+pub use plain::PlainSection;
 pub use reader::PackedRows;
 pub use row::{UnpackedRow, Wanted};
 pub use writer::{estimate, pack, pack_to_words};

@@ -115,6 +115,15 @@ public final class ProducerBuilder {
         return arguments.contains("--allow-missing") ? this : arguments("--allow-missing");
     }
 
+    /**
+     * Sets whether snapshots have packed rows, from which new hosts start fastest. Release 0.2.1 and older cannot read
+     * them. The dataset keeps the choice, and begins without.
+     */
+    public ProducerBuilder packedSnapshots(boolean arePacked) {
+        arguments.removeIf(argument -> argument.startsWith("--packed="));
+        return arguments("--packed=" + arePacked);
+    }
+
     /** Releases each version in a rollout, such as {@code canary:10m,10%:20m,100%}. */
     public ProducerBuilder plan(String plan) {
         return arguments("--plan=" + plan);
