@@ -28,11 +28,11 @@ beside() {
 }
 
 # The first release, and the last commit that knows only log format 1.
-beside 3fb6ca2 before_rollouts
-beside eaf6615 since_rollouts
+beside 3fb6ca2 before_rollouts refuse_packed
+beside eaf6615 since_rollouts refuse_packed
 # This release reads patches and checks signatures.
-beside 80de5a93 before_rollouts refuses_patches needs_a_repair
+beside 80de5a93 before_rollouts refuse_packed refuses_patches needs_a_repair
 # This one also obeys stored rules.
-beside d1417831 before_rollouts refuses_patches needs_a_repair its_versions_are_marked
+beside d1417831 before_rollouts refuse_packed refuses_patches needs_a_repair its_versions_are_marked
 # Release 0.2.1.
 beside fccb3842 before_rollouts refuses_patches needs_a_repair its_versions_are_marked

@@ -37,14 +37,13 @@ impl Compactor {
 }
 
 impl Consumer {
-    /// Tells whether a compaction, a merge of index runs or the check of a packed snapshot is due or running. Benchmarks wait for its end.
+    /// Tells whether a compaction or a merge of index runs is due or running. Benchmarks wait for its end.
     #[doc(hidden)]
     #[must_use]
     pub fn is_compacting(&self) -> bool {
         let (compactor, state) = (&self.shared.compactor, self.read());
         state.is_compaction_due(&compactor.thresholds_for(&state))
             || state.has_runs_to_merge()
-            || state.unchecked_snapshot().is_some()
             || compactor.turn.try_lock().is_err()
     }
 }

@@ -42,6 +42,13 @@ impl Consumer {
         let is_finished = packer.is_finished.load(Ordering::Acquire) && self.read().is_packed();
         Some(if is_finished { Packing::Finished } else { Packing::Running })
     }
+
+    /// Tells whether the consumer serves a packed snapshot that it has yet to unpack and to check.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_unpacking(&self) -> bool {
+        self.read().unchecked_snapshot().is_some()
+    }
 }
 
 /// Packs the states of one consumer.

@@ -33,7 +33,9 @@ fn the_page_has_the_layout_of_the_preamble() {
     let bytes = preamble.encode();
     let field_of = |row: &[&str]| match row[2] {
         "magic `89 48 43 42 0d 0a 1a 0a`" => vec![0x89, 0x48, 0x43, 0x42, 0x0d, 0x0a, 0x1a, 0x0a],
-        "format version: 1, or 2 with patches" => BLOB_FORMAT_VERSION.to_le_bytes().to_vec(),
+        "format version: 1, 2 with patches, or 3 with packed rows" => {
+            BLOB_FORMAT_VERSION.to_le_bytes().to_vec()
+        }
         "kind: 1 snapshot, 2 delta, 3 reverse delta" => vec![3, 0, 0, 0],
         "offset of the header, 64" => vec![64, 0, 0, 0, 0, 0, 0, 0],
         "length of the header, a multiple of 8" => vec![0x08, 0x03, 0x02, 0x01, 0, 0, 0, 0],

@@ -28,6 +28,8 @@ use crate::support::newest_entry;
 pub(crate) const DATASET: &str = "model";
 /// One in this many chains has its files on a disk, and its consumers with a state directory pack their rows.
 const PACKED: u64 = 7;
+/// One in this many chains has packed snapshots.
+const PACKED_SNAPSHOTS: u64 = 3;
 /// Fewest steps of a chain, and how many more there may be.
 const STEPS: (usize, usize) = (40, 8);
 
@@ -58,6 +60,7 @@ pub(crate) struct Chain {
     pub(crate) memory: Memory,
     pub(crate) snapshot_every: u64,
     pub(crate) deltas: Deltas,
+    pub(crate) has_packed_snapshots: bool,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) compactions: Arc<Compactions>,
     pub(crate) dataset: Dataset,
@@ -101,6 +104,7 @@ impl Chain {
             memory: Memory::Heap,
             snapshot_every: *choices.pick(&[2, 5, 9, 100]),
             deltas: if seed.is_multiple_of(2) { Deltas::Fields } else { Deltas::Rows },
+            has_packed_snapshots: seed.is_multiple_of(PACKED_SNAPSHOTS),
             clock,
             compactions: Arc::default(),
             dataset,
@@ -122,6 +126,7 @@ impl Chain {
         self.visit_every_version().await;
         self.check_snapshots().await;
         self.check_store().await;
+        self.start_from_flawed_snapshot().await;
         for _ in 0..self.compactions.0.load(Ordering::Relaxed) {
             self.tally.count("compacted");
         }

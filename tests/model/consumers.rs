@@ -14,6 +14,7 @@ use super::breaks::crosses_break;
 use super::chain::{Chain, DATASET};
 use super::choices::Choices;
 use super::content::KnownVersion;
+use super::support::flawed_snapshots::{Flaw, spoil_newest_snapshot};
 use super::support::packing::{DISK, packed};
 
 impl Chain {
@@ -101,6 +102,24 @@ impl Chain {
         self.consumer = Some(consumer);
     }
 
+    /// Gives a packed snapshot a wrong record with the right hashes. A new host must not confirm that state.
+    pub(crate) async fn start_from_flawed_snapshot(&mut self) {
+        self.consumer = None;
+        self.steady = [None, None, None];
+        let Some(flawed) = spoil_newest_snapshot(&self.dataset, Flaw::Value).await else { return };
+        let (dataset, memory) =
+            (self.reseeded_dataset(), Memory::Mapped(Some(self.folder.path().join("new"))));
+        let builder = builder_in(&dataset, memory).unpacks_lookups().pinned(flawed.version).wait(Wait::Never);
+        if let Ok(consumer) = builder.start().await {
+            let consumer = packed(consumer).await;
+            if consumer.refresh().await.is_ok() {
+                let known = &self.versions[flawed.version.0 as usize - 1];
+                self.editions.check(&consumer.state(), known, "beside a flawed snapshot");
+            }
+        }
+        self.tally.count("met a flawed snapshot");
+    }
+
     fn check_target(&self, state: &State, route: &str) {
         self.editions.check(state, self.target(), route);
     }
@@ -112,6 +131,7 @@ impl Chain {
 
     fn consumer_builder(&mut self, dataset: &Dataset, memory: Memory) -> ConsumerBuilder {
         builder_in(dataset, memory)
+            .unpacks_lookups()
             .compaction(any_thresholds(&mut self.choices))
             .listener(Arc::clone(&self.compactions) as _)
             .wait(Wait::Never)

@@ -4,7 +4,7 @@
 //! added snapshots, failures, damaged versions, takeovers, and restarts of producers and consumers with other settings. After each step, states are
 //! compared with the map of their version, by a scan and by lookups of all keys that exist, existed or never existed. At the end, every version is
 //! reached by snapshot, by deltas and by reverse deltas, and the store is verified. A consumer with random indexes compares their
-//! answers with scans. In some chains, the consumers pack their rows.
+//! answers with scans. In some chains, the consumers pack their rows. In some, the snapshots are packed, and at the end one of them gets a flaw.
 //!
 //! A failure prints the seed of its chain. `HOLLOWCAST_MODEL_SEED=<seed>` runs only that chain, `HOLLOWCAST_MODEL_CHAINS=<n>` the first n.
 //! Everything follows from the seed, except when a background snapshot is ready.

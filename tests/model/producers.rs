@@ -69,6 +69,7 @@ impl Chain {
             .takeover(TakeoverPolicy::TakeOver)
             .snapshot_every(self.snapshot_every)
             .deltas(self.deltas)
+            .packed_snapshots(self.has_packed_snapshots)
             .background_snapshots(self.choices.chance(35))
     }
 }

@@ -72,5 +72,7 @@ impl Tally {
             let times = self.0.get(what).copied().unwrap_or(0);
             assert!(times >= chains / 2, "{what}: {times} times in {chains} chains; all: {self:?}");
         }
+        let flawed = self.0.get("met a flawed snapshot").copied().unwrap_or(0);
+        assert!(flawed >= chains / 10, "{flawed} flawed snapshots in {chains} chains");
     }
 }

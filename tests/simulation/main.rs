@@ -34,6 +34,7 @@ mod model {
 mod support {
     pub(crate) mod cities;
     pub(crate) mod declarations;
+    pub(crate) mod flawed_snapshots;
 }
 
 use std::collections::VecDeque;

@@ -6,7 +6,7 @@ use hollowcast::producer::ProducerBuilder;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Form {
     Plain,
-    /// Each host packs the rows of a plain snapshot.
+    /// The producer packs the rows, and each host serves those bytes.
     Packed,
 }
 
@@ -17,20 +17,22 @@ impl Form {
     pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Plain => "Hollowcast",
-            Self::Packed => "packed by the host",
+            Self::Packed => "packed",
         }
     }
 
     pub(crate) fn producer(self, builder: ProducerBuilder) -> ProducerBuilder {
         match self {
-            Self::Plain | Self::Packed => builder,
+            Self::Plain => builder,
+            Self::Packed => builder.packed_snapshots(true),
         }
     }
 
     /// Returns the options of `hollowcast publish`.
     pub(crate) fn options(self) -> &'static [&'static str] {
         match self {
-            Self::Plain | Self::Packed => &[],
+            Self::Plain => &[],
+            Self::Packed => &["--packed"],
         }
     }
 }

@@ -8,6 +8,8 @@ use std::process::{ChildStdin, Command, Stdio};
 use std::sync::{Arc, Mutex};
 
 use hollowcast::format::sections::packed::{PackedRows, UnpackedRow, Wanted};
+use hollowcast::format::{BlobHeader, BlobReference, SectionDecoder, head_length};
+use hollowcast::identifiers::ContentHash;
 use hollowcast::segment::Segment;
 
 use crate::support::service::Service;
@@ -41,6 +43,20 @@ fn is_in_packed_rows(bytes: &[u8]) -> bool {
     })
 }
 
+fn is_in_packed_snapshot(bytes: &[u8]) -> bool {
+    let Some(head) = head_length(bytes, "").ok().and_then(|length| bytes.get(..length as usize)) else {
+        return false;
+    };
+    let reference =
+        BlobReference { name: String::new(), length: bytes.len() as u64, hash: ContentHash::of(head) };
+    let Ok(header) = BlobHeader::parse(bytes, &reference) else { return false };
+    header.sections().iter().filter(|section| section.unpacked_length.is_some()).any(|section| {
+        let mut decoder = SectionDecoder::new(&Arc::from(""), *section, Vec::new()).unwrap();
+        decoder.push(&bytes[section.offset as usize..section.end() as usize]).unwrap();
+        is_in_packed_rows(&decoder.finish().unwrap())
+    })
+}
+
 /// Returns the folders below `folder` in which a file has the mark.
 fn search(folder: &Path) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
@@ -50,7 +66,7 @@ fn search(folder: &Path) -> BTreeSet<String> {
         let place = folder.display().to_string().replace("/signed/", "/");
         if path.extension().is_some_and(|extension| extension == "seg") && is_in_packed_rows(&bytes) {
             found.insert(format!("{place} (packed)"));
-        } else if has_mark(&bytes) || is_in_zstd_frames(&bytes) {
+        } else if is_in_packed_snapshot(&bytes) || has_mark(&bytes) || is_in_zstd_frames(&bytes) {
             found.insert(place);
         }
     }
@@ -96,14 +112,16 @@ struct Site {
 }
 
 impl Site {
-    fn new(deltas: &str) -> Self {
+    fn new(options: &[&str]) -> Self {
         fs::create_dir_all(env!("CARGO_TARGET_TMPDIR")).unwrap();
         let hosts = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
         let (sandbox, note) = (Sandbox::new(), "a customer since the shop has opened ".repeat(4));
         let logins = (0..1500).map(|number| format!("user{number}")).chain([MARK.to_owned()]);
         let rows: Vec<_> = logins.map(|login| format!("{login},{login}@example.org,{note}\n")).collect();
         let csv = format!("login,email,note\n{}", rows.concat());
-        sandbox.publish("people.csv", &csv, &["--type=Person", "--key=login", "--deltas", deltas]).succeeds();
+        sandbox
+            .publish("people.csv", &csv, &[&["--type=Person", "--key=login"], options].concat())
+            .succeeds();
         Self { sandbox, hosts, keys: Vec::new() }
     }
 
@@ -195,12 +213,17 @@ fn erase(site: &Site) {
 
 #[test]
 fn no_file_has_an_erased_person_semantics_14() {
-    erase(&Site::new("rows"));
+    erase(&Site::new(&["--deltas=rows"]));
 }
 
 #[test]
 fn no_file_has_an_erased_person_with_signatures_and_patches_semantics_14() {
-    erase(&Site::new("fields").signed());
+    erase(&Site::new(&["--deltas=fields"]).signed());
+}
+
+#[test]
+fn no_file_has_an_erased_person_with_signatures_and_packed_snapshots_semantics_14() {
+    erase(&Site::new(&["--packed"]).signed());
 }
 
 #[test]

@@ -94,6 +94,30 @@ fn only_commands_that_would_pack_refuse_the_heap_and_tmpfs() {
     run("serve", "", "--packed --listen 127.0.0.1:0").fails(3, &["tmpfs"]);
 }
 
+#[test]
+fn only_the_flag_makes_a_writer_pack_and_the_dataset_remembers_it() {
+    let (sandbox, state) = (Sandbox::new(), on_disk());
+    let file = sandbox.file("1.csv", "id,name\n1,tea\n").display().to_string();
+    let write = |verb, rest: &str| run(command(&sandbox, verb, &state, "true"), rest).succeeds().stderr;
+    let warning = "upgrade all consumers, agents, mirrors and writers first";
+    assert!(!write("publish", &format!("{file} --type=Item --key=id")).contains(warning));
+    assert!(write("publish", &format!("{file} --packed --dry-run")).contains(warning));
+    assert!(write("publish", &format!("--packed {file}")).contains(warning));
+    assert!(!write("set", "1 name=coffee").contains(warning));
+    write("snapshot", "");
+    write("publish", &format!("{file} --packed=false"));
+    assert_eq!(sandbox.snapshot_formats(), [1, 3, 3, 1]);
+    let versions = sandbox.run("versions", &["--json"]).json();
+    let settings: Vec<_> =
+        versions.as_array().unwrap().iter().map(|version| &version["packed_snapshots"]).collect();
+    assert_eq!(
+        (settings, &versions[1]["tags"]),
+        (vec![&json!(false), &json!(true), &json!(true), &json!(false)], &json!({}))
+    );
+    sandbox.exports("id,name\n1,coffee\n", &["--version=3"]);
+    sandbox.run("verify", &[]).succeeds();
+}
+
 #[cfg(feature = "services")]
 mod service {
     use tempfile::TempDir;
@@ -184,6 +208,39 @@ mod service {
         let scan = "/api/airports/Item?q=maker.code=3+red&sort=-price";
         assert_eq!(body(&packed, scan), body(&plain, scan));
         until(|| (resident() > whole / 2).then_some(()).ok_or_else(|| "a scan reads plain rows".to_owned()));
+    }
+
+    #[test]
+    fn a_packed_snapshot_is_served_packed_unless_the_host_chooses_otherwise() {
+        let (sandbox, states) = (published(), [on_disk(), on_disk()]);
+        let changed: String = (0..=ITEMS).step_by(100).map(|id| item(id, 500)).collect();
+        sandbox.change("--upsert", "2.jsonl", &changed, &["--packed"]).succeeds();
+        let plain = serve(&sandbox, &states[0], "plain", "state.packed = false");
+        let packed = serve(&sandbox, &states[1], "packed", "");
+        assert_eq!((gauge(&plain, "packed"), gauge(&packed, "packed")), (None, Some(1)));
+        for path in LOOKUPS.into_iter().chain(["/Item?q=maker.code=3+red&sort=-price"]) {
+            let api = format!("/api/airports{path}");
+            assert_eq!(body(&packed, &api), body(&plain, &api), "{path}");
+        }
+        let whole = gauge(&plain, "memory_bytes").unwrap();
+        assert!(gauge(&packed, "memory_bytes").unwrap() < whole / 2);
+    }
+
+    #[test]
+    fn the_producer_service_has_a_key_for_packed_snapshots() {
+        let sandbox = Sandbox::new();
+        let file = sandbox.file("1.csv", "id,name\n1,tea\n");
+        let produce = |value: &str| {
+            let mut command = sandbox.program();
+            let text = format!("packed_snapshots = {value}\n[source]\ntype = 'Item'\nkey = ['id']");
+            command.arg("produce").arg("--config").arg(sandbox.file("produce.toml", text));
+            command.env("HOLLOWCAST_DATASET", sandbox.dataset()).env("HOLLOWCAST_SOURCE_FILES", &file);
+            command.env("HOLLOWCAST_HTTP_LISTEN", "127.0.0.1:0");
+            command
+        };
+        run(produce("'maybe'"), "--check").fails(2, &["packed_snapshots", "expected true, false"]);
+        Service::spawn(&sandbox, "produce", &mut produce("true")).logs("published version 1");
+        assert_eq!(sandbox.snapshot_formats(), [3]);
     }
 
     #[test]

@@ -7,6 +7,7 @@ use std::fs;
 
 use crate::support::airports::airports;
 use crate::support::service::Service;
+use crate::support::waiting::{WithDeadline, until};
 use crate::support::{RunResult, Sandbox};
 
 const ROWS: usize = 500;
@@ -419,4 +420,50 @@ fn an_omission_outlasts_the_versions_of_an_older_release() {
     older.publish("1.csv", &file(9), &[]).succeeds();
     assert_eq!(newer.publish("1.csv", &file(10), &[]).succeeds().stderr, "");
     assert_eq!(newer.run("get", &["1"]).json()["cost"], 3);
+}
+
+/// The message of an older program for a packed snapshot.
+const PACKED_REFUSAL: &str = "unknown format version 3";
+
+#[test]
+#[ignore = "needs an older release"]
+fn older_programs_refuse_packed_snapshots_by_name_until_these_are_gone() {
+    let [older, newer] = releases();
+    let on_new_host = |verb: &str, rest: &[&str]| -> RunResult {
+        let host = tempfile::tempdir().unwrap();
+        older.command(verb).args(rest).env("HOLLOWCAST_STATE_DIR", host.path()).run_to_end().into()
+    };
+    let mirror = newer.folder().join("mirror/airports").display().to_string();
+    let retain = || newer.run("retain", &["--keep", "1", "--max-age", "0s"]).succeeds();
+    publish(&older, 1, &[]).succeeds();
+    on_new_host("mirror", &[&mirror]).succeeds();
+    let [old, new] = [Reader::start(&older, "older", "host-a"), Reader::start(&newer, "newer", "host-b")];
+    until(|| {
+        let reports = newer.run("fleet", &["--json"]).stdout;
+        if reports.matches("jobs-2").count() >= 2 { Ok(()) } else { Err(reports) }
+    });
+    let warning = publish(&newer, 2, &["--packed"]).succeeds().stderr;
+    assert!(warning.contains("these consumers are older: serve on jobs-2"), "{warning}");
+
+    // A running consumer follows the deltas, and so does a new one while the plain snapshot is kept.
+    old.serves(2);
+    new.serves(2);
+    on_new_host("get", &["A00002"]).succeeds();
+    on_new_host("mirror", &[&mirror]).fails(3, &[PACKED_REFUSAL]);
+    retain();
+    on_new_host("watch", &["--until", "2"]).fails(3, &[PACKED_REFUSAL]);
+    on_new_host("set", &["A00001", "name=Renamed"]).fails(3, &[PACKED_REFUSAL]);
+    on_new_host("verify", &[]).fails(3, &[PACKED_REFUSAL]);
+    assert_eq!(newer.versions(), [2]);
+
+    // Consumers and writers continue from the next plain snapshot. A mirror copies all snapshots, so it needs retention.
+    publish(&newer, 3, &["--packed=false"]).succeeds();
+    on_new_host("watch", &["--until", "3"]).succeeds();
+    on_new_host("set", &["A00001", "name=Renamed"]).succeeds();
+    on_new_host("mirror", &[&mirror]).fails(3, &[PACKED_REFUSAL]);
+    retain();
+    on_new_host("mirror", &[&mirror]).succeeds();
+    for reader in [&old, &new] {
+        reader.0.answers("/api/airports/Airport/A00001", "Renamed");
+    }
 }

@@ -20,6 +20,7 @@ use hollowcast::{Consumer, Error, ErrorKind};
 use super::fixture::{DATASET, Events, Fixture};
 use super::store::Answer;
 use crate::support::cities::{add, add_many, cities, city_map, delete, schema, upsert};
+use crate::support::flawed_snapshots::{Flaw, spoil_newest_snapshot};
 use crate::support::packing::{folder_on_disk, packed};
 use crate::support::{newest_entry, published};
 
@@ -92,9 +93,13 @@ impl Site {
     }
 
     async fn with(compression: Compression, deltas: Deltas, snapshot_every: u64) -> Self {
+        Self::of_form(compression, deltas, snapshot_every, false).await
+    }
+
+    async fn of_form(compression: Compression, deltas: Deltas, snapshot_every: u64, is_packed: bool) -> Self {
         let fixture = Fixture::new();
         let builder = fixture.producer_builder(schema()).snapshot_every(snapshot_every);
-        let builder = builder.compression(compression).deltas(deltas);
+        let builder = builder.compression(compression).deltas(deltas).packed_snapshots(is_packed);
         let mut producer = builder.start().await.unwrap();
         let mut versions = BTreeMap::new();
         published(producer.cycle(|writer| add_many(writer, if snapshot_every > 3 { 600 } else { 60 })).await);
@@ -240,12 +245,16 @@ fn is_unhashed(object: &str, bytes: &[u8], at: usize) -> bool {
 async fn a_damaged_object_never_leads_to_a_wrong_record_semantics_19() {
     let mut outcomes = Vec::new();
     let zstd = Compression::default();
-    for (compression, deltas) in
-        [(Compression::Plain, Deltas::Rows), (zstd, Deltas::Rows), (zstd, Deltas::Fields)]
-    {
-        let site = Site::with(compression, deltas, 3).await;
-        let is_new = |object: &str| deltas == Deltas::Rows || object.contains("/deltas/");
-        for (object, bytes) in site.objects.iter().filter(|(object, _)| is_new(object)) {
+    // The last member names the objects that differ from those of the forms before.
+    for (compression, deltas, is_packed, folder) in [
+        (Compression::Plain, Deltas::Rows, false, ""),
+        (zstd, Deltas::Rows, false, ""),
+        (zstd, Deltas::Fields, false, "/deltas/"),
+        (Compression::Plain, Deltas::Rows, true, "/snapshots/"),
+        (zstd, Deltas::Rows, true, "/snapshots/"),
+    ] {
+        let site = Site::of_form(compression, deltas, 3, is_packed).await;
+        for (object, bytes) in site.objects.iter().filter(|(object, _)| object.contains(folder)) {
             for damage in damages(bytes.len(), &site.neighbours(object)) {
                 site.inflict(object, &damage).await;
                 outcomes.push(outcome(&site, object, &damage).await);
@@ -393,11 +402,37 @@ async fn damaged_packed_rows_never_lead_to_a_wrong_record_semantics_19_24() {
     damage_state_directory(site, is_derived, true).await;
 }
 
+#[tokio::test(start_paused = true)]
+async fn damaged_files_of_a_packed_snapshot_never_lead_to_a_wrong_record_semantics_19_24() {
+    let mut site = Site::of_form(Compression::default(), Deltas::Rows, 3, true).await;
+    site.fixture.folder = folder_on_disk();
+    // Packed and plain rows, and the note that leads from one to the other.
+    let is_of_rows = |bytes: &[u8]| bytes.len() > 600 || bytes.is_ascii() && bytes.get(32) == Some(&b' ');
+    damage_state_directory(site, is_of_rows, true).await;
+}
+
+/// No hash shows such damage, so the checks of slots and fingerprints must.
+#[tokio::test(start_paused = true)]
+async fn a_packed_shard_with_wrong_rows_does_not_stay_in_use_semantics_19_22() {
+    for flaw in [Flaw::Value, Flaw::Slots, Flaw::Bits] {
+        let mut site = Site::of_form(Compression::default(), Deltas::Rows, 3, true).await;
+        site.fixture.folder = folder_on_disk();
+        let flawed = spoil_newest_snapshot(&site.fixture.dataset(), flaw).await.unwrap();
+        let error = site.fixture.verify().await.unwrap_err().to_string();
+        assert!(error.contains(&flawed.name().to_string()), "{flaw:?}: {error}");
+        let builder = site.fixture.quiet_consumer().memory(site.fixture.mapped()).unpacks_lookups();
+        let consumer = packed(builder.start().await.unwrap()).await;
+        consumer.refresh().await.unwrap();
+        site.assert_is_version(4, &cities(&consumer.read()), &format!("{flaw:?}"));
+    }
+}
+
 /// Damages the files whose bytes are `chosen`.
 async fn damage_state_directory(site: Site, chosen: fn(&[u8]) -> bool, is_packed: bool) {
     let folder = site.fixture.folder.path();
+    let memory = Memory::Mapped(Some(folder.to_owned()));
     let builder =
-        || site.fixture.consumer_builder().memory(Memory::Mapped(Some(folder.to_owned()))).packed(is_packed);
+        || site.fixture.consumer_builder().memory(memory.clone()).packed(is_packed).unpacks_lookups();
     drop(packed(builder().start().await.unwrap()).await);
     let whole = files(folder);
     assert!(whole.len() >= 6, "sections, seals, the current state and its origin: {:?}", whole.keys());

@@ -3,6 +3,7 @@
 pub(crate) mod cities;
 pub(crate) mod declarations;
 pub(crate) mod documents;
+pub(crate) mod flawed_snapshots;
 pub(crate) mod moves;
 pub(crate) mod packing;
 pub(crate) mod part_sums;

@@ -13,8 +13,8 @@ pub(crate) fn folder_on_disk() -> tempfile::TempDir {
     tempfile::tempdir_in(DISK).unwrap()
 }
 
-/// Waits until a consumer has nothing left to pack.
+/// Waits until a consumer has nothing left to pack or to unpack.
 pub(crate) async fn packed(consumer: Consumer) -> Consumer {
-    until(|| consumer.packing() != Some(Packing::Running)).await;
+    until(|| consumer.packing() != Some(Packing::Running) && !consumer.is_unpacking()).await;
     consumer
 }

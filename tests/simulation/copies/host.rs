@@ -81,6 +81,7 @@ impl Host {
             .poll(PollOptions { interval: Duration::from_secs(10), ..PollOptions::default() })
             .pace(settings.pace.unwrap_or_default())
             .packed(settings.is_packed)
+            .unpacks_lookups()
             .kept_states(settings.kept_states)
             .listener(Arc::clone(&witness) as _);
         if let Some(bytes) = settings.limit_bytes {

@@ -1,6 +1,7 @@
 //! Hosts that combine a pace, a disk limit, parts, indexes and packed rows. They also read copies of their dataset, and
 //! in the end a mirror is promoted during a rollout.
 
+mod flawed_snapshot;
 mod host;
 mod site;
 
@@ -21,13 +22,14 @@ use host::{Host, PACE};
 use site::Site;
 
 /// The events that the runs of a test must meet.
-pub(crate) const EXPECTED: [&str; 10] = [
+pub(crate) const EXPECTED: [&str; 11] = [
     "copy: read by a host",
     "host: disk limit",
     "host: index",
     "host: pace",
     "host: packed rows",
     "host: part",
+    "packed snapshot: flawed",
     "pin",
     "rollout: complaint about a lost version",
     "rollout: continued after the promotion",
@@ -47,6 +49,8 @@ pub(crate) async fn play(seed: u64) -> Events {
         }
     }
     run.lose_region(seed).await;
+    flawed_snapshot::play(&run.environment, &mut run.choices).await;
+    run.judge.count("packed snapshot: flawed");
     run.judge.events()
 }
 

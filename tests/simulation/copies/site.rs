@@ -31,17 +31,25 @@ pub(super) struct Site {
     pub(super) versions: Versions,
     /// The number and the cities of the last version that was published here.
     pub(super) newest: Version,
-    cities: BTreeMap<u32, String>,
+    pub(super) cities: BTreeMap<u32, String>,
+    pub(super) has_packed_snapshots: bool,
 }
 
 impl Site {
     pub(super) fn new(environment: &Environment, choices: &mut Choices) -> Self {
         let faults = Faults { latency: Duration::from_millis(50), request_fails: 3, ..Faults::none() };
         let store = FaultyStore::new(choices.number(), faults);
-        let dataset =
-            Store::new(format!("site:{}", choices.number()), Arc::new(store.clone())).dataset(DATASET);
+        let number = choices.number();
+        let dataset = Store::new(format!("site:{number}"), Arc::new(store.clone())).dataset(DATASET);
         let dataset = dataset.unwrap().with_environment(environment.clone());
-        Self { store, dataset, versions: Versions::default(), newest: Version::NONE, cities: BTreeMap::new() }
+        Self {
+            store,
+            dataset,
+            versions: Versions::default(),
+            newest: Version::NONE,
+            cities: BTreeMap::new(),
+            has_packed_snapshots: number.is_multiple_of(2),
+        }
     }
 
     /// Changes some cities or all, and returns the label of the version.
@@ -58,6 +66,7 @@ impl Site {
             .memory(Memory::Heap)
             .takeover(TakeoverPolicy::TakeOver)
             .parts(2)
+            .packed_snapshots(self.has_packed_snapshots)
             .deltas(*choices.pick(&[Deltas::Rows, Deltas::Fields]));
         let mut producer = builder.start().await.unwrap();
         let tags = [(LABEL.to_owned(), label.clone())].into();

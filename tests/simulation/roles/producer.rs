@@ -62,6 +62,7 @@ impl Publisher<'_> {
             .takeover(TakeoverPolicy::TakeOver)
             .snapshot_every(world.pick(&[2, 5, 32]))
             .deltas(world.pick(&[Deltas::Rows, Deltas::Fields]))
+            .packed_snapshots(world.chance(20))
             .background_snapshots(world.chance(40))
             .validator(Check::new("quality", validate));
         if world.chance(70) { builder.bus(&world.bus) } else { builder }.stand_by()

@@ -134,13 +134,16 @@ impl Program for Hollowcast {
 }
 
 /// Configures a consumer with an index of titles, and a state directory in `folder`.
+///
+/// It starts as `serve` and the libraries for other languages do, which unpack a packed snapshot in the background.
 pub(crate) fn indexed_consumer(
     dataset: &Dataset,
     folder: &Path,
     form: Form,
     order: &Order,
 ) -> ConsumerBuilder {
-    consumer_builder(dataset, &folder.join(STATE_DIRECTORY)).packed(form == Form::Packed).index(match order {
+    let builder = consumer_builder(dataset, &folder.join(STATE_DIRECTORY));
+    builder.packed(form == Form::Packed).unpacks_lookups().index(match order {
         Order::Hashed => IndexDefinition::hash(INDEX, "Movie", ["title"]),
         Order::Sorted => IndexDefinition::sorted(INDEX, "Movie", ["title"]),
     })
@@ -152,7 +155,7 @@ pub(crate) fn finish_start(consumer: &Consumer, folder: &Path) -> Result<u64> {
     let (directory, mut peak) = (folder.join(STATE_DIRECTORY), 0);
     wait_until_idle(own_cpu_time, || {
         peak = peak.max(resident_bytes(&directory)?);
-        Ok(consumer.packing() == Some(Packing::Running))
+        Ok(consumer.packing() == Some(Packing::Running) || consumer.is_unpacking())
     })?;
     Ok(peak)
 }

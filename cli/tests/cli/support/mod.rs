@@ -116,9 +116,18 @@ impl Sandbox {
 
     /// The format version of each delta, oldest first: 2 if it has patches.
     pub(crate) fn delta_formats(&self) -> Vec<u8> {
-        let deltas = fs::read_dir(self.dataset().join("deltas")).unwrap().map(|delta| delta.unwrap().path());
-        let deltas: BTreeSet<_> = deltas.collect();
-        deltas.iter().map(|delta| fs::read(delta).unwrap()[8]).collect()
+        self.formats_in("deltas")
+    }
+
+    /// The format version of each snapshot, oldest first: 3 if it has packed rows.
+    pub(crate) fn snapshot_formats(&self) -> Vec<u8> {
+        self.formats_in("snapshots")
+    }
+
+    fn formats_in(&self, folder: &str) -> Vec<u8> {
+        let blobs = fs::read_dir(self.dataset().join(folder)).unwrap().map(|blob| blob.unwrap().path());
+        let blobs: BTreeSet<_> = blobs.collect();
+        blobs.iter().map(|blob| fs::read(blob).unwrap()[8]).collect()
     }
 }
 

@@ -2,13 +2,14 @@
 
 mod files;
 mod memory;
+mod snapshots;
 
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use hollowcast::consumer::{ConsumerBuilder, Memory, Packing};
-use hollowcast::producer::{CycleOptions, Deltas};
+use hollowcast::producer::{CycleOptions, Deltas, ProducerBuilder};
 use hollowcast::state::RowBuffer;
 use hollowcast::{Consumer, ErrorKind, Producer, State, Store};
 
@@ -39,8 +40,12 @@ fn river_key(id: u32) -> Vec<u8> {
 
 impl Site {
     async fn new(count: u32, deltas: Deltas) -> Self {
+        Self::with(count, |builder| builder.deltas(deltas)).await
+    }
+
+    async fn with(count: u32, configure: impl FnOnce(ProducerBuilder) -> ProducerBuilder) -> Self {
         let fixture = Fixture::on_disk();
-        let mut producer = fixture.producer_builder(schema()).parts(4).deltas(deltas).start().await.unwrap();
+        let mut producer = configure(fixture.producer_builder(schema()).parts(4)).start().await.unwrap();
         let cities: BTreeMap<_, _> = (0..count).map(|id| (id, name(id, 0))).collect();
         let cycle = producer.cycle(|writer| {
             cities.iter().try_for_each(|(id, name)| {
