@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Applies each patch of tests/simulation/bugs, or the named ones, to a copy of the sources, and expects the simulation to fail.
+# If a patch has a line "Test: NAME", that test of tests/library must fail instead.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -8,11 +9,15 @@ work=$PWD/target/planted-bugs
 log=$work/log
 [ $# -gt 0 ] || set -- $(basename -s .patch $bugs/*.patch)
 
-# Runs the simulation of the copy. Most bugs show within a few seeds, so optimising would take longer than it saves.
-simulate() {
-    ${CARGO:-cargo} test --locked -p hollowcast --test simulation --target-dir "$work/target" \
+# run_tests PROGRAM FILTER: runs tests of the copy. Most bugs show soon, so optimising would take longer than it saves.
+run_tests() {
+    ${CARGO:-cargo} test --locked -p hollowcast --test "$1" --target-dir "$work/target" \
         --config profile.dev.package.hollowcast.opt-level=0 --config profile.dev.package.hollowcast.debug=false \
-        "all_checks_hold${1:-}" >"$log" 2>&1
+        "$2" >"$log" 2>&1
+}
+
+simulate() {
+    run_tests simulation "all_checks_hold${1:-}"
 }
 
 plant() {
@@ -33,7 +38,7 @@ for bug; do
     plant "$bug" --dry-run || fail "$bugs/$bug.patch no longer applies; plant the same bug in today's code"
 done
 
-seeds=() missed=()
+seeds=() tests=() missed=()
 for bug; do
     plant "$bug"
     case $bug in
@@ -42,9 +47,16 @@ for bug; do
         copies-*) runs=_with_copies ;;
         *) runs=_under_faults ;;
     esac
-    if simulate "$runs"; then
+    test=$(sed -n 's/^Test: //p' "$bugs/$bug.patch")
+    search=(simulate "$runs")
+    [ -z "$test" ] || search=(run_tests library "$test")
+    if "${search[@]}"; then
         missed+=("$bug")
         printf '%-36s not found\n' "$bug"
+    elif [ -n "$test" ]; then
+        grep -q '^test result: FAILED' "$log" || fail "$bug: no test failed, but the build did; see $log"
+        tests+=("$test")
+        printf '%-36s test %s\n' "$bug" "$test"
     else
         seed=$(sed -nE 's/^seed ([0-9]+) failed.*/\1/p' "$log")
         [ -n "$seed" ] || fail "$bug: no seed failed, but the build or the test did; see $log"
@@ -53,9 +65,12 @@ for bug; do
     fi
     plant "$bug" --reverse
 done
-[ ${#missed[@]} = 0 ] || fail "the simulation misses: ${missed[*]}"
+[ ${#missed[@]} = 0 ] || fail "these bugs were not found: ${missed[*]}"
 
 for seed in $(printf '%s\n' "${seeds[@]}" | sort -nu); do
     HOLLOWCAST_SIMULATION_SEED=$seed simulate || fail "seed $seed also fails without a planted bug; see $log"
 done
-echo "all $# planted bugs were found, and their seeds pass without them"
+for test in $(printf '%s\n' "${tests[@]}" | sort -u); do
+    run_tests library "$test" || fail "$test also fails without a planted bug; see $log"
+done
+echo "all $# planted bugs were found, and their seeds and tests pass without them"
