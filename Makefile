@@ -134,6 +134,11 @@ test-many-datasets: ## Let `serve` follow 500 small datasets through 300 version
 	$(if $(HOLLOWCAST_PROGRAM),,cargo build --profile examples --locked -p hollowcast-cli --bin hollowcast --no-default-features --features services)
 	python3 -B scripts/many_datasets.py $(or $(HOLLOWCAST_PROGRAM),$(or $(CARGO_TARGET_DIR),target)/examples/hollowcast) $(OPTIONS)
 
+.PHONY: test-age
+test-age: ## Follow 20,000 versions with serve, Go, a mirror and a controller, and check that their work does not grow; needs Linux and Go; OPTIONS=--help lists the options; HOLLOWCAST_PROGRAM may name a built program
+	$(if $(HOLLOWCAST_PROGRAM),,cargo build --profile examples --locked -p hollowcast-cli --bin hollowcast --no-default-features --features services,s3)
+	PYTHONPATH=integration python3 -uB -m age $(or $(HOLLOWCAST_PROGRAM),$(or $(CARGO_TARGET_DIR),target)/examples/hollowcast) $(OPTIONS)
+
 test-rollouts: ## Try rollouts on 200 consumers with bad data, kills and outages, and check the figures; OPTIONS=--help lists the options
 	scripts/servers.sh nats-server
 	cargo run --profile examples --locked -p hollowcast-rollout-trials -- $(OPTIONS)

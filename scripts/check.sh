@@ -278,12 +278,12 @@ scripts_pass_their_linters() {
     local python_tool=$PWD/scripts/python-tool.sh
     # The empty name keeps the configuration files of the user out.
     local mypy=("$python_tool" mypy --strict --config-file "" --cache-dir /dev/null)
-    "$python_tool" ruff check --quiet --no-cache scripts tests/{columns,released,settings} helm bindings/corpus examples/languages benches/rivals integration/{cluster,logins,portable,production,servers} || return
+    "$python_tool" ruff check --quiet --no-cache scripts tests/{columns,released,settings} helm bindings/corpus examples/languages benches/rivals integration/{age,cluster,logins,portable,production,servers} || return
     (cd tests/released && "${mypy[@]}" ./*.py rust/*.py) || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent examples/languages/follow.py tests/settings/*.py || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent tests/columns/*.py || return
     "${mypy[@]}" --follow-imports silent scripts/*.py scripts/dist/*.py benches/rivals/*.py integration/{logins,portable,servers/releases}/*.py || return
-    "${mypy[@]}" --ignore-missing-imports integration/production || return
+    "${mypy[@]}" --ignore-missing-imports integration/{age,production} || return
     (cd bindings/corpus && "${mypy[@]}" ./*.py)
 }
 
