@@ -110,6 +110,8 @@ class Request(BaseHTTPRequestHandler):
             return self.sts(form)
         if self.command == "POST" and "revoked" in form.get("subject_token", ""):
             return 400, {"error": "invalid_grant", "error_description": "The token is revoked"}
+        if path == "/v1/proxy/latest/api/token":
+            return 502, ""
         if path.startswith("/hop/"):
             return 401, ""
         answer = self.amazon(path, form) or self.oauth(path, form)

@@ -102,6 +102,7 @@ AWS = [
         ERROR,
         "no credentials",
     ),
+    Setup("a proxy that fails for tokens", {METADATA: "$URL/v1/proxy/"}, "machine+"),
     Setup("hop limit", {METADATA: "$URL/v1/hop/"}, "machine+"),
     Setup("hop limit and only IMDSv2", {METADATA: "$URL/hop/"}, ERROR, "--http-put-response-hop-limit 2"),
     Setup(

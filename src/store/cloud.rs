@@ -8,6 +8,8 @@ mod connector;
 mod foreign_names;
 #[cfg(feature = "gcs")]
 mod gcs;
+#[cfg(any(feature = "s3", feature = "gcs", feature = "azure"))]
+mod listing_page;
 #[cfg(any(feature = "s3", feature = "gcs"))]
 mod login_client;
 #[cfg(any(feature = "s3", feature = "gcs", feature = "azure"))]

@@ -136,6 +136,8 @@ const LASTING_STATES: &[(&[&str], &str)] = &[
         &["BlobImmutableDueToPolicy", "BlobImmutableDueToLegalHold"],
         "an immutability policy or a legal hold protects the blob; remove it, or use another container",
     ),
+    (&["BlockCountExceedsLimit"], "the blob has too many blocks; delete it, and try again"),
+    (&["DirectoryIsNotEmpty"], "there is a directory in the place of the blob; remove it"),
     (&["SnapshotsPresent"], "the blob has snapshots; delete them first"),
     (&["LeaseIdMissing"], "another program holds a lease on the blob; break the lease"),
     (
@@ -175,9 +177,9 @@ impl Failure {
         if let E::AlreadyExists { .. } = error {
             return Self::Exists;
         }
-        if let E::NotSupported { source } = error
-            && let Some(Remedy(advice)) = source.downcast_ref()
-        {
+        let first: &dyn std::error::Error = error;
+        let mut causes = std::iter::successors(Some(first), |error| error.source());
+        if let Some(Remedy(advice)) = causes.find_map(|cause| cause.downcast_ref()) {
             return Self::Refused(advice);
         }
         if let Some(advice) = tls_advice(error) {

@@ -10,6 +10,7 @@ use object_store::list::{PaginatedListOptions, PaginatedListStore};
 use object_store::path::{DELIMITER, Path};
 use object_store::{ListResult, ObjectMeta};
 
+use super::failure::refusal;
 use super::local::list_after;
 use super::{Dataset, ListedObject, ObjectName, StoreError};
 
@@ -118,7 +119,15 @@ impl Dataset {
     ) -> Result<T, StoreError> {
         let prefix = (!folder.as_ref().is_empty()).then(|| format!("{folder}{DELIMITER}"));
         loop {
-            let request = || pages.client.list_paginated(prefix.as_deref(), options.clone());
+            let request = || async {
+                let page = pages.client.list_paginated(prefix.as_deref(), options.clone()).await?;
+                if page.page_token.is_some() && page.page_token == options.page_token {
+                    return Err(refusal(
+                        "the store repeats a page of a listing; check its support for paging",
+                    ));
+                }
+                Ok(page)
+            };
             let page = self.retry(folder, request).await?;
             folded = match step(folded, page.result) {
                 Continue(folded) => folded,

@@ -84,6 +84,43 @@ fn only_the_refused_page_of_input_files_is_requested_again() {
     assert_eq!(ids(&sandbox), [1, 2]);
 }
 
+/// Publishes two files. Each is on a page of its own, and `page` makes the rest of the answer for a number.
+fn publish_pages(mut page: impl FnMut(u8, String) -> String + Send + 'static) -> (Sandbox, RunResult) {
+    let cloud = Cloud::start(move |request| {
+        let number = if request.contains("continuation-token=") { 2 } else { 1 };
+        let time = "<LastModified>2026-01-01T00:00:00Z</LastModified>";
+        let file = format!("<Contents><Key>in/{number}.csv</Key><Size>5</Size>{time}</Contents>");
+        request.contains("list-type=").then(|| (200, page(number, file)))
+    });
+    cloud.put("in/1.csv", "id\n1\n");
+    cloud.put("in/2.csv", "id\n2\n");
+    let sandbox = Sandbox::new();
+    let published = publish_from(&cloud, &sandbox, "s3://b/in");
+    (sandbox, published)
+}
+
+const TOKEN: &str = "<NextContinuationToken>more</NextContinuationToken>";
+
+#[test]
+fn a_listing_that_cannot_be_completed_publishes_nothing() {
+    let (_, cut) = publish_pages(|_, file| format!("<List><IsTruncated>true</IsTruncated>{file}</List>"));
+    cut.fails(3, &["without a continuation token"]);
+    let (_, endless) = publish_pages(|_, file| format!("<List>{file}{TOKEN}</List>"));
+    endless.fails(3, &["repeats a page"]);
+}
+
+#[test]
+fn a_listing_outlasts_error_pages_and_ends_where_it_says() {
+    let mut failures = vec!["", "<!DOCTYPE html><html></html>", "<?xml version=\"1.0\"?><Error></Error>"];
+    let (sandbox, published) = publish_pages(move |number, file| {
+        let failure = if number == 2 { failures.pop() } else { None };
+        let page = format!("<List><IsTruncated>{}</IsTruncated>{file}{TOKEN}</List>", number == 1);
+        failure.map_or(page, str::to_owned)
+    });
+    published.succeeds();
+    assert_eq!(ids(&sandbox), [1, 2]);
+}
+
 #[test]
 fn a_lasting_refusal_is_not_repeated() {
     for (status, code, remedy) in [(409, "BlobArchived", "restore it"), (414, "UriTooLong", "endpoint")] {

@@ -8,9 +8,9 @@ use object_store::client::{
     HttpService, ReqwestConnector,
 };
 use object_store::{ClientConfigKey, ClientOptions};
-use reqwest::header::{ACCEPT_ENCODING, HeaderValue};
+use reqwest::header::{ACCEPT_ENCODING, CONTENT_LENGTH, HeaderValue};
 
-use super::foreign_names;
+use super::{foreign_names, listing_page};
 use crate::digest::Digest;
 use crate::environment::Environment;
 use crate::store::clients::{Clients, SharedClient};
@@ -66,6 +66,7 @@ impl HttpService for Service {
     async fn call(&self, mut request: HttpRequest) -> Result<HttpResponse, HttpError> {
         if request.extensions().get::<AcceptsGzip>().is_some() {
             request.headers_mut().insert(ACCEPT_ENCODING, HeaderValue::from_static("gzip"));
+            return with_length(self.send(request).await?).await;
         }
         if has(&request, "comp=blocklist") {
             make_repeatable(&mut request).await?;
@@ -146,11 +147,24 @@ async fn fetch(client: &HttpClient, request: HttpRequest) -> Result<HttpResponse
     if is_listing || length.is_some_and(|length: usize| length <= SMALL_BYTES) {
         let bytes = body.bytes().await?;
         body = match bucket {
-            Some(bucket) if head.status.is_success() => foreign_names::skip(&bucket, bytes).into(),
+            Some(bucket) if head.status.is_success() => {
+                foreign_names::skip(&bucket, listing_page::checked(bytes)?).into()
+            }
             _ => bytes.into(),
         };
     }
     Ok(HttpResponse::from_parts(head, body))
+}
+
+/// Gives a range that arrives in chunks the length that `object_store` demands. Google may send gzip in that way.
+async fn with_length(answer: HttpResponse) -> Result<HttpResponse, HttpError> {
+    if answer.status() != 206 || answer.headers().contains_key(CONTENT_LENGTH) {
+        return Ok(answer);
+    }
+    let (mut head, body) = answer.into_parts();
+    let bytes = body.bytes().await?;
+    head.headers.insert(CONTENT_LENGTH, bytes.len().into());
+    Ok(HttpResponse::from_parts(head, bytes.into()))
 }
 
 /// Names the bucket of a listing. The query is left out, because it may have a token.
@@ -329,6 +343,13 @@ mod tests {
     #[tokio::test]
     async fn a_part_is_not_sent_again_to_a_full_store() {
         assert_eq!(send_to_azure(request("PUT", "comp=block", 10)).await.status().as_u16(), 507);
+    }
+
+    #[tokio::test]
+    async fn a_range_in_chunks_gets_its_length() {
+        let mut answer = HttpResponse::new(HttpResponseBody::from("seven b".to_owned()));
+        *answer.status_mut() = 206.try_into().expect("a status");
+        assert_eq!(with_length(answer).await.unwrap().headers()[CONTENT_LENGTH], "7");
     }
 
     #[tokio::test]

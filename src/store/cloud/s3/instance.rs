@@ -75,7 +75,9 @@ impl MetadataService {
             Err(error) if matches!(error.status, Some(403..=405)) => {
                 self.of_role(None).await.map_err(missing)
             }
-            Err(error) if error.status.is_some() => Err(missing(error)),
+            Err(error) if error.status == Some(400) => Err(missing(error)),
+            // A proxy such as kube2iam may fail only for tokens. If version 1 fails too, the first failure counts.
+            Err(error) if error.status.is_some() => self.of_role(None).await.map_err(|_| missing(error)),
             Err(_) => match self.of_role(None).await {
                 // The instance allows only version 2. Its service may just have been slow.
                 Err(error) if error.status == Some(401) => self.with_patient_token(HOP_LIMIT).await,
