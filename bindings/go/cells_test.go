@@ -37,7 +37,7 @@ func openCells(t *testing.T, isPacked bool) *hollowcast.State {
 	for id := range cellCount {
 		records.WriteString(line(id, id))
 		if id > 10 && id%2 == 1 || id == 10 {
-			fmt.Fprintf(&removed, "{\"id\":%d}\n", id)
+			fmt.Fprintln(&removed, id)
 		}
 	}
 	h := newHistory(t).publish(records.String(), "--key=id", "--column=big=uint64")
@@ -47,7 +47,7 @@ func openCells(t *testing.T, isPacked bool) *hollowcast.State {
 		awaitPacking(t, consumer)
 		equal(t, len(hollowcast.PlainShards(consumer.State().Table("Item"))), 0)
 	}
-	h.run("publish", "--upsert=Item="+h.file("in.jsonl", line(10, -10)), "--delete=Item="+h.file("gone.jsonl", removed.String()),
+	h.run("publish", "--upsert=Item="+h.file("in.jsonl", line(10, -10)), "--delete=Item="+h.file("gone.txt", removed.String()),
 		"--allow-shrink")
 	return refreshed(t, consumer)
 }

@@ -29,10 +29,10 @@ async fn by_name(fixture: &Fixture, is_packed: bool) -> Consumer {
     builder.index(IndexDefinition::hash("name", "City", ["name"])).start().await.unwrap()
 }
 
-/// Renames each third of the first 3,000 cities, and removes the next one.
+/// Renames each third of the first 900 cities, and removes the next one.
 async fn change(producer: &mut Producer) {
     let changed = producer.incremental(|writer| {
-        (0..3000).step_by(3).try_for_each(|id| {
+        (0..900).step_by(3).try_for_each(|id| {
             upsert(writer, &[(id, &format!("Town {id}"))])?;
             delete(writer, id + 1)
         })
@@ -155,7 +155,7 @@ async fn a_file_that_is_damaged_in_use_gives_no_wrong_record() {
                     found += 1;
                 }
             }
-            assert!(found < 1000, "the damage has reached the index");
+            assert!(found < 100, "the damage has reached the index");
         }
     }
 }

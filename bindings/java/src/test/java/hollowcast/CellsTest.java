@@ -116,13 +116,13 @@ class CellsTest extends Fixture {
 
     /** Removes each odd item from 11 on, and turns the item 10 into the item -10. */
     private State changed(Consumer consumer) throws Exception {
-        var removed = new StringBuilder("{\"id\":10}\n");
+        var removed = new StringBuilder("10\n");
         for (int id = 11; id < COUNT; id += 2) {
-            removed.append("{\"id\":").append(id).append("}\n");
+            removed.append(id).append('\n');
         }
-        Files.writeString(folder.resolve("gone.jsonl"), removed);
+        Files.writeString(folder.resolve("gone.txt"), removed);
         Files.writeString(folder.resolve("new.jsonl"), line(10, -10));
-        run("publish", "--upsert=Item=new.jsonl", "--delete=Item=gone.jsonl", "--allow-shrink");
+        run("publish", "--upsert=Item=new.jsonl", "--delete=Item=gone.txt", "--allow-shrink");
         consumer.refresh();
         return consumer.state();
     }
