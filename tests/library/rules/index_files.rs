@@ -6,16 +6,18 @@ use std::os::unix::fs::MetadataExt;
 use std::path::PathBuf;
 
 use hollowcast::consumer::{ConsumerBuilder, StateDirectoryOptions};
+use hollowcast::producer::Deltas;
 use hollowcast::state::IndexDefinition;
 use hollowcast::{Consumer, Producer};
 
 use super::fixture::Fixture;
-use crate::support::cities::{add_many, cities, upsert};
+use crate::support::cities::{add_many, cities, schema, upsert};
 use crate::support::published;
 
 /// Publishes enough cities for several batches of a sort, and a delta that is large enough for a file.
 async fn producer(fixture: &Fixture) -> Producer {
-    let mut producer = fixture.producer().await;
+    // Expanded patches would have notes too.
+    let mut producer = fixture.producer_builder(schema()).deltas(Deltas::Rows).start().await.unwrap();
     published(producer.cycle(|writer| add_many(writer, 35_000)).await);
     let renamed = producer
         .incremental(|writer| (0..4096).try_for_each(|id| upsert(writer, &[(id, &format!("Town {id}"))])));

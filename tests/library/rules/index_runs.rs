@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 
+use hollowcast::consumer::CompactionThresholds;
 use hollowcast::state::{IndexDefinition, IntervalDefinition};
 use hollowcast::{Consumer, Producer};
 
@@ -14,7 +15,9 @@ use crate::support::published;
 async fn start(fixture: &Fixture) -> (Producer, Consumer) {
     let mut producer = fixture.producer().await;
     published(producer.cycle(|writer| add_many(writer, 8000)).await);
-    let builder = fixture.quiet_consumer().memory(fixture.mapped());
+    // A compaction of the small changes would leave no runs to merge.
+    let thresholds = CompactionThresholds { files: usize::MAX, ..CompactionThresholds::default() };
+    let builder = fixture.quiet_consumer().memory(fixture.mapped()).compaction(thresholds);
     let builder = builder.index(IndexDefinition::sorted("name", "City", ["name"]));
     let builder = builder.interval_index(IntervalDefinition::between("id", "City", "id", "id"));
     (producer, builder.start().await.unwrap())

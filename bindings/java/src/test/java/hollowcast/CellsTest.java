@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.AnnotatedElementContext;
 import org.junit.jupiter.api.extension.ExtensionContext;
@@ -29,6 +30,7 @@ class CellsTest extends Fixture {
 
     @TempDir(factory = OnDisk.class)
     Path stateDirectory;
+    private Consumer consumer;
 
     /** The temporary folder may be on tmpfs, where rows cannot be packed. */
     static final class OnDisk implements TempDirFactory {
@@ -38,23 +40,31 @@ class CellsTest extends Fixture {
         }
     }
 
+    @AfterEach
+    void close() {
+        if (consumer != null) {
+            consumer.close();
+        }
+    }
+
     @Test
     void plainRowsAreFoundIfTheyAreLive() throws Exception {
-        checkAll(changed(open(false, "name", "small", "big")));
+        open(false, "name", "small", "big");
+        checkAll(changed());
     }
 
     @Test
     void packedRowsAreFoundIfTheyAreLive() throws Exception {
-        Consumer consumer = open(true, "name", "small", "big");
+        open(true, "name", "small", "big");
         until(() -> consumer.state().table("Item").parts[0].packed() != null);
-        State state = changed(consumer);
+        State state = changed();
         assertNotNull(state.table("Item").parts[0].packed());
         checkAll(state);
     }
 
     @Test
     void damagedCellsFindNoWrongRecord() throws Exception {
-        Consumer consumer = open(false, "name");
+        open(false, "name");
         Path file;
         try (Stream<Path> notes = Files.list(stateDirectory.resolve("derived"))) {
             String section = Files.readString(notes.findFirst().orElseThrow()).strip().split(" ")[1];
@@ -64,7 +74,7 @@ class CellsTest extends Fixture {
         assertTrue(intact.length < 6 * COUNT, "it has no keys");
         assertTrue(file.toFile().setWritable(true));
         try (var opened = new RandomAccessFile(file.toFile(), "rw")) {
-            Index index = changed(consumer).index("name");
+            Index index = changed().index("name");
             for (int damage : new int[] {1, -1, 1 << 11, Integer.MIN_VALUE}) {
                 for (int end : new int[] {32 + 4 * COUNT, intact.length}) {
                     opened.seek(0);
@@ -101,21 +111,20 @@ class CellsTest extends Fixture {
         return Json.of(values) + "\n";
     }
 
-    private Consumer open(boolean isPacked, String... indexes) throws Exception {
+    private void open(boolean isPacked, String... indexes) throws Exception {
         var records = new StringBuilder();
         for (int id = 0; id < COUNT; id++) {
             records.append(line(id, id));
         }
         Files.writeString(folder.resolve("all.jsonl"), records);
         run("publish", "Item=all.jsonl", "--key=id", "--column=big=uint64");
-        return dataset.open(builder -> {
-            Stream.of(indexes).forEach(name -> builder.hashIndex(name, "Item", name));
-            return builder.stateDirectory(stateDirectory).packed(isPacked);
-        });
+        ConsumerBuilder builder = Consumer.builder(dataset.url()).stateDirectory(stateDirectory).packed(isPacked);
+        Stream.of(indexes).forEach(name -> builder.hashIndex(name, "Item", name));
+        consumer = builder.start();
     }
 
     /** Removes each odd item from 11 on, and turns the item 10 into the item -10. */
-    private State changed(Consumer consumer) throws Exception {
+    private State changed() throws Exception {
         var removed = new StringBuilder("10\n");
         for (int id = 11; id < COUNT; id += 2) {
             removed.append(id).append('\n');
