@@ -24,6 +24,13 @@ impl CellLayout {
         (hash as u32) << self.row_bits | row
     }
 
+    /// Returns the bits of the hash in a cell, and its row.
+    #[inline(always)]
+    pub(crate) fn split(self, cell: [u8; 4]) -> (u32, u32) {
+        let cell = u32::from_le_bytes(cell);
+        (cell >> self.row_bits, cell & !(u32::MAX << self.row_bits))
+    }
+
     /// Returns the row of a cell, if its key may have this hash.
     #[inline(always)]
     pub(crate) fn row(self, cell: u32, hash: u64) -> Option<u32> {
@@ -42,6 +49,7 @@ mod tests {
         assert_eq!(bits, [Some(0), Some(1), Some(2), Some(12), Some(13), Some(27), None]);
         let layout = CellLayout { row_bits: 12 };
         assert_eq!(layout.cell(0x1234_5678_9ABC_DEF0, 0x123), 0xCDEF_0123);
+        assert_eq!(layout.split([0x23, 0x01, 0xEF, 0xCD]), (0xC_DEF0, 0x123));
         assert_eq!(layout.row(0xCDEF_0123, 0xC_DEF0), Some(0x123));
         assert_eq!(layout.row(0xCDEF_0123, 0xC_DEF1), None);
     }

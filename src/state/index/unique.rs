@@ -10,6 +10,9 @@ use crate::identifiers::ContentHash;
 use crate::state::Row;
 use crate::wire::key_text;
 
+/// In a larger bucket, such as that of the nulls, comparing all pairs of cells would take too long.
+const MOST_COMPARED_CELLS: usize = 32;
+
 impl Index {
     /// Checks the records that were not checked in the `earlier` states of this index, or by another process of the host.
     pub(super) fn check_unique(&self, earlier: &[&Self], segments: &SegmentStore) -> Result<(), Problem> {
@@ -21,7 +24,7 @@ impl Index {
         }
         match earlier.iter().find(|earlier| self.table.extends(&earlier.table)) {
             Some(earlier) => self.check_rows(self.table.overlay.par_rows_since(&earlier.table.overlay))?,
-            None => self.check_rows(self.table.par_rows())?,
+            None => self.check_all_rows()?,
         }
         if self.table.len() >= SHARED_ROWS {
             // A section with the recipe as its only field spares the next start the check.
@@ -34,6 +37,26 @@ impl Index {
     /// Names the indexed fields and the records, however they are divided into sections.
     fn content(&self) -> ContentHash {
         self.plan.recipe(&format!("unique {}", self.table.fingerprint()))
+    }
+
+    /// Two rows of a run can have the same key only if their cells look alike, so most rows need no search.
+    fn check_all_rows(&self) -> Result<(), Problem> {
+        let base = self.runs.iter().find(|run| run.span.is_base);
+        let Some((base, layout)) = base.and_then(|run| Some((run, run.cells?))) else {
+            return self.check_rows(self.table.par_rows());
+        };
+        let suspects = (0..base.buckets.len()).into_par_iter().flat_map_iter(|bucket| {
+            let cells = base.buckets.cells(bucket).iter().map(move |cell| layout.split(*cell));
+            let (others, is_crowded) = (cells.clone(), cells.len() > MOST_COMPARED_CELLS);
+            cells
+                .filter(move |(bits, _)| {
+                    is_crowded || others.clone().filter(|other| other.0 == *bits).count() > 1
+                })
+                .filter_map(|(_, row)| base.span.checked_row(&self.table, row))
+        });
+        self.check_rows(suspects)?;
+        let changes: Vec<_> = self.table.overlay.parts().collect();
+        self.check_rows(changes.into_par_iter().flatten_iter())
     }
 
     fn check_rows<'s>(&'s self, rows: impl ParallelIterator<Item = Row<'s>>) -> Result<(), Problem> {

@@ -125,6 +125,27 @@ async fn integers_are_compared_with_their_sign_and_default() {
 }
 
 #[tokio::test]
+async fn a_start_finds_a_single_duplicate_in_the_base_or_the_changes() {
+    let fixture = Fixture::new();
+    let mut producer = fixture.producer().await;
+    let cycle = producer.cycle(|writer| {
+        add_many(writer, 3000)?;
+        add(writer, &[(3000, "City 77")])
+    });
+    published(cycle.await);
+    let start = || fixture.quiet_consumer().index(IndexDefinition::unique("name", "City", ["name"])).start();
+    let error = start().await.err().unwrap().to_string();
+    assert!(error.contains("3000 and 77 have the same name"), "{error}");
+
+    published(producer.incremental(|writer| upsert(writer, &[(3000, "City 3000")])).await);
+    assert!(start().await.unwrap().read().indexes()[0].memory_bytes() < 6 * 3000);
+
+    published(producer.incremental(|writer| upsert(writer, &[(5, "City 6")])).await);
+    let error = start().await.err().unwrap().to_string();
+    assert!(error.contains("5 and 6 have the same name"), "{error}");
+}
+
+#[tokio::test]
 async fn a_file_that_is_damaged_in_use_gives_no_wrong_record() {
     let fixture = Fixture::new();
     let mut producer = fixture.producer().await;
