@@ -148,8 +148,8 @@ def serving(site: Site, host: str) -> Iterator[Server]:
         with suppress(subprocess.TimeoutExpired):
             process.wait(DEADLINE_S)
         process.kill()
-        warnings = log.read_text().splitlines()
-        print(*warnings[-10:], sep="\n", file=sys.stderr)
+        warnings = log.read_text().splitlines(keepends=True)
+        sys.stderr.writelines(warnings[-10:])
     if any("open files" in line for line in warnings):
         sys.exit("error: serve has reached its limit of open files")
 

@@ -8,20 +8,21 @@ use super::fetch::{first_length, wanted_sections};
 use super::partial::part_of;
 use super::transfer::{RemoteBlob, TransferError};
 use super::{Loaded, Route, VersionLoader};
-use crate::cache::{CacheError, is_shortage};
+use crate::cache::{CacheError, is_at_process_limit, is_shortage};
 use crate::error::Error;
 use crate::format::{FormatError, Manifest};
 use crate::identifiers::Version;
 use crate::part::Part;
 
-/// Tells whether the state directory or the memory has failed, and not the store or a blob.
+/// Tells whether the state directory, the memory or a limit of the process has failed, and not the store or a blob.
 pub(super) fn is_local(error: &Error) -> bool {
     let is_of_writing = matches!(
         error.downcast_ref(),
         Some(TransferError::Sink { .. } | TransferError::Format(FormatError::Output { .. }))
     );
     // Bytes that are not a section are noticed when they are stored.
-    !error.is_loss() && (is_of_writing || error.downcast_ref::<CacheError>().is_some())
+    !error.is_loss()
+        && (is_of_writing || error.downcast_ref::<CacheError>().is_some() || is_at_process_limit(error))
 }
 
 /// Tells whether `route` may fit where `failed` did not: it leaves out some of its deltas, or needs no snapshot.

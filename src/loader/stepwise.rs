@@ -64,7 +64,8 @@ impl VersionLoader {
             return self.take(route, current, manifest, target).await.map(Some);
         }
         let blobs = route.blobs().count();
-        let _expected = ExpectedFiles::add(blobs);
+        // These files stay open until a compaction, so other loads need as many again meanwhile.
+        let _expected = ExpectedFiles::add(2 * blobs);
         if blobs > FEW_BLOBS && FilePressure::of_process() > FilePressure::Low {
             return Ok(None);
         }
