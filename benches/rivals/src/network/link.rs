@@ -41,7 +41,9 @@ impl Link {
     pub(super) fn count_round_trips<T>(&self, work: impl FnOnce() -> T) -> (T, usize) {
         *self.requests() = Some(Vec::new());
         let result = work();
-        let requests = self.requests().take().unwrap_or_default();
+        let mut requests = self.requests().take().unwrap_or_default();
+        // The work has not waited for the others.
+        requests.retain(|sent| sent.elapsed() >= COUNTING_LATENCY);
         (result, round_trips(&requests))
     }
 
