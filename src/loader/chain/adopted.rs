@@ -31,12 +31,16 @@ impl Chain {
             let unsigned =
                 entry.snapshots.iter().take_while(|snapshot| !annex.has_digest(snapshot.hash)).count();
             let ([.., older], [first, ..]) = entry.snapshots.split_at(unsigned) else { return Ok(None) };
-            // If only one of the two is missing, the version was copied and is damaged.
-            let manifest = match self.follow_links(Some(Version(first.version.0.saturating_sub(1)))).await {
+            let adoption = async { self.manifest(&self.follow_links(Some(first.version)).await?).await };
+            let adoption = match adoption.await {
                 Err(error) if error.is_loss() => return Ok(None),
                 found => found?,
             };
-            for name in [manifest.name(), older.name()] {
+            let Some(before) = adoption.links.first() else { return Ok(None) };
+            // Only the last unsigned version tells, because the mirror may have copied earlier ones in their time.
+            let blob = before.delta_reference().map_or_else(|| older.name(), |delta| delta.name());
+            // If only one of the two is missing, the version was copied and is damaged.
+            for name in [before.manifest_reference().name(), blob] {
                 match dataset.get_range(&name, 0..1).await.map_err(crate::Error::from) {
                     Err(error) if error.kind() == crate::ErrorKind::NotFound => {}
                     Err(error) if !error.is_loss() => return Err(error),

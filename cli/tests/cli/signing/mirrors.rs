@@ -2,9 +2,11 @@
 
 use std::fs;
 
+use hollowcast::signing::key_pair;
+
 use super::{OWNER, READER, Site};
-use crate::support::RunResult;
 use crate::support::waiting::WithDeadline;
+use crate::support::{RunResult, Sandbox};
 
 fn run(site: &Site, variables: &[(&str, &str)], line: &str) -> RunResult {
     site.program(variables).args(line.split(' ')).run_to_end().into()
@@ -44,4 +46,24 @@ fn a_refused_promotion_leaves_a_mirror_that_its_source_can_heal() {
     assert!(promoted.stderr.contains("a new host cannot start"), "{promoted:?}");
     run(&site, &OWNER, "publish west/airports 1.csv --type=Airport --key=icao --accept-break").succeeds();
     run(&site, &READER, "get west/airports EDDF --state-dir=new").succeeds();
+}
+
+#[test]
+fn history_ends_at_the_adoption_in_a_mirror_that_missed_the_last_unsigned_versions() {
+    let sandbox = Sandbox::new();
+    let run = |line: &str| {
+        RunResult::from(sandbox.program().current_dir(sandbox.folder()).args(line.split(' ')).run_to_end())
+    };
+    sandbox.file("1.csv", "id,n\n1,1\n");
+    sandbox.file("owner.pem", key_pair([1; 32]).0);
+    for line in
+        ["publish east/tea 1.csv --type=Tea --key=id", "mirror east/tea west/tea", "set east/tea 1 n=2"]
+    {
+        run(line).succeeds();
+    }
+    sandbox.file("trust.toml", run("sign east/tea --adopt --signing-key=owner.pem").succeeds().stdout);
+    run("mirror east/tea west/tea --trust=trust.toml").succeeds();
+    let history = run("history west/tea 1 --json").succeeds().json();
+    assert_eq!((&history["version"], &history["change"]), (&3.into(), &"oldest".into()));
+    assert_eq!(run("verify west/tea --json").succeeds().json()["versions"], 1);
 }
