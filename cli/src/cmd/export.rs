@@ -1,6 +1,6 @@
 //! `export` writes a whole version for other programs.
 
-use std::fs::{self, File};
+use std::fs::{self, File, OpenOptions};
 use std::io::{self, BufWriter, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 
@@ -18,6 +18,8 @@ use crate::arguments::{Common, DatasetUrl};
 use crate::exit::{self, Usage};
 use crate::output::{NOT_WRITTEN, message, stdout};
 use crate::session::{Session, table_of};
+
+const STDOUT: &str = "/dev/stdout";
 
 /// Print all records of a version as JSON lines, CSV or Parquet, in any order
 #[derive(Args, Debug)]
@@ -55,6 +57,8 @@ pub struct Export {
     #[arg(long)]
     spreadsheet: bool,
     /// Write to a file NAME.FORMAT, or to a folder; the folder gets a file TYPE.FORMAT for each type, and is created if it does not exist
+    ///
+    /// A pipe or device that exists, such as /dev/stdout, gets the records of one type.
     #[arg(long, value_name = "FILE|DIR")]
     out: Option<PathBuf>,
     /// Replace existing files
@@ -85,10 +89,14 @@ impl Export {
         let state = &loaded.state;
         let table = || table_of(state, self.type_name.as_deref());
         match &self.out {
-            None => match self.print(state, table()?, &mut stdout()) {
-                Err(ExportError::Write(error)) if error.kind() == io::ErrorKind::BrokenPipe => {}
-                other => other.map_err(|error| with_target(error, NOT_WRITTEN.to_owned()))?,
-            },
+            None => self.stream(state, table()?, stdout(), NOT_WRITTEN)?,
+            // Standard output may be a socket, which cannot be opened again.
+            Some(path) if path == Path::new(STDOUT) => self.stream(state, table()?, stdout(), NOT_WRITTEN)?,
+            Some(path) if is_stream(path) => {
+                let table = table()?;
+                let out = OpenOptions::new().append(true).open(path).with_context(|| not_written(path))?;
+                self.stream(state, table, BufWriter::new(out), &not_written(path))?;
+            }
             Some(file) if self.format_of_out().is_some() => {
                 let folder = file.parent().expect("a path with an extension has a parent");
                 self.write(state, folder, vec![(table()?, file.clone())])?;
@@ -130,7 +138,9 @@ impl Export {
             {
                 "--out needs a folder, or a file that ends in .jsonl, .csv or .parquet; Excel opens CSV"
             }
-            (_, None) if self.out.is_some() && self.type_name.is_some() => {
+            (_, None)
+                if self.out.as_deref().is_some_and(|out| !is_stream(out)) && self.type_name.is_some() =>
+            {
                 "--type cannot be used with a folder, which gets all types: pass a file to --out, such as a.csv"
             }
             (format, _) if format != Format::Csv && (self.bom || self.delimiter.is_some()) => {
@@ -138,11 +148,22 @@ impl Export {
             }
             (format, _) if format != Format::Csv && self.spreadsheet => "--spreadsheet needs --format csv",
             (format, _) if format != Format::Jsonl && common.json => "--json needs --format jsonl",
-            (Format::Parquet, _) if self.out.is_none() && io::stdout().is_terminal() => {
+            (Format::Parquet, _)
+                if self.out.as_deref().is_none_or(|out| out == Path::new(STDOUT))
+                    && io::stdout().is_terminal() =>
+            {
                 "Parquet is not text: redirect the output, or pass --out"
             }
             _ => return None,
         })
+    }
+
+    /// Writes a table to a pipe or device, whose reader may stop early. `failure` begins the error of a write.
+    fn stream(&self, state: &State, table: &Table, mut out: impl Write, failure: &str) -> Result<()> {
+        match self.print(state, table, &mut out) {
+            Err(ExportError::Write(error)) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
+            other => other.map_err(|error| with_target(error, failure.to_owned())),
+        }
     }
 
     /// Writes tables to files of a folder. The files get their names after all of them are complete.
@@ -205,6 +226,13 @@ fn sorted(table: &Table) -> hollowcast::Result<impl Iterator<Item = Row<'_>>> {
     let mut rows = rows.collect::<hollowcast::Result<Vec<_>>>()?;
     rows.par_sort_by(|(left, _), (right, _)| left.cmp(right));
     Ok(rows.into_iter().map(|(_, row)| row))
+}
+
+/// Tells whether a path names a pipe, a device or an open file of this process, which must not be replaced.
+fn is_stream(path: &Path) -> bool {
+    let is_descriptor =
+        [STDOUT, "/dev/stderr", "/dev/fd", "/proc/self/fd"].iter().any(|it| path.starts_with(it));
+    path.metadata().is_ok_and(|found| !found.is_dir() && (is_descriptor || !found.is_file()))
 }
 
 fn not_written(path: &Path) -> String {

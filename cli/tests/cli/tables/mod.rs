@@ -11,6 +11,7 @@ mod messages;
 mod numbers;
 mod omitted;
 mod pasted;
+mod pipes;
 mod proposals;
 mod shipped;
 mod workbooks;
