@@ -67,6 +67,9 @@ record Losses(Warnings warnings) {
         if (date.getClass().getName().equals("java.sql.Timestamp") && date.toInstant().getNano() % 1_000_000 != 0) {
             warnings.once(place, () -> place + " holds a java.sql.Timestamp, of which a Date keeps only the"
                     + " milliseconds; declare it as Timestamp or Instant");
+        } else if (date.getClass().getName().equals("java.sql.Date")) {
+            warnings.once(place, () -> place + " holds a java.sql.Date, which a java.util.Date stores as an instant, so"
+                    + " readers in another time zone can see another day; declare it as java.sql.Date or LocalDate");
         }
     }
 

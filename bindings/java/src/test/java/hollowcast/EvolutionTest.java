@@ -192,4 +192,12 @@ class EvolutionTest extends Fixture {
         expected.forEach(part -> contains(part, warnings));
         assertEquals(expected.size(), warnings.size(), warnings::toString);
     }
+
+    @Test
+    void aDayInAFieldOfInstantsGetsAWarning() {
+        record Delivery(int id, Date day) { }
+
+        builder().build().runCycle(cycle -> cycle.add(new Delivery(1, java.sql.Date.valueOf("2026-03-04"))));
+        contains("Delivery.day holds a java.sql.Date", warnings);
+    }
 }
