@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use anyhow::Error;
+use hollowcast::advice::Message;
 use hollowcast::consumer::ConsumerError;
 use hollowcast::error::Classify;
 use hollowcast::loader::LoadError;
@@ -11,7 +12,7 @@ use tokio::runtime::Runtime;
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::log_queue;
-use crate::output::message;
+use crate::output::print_message;
 use hollowcast_records::filter::FilterError;
 use hollowcast_records::ingest::InputError;
 use hollowcast_records::publication::OptionsError;
@@ -108,11 +109,21 @@ fn code_of_kind(kind: ErrorKind) -> u8 {
 
 /// Prints an error with its causes. A cause that the message already contains is not repeated.
 pub fn print_error(error: &Error) {
-    let mut text = error.to_string();
-    for cause in error.chain().skip(1).map(ToString::to_string) {
-        if !text.contains(&cause) {
-            text = format!("{text}: {cause}");
-        }
+    let all = error.chain().map(message_of).reduce(|all, cause| {
+        if all.to_string().contains(&cause.to_string()) { all } else { all + ": " + cause }
+    });
+    print_message(&(Message::new("error: ") + all.unwrap_or_default()));
+}
+
+/// Returns the text of an error, with the marks on its advice and data.
+fn message_of(cause: &(dyn std::error::Error + 'static)) -> Message {
+    if let Some(error) = cause.downcast_ref::<hollowcast::Error>() {
+        error.message()
+    } else if let Some(error) = cause.downcast_ref::<InputError>() {
+        Message::of(error)
+    } else if let Some(error) = cause.downcast_ref::<FilterError>() {
+        Message::of(error)
+    } else {
+        Message::new(cause.to_string())
     }
-    message(format_args!("error: {text}"));
 }

@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use anyhow::{Context, Result};
 use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, Table};
-use hollowcast::advice::escaped;
+use hollowcast::advice::{Message, escaped};
 use serde::Serialize;
 
 use crate::{log_queue, progress};
@@ -48,9 +48,15 @@ pub fn print_to_reader(bytes: &[u8]) -> Result<bool> {
 
 /// Prints lines to standard error, with other control characters escaped. A failed write is ignored, because it cannot be reported anywhere.
 pub fn message(text: impl Display) {
+    print_message(&Message::new(text.to_string()));
+}
+
+/// Prints like [`message`], but takes no advice, key, cell or column for a secret.
+#[doc(hidden)]
+pub fn print_message(message: &Message) {
     progress::clear();
     let text: String =
-        redacted(&text.to_string()).split('\n').map(|line| format!("{}\n", escaped(line))).collect();
+        message.redacted(redacted).split('\n').map(|line| format!("{}\n", escaped(line))).collect();
     write_to_stderr(&text);
 }
 

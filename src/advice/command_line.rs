@@ -5,84 +5,117 @@ use super::{Advice, Term};
 /// Words advice for the command line `hollowcast`. Errors have this wording until they are [given another](crate::Error::worded).
 #[must_use]
 pub fn command_line(advice: &Advice) -> String {
+    match words(advice) {
+        Words::Option(flag, None) => format!("pass {flag}"),
+        // The value must not look like another flag.
+        Words::Option(flag, Some(value)) => {
+            format!("pass {flag}{}{}", if value.starts_with('-') { '=' } else { ' ' }, argument(&value))
+        }
+        Words::Sentence(text) => text,
+    }
+}
+
+impl Advice {
+    /// Returns the flag of `hollowcast` and its value, if the advice is to pass just that.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn option(&self) -> Option<(&'static str, Option<String>)> {
+        match words(self) {
+            Words::Option(flag, value) => Some((flag, value)),
+            Words::Sentence(_) => None,
+        }
+    }
+}
+
+enum Words {
+    Option(&'static str, Option<String>),
+    Sentence(String),
+}
+
+impl<T: Into<String>> From<T> for Words {
+    fn from(sentence: T) -> Self {
+        Self::Sentence(sentence.into())
+    }
+}
+
+fn words(advice: &Advice) -> Words {
     match advice {
         Advice::AcceptBreak => "accept a break (`--accept-break`)".into(),
-        Advice::AddKey(name) => format!("publish all records with --drop-type {name} and --key"),
+        Advice::AddKey(name) => format!("publish all records with --drop-type {name} and --key").into(),
         Advice::Adopt => "run `hollowcast sign URL --adopt`".into(),
         Advice::AllowEmpty => "allow empty types (`--allow-empty`)".into(),
-        Advice::AllowMissing => "pass --allow-missing".into(),
+        Advice::AllowMissing => Words::Option("--allow-missing", None),
         Advice::AllowMissingOrDropType(name) => {
-            format!("pass --allow-missing to store null, or --drop-type {name} to remove their fields")
+            format!("pass --allow-missing to store null, or --drop-type {name} to remove their fields").into()
         }
-        Advice::AllowShrink => "pass --allow-shrink".into(),
-        Advice::AllowZeroFormulas => "pass --allow-zero-formulas".into(),
+        Advice::AllowShrink => Words::Option("--allow-shrink", None),
+        Advice::AllowZeroFormulas => Words::Option("--allow-zero-formulas", None),
         Advice::ChooseType => "pass --type or TYPE=FILE".into(),
-        Advice::ColumnType { column, to } => format!("pass --column {}", argument(&format!("{column}={to}"))),
-        Advice::ColumnAsText(column) => format!("pass --column {column}=Text"),
+        Advice::ColumnType { column, to } => pass("--column", &format!("{column}={to}")),
+        Advice::ColumnAsText(column) => format!("pass --column {column}=Text").into(),
         Advice::Comment(prefix) => pass("--comment", prefix),
-        Advice::DecimalComma => "pass --decimal-comma".into(),
-        Advice::Delimiter => "pass --delimiter".into(),
-        Advice::DropType(name) => format!("pass --drop-type {name}"),
+        Advice::DecimalComma => Words::Option("--decimal-comma", None),
+        Advice::Delimiter => Words::Option("--delimiter", None),
+        Advice::DropType(name) => format!("pass --drop-type {name}").into(),
         Advice::DropTypeOrAcceptBreak(name) => {
-            format!("pass --drop-type {name} to replace this type, or --accept-break to replace all types")
+            format!("pass --drop-type {name} to replace this type, or --accept-break to replace all types").into()
         }
         Advice::Duplicates => "pass --duplicates first or --duplicates last".into(),
-        Advice::Encoding(name) => format!("pass --encoding {name}"),
-        Advice::Escapes => "pass --escapes".into(),
+        Advice::Encoding(name) => pass("--encoding", name),
+        Advice::Escapes => Words::Option("--escapes", None),
         Advice::ExportAndWiden(column) => {
-            format!("export the records, and publish them with --column {column}=Float64 --widen")
+            format!("export the records, and publish them with --column {column}=Float64 --widen").into()
         }
         Advice::Fill { field, column } => pass("--fill", &format!("{field}={column}")),
         Advice::Include(column) => pass("--include", column),
-        Advice::InlineComments => "pass --inline-comments".into(),
+        Advice::InlineComments => Words::Option("--inline-comments", None),
         Advice::JsonNull(word) => pass("--json-null", word),
-        Advice::KeepHiddenDates => "pass --keep-hidden-dates".into(),
-        Advice::MaskHostBits => "pass --mask-host-bits".into(),
+        Advice::KeepHiddenDates => Words::Option("--keep-hidden-dates", None),
+        Advice::MaskHostBits => Words::Option("--mask-host-bits", None),
         Advice::MergeOrAllowMissing => {
             "pass --merge instead of --upsert to keep the stored values, or --allow-missing to store null"
                 .into()
         }
         Advice::NamePlan => "name a plan, such as `--plan canary:10m,100%`".into(),
         Advice::Names => "name the columns with --names".into(),
-        Advice::NewColumn => "pass --new-column".into(),
-        Advice::NewType => "pass --new-type".into(),
-        Advice::NoKey => "pass --no-key".into(),
-        Advice::NoQuotes => "pass --no-quotes".into(),
+        Advice::NewColumn => Words::Option("--new-column", None),
+        Advice::NewType => Words::Option("--new-type", None),
+        Advice::NoKey => Words::Option("--no-key", None),
+        Advice::NoQuotes => Words::Option("--no-quotes", None),
         Advice::Null => "name it with --null".into(),
         Advice::NullWord(word) => pass("--null", word),
         Advice::Omit(column) => pass("--omit", column),
-        Advice::Parts(count) => format!("pass --parts {count}"),
+        Advice::Parts(count) => format!("pass --parts {count}").into(),
         Advice::PublishHeldBack => "publish with `--hold-back`".into(),
         Advice::PublishWithPlan => "run `hollowcast publish --plan`".into(),
-        Advice::QuotedEscapes => "pass --quoted-escapes".into(),
+        Advice::QuotedEscapes => Words::Option("--quoted-escapes", None),
         Advice::Records(path) => pass("--records", path),
         Advice::RecordsKey(field) => pass("--records-key", field),
         Advice::Repair { above } => format!(
             "find the last good entry with `hollowcast log URL`, and repair the log with `hollowcast sign URL --from ENTRY{}`",
             above.map_or_else(String::new, |above| format!(" --above {above}"))
-        ),
-        Advice::Schema => "pass --schema".into(),
-        Advice::Sheet => "pass --sheet".into(),
-        Advice::ShortRows => "pass --short-rows".into(),
+        ).into(),
+        Advice::Schema => Words::Option("--schema", None),
+        Advice::Sheet => Words::Option("--sheet", None),
+        Advice::ShortRows => Words::Option("--short-rows", None),
         Advice::ShowSchema => "`hollowcast schema` prints it in full".into(),
         Advice::SigningKey => "pass --signing-key or set HOLLOWCAST_SIGNING_KEY".into(),
-        Advice::SkipFooter(lines) => format!("pass --skip-footer {lines}"),
-        Advice::SkipLines(lines) => format!("pass --skip-lines {lines}"),
-        Advice::Thousands => "pass --thousands".into(),
+        Advice::SkipFooter(lines) => pass("--skip-footer", &lines.to_string()),
+        Advice::SkipLines(lines) => pass("--skip-lines", &lines.to_string()),
+        Advice::Thousands => Words::Option("--thousands", None),
         Advice::TrustFile => "pass --trust or set HOLLOWCAST_TRUST".into(),
         Advice::UnpinNow => "run `hollowcast unpin --now`".into(),
         Advice::UnpinWithPlan => "run `hollowcast unpin --plan`".into(),
         Advice::WaitOrTakeOver => "wait for it (`--wait`), or take over (`--take-over`)".into(),
         Advice::Widen { column, to } => format!(
             "pass --widen with all records to make the field {to} (in a first version: --column {column}={to})"
-        ),
-        Advice::Term(term) => name(term),
+        ).into(),
+        Advice::Term(term) => name(term).into(),
     }
 }
 
-/// Advises a flag with a value, which must not look like another flag.
-fn pass(flag: &str, value: &str) -> String {
-    format!("pass {flag}{}{}", if value.starts_with('-') { '=' } else { ' ' }, argument(value))
+fn pass(flag: &'static str, value: &str) -> Words {
+    Words::Option(flag, Some(value.to_owned()))
 }
 
 /// Quotes a value if a shell needs that.

@@ -17,13 +17,15 @@ struct Part {
     text: String,
     /// The advice that `text` words; `None` for facts, which may contain the user's data.
     advice: Option<Advice>,
+    /// Whether the text quotes only keys, cells and the names of columns, which are no secrets.
+    is_data: bool,
 }
 
 impl Message {
     /// Begins a message with facts.
     #[must_use]
     pub fn new(facts: impl Into<String>) -> Self {
-        Self { parts: vec![Part { text: facts.into(), advice: None }] }
+        Self { parts: vec![Part { text: facts.into(), advice: None, is_data: false }] }
     }
 
     /// Returns the message of an error.
@@ -47,10 +49,31 @@ impl Message {
         self
     }
 
+    /// Declares that the facts quote only keys, cells and the names of columns. [`Message::redacted`] leaves them alone.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn into_data(mut self) -> Self {
+        for part in &mut self.parts {
+            part.is_data = true;
+        }
+        self
+    }
+
+    /// Returns the text after `redact` has hidden the secrets in all but the advice and the [data](Message::into_data).
+    #[doc(hidden)]
+    #[must_use]
+    pub fn redacted(&self, redact: fn(&str) -> String) -> String {
+        let shown = |parts: &[Part]| {
+            let text: String = parts.iter().map(|part| part.text.as_str()).collect();
+            if parts[0].is_data { text } else { redact(&text) }
+        };
+        self.parts.chunk_by(|one, next| one.is_data == next.is_data).map(shown).collect()
+    }
+
     /// Words the advice for a front end. The facts stay as they are.
     #[must_use]
     pub fn worded(mut self, wording: Wording) -> Self {
-        for Part { text, advice } in &mut self.parts {
+        for Part { text, advice, .. } in &mut self.parts {
             if let Some(advice) = advice {
                 *text = escaped(&wording(advice)).into_owned();
             }
@@ -73,9 +96,8 @@ impl From<&str> for Message {
 
 impl From<Advice> for Message {
     fn from(advice: Advice) -> Self {
-        Self {
-            parts: vec![Part { text: escaped(&command_line(&advice)).into_owned(), advice: Some(advice) }],
-        }
+        let text = escaped(&command_line(&advice)).into_owned();
+        Self { parts: vec![Part { text, advice: Some(advice), is_data: true }] }
     }
 }
 

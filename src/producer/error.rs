@@ -206,8 +206,9 @@ impl Classify for ProducerError {
             }
             Self::Refused(verdicts) => {
                 let heading = Message::new("the version was refused by validators:");
-                findings(verdicts).fold(heading, |lines, finding| lines + "\n  " + finding)
+                findings(verdicts).fold(heading, |lines, finding| lines + "\n  " + finding.into_data())
             }
+            Self::Duplicate { .. } => Message::new(self.to_string()).into_data(),
             Self::TooManyParts { parts, types, most } => {
                 let facts = format!("a manifest has no room for {parts} parts of each of {types} types; ");
                 Message::new(facts) + Advice::Parts(*most) + ", or move some types to another dataset"

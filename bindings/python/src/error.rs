@@ -45,7 +45,7 @@ impl From<Failure> for PyErr {
             Failure::Library(error) => Python::attach(|py| {
                 let part = error.downcast_ref::<ForeignKey>().map(ForeignKey::part);
                 let (kind, message) =
-                    (format!("{:?}", error.kind()), redact(&error.worded(keywords).to_string()));
+                    (format!("{:?}", error.kind()), error.message().worded(keywords).redacted(redact));
                 let exception = py.import("hollowcast._errors").and_then(|errors| match part {
                     Some(part) => errors.call_method1("foreign_key", (message, (part.index(), part.count()))),
                     None => errors.call_method1("exception", (kind, message)),

@@ -1,5 +1,6 @@
 //! Errors in questions.
 
+use hollowcast::advice::Message;
 use hollowcast::error::{Classify, ErrorKind};
 
 use super::Condition;
@@ -59,5 +60,10 @@ fn advice(similar: Option<&str>, known: &[String]) -> String {
 impl Classify for FilterError {
     fn kind(&self) -> ErrorKind {
         ErrorKind::Invalid
+    }
+
+    fn advised(&self) -> Option<Message> {
+        // The field exists, so the condition is no misplaced secret.
+        matches!(self, Self::Misfit { .. }).then(|| Message::new(self.to_string()).into_data())
     }
 }

@@ -197,7 +197,8 @@ impl Classify for InputError {
                 let facts = format!("{type_name} has no key, so single records cannot be selected; ");
                 Message::new(facts) + Advice::AddKey(type_name.clone()) + " to give it one"
             }
-            Self::Advised { error, advice } => Message::of(&**error) + ": " + advice.clone(),
+            Self::Syntax { .. } | Self::Value { .. } => Message::new(self.to_string()).into_data(),
+            Self::Advised { error, advice } => Message::of(&**error) + ": " + advice.clone().into_data(),
             Self::Refused { file, line, source } => {
                 Message::new(format!("{file}:{line}: ")) + source.message()
             }

@@ -54,6 +54,7 @@ use hollowcast::advice::Message;
 use hollowcast::producer::Remembered;
 use hollowcast::progress::{Progress, Stage, Unit};
 use hollowcast::schema::Schema;
+use hollowcast::schema::infer::InferenceError;
 use hollowcast::{Result, State};
 
 use crate::ingest::{EncodeOptions, Source};
@@ -269,7 +270,7 @@ impl Input {
         refuse_references(&schema, &options.drop_types)?;
         types.iter_mut().try_for_each(|input| input.read_deletes(&schema))?;
         let respelled = types.iter().filter_map(|input| input.respelled_columns(options, &schema, newest?));
-        respelled.flatten().for_each(|note| notice(note.on_one_line()));
+        respelled.flatten().for_each(|note| notice(note.on_one_line().into_data()));
         let omissions = remembered.map(|remembered| {
             let mut all = Vec::new();
             for input in types.iter_mut().filter(|input| !input.sources.is_empty()) {
@@ -288,10 +289,11 @@ impl Input {
     }
 }
 
-/// Escapes the names from files in an error.
+/// Escapes the names from files in an error. Those that inference quotes are no secrets.
 fn on_one_line(error: hollowcast::Error) -> hollowcast::Error {
     let message = error.message().on_one_line();
-    error.with_message(message)
+    let is_about_values = error.downcast_ref::<InferenceError>().is_some();
+    error.with_message(if is_about_values { message.into_data() } else { message })
 }
 
 /// Begins a stage that reads all files. The returned function reports the bytes that were read.

@@ -48,6 +48,8 @@ pub struct Publisher {
     takeover: TakeoverPolicy,
     progress: Arc<dyn Progress>,
     notice: Arc<dyn Fn(&str) + Send + Sync>,
+    /// Gets the notices about files in place of `notice`.
+    note: Option<Arc<dyn Fn(Message) + Send + Sync>>,
     /// Gets the warnings. Without it, they are logged.
     warn: Option<Notice>,
     tells_schema: bool,
@@ -69,6 +71,7 @@ impl Publisher {
             takeover: TakeoverPolicy::default(),
             progress: Arc::new(()),
             notice: Arc::new(|_| ()),
+            note: None,
             warn: None,
             tells_schema: true,
             wording: command_line,
@@ -126,6 +129,13 @@ impl Publisher {
         let listener = Arc::clone(&notice);
         let warn = Notice(Arc::new(move |text| listener(&format!("warning: {text}"))));
         Self { notice, warn: Some(warn), ..self }
+    }
+
+    /// Passes the notices about files to `note` instead, before they are worded, so that it can tell their data from secrets.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn notes(self, note: impl Fn(Message) + Send + Sync + 'static) -> Self {
+        Self { note: Some(Arc::new(note)), ..self }
     }
 
     /// Logs the warnings as such, instead of passing them on as notices.
@@ -316,7 +326,7 @@ impl Publisher {
         let stored = newest.map(|newest| &**newest.schema());
         let tell = |notice: Message| {
             if self.tells_schema || !describes_schema(&notice) {
-                (self.notice)(&notice.worded(self.wording).to_string());
+                self.tell(notice);
             }
         };
         let mut records = match &self.declarations {
@@ -325,7 +335,11 @@ impl Publisher {
             }
             None => input.prepare_after(&self.options, (newest, remembered), &*self.progress, &tell)?,
         };
-        records.types.iter_mut().for_each(|input| input.notice = Notice(Arc::clone(&self.notice)));
+        let about_records = match self.note.clone() {
+            Some(note) => Notice(Arc::new(move |text| note(Message::new(text).into_data()))),
+            None => Notice(Arc::clone(&self.notice)),
+        };
+        records.types.iter_mut().for_each(|input| input.notice = about_records.clone());
         records.schema =
             self.references.iter().try_fold(records.schema, |schema, reference| reference.add_to(schema))?;
         self.fit_checks(records.schema())?;
@@ -379,7 +393,14 @@ impl Publisher {
             ));
         }
         for note in own.types.iter().flat_map(|own| own.notes(omissions)) {
-            (self.notice)(&note.on_one_line().worded(self.wording).to_string());
+            self.tell(note.on_one_line());
+        }
+    }
+
+    fn tell(&self, message: Message) {
+        match &self.note {
+            Some(note) => note(message),
+            None => (self.notice)(&message.worded(self.wording).to_string()),
         }
     }
 

@@ -106,11 +106,11 @@ impl SchemaSearch<'_> {
                 .filter_map(|source| source.origin.note.clone())
                 .for_each(|note| self.tell(note));
             let files = observe_each(&input.sources, &outlook, &bytes_read, remarks);
-            remarks.take_notes().into_iter().for_each(|note| self.tell(note));
+            remarks.take_notes().into_iter().for_each(|note| self.tell(note.into_data()));
             input.long_numbers.get_or_init(|| std::mem::take(&mut remarks.long_numbers));
             let mut files = files.map_err(|error| input.naming_members(error.into()))?;
             let respelled = self.newest.and_then(|newest| respelling_notes(input, self.options, newest));
-            respelled.into_iter().flatten().for_each(|note| self.tell(note));
+            respelled.into_iter().flatten().for_each(|note| self.tell(note.into_data()));
             if let Some(restatement) = restater.and_then(|restater| restater.finish(files.len())) {
                 input.restatement.get_or_init(|| restatement);
             }

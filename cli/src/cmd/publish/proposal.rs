@@ -2,16 +2,16 @@
 
 use std::env;
 
-use hollowcast::advice::{Advice, escaped};
+use hollowcast::advice::{Message, escaped};
 use hollowcast::log::last_entries;
 use hollowcast::{Error, ErrorKind, Version};
 use hollowcast_records::ingest::FileSearch;
-use hollowcast_records::publication::proposal::{Amendment, Attempt, Proposal};
-use hollowcast_records::publication::{Typed, TypedPath};
+use hollowcast_records::publication::proposal::{Attempt, FlagAndValue, Proposal};
 use hollowcast_records::shell::{for_shell, quoted};
 
 use super::Publish;
 use crate::arguments::Common;
+use crate::output::redacted;
 
 /// A larger file gets no proposal, because reading it several times would delay the error.
 const MAX_FILE_BYTES: u64 = 64 << 20;
@@ -19,8 +19,27 @@ const MAX_FILE_BYTES: u64 = 64 << 20;
 /// Number of characters that are shown of the first record.
 const SHOWN_CHARACTERS: usize = 160;
 
-/// The flags that may be given several times.
-const REPEATABLE: [&str; 4] = ["--column", "--null", "--json-null", "--omit"];
+/// The flags whose values name columns and cells, which are no secrets.
+const ABOUT_DATA: [&str; 15] = [
+    "--column",
+    "--comment",
+    "--fill",
+    "--include",
+    "--json-null",
+    "--key",
+    "--max-field-change",
+    "--names",
+    "--no-overlap",
+    "--null",
+    "--omit",
+    "--parent-field",
+    "--records",
+    "--require",
+    "--unique",
+];
+
+/// The flag whose values may be secrets under any name.
+const STORE_OPTION: &str = "--store-option";
 
 impl Publish {
     /// Adds a command that publishes the refused file, if one is found.
@@ -28,7 +47,7 @@ impl Publish {
         if let Some(inner) = error.downcast_mut::<Error>().filter(|it| it.kind() == ErrorKind::Invalid)
             && let Some(text) = self.proposal(common).await
         {
-            let message = inner.message() + text;
+            let message = inner.message() + Message::new(text).into_data();
             *inner = std::mem::replace(inner, Error::new(ErrorKind::Invalid, "")).with_message(message);
         }
         error
@@ -54,7 +73,10 @@ impl Publish {
         if entries.iter().any(|entry| entry.latest_version() != Version::NONE) {
             return None;
         }
-        let given = Attempt::new(self.input_options(None), self.text_options(), self.delimiter);
+        let words = env::args_os().skip(1).map(|word| word.into_string().ok()).collect::<Option<Vec<_>>>()?;
+        let flags = words.iter().take_while(|word| *word != "--").map(|word| flag_of(word).to_owned());
+        let given =
+            Attempt::new(self.input_options(None), self.text_options(), self.delimiter, flags.collect());
         let found = Proposal::find(given, &|| search.list()?.open(self.format))?;
         let count = match (found.records, found.repeated) {
             (1, 0) => "1 record".to_owned(),
@@ -67,12 +89,15 @@ impl Publish {
             Some((end, _)) => format!("{}…", &found.first[..end]),
             None => found.first.clone(),
         };
-        let command =
-            amended_command(file, &found.amendments).filter(|command| escaped(command) == *command)?;
+        let shown = without_secrets(&words, &file.to_string());
+        let command = Some(command(&shown, &found.options)).filter(|command| escaped(command) == *command)?;
         let mut note =
             found.note.map(|note| format!("\nnote: {}", note.worded(for_shell))).unwrap_or_default();
         if !found.skipped.is_empty() {
             note += &format!("\nnote: the command below leaves out {}", escaped(&found.skipped.join(", ")));
+        }
+        if shown != words {
+            note += "\nnote: the command below hides secrets; put them back in place of the dots";
         }
         Some(format!(
             "{note}\nthe command below publishes {count}; check the first one: {first}\n  {command}"
@@ -80,47 +105,37 @@ impl Publish {
     }
 }
 
-/// Returns the command line of this process, with further options in place of those that they replace.
-fn amended_command(file: &TypedPath, amendments: &[Amendment]) -> Option<String> {
-    let mut given = env::args_os().skip(1).map(|word| word.into_string().ok()).collect::<Option<Vec<_>>>()?;
-    let mut added = Vec::<String>::new();
-    for amendment in amendments {
-        let option = match amendment {
-            Amendment::Advised(Advice::Duplicates) => "--duplicates first".to_owned(),
-            Amendment::Advised(advice) => for_shell(advice).trim_start_matches("pass ").to_owned(),
-            Amendment::Names(names) => format!("--names {}", quoted(&names.join(","))),
-            Amendment::Spaces => "--delimiter ' '".to_owned(),
-            Amendment::File(name) => {
-                let member: TypedPath = Typed { type_name: file.type_name.clone(), value: name.into() };
-                *given.iter_mut().rfind(|word| **word == file.to_string())? = member.to_string();
-                continue;
-            }
-        };
-        let flag = if option == "--no-key" { "--key" } else { flag_of(&option) };
-        if !REPEATABLE.contains(&flag) {
-            added.retain(|earlier| flag_of(earlier) != flag);
-            while let Some(at) = given.iter().position(|word| flag_of(word) == flag) {
-                if given.remove(at) == flag && option != flag && at < given.len() {
-                    given.remove(at);
-                }
-            }
+/// Hides the secrets in the words of a command. `file` was opened, so it is none.
+fn without_secrets(words: &[String], file: &str) -> Vec<String> {
+    let flags_before = std::iter::once("").chain(words.iter().map(String::as_str));
+    let shown = |(word, before): (&String, &str)| {
+        if before == STORE_OPTION {
+            "...".to_owned()
+        } else if flag_of(word) == STORE_OPTION && word != STORE_OPTION {
+            format!("{STORE_OPTION}=...")
+        } else if word == file || ABOUT_DATA.contains(&before) || ABOUT_DATA.contains(&flag_of(word)) {
+            word.clone()
+        } else {
+            redacted(word)
         }
-        added.push(option);
-    }
-    let mut words = vec!["hollowcast".to_owned()];
-    for word in &given {
-        // The options of a store may be secrets.
-        words.push(match word {
-            _ if word.starts_with("--store-option=") => "--store-option=...".to_owned(),
-            _ if words.last()? == "--store-option" => "...".to_owned(),
-            _ => quoted(word),
-        });
-    }
-    let end = words.iter().position(|word| word == "--").unwrap_or(words.len());
-    words.splice(end..end, added);
-    Some(words.join(" "))
+    };
+    words.iter().zip(flags_before).map(shown).collect()
 }
 
-fn flag_of(option: &str) -> &str {
-    option.split([' ', '=']).next().unwrap_or(option)
+/// Returns the command with all `given` words and the `added` options, for a shell.
+fn command(given: &[String], added: &[FlagAndValue]) -> String {
+    let added = added.iter().map(|(flag, value)| match value {
+        None => (*flag).to_owned(),
+        // The value must not look like another flag.
+        Some(value) if value.starts_with('-') => format!("{flag}={}", quoted(value)),
+        Some(value) => format!("{flag} {}", quoted(value)),
+    });
+    let mut words: Vec<_> = given.iter().map(|word| quoted(word)).collect();
+    let end = words.iter().position(|word| word == "--").unwrap_or(words.len());
+    words.splice(end..end, added);
+    format!("hollowcast {}", words.join(" "))
+}
+
+fn flag_of(word: &str) -> &str {
+    word.split_once('=').map_or(word, |(flag, _)| flag)
 }

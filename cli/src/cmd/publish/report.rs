@@ -107,7 +107,7 @@ pub(super) fn report_refusal(error: &hollowcast::Error) -> Result<()> {
 pub(super) fn report_lost_fields(error: &anyhow::Error) -> Result<()> {
     let refusal = error.downcast_ref::<hollowcast::Error>().filter(|error| error.lost_fields().is_some());
     let Some(refusal) = refusal else { return Ok(()) };
-    let text = redacted(&refusal.message().worded(for_shell).to_string());
+    let text = refusal.message().worded(for_shell).redacted(redacted);
     let finding = json!({"check": "lost fields", "message": text});
     print_json(&json!({"outcome": "refused", "code": LOST_FIELDS, "findings": [finding]}))
 }

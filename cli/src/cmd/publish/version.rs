@@ -18,10 +18,10 @@ use super::report::{report, report_dry_run, report_refusal};
 use crate::arguments::{Common, TakeoverArgs, number_of_parts};
 use crate::cmd::rollout::StagingArgs;
 use crate::describe::notes;
-use crate::output::message;
+use crate::output::{message, print_message};
 use crate::progress::bars;
 use crate::session::memory;
-use crate::wording::with_joined_options;
+use crate::wording::pasteable;
 use crate::{bus, exit};
 
 /// What to do instead of changing records that a feed publishes.
@@ -103,7 +103,8 @@ impl VersionArgs {
             .takeover(self.takeover.policy())
             .progress(bars())
             .wording(for_shell)
-            .notices(|text| message(with_joined_options(text)))
+            .notices(|text| message(text))
+            .notes(|note| print_message(&pasteable(note)))
             .fed_advice(FED_ADVICE)
     }
 

@@ -7,15 +7,34 @@ use crate::publication::{InputOptions, Typed};
 
 /// An option that the user has not given.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Amendment {
+pub(super) enum Amendment {
     /// The option that this advice names.
     Advised(Advice),
     /// The names of the columns.
     Names(Vec<String>),
     /// Spaces separate the cells.
     Spaces,
-    /// Only this file of an archive is read.
-    File(String),
+}
+
+/// The flag of `hollowcast publish`, and its value if it takes one.
+pub type FlagAndValue = (&'static str, Option<String>);
+
+/// The flags that may be given several times.
+const REPEATABLE: [&str; 4] = ["--column", "--null", "--json-null", "--omit"];
+
+impl Amendment {
+    fn option(&self) -> Option<FlagAndValue> {
+        let (flag, value) = match self {
+            Self::Advised(Advice::ColumnAsText(column)) => ("--column", format!("{column}=Text")),
+            Self::Advised(Advice::Duplicates) => ("--duplicates", "first".to_owned()),
+            Self::Advised(Advice::Term(Term::Key { columns, .. })) => ("--key", columns.join(",")),
+            Self::Advised(Advice::Term(Term::Type(name))) => ("--type", name.clone()),
+            Self::Advised(advice) => return advice.option(),
+            Self::Names(names) => ("--names", names.join(",")),
+            Self::Spaces => ("--delimiter", " ".to_owned()),
+        };
+        Some((flag, Some(value)))
+    }
 }
 
 /// All options that settle how a file is read.
@@ -24,15 +43,40 @@ pub struct Attempt {
     pub(super) options: InputOptions,
     pub(super) text: TextOptions,
     pub(super) delimiter: Option<Delimiter>,
-    pub(super) file: Option<String>,
+    /// The flags that the user has given. No amendment replaces their values.
+    given_flags: Vec<String>,
     pub(super) amendments: Vec<Amendment>,
 }
 
 impl Attempt {
     /// Begins with the options of the user.
     #[must_use]
-    pub fn new(options: InputOptions, text: TextOptions, delimiter: Option<Delimiter>) -> Self {
-        Self { options, text, delimiter, file: None, amendments: Vec::new() }
+    pub fn new(
+        options: InputOptions,
+        text: TextOptions,
+        delimiter: Option<Delimiter>,
+        given_flags: Vec<String>,
+    ) -> Self {
+        Self { options, text, delimiter, given_flags, amendments: Vec::new() }
+    }
+
+    /// Returns the options to add. Of two values for one flag, the later one counts.
+    pub(super) fn added_options(&self) -> Vec<FlagAndValue> {
+        let mut added = Vec::<FlagAndValue>::new();
+        for (flag, value) in self.amendments.iter().filter_map(Amendment::option) {
+            added.retain(|(earlier, _)| *earlier != flag || REPEATABLE.contains(&flag));
+            added.push((flag, value));
+        }
+        added
+    }
+
+    /// Whether the user has named the key, or has said that there is none.
+    pub(super) fn has_given_key(&self) -> bool {
+        self.is_given("--key") || self.is_given("--no-key")
+    }
+
+    fn is_given(&self, flag: &str) -> bool {
+        self.given_flags.iter().any(|given| given == flag)
     }
 
     pub(super) fn key(&self) -> &[String] {
@@ -68,9 +112,11 @@ impl Attempt {
         self.amend(Amendment::Advised(advice))
     }
 
-    /// Adds an option. Returns `None` if it was added before, or if only the user can decide on it.
+    /// Adds an option. Returns `None` if it was given or added before, or if only the user can decide on it.
     pub(super) fn amend(&mut self, amendment: Amendment) -> Option<()> {
+        let (flag, _) = amendment.option()?;
         match &amendment {
+            _ if self.is_given(flag) && !REPEATABLE.contains(&flag) => return None,
             _ if self.amendments.contains(&amendment) => return None,
             Amendment::Advised(advice) => self.apply(advice.clone())?,
             Amendment::Names(names) if names.is_empty() => return None,
@@ -81,7 +127,6 @@ impl Attempt {
             }
             Amendment::Names(names) => self.text.names.clone_from(names),
             Amendment::Spaces => self.delimiter = " ".parse().ok(),
-            Amendment::File(name) => self.file = Some(name.clone()),
         }
         self.amendments.push(amendment);
         Some(())

@@ -1,6 +1,7 @@
 //! Finds all options that a refused file needs, by following the advice of each error until the file can be read.
 //!
 //! Nothing is published. The options include guesses, so the user gets them together with their result.
+//! A guess only adds an option: it never changes a given one, and never leaves out a file.
 
 mod attempt;
 
@@ -13,16 +14,16 @@ use hollowcast::schema::{Field, Type};
 use hollowcast::tools::json::JsonPrinter;
 use hollowcast::wire::StructReader;
 
-use super::fitting_keys::fits_key;
 use super::key_advice::KeySample;
 use super::{Input, Records, Typed};
 use crate::ingest::{
     ENTRIES, Expected, Format, Layout, Source, Suggestion, is_null_word, key_field, row_names,
     skipped_members,
 };
-pub use attempt::{Amendment, Attempt};
+use attempt::Amendment;
+pub use attempt::{Attempt, FlagAndValue};
 
-/// The largest number of attempts with one choice of files.
+/// The largest number of attempts.
 const MAX_ATTEMPTS: usize = 12;
 
 /// A file with more records gets no proposal, which bounds time and memory.
@@ -38,8 +39,8 @@ type Open<'a> = &'a dyn Fn() -> Result<Vec<Typed<Source>>>;
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Proposal {
-    /// The options to add. Of two values for one option, the later one counts.
-    pub amendments: Vec<Amendment>,
+    /// The options to add.
+    pub options: Vec<FlagAndValue>,
     /// The number of different records.
     pub records: usize,
     /// The number of rows that equal an earlier one.
@@ -48,7 +49,7 @@ pub struct Proposal {
     pub first: String,
     /// A note on a further option, on which only the user can decide.
     pub note: Option<Message>,
-    /// The members of the document and the files of the archive that are not read. A long list ends with `…`.
+    /// The members of the document that are not read. A long list ends with `…`.
     pub skipped: Vec<String>,
 }
 
@@ -71,18 +72,7 @@ impl Proposal {
         }
         // Inference would join different tables in JSON without an error.
         let may_join = sources.len() == 1 || sources.iter().all(|source| !source.value.is_json());
-        let mut found = may_join.then(|| given.clone().search(open)).flatten().or_else(|| {
-            let files = sources.iter().map(|source| &source.value).filter(|_| sources.len() > 1);
-            let best = files
-                .clone()
-                .find(|file| fits_key(file))
-                .or_else(|| files.clone().max_by_key(|file| file.size().ok()))?;
-            given.amend(Amendment::File(best.name().to_owned()));
-            let mut found = given.search(open)?;
-            let others = files.map(Source::name).filter(|name| *name != best.name());
-            found.skipped.extend(others.map(str::to_owned));
-            Some(found)
-        })?;
+        let mut found = may_join.then(|| given.search(open))?.filter(|found| !found.options.is_empty())?;
         if found.skipped.len() > SHOWN {
             found.skipped.splice(SHOWN.., ["…".to_owned()]);
         }
@@ -92,14 +82,14 @@ impl Proposal {
 
 impl Attempt {
     fn search(mut self, open: Open<'_>) -> Option<Proposal> {
-        let (given_key, mut seeks_key) = (self.key().to_vec(), !self.options.no_key);
+        let mut seeks_key = !self.has_given_key();
         let source = self.sources(open).ok()?.into_iter().next()?.value;
         // No option reads a document that has an entry for each column.
         if source.is_json() && Suggestion::of(&source).is_some_and(|it| it.advice.advice().next().is_none()) {
             return None;
         }
         let layout = self.follow_layout(&source).unwrap_or_default();
-        if given_key.is_empty() && seeks_key {
+        if seeks_key {
             self.set_key(Vec::new());
         }
         for _ in 0..MAX_ATTEMPTS {
@@ -118,6 +108,8 @@ impl Attempt {
             let key = key.unwrap_or_default();
             if key == self.key() {
                 return self.into_proposal(&sample, &records, notes);
+            } else if self.has_given_key() {
+                return None;
             }
             // The names of members would otherwise move to the first column of the new key.
             let (input, schema) = (&records.types[0], &records.schema);
@@ -153,20 +145,19 @@ impl Attempt {
             |it: &Advice| matches!(it, Advice::DecimalComma | Advice::Thousands | Advice::SkipFooter(_));
         let note = notes.into_iter().find(|note| note.advice().any(is_open));
         let skipped = skipped_members(&records.types[0].sources[0], SHOWN + 1).ok()?;
-        let (amendments, records) = (self.amendments, sample.distinct());
-        Some(Proposal { amendments, records, repeated, first, note, skipped })
+        let (options, records) = (self.added_options(), sample.distinct());
+        Some(Proposal { options, records, repeated, first, note, skipped })
     }
 
     fn sources(&self, open: Open<'_>) -> Result<Vec<Typed<Source>>> {
         let mut expected = Expected::default();
         expected.key = self.key().to_vec();
         let expected = Arc::new(expected);
-        let is_chosen = |it: &Typed<Source>| self.file.as_ref().is_none_or(|name| name == it.value.name());
         let with_options = |Typed { type_name, mut value }: Typed<Source>| {
             value.expect(Arc::clone(&expected));
             Typed { type_name, value: value.delimited_by(self.delimiter).with_options(&self.text) }
         };
-        Ok(open()?.into_iter().filter(is_chosen).map(with_options).collect())
+        Ok(open()?.into_iter().map(with_options).collect())
     }
 
     fn prepare(&self, open: Open<'_>) -> Result<(Records, Vec<Message>)> {
@@ -210,14 +201,14 @@ impl Attempt {
         Some(())
     }
 
-    /// Without advice that helps, this gives up the key, and then the fields of JSON.
+    /// Without advice that helps, this gives up a guessed key, and then the fields of JSON.
     fn follow_error(&mut self, message: &Message, source: &Source) -> Option<()> {
         // Lines that the layout has not skipped may be records.
         let skips = matches!(message.advice().next(), Some(Advice::SkipLines(_)));
         if self.follow_path(message, source).is_some() || (!skips && self.follow(message).is_some()) {
             return Some(());
         }
-        if !self.key().is_empty() {
+        if !self.key().is_empty() && !self.has_given_key() {
             self.set_key(Vec::new());
             return Some(());
         }
