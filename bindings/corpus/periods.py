@@ -31,6 +31,9 @@ INDEXES = {
     "days": ([], ["since", "until:exclusive"]),
     "bands": (["sku"], ["low", "high"]),
     "halfOpenBands": (["shop"], ["low", "high:exclusive"]),
+    "overBands": (["sku"], ["low:exclusive", "high"]),
+    "openBands": ([], ["low:exclusive", "high:exclusive"]),
+    "laterDays": (["sku", "shop"], ["since:exclusive", "until"]),
     "networks": (["shop"], ["net:network"]),
     "prefixes": (["shop"], ["code:prefix"]),
 }
@@ -66,7 +69,7 @@ def points(index: str, record: Record) -> list[tuple[Any, Any]]:
     near = [end + step for end in ends_of(index, record) if math.isfinite(end) for step in (-1, 0, 1)]
     if index == "networks":
         return [(point, f"10.0.0.{point}") for point in near]
-    if "low" in INDEXES[index][1]:
+    if INDEXES[index][1][0].startswith("low"):
         floats = [point + step for point in near for step in (0.0, 0.5)]
         return [(point, point) for point in [*near, *floats, -1e30, 1e30]]
     return [(point, day(point)) for point in near]
@@ -82,7 +85,9 @@ def depth(index: str, record: Record, equal: list[Any], point: Any) -> tuple[flo
     if index == "prefixes":
         return (len(record["code"]),) if point.startswith(record["code"]) else None
     first, last = ends_of(index, record)
-    is_excluded = point == last and INDEXES[index][1][-1].endswith(":exclusive")
+    fields = INDEXES[index][1]
+    ends = ((first, fields[0]), (last, fields[-1]))
+    is_excluded = any(point == end and field.endswith(":exclusive") for end, field in ends)
     return (first, -last) if first <= point <= last and not is_excluded else None
 
 

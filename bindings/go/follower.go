@@ -157,7 +157,7 @@ func (f *follower) handle(connection *connection, message []lines.Line) {
 func (f *follower) answer(connection *connection, view []lines.Line) {
 	for _, line := range view {
 		if line[0] == "needs" && line.Word(1) != indexOnLongDecimal && line.Word(1) != packedRowsFeature &&
-			line.Word(1) != periodsFeature && line.Word(1) != cellsFeature &&
+			line.Word(1) != periodsFeature && line.Word(1) != exclusiveStart && line.Word(1) != cellsFeature &&
 			(line.Word(1) != partialTypes || !f.options.hasPart) {
 			reason := "it needs the feature " + strings.Join(line.From(1), " ") + ", which this release of the Go reader lacks"
 			if line.Word(1) == partialTypes {

@@ -17,13 +17,17 @@ import (
 // A value has the forms of a search in an [Index]. Null and NaN are in no interval. Intervals of integers also take a
 // number with a fraction.
 type Intervals struct {
-	index       Index
-	excludesEnd bool
-	filter      *intervalFilter
+	index         Index
+	excludesStart bool
+	excludesEnd   bool
+	filter        *intervalFilter
 }
 
 // periodsFeature is needed by a view whose intervals exclude their end, or follow fields that must be equal.
 const periodsFeature = "periods"
+
+// exclusiveStart is the line of intervals that exclude their start, and the feature that a view with it needs.
+const exclusiveStart = "exclusive-start"
 
 // entry is an interval in a run, with its rows. It is counted from 1, and 0 is none.
 type entry struct {
@@ -38,14 +42,14 @@ func (x *Intervals) Get(value any) (found Record, ok bool) { return x.GetFor(val
 // GetFor is like [Intervals.Get]. It takes the values of the fields that must be equal, and then the one to search for.
 func (x *Intervals) GetFor(values ...any) (found Record, ok bool) {
 	var buffer [keyOnStack]byte
-	probe, excludesEnd := x.probe(buffer[:0], values)
+	probe, startBound, excludesEnd := x.probe(buffer[:0], values)
 	if probe == nil {
 		return Record{}, false
 	}
 	var highest []byte
 	for at := range x.index.runs {
 		run := &x.index.runs[at]
-		position := run.below(probe)
+		position := run.below(startBound)
 		for next := run.reaching(position, probe, excludesEnd); bytes.Compare(next.key, highest) > 0; {
 			if !run.visit(next.rows, func(record Record) bool { found = record; return false }) {
 				highest = next.key
@@ -68,13 +72,13 @@ func (x *Intervals) Find(value any) iter.Seq[Record] { return x.FindFor(value) }
 func (x *Intervals) FindFor(values ...any) iter.Seq[Record] {
 	return func(yield func(Record) bool) {
 		defer runtime.KeepAlive(x)
-		probe, excludesEnd := x.probe(make([]byte, 0, keyOnStack), values)
+		probe, startBound, excludesEnd := x.probe(make([]byte, 0, keyOnStack), values)
 		if probe == nil {
 			return
 		}
 		runs, next := x.index.runs, make([]entry, 0, 16)
 		for at := range runs {
-			next = append(next, runs[at].reaching(runs[at].below(probe), probe, excludesEnd))
+			next = append(next, runs[at].reaching(runs[at].below(startBound), probe, excludesEnd))
 		}
 		for {
 			var highest entry
@@ -92,14 +96,14 @@ func (x *Intervals) FindFor(values ...any) iter.Seq[Record] {
 	}
 }
 
-// probe returns bytes below which lie the intervals that begin at or before a value, or nil if none can contain it.
-// It also tells whether an interval must end after these bytes.
-func (x *Intervals) probe(buffer []byte, values []any) (probe []byte, excludesEnd bool) {
+// probe returns the bytes that the end of an interval must reach, or nil if no interval can contain the value. Below
+// startBound lie the intervals that begin early enough. excludesEnd tells whether an interval must end after the probe.
+func (x *Intervals) probe(buffer []byte, values []any) (probe, startBound []byte, excludesEnd bool) {
 	if x == nil {
-		return nil, false
+		return nil, nil, false
 	} else if len(values) != len(x.index.fields) {
 		x.index.reportCount(len(values))
-		return nil, false
+		return nil, nil, false
 	}
 	last, ok := len(values)-1, true
 	if last > 0 {
@@ -110,7 +114,7 @@ func (x *Intervals) probe(buffer []byte, values []any) (probe []byte, excludesEn
 	value, typ, hasFraction := converted(values[last], x.index.fields[last]), x.index.fields[last], false
 	switch {
 	case !ok || isNull(value):
-		return nil, false
+		return nil, nil, false
 	case typ.label == "ip":
 		buffer, ok = appendAddressKey(buffer, value, typ)
 	case typ.isPointer():
@@ -121,7 +125,7 @@ func (x *Intervals) probe(buffer []byte, values []any) (probe []byte, excludesEn
 			ok = ok && err == nil && strings.Contains(typ.label, ",")
 		}
 	case isNaN(value):
-		return nil, false
+		return nil, nil, false
 	case typ.kind == kindFloat:
 		buffer, ok = appendIndexField(buffer, value, typ, false, false)
 	default:
@@ -130,9 +134,14 @@ func (x *Intervals) probe(buffer []byte, values []any) (probe []byte, excludesEn
 	}
 	if !ok {
 		x.index.reportMisfit(last, reflect.TypeOf(value))
-		return nil, false
+		return nil, nil, false
 	}
-	return binary.BigEndian.AppendUint64(buffer, math.MaxUint64), x.excludesEnd || hasFraction
+	probe = binary.BigEndian.AppendUint64(buffer, math.MaxUint64)
+	if x.excludesStart && !hasFraction {
+		// The key of an interval that begins at the value is longer than the bare value, and so above it.
+		return probe, buffer, x.excludesEnd
+	}
+	return probe, probe, x.excludesEnd || hasFraction
 }
 
 // wideFloat converts values without rounding them to the width of a field.

@@ -128,8 +128,8 @@ func SortedIndex(name, typeName string, fields ...string) Option {
 // IntervalIndex declares an index of [Intervals]. Two fields are the first and the last value, which both belong to the
 // interval: numbers, times, texts or addresses. A null end is open. One field is a network, or a text that is a prefix.
 //
-// Fields that must be equal come first, and ":exclusive" excludes the end: "sku", "from", "until:exclusive" is asked
-// with [Intervals.GetFor]. After such fields, a network is "FIELD:network" and a prefix "FIELD:prefix".
+// Fields that must be equal come first, and ":exclusive" excludes a start or an end: "sku", "from", "until:exclusive"
+// is asked with [Intervals.GetFor]. After such fields, a network is "FIELD:network" and a prefix "FIELD:prefix".
 func IntervalIndex(name, typeName string, fields ...string) Option {
 	return func(all *options) {
 		say("needs", "intervals")(all)

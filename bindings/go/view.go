@@ -107,11 +107,13 @@ func (v *viewReader) tableLine(line lines.Line) {
 	case "index":
 		v.index = &Index{name: line.Text(1), table: v.table, isSorted: line.Word(2) == "sorted"}
 		if line.Word(2) == "interval" {
-			added := &Intervals{*v.index, line.Word(3) == "exclusive", new(intervalFilter)}
+			added := &Intervals{index: *v.index, excludesEnd: line.Word(3) == "exclusive", filter: new(intervalFilter)}
 			v.index, v.state.intervals[line.Text(1)], v.table.intervals[line.Text(1)] = &added.index, added, added
 		} else {
 			v.state.indexes[v.index.name], v.table.indexes[v.index.name] = v.index, v.index
 		}
+	case exclusiveStart:
+		v.state.intervals[v.index.name].excludesStart = true
 	case "on":
 		field := v.state.schema.valueType(line.Word(2), line.Text(3), "")
 		if line.Word(4) == "folded" {

@@ -82,8 +82,8 @@ export interface IndexDefinition<R = Fields> {
    *
    * `"interval"` finds the records that contain a value. Its fields are the first and the last value, of which a null
    * one is open; or one `network`; or one text, which is a prefix. Fields that must be equal come first, and `:exclusive`
-   * excludes the end: `["sku", "from", "until:exclusive"]` is asked with `[sku, day]`. After such fields, a network is
-   * `"FIELD:network"` and a prefix `"FIELD:prefix"`.
+   * excludes a start or an end: `["sku", "from", "until:exclusive"]` is asked with `[sku, day]`. After such fields, a
+   * network is `"FIELD:network"` and a prefix `"FIELD:prefix"`.
    */
   readonly kind?: "hash" | "unique" | "sorted" | "interval";
   /** Lets texts match in any letter case, by Unicode's simple case folding. */

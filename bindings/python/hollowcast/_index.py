@@ -24,8 +24,9 @@ class IndexDefinition:
         kind: `"unique"` refuses versions with duplicates, and `"sorted"` also finds ranges and prefixes.
             `"interval"` finds the records that contain a value. Its fields are the first and the last value, of
             which a null one is open; or one `network`; or one text, which is a prefix. Fields that must be equal
-            come first, and `:exclusive` excludes the end: `["sku", "from", "until:exclusive"]` is asked with
-            `(sku, day)`. After such fields, a network is `"FIELD:network"` and a prefix `"FIELD:prefix"`.
+            come first, and `:exclusive` excludes a start or an end: `["sku", "from", "until:exclusive"]` is
+            asked with `(sku, day)`. After such fields, a network is `"FIELD:network"` and a prefix
+            `"FIELD:prefix"`.
         ignore_case: Lets texts match in any letter case, by Unicode's simple case folding.
     """
 

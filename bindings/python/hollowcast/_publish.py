@@ -141,7 +141,8 @@ def publish(
         unique: Fields whose values no two records may share: `"sku"`, or `["sku", "ean"]` for each of two.
             `"shop,sku"` is a combination.
         no_overlap: Refuses periods that overlap: `"sku,from,to"` names the fields that must be equal, and then
-            both ends. `"sku,from,until:exclusive"` excludes the last one. A list holds several such rules.
+            both ends. `:exclusive` after an end excludes it: `"sku,from,until:exclusive"`. A list holds several
+            such rules.
         skip_rules: Publishes without the rules that `hollowcast rules` has stored with the dataset, which
             the other arguments only add to. It needs a `message`, which the log keeps.
         accept_break: Accepts frames that are incompatible with the dataset. All types must be published again.

@@ -51,7 +51,7 @@ pub struct Find {
     filters: Vec<String>,
     /// Print the innermost record whose interval contains a value: FIRST,LAST=VALUE for a range, or FIELD=VALUE for a network or a prefix
     ///
-    /// A range includes both ends. FIRST,LAST:exclusive=VALUE excludes the last one, as half-open periods need. Filters choose among the records.
+    /// A range includes both ends. Add :exclusive to a field to exclude its value, as in from,until:exclusive=VALUE or over:exclusive,upto=VALUE. Filters choose among the records.
     #[arg(long, value_name = "FIELDS=VALUE")]
     containing: Option<String>,
     /// Print all records that contain the value, the innermost first

@@ -10,7 +10,7 @@ use hollowcast::loader::Chain;
 use hollowcast::producer::{CycleOptions, Scope, Writer};
 use hollowcast::rules::{self, Revision, Rule};
 use hollowcast::{Dataset, Error, ErrorKind, Producer, Schema};
-use hollowcast_records::publication::{Checks, Require, Rules, is_fed_unchecked, stored};
+use hollowcast_records::publication::{Checks, NoOverlap, Require, Rules, is_fed_unchecked, stored};
 use serde_json::json;
 
 use crate::arguments::{Common, DatasetUrl};
@@ -227,6 +227,12 @@ fn obstacle(rule: &Rule) -> Option<String> {
     let writers = match stored::validator_of(rule) {
         Err(_) => "writers of this release do not know",
         Ok(_) if rule.kind == "max-removed" => "older writers (releases 0.2.0 and 0.2.1) cannot check",
+        Ok(_)
+            if rule.kind == "no-overlap"
+                && rule.text.parse().is_ok_and(|it: NoOverlap| it.excludes_start()) =>
+        {
+            "Spark and older writers (releases 0.2.0 and 0.2.1) cannot check"
+        }
         Ok(_) if rule.kind == "no-overlap" => "Spark and older writers (release 0.2.0) cannot check",
         Ok(validator) if matches!(validator.scope(), Scope::State) => "Spark cannot check",
         Ok(_) => return None,

@@ -177,7 +177,10 @@ mod served {
     const INDEXES: [(&str, &str); 4] = [
         ("SORTED", "low high currency+day score name"),
         ("IGNORE_CASE", "name currency+score"),
-        ("INTERVAL", "low+high start+end net codes currency+low+high:exclusive currency+net:network"),
+        (
+            "INTERVAL",
+            "low+high start+end net codes currency+low+high:exclusive currency+net:network currency+low:exclusive+high",
+        ),
         ("PREFIX_IGNORE_CASE", "name"),
     ];
 
@@ -251,6 +254,8 @@ mod served {
                 format!("containing=low,high:exclusive={number}"),
                 format!("containing=low,high:exclusive={number}&q=currency={currency}"),
                 format!("containing=low,high:exclusive={number}.5&q=currency~={currency}"),
+                format!("containing=low:exclusive,high={number}&q=currency={currency}"),
+                format!("containing=low:exclusive,high:exclusive={number}"),
                 format!("containing=low,high={number}.5"),
                 format!("containing=net={address}&q=currency={currency}"),
                 format!("q=low<{number}.5&sort=-low"),

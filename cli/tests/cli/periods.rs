@@ -11,6 +11,8 @@ use crate::support::Sandbox;
 
 const PRICE: [&str; 2] = ["--type=Price", "--key=id"];
 const SKUS: [&str; 4] = ["", "A", "AB", "ABCD"];
+/// Whether the start and the end are excluded.
+const EXCLUDED: [(bool, bool); 4] = [(false, false), (false, true), (true, false), (true, true)];
 
 /// An empty `sku` is null.
 #[derive(Clone, Copy)]
@@ -28,10 +30,11 @@ impl Band {
         Self { sku: SKUS[below(4) as usize], low, high }
     }
 
-    fn contains(self, sku: &str, point: f64, excludes_end: bool) -> bool {
+    fn contains(self, sku: &str, point: f64, (excludes_start, excludes_end): (bool, bool)) -> bool {
+        let begins = |low: f64| if excludes_start { low < point } else { low <= point };
         let reaches = |high: f64| if excludes_end { point < high } else { point <= high };
         self.sku == sku
-            && self.low.is_none_or(|low| f64::from(low) <= point)
+            && self.low.map(f64::from).is_none_or(begins)
             && self.high.map(f64::from).is_none_or(reaches)
     }
 }
@@ -69,6 +72,8 @@ async fn histories_of_bands_give_the_answers_of_a_scan() {
     let index = |name| IntervalDefinition::between(name, "Price", "low", "high").per(["sku"]);
     let builder = Consumer::builder(&Dataset::open(sandbox.dataset()).unwrap()).memory(Memory::Heap);
     let builder = builder.interval_index(index("closed")).interval_index(index("half-open").excluding_end());
+    let builder = builder.interval_index(index("over").excluding_start());
+    let builder = builder.interval_index(index("open").excluding_start().excluding_end());
     let consumer = builder.start().await.unwrap();
     for step in [7, 9, 11] {
         bands.pop();
@@ -76,7 +81,7 @@ async fn histories_of_bands_give_the_answers_of_a_scan() {
         sandbox.publish("bands.csv", &table(&bands), &PRICE).succeeds();
         consumer.refresh().await.unwrap();
         let state = consumer.state();
-        for (index, excludes_end) in state.interval_indexes().iter().zip([false, true]) {
+        for (index, excluded) in state.interval_indexes().iter().zip(EXCLUDED) {
             for (sku, point) in points().flat_map(|point| SKUS.map(|sku| (sku, point))) {
                 let equal = [IndexValue::from(Some(sku).filter(|sku| !sku.is_empty()))];
                 let id = |row: Row<'_>| row.reader().data_word(0) as usize;
@@ -84,8 +89,8 @@ async fn histories_of_bands_give_the_answers_of_a_scan() {
                 let first = index.get_for(&equal, point.to_string().as_str()).unwrap().map(id);
                 assert_eq!(first, found.first().copied());
                 found.sort_unstable();
-                let expected = (0..bands.len()).filter(|id| bands[*id].contains(sku, point, excludes_end));
-                assert_eq!(found, expected.collect::<Vec<_>>(), "{sku} {point} {excludes_end}");
+                let expected = (0..bands.len()).filter(|id| bands[*id].contains(sku, point, excluded));
+                assert_eq!(found, expected.collect::<Vec<_>>(), "{sku} {point} {excluded:?}");
             }
             assert!(index.get(1).unwrap_err().to_string().contains("expected values for sku and"));
         }
@@ -93,11 +98,15 @@ async fn histories_of_bands_give_the_answers_of_a_scan() {
 }
 
 #[test]
-fn find_takes_fractions_and_excludes_an_end() {
+fn find_takes_fractions_and_excludes_ends() {
     let sandbox = Sandbox::new();
     let bands = "id,low,high\n1,-3,0\n2,0,2\n3,2,10\n4,9007199254740993,\n";
     sandbox.publish("bands.csv", bands, &[&PRICE[..], &["--column=high=UInt8"]].concat()).succeeds();
-    let cases: [(&str, &[u64]); 11] = [
+    let cases: [(&str, &[u64]); 15] = [
+        ("--all --containing low:exclusive,high=2", &[2]),
+        ("--all --containing low:exclusive,high=2.01", &[3]),
+        ("--all --containing low:exclusive,high:exclusive=2", &[]),
+        ("--all --containing low:exclusive,high:exclusive=-2.5", &[1]),
         ("--all --containing low,high=2", &[3, 2]),
         ("--all --containing low,high=2.0", &[3, 2]),
         ("--all --containing low,high:exclusive=2", &[3]),
@@ -172,12 +181,17 @@ fn overlaps_are_those_that_a_comparison_of_all_pairs_finds() {
     let (random, mut passed) = (SeededRandom::new(5), 0);
     for count in 3..13 {
         let bands: Vec<_> = (0..count).map(|_| Band::random(&random)).collect();
-        for (rule, excludes_end) in [("sku,low,high", false), ("Price:sku,low,high:exclusive", true)] {
+        let rules = [
+            "sku,low,high",
+            "Price:sku,low,high:exclusive",
+            "sku,low:exclusive,high",
+            "sku,low:exclusive,high:exclusive",
+        ];
+        for (rule, excluded) in rules.into_iter().zip(EXCLUDED) {
             let holders =
-                |sku, point| bands.iter().filter(|band| band.contains(sku, point, excludes_end)).count();
+                |sku, point| bands.iter().filter(|band| band.contains(sku, point, excluded)).count();
             let overlapping = bands.iter().filter(|band| {
-                points()
-                    .any(|point| band.contains(band.sku, point, excludes_end) && holders(band.sku, point) > 1)
+                points().any(|point| band.contains(band.sku, point, excluded) && holders(band.sku, point) > 1)
             });
             let published =
                 Sandbox::new().publish("1.csv", &table(&bands), &[PRICE[0], PRICE[1], "--no-overlap", rule]);
@@ -192,13 +206,14 @@ fn overlaps_are_those_that_a_comparison_of_all_pairs_finds() {
             }
         }
     }
-    assert!((3..17).contains(&passed), "{passed}");
+    assert!((6..34).contains(&passed), "{passed}");
 }
 
 #[test]
 fn periods_that_cannot_be_checked_are_refused() {
     for (rows, rule, status, message) in [
         ("1,1,2\n2,2,3", "from,to", 3, "write to:exclusive"),
+        ("1,1,2\n2,2,3", "from,to", 3, "write from:exclusive"),
         ("1,1,2\n2,3,4", "to,from", 3, "end before they begin"),
         ("1,01.01.2025,02.03.2025\n2,03.02.2025,04.02.2025", "from,to", 3, "--column 'to=date(%d.%m.%Y)'"),
         ("1,1,x", "from,to", 2, "the same type"),
@@ -229,4 +244,15 @@ fn find_warns_of_a_question_that_differs_from_the_stored_rule() {
     sandbox.run("find", &["--containing=from,to:exclusive=3"]).fails(0, &["add a filter on sku"]);
     assert_eq!(ids(&sandbox, "sku=A --containing=from,to:exclusive=3"), [1]);
     assert_eq!(ids(&sandbox, "--all --containing=from,to:exclusive=3"), [2, 1]);
+}
+
+#[test]
+fn a_stored_rule_can_exclude_the_start_of_capitalised_columns() {
+    let sandbox = Sandbox::new();
+    sandbox.publish("1.csv", "id,Over,Upto\n1,0,2\n2,2,5\n", &PRICE).succeeds();
+    let said = sandbox.run("rules", &["--no-overlap=Over:exclusive,Upto"]).succeeds().stderr;
+    assert!(said.contains("older writers (releases 0.2.0 and 0.2.1)") && !said.contains("breaks"), "{said}");
+    assert_eq!(ids(&sandbox, "--all --containing=Over:exclusive,Upto=2"), [1]);
+    sandbox.run("find", &["--containing=Over,Upto:exclusive=2"]).fails(0, &["write Over:exclusive"]);
+    sandbox.run("set", &["1", "Upto=3"]).fails(3, &["stored rule no-overlap", "2 in all"]);
 }

@@ -159,8 +159,10 @@ impl<'s, 'c> Planner<'s, 'c> {
             [first, last] if !ignores_case && !has_lists(index.fields()) => {
                 // A comparison rounds its value to a `Float32`, but an index of two types does not.
                 let is_short = |field: &IndexField| *field.value_type() == Type::Float32;
+                let beginning: &[_] =
+                    if index.definition().excludes_start() { &[Less] } else { &[AtMost, Less] };
                 let mut begins =
-                    self.on(first.name(), &[AtMost, Less]).filter(|_| is_short(first) == is_short(last));
+                    self.on(first.name(), beginning).filter(|_| is_short(first) == is_short(last));
                 let reaching: &[_] =
                     if index.definition().excludes_end() { &[Greater] } else { &[AtLeast, Greater] };
                 let ends = || self.on(last.name(), reaching);

@@ -45,7 +45,9 @@ impl Containing {
             _ => return Err(malformed(FORM)),
         };
         let path = Path::find(schema, record, asked.compared(schema, record));
-        let Some((first, last, excludes_end)) = ends(&asked.field).filter(|_| path.is_err()) else {
+        let Some(Ends { first, last, excludes_start, excludes_end }) =
+            Ends::of(&asked.field).filter(|_| path.is_err())
+        else {
             return Enclosure::new(&path?, &asked, asked.ignores_case(schema, record)).map(Self::Within);
         };
         if last.contains(',') && Path::find(schema, record, last).is_err() {
@@ -74,16 +76,46 @@ impl Containing {
                 _ => Comparison::new(schema, record, &condition).map(Comparison::or_null),
             }
         };
+        let beginning = if excludes_start { Operator::Less } else { Operator::AtMost };
         let reaching = if excludes_end { Operator::Greater } else { Operator::AtLeast };
-        Ok(Self::Between(Box::new([end(first, Operator::AtMost)?, end(last, reaching)?])))
+        Ok(Self::Between(Box::new([end(first, beginning)?, end(last, reaching)?])))
     }
 }
 
-/// Splits `FIRST,LAST` or `FIRST,LAST:exclusive`, and tells whether the end is excluded.
-pub(super) fn ends(fields: &str) -> Option<(&str, &str, bool)> {
-    let bare = fields.strip_suffix(EXCLUSIVE);
-    let (first, last) = bare.unwrap_or(fields).split_once(',')?;
-    Some((first.trim(), last.trim(), bare.is_some()))
+/// The fields of a range.
+#[derive(Clone, Copy)]
+pub(crate) struct Ends<'t> {
+    pub(crate) first: &'t str,
+    pub(crate) last: &'t str,
+    pub(crate) excludes_start: bool,
+    pub(crate) excludes_end: bool,
+}
+
+impl<'t> Ends<'t> {
+    /// Reads `FIRST,LAST`, in which `:exclusive` may follow each field.
+    pub(crate) fn of(fields: &'t str) -> Option<Self> {
+        fields.split_once(',').map(|(first, last)| Self::new(first, last))
+    }
+
+    pub(crate) fn new(first: &'t str, last: &'t str) -> Self {
+        let [(first, excludes_start), (last, excludes_end)] = [first.trim(), last.trim()]
+            .map(|field| field.strip_suffix(EXCLUSIVE).map_or((field, false), |bare| (bare.trim(), true)));
+        Self { first, last, excludes_start, excludes_end }
+    }
+
+    /// Returns a warning if this question includes a value that `known` excludes. `owner` names the rule or index.
+    pub(crate) fn warning(&self, known: Ends<'_>, owner: &str) -> Option<String> {
+        let (side, field) = if known.excludes_start && !self.excludes_start {
+            ("start", known.first)
+        } else if known.excludes_end && !self.excludes_end {
+            ("end", known.last)
+        } else {
+            return None;
+        };
+        Some(format!(
+            "this question includes the {side}, but {owner} excludes it; write {field}{EXCLUSIVE} in the question too"
+        ))
+    }
 }
 
 impl Enclosure {

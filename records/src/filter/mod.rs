@@ -36,6 +36,7 @@ pub(crate) mod values;
 mod warning;
 
 pub use condition::{Condition, Operator, conditions_and_words};
+pub(crate) use containing::Ends;
 #[doc(hidden)]
 pub use containing::address_fields;
 pub use error::FilterError;

@@ -113,7 +113,7 @@ impl<'s> Query<'s> {
 
     /// Keeps the records that contain a value, and sorts the innermost first. Fields of a later [`Query::sort_by`] prevail.
     ///
-    /// `first,last=VALUE` asks for a range, which includes both ends; a null end is open. `first,last:exclusive=VALUE` excludes the last one.
+    /// `first,last=VALUE` asks for a range, which includes both ends; a null end is open. `:exclusive` after a field excludes its value.
     /// `field=VALUE` asks for a `network`, or takes any other text
     /// as a prefix, whose letter case `field~=VALUE` ignores.
     pub fn containing(mut self, question: &str) -> Result<Self, FilterError> {

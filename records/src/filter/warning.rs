@@ -2,10 +2,10 @@
 
 use hollowcast::State;
 use hollowcast::schema::{ApparentType, Logical, RecordType, Type, TypeIndex};
-use hollowcast::state::{EXCLUSIVE, IntervalIndex};
+use hollowcast::state::IntervalIndex;
 
 use super::condition::terms;
-use super::containing::{ends, text_of};
+use super::containing::{Ends, text_of};
 use super::path::Path;
 use super::route::Route;
 use super::spelling::{Context, Misspelling, line_warning};
@@ -84,23 +84,27 @@ impl<'s> Question<'s> {
     }
 
     fn problem_of_range(&self) -> Option<String> {
-        let (first, last, excludes_end) = ends(&self.condition.field)?;
-        let paths = [self.path(first)?, self.path(last)?];
-        let last = paths[1].name();
-        let is_half_open = |index: &IntervalIndex| {
-            index.definition().excludes_end()
-                && index.definition().type_name() == self.record.name
-                && index.fields().last().is_some_and(|field| field.name() == last)
+        let asked = Ends::of(&self.condition.field)?;
+        let paths = [self.path(asked.first)?, self.path(asked.last)?];
+        let (first, last) = (paths[0].name(), paths[1].name());
+        let difference = |index: &IntervalIndex| {
+            let definition = index.definition();
+            let [.., start, end] = index.fields() else { return None };
+            let known = Ends {
+                first: &first,
+                last: &last,
+                excludes_start: definition.excludes_start() && start.name() == first,
+                excludes_end: definition.excludes_end() && end.name() == last,
+            };
+            asked.warning(known, "an index").filter(|_| definition.type_name() == self.record.name)
         };
         if let Some(apparent) = self.apparent_type(&paths) {
             let columns: Vec<_> = paths.iter().filter(|path| is_plain(path)).map(Path::column).collect();
             Some(self.range_warning(&apparent, &columns))
-        } else if excludes_end {
+        } else if let Some(warning) = self.state.interval_indexes().iter().find_map(difference) {
+            Some(warning)
+        } else if asked.excludes_end {
             None
-        } else if self.state.interval_indexes().iter().any(is_half_open) {
-            Some(format!(
-                "this question includes the end, but an index excludes it; write {last}{EXCLUSIVE} in the question too"
-            ))
         } else {
             (paths[1].label() == Some(&Logical::Date) && self.value.contains(':')).then(|| {
                 format!(

@@ -100,7 +100,7 @@ pub(super) struct Search {
     #[param(example = "country=IS elevation>1000")]
     q: String,
     /// Only records that contain a value, the innermost first: `first,last=192.0.2.1` for a range between two fields, or `field=VALUE` for a network
-    /// or a prefix. A null end is open, `from,until:exclusive=VALUE` excludes the end, and `field~=VALUE`
+    /// or a prefix. A null end is open, `from,until:exclusive=VALUE` excludes the end, `over:exclusive,upto=VALUE` the start, and `field~=VALUE`
     /// ignores the letter case of a prefix.
     containing: Option<String>,
     /// Fields to sort by, separated by commas. `-` before a field sorts downwards; null is always last.

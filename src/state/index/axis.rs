@@ -15,6 +15,8 @@ use crate::wire::KeyBytes;
 
 /// Is higher than the first byte of any value, and than any byte of a text.
 const AFTER_ALL: u8 = 0xff;
+/// Follows the point in a [`Probe`].
+const PADDING: [u8; 8] = [AFTER_ALL; 8];
 
 /// A value to search for in an [`IntervalIndex`](super::IntervalIndex).
 ///
@@ -64,6 +66,7 @@ pub(super) struct Axis {
     pub(super) field: IndexField,
     /// The fields before it, which must be equal.
     pub(super) equal: Vec<IndexField>,
+    pub(super) excludes_start: bool,
     pub(super) excludes_end: bool,
 }
 
@@ -76,7 +79,7 @@ impl Axis {
         let (equal, fields) = fields.split_at(definition.equal_fields().len());
         let label = |field: &IndexField| field.label.clone().filter(|label| *label != Logical::Utf8);
         let found = match fields {
-            [_] if definition.excludes_end() => return Err(Problem::NoEnd),
+            [_] if definition.excludes_start() || definition.excludes_end() => return Err(Problem::NoEnd),
             [only] if only.value_type == Type::Text => match only.label {
                 Some(Logical::Network) => Some((Shape::Network, Type::Text, Some(Logical::Ip))),
                 Some(Logical::Ip) => None,
@@ -100,7 +103,8 @@ impl Axis {
         })?;
         let mut field = fields[0].clone();
         (field.value_type, field.label) = (value_type, label);
-        Ok(Self { shape, field, equal: equal.to_vec(), excludes_end: definition.excludes_end() })
+        let (excludes_start, excludes_end) = (definition.excludes_start(), definition.excludes_end());
+        Ok(Self { shape, field, equal: equal.to_vec(), excludes_start, excludes_end })
     }
 
     /// Appends the value of the next field of a record to `key`, which begins with `equal_bytes` for the fields that must be equal.
@@ -173,7 +177,7 @@ impl Axis {
         match (point.0, &field.label) {
             (Searched::Value(IndexValue::Null), _) => return Ok(()),
             (Searched::Value(IndexValue::Float(number)), None) if number.is_nan() => return Ok(()),
-            _ => probe.excludes_end = self.excludes_end,
+            _ => (probe.excludes_start, probe.excludes_end) = (self.excludes_start, self.excludes_end),
         }
         for (field, value) in self.equal.iter().zip(equal) {
             let value = field.convert(schema, *value, false)?;
@@ -210,6 +214,7 @@ impl Axis {
             (Searched::Value(value), None) => match self.floor(value) {
                 Some(floor) => {
                     // The bands around 2.5 are those that begin at or before 2, and end after 2.
+                    probe.excludes_start &= !floor.has_fraction;
                     probe.excludes_end |= floor.has_fraction;
                     self.put(IndexValue::Int(floor.integer), put)
                 }
@@ -219,7 +224,7 @@ impl Axis {
         if let (None, Searched::Value(value)) = (encoded, point.0) {
             return Err(misfit(format!("{value:?}")));
         }
-        put(&[AFTER_ALL; 8]);
+        put(&PADDING);
         Ok(())
     }
 
@@ -265,14 +270,24 @@ fn common_type(first: &Type, last: &Type) -> Option<Type> {
 #[derive(Default)]
 pub(super) struct Probe {
     bytes: KeyBytes,
+    /// Whether an interval must begin before the point.
+    excludes_start: bool,
     /// Whether an interval must end after the point.
     excludes_end: bool,
 }
 
 impl Probe {
     #[inline(always)]
-    pub(super) fn bytes(&self) -> &[u8] {
+    fn bytes(&self) -> &[u8] {
         self.bytes.as_ref()
+    }
+
+    /// Returns the bytes below which lie the keys of the intervals that begin early enough to contain the point.
+    #[inline(always)]
+    pub(super) fn start_bound(&self) -> &[u8] {
+        // The key of an interval that begins at the point is longer than the bare point, and so above it.
+        let bytes = self.bytes();
+        if self.excludes_start { &bytes[..bytes.len() - PADDING.len()] } else { bytes }
     }
 
     /// Tells whether the interval with this key ends late enough to contain the point.

@@ -3,7 +3,7 @@
 use super::error::Problem;
 use super::{IndexDefinition, IndexError, IntervalDefinition};
 
-/// Follows the last field of an interval whose end is excluded.
+/// Follows the first or the last field of an interval that excludes that value.
 pub const EXCLUSIVE: &str = ":exclusive";
 
 /// An index of any kind, for [`ConsumerSettings`](crate::consumer::ConsumerSettings).
@@ -42,22 +42,31 @@ impl DeclaredIndex {
 }
 
 impl IntervalDefinition {
-    /// Reads the fields that must be equal, followed by `FIRST LAST`, `FIRST LAST:exclusive`, `FIELD:network` or `FIELD:prefix`.
+    /// Reads the fields that must be equal, followed by `FIRST LAST`, `FIELD:network` or `FIELD:prefix`.
     ///
-    /// A single field is a network or a prefix even without a suffix.
+    /// `:exclusive` may follow `FIRST`, `LAST` or both. A single field is a network or a prefix even without a suffix.
     #[doc(hidden)]
     pub fn parse(name: &str, type_name: &str, fields: &[String]) -> Result<Self, IndexError> {
         let (last, before) = fields.split_last().ok_or_else(|| Problem::Fields(0).of(name))?;
         if let Some(only) = last.strip_suffix(":network").or(last.strip_suffix(":prefix")) {
             return Ok(Self::of(name, type_name, only).per(before));
         }
-        match (before, last.strip_suffix(EXCLUSIVE)) {
-            ([], None) => Ok(Self::of(name, type_name, last)),
-            ([], Some(_)) => Err(Problem::NoEnd.of(name)),
-            ([equal @ .., first], None) => Ok(Self::between(name, type_name, first, last).per(equal)),
-            ([equal @ .., first], Some(last)) => {
-                Ok(Self::between(name, type_name, first, last).per(equal).excluding_end())
-            }
+        let excluded_end = last.strip_suffix(EXCLUSIVE);
+        let Some((first, equal)) = before.split_last() else {
+            return match excluded_end {
+                Some(_) => Err(Problem::NoEnd.of(name)),
+                None => Ok(Self::of(name, type_name, last)),
+            };
+        };
+        let excluded_start = first.strip_suffix(EXCLUSIVE);
+        let (first, last) = (excluded_start.unwrap_or(first), excluded_end.unwrap_or(last));
+        let mut intervals = Self::between(name, type_name, first, last).per(equal);
+        if excluded_start.is_some() {
+            intervals = intervals.excluding_start();
         }
+        if excluded_end.is_some() {
+            intervals = intervals.excluding_end();
+        }
+        Ok(intervals)
     }
 }

@@ -62,6 +62,7 @@ pub struct IntervalDefinition {
     pub(super) sorted: IndexDefinition,
     /// The number of leading fields that must be equal.
     equal: usize,
+    excludes_start: bool,
     excludes_end: bool,
     ignores_case: bool,
 }
@@ -82,7 +83,7 @@ impl IntervalDefinition {
     #[must_use]
     pub fn of(name: &str, type_name: &str, field: &str) -> Self {
         let sorted = IndexDefinition::sorted(name, type_name, [field]);
-        Self { sorted, equal: 0, excludes_end: false, ignores_case: false }
+        Self { sorted, equal: 0, excludes_start: false, excludes_end: false, ignores_case: false }
     }
 
     /// Adds fields that must be equal, such as the product and the currency of a price.
@@ -95,6 +96,14 @@ impl IntervalDefinition {
             self.equal += 1;
         }
         self
+    }
+
+    /// Excludes the value of the field `first` from the intervals, as in "over 2 kg, up to 5 kg".
+    ///
+    /// A network or prefix has no such field, so a consumer refuses to start with that combination.
+    #[must_use]
+    pub fn excluding_start(self) -> Self {
+        Self { excludes_start: true, ..self }
     }
 
     /// Makes the intervals half-open: the value of the field `last` is the first one that no longer belongs to them.
@@ -135,7 +144,13 @@ impl IntervalDefinition {
         &self.sorted.fields[..self.equal]
     }
 
-    /// Tells whether the intervals are half-open.
+    /// Tells whether the intervals exclude their start.
+    #[must_use]
+    pub fn excludes_start(&self) -> bool {
+        self.excludes_start
+    }
+
+    /// Tells whether the intervals exclude their end.
     #[must_use]
     pub fn excludes_end(&self) -> bool {
         self.excludes_end

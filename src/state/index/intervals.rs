@@ -177,8 +177,8 @@ impl IntervalIndex {
     }
 }
 
-/// Returns the number of intervals in a run that begin at or before the point.
+/// Returns the number of intervals in a run that begin early enough to contain the point.
 #[inline(always)]
 fn begun(run: &Run, probe: &Probe) -> u32 {
-    run.buckets.lower_bound(probe.bytes())
+    run.buckets.lower_bound(probe.start_bound())
 }

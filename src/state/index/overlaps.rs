@@ -68,15 +68,15 @@ impl<'s> Overlaps<'s> {
         intervals.par_sort_unstable_by_key(|(place, _)| &keys[place.clone()]);
         Ok(Self::sweep(
             intervals.into_iter().map(|(place, row)| (&keys[place], row)),
-            definition.excludes_end(),
+            definition.excludes_start() || definition.excludes_end(),
         ))
     }
 
     /// Compares the start of each interval with the latest end of those before it.
-    fn sweep<'k>(sorted: impl Iterator<Item = (&'k [u8], Row<'s>)>, excludes_end: bool) -> Self {
+    fn sweep<'k>(sorted: impl Iterator<Item = (&'k [u8], Row<'s>)>, excludes_an_end: bool) -> Self {
         let order =
             |start: &[u8], inverted: &[u8]| start.iter().copied().cmp(inverted.iter().map(|byte| !byte));
-        let is_inside = |order: Ordering| order.is_lt() || order.is_eq() && !excludes_end;
+        let is_inside = |order: Ordering| order.is_lt() || order.is_eq() && !excludes_an_end;
         // The interval before has overlapped none so far if its row is `unlisted`.
         let (mut found, mut latest, mut unlisted) = (Self::default(), &[][..], None);
         for (key, row) in sorted {

@@ -68,6 +68,9 @@ impl IntervalIndex {
         if axis.excludes_end || !axis.equal.is_empty() {
             lines += "needs periods\n";
         }
+        if axis.excludes_start {
+            lines += "needs exclusive-start\nexclusive-start\n";
+        }
         let fields = axis.equal.iter().chain([&axis.field]).enumerate();
         lines.extend(fields.map(|(at, field)| self.sorted.field_lines(at, field)));
         for (run, links) in self.runs() {

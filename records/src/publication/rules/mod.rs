@@ -55,7 +55,7 @@ pub struct Rules {
     /// Refuse periods that overlap: `sku,from,to`, `Price:sku,from,until:exclusive`; can be repeated
     ///
     /// The last two fields are the ends of a period, and only records with the same values in the fields before them are compared. Both ends belong
-    /// to a period, unless `:exclusive` excludes the last one. A null end is open. All records are read, also for a change of a few.
+    /// to a period, unless `:exclusive` follows their field. A null end is open. All records are read, also for a change of a few.
     #[cfg_attr(feature = "clap", arg(long, value_name = "[TYPE:]FIELD,..."))]
     pub no_overlap: Vec<NoOverlap>,
 }

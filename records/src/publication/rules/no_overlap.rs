@@ -10,14 +10,14 @@ use hollowcast::{Result, Schema, State};
 use super::offenders::{Excerpt, SHOWN_RECORDS};
 use super::rule::{Rule, field_names, rule_as_text, split_type};
 use crate::filter::values::FieldReader;
-use crate::filter::{Condition, FilterError};
+use crate::filter::{Condition, Ends, FilterError};
 
 const NAME: &str = "no-overlap";
 const FORM: &str = "the fields that must be equal, and then the first and the last value, as in sku,from,to or Price:sku,from,until:exclusive";
 
 /// Refuses periods that overlap, or that end before they begin: `sku,from,to`, or `Price:sku,from,until:exclusive` for one type and half-open periods.
 ///
-/// The last two fields are the ends, of which a null one is open. Only records with the same values in the fields before them are compared, and
+/// The last two fields are the ends, of which a null one is open. `:exclusive` may follow each of them. Only records with the same values in the fields before them are compared, and
 /// there null equals null. Each cycle with changes reads all records, and sorts copies of these fields in memory.
 #[derive(Clone, Debug)]
 pub struct NoOverlap {
@@ -29,6 +29,13 @@ pub struct NoOverlap {
 rule_as_text!(NoOverlap);
 
 impl NoOverlap {
+    /// Tells whether the periods exclude their start, which older writers cannot check.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn excludes_start(&self) -> bool {
+        matches!(&self.fields[..], [.., first, last] if Ends::new(first, last).excludes_start)
+    }
+
     /// Returns a warning if a question of `containing` reads these periods otherwise than this rule.
     ///
     /// `filters` is given if only one of several matches is shown.
@@ -36,16 +43,13 @@ impl NoOverlap {
     #[must_use]
     pub fn warning(&self, type_name: &str, question: &str, filters: Option<&[Condition]>) -> Option<String> {
         let [equal @ .., first, last] = &self.fields[..] else { return None };
-        let asked = question.split_once('=')?.0;
-        let ends = asked.trim_end_matches(EXCLUSIVE).split(',').map(str::trim);
-        let is_for_type = self.type_name.as_deref().is_none_or(|own| own == type_name);
-        if !is_for_type || ends.ne([first.as_str(), last.trim_end_matches(EXCLUSIVE)]) {
+        let (own, asked) = (Ends::new(first, last), Ends::of(question.split_once('=')?.0)?);
+        let is_for_type = self.type_name.as_deref().is_none_or(|name| name == type_name);
+        if !is_for_type || (asked.first, asked.last) != (own.first, own.last) {
             return None;
         }
-        if last.ends_with(EXCLUSIVE) && !asked.ends_with(EXCLUSIVE) {
-            return Some(format!(
-                "this question includes the end, but a stored rule excludes it; write {last} in the question too"
-            ));
+        if let Some(warning) = asked.warning(own, "a stored rule") {
+            return Some(warning);
         }
         let filters = filters?;
         let free = equal.iter().find(|field| filters.iter().all(|filter| filter.field != **field))?;
@@ -59,7 +63,10 @@ impl FromStr for NoOverlap {
     type Err = FilterError;
 
     fn from_str(text: &str) -> Result<Self, FilterError> {
-        let (type_name, fields) = split_type(text);
+        // In `Over:exclusive,Upto`, the first word is a field and no type.
+        let has_no_type = Ends::of(text)
+            .is_some_and(|ends| ends.excludes_start && !ends.first.contains(':') && !ends.last.contains(','));
+        let (type_name, fields) = if has_no_type { (None, text) } else { split_type(text) };
         // A single text would be taken for a prefix, which is rarely meant.
         let fields = field_names(fields).filter(|fields| fields.len() > 1 || fields.concat().contains(':'));
         let fields =
@@ -115,8 +122,11 @@ fn finding(state: &State, table: &Table, periods: &IntervalDefinition) -> Result
         (Some(warning), _) => return Ok(Some(Finding::new(warning))),
         _ if !found.reversed.is_empty() => ("periods end before they begin".to_owned(), found.reversed),
         _ if found.rows.is_empty() => return Ok(None),
-        (_, [_, last]) if !found.share_more_than_ends => (
-            format!("{subject} overlap at their ends (if they exclude their end, write {last}{EXCLUSIVE})"),
+        (_, [first, last]) if !found.share_more_than_ends => (
+            format!(
+                "{subject} overlap at their ends (if they exclude their end, write {last}{EXCLUSIVE}; \
+                 if they exclude their start, write {first}{EXCLUSIVE})"
+            ),
             found.rows,
         ),
         _ => (format!("{subject} overlap"), found.rows),

@@ -150,7 +150,7 @@ public final class ConsumerBuilder {
 
     /**
      * Declares an {@link IntervalIndex} on a first and a last value, which both belong to the interval: numbers, times,
-     * texts or addresses. A null end is open. A last field such as {@code "until:exclusive"} excludes the end.
+     * texts or addresses. A null end is open. A field such as {@code "until:exclusive"} excludes its value.
      */
     public ConsumerBuilder intervalIndex(String name, String type, String first, String last) {
         return say("needs", "intervals").index(name, "interval", type, first, last);

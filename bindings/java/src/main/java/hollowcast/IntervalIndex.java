@@ -14,18 +14,24 @@ import java.util.function.Function;
  * or in a {@link List}.
  */
 public final class IntervalIndex {
+    /** The line of intervals that exclude their start, and the feature that a view with it needs. */
+    static final String EXCLUSIVE_START = "exclusive-start";
+
     final String type;
     private final String name;
     private final List<Index.Column> equal;
     private final Index.Column column;
+    private final boolean excludesStart;
     private final boolean excludesEnd;
     private final Run[] runs;
 
-    IntervalIndex(String name, String type, List<Index.Column> columns, boolean excludesEnd, List<Run> runs) {
+    IntervalIndex(String name, String type, List<Index.Column> columns, boolean excludesStart, boolean excludesEnd,
+            List<Run> runs) {
         this.name = name;
         this.type = type;
         equal = List.copyOf(columns.subList(0, columns.size() - 1));
         column = columns.get(equal.size());
+        this.excludesStart = excludesStart;
         this.excludesEnd = excludesEnd;
         this.runs = runs.toArray(Run[]::new);
     }
@@ -33,10 +39,11 @@ public final class IntervalIndex {
     /** Returns the innermost match, or null: the one that begins last, and of those the one that ends first. */
     public Struct get(Object value) {
         Probe probe = probe(value);
+        byte[] startBound = startBound(probe);
         Struct found = null;
         Group highest = null;
         for (Run run : runs) {
-            int begun = run.below(probe.bytes());
+            int begun = run.below(startBound);
             for (int entry = run.reaching(begun, probe); entry > 0; entry = run.reaching(entry - 1, probe)) {
                 Group group = run.groupIn(entry - 1);
                 if (highest != null && group.compare(highest) <= 0) {
@@ -99,6 +106,16 @@ public final class IntervalIndex {
         return Probe.of(column, values[equal.size()], excludesEnd).after(equal, values);
     }
 
+    /** Returns the bytes below which lie the keys of the intervals that begin early enough. */
+    private byte[] startBound(Probe probe) {
+        byte[] bytes = probe.bytes();
+        if (!excludesStart || probe.hasFraction() || bytes.length == 0) {
+            return bytes;
+        }
+        // Without the closing FF of each column, the value is below the key of an interval that begins at it.
+        return Arrays.copyOf(bytes, bytes.length - equal.size() - 1);
+    }
+
     /** Merges the matches of the runs, of which there are few, in descending order of their keys. */
     private final class Containing extends Index.Rows {
         private final int[] entries = new int[runs.length];
@@ -106,7 +123,8 @@ public final class IntervalIndex {
 
         Containing(Probe probe) {
             this.probe = probe;
-            Arrays.setAll(entries, at -> runs[at].below(probe.bytes()));
+            byte[] startBound = startBound(probe);
+            Arrays.setAll(entries, at -> runs[at].below(startBound));
         }
 
         @Override

@@ -10,9 +10,10 @@ import java.util.List;
  * A value that is searched among intervals.
  *
  * @param bytes lie above the keys of the intervals that begin at or before the value; empty for null and NaN
+ * @param hasFraction whether the value was rounded down to an integer
  * @param excludesEnd whether an interval must end after these bytes
  */
-record Probe(byte[] bytes, boolean excludesEnd) {
+record Probe(byte[] bytes, boolean hasFraction, boolean excludesEnd) {
     private static final byte[] NOWHERE = new byte[0];
     /** Lies beyond all stored integers. */
     private static final BigDecimal LIMIT = BigDecimal.TEN.pow(21);
@@ -22,11 +23,11 @@ record Probe(byte[] bytes, boolean excludesEnd) {
         boolean isFloat = value instanceof Double || value instanceof Float;
         if (!isFloat && !(value instanceof BigDecimal) || column.type().isPointer()
                 || column.type().kind() == Kind.FLOAT) {
-            return new Probe(value == null ? NOWHERE : Keys.probe(column, value), excludesEnd);
+            return new Probe(value == null ? NOWHERE : Keys.probe(column, value), false, excludesEnd);
         }
         double rounded = ((Number) value).doubleValue();
         if (Double.isNaN(rounded)) {
-            return new Probe(NOWHERE, excludesEnd);
+            return new Probe(NOWHERE, false, excludesEnd);
         }
         BigDecimal number = isFloat ? new BigDecimal(Math.max(-Double.MAX_VALUE, Math.min(rounded, Double.MAX_VALUE)))
                 : (BigDecimal) value;
@@ -34,7 +35,8 @@ record Probe(byte[] bytes, boolean excludesEnd) {
         BigDecimal floor = number.abs().compareTo(BigDecimal.ONE) < 0 ? BigDecimal.valueOf(Math.min(number.signum(), 0))
                 : number.min(LIMIT).max(LIMIT.negate()).setScale(0, RoundingMode.FLOOR);
         // The bands around 2.5 are those that begin at or before 2, and end after 2.
-        return new Probe(Keys.probe(column, floor.toBigInteger()), excludesEnd || number.compareTo(floor) > 0);
+        boolean hasFraction = number.compareTo(floor) > 0;
+        return new Probe(Keys.probe(column, floor.toBigInteger()), hasFraction, excludesEnd || hasFraction);
     }
 
     /** Puts the values of the fields that must be equal in front. */
@@ -46,6 +48,6 @@ record Probe(byte[] bytes, boolean excludesEnd) {
         key.writeBytes(bytes);
         // An inverted end begins with such a byte for each leading null.
         equal.forEach(column -> key.write(0xFF));
-        return bytes.length == 0 ? this : new Probe(key.toByteArray(), excludesEnd);
+        return bytes.length == 0 ? this : new Probe(key.toByteArray(), hasFraction, excludesEnd);
     }
 }

@@ -39,7 +39,7 @@ final class ViewReader {
                 }
             } else if (line.verb().equals("needs") && !line.text(1).equals("index-on-long-decimal")
                     && !line.text(1).equals(PACKED_ROWS) && !line.text(1).equals("periods")
-                    && !line.text(1).equals(CellRun.FEATURE)) {
+                    && !line.text(1).equals(CellRun.FEATURE) && !line.text(1).equals(IntervalIndex.EXCLUSIVE_START)) {
                 return "it needs the feature " + line.text(1) + ", which this release of the Java reader lacks";
             } else if (line.verb().equals("file") && line.number(2) > Integer.MAX_VALUE) {
                 return "the file " + line.text(1) + " exceeds the 2 GiB that Java can map; declare a smaller index";
@@ -134,8 +134,9 @@ final class ViewReader {
                 .map(section -> run(section, parts)).toList();
         String name = lines.get(0).text(1);
         if (lines.get(0).word(2).equals("interval")) {
+            boolean excludesStart = lines.stream().anyMatch(line -> line.verb().equals(IntervalIndex.EXCLUSIVE_START));
             boolean excludesEnd = lines.get(0).word(3).equals("exclusive");
-            intervals.put(name, new IntervalIndex(name, table.name(), columns, excludesEnd, runs));
+            intervals.put(name, new IntervalIndex(name, table.name(), columns, excludesStart, excludesEnd, runs));
             columns.forEach(IndexWarnings::logOnce);
         } else {
             CellRun[] cellRuns = lines.stream().filter(line -> line.verb().equals("cells") && line.count(3) > 0)
