@@ -74,12 +74,10 @@ async def check_history(site: Site, count: int, pinned: int | None) -> bool:
 
 
 async def trial(options: argparse.Namespace, folder: Path, stack: ExitStack) -> bool:
-    reader, source = folder / "reader", Path(__file__).parent / "reader"
-    subprocess.run(["go", "build", "-buildvcs=false", "-o", reader, "."], cwd=source, check=True)
     store = Store(FOLLOWERS)
     server = await asyncio.get_running_loop().create_server(lambda: Connection(store), "127.0.0.1", 0)
     site = Site(options.program.resolve(), folder, store, server.sockets[0].getsockname()[1], stack)
-    processes = await site.start_all(reader, options.max_age)
+    processes = await site.start_all(folder / "reader", options.max_age)
     total, window = options.versions, options.versions // 20
 
     young = await measure(site, processes, options.young or total // 10, window)
@@ -113,6 +111,8 @@ def main() -> None:
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     began = time.monotonic()
     with tempfile.TemporaryDirectory() as folder, ExitStack() as stack:
+        build = ["go", "build", "-buildvcs=false", "-o", f"{folder}/reader", "."]
+        subprocess.run(build, cwd=Path(__file__).parent / "reader", check=True)
         holds = asyncio.run(trial(options, Path(folder), stack))
     verdict = "holds" if holds else "FAILS"
     print(f"\nthe trial {verdict} after {time.monotonic() - began:.0f} s; the store took {time.process_time():.0f} s")

@@ -101,7 +101,7 @@ class Site:
         await self.publish()
         ids = {role: process.pid for role, process in self.processes.items()}
         # The reader starts its agent, which sends the requests.
-        threads = Path(f"/proc/{ids['Go agent']}/task").iterdir()
+        threads = Path(f"/proc/{ids['agent']}/task").iterdir()
         [agent] = [child for thread in threads for child in (thread / "children").read_text().split()]
         return ids | {"agent": int(agent), "Go reader": ids["agent"]}
 
@@ -120,8 +120,9 @@ class Site:
             while (pipe := self.open_feed()) is None:
                 self.check_processes()
                 await asyncio.sleep(0.001)
-        with open(pipe, "w") as feed:
-            feed.write(f"id,price,code\n0,{self.version},x\n{self.rows}")
+        # A version fits the buffer of the pipe.
+        os.write(pipe, f"id,price,code\n0,{self.version},x\n{self.rows}".encode())
+        os.close(pipe)
 
     def open_feed(self) -> int | None:
         """Returns None until the producer's command reads the pipe."""
@@ -152,13 +153,11 @@ class Site:
 
     async def run(self, *arguments: str) -> Any:
         """Runs a command, and returns its JSON. Returns its message instead if it fails."""
+        command, variables = [str(self.program), *arguments, "--json"], self.variables("operator")
         done = await asyncio.to_thread(
-            subprocess.run,
-            [self.program, *arguments, "--json"],
-            env=self.variables("operator"),
-            capture_output=True,
-            text=True,
-            timeout=DEADLINE_S,
+            lambda: subprocess.run(
+                command, env=variables, capture_output=True, text=True, timeout=DEADLINE_S, check=False
+            )
         )
         return done.stderr if done.returncode else json.loads(done.stdout)
 
