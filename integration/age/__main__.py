@@ -99,15 +99,16 @@ async def trial(options: argparse.Namespace, folder: Path, stack: ExitStack) -> 
 def main() -> None:
     parser = argparse.ArgumentParser(prog="age", description=__doc__)
     parser.add_argument("program", type=Path, help="the program hollowcast")
-    parser.add_argument("--versions", type=int, default=20_000, help="the last version; at least 1,000")
+    parser.add_argument("--versions", type=int, default=20_000, help="the last version")
     parser.add_argument("--young", type=int, help="the version to compare with; by default a tenth of --versions")
     parser.add_argument("--loads", type=int, default=100, help="the versions that a new host loads, in each check")
     parser.add_argument("--max-age", default="7d", help="of retention; a few seconds make a short trial delete")
     options = parser.parse_args()
-    # Manifests and log entries grow during the first 256 versions.
-    lowest, highest = 256 + options.versions // 20, options.versions * 35 // 100
-    if not lowest <= (options.young or options.versions // 10) <= highest:
-        parser.error(f"with {options.versions} versions, --young must be from {lowest} to {highest}")
+    young, window = options.young or options.versions // 10, options.versions // 20
+    if not 2 <= window <= young - 2 or young > options.versions * 35 // 100:
+        parser.error("--versions must be at least 40, and --young between 6 % and 35 % of it")
+    if young - window < 256:
+        print("manifests and log entries grow during the first 256 versions, so expect the bytes to fail")
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     began = time.monotonic()
     with tempfile.TemporaryDirectory() as folder, ExitStack() as stack:

@@ -40,7 +40,7 @@ impl Survey {
         let (links, _) = Chain::at(&self.dataset, entry.clone()).readable_links().await?;
         let mut left = entry.clone();
         left.snapshots.retain(|snapshot| self.has(&snapshot.blob()));
-        let oldest = self.oldest_whole(&left, &links);
+        let oldest = self.oldest_whole(entry, &links);
         let needed = entry.needed_versions().chain([entry.latest_version()]);
         if let Some(version) = needed.filter(|version| !version.is_none() && *version < oldest).max() {
             return Ok(Remains::Lost { version });
@@ -53,16 +53,25 @@ impl Survey {
     }
 
     /// Returns the oldest version with a snapshot from which on nothing is missing, or else the one after the newest. `links` begin with the newest.
+    ///
+    /// A gap that thinning has left above a pin is no loss.
     fn oldest_whole(&self, entry: &LogEntry, links: &[ManifestLink]) -> Version {
         let mut oldest = entry.latest_version().next();
+        // Whether the store lacks a snapshot of the entry between `oldest` and the current version.
+        let mut lacks_snapshot = false;
         for link in links {
             let is_in_reach = oldest.0.saturating_sub(link.version.0 + 1) <= LogEntry::SNAPSHOT_REACH;
-            if !is_in_reach || !self.lengths.contains_key(&link.manifest_reference().name().to_string()) {
+            let has_manifest = self.lengths.contains_key(&link.manifest_reference().name().to_string());
+            if !has_manifest || (lacks_snapshot && !is_in_reach) {
                 break;
             }
-            if entry.snapshots.iter().any(|snapshot| snapshot.version == link.version) {
-                oldest = link.version;
-            } else if link.is_break() {
+            if let Some(snapshot) = entry.snapshots.iter().find(|snapshot| snapshot.version == link.version) {
+                lacks_snapshot = !self.has(&snapshot.blob());
+                if !lacks_snapshot {
+                    oldest = link.version;
+                }
+            }
+            if lacks_snapshot && link.is_break() {
                 break;
             }
             if !link

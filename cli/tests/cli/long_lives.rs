@@ -1,8 +1,12 @@
 //! What the commands say about a dataset with a long history.
 
 use std::fs::{self, File};
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
+use hollowcast::environment::{Environment, PausableClock};
+use hollowcast::producer::Memory;
+use hollowcast::{Dataset, Producer, Schema, Version};
 use serde_json::Value;
 
 use crate::support::Sandbox;
@@ -73,6 +77,16 @@ fn a_forgotten_pin_and_a_full_log_are_explained_semantics_14() {
     let warning = sandbox.run("retain", &["--dry-run"]).succeeds().stderr;
     assert!(warning.contains("warning: only 64 versions of the last "), "{warning}");
     assert!(warning.contains("--max-age is 7days") && warning.contains("--from"), "{warning}");
+    #[cfg(feature = "services")]
+    {
+        let configuration =
+            "dataset = 'data/airports'\nsource.files = ['items.csv']\nhttp.listen = '127.0.0.1:0'";
+        sandbox.file("produce.toml", configuration);
+        let mut command = sandbox.program();
+        command.current_dir(sandbox.folder()).args(["produce", "--config=produce.toml"]);
+        let service = crate::support::service::Service::spawn(&sandbox, "produce", &mut command);
+        service.logs("are kept, although retention.max_age is 7days");
+    }
     assert!(!sandbox.run("retain", &["--max-age=0s"]).succeeds().stderr.contains("warning"));
 }
 
@@ -94,4 +108,33 @@ fn a_mirror_deletes_the_reports_of_consumers_that_are_gone_semantics_14() {
     });
     copy();
     assert_eq!(reports.map(|path| path.exists()), [true, false]);
+}
+
+#[tokio::test]
+async fn a_team_without_retention_is_told() {
+    let sandbox = Sandbox::new();
+    let publish = |number: u32| {
+        sandbox
+            .publish("items.csv", &format!("id,n\n1,{number}\n"), &["--type=Item", "--key=id"])
+            .succeeds()
+            .stderr
+    };
+    assert_eq!([publish(1), publish(2)].iter().find(|notes| notes.contains("retain")), None);
+    // A rollback is the shortest way to publish a version, and can do so a month ago.
+    let dataset = Dataset::open(sandbox.dataset()).unwrap();
+    let clock = Arc::new(PausableClock::starting_at(SystemTime::now() - Duration::from_secs(30 * 24 * 3600)));
+    let environment = Environment { clock, ..dataset.environment().clone() };
+    let builder = Producer::builder(&dataset.with_environment(environment), Schema::default());
+    let mut producer = builder.memory(Memory::Heap).start().await.unwrap();
+    for version in 3..=110 {
+        producer.rollback(Version(2 - version % 2)).await.unwrap();
+    }
+    producer.stop().await;
+
+    let note = publish(3);
+    assert!(note.contains("of the 111 stored versions; schedule `hollowcast retain`"), "{note}");
+    let status = sandbox.run("status", &["--json"]).succeeds().json();
+    assert_eq!(column(&status["notes"], "kind"), ["retention_due"]);
+    sandbox.run("retain", &[]).succeeds();
+    assert!(!publish(4).contains("retain"));
 }
