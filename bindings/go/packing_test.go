@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"hollowcast"
+	"hollowcast/producer"
 )
 
 // onDisk returns a state directory, because TMPDIR may be on tmpfs.
@@ -116,4 +117,20 @@ func TestTheOptionPrevailsOverTheVariable(t *testing.T) {
 	_, err := hollowcast.Open(t.Context(), h.url)
 	equal(t, errors.Is(err, hollowcast.ErrInvalid), true)
 	contains(t, err.Error(), `HOLLOWCAST_PACKED is "Item"`)
+}
+
+func TestPackedSnapshotsGivePackedRowsUnlessTheProgramChooses(t *testing.T) {
+	type teapot struct {
+		ID   int64  `hollowcast:"id,key"`
+		Name string `hollowcast:"name"`
+	}
+	h := newHistory(t)
+	_, err := producer.Publish(t.Context(), h.url, producer.All([]teapot{{7, "Delft"}}), producer.PackedSnapshots(true),
+		producer.StateDirectory(filepath.Join(h.folder, "producer")))
+	equal(t, err, nil)
+	consumer := h.open(onDisk(t))
+	equal(t, consumer.Packing(), "packed")
+	record, _ := consumer.State().Table("teapot").Get(7)
+	equal(t, record.Field("name").Text(), "Delft")
+	equal(t, h.open(onDisk(t), hollowcast.Packed(false)).Packing(), "")
 }

@@ -58,6 +58,7 @@ reader:
   #    operations_listen: 0.0.0.0:9090   # probes and scraping follow
 
   # Holds the rows packed, in much less memory, as in docs/packed.md. That needs a volume on a disk, and 64 MiB of further memory.
+  # With false, they are packed only if the dataset has packed snapshots; config.state.packed: false prevents that too.
   packed: false
 
   # Memory: the datasets and 192 MiB. Too little makes lookups slow, because the system drops mapped data and reads it again.

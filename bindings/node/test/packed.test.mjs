@@ -76,3 +76,17 @@ test("the option prevails over the variable, also in a worker", ON_LINUX, async 
     }`);
   assert.deepEqual(printed.trim().split("\n"), ["true", "false", "false", "true", "INVALID"]);
 });
+
+test("a packed snapshot is served packed unless the program chooses", ON_LINUX, async (t) => {
+  const [dataset, some] = [new Dataset(t), ITEMS.slice(0, 200)];
+  const file = dataset.file("items.jsonl", some.map((item) => JSON.stringify(item)).join("\n"));
+  await dataset.command("publish", file, "--type=Item", "--key=id", "--packed");
+  for (const [packed, expected] of [
+    [undefined, "packed"],
+    [false, undefined],
+  ]) {
+    const consumer = await dataset.open({ packed, stateDirectory: folderIn(t, "/var/tmp") });
+    const items = consumer.state.table("Item");
+    assert.deepEqual([consumer.packing(), items.get(9), [...items].length], [expected, some[9], some.length]);
+  }
+});

@@ -116,3 +116,15 @@ def test_the_option_prevails_over_the_variable(disk, monkeypatch):
             packs(state_dir=memory)
     with pytest.raises(InvalidError, match="packed: expected True, False or None, found 'false'"):
         packs(packed="false")
+
+
+def test_a_packed_snapshot_is_served_packed_unless_the_program_chooses(disk):
+    with pytest.warns(match="upgrade all consumers, agents, mirrors and writers first"):
+        assert hollowcast.publish("items", ITEMS, packed_snapshots=True).version == 2
+    with hollowcast.open("items", state_dir=f"{disk}/new", indexes=INDEXES) as consumer:
+        assert consumer.packing == "packed"
+        look_up(consumer)
+        assert consumer["Item"].count("maker.city=Delft") == len(ITEMS) // 2
+    with hollowcast.open("items", state_dir=f"{disk}/plain", packed=False, indexes=INDEXES) as consumer:
+        assert consumer.packing is None
+        look_up(consumer)

@@ -122,6 +122,18 @@ fn stored_sums_of_parts_open_whole_and_are_continued() {
     has_parts(&sandbox, 3, &[]);
 }
 
+/// `tests/golden/packed-snapshots` has the four inputs, published with `--packed --parts 4`. Never change it.
+#[test]
+fn stored_packed_snapshots_open_whole_and_are_continued() {
+    let sandbox = copy(Path::new(RELEASED).join("../golden/packed-snapshots"));
+    is_whole(&sandbox, 4);
+    publish(&sandbox, 5);
+    is_whole(&sandbox, 5);
+    has_parts(&sandbox, 5, &[]);
+    let formats = sandbox.snapshot_formats();
+    assert!(!formats.is_empty() && formats.iter().all(|&format| format == 3), "{formats:?}");
+}
+
 #[test]
 fn datasets_in_a_rollout_open_whole_and_roll_out_a_further_version() {
     let datasets = copies("rollout");

@@ -12,6 +12,8 @@ use super::labelled;
 
 /// A few bytes can stand for any number of large rows.
 const MOST_SLOTS: u32 = 256;
+/// The most words of all rows that are unpacked to a section.
+const MOST_WORDS: u64 = 1 << 18;
 
 pub(super) fn section(input: &[u8]) -> Result<()> {
     let (label, bytes) = labelled(input)?;
@@ -21,6 +23,7 @@ pub(super) fn section(input: &[u8]) -> Result<()> {
     match label {
         "packed" => {
             let packed = open(&words)?;
+            compare_with_plain_section(&packed)?;
             for slot in 0..packed.len().min(MOST_SLOTS) {
                 packed.prefetch(slot);
                 // A damaged row is also skipped in part.
@@ -43,6 +46,30 @@ pub(super) fn section(input: &[u8]) -> Result<()> {
             }
         }
         _ => bail!("no kind of section"),
+    }
+    Ok(())
+}
+
+/// Unpacks a small section as a host does. Its numbers must come out the same, or the damage be reported.
+fn compare_with_plain_section(packed: &PackedRows) -> Result<()> {
+    let (mut row, mut copy) = (UnpackedRow::default(), UnpackedRow::default());
+    let mut words = u64::from(packed.len()) * packed.width().words();
+    for slot in 0..packed.len() {
+        let _ = packed.unpack(slot, &Wanted::ALL, &mut row);
+        words += row.words().len() as u64;
+        if words > MOST_WORDS || packed.len() > MOST_SLOTS {
+            return Ok(());
+        }
+    }
+    let plain = packed.to_plain(0)?;
+    let words = &plain.framed[1..];
+    let shard = ShardRows::open(words).expect("an unpacked section opens");
+    for slot in 0..plain.damaged_slot.unwrap_or(packed.len()) {
+        packed.unpack(slot, &Wanted::ALL, &mut row).expect("the damage is reported");
+        assert_eq!(shard.populated.get(words, slot), packed.is_populated(slot));
+        assert_eq!(shard.rows.row(words, slot).data_section(), row.reader().data_section());
+        // A pointer of a damaged row may lead out of its value, and then elsewhere than in the row alone.
+        let _ = copy.copy(shard.rows.row(words, slot), &Wanted::ALL);
     }
     Ok(())
 }

@@ -92,13 +92,14 @@ class PackedTest extends Fixture {
         State sound = read(folder);
         Path path = folder.resolve(nameOf(sound, sound.table("Item").parts[0]));
         byte[] section = Files.readAllBytes(path);
-        var random = new Random(1);
+        var random = new Random(Long.getLong("seed", 1));
         int opened = 0;
         int errors = 0;
         for (int round = 0; round < Integer.getInteger("rounds", 400); round++) {
             byte[] damaged = section.clone();
             for (int flips = round % 8; flips >= 0; flips--) {
-                damaged[random.nextInt(damaged.length)] ^= (byte) (1 << random.nextInt(8));
+                int change = round % 3 == 2 ? random.nextInt(256) : 1 << random.nextInt(8);
+                damaged[random.nextInt(damaged.length)] ^= (byte) change;
             }
             Files.write(path, damaged, StandardOpenOption.WRITE);
             Table items;
@@ -193,6 +194,26 @@ class PackedTest extends Fixture {
             consumer.refresh();
             assertUnloaded(first);
             assertEquals(title, title(first, 7));
+        } finally {
+            run(new ProcessBuilder("rm", "-r", disk.toString()));
+        }
+    }
+
+    record Teapot(long id, String name) { }
+
+    @Test
+    void packedSnapshotsGivePackedRowsUnlessTheProgramChooses() throws Exception {
+        var warnings = new CopyOnWriteArrayList<String>();
+        String url = folder.resolve("teapots").toString();
+        Producer.builder(url).stateDirectory(folder.resolve("producer")).key(Teapot.class, "id").packedSnapshots(true)
+                .onWarning(warnings::add).build().runCycle(cycle -> cycle.add(new Teapot(7, "Delft")));
+        contains("upgrade all consumers", warnings);
+        Path disk = Files.createTempDirectory(Path.of("/var/tmp"), "hollowcast");
+        try (Consumer packed = Consumer.builder(url).stateDirectory(disk.resolve("a")).start();
+                Consumer plain = Consumer.builder(url).stateDirectory(disk.resolve("b")).packed(false).start()) {
+            assertNotNull(packed.state().table("Teapot").parts[0].packed());
+            assertNull(plain.state().table("Teapot").parts[0].packed());
+            assertEquals("Delft", packed.state().table("Teapot").get(7).getString("name"));
         } finally {
             run(new ProcessBuilder("rm", "-r", disk.toString()));
         }
