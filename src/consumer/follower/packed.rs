@@ -43,6 +43,7 @@ impl Follower {
         object: String,
         error: OpenError,
     ) -> Error {
+        state.fail_check();
         let error = self.loader.refuse_snapshot(object, error);
         if let Some(membership) = &self.membership {
             let (version, message) = (state.version(), error.to_string());

@@ -73,6 +73,14 @@ impl State {
         self.snapshot.check.as_ref().is_some_and(|check| check.has_failed.load(Ordering::Acquire))
     }
 
+    /// Notes that [`State::check_snapshot`] has found the snapshot to be wrong. Its sections are never sealed.
+    pub(crate) fn fail_check(&self) {
+        if let Some(check) = &self.snapshot.check {
+            check.has_failed.store(true, Ordering::Release);
+            check.pending().take();
+        }
+    }
+
     /// Seals verified sections of this state: at once, or else when its snapshot passes its check.
     pub(crate) fn seal_when_checked(&self, seals: Vec<PendingSeal>) {
         if let Some(check) = &self.snapshot.check
@@ -94,11 +102,6 @@ impl State {
     ) -> Result<Result<(), OpenError>, CacheError> {
         let Some(check) = &self.snapshot.check else { return Ok(Ok(())) };
         let tables = check.pending().as_ref().map(|pending| pending.tables.clone()).unwrap_or_default();
-        let fail = |error: OpenError| {
-            check.has_failed.store(true, Ordering::Release);
-            check.pending().take();
-            Err(error)
-        };
         for table in &tables {
             let mut found = Fingerprint::default();
             for shard in table.base.shards() {
@@ -107,12 +110,12 @@ impl State {
                 }
                 match table.unpack_and_sum(shard)? {
                     Ok(fingerprint) => found = found.plus(fingerprint),
-                    Err(error) => return Ok(fail(error)),
+                    Err(error) => return Ok(Err(error)),
                 }
             }
             let unpacked = Table { fingerprint: found, ..Table::clone(table) };
             if let Err(error) = unpacked.check_content(table.count, table.fingerprint) {
-                return Ok(fail(error.into()));
+                return Ok(Err(error.into()));
             }
         }
         let shards = tables.iter().flat_map(|table| table.base.shards());

@@ -261,7 +261,7 @@ async fn a_late_check_that_fails_leads_to_another_route_semantics_22() {
             let record = buffer.get(first.records("City").unwrap(), 7).unwrap().unwrap();
             assert!(record.get("name").is_err(), "a row that cannot be unpacked has no value");
         }
-        until(|| events.refreshes().len() == 2).await;
+        until(|| events.refreshes().iter().filter(|refresh| refresh.route.is_some()).count() == 2).await;
         assert!(events.failures()[0].contains("snapshots/00000000000000000002"), "{:?}", events.failures());
         assert_eq!(cities(&consumer.read()), site.cities, "{flaw:?}");
         drop((first, packed(consumer).await));
