@@ -8,7 +8,7 @@ use ed25519_dalek::{Signer as _, SigningKey};
 use futures::TryStreamExt;
 use hollowcast::consumer::{ConsumerBuilder, LogEntry, Memory, Wait};
 use hollowcast::identifiers::Sequence;
-use hollowcast::producer::{ProducerBuilder, TakeoverPolicy};
+use hollowcast::producer::{Deltas, ProducerBuilder, TakeoverPolicy};
 use hollowcast::signing::{Signer, key_pair};
 use hollowcast::store::ObjectName;
 use hollowcast::tools::{VerificationReport, VerifyOptions, verify};
@@ -35,11 +35,11 @@ impl Site {
         Self { store: Store::memory(), folder: tempfile::tempdir().unwrap() }
     }
 
-    /// Has the signed versions "one" and "two". Their commits are entries 3 and 5.
+    /// Has the signed versions "one" and "two", without patches. Their commits are entries 3 and 5.
     pub(super) async fn new() -> Self {
         let site = Self::empty();
         site.adopt().await;
-        site.publish("one").await.unwrap();
+        publish(producer(&site.signing(OWNER)).deltas(Deltas::Rows), "one").await.unwrap();
         site.publish("two").await.unwrap();
         site
     }
