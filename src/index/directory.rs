@@ -1,6 +1,5 @@
 //! Sorted lists of key hashes.
 
-use std::iter::Peekable;
 use std::ops::Range;
 
 use crate::segment::{WordBuffer, prefetch};
@@ -82,18 +81,22 @@ impl Directory {
         runs: impl Iterator<Item = Box<dyn Iterator<Item = (u64, OverlayPosition)> + 'r>>,
         capacity: usize,
     ) -> Self {
-        let mut runs: Vec<_> = runs.map(Iterator::peekable).collect();
+        // The next entry of each run that has one.
+        let (mut heads, mut runs): (Vec<_>, Vec<_>) =
+            runs.filter_map(|mut run| Some((run.next()?, run))).unzip();
         let mut words = WordBuffer::allocated(2 * capacity);
         let (hashes, positions) = words.split_at_mut(capacity);
         let mut length = 0;
-        let next_hash = |run: &mut Peekable<_>| run.peek().map(|(hash, _)| *hash);
-        while let Some((_, run)) =
-            runs.iter_mut().filter_map(|run| Some((next_hash(run)?, run))).min_by_key(|next| next.0)
-            && let Some((hash, position)) = run.next()
-        {
+        while let Some((at, &(hash, position))) = heads.iter().enumerate().min_by_key(|(_, head)| head.0) {
             hashes[length] = hash;
             positions[length] = position.to_word();
             length += 1;
+            if let Some(next) = runs[at].next() {
+                heads[at] = next;
+            } else {
+                heads.remove(at);
+                drop(runs.remove(at));
+            }
         }
         let (lowest, highest) = if length == 0 { (0, 0) } else { (hashes[0], hashes[length - 1]) };
         let shift = ((highest - lowest) | 1).ilog2().saturating_sub((length / 4).max(1).ilog2());

@@ -43,6 +43,15 @@ impl Words {
         self.length = length;
     }
 
+    /// Returns the words followed by `count` zeros. The caller must [append](Words::extend_zeros) all of those that it changes.
+    pub(crate) fn with_zeros(&mut self, count: usize) -> &mut [u64] {
+        let length = self.length + count;
+        if length > self.buffer.len() {
+            self.grow(length);
+        }
+        &mut self.buffer[..length]
+    }
+
     /// Removes all words, and keeps their memory.
     pub fn clear(&mut self) {
         self.fill(0);

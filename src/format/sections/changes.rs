@@ -77,19 +77,19 @@ pub fn write_changes(
 ) -> Result<Words, SectionError> {
     let count = written.len();
     let expected_words = count * (2 + width.words() as usize) + removed.len();
-    write_changes_in_any_order(width, written, is_added, removed, expected_words, |put| {
-        (0..count).try_for_each(|row| message(row, &mut |record| put(row, record)))
+    write_changes_with(width, written, is_added, removed, expected_words, |section, rows| {
+        (0..count).try_for_each(|row| message(row, &mut |record| rows.put(section, row as u32, record)))
     })
 }
 
-/// As [`write_changes`], but `messages` passes each record with the number of its row. The section begins with room for `expected_words`.
-pub(super) fn write_changes_in_any_order(
+/// As [`write_changes`], but `fill` writes the rows, in any order. The section begins with room for `expected_words`.
+pub(super) fn write_changes_with(
     width: RowWidth,
     written: impl ExactSizeIterator<Item = KeyHash> + Clone,
     is_added: impl Fn(usize) -> bool,
     removed: impl ExactSizeIterator<Item = KeyHash> + Clone,
     expected_words: usize,
-    messages: impl FnOnce(&mut dyn FnMut(usize, &[u64]) -> Result<(), SectionError>) -> Result<(), SectionError>,
+    fill: impl FnOnce(&mut SectionBuilder, &mut RowWriter) -> Result<(), SectionError>,
 ) -> Result<Words, SectionError> {
     assert!(written.clone().is_sorted_by(|before, after| before < after), "written hashes ascend");
     assert!(removed.clone().is_sorted_by(|before, after| before < after), "removed hashes ascend");
@@ -101,7 +101,7 @@ pub(super) fn write_changes_in_any_order(
     for row in 0..count {
         added[row / 8] |= u8::from(is_added(row)) << (row % 8);
     }
-    messages(&mut |row, record| rows.put(&mut section, row as u32, record))?;
+    fill(&mut section, &mut rows)?;
     section.data(ADDED, &added)?;
     section.u64_list(REMOVED, removed.map(|hash| hash.0))?;
     Ok(section.finish())

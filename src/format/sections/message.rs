@@ -113,6 +113,19 @@ impl SectionBuilder {
         Ok(at)
     }
 
+    /// Lets `write` append up to `most` words in place. It gets the message followed by that many zeros, and the index of the first of them.
+    /// It returns the index of the first word that is still free, and must leave zeros from there on.
+    pub(super) fn append_in_place(
+        &mut self,
+        most: usize,
+        write: impl FnOnce(&mut [u64], usize) -> Result<usize, SectionError>,
+    ) -> Result<(), SectionError> {
+        let at = self.reserve(most)?;
+        let end = write(&mut self.framed.with_zeros(most)[1..], at)?;
+        self.framed.extend_zeros(end - at);
+        Ok(())
+    }
+
     /// Adds a list of `count` zeroed structs as pointer field `field`. Returns the index of its first row.
     pub(super) fn struct_list(
         &mut self,

@@ -42,8 +42,26 @@ impl RowWriter {
         width: RowWidth,
     ) -> Result<Self, SectionError> {
         let first_row = section.struct_list(field, count, width)?;
-        let pools = (0..width.pointer_words).map(|_| Pool::default()).collect();
+        let pools = (0..width.pointer_words).map(|_| Pool::new(Pool::SAMPLE)).collect();
         Ok(Self { first_row, width, pools })
+    }
+
+    /// Judges sooner which fields are not worth sharing, if the list has only `count` rows. No row may have been written.
+    pub(super) fn shorten_sample(&mut self, count: u32) {
+        let sample = (count / 16).clamp(Pool::LEAST_SAMPLE, Pool::SAMPLE);
+        self.pools.fill_with(|| Pool::new(sample));
+    }
+
+    /// Returns where `words` already has `value` for pointer `index` of a row. Otherwise the caller must store it at `start`.
+    #[inline]
+    pub(super) fn shared(
+        &mut self,
+        index: usize,
+        words: &[u64],
+        value: &[u64],
+        start: usize,
+    ) -> Option<usize> {
+        self.pools[index].find_or_note(words, value, start)
     }
 
     /// Writes the canonical message `record` into row `row`.
@@ -131,7 +149,9 @@ impl RowWriter {
         section.words_mut()[first..first + usize::from(self.width.pointer_words)].fill(CAPABILITY);
     }
 
-    fn first_word(&self, row: u32) -> usize {
+    /// Returns the index of the first word of row `row`.
+    #[inline]
+    pub(super) fn first_word(&self, row: u32) -> usize {
         self.first_row + row as usize * self.width.words() as usize
     }
 }
@@ -140,10 +160,11 @@ impl RowWriter {
 ///
 /// A field with few repeated values, such as a title, is not worth a hash table: the pool gives up if fewer than one of [`Pool::WORTHWHILE`] values
 /// among the first [`Pool::SAMPLE`] repeats.
-#[derive(Default)]
 struct Pool {
     /// Start, length and hash of each value. With the hashes, the table grows without reading the values.
     known: HashTable<(u32, u32, u32)>,
+    /// The number of values after which it may give up.
+    sample: u32,
     values: u32,
     hits: u32,
     given_up: bool,
@@ -151,33 +172,49 @@ struct Pool {
 
 impl Pool {
     const SAMPLE: u32 = 4096;
+    const LEAST_SAMPLE: u32 = 512;
     const WORTHWHILE: u32 = 128;
+
+    fn new(sample: u32) -> Self {
+        Self { known: HashTable::new(), sample, values: 0, hits: 0, given_up: false }
+    }
 
     /// Returns the index of `subtree` in the section. Appends it unless an equal one is known.
     #[inline]
     fn place(&mut self, section: &mut SectionBuilder, subtree: &[u64]) -> Result<usize, SectionError> {
-        if subtree.is_empty() || self.given_up {
+        if self.given_up {
             return section.append(subtree);
+        }
+        let words = &*section.words_mut();
+        match self.find_or_note(words, subtree, words.len()) {
+            Some(found) => Ok(found),
+            None => section.append(subtree),
+        }
+    }
+
+    /// Returns the index of a known value in `words` that equals `subtree`, or notes that it will lie at `start`.
+    #[inline]
+    fn find_or_note(&mut self, words: &[u64], subtree: &[u64], start: usize) -> Option<usize> {
+        if subtree.is_empty() || self.given_up {
+            return None;
         }
         // The table looks at both ends of a hash.
         let widened = |hash: u32| u64::from(hash) << 32 | u64::from(hash);
         let hash = xxh3_64(bytemuck::cast_slice(subtree)) as u32;
         self.values += 1;
-        let words = section.words_mut();
         let is_equal = |&(start, length, other): &(u32, u32, u32)| {
             other == hash && are_equal(&words[start as usize..(start + length) as usize], subtree)
         };
         if let Some(found) = self.known.find(widened(hash), is_equal) {
             self.hits += 1;
-            return Ok(found.0 as usize);
+            return Some(found.0 as usize);
         }
-        let start = section.append(subtree)?;
         let entry = (start as u32, subtree.len() as u32, hash);
         self.known.insert_unique(widened(hash), entry, |entry| widened(entry.2));
-        if self.values == Self::SAMPLE && self.hits < Self::SAMPLE / Self::WORTHWHILE {
-            *self = Self { given_up: true, ..Self::default() };
+        if self.values == self.sample && self.hits < self.sample / Self::WORTHWHILE {
+            *self = Self { given_up: true, ..Self::new(self.sample) };
         }
-        Ok(start)
+        None
     }
 }
 

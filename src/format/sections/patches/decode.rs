@@ -1,13 +1,13 @@
 //! Builds records from their patches and their old rows.
 
 use super::super::message::{SectionError, inconsistent};
-use super::super::rows::RowWidth;
+use super::super::rows::{RowWidth, RowWriter};
 use super::streams::{Field, Inputs};
 use super::value::{
     Elements, INSERT, KEEP, LIST, NULL, ONE_POINTER, POINTER_LIST, SKIP, STRUCT, STRUCT_LIST, Value,
     bytes_of, child, empty,
 };
-use crate::segment::Words;
+use crate::segment::prefetch;
 use crate::wire::{
     Child, EMPTY_STRUCT, ElementSize, MAX_NESTING, StructReader, composite_pointer, composite_tag,
     list_pointer, relocated_pointer, struct_pointer,
@@ -25,30 +25,53 @@ const PLAIN_ELEMENTS: [ElementSize; 6] = [
     ElementSize::EightBytes,
 ];
 
-/// Builds one record after the other. Each step reads a byte or adds a word, so the section and `left` bound time and memory.
-pub(super) struct Decoder<'i, 's> {
-    inputs: &'i mut Inputs<'s>,
-    message: Words,
-    /// The number of words that the records may still take.
+/// Builds one record after the other, in its place in the section.
+///
+/// Each step reads a byte or adds a word, so the patches and `left` bound time and memory.
+pub(super) struct Decoder<'d, 's> {
+    pub(super) inputs: &'d mut Inputs<'s>,
+    pub(super) rows: &'d mut RowWriter,
+    /// The message of the section. It has zeros from `end` on, at least `left` of them.
+    pub(super) words: &'d mut [u64],
+    pub(super) end: usize,
+    /// The number of words that the values of the rows may still take, shared ones included.
     pub(super) left: usize,
 }
 
-impl<'i, 's> Decoder<'i, 's> {
-    pub(super) fn new(inputs: &'i mut Inputs<'s>, words: usize) -> Self {
-        Self { inputs, message: Words::with_capacity(0), left: words }
+impl<'s> Decoder<'_, 's> {
+    /// Begins to load a row that is built soon.
+    #[inline]
+    pub(super) fn prefetch(&self, row: u32) {
+        self.words.get(self.rows.first_word(row)).into_iter().for_each(prefetch);
     }
 
-    /// Builds the next record, and returns its message. That is canonical, except that its root is as wide as a row.
+    /// Builds the next record in row `row`.
     pub(super) fn record(
         &mut self,
+        row: u32,
         width: RowWidth,
         old: Option<StructReader<'_>>,
-    ) -> Result<&[u64], SectionError> {
-        self.message.clear();
-        let root = self.allocate(1)?;
-        let at = self.allocate_struct(root, width)?;
-        self.structure(Field::RECORD, at, width, old.unwrap_or_else(empty), 0)?;
-        Ok(&self.message)
+    ) -> Result<(), SectionError> {
+        let (at, old) = (self.rows.first_word(row), old.unwrap_or_else(empty));
+        let mask = self.mask(Field::RECORD, width)?;
+        self.fill_data(Field::RECORD, at, width, old, mask)?;
+        let data_words = usize::from(width.data_words);
+        for index in 0..usize::from(width.pointer_words) {
+            let (pointer, start) = (at + data_words + index, self.end);
+            self.fill_pointer(Field::RECORD, pointer, old, index, is_set(mask, data_words + index), 0)?;
+            if let Some(equal) = self.rows.shared(index, self.words, &self.words[start..self.end], start) {
+                self.words[start..self.end].fill(0);
+                self.end = start;
+                self.point(pointer, self.words[pointer], equal);
+            }
+        }
+        Ok(())
+    }
+
+    /// Reads a bit for each word of a struct. It is set if the word has changed.
+    #[inline(always)]
+    fn mask(&mut self, field: Field, width: RowWidth) -> Result<&'s [u8], SectionError> {
+        self.inputs.bytes(field.control(), width.words().div_ceil(8) as usize)
     }
 
     /// Reads the mask of the struct at word `at`, and builds it.
@@ -60,7 +83,7 @@ impl<'i, 's> Decoder<'i, 's> {
         old: StructReader<'_>,
         depth: u32,
     ) -> Result<(), SectionError> {
-        let mask = self.inputs.bytes(field.control(), width.words().div_ceil(8) as usize)?;
+        let mask = self.mask(field, width)?;
         self.fill(field, at, width, old, mask, depth)
     }
 
@@ -74,51 +97,81 @@ impl<'i, 's> Decoder<'i, 's> {
         mask: &[u8],
         depth: u32,
     ) -> Result<(), SectionError> {
-        let is_changed = |word: usize| mask.get(word / 8).is_some_and(|bits| bits >> (word % 8) & 1 == 1);
+        self.fill_data(field, at, width, old, mask)?;
         let data_words = usize::from(width.data_words);
-        for index in 0..data_words {
-            let mut word = old.data_word(index as u32);
-            if is_changed(index) {
-                let field = self.inputs.fields.data_word(field, index);
-                word = self.word(field, word)?;
-            }
-            self.message[at + index] = word;
-        }
         for index in 0..usize::from(width.pointer_words) {
-            let pointer = at + data_words + index;
-            if !is_changed(data_words + index) {
-                self.copy(pointer, child(old, index)?)?;
-            } else if depth == MAX_NESTING {
-                return Err(inconsistent(
-                    "nesting of a patch",
-                    format!("at most {MAX_NESTING} levels"),
-                    "deeper",
-                ));
-            } else {
-                let field = self.inputs.fields.pointer(field, index);
-                self.value(field, pointer, Value::at(old, index)?, depth + 1)?;
-            }
+            let is_changed = is_set(mask, data_words + index);
+            self.fill_pointer(field, at + data_words + index, old, index, is_changed, depth)?;
         }
         Ok(())
     }
 
-    fn word(&mut self, field: Field, old: u64) -> Result<u64, SectionError> {
-        let (mut mask, mut bytes) = (self.inputs.byte(field.control())?, old.to_le_bytes());
-        for byte in self.inputs.bytes(field.values(), mask.count_ones() as usize)? {
-            bytes[mask.trailing_zeros() as usize] = *byte;
-            mask &= mask - 1;
+    #[inline(always)]
+    fn fill_data(
+        &mut self,
+        field: Field,
+        at: usize,
+        width: RowWidth,
+        old: StructReader<'_>,
+        mask: &[u8],
+    ) -> Result<(), SectionError> {
+        for index in 0..usize::from(width.data_words) {
+            let mut word = old.data_word(index as u32);
+            if is_set(mask, index) {
+                let field = self.inputs.fields.data_word(field, index);
+                word = self.word(field, word)?;
+            }
+            self.words[at + index] = word;
         }
-        Ok(u64::from_le_bytes(bytes))
+        Ok(())
     }
 
+    /// Builds the target of pointer `index` of a struct, which lies in word `pointer`.
+    #[inline(always)]
+    fn fill_pointer(
+        &mut self,
+        field: Field,
+        pointer: usize,
+        old: StructReader<'_>,
+        index: usize,
+        is_changed: bool,
+        depth: u32,
+    ) -> Result<(), SectionError> {
+        if !is_changed {
+            return self.copy(pointer, child(old, index)?);
+        }
+        if depth == MAX_NESTING {
+            return Err(inconsistent(
+                "nesting of a patch",
+                format!("at most {MAX_NESTING} levels"),
+                "deeper",
+            ));
+        }
+        let field = self.inputs.fields.pointer(field, index);
+        self.value(field, pointer, Value::at(old, index)?, depth + 1)
+    }
+
+    #[inline(always)]
+    fn word(&mut self, field: Field, old: u64) -> Result<u64, SectionError> {
+        let (mut mask, mut word) = (self.inputs.byte(field.control())?, old);
+        // A word that is read right after single bytes were stored in it would wait for them.
+        for byte in self.inputs.bytes(field.values(), mask.count_ones() as usize)? {
+            let shift = 8 * mask.trailing_zeros();
+            word = word & !(0xFF << shift) | u64::from(*byte) << shift;
+            mask &= mask - 1;
+        }
+        Ok(word)
+    }
+
+    #[inline(always)]
     fn copy(&mut self, pointer: usize, old: Child<'_>) -> Result<(), SectionError> {
         match old {
             Child::Null => {}
-            Child::EmptyStruct => self.message[pointer] = EMPTY_STRUCT,
+            Child::EmptyStruct => self.words[pointer] = EMPTY_STRUCT,
             Child::Subtree(subtree) => {
                 let at = self.allocate(subtree.words().len() as u64)?;
-                self.message[at..].copy_from_slice(subtree.words());
-                self.message[pointer] = subtree.pointer_from(pointer as u32, at as u32);
+                self.words[at..self.end].copy_from_slice(subtree.words());
+                self.words[pointer] = subtree.pointer_from(pointer as u32, at as u32);
             }
         }
         Ok(())
@@ -155,7 +208,7 @@ impl<'i, 's> Decoder<'i, 's> {
                 let width = self.width(field)?;
                 let room = len as u64 * width.words();
                 let tag = self.allocate(1 + room)?;
-                self.message[tag] = composite_tag(len as u32, width.data_words, width.pointer_words);
+                self.words[tag] = composite_tag(len as u32, width.data_words, width.pointer_words);
                 self.point(pointer, composite_pointer(room as u32), tag);
                 self.elements(field, tag + 1, if room == 0 { 0 } else { len }, width, old.elements(), depth)
             }
@@ -163,6 +216,7 @@ impl<'i, 's> Decoder<'i, 's> {
         }
     }
 
+    #[inline(always)]
     fn width(&mut self, field: Field) -> Result<RowWidth, SectionError> {
         let mut words = || self.inputs.at_most(field.control(), u16::MAX.into()).map(|words| words as u16);
         Ok(RowWidth { data_words: words()?, pointer_words: words()? })
@@ -176,7 +230,7 @@ impl<'i, 's> Decoder<'i, 's> {
             suffix = self.inputs.at_most(field.control(), length.min(old.len()) - prefix)?;
         }
         let middle = self.inputs.bytes(field.values(), length - prefix - suffix)?;
-        let new: &mut [u8] = bytemuck::cast_slice_mut(&mut self.message[at..]);
+        let new: &mut [u8] = bytemuck::cast_slice_mut(&mut self.words[at..self.end]);
         new[..prefix].copy_from_slice(&old[..prefix]);
         new[prefix..length - suffix].copy_from_slice(middle);
         new[length - suffix..length].copy_from_slice(&old[old.len() - suffix..]);
@@ -205,7 +259,7 @@ impl<'i, 's> Decoder<'i, 's> {
             // Unchanged structs without pointers are copied at once.
             if edit == KEEP && width == old.width && width.pointer_words == 0 {
                 let words = old.words_of(from, built as usize);
-                self.message[at + to * usize::from(width.data_words)..][..words.len()].copy_from_slice(words);
+                self.words[at + to * usize::from(width.data_words)..][..words.len()].copy_from_slice(words);
                 (from, to) = (from + taken as usize, to + built as usize);
                 continue;
             }
@@ -225,12 +279,13 @@ impl<'i, 's> Decoder<'i, 's> {
     fn allocate_struct(&mut self, pointer: usize, width: RowWidth) -> Result<usize, SectionError> {
         let at = self.allocate(width.words())?;
         match width.words() {
-            0 => self.message[pointer] = EMPTY_STRUCT,
+            0 => self.words[pointer] = EMPTY_STRUCT,
             _ => self.point(pointer, struct_pointer(width.data_words, width.pointer_words), at),
         }
         Ok(at)
     }
 
+    #[inline(always)]
     fn allocate_list(
         &mut self,
         pointer: usize,
@@ -243,17 +298,29 @@ impl<'i, 's> Decoder<'i, 's> {
     }
 
     /// Appends zeros, and returns the position of the first one.
+    #[inline(always)]
     fn allocate(&mut self, words: u64) -> Result<usize, SectionError> {
-        let at = self.message.len();
+        let at = self.end;
         if words > self.left as u64 {
-            return Err(inconsistent("number of expanded words", "that of the section", "higher"));
+            return Err(too_many_words());
         }
         self.left -= words as usize;
-        self.message.extend_zeros(words as usize);
+        self.end += words as usize;
         Ok(at)
     }
 
+    #[inline(always)]
     fn point(&mut self, pointer: usize, shape: u64, target: usize) {
-        self.message[pointer] = relocated_pointer(shape, pointer as u32, target as u32);
+        self.words[pointer] = relocated_pointer(shape, pointer as u32, target as u32);
     }
+}
+
+#[inline(always)]
+fn is_set(mask: &[u8], word: usize) -> bool {
+    mask.get(word / 8).is_some_and(|bits| bits >> (word % 8) & 1 == 1)
+}
+
+#[cold]
+fn too_many_words() -> SectionError {
+    inconsistent("number of expanded words", "that of the section", "higher")
 }

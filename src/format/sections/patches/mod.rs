@@ -11,7 +11,7 @@ mod value;
 
 use arrayvec::ArrayVec;
 
-use super::changes::write_changes_in_any_order;
+use super::changes::write_changes_with;
 use super::message::{SectionBuilder, SectionError, SectionReader, inconsistent};
 use super::packed::UnpackedRow;
 use super::rows::RowWidth;
@@ -167,17 +167,16 @@ impl<'s> Patches<'s> {
                 expanded_words,
             ));
         }
+        let value_words = expanded_words - least_words as usize;
         let mut rows = vec![0; names.len()];
-        written.iter().enumerate().for_each(|(row, (_, at))| rows[*at] = row);
-        let mut decoder = Decoder::new(&mut inputs, expanded_words - removed.len());
-        // Besides its records and hashes, the section has a tag and a bit for each row.
-        let section_words = expanded_words + 1 + written.len().div_ceil(64);
-        let is_added = |row: usize| names[written[row].1].action == Action::Add;
-        let [hashes, gone] = [&written, &removed].map(|list| list.iter().map(|(hash, _)| *hash));
-        let section = write_changes_in_any_order(width, hashes, is_added, gone, section_words, |put| {
+        (0..).zip(&written).for_each(|(row, (_, at))| rows[*at] = row);
+        let mut decode = |decoder: &mut Decoder<'_, 's>| {
+            // The old rows of the next group arrive while this one is built.
+            let mut ahead = names.chunks(GROUP).map(updated_among);
+            prefetch(&ahead.next().unwrap_or_default());
             for (names, rows) in names.chunks(GROUP).zip(rows.chunks(GROUP)) {
-                let updated = names.iter().filter(|name| name.action == Action::Update);
-                prefetch(&updated.map(|name| name.hash).collect::<ArrayVec<_, GROUP>>());
+                prefetch(&ahead.next().unwrap_or_default());
+                rows.iter().for_each(|row| decoder.prefetch(*row));
                 for (name, row) in names.iter().zip(rows) {
                     let old = match name.action {
                         Action::Remove => continue,
@@ -187,22 +186,33 @@ impl<'s> Patches<'s> {
                             inconsistent("key hash of a patch", "that of an existing record", found)
                         })?),
                     };
-                    let old = old.as_ref().map(|old| read(old, &mut buffer));
-                    put(*row, decoder.record(width, old)?)?;
+                    decoder.record(*row, width, old.as_ref().map(|old| read(old, &mut buffer)))?;
                 }
             }
-            Ok(())
+            match decoder.left {
+                0 => Ok(()),
+                left => Err(inconsistent("number of expanded words", expanded_words, expanded_words - left)),
+            }
+        };
+        // Besides its records and hashes, the section has a tag and a bit for each row.
+        let section_words = expanded_words + 1 + written.len().div_ceil(64);
+        let is_added = |row: usize| names[written[row].1].action == Action::Add;
+        let [hashes, gone] = [&written, &removed].map(|list| list.iter().map(|(hash, _)| *hash));
+        let section = write_changes_with(width, hashes, is_added, gone, section_words, |section, rows| {
+            rows.shorten_sample(written.len() as u32);
+            section.append_in_place(value_words, |words, end| {
+                let mut decoder = Decoder { inputs: &mut inputs, rows, words, end, left: value_words };
+                decode(&mut decoder).map(|()| decoder.end)
+            })
         })?;
-        if decoder.left > 0 {
-            return Err(inconsistent(
-                "number of expanded words",
-                expanded_words,
-                expanded_words - decoder.left,
-            ));
-        }
         inputs.expect_end()?;
         Ok(section)
     }
+}
+
+/// Returns the hashes of the updated records in a group.
+fn updated_among(group: &[Name]) -> ArrayVec<KeyHash, GROUP> {
+    group.iter().filter(|name| name.action == Action::Update).map(|name| name.hash).collect()
 }
 
 /// Returns the hashes of the removed or of the written records in ascending order, each with its position in `names`.

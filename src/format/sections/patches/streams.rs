@@ -30,11 +30,13 @@ impl Field {
     pub(super) const RECORD: Self = Self(0);
 
     /// The stream of masks, kinds and lengths.
+    #[inline(always)]
     pub(super) fn control(self) -> Stream {
         Stream(NAME_STREAMS + 2 * usize::from(self.0))
     }
 
     /// The stream of new bytes, and of the edits of a list.
+    #[inline(always)]
     pub(super) fn values(self) -> Stream {
         Stream(self.control().0 + 1)
     }
@@ -54,27 +56,35 @@ impl Default for Fields {
 }
 
 impl Fields {
+    #[inline(always)]
     pub(super) fn data_word(&mut self, parent: Field, position: usize) -> Field {
         self.child(parent, 2 * position)
     }
 
+    #[inline(always)]
     pub(super) fn pointer(&mut self, parent: Field, position: usize) -> Field {
         self.child(parent, 2 * position + 1)
     }
 
+    #[inline(always)]
     fn child(&mut self, parent: Field, slot: usize) -> Field {
-        let count = self.children.len();
-        let children = &mut self.children[usize::from(parent.0)];
-        match children.get(slot) {
+        match self.children[usize::from(parent.0)].get(slot) {
             Some(&child) if child != Field::RECORD => child,
-            _ if count == MAX_FIELDS || slot >= 2 * MAX_POSITION => parent,
-            _ => {
-                children.resize(children.len().max(slot + 1), Field::RECORD);
-                children[slot] = Field(count as u16);
-                self.children.push(Vec::new());
-                Field(count as u16)
-            }
+            _ => self.add_child(parent, slot),
         }
+    }
+
+    #[cold]
+    fn add_child(&mut self, parent: Field, slot: usize) -> Field {
+        let count = self.children.len();
+        if count == MAX_FIELDS || slot >= 2 * MAX_POSITION {
+            return parent;
+        }
+        let children = &mut self.children[usize::from(parent.0)];
+        children.resize(children.len().max(slot + 1), Field::RECORD);
+        children[slot] = Field(count as u16);
+        self.children.push(Vec::new());
+        Field(count as u16)
     }
 }
 
@@ -136,20 +146,30 @@ impl<'s> Inputs<'s> {
         self.streams.get_mut(stream.0).map(std::mem::take).unwrap_or_default()
     }
 
+    #[inline(always)]
     pub(super) fn bytes(&mut self, stream: Stream, count: usize) -> Result<&'s [u8], SectionError> {
         let bytes = self.streams.get_mut(stream.0).and_then(|bytes| bytes.split_off(..count));
         bytes.or((count == 0).then_some(&[][..])).ok_or_else(|| cut_off(stream))
     }
 
+    #[inline(always)]
     pub(super) fn byte(&mut self, stream: Stream) -> Result<u8, SectionError> {
         let byte = self.streams.get_mut(stream.0).and_then(|bytes| bytes.split_off_first());
         byte.copied().ok_or_else(|| cut_off(stream))
     }
 
     /// Reads a number in LEB128.
+    #[inline(always)]
     pub(super) fn number(&mut self, stream: Stream) -> Result<u64, SectionError> {
-        let mut number = 0;
-        for shift in (0..u64::BITS).step_by(7) {
+        match self.byte(stream)? {
+            first @ ..0x80 => Ok(first.into()),
+            first => self.long_number(stream, first),
+        }
+    }
+
+    fn long_number(&mut self, stream: Stream, first: u8) -> Result<u64, SectionError> {
+        let mut number = u64::from(first & 0x7F);
+        for shift in (7..u64::BITS).step_by(7) {
             let byte = self.byte(stream)?;
             number |= u64::from(byte & 0x7F) << shift;
             if byte < 0x80 {
@@ -160,10 +180,11 @@ impl<'s> Inputs<'s> {
     }
 
     /// Reads a number that must not exceed `limit`.
+    #[inline(always)]
     pub(super) fn at_most(&mut self, stream: Stream, limit: usize) -> Result<usize, SectionError> {
         match self.number(stream)? {
             number if number <= limit as u64 => Ok(number as usize),
-            number => Err(inconsistent("length in a patch", format!("at most {limit}"), number)),
+            number => Err(too_long(limit, number)),
         }
     }
 
@@ -178,4 +199,9 @@ impl<'s> Inputs<'s> {
 #[cold]
 fn cut_off(stream: Stream) -> SectionError {
     inconsistent("stream of the patches", "longer", format!("cut off (number {})", stream.0))
+}
+
+#[cold]
+fn too_long(limit: usize, found: u64) -> SectionError {
+    inconsistent("length in a patch", format!("at most {limit}"), found)
 }

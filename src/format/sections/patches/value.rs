@@ -32,6 +32,7 @@ pub(super) enum Value<'r> {
 
 impl<'r> Value<'r> {
     /// Follows pointer `index` of `parent`.
+    #[inline(always)]
     pub(super) fn at(parent: StructReader<'r>, index: usize) -> Result<Self, WireError> {
         let list = match parent.pointer(index as u32)? {
             Pointer::Null => return Ok(Self::Null),
@@ -54,16 +55,19 @@ impl<'r> Value<'r> {
     }
 
     /// Returns the struct; any other value counts as an empty one.
+    #[inline]
     pub(super) fn structure(self) -> StructReader<'r> {
         if let Self::Struct(structure) = self { structure } else { empty() }
     }
 
     /// Returns the bytes; any other value has none.
+    #[inline]
     pub(super) fn bytes(self) -> &'r [u8] {
         if let Self::Bytes(.., bytes) = self { bytes } else { &[] }
     }
 
     /// Returns the elements; any other value has none.
+    #[inline]
     pub(super) fn elements(self) -> Elements<'r> {
         match self {
             Self::List(_, elements) => elements,
@@ -83,11 +87,13 @@ pub(super) struct Elements<'r> {
 
 impl<'r> Elements<'r> {
     /// Returns the words of `count` elements from `first` on.
+    #[inline]
     pub(super) fn words_of(self, first: usize, count: usize) -> &'r [u64] {
         let stride = self.width.words() as usize;
         &self.words[self.start as usize + first * stride..][..count * stride]
     }
 
+    #[inline]
     pub(super) fn get(self, index: usize) -> StructReader<'r> {
         assert!(index < self.len, "element {index} of {}", self.len);
         let widths = u32::from(self.width.data_words) | u32::from(self.width.pointer_words) << 16;
@@ -96,6 +102,7 @@ impl<'r> Elements<'r> {
 }
 
 /// Returns a struct whose fields are all zero or null.
+#[inline]
 pub(super) fn empty<'r>() -> StructReader<'r> {
     StructReader::within(&[], 0, 0)
 }
@@ -105,6 +112,7 @@ pub(super) fn width_of(structure: StructReader<'_>) -> RowWidth {
 }
 
 /// Returns everything that pointer `index` of `parent` leads to.
+#[inline]
 pub(super) fn child(parent: StructReader<'_>, index: usize) -> Result<Child<'_>, WireError> {
     if index >= usize::from(parent.pointer_words()) {
         return Ok(Child::Null);
@@ -113,6 +121,7 @@ pub(super) fn child(parent: StructReader<'_>, index: usize) -> Result<Child<'_>,
 }
 
 /// Returns the number of bytes of `len` elements.
+#[inline]
 pub(super) fn bytes_of(element: ElementSize, len: usize) -> usize {
     (len as u64 * u64::from(element.bits())).div_ceil(8) as usize
 }
