@@ -34,6 +34,7 @@ producer:
       fill: []
       records: ""
       records_key: ""
+      parent_fields: []
       json_nulls: []
       keep_hidden_dates: false
       columns: ["Airport=elevation=Float64"]

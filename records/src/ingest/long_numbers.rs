@@ -1,7 +1,7 @@
-//! Finds the numbers in JSON that have more digits than a float.
+//! Finds the numbers in JSON that have more digits than a float, and the codes that a float would change.
 
 use super::json_lines::{Members, Number, Value};
-use super::table::{DigitCheck, is_too_precise};
+use super::table::{DigitCheck, is_code, is_too_precise};
 
 /// Number of paths that are kept. Each key of a map makes another one.
 const MAX_PATHS: usize = 64;
@@ -9,8 +9,18 @@ const MAX_PATHS: usize = 64;
 /// The first long number at each path.
 #[derive(Debug, Default)]
 pub(crate) struct LongNumbers {
-    /// Each dotted path, with its number and the place of that.
-    pub(crate) found: Vec<(String, String)>,
+    pub(crate) found: Vec<LongNumber>,
+}
+
+/// A value that a field of floats does not keep as it is.
+#[derive(Debug)]
+pub(crate) struct LongNumber {
+    /// The dotted path.
+    pub(crate) path: String,
+    /// The value and its place.
+    pub(crate) cited: String,
+    /// Whether it is a string such as `12E3`, and is not rounded.
+    pub(crate) is_code: bool,
 }
 
 /// Whether a string has a number that a field of floats would round.
@@ -29,17 +39,17 @@ impl LongNumbers {
     }
 
     pub(super) fn merge(&mut self, later: Self) {
-        later.found.into_iter().for_each(|(path, cited)| self.add(path, || cited));
+        later.found.into_iter().for_each(|it| self.add(it.path, it.is_code, || it.cited));
     }
 
     fn search_value<'v>(&mut self, value: Value<'v>, path: &mut Vec<&'v str>, (file, line): (&str, u64)) {
         let is_rounded = |number| is_too_precise(number) || DigitCheck { tries_left: 1 }.changes(number);
         match value {
             Value::Number(number) if !number.is_integer() && is_rounded(number.text()) => {
-                self.add(path.join("."), || format!("{} in {file}:{line}", value.describe()));
+                self.add(path.join("."), false, || format!("{} in {file}:{line}", value.describe()));
             }
-            Value::Text(text) if is_long_number(text, &mut DigitCheck { tries_left: 1 }) => {
-                self.add(path.join("."), || format!("{} in {file}:{line}", value.describe()));
+            Value::Text(text) if is_code(text) || is_long_number(text, &mut DigitCheck { tries_left: 1 }) => {
+                self.add(path.join("."), is_code(text), || format!("{} in {file}:{line}", value.describe()));
             }
             Value::List(elements) => {
                 elements.into_iter().for_each(|element| self.search_value(element, path, (file, line)));
@@ -55,9 +65,9 @@ impl LongNumbers {
         }
     }
 
-    fn add(&mut self, path: String, cited: impl FnOnce() -> String) {
-        if self.found.len() < MAX_PATHS && self.found.iter().all(|(known, _)| *known != path) {
-            self.found.push((path, cited()));
+    fn add(&mut self, path: String, is_code: bool, cited: impl FnOnce() -> String) {
+        if self.found.len() < MAX_PATHS && self.found.iter().all(|known| known.path != path) {
+            self.found.push(LongNumber { path, cited: cited(), is_code });
         }
     }
 }

@@ -13,7 +13,7 @@ use super::json_nulls::with_null_advice;
 use super::json_records::with_suggestion;
 use super::long_numbers::is_long_number;
 use super::source::Source;
-use super::table::{DigitCheck, Remarks, is_too_precise, survey};
+use super::table::{DigitCheck, Remarks, is_code, is_too_precise, survey};
 use super::{BytesRead, LongNumbers, Restater};
 
 /// Returns the shape of the records in these files.
@@ -81,6 +81,7 @@ pub(crate) fn observe_each(
                     &mut records,
                     &mut remarks.long_numbers,
                 )?;
+                remarks.about_document(source);
             }
             Format::Parquet => {}
             Format::Csv | Format::Tsv => {
@@ -214,7 +215,7 @@ fn observe_value(
         Value::Bool(_) => shape.observe_bool(place),
         Value::Text(text) => {
             shape.observe_text(text, place);
-            has_long = is_long_number(text, check);
+            has_long = is_long_number(text, check) || is_code(text);
         }
         Value::Number(number) => {
             observe_number(shape, number, place);

@@ -42,14 +42,17 @@ pub(super) fn rounding_notes(input: &TypeInput, options: &InputOptions, schema: 
     let given = options.columns.iter().filter(|given| given.is_for(&input.name));
     let mut settled: HashSet<_> = given.map(|given| given.column.clone()).collect();
     let numbers = input.long_numbers.get().into_iter().flat_map(|numbers| &numbers.found);
-    let notes = numbers.filter_map(|(path, cited)| {
-        let field = input.field_in(schema, path)?;
+    let notes = numbers.filter_map(|number| {
+        let (field, cited) = (input.field_in(schema, &number.path)?, &number.cited);
         let rounds = matches!(field.value_type, Type::Float32 | Type::Float64)
             && !field.label.as_ref().is_some_and(Logical::is_decimal);
         (rounds && settled.insert(field.column.clone())).then(|| {
-            let facts =
-                format!("column {} has floats, so {cited} is rounded; to keep all digits, ", field.column);
-            Message::new(facts)
+            let change = if number.is_code {
+                "becomes a number; if it is a code"
+            } else {
+                "is rounded; to keep all digits"
+            };
+            Message::new(format!("column {} has floats, so {cited} {change}, ", field.column))
                 + Advice::ColumnType { column: field.column, to: "Text".to_owned() }
                 + " and widen the field"
         })

@@ -27,13 +27,13 @@ impl TypeInput {
         &self,
         key: &[String],
         records: &ObjectShape,
-        is_new: bool,
+        may_be_document: bool,
     ) -> Result<Option<Suggestion>> {
         let missing = key.iter().find(|column| !has_member(records, column));
         let are_lines = self.sources.iter().any(|source| source.given_format == Some(Format::JsonLines));
         let are_documents = !are_lines && records.side.count <= self.sources.len() as u64;
         let is_suspect =
-            self.is_json() && records.side.seen() && (missing.is_some() || is_new && are_documents);
+            self.is_json() && records.side.seen() && (missing.is_some() || may_be_document && are_documents);
         let source = self.sources.get(records.side.first.file as usize);
         let Some(source) = source.filter(|source| is_suspect && source.records_path().is_none()) else {
             return Ok(None);

@@ -177,7 +177,10 @@ impl SchemaSearch<'_> {
         let (mut new_types, mut widened, mut empty) = (Vec::new(), Vec::new(), Vec::new());
         for (input, records) in shapes {
             let is_new = schema.as_ref().is_none_or(|known| known.find_type(&input.name).is_none());
-            let wrapped = input.find_wrapped(&input.key_or_known(schema.as_ref()), records, is_new);
+            // Changes are often a single record.
+            let may_be_document =
+                is_new || self.options.content == Content::Complete && self.options.schema.is_none();
+            let wrapped = input.find_wrapped(&input.key_or_known(schema.as_ref()), records, may_be_document);
             let wrapped = wrapped.map_err(|error| input.naming_members(error))?;
             let explain = |error| input.explain(error, records, wrapped.as_ref());
             if let (Some(given), Some(_)) = (&schema, &self.options.schema) {

@@ -143,6 +143,9 @@ pub struct SourceConfiguration {
     /// The field for the keys of an object of records. If empty, it is the first column of the key.
     #[serde(default, deserialize_with = "optional")]
     pub records_key: Option<String>,
+    /// Members of the objects around the records that each record takes, as `MEMBER` or `FIELD=MEMBER`.
+    #[serde(default)]
+    pub parent_fields: Vec<String>,
     /// Strings and numbers in JSON that stand for null, as `WORD` or `COLUMN=WORD`.
     #[serde(default)]
     pub json_nulls: Vec<String>,
@@ -212,6 +215,7 @@ impl SourceConfiguration {
         options.fill.clone_from(&self.fill);
         options.records.clone_from(&self.records);
         options.records_key.clone_from(&self.records_key);
+        options.parent_fields.clone_from(&self.parent_fields);
         options.json_nulls.clone_from(&self.json_nulls);
         options.keep_hidden_dates = self.keep_hidden_dates;
         options

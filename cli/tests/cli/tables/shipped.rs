@@ -194,7 +194,7 @@ fn the_producer_service_reads_members_of_an_archive() {
     let configuration = format!(
         "dataset = {:?}\n[http]\nlisten = '127.0.0.1:0'\n[source]\nfiles = [{:?}]\ntype = 'Tea'\nkey = ['id']\n\
          columns = ['id=network']\nmask_host_bits = true\nquoted_escapes = true\ninline_comments = true\n\
-         thousands = true\nrecords = 'all'\nrecords_key = 'id'\njson_nulls = ['-']\nomit = ['x']",
+         thousands = true\nrecords = 'all'\nrecords_key = 'id'\nparent_fields = []\njson_nulls = ['-']\nomit = ['x']",
         sandbox.dataset(),
         sandbox.file("1.zip", archive).join("a")
     );

@@ -1,16 +1,23 @@
 //! Reads the records that are inside a JSON document: the elements of an array, or the members of an object keyed by id.
 //!
-//! A `Scanner` walks through the document as a stream. The [`RecordReader`] copies the records into chunks, and a [`Suggestion`] finds their path.
+//! A `Scanner` walks through the document as a stream, and a `Walker` follows the path with it. The [`RecordReader`] copies the records into chunks, and a [`Suggestion`] finds their path.
 
+mod findings;
+mod omitted_entries;
 mod outline;
+mod parents;
 mod reader;
 mod row_names;
+mod rows;
 mod scanner;
 mod skipped;
 mod suggestion;
+mod walker;
 
+pub(super) use findings::Findings;
 pub(super) use reader::RecordReader;
 pub(crate) use reader::{ENTRIES, key_field};
+pub(super) use row_names::check_header;
 pub(crate) use row_names::row_names;
 pub(crate) use skipped::skipped_members;
 pub(crate) use suggestion::Suggestion;

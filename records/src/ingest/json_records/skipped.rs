@@ -1,8 +1,9 @@
 //! Finds the members of a document that a path to its records does not reach.
 
 use super::ENTRIES;
-use super::reader::{below, below_wildcard};
+use super::parents::field_and_member;
 use super::scanner::Scanner;
+use super::walker::{below, below_wildcard};
 use crate::ingest::{InputError, Source};
 
 /// Returns the paths of the members beside those that lead to the records, up to `limit` of them.
@@ -36,7 +37,11 @@ impl Walk<'_> {
                 self.follow(&format!("{path}."), rest)?;
                 continue;
             }
-            if self.skipped.len() < self.limit && !self.skipped.contains(&path) {
+            let mut parents = self.scanner.source.table().options.parent_fields.iter();
+            let is_taken = parents.any(|given| {
+                [&name[..], &path[..]].contains(&field_and_member(given).1.trim_start_matches('.'))
+            });
+            if !is_taken && self.skipped.len() < self.limit && !self.skipped.contains(&path) {
                 self.skipped.push(path);
             }
             self.scanner.pass_value(None)?;

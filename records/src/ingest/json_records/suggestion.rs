@@ -3,8 +3,9 @@
 use hollowcast::advice::{Advice, Message, Term, escaped};
 
 use super::outline::{Form, Outline};
-use super::reader::{A_CONTAINER, NO_OBJECT};
+use super::reader::NO_OBJECT;
 use super::scanner::Scanner;
+use super::walker::A_CONTAINER;
 use super::{ENTRIES, key_field};
 use crate::ingest::json_objects::AN_OBJECT;
 use crate::ingest::{InputError, Source};

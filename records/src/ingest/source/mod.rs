@@ -95,6 +95,7 @@ impl Source {
     pub fn with_options(mut self, options: &TextOptions) -> Self {
         (self.table.options, self.table.footer_start) = (options.clone(), OnceLock::new());
         self.table.seen_omissions = options.omit.iter().map(|_| AtomicBool::new(false)).collect();
+        self.table.findings = Arc::default();
         if options.inline_comments {
             self.table.options.comment.get_or_insert_with(|| "#".to_owned());
         }
@@ -113,6 +114,7 @@ impl Source {
         options.omit.extend(columns.iter().map(|column| format!("{}={column}", types.own)));
         *seen_omissions = options.omit.iter().map(|_| AtomicBool::new(false)).collect();
         *added_omissions += columns.len();
+        self.table.findings = Arc::default();
     }
 
     /// Lets changed records lack these top-level fields.

@@ -91,25 +91,41 @@ impl Cells<'_> {
                     begin(format!("has floats, so {} is rounded; to keep all digits, ", self.cite(cell)));
                 Some(facts + self.typed("Text") + " and widen the field")
             }
+            (Some(Kind::Float), None, _) if !is_given => self.note_on_codes(),
             (Some(_), ..) => None,
             (None, Some(cell), _) if !seen.has_words => {
                 let facts = begin(format!("is Text, because a float would round {}; ", self.cite(cell)));
                 Some(facts + self.typed("Float64") + " to accept that")
             }
             (None, _, Some(cell)) => Some(begin(String::new()) + self.why_text(cell)?),
-            (None, _, None) => {
-                let facts = match (&seen.twins, &seen.code) {
-                    (Some([first, second]), _) => {
-                        format!("{} and {} become the same number", shown(&first.text), self.cite(second))
-                    }
-                    (None, Some(cell)) if !seen.shape.boolean.seen() => {
-                        format!("{} becomes a number", self.cite(cell))
-                    }
-                    _ => return None,
-                };
-                Some(begin(format!("has floats, so {facts}; if they are codes, ")) + self.typed("Text"))
-            }
+            (None, _, None) => self.note_on_codes(),
         }
+    }
+
+    /// Warns of cells that a column of floats changes if they are codes.
+    fn note_on_codes(&self) -> Option<Message> {
+        let Self { column: Column { name, kind, .. }, seen, .. } = self;
+        let facts = match (&seen.twins, &seen.code) {
+            (Some([first, second]), _) => {
+                format!("{} and {} become the same number", shown(&first.text), self.cite(second))
+            }
+            (None, Some(cell)) if !seen.shape.boolean.seen() => {
+                format!("{} becomes a number", self.cite(cell))
+            }
+            _ => return None,
+        };
+        let facts = Message::new(format!("column {name} has floats, so {facts}; if they are codes, "));
+        Some(facts + self.typed("Text") + if kind.is_some() { " and widen the field" } else { "" })
+    }
+
+    /// Warns of a cell such as `+4930`, which would make a new column text.
+    pub(super) fn note_on_plus(&self) -> Option<Message> {
+        let name = &self.column.name;
+        let cell = self.seen.plus.as_ref().filter(|_| !self.source.table().expected.is_given(name))?;
+        let cited = self.cite(&Sample::new(cell.line, &format!("+{}", cell.text)));
+        let facts =
+            Message::new(format!("column {name} has numbers, so {cited} loses its plus; if it is a code, "));
+        Some(facts + self.typed("Text") + " and widen the field")
     }
 
     /// Explains why a new column is text although its cells look like numbers. `cell` is its first text.

@@ -131,7 +131,11 @@ impl Column {
             true => from_decimal_comma(&cell.text),
             false => plain_number(&cell.text),
         };
+        let has_plus = |text: &str| {
+            text.strip_prefix('+').is_some_and(|rest| rest.bytes().all(|it| it.is_ascii_digit()))
+        };
         match plain {
+            Some(plain) if has_plus(&cell.text) => *cell = Cell { text: plain.into(), form: Form::HadPlus },
             Some(plain) => cell.text = plain.into(),
             None if has_decimal_comma => return self.respell_without_comma(cell),
             None => {}

@@ -13,6 +13,14 @@ pub(super) fn is_error_cell(cell: &str) -> bool {
     })
 }
 
+/// Whether a text such as `12E3` is a number, but in a spelling that no program writes.
+#[inline]
+pub(in crate::ingest) fn is_code(text: &str) -> bool {
+    let digits = text.bytes().take_while(u8::is_ascii_digit).count();
+    matches!(&text.as_bytes()[digits..], [b'e' | b'E', exponent @ ..]
+        if digits > 0 && !exponent.is_empty() && exponent.iter().all(u8::is_ascii_digit))
+}
+
 /// Whether a cell is a number of 12 to 22 digits as spreadsheets shorten it: `4.00638E+12`, or `4,00638E+12`.
 #[inline]
 pub(super) fn is_shortened(cell: &str) -> bool {

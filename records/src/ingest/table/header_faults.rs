@@ -81,10 +81,10 @@ pub(super) fn is_record<'c>(cells: impl Iterator<Item = &'c str>) -> bool {
     })
 }
 
-/// Warns of the header of a new type that may be its first record.
+/// Warns of a header that may be the first record.
 pub(super) fn note_on_header(source: &Source, header: &Header, columns: &[Seen]) -> Option<Message> {
     let expected = &source.table().expected;
-    if header.has_given_names || header.first_record.is_none() || expected.has_fields() {
+    if header.has_given_names || header.first_record.is_none() {
         return None;
     }
     let is_series =
@@ -101,7 +101,7 @@ pub(super) fn note_on_header(source: &Source, header: &Header, columns: &[Seen])
         is_word && has_values && !seen.shape.text.seen()
     };
     // Among texts, only a name that the user knows tells a header from a record. A missing key is an error anyway.
-    let is_known = !expected.key.is_empty();
+    let is_known = !expected.key.is_empty() || expected.has_fields();
     let has_value = header.first_cells.iter().enumerate().any(is_value);
     if header.names().zip(columns).any(is_heading) || (is_known && !has_value) {
         return None;

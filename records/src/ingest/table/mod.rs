@@ -35,7 +35,7 @@ mod survey;
 mod workbook;
 
 pub(super) use cutter::RowCutter;
-pub(super) use damage::DigitCheck;
+pub(super) use damage::{DigitCheck, is_code};
 pub use delimiter::Delimiter;
 pub(super) use dialect::Dialect;
 pub(crate) use expected::Expected;
@@ -77,6 +77,8 @@ pub(super) struct TableSettings {
     pub(super) types: workbook::TypeNames,
     /// Whether the rows are keys, which have no header and no dialect.
     pub(super) is_keys: bool,
+    /// What is known about a JSON document that has its records inside.
+    pub(super) findings: std::sync::Arc<super::json_records::Findings>,
     /// The number of bytes above the footer, once it is known.
     pub(super) footer_start: std::sync::OnceLock<u64>,
 }

@@ -71,6 +71,8 @@ pub struct TextOptions {
     #[cfg_attr(feature = "clap", arg(skip))]
     pub include: Vec<String>,
     /// Leave a column out, in any format; can be repeated
+    ///
+    /// If no column has the name, it leaves out that entry of an object of records.
     #[cfg_attr(
         feature = "clap",
         arg(long, value_name = "[TYPE=]COLUMN", help_heading = "Columns and values")
@@ -87,6 +89,19 @@ pub struct TextOptions {
         arg(long, value_name = "FIELD", requires = "records", help_heading = "JSON")
     )]
     pub records_key: Option<String>,
+    /// Give each record a member of an object around it, such as the sku above '*.prices'; can be repeated
+    ///
+    /// Write product=id to store the member id in the field product. If several levels have the name, write its path: 'shops.*.id'.
+    #[cfg_attr(
+        feature = "clap",
+        arg(
+            long = "parent-field",
+            value_name = "[FIELD=]MEMBER",
+            requires = "records",
+            help_heading = "JSON"
+        )
+    )]
+    pub parent_fields: Vec<String>,
     /// A string or number in JSON that stands for null, such as N/A or price=-1; can be repeated
     #[cfg_attr(
         feature = "clap",

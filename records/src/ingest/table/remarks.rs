@@ -16,6 +16,7 @@ use super::subheader::Subheader;
 use super::survey::{Sample, Survey};
 use crate::ingest::encoding::utf8_sample;
 use crate::ingest::error::shown;
+use crate::ingest::json_records::check_header;
 use crate::ingest::{InputError, LongNumbers, Source};
 
 /// What the first pass has to say about the text files and workbooks of a type.
@@ -80,6 +81,14 @@ impl Remarks {
             self.note("encoding", "", Message::new(facts) + Advice::Encoding("utf-8".to_owned()));
         }
         Ok(())
+    }
+
+    /// Adds the notes on the records inside a JSON document, which has just been read.
+    pub(in crate::ingest) fn about_document(&mut self, source: &Source) {
+        check_header(source);
+        for (topic, note) in source.table().findings.take_notes() {
+            self.note(topic, "", note);
+        }
     }
 
     pub(super) fn about_sheets(&mut self, source: &Source) -> Result<(), InputError> {
@@ -174,6 +183,7 @@ impl Remarks {
                     "type",
                     cells.note_on_type().filter(|_| !is_explained).or_else(|| cells.note_on_changed_digits()),
                 ),
+                ("plus", cells.note_on_plus()),
                 ("null word", cells.note_on_null_word()),
                 ("error cell", cells.note_on_error_cell()),
                 ("shortened", cells.note_on_shortened_number()),

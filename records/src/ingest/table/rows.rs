@@ -30,6 +30,8 @@ pub(super) enum Form {
     Text,
     /// It is a word that stands for null.
     NullWord,
+    /// It was digits after a plus, as telephone numbers are, in a column of numbers.
+    HadPlus,
     /// It is this number, in a column of numbers.
     Number(ShortNumber),
 }

@@ -35,7 +35,7 @@ impl Subheader {
             let shape = &columns[*at].shape;
             shape.integer.count + shape.float.count >= shape.text.count.max(1)
                 && !shape.boolean.seen()
-                && header.columns[*at].kind != Some(Kind::Text)
+                && !(is_text(header, *at) && source.table().expected.is_given(&header.columns[*at].name))
         };
         let mut numeric: Vec<_> = (0..columns.len()).filter(has_numbers).collect();
         if numeric.iter().filter(|at| columns[**at].shape.text.seen()).count() < 2 {
@@ -80,7 +80,8 @@ impl Subheader {
             let names = listed_names(header).map(|names| format!(" {names}"));
             note = note + " and " + Advice::Names + names.unwrap_or_default();
         }
-        let new: Vec<_> = self.numeric.iter().filter(|at| header.columns[**at].kind.is_none()).collect();
+        let becomes_text = |at: &&usize| header.columns[**at].kind.is_none() || is_text(header, **at);
+        let new: Vec<_> = self.numeric.iter().filter(becomes_text).collect();
         if (1..=LISTED_COLUMNS).contains(&new.len()) {
             note = note
                 + "; once these columns are published as Text, also "
@@ -93,6 +94,10 @@ impl Subheader {
         }
         note
     }
+}
+
+fn is_text(header: &Header, at: usize) -> bool {
+    header.columns[at].kind == Some(Kind::Text)
 }
 
 /// Whether a row has different words, and no number, in these columns. A repeated word may stand for null.

@@ -52,7 +52,7 @@ pub(super) struct Seen {
     /// A cell that does not have the expected kind.
     pub(super) misfit: Option<Sample>,
     pub(super) null_word: Option<Sample>,
-    /// A text in a new column.
+    /// A text in a new column, or in one whose type Text the user has not given.
     pub(super) text: Option<Sample>,
     /// Whether a text in a new column is no number in any spelling.
     pub(super) has_words: bool,
@@ -77,7 +77,9 @@ pub(super) struct Seen {
     is_ungrouped: bool,
     /// A number such as `12E3`, which no program writes.
     pub(super) code: Option<Sample>,
-    /// A bit for each number of decimals in a new column.
+    /// A number that has lost its plus.
+    pub(super) plus: Option<Sample>,
+    /// A bit for each number of decimals in a column of floats.
     decimals: u64,
     /// Whether a number has a needless zero, as `1.10` has.
     is_padded: bool,
@@ -148,6 +150,9 @@ pub(in crate::ingest) fn survey(
     };
     process(source, bytes_read, || (), work, merge).map_err(|error| explain_row(source, &header, error))?;
     find_twins(source, &header, &mut all.columns)?;
+    for (column, seen) in header.columns.iter().zip(&mut all.columns) {
+        seen.text.take_if(|_| expected.is_given(&column.name));
+    }
     remarks.about_table(source, &header, &all)?;
     remarks.about_cells(source, &header, &all)?;
     let mut members = Vec::new();
@@ -238,6 +243,10 @@ impl Seen {
             }
             Form::Text if !text.is_empty() => CellKind::Text,
             Form::Number(number) => CellKind::of_short(number),
+            Form::HadPlus => {
+                keep(&mut self.plus);
+                CellKind::of(text)
+            }
             _ => CellKind::of(text),
         };
         if kind == CellKind::Float && is_too_precise(text) {
@@ -270,7 +279,7 @@ impl Seen {
                 } else {
                     self.has_decimal_point = true;
                 }
-                if expected.is_none() && self.add_decimals(text.as_bytes()) {
+                if matches!(expected, None | Some(Kind::Float)) && self.add_decimals(text.as_bytes()) {
                     keep(&mut self.code);
                 }
                 expected.is_some_and(Kind::has_fractions)
@@ -292,6 +301,8 @@ impl Seen {
                 if expected.is_none() && !self.has_words {
                     keep(&mut self.text);
                     self.has_words = !is_number && !is_dressed_number(text);
+                } else if expected == Some(Kind::Text) {
+                    keep(&mut self.text);
                 }
                 self.counts_texts = expected.map_or(self.has_words, |kind| kind == Kind::Text)
                     && self.shape.no_integer.seen()
@@ -330,6 +341,7 @@ impl Seen {
             (&mut self.too_precise, later.too_precise),
             (&mut self.three_decimals, later.three_decimals),
             (&mut self.code, later.code),
+            (&mut self.plus, later.plus),
             (&mut self.changed, later.changed),
             (&mut self.error, later.error),
             (&mut self.shortened, later.shortened),
@@ -356,7 +368,7 @@ impl Seen {
         })
     }
 
-    /// Whether two different cells of a new column of floats may be the same number.
+    /// Whether two different cells of a column of floats may be the same number.
     fn may_have_twins(&self) -> bool {
         let Shape { text, boolean, integer, .. } = &self.shape;
         let may_differ =
@@ -367,7 +379,10 @@ impl Seen {
 
 /// Reads a table once more, as far as needed, if a column may have two spellings of one number.
 fn find_twins(source: &Source, header: &Header, columns: &mut [Seen]) -> Result<(), InputError> {
-    let mut open: Vec<usize> = (0..columns.len()).filter(|at| columns[*at].may_have_twins()).collect();
+    let is_open = |at: &usize| {
+        columns[*at].may_have_twins() && !source.table().expected.is_given(&header.columns[*at].name)
+    };
+    let mut open: Vec<usize> = (0..columns.len()).filter(is_open).collect();
     if open.is_empty() {
         return Ok(());
     }
