@@ -63,7 +63,7 @@ async fn a_filter_fetches_little_more_than_its_types_semantics_22() {
     fixture.store.fetched_bytes();
     let consumer = fixture.quiet_consumer().types(["River"]).kept_states(0).start().await.unwrap();
     let mut fetched = vec![("snapshots", fixture.store.fetched_bytes())];
-    for (fixture, cities) in [(&fixture, 3_000), (&alone, 0)] {
+    for (fixture, cities) in [(&fixture, 4_000), (&alone, 0)] {
         let mut producer = fixture.producer().await;
         published(producer.incremental(|writer| change(writer, cities, 2_000)).await);
     }
