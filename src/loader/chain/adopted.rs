@@ -38,7 +38,7 @@ impl Chain {
             };
             let Some(before) = adoption.links.first() else { return Ok(None) };
             // Only the last unsigned version tells, because the mirror may have copied earlier ones in their time.
-            let blob = before.delta_reference().map_or_else(|| older.name(), |delta| delta.name());
+            let blob = before.delta_reference().map_or_else(|| older.name(), |delta| delta.name);
             // If only one of the two is missing, the version was copied and is damaged.
             for name in [before.manifest_reference().name(), blob] {
                 match dataset.get_range(&name, 0..1).await.map_err(crate::Error::from) {
