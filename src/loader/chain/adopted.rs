@@ -8,6 +8,7 @@ use crate::error::Result;
 use crate::identifiers::Version;
 use crate::log::signature::Annex;
 use crate::log::{SnapshotReference, TailObject};
+use crate::store::ObjectName;
 
 impl Chain {
     /// Returns the first signed version, if this is a mirror that has left out the older ones.
@@ -38,7 +39,8 @@ impl Chain {
             };
             let Some(before) = adoption.links.first() else { return Ok(None) };
             // Only the last unsigned version tells, because the mirror may have copied earlier ones in their time.
-            let blob = before.delta_reference().map_or_else(|| older.name(), |delta| delta.name);
+            let delta = before.delta_reference().and_then(|delta| ObjectName::parse(&delta.name));
+            let blob = delta.unwrap_or_else(|| older.name());
             // If only one of the two is missing, the version was copied and is damaged.
             for name in [before.manifest_reference().name(), blob] {
                 match dataset.get_range(&name, 0..1).await.map_err(crate::Error::from) {
