@@ -121,8 +121,8 @@ func TestTheOptionPrevailsOverTheVariable(t *testing.T) {
 
 func TestPackedSnapshotsGivePackedRowsUnlessTheProgramChooses(t *testing.T) {
 	type teapot struct {
-		ID   int64  `hollowcast:"id,key"`
-		Name string `hollowcast:"name"`
+		ID   int64  `json:"id" hollowcast:"key"`
+		Name string `json:"name"`
 	}
 	h := newHistory(t)
 	_, err := producer.Publish(t.Context(), h.url, producer.All([]teapot{{7, "Delft"}}), producer.PackedSnapshots(true),
@@ -130,7 +130,7 @@ func TestPackedSnapshotsGivePackedRowsUnlessTheProgramChooses(t *testing.T) {
 	equal(t, err, nil)
 	consumer := h.open(onDisk(t))
 	equal(t, consumer.Packing(), "packed")
-	record, _ := consumer.State().Table("teapot").Get(7)
+	record, _ := consumer.State().Table("Teapot").Get(7)
 	equal(t, record.Field("name").Text(), "Delft")
 	equal(t, h.open(onDisk(t), hollowcast.Packed(false)).Packing(), "")
 }
