@@ -41,6 +41,7 @@ impl TypeOptions {
 #[derive(Default)]
 pub(crate) struct FieldOptions {
     pub(crate) is_key: bool,
+    pub(crate) is_skipped: bool,
     /// The kind of the index.
     pub(crate) index: Option<Ident>,
     pub(crate) ignores_case: bool,
@@ -54,6 +55,7 @@ impl FieldOptions {
         each_word(&field.attrs, |word, meta| {
             match word.to_string().as_str() {
                 "key" => options.is_key = true,
+                "skip" => options.is_skipped = true,
                 "ignore_case" => options.ignores_case = true,
                 "index" | "unique" | "sorted" if options.index.is_none() => options.index = Some(word),
                 "index" | "unique" | "sorted" => {
@@ -61,7 +63,7 @@ impl FieldOptions {
                 }
                 "text" | "json" if options.conversion.is_none() => options.conversion = Some(word),
                 _ => return Err(meta.error(
-                    "expected `key`, `index`, `unique`, `sorted`, `ignore_case`, or one of `text` and `json`",
+                    "expected `key`, `index`, `unique`, `sorted`, `ignore_case`, `skip`, or one of `text` and `json`",
                 )),
             }
             Ok(())

@@ -33,11 +33,13 @@ impl<'a> Fields<'a> {
             };
             let written = serde.ty.to_token_stream().to_string().replace(' ', "");
             let refuse = |problem: &str| Err(Error::new_spanned(serde.original, problem));
-            if serde.attrs.skip_serializing() && !serde.attrs.skip_deserializing() {
+            let is_skipped = field.options.is_skipped;
+            if serde.attrs.skip_serializing() && !serde.attrs.skip_deserializing() && !is_skipped {
                 return refuse(
-                    "the field could not be read back; use `#[serde(skip)]`, or remove `skip_serializing`",
+                    "the field could not be read back; add `#[hollowcast(skip)]`, or remove `skip_serializing`",
                 );
-            } else if serde.attrs.skip_serializing()
+            } else if is_skipped
+                || serde.attrs.skip_serializing()
                 || written.split_once('<').is_some_and(|(name, _)| name.ends_with("PhantomData"))
             {
                 if field.options.is_searched() {
@@ -79,13 +81,10 @@ impl<'a> Fields<'a> {
 
     pub(crate) fn compound(&self, variant: &str) -> TokenStream {
         let members = self.stored.iter().map(|field| {
-            let ast::Field { attrs, ty, .. } = field.serde;
+            let attrs = &field.serde.attrs;
             let (name, aliases, is_flattened) = (field.name(), attrs.aliases(), attrs.flatten());
             let has_default = field.default.is_some();
-            let shape = match is_flattened {
-                true => quote_spanned!(ty.span()=> __private::Shape::flattened::<#ty>),
-                false => field.function("shape"),
-            };
+            let shape = field.function("shape");
             quote!(__private::Member {
                 name: #name, aliases: &[#(#aliases),*], shape: #shape, has_default: #has_default, is_flattened: #is_flattened,
             })
@@ -130,12 +129,8 @@ impl<'a> Fields<'a> {
     pub(crate) fn read(&self, path: &TokenStream, members: &TokenStream) -> TokenStream {
         let stored = self.stored.iter().enumerate().map(|(at, field)| {
             let (member, read) = (&field.serde.member, field.function("read"));
-            let value = quote!(__members.read(#at, #[inline(always)] |__from| #read(__from))?);
-            match &field.default {
-                _ if self.only().is_some() => quote!(#member: #read(__from)?),
-                Some(default) => quote!(#member: if __members.lacks(#at)? { #default } else { #value }),
-                None => quote!(#member: #value),
-            }
+            let value = if self.only().is_some() { quote!(#read(__from)?) } else { field.read(at) };
+            quote!(#member: #value)
         });
         let skipped =
             self.skipped.iter().map(|Field { serde: ast::Field { member, .. }, default, .. }| {
@@ -153,6 +148,31 @@ impl<'a> Fields<'a> {
 impl Field<'_> {
     pub(crate) fn name(&self) -> &str {
         &self.serde.attrs.name().serialize_name().value
+    }
+
+    /// Reads the field from `__members`, where it has the position `at`.
+    fn read(&self, at: usize) -> TokenStream {
+        let ast::Field { attrs, ty, .. } = self.serde;
+        let is_json = self.options.conversion.as_ref().is_some_and(|conversion| conversion == "json");
+        let read = self.function(if is_json && attrs.flatten() { "read_flattened" } else { "read" });
+        let has_aliases = attrs.aliases().iter().any(|alias| alias.value != self.name());
+        let method = if has_aliases { quote!(read_aliased) } else { quote!(read) };
+        let value = quote!(__members.#method(#at, #[inline(always)] |__from| #read(__from))?);
+        // Serde never gives a flattened field its default.
+        let Some(default) = self.default.as_ref().filter(|_| !attrs.flatten()) else { return value };
+        let is_indexed_as_null = match self.options.conversion {
+            Some(_) => quote!(false),
+            None => quote!(<#ty as __record::Value>::is_indexed_as_null(&__default)),
+        };
+        quote! {
+            if __members.lacks(#at)? {
+                let __default: #ty = #default;
+                __members.check_default(#at, #is_indexed_as_null)?;
+                __default
+            } else {
+                #value
+            }
+        }
     }
 
     /// Returns the path of `shape`, `write` or `read`. Its span makes an error point at the type of the field.

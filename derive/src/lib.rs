@@ -6,6 +6,7 @@ mod attributes;
 mod fields;
 mod record;
 mod value;
+mod warnings;
 
 use proc_macro2::TokenStream;
 use quote::{format_ident, quote};
@@ -24,11 +25,12 @@ use fields::Fields;
 /// | `index`, `unique`, `sorted` | a field | Consumers build such an index. `Item::BRAND` names that of `brand`. |
 /// | `ignore_case` | an indexed field | The index is case-insensitive. |
 /// | `text`, `json` | a field | It is stored through `Display` and `FromStr`, or as JSON through serde. |
+/// | `skip` | a field | It is not stored, and reads as its default. Serde still has it. |
 /// | `name = "Item"` | the struct | The dataset has this name for the type. |
 /// | `index(a, b)`, `unique(a, b)`, `sorted(a, b)` | the struct | An index of several fields, named `Item::A_B`. |
 ///
-/// Of serde's attributes, `rename`, `rename_all`, `rename_all_fields`, `alias`, `default`, `skip`, `flatten`,
-/// `transparent` and `other` apply. The rest do not change how a record is stored.
+/// Most attributes of serde apply. Those that convert a value, such as `with` and `try_from`, do not, and cause a
+/// warning. `docs/reference/libraries.md` has a table of all.
 #[proc_macro_derive(Record, attributes(hollowcast, serde))]
 pub fn derive_record(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
     syn::parse(input).and_then(expand).unwrap_or_else(Error::into_compile_error).into()
@@ -53,7 +55,9 @@ fn expand(mut input: DeriveInput) -> Result<TokenStream> {
         }
         Data::Enum(variants) => value::of_enum(&container, variants)?,
     };
+    let warnings = warnings::of(&container)?;
     Ok(quote! {
+        #(#warnings)*
         const _: () = {
             use ::hollowcast::record::{self as __record, private as __private};
             #items
@@ -70,7 +74,8 @@ mod tests {
             ("struct A { #[hollowcast(index, sorted)] a: u8 }", "only one of `index`"),
             ("struct A { #[hollowcast(ignore_case)] a: String }", "`ignore_case` needs"),
             ("struct A { #[hollowcast(key)] #[serde(skip)] a: u8 }", "is not stored"),
-            ("struct A { #[serde(skip_serializing)] a: u8 }", "use `#[serde(skip)]`"),
+            ("struct A { #[serde(skip_serializing)] a: u8 }", "add `#[hollowcast(skip)]`"),
+            ("struct A { #[hollowcast(skip, index)] a: u8 }", "is not stored"),
             ("struct A { a: u8, #[serde(rename = \"a\")] b: u8 }", "another field has the name `a`"),
             ("struct A { a: Vec<&'static str> }", "give the struct a lifetime"),
             ("#[hollowcast(sorted(a, b))] struct A { a: u8 }", "no stored field `b`"),

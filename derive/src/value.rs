@@ -3,6 +3,7 @@
 use proc_macro2::{TokenStream, TokenTree};
 use quote::{ToTokens, quote};
 use serde_derive_internals::ast::{Container, Style, Variant};
+use serde_derive_internals::attr::TagType;
 use syn::{Error, Ident, Result, parse_quote};
 
 use crate::attributes::each_word;
@@ -89,6 +90,9 @@ pub(crate) fn of_struct(container: &Container<'_>, fields: &Fields<'_>) -> Token
                 fn searched<'__v>(&'__v self, __values: &mut __private::Scalars<'__v>) -> __private::Mapped {
                     __record::Value::searched(&self.#member, __values)
                 }
+                fn is_indexed_as_null(&self) -> bool {
+                    __record::Value::is_indexed_as_null(&self.#member)
+                }
                 #[inline]
                 fn integer_key(&self) -> ::core::option::Option<i128> {
                     __record::Value::integer_key(&self.#member)
@@ -103,6 +107,19 @@ pub(crate) fn of_struct(container: &Container<'_>, fields: &Fields<'_>) -> Token
         fields.read(&quote!(Self), &quote!(__from.members()?)),
     ];
     implement(container, &fields.stored.iter().collect::<Vec<_>>(), bodies, searched)
+}
+
+fn tagging(container: &Container<'_>, variants: &[Variant<'_>]) -> TokenStream {
+    let untagged = variants.iter().filter(|variant| variant.attrs.untagged()).count();
+    let tagging = match container.attrs.tag() {
+        TagType::None => quote!(Untagged),
+        _ if untagged == variants.len() => quote!(Untagged),
+        _ if untagged > 0 => quote!(PartlyUntagged),
+        TagType::External => quote!(External),
+        TagType::Internal { tag } => quote!(Internal(#tag)),
+        TagType::Adjacent { tag, content } => quote!(Adjacent(#tag, #content)),
+    };
+    quote!(__private::Tagging::#tagging)
 }
 
 pub(crate) fn of_enum(container: &Container<'_>, variants: &[Variant<'_>]) -> Result<TokenStream> {
@@ -145,8 +162,10 @@ pub(crate) fn of_enum(container: &Container<'_>, variants: &[Variant<'_>]) -> Re
             other = quote!(Some(#at));
         }
     }
-    let shape =
-        quote!(__private::Shape::Enum(__private::Compound::of::<Self>("", ::std::vec![#(#members),*])));
+    let tagging = tagging(container, variants);
+    let shape = quote! {
+        __private::Shape::Enum(__private::Compound::of::<Self>("", ::std::vec![#(#members),*]).tagged(#tagging))
+    };
     let read = quote! {
         let (__at, __from) = __from.variant(&[#(#units),*], ::core::option::Option::#other)?;
         match __at { #(#reads)* _ => ::core::unreachable!("the plan has the variants of the enum") }

@@ -6,26 +6,32 @@ use std::sync::Arc;
 use super::plan::{Form, Node, Plan, REPLACE};
 use super::private::Mapped;
 use super::scalar::{problem, within};
-use super::shape::{Compound, Description, Member, Origin, SOME, Shape};
-use crate::schema::{DeclaredType, DefaultValue, Logical, RecordType, Schema, StructIndex, Type};
+use super::shape::{Compound, Description, Member, Origin, SOME, Shape, Tagging};
+use super::tagged::unreadable_enum;
+use crate::schema::{DeclaredType, DefaultValue, Field, Logical, RecordType, Schema, StructIndex, Type};
 use crate::wire::element_size;
 
 impl Plan {
     /// Finds the fields of `own` in a record type. Fails if the schema alone shows that its records cannot be read.
     pub(crate) fn new(schema: &Arc<Schema>, stored: &RecordType, own: &Description) -> Mapped<Self> {
+        let key: Vec<_> = stored.key.iter().map(|path| schema.holder(stored.structure, path)).collect();
         let mut binder = Binder {
             schema,
             own,
+            key: key.iter().map(|(_, field)| *field).collect(),
             members: Vec::new(),
             known: HashMap::new(),
             used: BTreeMap::new(),
             enums: HashSet::new(),
+            claimed: HashSet::new(),
+            collectors: Vec::new(),
+            is_in_tagged_variant: false,
         };
         let place = Node::element(Type::Struct(stored.structure), None);
         let root = binder.bind(Shape::Struct((own.fields)()), Node { is_group: true, ..place });
         let root = root.map_err(|error| within(error, own.name))?;
-        let key = stored.key.iter().map(|path| schema.holder(stored.structure, path));
-        let key: Vec<_> = key.map(|(parent, field)| Node::field(schema, parent, field)).collect();
+        binder.refuse_unclaimed_fields()?;
+        let key: Vec<_> = key.into_iter().map(|(parent, field)| Node::field(schema, parent, field)).collect();
         let declared: Vec<_> = own.key.iter().map(|at| &binder.members[0][*at].name).collect();
         let found: Vec<_> = key.iter().map(|field| &field.name).collect();
         if !declared.is_empty() && declared != found {
@@ -39,20 +45,29 @@ impl Plan {
     }
 }
 
-struct Binder<'s> {
-    schema: &'s Schema,
+#[derive(Clone)]
+pub(super) struct Binder<'s> {
+    pub(super) schema: &'s Schema,
     own: &'s Description,
-    members: Vec<Vec<Node>>,
+    /// The fields of the stored key, which the struct need not declare.
+    key: Vec<&'s Field>,
+    pub(super) members: Vec<Vec<Node>>,
     /// Positions in `members`, so that a type that contains itself is bound once.
-    known: HashMap<(Origin, StructIndex), usize>,
+    pub(super) known: HashMap<(Origin, StructIndex), usize>,
     /// See [`Plan::used`].
     used: BTreeMap<StructIndex, BTreeSet<String>>,
     /// The structs that stand for enums. A variant that they lack is no missing field.
     enums: HashSet<StructIndex>,
+    /// The stored fields that serde would not leave to a flattened map.
+    pub(super) claimed: HashSet<(StructIndex, &'s str)>,
+    /// The flattened members that take all other fields of their struct.
+    pub(super) collectors: Vec<(StructIndex, &'static str)>,
+    /// Whether the data of a tagged variant is being bound.
+    pub(super) is_in_tagged_variant: bool,
 }
 
 impl Binder<'_> {
-    fn bind(&mut self, shape: Shape, mut node: Node) -> Mapped<Node> {
+    pub(super) fn bind(&mut self, shape: Shape, mut node: Node) -> Mapped<Node> {
         let schema = self.schema;
         node.form = match (&shape, &node.value_type) {
             (Shape::Optional(inner), _) => match self.wrapped(&node) {
@@ -61,6 +76,10 @@ impl Binder<'_> {
                     Form::Optional(self.bind(inner(), Node { is_nullable: false, ..node.clone() })?.into())
                 }
             },
+            // Variants share a field, which has the type json if their types differ.
+            (Shape::Scalar(Type::Text, None), _) if self.is_in_tagged_variant && is_json(&node) => {
+                return Err(problem("the dataset stores json; mark the field #[hollowcast(json)]"));
+            }
             (Shape::Scalar(own, label), stored) if converts(own, label.as_ref(), &node) => {
                 node.is_exact = own.to_string() == schema.type_name(stored)
                     && node.arm.or(node.some).is_none()
@@ -100,10 +119,14 @@ impl Binder<'_> {
                     parent.fields.iter().map(|field| self.bind(value(), Node::field(schema, parent, field)));
                 Form::Object(Node { is_exact: false, ..key }.into(), fields.collect::<Mapped<_>>()?)
             }
-            (Shape::Struct(own) | Shape::Tuple(own) | Shape::Enum(own), Type::Struct(index)) => {
-                self.enums.extend(matches!(shape, Shape::Enum(_)).then_some(*index));
-                self.structure(own, *index)?
-            }
+            (Shape::Struct(own) | Shape::Tuple(own), Type::Struct(index)) => self.structure(own, *index)?,
+            (Shape::Enum(own), Type::Struct(index)) => match self.tagged(own, *index)? {
+                Some(form) => form,
+                None => {
+                    self.enums.insert(*index);
+                    self.structure(own, *index)?
+                }
+            },
             (Shape::Tuple(own), Type::List(stored)) => {
                 let place = Node::element(Type::clone(stored), node.label.clone());
                 self.by_position(
@@ -111,7 +134,23 @@ impl Binder<'_> {
                     own.members.iter().map(|it| Node { name: it.name.into(), ..place.clone() }),
                 )?
             }
+            (Shape::Enum(_), _) if is_json(&node) => {
+                return Err(problem("the dataset stores json; mark the field #[hollowcast(json)]"));
+            }
+            (Shape::Enum(own), _) if own.tagging == Tagging::Untagged && !shape.is_plain_text() => {
+                return Err(unreadable_enum("is untagged"));
+            }
             (Shape::Enum(_), Type::Text | Type::Enum(_)) => Form::Scalar,
+            (Shape::Enum(own), _) if own.tagging == Tagging::PartlyUntagged => {
+                return Err(unreadable_enum("has an untagged variant"));
+            }
+            (Shape::Scalar(_, Some(Logical::Json)), _) => {
+                return Err(problem(format_args!(
+                    "the dataset stores {}, but the struct has json; publish the column with the logical type \
+                     json, adapt the struct, or {REPLACE}",
+                    node.type_name(schema)
+                )));
+            }
             _ => {
                 let (stored, own) = (node.type_name(schema), shape.name());
                 return Err(problem(format_args!(
@@ -171,28 +210,53 @@ impl Binder<'_> {
             return Ok(Form::Members(at));
         }
         self.members.push(Vec::new());
-        let parent = self.schema.structure(index);
         for (position, member) in own.members.iter().enumerate() {
-            let used = self.used.entry(index).or_default();
-            let field =
-                member.names().find_map(|name| parent.fields.iter().find(|it| it.shown_name() == name));
-            let node = match field {
-                _ if member.is_flattened => {
-                    let place = Node::element(Type::Struct(index), None);
-                    self.member(member, Node { name: member.name.into(), is_group: true, ..place })?
-                }
-                Some(field) => {
-                    used.insert(field.shown_name().to_owned());
-                    let mut searched =
-                        self.own.indexes.iter().flat_map(|index| index.fields).chain(self.own.key);
-                    let is_searched = at == 0 && searched.any(|field| *field == position);
-                    self.member(member, Node { is_searched, ..Node::field(self.schema, parent, field) })?
-                }
-                None => self.absent(member, index)?,
+            self.used.entry(index).or_default();
+            let mut indexed = self.own.indexes.iter().flat_map(|index| index.fields);
+            let is_indexed = at == 0 && indexed.any(|field| *field == position);
+            let node = match member.is_flattened && !self.has_own_field(member, index) {
+                true => self.flattened(member, index)?,
+                false => self.field(member, index, is_indexed)?,
             };
             self.members[at].push(node);
         }
         Ok(Form::Members(at))
+    }
+
+    /// Binds a member to the fields of a struct that have one of its names.
+    pub(super) fn field(&mut self, member: &Member, index: StructIndex, is_indexed: bool) -> Mapped<Node> {
+        let (schema, parent) = (self.schema, self.schema.structure(index));
+        let mut fields: Vec<&Field> = Vec::new();
+        for name in member.names() {
+            if fields.iter().all(|known| known.shown_name() != name) {
+                fields.extend(parent.fields.iter().find(|field| field.shown_name() == name));
+            }
+        }
+        let Some(&first) = fields.first() else { return self.absent(member, index) };
+        self.used.entry(index).or_default().insert(first.shown_name().to_owned());
+        self.claimed.extend(fields.iter().map(|&field| (index, field.shown_name())));
+        let is_searched = is_indexed || self.key.iter().any(|field| std::ptr::eq(*field, first));
+        let mut node = self.member(member, Node { is_searched, ..Node::field(schema, parent, first) })?;
+        // A lost field that cannot be null has 0 in each record.
+        let aliases = fields[1..].iter().map(|field| Node::field(schema, parent, field));
+        for place in aliases.filter(|place| place.is_nullable) {
+            let alias = self.or_unreadable(place.clone(), |binder| binder.member(member, place));
+            node.aliases.push(alias);
+        }
+        Ok(node)
+    }
+
+    /// Binds a place that perhaps no record uses, and keeps a failure for the records that do.
+    pub(super) fn or_unreadable(
+        &mut self,
+        place: Node,
+        bind: impl FnOnce(&mut Self) -> Mapped<Node>,
+    ) -> Node {
+        let before = self.clone();
+        bind(self).unwrap_or_else(|error| {
+            *self = before;
+            Node { form: Form::Unreadable(error), ..place }
+        })
     }
 
     fn member(&mut self, member: &Member, place: Node) -> Mapped<Node> {
@@ -205,7 +269,7 @@ impl Binder<'_> {
             Shape::Optional(_) => {}
             _ => {
                 let fields = self.schema.structure(parent).fields.iter();
-                let names: Vec<_> = fields.map(crate::schema::Field::shown_name).collect();
+                let names: Vec<_> = fields.map(Field::shown_name).collect();
                 let remedy = "check the name, or use an Option or #[serde(default)]";
                 let error = problem(format_args!("the dataset has only the fields {names:?}; {remedy}"));
                 return Err(within(error, member.name));
@@ -222,9 +286,7 @@ impl Binder<'_> {
 fn converts(own: &DeclaredType, label: Option<&Logical>, stored: &Node) -> bool {
     match (label, &stored.label) {
         (Some(Logical::Duration(_)), found) => matches!(found, Some(Logical::Duration(_))),
-        (Some(Logical::Json), found) => {
-            stored.value_type == Type::Text && matches!(found, Some(Logical::Json | Logical::JsonText))
-        }
+        (Some(Logical::Json), _) => is_json(stored),
         (Some(Logical::AnyDecimal), _) if is_number(&stored.value_type) => true,
         (Some(label), Some(found)) if label.joined(found).is_none() => false,
         (_, found) => match (own, &stored.value_type) {
@@ -236,6 +298,10 @@ fn converts(own: &DeclaredType, label: Option<&Logical>, stored: &Node) -> bool 
             (own, stored) => is_number(own) && is_number(stored),
         },
     }
+}
+
+pub(super) fn is_json(stored: &Node) -> bool {
+    stored.value_type == Type::Text && matches!(stored.label, Some(Logical::Json | Logical::JsonText))
 }
 
 pub(super) fn is_number<S, E>(value_type: &Type<S, E>) -> bool {

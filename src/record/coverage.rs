@@ -103,10 +103,15 @@ impl<'p> Walk<'p> {
         let plan = self.plan;
         for (member, node) in own.members.iter().zip(&plan.members[at]) {
             match ((member.shape)(), &node.form) {
-                (_, Form::Missing) => {}
                 (Shape::Struct(inner), Form::Members(at)) if member.is_flattened => {
                     self.members(&inner, *at, written)?;
                 }
+                _ if node.is_flattened => {
+                    let reason = "the dataset has no field of its own for this flattened value";
+                    let error = problem(format_args!("{reason}; call `Producer::declare`, or {REPLACE}"));
+                    return Err(within(error, member.name));
+                }
+                (_, Form::Missing) => {}
                 (shape, _) => {
                     written.insert(&node.name);
                     self.path.push(member.name);
@@ -137,6 +142,10 @@ impl<'p> Walk<'p> {
                 "the dataset stores a set, so a list would lose its order and its duplicates; use a set"
                     .into(),
             ),
+            (_, Form::Tagged { tag, .. }) => Some(format!(
+                "the dataset stores the enum with the tag `{}`, which the derive only reads; publish it as JSON",
+                tag.name
+            )),
             (Shape::Enum(own), Form::Scalar) => {
                 let variant = own.members.iter().find(|variant| !(variant.shape)().is_unit())?.name;
                 Some(format!(

@@ -40,10 +40,12 @@
 mod binder;
 mod coverage;
 mod extension;
+mod flattened;
 mod plan;
 mod scalar;
 mod shape;
 mod source;
+mod tagged;
 mod target;
 mod types;
 
@@ -61,7 +63,7 @@ pub mod private {
     pub use super::extension::continued;
     pub use super::plan::Plan;
     pub use super::scalar::{Scalar, Scalars};
-    pub use super::shape::{Compound, Description, IndexDescription, Member, Shape, Uses};
+    pub use super::shape::{Compound, Description, IndexDescription, Member, Shape, Tagging, Uses};
     pub use super::source::{Source, Sources};
     pub use super::target::{Target, Targets};
     pub use super::types::converted::{json, text};
@@ -75,6 +77,7 @@ pub mod private {
 #[diagnostic::on_unimplemented(
     message = "a record cannot store `{Self}`",
     note = "derive `hollowcast::Record` for it, or mark the field `#[hollowcast(text)]` or `#[hollowcast(json)]`",
+    note = "to leave the field out of the dataset, mark it `#[hollowcast(skip)]`",
     note = "for a type of chrono, time, uuid, rust_decimal, ipnet or serde_json, enable that feature of hollowcast"
 )]
 pub trait Value {
@@ -94,6 +97,12 @@ pub trait Value {
     #[doc(hidden)]
     fn searched<'v>(&'v self, _values: &mut Scalars<'v>) -> Mapped {
         Err(scalar::expected("a single value or a tuple to search for", std::any::type_name::<Self>()))
+    }
+
+    /// Tells whether an index has the same entries for this value as for a stored null.
+    #[doc(hidden)]
+    fn is_indexed_as_null(&self) -> bool {
+        false
     }
 
     /// Returns the value of an integer, for the fast path of lookups.

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::schema::{DefaultValue, Field, FieldKind, Logical, Schema, StructDefinition, StructIndex, Type};
+use crate::wire::mapping::MappingError;
 use crate::wire::{ElementSize, data_bits};
 
 /// The remedy for a stored type that cannot hold a value.
@@ -58,6 +59,10 @@ pub(crate) struct Node {
     pub(super) is_exact: bool,
     /// Whether the value is in the key or in an index.
     pub(super) is_searched: bool,
+    /// Whether the value consists of fields of the struct around it.
+    pub(super) is_flattened: bool,
+    /// The stored fields with the other names of the member. They count in records where this one is null.
+    pub(super) aliases: Vec<Node>,
 }
 
 /// How the stored value stands for the Rust type.
@@ -77,6 +82,21 @@ pub(super) enum Form {
     Members(usize),
     /// A map that was inferred as a struct: the node of the keys, and a field for each.
     Object(Box<Node>, Vec<Node>),
+    /// An enum whose variant is named by a field.
+    Tagged {
+        tag: Box<Node>,
+        /// The names and aliases of the variants, with their positions.
+        names: Vec<(&'static str, usize)>,
+        /// The position of the variants in [`Plan::members`].
+        variants: usize,
+    },
+    /// A flattened option. It is `None` if it has fields, and all of them are null.
+    FlattenedOption {
+        content: Box<Node>,
+        fields: Option<Vec<Node>>,
+    },
+    /// A place that does not fit the Rust type. Only the records that use it are refused.
+    Unreadable(Box<MappingError>),
 }
 
 impl Node {
@@ -98,6 +118,8 @@ impl Node {
             is_map_key: false,
             is_exact: false,
             is_searched: false,
+            is_flattened: false,
+            aliases: Vec::new(),
         }
     }
 

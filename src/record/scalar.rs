@@ -104,6 +104,12 @@ pub(super) fn expected(expected: impl Display, found: impl Display) -> Box<Mappi
     Box::new(MappingError::expected(expected, found))
 }
 
+/// Refuses a value of a key or an index that reads as something else than is stored.
+#[cold]
+pub(super) fn missed(read: impl Display, stored: impl Display, remedy: &str) -> Box<MappingError> {
+    problem(format_args!("a search for {read} would miss the record, which stores {stored}; {remedy}"))
+}
+
 /// Adds the field or list element that contains the value.
 #[cold]
 pub(super) fn within(mut error: Box<MappingError>, name: impl Display) -> Box<MappingError> {

@@ -35,12 +35,6 @@ impl Shape {
         Self::Scalar(Type::Void, None)
     }
 
-    /// Returns the shape of a flattened field, which must be a struct.
-    #[must_use]
-    pub fn flattened<T: super::Record>() -> Self {
-        T::shape()
-    }
-
     pub(super) fn is_unit(&self) -> bool {
         matches!(self, Self::Scalar(Type::Void, _))
     }
@@ -83,13 +77,35 @@ pub(super) type Origin = (&'static str, &'static str);
 pub struct Compound {
     pub(super) origin: Origin,
     pub(super) members: Vec<Member>,
+    pub(super) tagging: Tagging,
+}
+
+/// How the JSON of an enum names its variant. The derive itself stores all enums alike.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Tagging {
+    /// By a text, or by the only key of an object.
+    External,
+    /// By this field, beside those of the variant.
+    Internal(&'static str),
+    /// By the first of these fields. The second one has the data.
+    Adjacent(&'static str, &'static str),
+    /// Not at all.
+    Untagged,
+    /// Only for some variants.
+    PartlyUntagged,
 }
 
 impl Compound {
     /// Describes `T`, or one of its variants.
     #[must_use]
     pub fn of<T: ?Sized>(variant: &'static str, members: Vec<Member>) -> Self {
-        Self { origin: (std::any::type_name::<T>(), variant), members }
+        Self { origin: (std::any::type_name::<T>(), variant), members, tagging: Tagging::External }
+    }
+
+    /// Sets how the JSON of an enum names its variant.
+    #[must_use]
+    pub fn tagged(self, tagging: Tagging) -> Self {
+        Self { tagging, ..self }
     }
 
     /// Returns the members, with those of flattened structs in their places.
@@ -124,7 +140,7 @@ pub struct Member {
     pub shape: fn() -> Shape,
     /// Whether a dataset may lack it.
     pub has_default: bool,
-    /// Whether its fields belong to the struct around it.
+    /// Whether its fields belong to the struct around it in JSON.
     pub is_flattened: bool,
 }
 

@@ -8,7 +8,8 @@ use base64::engine::general_purpose::STANDARD;
 use super::Readable;
 use super::plan::{Form, Node, Plan};
 use super::private::Mapped;
-use super::scalar::{Scalar, expected, problem, within};
+use super::scalar::{Scalar, expected, missed, problem, within};
+use super::tagged::unreadable_enum;
 use crate::schema::{DefaultValue, Logical, Type};
 use crate::wire::{DynamicValue, ListReader, Pointer, StructReader, data_bits, data_value};
 
@@ -67,10 +68,47 @@ impl<'s> Sources<'s> {
         read(from).map_err(|error| within(error, &from.node.name))
     }
 
+    /// Reads the member at `position`, which has aliases.
+    pub fn read_aliased<T>(self, position: usize, read: impl FnOnce(Source<'s>) -> Mapped<T>) -> Mapped<T> {
+        let from = self.aliased(position)?;
+        read(from).map_err(|error| within(error, &from.node.name))
+    }
+
+    /// Returns the member at `position` under the first of its names that has a value.
+    fn aliased(self, position: usize) -> Mapped<Source<'s>> {
+        let from = self.at(position);
+        if from.node.aliases.is_empty() || from.is_set()? {
+            return Ok(from);
+        }
+        for node in &from.node.aliases {
+            let alias = Source { node, ..from };
+            if !alias.is_set()? {
+                continue;
+            }
+            if from.node.is_searched {
+                let stored = format!("it under the alias `{}`", node.name);
+                let error = missed("the value", stored, "publish all values under one name");
+                return Err(within(error, &from.node.name));
+            }
+            return alias.readable();
+        }
+        Ok(from)
+    }
+
     /// Tells whether the member at `position` takes its default. A stored `None` does not.
     pub fn lacks(self, position: usize) -> Mapped<bool> {
-        let from = self.at(position);
+        let from = self.aliased(position)?;
         Ok(!matches!(from.node.form, Form::Optional(_)) && from.is_null()?)
+    }
+
+    /// Refuses the default of the member at `position` if an index would not find the record by it.
+    pub fn check_default(self, position: usize, is_indexed_as_null: bool) -> Mapped {
+        let node = &self.nodes[position];
+        if node.is_searched && !is_indexed_as_null {
+            let error = missed("its default", "null", "publish the value, or make the field an Option");
+            return Err(within(error, &node.name));
+        }
+        Ok(())
     }
 }
 
@@ -115,11 +153,23 @@ impl<'s> Source<'s> {
         })
     }
 
-    fn is_null(self) -> Mapped<bool> {
+    pub(super) fn is_null(self) -> Mapped<bool> {
         Ok(match data_bits(&self.node.value_type) {
             Some(_) => !self.is_selected(),
             None => !matches!(self.holder, Holder::Name(_)) && matches!(self.pointer()?, Pointer::Null),
         })
+    }
+
+    /// Tells whether the field has a value. An inferred schema has no unions: all variants but one are null.
+    fn is_set(self) -> Mapped<bool> {
+        Ok(if self.node.arm.is_some() { self.selects(self.node.arm) } else { !self.is_null()? })
+    }
+
+    fn readable(self) -> Mapped<Self> {
+        match &self.node.form {
+            Form::Unreadable(error) => Err(error.clone()),
+            _ => Ok(self),
+        }
     }
 
     /// Reads a single value of any type.
@@ -180,6 +230,9 @@ impl<'s> Source<'s> {
         match self.scalar()? {
             Scalar::Bytes(bytes) => Ok(bytes.into()),
             Scalar::Text(text) => STANDARD.decode(&*text).map(Cow::Owned).map_err(problem),
+            _ if self.node.is_searched => {
+                Err(missed("empty bytes", "null", "publish the value, or make the field an Option"))
+            }
             _ => Ok(Cow::Borrowed(&[])),
         }
     }
@@ -199,6 +252,13 @@ impl<'s> Source<'s> {
         match &self.node.form {
             Form::Wrapped(node) => Self { node, holder: self.structure()?, ..self }.optional(),
             Form::Optional(node) if !self.is_null()? => Ok(Some(Self { node, ..self })),
+            Form::FlattenedOption { content, fields } => {
+                let mut is_some = fields.is_none();
+                for node in fields.iter().flatten() {
+                    is_some |= Self { node, ..self }.is_set()?;
+                }
+                is_some.then(|| Self { node: content, ..self }.readable()).transpose()
+            }
             _ => Ok(None),
         }
     }
@@ -255,28 +315,63 @@ impl<'s> Source<'s> {
 
     /// Returns the position of the stored variant, and its data.
     ///
-    /// `units` has the names and positions of the variants without data, and `other` stands for unknown ones.
+    /// `units` has the names and positions of the variants without data, each name before its aliases. `other`
+    /// stands for unknown variants.
     pub fn variant(self, units: &[(&str, usize)], other: Option<usize>) -> Mapped<(usize, Self)> {
         let unknown = |name: &str| {
-            let error = || {
-                expected("a variant of the enum", format_args!("{name:.60}; add it, or use #[serde(other)]"))
-            };
-            other.map(|at| (at, self)).ok_or_else(error)
+            let remedy = if self.node.is_searched { "add it" } else { "add it, or use #[serde(other)]" };
+            let name = || format!("{name:.60}").escape_debug().to_string();
+            other.ok_or_else(|| expected("a variant of the enum", format_args!("{}; {remedy}", name())))
         };
-        if matches!(self.node.form, Form::Scalar) {
-            let name = self.text()?;
-            let unit = units.iter().find(|(known, _)| *known == name);
-            return unit.map_or_else(|| unknown(&name.escape_debug().to_string()), |(_, at)| Ok((*at, self)));
-        }
-        let variants = self.members()?;
-        for (at, node) in variants.nodes.iter().enumerate() {
-            // An inferred schema has no unions: each variant is a field, and the others are null.
-            let data = variants.at(at);
-            let is_active = if node.arm.is_some() { data.selects(node.arm) } else { !data.is_null()? };
-            if is_active {
-                return Ok((at, data));
+        match &self.node.form {
+            Form::Scalar => {
+                let name = self.text()?;
+                let unit = units.iter().find(|(known, _)| *known == name);
+                let at = unit.map_or_else(|| unknown(name), |(_, at)| Ok(*at))?;
+                if self.node.is_searched
+                    && let Some((own, _)) = units.iter().find(|(_, position)| *position == at)
+                    && *own != name
+                {
+                    let remedy = "give the enum a variant with that name, or read the field as a String";
+                    return Err(missed(own, Scalar::Text(name.into()), remedy));
+                }
+                Ok((at, self))
+            }
+            Form::Tagged { tag, names, variants } => {
+                let holder = self.structure()?;
+                let name =
+                    Self { node: tag, holder, ..self }.text().map_err(|error| within(error, &tag.name))?;
+                let known = names.iter().find(|(known, _)| *known == name);
+                let at = known.map_or_else(|| unknown(name), |(_, at)| Ok(*at))?;
+                Ok((at, Self { node: &self.plan.members[*variants][at], holder, ..self }.readable()?))
+            }
+            _ => {
+                let variants = self.members()?;
+                for at in 0..variants.nodes.len() {
+                    let data = variants.aliased(at)?;
+                    if data.is_set()? {
+                        return Ok((at, data));
+                    }
+                }
+                self.refuse_empty_variant(variants.holder)?;
+                Ok((unknown("another one")?, self))
             }
         }
-        unknown("another one")
+    }
+
+    /// Refuses an inferred enum without any value, because inference drops a variant whose data is empty.
+    fn refuse_empty_variant(self, holder: Holder<'s>) -> Mapped {
+        let (schema, Type::Struct(index)) = (&self.plan.schema, &self.node.value_type) else { return Ok(()) };
+        let parent = schema.structure(*index);
+        if parent.discriminant_offset.is_some() {
+            return Ok(());
+        }
+        for field in &parent.fields {
+            let node = Node { form: Form::Scalar, ..Node::field(schema, parent, field) };
+            if (Source { plan: self.plan, node: &node, holder }).is_set()? {
+                return Ok(());
+            }
+        }
+        Err(unreadable_enum("has a variant with empty data, which the dataset lacks"))
     }
 }

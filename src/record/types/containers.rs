@@ -30,6 +30,10 @@ impl<T: Value> Value for Option<T> {
         }
         Ok(())
     }
+
+    fn is_indexed_as_null(&self) -> bool {
+        self.is_none()
+    }
 }
 
 impl<T: Value> Value for [T] {
@@ -53,6 +57,10 @@ impl<T: Value> Value for [T] {
         let bytes = T::list_as_bytes(self).ok_or_else(|| expected("one element to search for", "a list"))?;
         values.push(Scalar::Bytes(bytes));
         Ok(())
+    }
+
+    fn is_indexed_as_null(&self) -> bool {
+        self.is_empty() && !T::IS_BYTE
     }
 }
 
@@ -85,6 +93,10 @@ macro_rules! pointers {
                 <$inner>::searched(self, values)
             }
 
+            fn is_indexed_as_null(&self) -> bool {
+                <$inner as Value>::is_indexed_as_null(self)
+            }
+
             #[inline(always)]
             fn integer_key(&self) -> Option<i128> {
                 <$inner>::integer_key(self)
@@ -114,6 +126,10 @@ macro_rules! collections {
 
             fn write(&self, to: Target<'_>, out: &mut RecordBuilder) -> Mapped {
                 to.$write(self.iter(), out)
+            }
+
+            fn is_indexed_as_null(&self) -> bool {
+                self.is_empty()
             }
         }
     )+};

@@ -6,7 +6,7 @@ pub mod text {
     use std::str::FromStr;
 
     use crate::record::private::{Mapped, RecordBuilder, Scalar, Shape, Source, Target};
-    use crate::record::scalar::problem;
+    use crate::record::scalar::{missed, problem};
     use crate::schema::Type;
 
     /// Returns the shape of the field.
@@ -27,9 +27,19 @@ pub mod text {
     }
 
     /// Reads the field.
-    pub fn read<T: FromStr>(from: Source<'_>) -> Mapped<T> {
-        let text = from.text()?;
-        text.parse().map_err(|_| Scalar::Text(text.into()).is_no::<T>())
+    pub fn read<T: Display + FromStr>(from: Source<'_>) -> Mapped<T> {
+        let (text, node) = (from.text()?, from.node);
+        let value: T = text.parse().map_err(|_| Scalar::Text(text.into()).is_no::<T>())?;
+        // A search in a field with a logical type accepts each spelling.
+        if node.is_searched
+            && node.label.is_none()
+            && node.lacking_label.is_none()
+            && value.to_string() != text
+        {
+            let remedy = "publish it as `Display` prints it, or read it as a String";
+            return Err(missed(Scalar::Text(value.to_string().into()), Scalar::Text(text.into()), remedy));
+        }
+        Ok(value)
     }
 }
 
@@ -40,6 +50,7 @@ pub mod json {
 
     use crate::record::private::{Mapped, RecordBuilder, Scalar, Shape, Source, Target};
     use crate::record::scalar::problem;
+    use crate::record::types::json_tree;
     use crate::schema::{Logical, Type};
 
     /// Returns the shape of the field.
@@ -54,17 +65,14 @@ pub mod json {
         to: Target<'_>,
         out: &mut RecordBuilder,
     ) -> Mapped {
-        // The order of a `HashMap` would otherwise change the record in each version.
-        let mut tree = serde_json::to_value(value).map_err(problem)?;
-        tree.sort_all_objects();
-        let text = tree.to_string();
+        let text = json_tree::stable_text(value).map_err(problem)?;
         // `serde_json` writes null for a float that is not finite. Our own tree refuses it.
         if text.contains("null")
             && let Ok(exact) = crate::wire::mapping::Value::of(value)
         {
             serde_json::to_writer(std::io::sink(), &exact).map_err(problem)?;
         }
-        T::deserialize(&tree)
+        serde_json::from_str::<T>(&text)
             .map_err(|error| problem(format_args!("its JSON cannot be read back: {error}")))?;
         to.text(&text, out)
     }
@@ -73,6 +81,14 @@ pub mod json {
     pub fn read<T: DeserializeOwned>(from: Source<'_>) -> Mapped<T> {
         let text = if let Scalar::Text(text) = from.scalar()? { text } else { "null".into() };
         serde_json::from_str(&text).map_err(problem)
+    }
+
+    /// Reads a flattened field. If the record has none, serde would read it from an object without fields.
+    pub fn read_flattened<T: DeserializeOwned>(from: Source<'_>) -> Mapped<T> {
+        if !from.is_null()? {
+            return read(from);
+        }
+        serde_json::from_str("{}").or_else(|error| serde_json::from_str("null").map_err(|_| problem(error)))
     }
 
     #[cfg(feature = "serde_json")]

@@ -2,6 +2,7 @@
 
 mod containers;
 pub(super) mod converted;
+mod json_tree;
 mod logical;
 mod primitives;
 mod times;

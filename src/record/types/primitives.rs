@@ -3,6 +3,7 @@
 use std::num::NonZero;
 
 use crate::record::private::{Mapped, RecordBuilder, Scalar, Scalars, Shape, Source, Target, Uses};
+use crate::record::scalar::missed;
 use crate::record::{Readable, Value};
 use crate::schema::Type;
 use crate::wire::mapping::exact;
@@ -133,9 +134,25 @@ primitive! {
 }
 
 #[inline(never)]
-fn converted<T>(from: Source<'_>, convert: impl FnOnce(&Scalar<'_>) -> Option<T>) -> Mapped<T> {
+fn converted<T: Value>(from: Source<'_>, convert: impl FnOnce(&Scalar<'_>) -> Option<T>) -> Mapped<T> {
     let stored = from.scalar()?;
-    convert(&stored).ok_or_else(|| stored.is_no::<T>())
+    let value = convert(&stored).ok_or_else(|| stored.is_no::<T>())?;
+    if let (Scalar::Float(stored), true) = (stored, from.node.is_searched) {
+        refuse_rounded(stored, &value)?;
+    }
+    Ok(value)
+}
+
+/// Refuses an `f32` in an index that has the stored float with more digits.
+fn refuse_rounded(stored: f64, value: &impl Value) -> Mapped {
+    let mut own = Scalars::new();
+    value.searched(&mut own)?;
+    match own[..] {
+        [Scalar::Float32(own)] if !own.is_nan() && exact::widened(own).to_bits() != stored.to_bits() => {
+            Err(missed(own, stored, "read it as an f64"))
+        }
+        _ => Ok(()),
+    }
 }
 
 fn integer(stored: &Scalar<'_>) -> Option<i128> {

@@ -1,0 +1,193 @@
+//! Warns of the attributes of serde that the derive ignores, where a value can differ because of that.
+//!
+//! To follow them would change how stored records are read. A macro cannot emit a warning on stable Rust, so
+//! each one is the use of a deprecated constant.
+
+use std::collections::BTreeSet;
+
+use proc_macro2::{Span, TokenStream, TokenTree};
+use quote::{ToTokens, quote_spanned};
+use serde_derive_internals::ast::{Container, Data, Field, Variant};
+use serde_derive_internals::attr::Default;
+use serde_derive_internals::name::Name;
+use syn::spanned::Spanned;
+use syn::{Attribute, Ident, Meta, Result, Type};
+
+use crate::attributes::FieldOptions;
+
+const CONVERSIONS: [&str; 6] = ["from", "try_from", "into", "with", "serialize_with", "deserialize_with"];
+
+pub(crate) struct Warning {
+    span: Span,
+    message: String,
+}
+
+impl Warning {
+    fn new(span: Span, attribute: &str, effect: &str, remedy: &str) -> Self {
+        let message = format!(
+            "`hollowcast::Record` ignores `#[serde({attribute})]`{effect}; {remedy}. If only the derive writes and \
+             reads this value, add `#[allow(deprecated)]`"
+        );
+        Self { span, message }
+    }
+}
+
+impl ToTokens for Warning {
+    fn to_tokens(&self, tokens: &mut TokenStream) {
+        let Self { span, message } = self;
+        tokens.extend(quote_spanned! {*span=>
+            const _: () = {
+                #[deprecated = #message]
+                const SERDE_ATTRIBUTE: () = ();
+                SERDE_ATTRIBUTE
+            };
+        });
+    }
+}
+
+/// Returns the warnings about a type, its variants and its fields.
+pub(crate) fn of(container: &Container<'_>) -> Result<Vec<Warning>> {
+    if is_allowed(&container.original.attrs) {
+        return Ok(Vec::new());
+    }
+    let mut warnings = conversions(&container.original.attrs);
+    let fields: Vec<_> = match &container.data {
+        Data::Struct(_, fields) => fields.iter().collect(),
+        Data::Enum(variants) => {
+            let variants = variants.iter().filter(|variant| !is_allowed(&variant.original.attrs));
+            warnings.extend(variants.clone().flat_map(of_variant));
+            variants.flat_map(|variant| &variant.fields).collect()
+        }
+    };
+    for field in fields {
+        let is_stored = !field.attrs.skip_serializing() && !FieldOptions::parse(field.original)?.is_skipped;
+        if is_stored && !is_allowed(&field.original.attrs) {
+            warnings.extend(of_field(container, field));
+        }
+    }
+    Ok(warnings)
+}
+
+fn of_variant(variant: &Variant<'_>) -> Vec<Warning> {
+    let Variant { attrs, ident, original, .. } = variant;
+    let mut warnings = conversions(&original.attrs);
+    warnings.extend(two_names(ident.span(), attrs.name().serialize_name(), attrs.aliases()));
+    if attrs.skip_deserializing() {
+        let attribute = if attrs.skip_serializing() { "skip" } else { "skip_deserializing" };
+        let effect = " on a variant, so a record can have this one";
+        warnings.push(Warning::new(ident.span(), attribute, effect, "check for it after reading"));
+    }
+    warnings
+}
+
+fn of_field(container: &Container<'_>, field: &Field<'_>) -> Vec<Warning> {
+    let (attrs, span) = (&field.attrs, field.original.ident.as_ref().map_or(field.ty.span(), Ident::span));
+    let mut warnings = conversions(&field.original.attrs);
+    if !attrs.flatten() && !container.attrs.transparent() {
+        warnings.extend(two_names(span, attrs.name().serialize_name(), attrs.aliases()));
+    }
+    let has_own_default = matches!(
+        (attrs.default(), container.attrs.default()),
+        (Default::Path(_), _) | (Default::None, Default::Path(_))
+    );
+    if attrs.skip_deserializing() {
+        let effect = ", so the field reads as what is stored";
+        warnings.push(Warning::new(span, "skip_deserializing", effect, "mark it `#[hollowcast(skip)]`"));
+    } else if has_own_default && is_option(field.ty) {
+        let effect = " for a null in an Option, so a value that a file leaves out reads as `None`";
+        let remedy = "use the type without the Option, or apply the default after reading";
+        warnings.push(Warning::new(span, "default = \"…\"", effect, remedy));
+    }
+    warnings
+}
+
+fn conversions(attributes: &[Attribute]) -> Vec<Warning> {
+    let effect = ", so the value is neither converted nor checked";
+    let remedy =
+        "declare the type that the dataset stores and convert it yourself, or read with `deserialize`";
+    let found = words(attributes, "serde").filter(|word| CONVERSIONS.iter().any(|known| word == known));
+    found.map(|word| Warning::new(word.span(), &word.to_string(), effect, remedy)).collect()
+}
+
+/// Warns of a member that is stored under a name which serde does not read.
+fn two_names(span: Span, written: &Name, read: &BTreeSet<Name>) -> Option<Warning> {
+    let effect = format!(" if the dataset has `{written}`, which serde only writes");
+    let remedy = "use one name for both directions, and `alias` for others";
+    (!read.contains(written)).then(|| Warning::new(span, "rename(deserialize = \"…\")", &effect, remedy))
+}
+
+fn is_option(ty: &Type) -> bool {
+    match ty {
+        Type::Group(group) => is_option(&group.elem),
+        Type::Path(path) => path.path.segments.last().is_some_and(|last| last.ident == "Option"),
+        _ => false,
+    }
+}
+
+/// The compiler does not apply the `allow` of an item to the code that is derived from it.
+fn is_allowed(attributes: &[Attribute]) -> bool {
+    words(attributes, "allow").any(|lint| lint == "deprecated")
+}
+
+/// Iterates over the words in the attributes `#[name(…)]`, without their values.
+fn words(attributes: &[Attribute], name: &'static str) -> impl Iterator<Item = Ident> {
+    let lists = attributes.iter().filter_map(move |attribute| match &attribute.meta {
+        Meta::List(list) if list.path.is_ident(name) => Some(list.tokens.clone()),
+        _ => None,
+    });
+    lists.flatten().filter_map(|token| if let TokenTree::Ident(word) = token { Some(word) } else { None })
+}
+
+#[cfg(test)]
+mod tests {
+    fn warnings(code: &str) -> Vec<String> {
+        let expanded = crate::expand(syn::parse_str(code).unwrap()).expect(code).to_string();
+        expanded
+            .split("deprecated = ")
+            .skip(1)
+            .map(|rest| rest.split("SERDE_").next().unwrap().into())
+            .collect()
+    }
+
+    #[test]
+    fn an_ignored_attribute_is_named_until_it_is_allowed() {
+        for (code, attribute) in [
+            (r#"#[serde(from = "u8")] struct A(u8);"#, "(from)"),
+            (r#"#[serde(try_from = "u8")] struct A(u8);"#, "(try_from)"),
+            (r#"#[serde(into = "u8")] enum A { B }"#, "(into)"),
+            (r#"struct A { #[serde(default, with = "m")] a: u8 }"#, "(with)"),
+            (r#"struct A(#[serde(serialize_with = "f")] u8);"#, "(serialize_with)"),
+            (r#"enum A { B { #[serde(deserialize_with = "f")] a: u8 } }"#, "(deserialize_with)"),
+            (r#"struct A { #[hollowcast(json)] #[serde(with = "m")] a: u8 }"#, "(with)"),
+            (r#"enum A { #[serde(with = "m")] B(u8) }"#, "(with)"),
+            (r#"enum A { #[serde(serialize_with = "f")] B(u8) }"#, "(serialize_with)"),
+            (r#"enum A { #[serde(deserialize_with = "f")] B(u8) }"#, "(deserialize_with)"),
+            ("enum A { #[serde(skip)] B }", "(skip)"),
+            ("enum A { #[serde(skip_deserializing)] B }", "(skip_deserializing)"),
+            ("struct A { #[serde(skip_deserializing)] a: u8 }", "(skip_deserializing)"),
+            (r#"struct A { #[serde(default = "f")] a: Option<u8> }"#, "(default ="),
+            (r#"#[serde(default = "f")] struct A { a: Option<u8>, b: u8 }"#, "(default ="),
+            (r#"struct A { #[serde(rename(deserialize = "b"))] a: u8 }"#, "(rename(deserialize"),
+            (r#"#[serde(rename_all(serialize = "lowercase"))] enum A { B }"#, "(rename(deserialize"),
+        ] {
+            let found = warnings(code);
+            assert!(matches!(&found[..], [only] if only.contains(attribute)), "{code}: {found:?}");
+            assert_eq!(warnings(&format!("#[allow(deprecated)] {code}")), [""; 0], "{code}");
+        }
+    }
+
+    #[test]
+    fn an_attribute_that_changes_no_value_has_no_warning() {
+        for code in [
+            "struct A<'a> { #[serde(borrow)] a: Cow<'a, str> }",
+            r#"struct A { #[serde(skip, with = "m")] a: u8 }"#,
+            r#"struct A { #[serde(with = "m", skip_deserializing)] #[hollowcast(skip)] a: u8 }"#,
+            r#"struct A { #[serde(with = "m")] #[allow(deprecated)] a: u8 }"#,
+            r#"struct A { #[serde(rename = "with", default)] a: Option<u8> }"#,
+            r#"struct A { #[serde(rename(serialize = "b"), alias = "b")] a: u8 }"#,
+            r#"#[serde(tag = "t", rename_all = "lowercase")] enum A { #[serde(skip_serializing)] B(C) }"#,
+        ] {
+            assert_eq!(warnings(code), [""; 0], "{code}");
+        }
+    }
+}
