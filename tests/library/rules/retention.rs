@@ -66,10 +66,11 @@ async fn the_log_names_the_floor_before_anything_is_deleted_semantics_14_r6() {
     let at = |part: &str| requests.iter().position(|request| request.contains(part)).unwrap();
     let (append, delete) = (at("CREATE places/log/"), at("DELETE"));
     assert!(requests[append..delete].iter().any(|request| request.starts_with("LIST places/log")));
-    for folder in ["manifests", "deltas"] {
-        assert_eq!(versions_in(&fixture, folder).await, BTreeSet::from([9, 10, 11]), "{folder}");
+    assert_eq!(versions_in(&fixture, "manifests").await, BTreeSet::from([9, 10, 11]));
+    // The delta to the floor has patches, which can reveal the version before.
+    for folder in ["deltas", "reverse"] {
+        assert_eq!(versions_in(&fixture, folder).await, BTreeSet::from([10, 11]), "{folder}");
     }
-    assert_eq!(versions_in(&fixture, "reverse").await, BTreeSet::from([10, 11]));
     assert_eq!(versions_in(&fixture, "snapshots").await, BTreeSet::from([9]));
     let deleted = requests.iter().filter_map(|request| request.strip_prefix("DELETE "));
     assert_eq!(deleted.count(), retained.objects.len());
@@ -275,10 +276,10 @@ async fn interrupted_retention_is_completed_by_the_next_run_semantics_14() {
         assert_eq!(fixture.verify().await.unwrap().versions, 3, "after {until} deletions");
         assert_eq!(cities(&fixture.consumer().await.read()), cities(producer.state()));
         assert_eq!(floors(&fixture.retention(3).run(&()).await.unwrap()), (9, 9));
-        for folder in ["manifests", "deltas"] {
-            assert_eq!(versions_in(&fixture, folder).await, BTreeSet::from([9, 10, 11]), "{folder}");
+        assert_eq!(versions_in(&fixture, "manifests").await, BTreeSet::from([9, 10, 11]));
+        for folder in ["deltas", "reverse"] {
+            assert_eq!(versions_in(&fixture, folder).await, BTreeSet::from([10, 11]), "{folder}");
         }
-        assert_eq!(versions_in(&fixture, "reverse").await, BTreeSet::from([10, 11]));
         assert_eq!(fixture.objects("log").await.len(), 4);
     }
 }

@@ -7,7 +7,7 @@ use object_store::ObjectStoreExt;
 use hollowcast::dynamic::RecordBuilder;
 use hollowcast::loader::VersionLoader;
 use hollowcast::operator::EntryKind;
-use hollowcast::producer::{Compression, SnapshotBuilder, SnapshotOutcome, Writer};
+use hollowcast::producer::{Compression, Deltas, SnapshotBuilder, SnapshotOutcome, Writer};
 use hollowcast::tools::TypeStats;
 use hollowcast::{Consumer, ErrorKind, Producer, Version};
 
@@ -53,7 +53,8 @@ async fn the_first_version_and_every_nth_have_a_snapshot_semantics_11() {
 #[tokio::test]
 async fn a_snapshot_is_due_when_deltas_outweigh_half_of_it_semantics_11() {
     let fixture = Fixture::new();
-    let mut producer = fixture.producer_builder(schema()).snapshot_every(200).start().await.unwrap();
+    let mut producer =
+        fixture.producer_builder(schema()).deltas(Deltas::Rows).snapshot_every(200).start().await.unwrap();
     let of = |turn: u32| -> Vec<(u32, String)> {
         (0..2000).map(|id| (id, format!("City {} of turn {turn}", id * 7919 + turn * 104_729))).collect()
     };
@@ -90,7 +91,8 @@ async fn sections_are_split_by_stored_size() {
         (figures.shards, figures.overlay_sections)
     };
     let fixture = Fixture::new();
-    let mut producer = fixture.producer_builder(wide_schema(2048)).start().await.unwrap();
+    let mut producer =
+        fixture.producer_builder(wide_schema(2048)).deltas(Deltas::Rows).start().await.unwrap();
     published(producer.cycle(|writer| state(writer, 1)).await);
     let consumer = fixture.quiet_consumer().start().await.unwrap();
     assert_eq!(sections(&consumer), (2, 0));
