@@ -60,7 +60,12 @@ impl Compression {
     pub(crate) fn stored_length(self, plain: &[u8]) -> u64 {
         let Self::Zstd { level } = self else { return plain.len() as u64 };
         let pieces = plain.chunks(plain.len().div_ceil(SAMPLES).max(SAMPLE_BYTES));
-        let sample = pieces.map(|piece| &piece[..piece.len().min(SAMPLE_BYTES)]).collect::<Vec<_>>().concat();
+        let mut sample = Vec::new();
+        for piece in pieces {
+            // The start of a section is not typical of it: hashes do not compress, while wide and sparse rows do.
+            let length = piece.len().min(SAMPLE_BYTES);
+            sample.extend_from_slice(&piece[(piece.len() - length) / 2..][..length]);
+        }
         let compressed = zstd::bulk::compress(&sample, level).map_or(sample.len(), |bytes| bytes.len());
         plain.len() as u64 * compressed as u64 / sample.len() as u64
     }
