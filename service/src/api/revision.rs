@@ -28,27 +28,23 @@ impl KnownVersions {
     /// Returns 304 if the client has the answer of `view`.
     pub(super) fn unchanged(&self, view: &View) -> Option<Response> {
         let known = self.0.as_ref()?.to_str().ok()?;
-        let tag = tag(view);
         // A proxy that compresses an answer marks its tag as weak.
         let mut tags = known.split(',').map(|known| known.trim().trim_start_matches("W/"));
-        tags.any(|known| known == tag).then(|| tagged(view, StatusCode::NOT_MODIFIED))
+        tags.any(|known| known.as_bytes() == view.etag().as_bytes())
+            .then(|| tagged(view, StatusCode::NOT_MODIFIED))
     }
 }
 
 /// Returns an answer that is the same as long as `view` is current.
 pub(super) fn tagged(view: &View, answer: impl IntoResponse) -> Response {
     let mut answer = numbered(view, answer);
-    answer
-        .headers_mut()
-        .insert(ETAG, HeaderValue::try_from(tag(view)).expect("digits and letters are valid"));
+    answer.headers_mut().insert(ETAG, view.etag().clone());
     answer
 }
 
 /// Returns an answer that comes from `view`.
 pub(crate) fn numbered(view: &View, answer: impl IntoResponse) -> Response {
-    ([(VERSION, HeaderValue::from(view.version()))], answer).into_response()
-}
-
-fn tag(view: &View) -> String {
-    format!("\"{}\"", view.revision())
+    let mut answer = answer.into_response();
+    answer.headers_mut().insert(VERSION, view.number_header().clone());
+    answer
 }

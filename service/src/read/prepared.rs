@@ -2,6 +2,7 @@
 
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
+use axum::http::HeaderValue;
 use hollowcast::State;
 use hollowcast::identifiers::ContentHash;
 use hollowcast::schema::{Schema, StructIndex, TypeIndex};
@@ -20,6 +21,9 @@ pub(super) struct Prepared {
     pub(super) content: ContentHash,
     /// The number, with a suffix if the service has seen it with other content.
     pub(super) revision: String,
+    /// The number, and the revision as an `ETag`. Each answer has them, so they are spelled once.
+    pub(super) number_header: HeaderValue,
+    pub(super) etag: HeaderValue,
     pub(super) plans: Arc<Plans>,
     /// The keys of each type, in the order of the schema. They are sorted when somebody browses the type.
     sorted: Vec<OnceLock<SortedKeys>>,
@@ -52,7 +56,9 @@ impl Prepared {
         let plans = known.map_or_else(|| Arc::new(Plans::new(schema)), Arc::clone);
         let sorted = plans.types.iter().map(|_| OnceLock::new()).collect();
         let sizes = other.map(|other| Arc::clone(&other.sizes)).unwrap_or_default();
-        Self { state, content, revision, plans, sorted, sizes }
+        let number_header = HeaderValue::from(state.version().0);
+        let etag = HeaderValue::try_from(format!("\"{revision}\"")).expect("digits and letters are valid");
+        Self { state, content, revision, number_header, etag, plans, sorted, sizes }
     }
 
     pub(super) fn version(&self) -> u64 {

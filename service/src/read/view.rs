@@ -4,6 +4,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Instant;
 
+use axum::http::HeaderValue;
 use hollowcast::state::Row;
 use serde_json::value::RawValue;
 
@@ -71,6 +72,16 @@ impl View {
         &self.version.revision
     }
 
+    /// Returns the number of the version as the value of a header.
+    pub(crate) fn number_header(&self) -> &HeaderValue {
+        &self.version.number_header
+    }
+
+    /// Returns the `ETag` of all answers that change only with the version.
+    pub(crate) fn etag(&self) -> &HeaderValue {
+        &self.version.etag
+    }
+
     /// Returns the record with this key as JSON, `None` if there is none.
     ///
     /// # Errors
@@ -88,7 +99,7 @@ impl View {
     pub fn print_record(&self, type_name: &str, key: &str, out: &mut Vec<u8>) -> Result<bool, ReadError> {
         let (plan, table) = self.version.find(type_name)?;
         let key = plan.key(key)?;
-        let row = table.get_bytes(&key);
+        let row = table.get_bytes(&key).inspect(Row::prefetch_values);
         if row.is_none() {
             refuse_foreign(&self.version.state, table, [&key[..]].into_iter())?;
         }
