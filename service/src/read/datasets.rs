@@ -22,6 +22,7 @@ use hollowcast::{Dataset, Error, ErrorKind, Store};
 use tokio::task::JoinSet;
 
 use super::answers::{Event, EventKind};
+use super::first_readings::FirstReadings;
 use super::older::OlderVersions;
 use super::revisions::Revisions;
 use super::{Followed, ReadError, RefreshTable};
@@ -136,6 +137,7 @@ struct Shared {
     followed: ArcSwap<BTreeMap<String, Arc<Followed>>>,
     retired: Mutex<BTreeMap<String, Retired>>,
     older: Arc<OlderVersions>,
+    first_readings: Arc<FirstReadings>,
     /// The number of [`Source::All`] whose datasets neither the store nor the state directory has named yet.
     unlisted: AtomicUsize,
     /// One for each [`Source::All`], in their order.
@@ -191,6 +193,7 @@ impl Datasets {
             followed: ArcSwap::default(),
             retired: Mutex::default(),
             older: Arc::default(),
+            first_readings: Arc::default(),
             tasks: Mutex::default(),
         });
         for source in &shared.options.sources {
@@ -342,7 +345,8 @@ impl Shared {
             return Err(Error::new(ErrorKind::Invalid, message));
         }
         let filter = self.filters.get(name).cloned().unwrap_or_default();
-        let mut new = Followed::new(dataset.clone(), filter, &self.options, &self.older)?;
+        let mut new =
+            Followed::new(dataset.clone(), filter, &self.options, &self.older, &self.first_readings)?;
         let directory = self.memory.state_directory();
         if let Some((_, revisions)) = self.retired().remove(name) {
             new.revisions = revisions;

@@ -24,6 +24,7 @@ use tokio_util::sync::CancellationToken;
 use super::answers::{
     DatasetStatus, Difference, Problem, RecordHistory, Refreshed, Timeline, TypeSummary, VersionSummary,
 };
+use super::first_readings::FirstReadings;
 use super::known::{Page, Signers};
 use super::named::VersionsByTime;
 use super::older::OlderVersions;
@@ -73,6 +74,7 @@ impl Followed {
         filter: TypeFilter,
         options: &Options,
         older: &Arc<OlderVersions>,
+        first_readings: &Arc<FirstReadings>,
     ) -> hollowcast::Result<Self> {
         let memory = options.memory();
         let loader = VersionLoader::open(&dataset, &memory)?.with_types(filter);
@@ -80,7 +82,7 @@ impl Followed {
             surveys: fleet::Surveys::open(&dataset)?.into(),
             checks: status::Checks::open(&dataset)?.into(),
             memory,
-            past: Past::new(loader.clone()),
+            past: Past::new(loader.clone(), Arc::clone(first_readings)),
             taken_back: Mutex::default(),
             by_time: VersionsByTime::default(),
             loader,

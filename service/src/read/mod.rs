@@ -9,6 +9,7 @@ mod datasets;
 mod difference;
 mod download;
 mod error;
+mod first_readings;
 mod followed;
 mod history;
 mod holds;

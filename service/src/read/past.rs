@@ -1,5 +1,6 @@
 //! Reads what happened to a dataset.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -12,6 +13,7 @@ use hollowcast::{Consumer, ErrorKind, signing, tools};
 use tokio::sync::Notify;
 
 use super::answers::{Event, Hold, Refusal, Rollout, VersionSummary};
+use super::first_readings::FirstReadings;
 use super::holds;
 use super::known::{Known, Page, Signers};
 
@@ -35,11 +37,20 @@ pub(super) struct Past {
     known: Mutex<Known>,
     rules: Mutex<KnownRules>,
     refreshed: Notify,
+    first_readings: Arc<FirstReadings>,
+    has_read: AtomicBool,
 }
 
 impl Past {
-    pub(super) fn new(loader: VersionLoader) -> Self {
-        Self { loader, known: Mutex::default(), rules: Mutex::new(Ok(None)), refreshed: Notify::new() }
+    pub(super) fn new(loader: VersionLoader, first_readings: Arc<FirstReadings>) -> Self {
+        Self {
+            loader,
+            known: Mutex::default(),
+            rules: Mutex::new(Ok(None)),
+            refreshed: Notify::new(),
+            first_readings,
+            has_read: AtomicBool::new(false),
+        }
     }
 
     /// Moves to the newest entry of the log, which the consumer has just read.
@@ -53,7 +64,10 @@ impl Past {
     /// Waits for the next call of [`Past::follow`], and reads what is new.
     pub(super) async fn update(&self) {
         self.refreshed.notified().await;
-        if let Err(error) = self.read().await {
+        let reading = Box::pin(self.read());
+        let is_first = !self.has_read.swap(true, Ordering::Relaxed);
+        let read = if is_first { self.first_readings.in_turn(reading).await } else { reading.await };
+        if let Err(error) = read {
             tracing::debug!(%error, "the list of versions cannot be updated");
         }
     }
