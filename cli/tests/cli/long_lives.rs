@@ -135,6 +135,7 @@ async fn a_team_without_retention_is_told() {
     assert!(note.contains("of the 111 stored versions; schedule `hollowcast retain`"), "{note}");
     let status = sandbox.run("status", &["--json"]).succeeds().json();
     assert_eq!(column(&status["notes"], "kind"), ["retention_due"]);
-    sandbox.run("retain", &[]).succeeds();
+    // The first two versions are of today, and their age would keep all later ones.
+    sandbox.run("retain", &["--max-age=0s"]).succeeds();
     assert!(!publish(4).contains("retain"));
 }
