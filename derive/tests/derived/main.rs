@@ -1,10 +1,14 @@
 //! Derived structs are published and read back.
 
 mod allocations;
+mod attributes;
 mod compile_errors;
 mod evolution;
+mod flattened;
+mod json_fields;
 mod lookups;
 mod losses;
+mod searches;
 mod serialized;
 #[expect(dead_code, reason = "only its test runs")]
 #[path = "../examples/service.rs"]
@@ -45,7 +49,11 @@ impl Fixture {
     }
 
     async fn of_csv(text: &str, columns: &[&str]) -> Self {
-        let (fixture, file) = (Self::new(), tempfile::NamedTempFile::with_suffix(".csv").unwrap());
+        Self::of_file(".csv", text, columns).await
+    }
+
+    async fn of_file(suffix: &str, text: &str, columns: &[&str]) -> Self {
+        let (fixture, file) = (Self::new(), tempfile::NamedTempFile::with_suffix(suffix).unwrap());
         std::fs::write(&file, text).unwrap();
         let publisher = Publisher::new(InputOptions {
             type_name: Some("Item".into()),
