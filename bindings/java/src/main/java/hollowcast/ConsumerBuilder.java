@@ -213,9 +213,14 @@ public final class ConsumerBuilder {
         });
     }
 
-    /** Refuses versions whose schema {@link State#table(Class)} cannot read into a class. It reads no records. */
+    /**
+     * Refuses versions whose schema {@link State#table(Class)} cannot read into a class.
+     *
+     * <p>It also logs one warning for each stored constant that an enum of the class lacks, because reading such a
+     * record throws. For that it reads the enums of all records at the start, and later those of the changed ones.
+     */
     public ConsumerBuilder require(Class<?> type) {
-        return accept((old, next) -> next.table(type));
+        return accept((old, next) -> next.table(type)).accept(new EnumCheck(type));
     }
 
     /** Reads fields and takes keys of a class that the producer has stored with this converter. */

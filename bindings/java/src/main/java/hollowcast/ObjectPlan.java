@@ -13,6 +13,8 @@ final class ObjectPlan {
     final Class<?> type;
     /** Whether a field may lead to a reference. It is assumed until all fields are known. */
     boolean refers = true;
+    /** Whether a field may have an enum, other than in a referenced record. It is assumed in the same way. */
+    boolean hasEnums = true;
     /** The key of the records, if references lead to this plan; otherwise null. */
     Slot[] key;
     private final List<Binding> bindings = new ArrayList<>();
@@ -44,10 +46,18 @@ final class ObjectPlan {
 
     void complete() {
         refers = bindings.stream().anyMatch(binding -> binding.stage != Stage.VALUES);
+        hasEnums = bindings.stream().anyMatch(binding -> binding.reading.enums() != null);
     }
 
     Reading reading(Class<?> asked) {
-        return new Reading(asked, this::create, null, refers ? this::discover : null);
+        return new Reading(asked, this::create, null, refers ? this::discover : null,
+                hasEnums ? this::checkEnums : null);
+    }
+
+    void checkEnums(Object stored, EnumCheck check) {
+        for (Binding binding : bindings) {
+            binding.reading.checkEnums(stored, check);
+        }
     }
 
     void discover(Object stored, ObjectGraph graph) {

@@ -20,6 +20,8 @@ final class Planner {
             short.class, Short.MIN_VALUE, char.class, Character.MIN_VALUE, int.class, Integer.MIN_VALUE,
             long.class, Long.MIN_VALUE, float.class, Float.NaN, double.class, Double.NaN);
 
+    /** The plans of the records that references lead to. */
+    final Map<ObjectPlan, Table> referenced = new LinkedHashMap<>();
     private final ClassReader reader;
     /** Is null if references are not followed. */
     private final State state;
@@ -81,7 +83,7 @@ final class Planner {
             Slot name = stored.layout().get("_name");
             return builtIn(type, name, name.type(), place).inField(name);
         }
-        Reading scalar = ScalarReadings.of(raw, stored);
+        Reading scalar = ScalarReadings.of(raw, stored, place);
         if (scalar == null) {
             throw misfit(type, stored, place);
         }
@@ -101,8 +103,9 @@ final class Planner {
             if (fields.size() != 1 || table.layout.match(fields.get(0).name()) != null) {
                 ObjectPlan plan = object(type, table.layout, place);
                 plan.key = table.key;
+                referenced.put(plan, table);
                 return new Reading(State.keyClass(stored), (key, graph) -> graph.referenced(plan, slot, key), null,
-                        (key, graph) -> graph.discover(plan, slot, key));
+                        (key, graph) -> graph.discover(plan, slot, key), null);
             }
         }
         if (stored.kind() == Kind.STRUCT) {
@@ -133,7 +136,9 @@ final class Planner {
             Values.as(list, element.asked()).forEach(value -> elements.add(element.read(value, graph)));
             return elements;
         }, null, element.references() == null ? null
-                : (list, graph) -> Values.as(list, element.asked()).forEach(value -> element.discover(value, graph)));
+                : (list, graph) -> Values.as(list, element.asked()).forEach(value -> element.discover(value, graph)),
+                element.enums() == null ? null : (list, check) -> Values.as(list, element.asked())
+                        .forEach(value -> element.checkEnums(value, check)));
     }
 
     private Reading map(JavaType type, Slot slot, ValueType stored, String place) {
@@ -155,6 +160,11 @@ final class Planner {
             for (Object pair : (List<?>) list) {
                 key.discover(pair, graph);
                 value.discover(pair, graph);
+            }
+        }, key.enums() == null && value.enums() == null ? null : (list, check) -> {
+            for (Object pair : (List<?>) list) {
+                key.checkEnums(pair, check);
+                value.checkEnums(pair, check);
             }
         });
     }

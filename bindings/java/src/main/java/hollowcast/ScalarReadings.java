@@ -46,9 +46,9 @@ final class ScalarReadings {
     }
 
     /** Returns null if the type cannot be read as the class. */
-    static Reading of(Class<?> declared, ValueType stored) {
+    static Reading of(Class<?> declared, ValueType stored, String place) {
         Class<?> wanted = Scalars.boxed(declared);
-        Reading reading = wanted.isEnum() ? enumeration(wanted, stored)
+        Reading reading = wanted.isEnum() ? enumeration(wanted, stored, place)
                 : InetAddress.class.isAssignableFrom(wanted) ? Reading.of(InetAddress.class, wanted::cast)
                 : DERIVED.getOrDefault(wanted, Reading.of(wanted));
         if (Values.fits(stored, reading.asked())) {
@@ -59,7 +59,7 @@ final class ScalarReadings {
                 : Reading.of(String.class, text -> reading.read(parser.apply(text), null));
     }
 
-    private static Reading enumeration(Class<?> type, ValueType stored) {
+    private static Reading enumeration(Class<?> type, ValueType stored, String place) {
         var constants = new HashMap<String, Object>();
         for (Object constant : type.getEnumConstants()) {
             constants.put(stored.enumerant((Enum<?>) constant), constant);
@@ -69,7 +69,11 @@ final class ScalarReadings {
                         type.getName() + " has no constant " + name + "; add it, or read a String"));
         boolean isBoolean = type.getName().equals(Annotations.HOLLOW + "NullablePrimitiveBoolean");
         return isBoolean ? Reading.of(Boolean.class, truth -> find.apply(truth ? "TRUE" : "FALSE"))
-                : Reading.of(String.class, find);
+                : Reading.of(String.class, find).withEnums((name, check) -> {
+                    if (!constants.containsKey(name)) {
+                        check.report(type, (String) name, place);
+                    }
+                });
     }
 
     private static Object letter(int code) {

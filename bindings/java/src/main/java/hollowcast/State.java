@@ -105,7 +105,11 @@ public final class State {
      * @throws IllegalArgumentException if there is no such type, or a field of the class does not fit it
      */
     public <T> TypedTable<T> table(Class<T> wanted) {
-        return table(TYPE_NAMES.get(wanted), wanted);
+        return table(typeName(wanted), wanted);
+    }
+
+    static String typeName(Class<?> type) {
+        return TYPE_NAMES.get(type);
     }
 
     /** Like {@link #table(Class)}, for a type with another name. */

@@ -101,6 +101,43 @@ class EvolutionTest extends Fixture {
     }
 
     @Test
+    void requireWarnsOnceOfEachConstantThatAnEnumLacks() {
+        enum Size { SMALL }
+        @PrimaryKey("name")
+        record StoredShop(String name, String size) { }
+        record StoredBox(List<String> sizes, String unread) { }
+        @PrimaryKey("id")
+        record StoredItem(int id, String size, StoredBox box, Map<String, String> swaps, StoredShop shop) { }
+        record Shop(String name, Size size) { }
+        record Box(List<Size> sizes) { }
+        record Item(int id, Size size, Box box, Map<Size, Size> swaps, Shop shop) { }
+
+        Producer producer = builder().typeName(StoredItem.class, "Item").build();
+        var known = new StoredItem(1, "SMALL", new StoredBox(List.of("SMALL"), "UNREAD"), Map.of(), null);
+        var first = new StoredItem(2, "FIRST", null, null, null);
+        producer.runCycle(cycle -> List.of(known, first).forEach(cycle::add));
+        Logger logger = Logger.getLogger("hollowcast");
+        logger.setFilter(entry -> warnings.add(entry.getMessage()));
+        try {
+            Consumer consumer = dataset.open(builder -> builder.require(Item.class));
+            contains("version 1 has FIRST in " + Item.class.getName() + ".size", warnings);
+            for (int id : List.of(3, 4)) {
+                var added = new StoredItem(id, "FIRST", new StoredBox(List.of("SMALL", "LISTED"), null),
+                        Map.of("KEY", "VALUE"), new StoredShop("Bonn", "REFERENCED"));
+                producer.runCycle(cycle -> List.of(known, first, added).forEach(cycle::add));
+                consumer.refresh();
+            }
+            assertEquals(3, consumer.state().version());
+            assertEquals(Size.SMALL, consumer.state().table(Item.class).get(1).size());
+        } finally {
+            logger.setFilter(null);
+        }
+        warnings.removeIf(text -> !text.contains("has no such constant"));
+        assertEquals(5, warnings.size(), warnings::toString);
+        List.of("LISTED", "KEY", "VALUE", "REFERENCED").forEach(name -> contains("version 2 has " + name, warnings));
+    }
+
+    @Test
     void aReaderWarnsOnceOfEachLostFieldThatItReads() {
         record Box(int width, int depth) { }
         record Flat(int width) { }
