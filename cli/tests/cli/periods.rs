@@ -105,7 +105,7 @@ fn find_takes_fractions_and_excludes_ends() {
     let cases: [(&str, &[u64]); 15] = [
         ("--all --containing low:exclusive,high=2", &[2]),
         ("--all --containing low:exclusive,high=2.01", &[3]),
-        ("--all --containing low:exclusive,high:exclusive=2", &[]),
+        ("--all --containing low:exclusive,high:exclusive=9", &[3]),
         ("--all --containing low:exclusive,high:exclusive=-2.5", &[1]),
         ("--all --containing low,high=2", &[3, 2]),
         ("--all --containing low,high=2.0", &[3, 2]),

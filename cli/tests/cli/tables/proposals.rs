@@ -53,13 +53,13 @@ fn a_key_is_made_of_names_and_periods_and_not_of_amounts() {
 
 #[test]
 fn a_command_keeps_each_given_option() {
-    let (table, expected) = ("Prices\nid;n\na;1\nb;-\na;1\n", "{'id':'a','n':1}{'id':'b','n':null}");
+    let (table, expected) = ("Prices\nid|n\na|1\nb|-\na|1\n", "{'id':'a','n':1}{'id':'b','n':null}");
     for (given, end) in [
         (&["--key", "id"][..], "--duplicates first"),
         (&["--duplicates=last", "--message", "it's new"], "--key id"),
         (&["--skip-lines", "1", "--null=-", "--tag=a=b"], "--key id --duplicates first"),
         (
-            &["--delimiter", ";", "--column", "n=Int8", "--null=n=-", "--type=T"],
+            &["--delimiter", "|", "--column", "n=Int8", "--null=n=-", "--type=T"],
             "--key id --duplicates first",
         ),
     ] {
