@@ -232,6 +232,7 @@ class EvolutionTest extends Fixture {
 
     @Test
     void aDayInAFieldOfInstantsGetsAWarning() {
+        @PrimaryKey("id")
         record Delivery(int id, Date day) { }
 
         builder().build().runCycle(cycle -> cycle.add(new Delivery(1, java.sql.Date.valueOf("2026-03-04"))));
