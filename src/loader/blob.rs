@@ -73,6 +73,15 @@ impl Blob {
         })
     }
 
+    /// Returns the step of a delta, if it can be [applied together](State::after_all) with others. Patches and parts need the state before.
+    pub(super) fn independent_step(&self) -> Option<Step> {
+        let has_patches = self.fetched.sections.keys().any(|id| id.kind == SectionKind::Patches);
+        if has_patches || self.filter.part().is_some() || self.header.description().schema.is_some() {
+            return None;
+        }
+        self.step().ok()
+    }
+
     /// Seals the sections in the state directory, after they have led to `state`.
     pub(super) fn seal(self, state: &State) {
         state.seal_when_checked(self.fetched.seals);

@@ -529,9 +529,16 @@ fn build(
         }
         (None, []) => unreachable!("a route without a current state begins with a snapshot"),
     };
+    let steps: Option<Vec<_>> = deltas.iter().map(Blob::independent_step).collect();
+    let steps = steps.filter(|steps| steps.len() > 1);
+    let is_tried_together = steps.is_some();
+    if let Some(after) = steps.and_then(|steps| state.after_all(steps)) {
+        return Ok(after);
+    }
     for delta in deltas {
         delta.expand_and_apply(&mut state, segments)?.map_err(|error| refuse(delta, error))?;
     }
+    debug_assert!(!is_tried_together, "deltas that fit one by one also fit together");
     Ok(state)
 }
 

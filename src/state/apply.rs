@@ -5,11 +5,13 @@ use std::sync::Arc;
 use arrayvec::ArrayVec;
 use rayon::prelude::*;
 
+use super::base::Slot;
 use super::many;
 use super::overlay::OverlaySection;
 use super::row::{Row, RowError};
 use super::section::Section;
 use super::table::{Position, Table};
+use super::together::UnreadRows;
 use crate::error::{Classify, ErrorKind};
 use crate::format::sections::message::SectionError;
 use crate::format::sections::sharding::Sharding;
@@ -27,13 +29,22 @@ impl Table {
     ///
     /// Costs time proportional to the number of changes. After an error, the table is inconsistent and must be dropped.
     pub(crate) fn apply(&mut self, sections: Vec<Arc<Section>>) -> Result<(), ApplyError> {
+        self.apply_with(sections, None)
+    }
+
+    /// As [`Table::apply`]. With `unread`, rows of the base may die without being read. They are noted there, and stay in the fingerprint.
+    pub(super) fn apply_with(
+        &mut self,
+        sections: Vec<Arc<Section>>,
+        mut unread: Option<&mut UnreadRows>,
+    ) -> Result<(), ApplyError> {
         let opened = sections.into_iter().map(|section| OverlaySection::open(section, true));
         let opened = opened.collect::<Result<Vec<_>, _>>()?;
         let parts = opened.len();
         for (part, section) in opened.into_iter().enumerate() {
             check_part(&section, self.range(), part, parts)?;
-            self.apply_changes(section.hashes(), Some(&section))?;
-            self.apply_changes(section.removed(), None)?;
+            self.apply_changes(section.hashes(), Some(&section), unread.as_deref_mut())?;
+            self.apply_changes(section.removed(), None, unread.as_deref_mut())?;
             for hash in section.hashes() {
                 self.touch(KeyHash(*hash));
             }
@@ -43,23 +54,38 @@ impl Table {
     }
 
     /// Collects the effects of the changes under `hashes` in parallel, and applies them. Without `written` rows, they are removals.
-    fn apply_changes(&mut self, hashes: &[u64], written: Option<&OverlaySection>) -> Result<(), ApplyError> {
+    fn apply_changes(
+        &mut self,
+        hashes: &[u64],
+        written: Option<&OverlaySection>,
+        mut unread: Option<&mut UnreadRows>,
+    ) -> Result<(), ApplyError> {
+        let reads_base = unread.is_none();
         for (group, hashes) in hashes.chunks(GROUP).enumerate() {
             let table = &*self;
             let changes = hashes.par_chunks(many::GROUP).enumerate().with_min_len(BATCH / many::GROUP);
             let effects = changes.try_fold(
-                || Effects::new(table),
+                || Effects::new(table, reads_base),
                 |mut effects, (at, hashes)| {
                     effects.change(hashes, (group * GROUP + at * many::GROUP) as u32, written)?;
                     Ok(effects)
                 },
             );
-            let effects = effects.map(|effects| effects.map(|effects| (effects.dead, effects.fingerprint)));
-            for (dead, fingerprint) in effects.collect::<Result<Vec<_>, ApplyError>>()? {
-                self.count -= dead.len() as u64;
+            let effects = effects.map(|effects| effects.map(|it| (it.dead, it.unread, it.fingerprint)));
+            for (dead, slots, fingerprint) in effects.collect::<Result<Vec<_>, ApplyError>>()? {
+                // An unread slot may turn out to be unused.
+                self.count = self.count.saturating_sub((dead.len() + slots.len()) as u64);
                 self.fingerprint = self.fingerprint.plus(fingerprint);
                 for position in dead {
                     assert!(self.kill(position), "the hashes of a step are distinct, so each row dies once");
+                }
+                for &(hash, slot) in &slots {
+                    if !self.kill(Position::Base(slot)) {
+                        return Err(ApplyError::NoRecord { hash });
+                    }
+                }
+                if let Some(unread) = &mut unread {
+                    unread.add(slots, self)?;
                 }
             }
         }
@@ -89,14 +115,24 @@ struct Effects<'t> {
     table: &'t Table,
     /// The rows that die.
     dead: Vec<Position>,
+    /// If not, the rows that die in unchanged slots of the base are only listed in `unread`.
+    reads_base: bool,
+    unread: Vec<(KeyHash, Slot)>,
     /// The difference to the fingerprint of the table.
     fingerprint: Fingerprint,
     scratch: Vec<u64>,
 }
 
 impl<'t> Effects<'t> {
-    fn new(table: &'t Table) -> Self {
-        Self { table, dead: Vec::new(), fingerprint: Fingerprint::default(), scratch: Vec::new() }
+    fn new(table: &'t Table, reads_base: bool) -> Self {
+        Self {
+            table,
+            dead: Vec::new(),
+            reads_base,
+            unread: Vec::new(),
+            fingerprint: Fingerprint::default(),
+            scratch: Vec::new(),
+        }
     }
 
     /// Notes a few changes, whose rows in `written` begin with `first`. Their cache misses overlap.
@@ -108,7 +144,10 @@ impl<'t> Effects<'t> {
     ) -> Result<(), ApplyError> {
         let changes = hashes.iter().map(|hash| KeyHash(*hash)).zip(first..);
         let old = changes.clone().filter(|(_, row)| written.is_none_or(|section| !section.added(*row)));
-        let old: ArrayVec<_, { many::GROUP }> = old.map(|(hash, _)| hash).collect();
+        let mut old: ArrayVec<_, { many::GROUP }> = old.map(|(hash, _)| hash).collect();
+        if !self.reads_base {
+            old.retain(|hash| !self.leave_unread(*hash));
+        }
         self.table.prefetch_records(&old);
         if let Some(section) = written {
             // The values of an expansion lie in the order of its patches, not in that of its rows.
@@ -117,6 +156,13 @@ impl<'t> Effects<'t> {
         old.into_iter().try_for_each(|hash| self.remove(hash))?;
         let Some(section) = written else { return Ok(()) };
         changes.into_iter().try_for_each(|(hash, row)| self.add(hash, section.row(row)))
+    }
+
+    /// Notes the row with this hash as unread, if it can only be the one in an unchanged slot of the base. Tells whether it has done so.
+    fn leave_unread(&mut self, hash: KeyHash) -> bool {
+        let slot = self.table.base.slot(hash).filter(|slot| self.table.slots.is_pair_clear(slot.0));
+        self.unread.extend(slot.map(|slot| (hash, slot)));
+        slot.is_some()
     }
 
     fn remove(&mut self, hash: KeyHash) -> Result<(), ApplyError> {
@@ -177,6 +223,14 @@ mod tests {
             write_changes(table.width, std::iter::empty(), |_| false, removed, |_, _| Ok(())).unwrap();
         let name = SectionName::of(bytemuck::cast_slice(&words));
         Arc::new(Section::new(name, Segment::heap(words.to_vec(), name.length).unwrap()))
+    }
+
+    #[test]
+    fn a_row_of_another_key_is_noticed_when_it_is_read() {
+        let mut table = Table::clone(&base_of(&Items::from([(1, 1)])).tables()[0]);
+        let (sections, mut unread) = (vec![removing(&table, 7)], UnreadRows::default());
+        table.apply_with(sections, Some(&mut unread)).unwrap();
+        assert!(matches!(unread.read(&table), Err(ApplyError::NoRecord { hash: KeyHash(7) })));
     }
 
     #[test]

@@ -45,6 +45,7 @@ mod step;
 mod table;
 #[cfg(test)]
 pub(crate) mod testing;
+mod together;
 mod typed;
 mod typed_part;
 mod typed_reference;

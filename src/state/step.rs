@@ -1,9 +1,11 @@
 //! Steps from one version to a neighbouring one.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::apply::ApplyError;
 use super::table::AppliedStep;
+use super::together::UnreadRows;
 use super::{ContentError, Section, State};
 use crate::error::{Classify, ErrorKind};
 use crate::format::Tags;
@@ -40,6 +42,15 @@ impl State {
     ///
     /// After an error, this state is inconsistent and must be dropped. States that it was cloned from are not affected (keeps semantics 17).
     pub(crate) fn apply(&mut self, step: Step) -> Result<(), StepError> {
+        self.apply_with(step, None)
+    }
+
+    /// As [`State::apply`]. With `unread`, which has the name of each type, the caller must still read the rows that die in the bases.
+    pub(super) fn apply_with(
+        &mut self,
+        step: Step,
+        mut unread: Option<&mut BTreeMap<String, UnreadRows>>,
+    ) -> Result<(), StepError> {
         if step.seed != self.seed {
             return Err(StepError::Seed { version: step.to });
         }
@@ -48,7 +59,8 @@ impl State {
         }
         for changes in step.types {
             if self.filter.has(&changes.name) {
-                self.apply_to_type(step.to, changes)?;
+                let unread = unread.as_mut().map(|unread| unread.entry(changes.name.clone()).or_default());
+                self.apply_to_type(step.to, changes, unread)?;
             }
         }
         (self.indexes, self.interval_indexes) = Default::default();
@@ -58,7 +70,12 @@ impl State {
         Ok(())
     }
 
-    fn apply_to_type(&mut self, to: Version, step: TypeStep) -> Result<(), StepError> {
+    fn apply_to_type(
+        &mut self,
+        to: Version,
+        step: TypeStep,
+        unread: Option<&mut UnreadRows>,
+    ) -> Result<(), StepError> {
         let Some(table) = self.tables.iter_mut().find(|table| table.name() == step.name) else {
             return Err(StepError::UnknownType { name: step.name });
         };
@@ -71,8 +88,12 @@ impl State {
         if is_whole && table.fingerprint != step.from {
             return Err(StepError::Start { name: step.name, expected: step.from, found: table.fingerprint });
         }
-        let applied = table.apply(step.sections.clone());
+        let mut unread = unread.filter(|_| is_whole);
+        let applied = table.apply_with(step.sections.clone(), unread.as_deref_mut());
         applied.map_err(|error| StepError::Apply { name: step.name, error })?;
+        if let Some(unread) = unread {
+            unread.account_for(step.to, table);
+        }
         if is_whole {
             table.check_content(step.records, step.to)?;
         }

@@ -65,6 +65,19 @@ pub(crate) fn step_to(
     after: &Items,
     segments: &SegmentStore,
 ) -> State {
+    let mut next = state.clone();
+    next.apply(step_between(state, to, before, after, segments)).unwrap();
+    next
+}
+
+/// Returns the step that [`step_to`] applies.
+pub(crate) fn step_between(
+    state: &State,
+    to: Version,
+    before: &Items,
+    after: &Items,
+    segments: &SegmentStore,
+) -> Step {
     let table = &state.tables()[0];
     let written = after.iter().filter(|(id, value)| before.get(id) != Some(value));
     let written = written.map(|(id, value)| {
@@ -81,9 +94,7 @@ pub(crate) fn step_to(
     let (name, from) = (table.name().to_owned(), table.fingerprint());
     let records = after.len() as u64;
     let types = vec![TypeStep { name, from, to: fingerprint_of(after), records, sections }];
-    let mut state = state.clone();
-    state.apply(Step { to, seed: SEED, schema: None, tags: Tags::new(), types }).unwrap();
-    state
+    Step { to, seed: SEED, schema: None, tags: Tags::new(), types }
 }
 
 /// Compares a state with a map: by a scan, by lookups of all ids below `ids`, and by the fingerprint.

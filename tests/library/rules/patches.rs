@@ -111,6 +111,23 @@ async fn a_route_counts_patches_as_whole_rows_semantics_16() {
 }
 
 #[tokio::test]
+async fn several_deltas_of_both_forms_are_applied_in_one_move() {
+    for deltas in [Deltas::Rows, Deltas::Fields] {
+        let fixture = Fixture::new();
+        let mut producer = producer(&fixture, deltas).await;
+        let consumer = fixture.quiet_consumer().kept_states(0).start().await.unwrap();
+        for _ in 0..3 {
+            assert_eq!(change(&mut producer, 100).await.bytes.snapshot, None);
+        }
+        consumer.refresh().await.unwrap();
+        assert_eq!(cities(&consumer.read()), expected(100, 3));
+        assert_eq!(cities(&fixture.consumer().await.read()), expected(100, 3));
+        consumer.pin(Version(1)).await.unwrap();
+        assert_eq!(cities(&consumer.read()), expected(100, 0));
+    }
+}
+
+#[tokio::test]
 async fn a_new_dataset_has_patches() {
     let fixture = Fixture::new();
     let mut producer = fixture.producer_builder(schema()).start().await.unwrap();
