@@ -1,11 +1,24 @@
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-cloud demo-languages serve examples test test-all coverage test-damage test-faults test-model test-pages test-readers test-rollouts test-small-disk test-upgrade simulate simulate-bugs fuzz miri soak bench bench-fleet bench-http bench-indexes bench-periods bench-python bench-sizes bench-uploads wheel rivals kv-programs kv-demo chaos kv-bench build clean
+.PHONY: help help-all demo demo-cloud demo-languages serve examples test test-all coverage test-damage test-faults test-model test-pages test-readers test-rollouts test-small-disk test-upgrade simulate simulate-bugs fuzz miri soak bench bench-fleet bench-http bench-indexes bench-periods bench-python bench-sizes bench-uploads wheel rivals kv-programs kv-demo chaos kv-bench build clean
 
 SERVERS := $(or $(HOLLOWCAST_SERVERS),target/servers)
 KV_BUILD := --locked -p hollowcast-kv -p hollowcast-kv-trials --no-default-features --features hollowcast-kv/nats
 
-help: ## List the targets
-	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 17
+DAILY := demo|serve|build|test|test-all|reference|site|rivals|dist|clean|help.*
+DEMOS := demo-.*|examples|kv-demo
+TESTS := test-.*|coverage|simulate.*|fuzz.*|miri|soak|chaos
+BENCHMARKS := bench.*|kv-bench
+# Prints a heading, and the targets that match the second argument but not the third.
+list_targets = @echo "$(1)"; grep -hE '^($(2)):.*\#\#' $(MAKEFILE_LIST) | grep -vE '^($(3)):' | sed -E 's/^/  /; s/:.*\#\# /\t/' | expand -t 24
+
+help: ## List the daily targets
+	$(call list_targets,Daily targets:,$(DAILY),help)
+
+help-all: ## List all other targets, in groups
+	$(call list_targets,Demos:,$(DEMOS),$(DAILY))
+	$(call list_targets,Long tests:,$(TESTS),$(DAILY))
+	$(call list_targets,Benchmarks:,$(BENCHMARKS),$(DAILY))
+	$(call list_targets,Others:,[a-z-]+,$(DAILY)|$(DEMOS)|$(TESTS)|$(BENCHMARKS))
 
 build: ## Build the optimised command line, target/release/hollowcast
 	cargo build --release --locked

@@ -18,6 +18,9 @@ from urllib.parse import quote, unquote, urlsplit
 
 ROOT = Path(__file__).resolve().parent.parent
 CONTENTS = Path("docs/SUMMARY.md")
+# It is outside the contents and the search, and links to it lead to its plain text.
+ARCHIVE = Path("docs/archive.md")
+STYLE = Path("docs/site.css")
 PAGES = ["*.md", "docs/**/*.md", "bindings/*/README.md", "examples/**/README.md"]
 BOOK = Path("target/book")
 SITE = Path("target/site")
@@ -55,12 +58,13 @@ class Book:
 
     def collect(self) -> None:
         found = {page for pattern in PAGES for page in Path().glob(pattern)}
-        for page in sorted(found - self.pages - {CONTENTS}):
+        for page in sorted(found - self.pages - {CONTENTS, ARCHIVE}):
             self.errors.append(f"{page} is not in the table of contents; add it to {CONTENTS}")
         self.add_page(CONTENTS, Path("SUMMARY.md"))
         for page in sorted(filter(Path.exists, self.pages)):
             self.add_page(page, self.place_of(page))
         shutil.copy("docs/book.toml", BOOK)
+        shutil.copy(STYLE, BOOK)
 
     def add_page(self, page: Path, place: Path) -> None:
         def adjust(match: re.Match[str]) -> str:
@@ -93,7 +97,8 @@ class Book:
 
 def add_source(path: Path) -> Path:
     """Adds a page that shows a file, or lists a folder, and returns its place."""
-    place = Path("source", f"{path}.html")
+    # mdBook would cut a link at ".md".
+    place = Path("source", f"{path}.html".replace(".md", "-md"))
     if path.is_dir():
         entries = (entry for entry in sorted(path.iterdir()) if entry.name not in BUILD_OUTPUT)
         body = "\n".join(

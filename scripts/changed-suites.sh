@@ -19,7 +19,7 @@ python 300 bindings/python
 spark 420 bindings/python/*spark* src/producer/distributed*
 readers 900 bindings/go bindings/java bindings/node bindings/corpus src/agent src/state/view* tests/settings
 columns 900 src/unfilled tests/columns
-long 900 examples build tests/model* tests/simulation tests/scenarios
+long 900 examples build tests/model* tests/simulation tests/scenarios src/log src/loader src/consumer
 docs 300 docs
 "
 

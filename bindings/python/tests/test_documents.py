@@ -25,6 +25,14 @@ def test_the_recipes_show_real_results(repository):
     run_examples(page)
 
 
+def test_the_tutorial_shows_real_results(repository):
+    page = repository / "docs/guide.md"
+    Path("monday.csv").write_text(re.findall(r"```csv monday.csv\n(.*?)```", page.read_text(), re.DOTALL)[0])
+    first = re.findall(r"^\$ hollowcast (publish .*)", page.read_text(), re.MULTILINE)[0]
+    subprocess.check_call(f'"$COMMAND_LINE" {first}', shell=True)
+    run_examples(page)
+
+
 def run_examples(page):
     blocks = re.findall("```pycon\n(.*?)```", page.read_text(), re.DOTALL)
     examples = doctest.DocTestParser().get_doctest("\n".join(blocks), {}, page.name, None, 0)

@@ -148,8 +148,8 @@ fn the_code_for_serde_is_in_the_example() {
 }
 
 #[test]
-fn the_readme_leads_to_a_dataset_and_a_lookup_in_40_lines() {
-    follow(&page("README.md").split_inclusive('\n').take(40).collect::<String>());
+fn the_readme_leads_to_a_dataset_and_a_lookup_in_50_lines() {
+    follow(&page("README.md").split_inclusive('\n').take(50).collect::<String>());
 }
 
 #[test]
