@@ -274,7 +274,12 @@ async fn json_that_only_serde_can_read_is_refused_by_name() {
         (of::<InternalMap>(), r#"{"type":"Sizes","s":1}"#, &[], json),
         (of::<Mixed>(), r#""Off"|{"Low":1}"#, &["value=json"], json),
         (of::<EmptyData>(), r#"{"Low":1}|{"Noted":{"note":null}}"#, &[], json),
-        (of::<SharedField>(), r#"{"type":"Text","a":"x"}|{"type":"Number","a":1}"#, &["value.a=json"], json),
+        (
+            of::<SharedField>(),
+            r#"{"type":"Text","a":"x"}|{"type":"Number","a":1}"#,
+            &["value.a=json"],
+            "stores json",
+        ),
         (of::<FlatMap>(), r#"{"a":1,"size":2}"#, &[], r#"["size"]"#),
         (of::<FlatJson>(), r#"{"a":1,"colour":"red"}"#, &[], r#"["colour"]"#),
         (of::<FlatUntagged>(), r#"{"a":1,"width":3}"#, &[], "untagged"),
