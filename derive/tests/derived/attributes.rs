@@ -265,7 +265,7 @@ async fn flattened_values_read_their_json() {
 #[tokio::test]
 async fn json_that_only_serde_can_read_is_refused_by_name() {
     let json = "#[hollowcast(json)]";
-    let cases: [(Type, &str, &[&str], &str); 13] = [
+    let cases: [(Type, &str, &[&str], &str); 12] = [
         (of::<Untagged>(), r#"{"x":1,"y":2}|{"width":3}"#, &[], json),
         (of::<UntaggedText>(), r#""Auto""#, &[], json),
         (of::<UntaggedNumber>(), "1", &[], json),
@@ -283,11 +283,13 @@ async fn json_that_only_serde_can_read_is_refused_by_name() {
         (of::<FlatMap>(), r#"{"a":1,"size":2}"#, &[], r#"["size"]"#),
         (of::<FlatJson>(), r#"{"a":1,"colour":"red"}"#, &[], r#"["colour"]"#),
         (of::<FlatUntagged>(), r#"{"a":1,"width":3}"#, &[], "untagged"),
-        (of::<FlatBoth>(), r#"{"type":"On"}"#, &[], r#"["type"]"#),
     ];
     for (own, values, columns, reason) in cases {
         Box::pin(own.check(values, columns, Some(reason))).await;
     }
+    // Serde reads the tag into the map too, and would then write it twice.
+    let both = Fixture::of_file(".jsonl", r#"{"id":1,"value":{"type":"On"}}"#, &[]).await;
+    assert_refused(both.first::<Item<FlatBoth>>().await, &["rest", r#"["type"]"#]);
 }
 
 #[tokio::test]
