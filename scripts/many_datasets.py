@@ -175,7 +175,7 @@ def main() -> None:
             while site.version < options.versions:
                 site.publish()
                 server.await_version()
-                if site.version % 50 == 0 or site.version == options.versions:
+                if site.version % 10 == 0 or site.version == options.versions:
                     server.report(f"version {site.version}")
         for title, host in [("restart", "host"), ("new host", "new-host")]:
             with serving(site, host) as server:
