@@ -13,6 +13,8 @@ HIGHEST = ["private MiB", "files", "mappings"]
 LIMIT = 1.3
 # A young dataset has nothing to delete. Later, these processes read and delete as much as they have written.
 DELETING, LIMIT_WHILE_DELETING = ("produce", "mirror"), 2.0
+# They keep a connection for each deletion that runs at the same time.
+CONNECTIONS_FOR_DELETING = 16
 
 
 def cpu_seconds(process: int) -> float:
@@ -62,12 +64,14 @@ def compare(young: Figures, old: Figures, is_deleting: bool) -> bool:
     """Prints each figure that has grown by more than LIMIT. Returns whether all are within their limits."""
     holds = True
     for name, row in old.items():
-        limit = LIMIT_WHILE_DELETING if is_deleting and name in DELETING else LIMIT
+        deletes = is_deleting and name in DELETING
         for column, value in row.items():
             before = young[name][column]
+            limit = before * (LIMIT_WHILE_DELETING if deletes else LIMIT)
+            if deletes and column == "files":
+                limit = before * LIMIT + CONNECTIONS_FOR_DELETING
             if column != "deletions" and value > LIMIT * before:
-                is_allowed = value <= limit * before
-                verdict = "holds" if is_allowed else "FAILS"
-                print(f"{name}, {column}: from {before:.2f} to {value:.2f}, at most {limit} times: {verdict}")
-                holds &= is_allowed
+                verdict = "holds" if value <= limit else "FAILS"
+                print(f"{name}, {column}: from {before:.2f} to {value:.2f}, at most {limit:.2f}: {verdict}")
+                holds &= value <= limit
     return holds
