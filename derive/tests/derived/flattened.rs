@@ -1,4 +1,4 @@
-//! Models as generators for OpenAPI write them, and fields that are not stored.
+//! Models as code generators write them, and fields that are not stored.
 
 use std::collections::HashMap;
 use std::time::Instant;

@@ -46,8 +46,8 @@ async fn an_ordered_map_keeps_its_order() -> Result<()> {
     );
     assert_eq!(fixture.json().await, expected);
     let read = fixture.first::<Item<Json>>().await?.value.0;
-    assert_eq!(Vec::from_iter(read.ordered.keys()), ["S", "M", "L"]);
-    assert_eq!(Vec::from_iter(read.flat_ordered.rest.keys()), ["z", "y"]);
+    assert_eq!(read.ordered.keys().collect::<Vec<_>>(), ["S", "M", "L"]);
+    assert_eq!(read.flat_ordered.rest.keys().collect::<Vec<_>>(), ["z", "y"]);
     assert_delta(fixture.publish().all(&records(&GIVEN.replace(r#""M":{},"L""#, r#""L":{},"M""#))).await);
     Ok(())
 }
