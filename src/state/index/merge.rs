@@ -66,7 +66,7 @@ impl Rounds<'_> {
         let (batches, filled) = (self.batches, rounds.iter().take_while(|round| !round.is_empty()).count());
         let (order, rounds) = (self.order, rounds[..filled].par_iter_mut().zip(&mut self.scratch[..]));
         rounds.for_each(|(round, scratch)| {
-            batches.sort(order, bytemuck::cast_slice_mut(&mut round[..]), scratch)
+            batches.sort(order, bytemuck::cast_slice_mut(&mut round[..]), scratch);
         });
     }
 
