@@ -2,6 +2,7 @@
 
 use hollowcast::advice::{Advice, Message, Term};
 
+use super::command_line::{FlagAndValue, KEY_FLAGS, REPEATABLE};
 use crate::ingest::{Delimiter, Duplicates, IDENTIFIERS, TextOptions, has_word};
 use crate::publication::{InputOptions, Typed};
 
@@ -14,27 +15,6 @@ pub(super) enum Amendment {
     Names(Vec<String>),
     /// Spaces separate the cells.
     Spaces,
-}
-
-/// The flag of `hollowcast publish`, and its value if it takes one.
-pub type FlagAndValue = (&'static str, Option<String>);
-
-/// The flags that may be given several times.
-const REPEATABLE: [&str; 4] = ["--column", "--null", "--json-null", "--omit"];
-
-impl Amendment {
-    fn option(&self) -> Option<FlagAndValue> {
-        let (flag, value) = match self {
-            Self::Advised(Advice::ColumnAsText(column)) => ("--column", format!("{column}=Text")),
-            Self::Advised(Advice::Duplicates) => ("--duplicates", "first".to_owned()),
-            Self::Advised(Advice::Term(Term::Key { columns, .. })) => ("--key", columns.join(",")),
-            Self::Advised(Advice::Term(Term::Type(name))) => ("--type", name.clone()),
-            Self::Advised(advice) => return advice.option(),
-            Self::Names(names) => ("--names", names.join(",")),
-            Self::Spaces => ("--delimiter", " ".to_owned()),
-        };
-        Some((flag, Some(value)))
-    }
 }
 
 /// All options that settle how a file is read.
@@ -72,7 +52,7 @@ impl Attempt {
 
     /// Whether the user has named the key, or has said that there is none.
     pub(super) fn has_given_key(&self) -> bool {
-        self.is_given("--key") || self.is_given("--no-key")
+        KEY_FLAGS.iter().any(|flag| self.is_given(flag))
     }
 
     fn is_given(&self, flag: &str) -> bool {

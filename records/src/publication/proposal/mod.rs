@@ -4,6 +4,7 @@
 //! A guess only adds an option: it never changes a given one, and never leaves out a file.
 
 mod attempt;
+mod command_line;
 
 use std::cell::RefCell;
 use std::sync::Arc;
@@ -21,7 +22,8 @@ use crate::ingest::{
     skipped_members,
 };
 use attempt::Amendment;
-pub use attempt::{Attempt, FlagAndValue};
+pub use attempt::Attempt;
+pub use command_line::FlagAndValue;
 
 /// The largest number of attempts.
 const MAX_ATTEMPTS: usize = 12;
