@@ -25,6 +25,12 @@ pub(super) fn is_local(error: &Error) -> bool {
         && (is_of_writing || error.downcast_ref::<CacheError>().is_some() || is_at_process_limit(error))
 }
 
+/// Tells whether `route` needs room for more than its `target`: for the versions on the way, or for patches beside their expansion.
+pub(super) fn needs_extra_room(route: &Route, target: &Manifest) -> bool {
+    let has_patches = matches!(route, Route::Forward(_)) && target.has_patches_to(target.version);
+    route.blobs().count() > 1 || has_patches
+}
+
 /// Tells whether `route` may fit where `failed` did not: it leaves out some of its deltas, or needs no snapshot.
 pub(super) fn may_be_smaller(route: &Route, failed: &Route) -> bool {
     match (route, failed) {

@@ -53,7 +53,7 @@ pub use version_name::VersionName;
 
 use failed_routes::FailedRoutes;
 use fetch::{fetch_blob, first_length};
-use local_failure::is_local;
+use local_failure::{is_local, needs_extra_room};
 use partial::sums_of;
 use plan::plan;
 use refused_blobs::RefusedBlobs;
@@ -377,7 +377,9 @@ impl VersionLoader {
                 Ok((loaded, fetched_bytes)) => {
                     return Ok(Moved { loaded, route, fetched_bytes, refused: failed.into_reports() });
                 }
-                Err(error) if is_local(&error) && is_shortage(&error) && route.blobs().count() > 1 => {
+                Err(error)
+                    if is_local(&error) && is_shortage(&error) && needs_extra_room(&route, &manifest) =>
+                {
                     failed.add_too_large(route, error);
                 }
                 Err(error) if is_local(&error) => {
