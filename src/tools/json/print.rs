@@ -269,7 +269,7 @@ impl<'a> Printing<'a> {
     fn scalar(&mut self, scalar: Scalar, bits: u64) {
         match scalar {
             Scalar::Bool => {
-                put_first(if bits == 0 { b"false" } else { b"true " }, 4 + usize::from(bits == 0), self.out)
+                put_first(if bits == 0 { b"false" } else { b"true " }, 4 + usize::from(bits == 0), self.out);
             }
             Scalar::Int8 | Scalar::Int16 | Scalar::Int32 | Scalar::Int64 => {
                 let unused = match scalar {
@@ -281,7 +281,7 @@ impl<'a> Printing<'a> {
                 write_signed((bits << unused).cast_signed() >> unused, self.out);
             }
             Scalar::UInt8 | Scalar::UInt16 | Scalar::UInt32 | Scalar::UInt64 => {
-                write_unsigned(bits, self.out)
+                write_unsigned(bits, self.out);
             }
             Scalar::Float32 => self.float(f32::from_bits(bits as u32), bits),
             Scalar::Float64 => self.float(f64::from_bits(bits), bits),

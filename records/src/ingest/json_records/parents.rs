@@ -148,6 +148,7 @@ impl ParentField {
     }
 
     /// Refuses a record that has a member of this name itself.
+    #[expect(clippy::zero_sized_map_values, reason = "serde reads an object only into a map")]
     fn refuse_own(&self, scanner: &Scanner<'_>, record: &[u8]) -> Result<(), InputError> {
         let has_own = memchr::memmem::find(record, self.written_name.as_bytes()).is_some()
             && serde_json::from_slice::<HashMap<String, IgnoredAny>>(record)
