@@ -23,6 +23,14 @@ fn leak(sandbox: &Sandbox, line: &str, value: &str) -> Option<String> {
 }
 
 #[test]
+fn a_password_with_a_slash_is_hidden_in_the_url_of_a_file() {
+    for scheme in ["https", "postgres", "ftp"] {
+        let url = format!("{scheme}://ann:hunter2/x@127.0.0.1:1/items.csv");
+        assert_eq!(leak(&Sandbox::new(), "publish URL VALUE --type=Item --key=id", &url), None);
+    }
+}
+
+#[test]
 fn misplaced_arguments_are_redacted() {
     let sandbox = two_versions();
     let lines = [

@@ -71,8 +71,8 @@ fn expected(id: u32, versions: &[(u64, Option<String>)]) -> Vec<(u64, String)> {
 
 #[tokio::test]
 async fn a_history_is_what_was_published() {
-    compare_histories(Deltas::Rows).await;
-    compare_histories(Deltas::Fields).await;
+    Box::pin(compare_histories(Deltas::Rows)).await;
+    Box::pin(compare_histories(Deltas::Fields)).await;
 }
 
 async fn compare_histories(deltas: Deltas) {

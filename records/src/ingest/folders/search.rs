@@ -123,7 +123,11 @@ pub(super) fn files_in(archive: Tree<'_>, pattern: PathBuf) -> Result<Vec<Listed
 /// Splits a URL into that of its bucket and a path. Returns `None` for a path of this machine.
 fn split_url(path: &Path) -> Option<(String, PathBuf)> {
     let (scheme, rest) = path.to_str()?.split_once("://")?;
-    let (bucket, key) = rest.split_once('/').unwrap_or((rest, ""));
+    let (bucket, key) = match rest.split_once('/') {
+        // A password may have a slash. The error that refuses the login can hide it only in the whole URL.
+        Some((login, more)) if login.contains(':') && more.contains('@') => (rest, ""),
+        parts => parts.unwrap_or((rest, "")),
+    };
     let key = if scheme == "file" { decoded(key) } else { key.to_owned() };
     let is_scheme = !scheme.is_empty() && scheme.bytes().all(|byte| byte.is_ascii_alphanumeric());
     is_scheme.then(|| (format!("{scheme}://{bucket}"), Path::new("/").join(key)))

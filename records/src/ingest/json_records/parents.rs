@@ -67,7 +67,7 @@ impl Parents {
                 source,
                 line,
                 format!(
-                    "no object around the records has the parent field {}: check its spelling",
+                    "no object around the records has the parent field {}: check its spelling; for a member of a nested object, name that whole object",
                     shown(member)
                 ),
             )),

@@ -163,7 +163,8 @@ async fn the_dataset_keeps_the_setting_and_each_change_has_a_snapshot() {
         let told = Arc::clone(&warnings);
         let builder = fixture.producer_builder(schema());
         let builder = builder.warnings(move |text| told.lock().unwrap().push(text.to_owned()));
-        let builder = setting.into_iter().fold(builder, |builder, is_on| builder.packed_snapshots(is_on));
+        let builder =
+            setting.into_iter().fold(builder, hollowcast::producer::ProducerBuilder::packed_snapshots);
         let options = CycleOptions { snapshot, ..CycleOptions::default() };
         let mut producer = builder.start().await.unwrap();
         let outcome = producer.cycle_with(options, |writer| add(writer, &[(1, name)])).await.unwrap();
