@@ -196,6 +196,20 @@ fn the_standby_takes_over_from_an_instance_that_is_killed_or_fenced() {
 }
 
 #[test]
+fn a_frequent_command_that_is_refused_notices_a_takeover() {
+    let sandbox = Sandbox::new();
+    let command = format!("cat {}", sandbox.file("prices.csv", "id,price\n1,1\n").display());
+    let source = format!("command = {command:?}\ntype = 'Price'\nkey = ['id']\nevery = '1s'");
+    let service = start(&sandbox, "producer", &source);
+    service.logs("published version 1");
+    sandbox.file("prices.csv", "id,price\n1,2.5\n");
+    service.logs("version 1 stays");
+    sandbox.publish("wider.csv", "id,price\n1,1.5\n", &["--take-over", "--widen"]).succeeds();
+    service.logs("published version 3");
+    assert_eq!(sandbox.run("get", &["1"]).json()["price"], 2.5);
+}
+
+#[test]
 fn the_output_of_a_command_is_published_unless_the_command_fails() {
     let sandbox = Sandbox::new();
     let flag = sandbox.folder().join("flag");

@@ -81,6 +81,15 @@ impl<'s> Turn<'s> {
                     outage.ends();
                     let kept = kept(self.producer.version());
                     tracing::error!("refused: {error}; {kept} until the source changes");
+                    // Such an attempt may not read the log, and a frequent source leaves `watch` no time for that.
+                    tokio::select! {
+                        confirmed = confirm(&mut self.producer, None, &self.service.readiness) => {
+                            if confirmed.is_err() {
+                                return;
+                            }
+                        }
+                        () = self.shutdown.requested() => return,
+                    }
                 }
                 Err(Failure::Failed(error)) => self.source.retry_in(outage.fails(&error)),
                 Err(Failure::Over) => return,
@@ -132,25 +141,33 @@ async fn watch(
 ) -> Result<(), Over> {
     loop {
         sleep(CONFIRMATION).await;
-        let (published, version) = (producer.entry().latest, producer.version());
-        let restored = producer.restore().await;
-        readiness.followed(restored.as_ref().err().filter(|error| error.kind() == ErrorKind::Untrusted));
-        match restored {
-            // The store was restored from a backup. The next turn publishes the source again.
-            Ok(()) if producer.entry().latest != published && producer.version() <= version => {
-                return Err(Over);
-            }
-            Ok(()) => metrics.into_iter().for_each(ProducerMetrics::checked),
-            Err(error) if error.kind() == ErrorKind::Fenced => {
-                tracing::warn!("{error}");
-                return Err(Over);
-            }
-            Err(error) => tracing::warn!("the log cannot be read: {error}"),
-        }
+        confirm(producer, metrics, readiness).await?;
         if until_new_rules && producer.has_new_rules().await {
             return Ok(());
         }
     }
+}
+
+/// Reads the log once. Fails if another producer has taken over, or the newest version is lost.
+async fn confirm(
+    producer: &mut Producer,
+    metrics: Option<&ProducerMetrics>,
+    readiness: &Readiness,
+) -> Result<(), Over> {
+    let (published, version) = (producer.entry().latest, producer.version());
+    let restored = producer.restore().await;
+    readiness.followed(restored.as_ref().err().filter(|error| error.kind() == ErrorKind::Untrusted));
+    match restored {
+        // The store was restored from a backup. The next turn publishes the source again.
+        Ok(()) if producer.entry().latest != published && producer.version() <= version => return Err(Over),
+        Ok(()) => metrics.into_iter().for_each(ProducerMetrics::checked),
+        Err(error) if error.kind() == ErrorKind::Fenced => {
+            tracing::warn!("{error}");
+            return Err(Over);
+        }
+        Err(error) => tracing::warn!("the log cannot be read: {error}"),
+    }
+    Ok(())
 }
 
 fn report_hold(entry: &LogEntry) {
