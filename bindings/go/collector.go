@@ -70,8 +70,8 @@ func (u *usage) add(sign int64, bytes []byte) {
 	u.bytes.Add(sign * int64(len(bytes)))
 }
 
-// admit fails if files take seven eighths of the limit on mappings, even after a collection. The runtime needs the rest,
-// and ends the process if it gets none.
+// admit fails if files take seven eighths of the limit on mappings, even after a collection. The runtime
+// needs the rest, and ends the process if it gets none.
 func (c *collector) admit(limit int64) error {
 	isFull := func() bool { return c.mapped.files.Load() >= limit-limit/8 }
 	if isFull() {
