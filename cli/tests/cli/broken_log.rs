@@ -1,7 +1,7 @@
 //! A log that is closed, full or not read stops neither the work nor SIGTERM.
 
 use std::fs::File;
-use std::io::{PipeReader, Read, Write, pipe};
+use std::io::{self, PipeReader, Write, pipe};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::os::fd::OwnedFd;
 use std::process::Command;
@@ -22,13 +22,24 @@ fn terminate(mut program: Running) -> Option<i32> {
     program.status().code()
 }
 
+fn get(address: SocketAddr, path: &str) -> io::Result<String> {
+    let mut connection = TcpStream::connect(address)?;
+    connection.set_read_timeout(Some(PATIENCE))?;
+    connection.write_all(format!("GET {path} HTTP/1.0\r\n\r\n").as_bytes())?;
+    io::read_to_string(connection)
+}
+
+/// Finds a free port, and waits until its listener is gone. A process that another test is starting holds a
+/// copy of the listener for a moment, which would keep `serve` from binding, or reset a connection.
+fn free_address() -> SocketAddr {
+    let address = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    until(|| TcpStream::connect(address).is_err().then_some(()).ok_or(format!("{address} is still open")));
+    address
+}
+
 fn answers(address: SocketAddr, path: &str, holds: impl Fn(&str) -> bool) {
     until(|| {
-        let mut connection = TcpStream::connect(address).map_err(|error| error.to_string())?;
-        connection.set_read_timeout(Some(PATIENCE)).unwrap();
-        write!(connection, "GET {path} HTTP/1.0\r\n\r\n").unwrap();
-        let mut answer = String::new();
-        connection.read_to_string(&mut answer).unwrap();
+        let answer = get(address, path).map_err(|error| error.to_string())?;
         holds(&answer).then_some(()).ok_or(answer)
     });
 }
@@ -41,7 +52,7 @@ fn services_work_with(log: OwnedFd, unread: Option<PipeReader>) {
         "produce.toml",
         "dataset = 'data/airports'\nsource.files = ['1.csv']\nhttp.listen = '127.0.0.1:0'",
     );
-    let address = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let address = free_address();
     let programs = [
         "produce --config=produce.toml",
         "mirror data/airports copy/airports --follow",
@@ -89,7 +100,7 @@ fn serve_works_with_a_log_at_the_limit_for_the_size_of_files() {
     sandbox.publish("1.csv", "icao\nEDDF\n", &["--type", "Airport", "--key", "icao"]).succeeds();
     let log = File::options().create(true).append(true).open(sandbox.folder().join("log")).unwrap();
     log.set_len(1 << 30).unwrap();
-    let address = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let address = free_address();
     let (serve, mut shell) = (sandbox.command("serve"), Command::new("sh"));
     shell.args(["-c", r#"ulimit -f 100000; exec "$0" "$@""#]).arg(serve.get_program()).args(serve.get_args());
     shell.envs(serve.get_envs().filter_map(|(name, value)| Some((name, value?))));
