@@ -75,7 +75,10 @@ fn the_tour_reports_the_right_numbers() {
 
     let dataset = folder.join("store/airports");
     // Runs the commands that the tour suggests at its end.
-    let farewell: Vec<&str> = told.lines().skip_while(|line| *line != "Look around").skip(1).collect();
+    let (_, end) = told.split_once("Look around\n").unwrap();
+    let (farewell, web_page) = end.split_once("\n\n").unwrap();
+    assert!(web_page.ends_with(&format!(" serve {}\n", dataset.display())), "{told}");
+    let farewell: Vec<&str> = farewell.lines().collect();
     assert_eq!(farewell.len(), 6, "{told}");
     for line in farewell {
         let mut shell = std::process::Command::new("sh");

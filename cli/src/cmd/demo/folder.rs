@@ -4,7 +4,7 @@ use std::fs;
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, bail};
 
 /// Four releases of the airports, described in `airports/README.md`.
 const RELEASES: [(&str, &[u8]); 4] = [
@@ -47,15 +47,14 @@ impl Tour {
     /// Finds the file of the delta to `version`.
     pub(super) fn delta_to(&self, version: u64) -> Result<PathBuf> {
         let infix = format!("-{version:020}-");
-        let found = files(&self.dataset.join("deltas"))?;
-        let found = found.into_iter().find(|(path, _)| path.to_string_lossy().contains(&infix));
-        Ok(found.with_context(|| format!("the store has no delta to version {version}"))?.0)
-    }
-
-    /// Lists the objects of the dataset with their lengths.
-    pub(super) fn objects(&self) -> Result<Vec<(String, u64)>> {
-        let name = |path: &Path| path.strip_prefix(&self.dataset).unwrap_or(path).display().to_string();
-        Ok(files(&self.dataset)?.into_iter().map(|(path, length)| (name(&path), length)).collect())
+        let folder = self.dataset.join("deltas");
+        for entry in fs::read_dir(&folder).with_context(|| format!("cannot read {}", folder.display()))? {
+            let entry = entry?;
+            if entry.file_name().to_string_lossy().contains(&infix) {
+                return Ok(entry.path());
+            }
+        }
+        bail!("the store has no delta to version {version}")
     }
 }
 
@@ -69,20 +68,4 @@ pub(super) fn invert_middle_byte(path: &Path) -> io::Result<u64> {
     file.seek(SeekFrom::Start(middle))?;
     file.write_all(&[!byte[0]])?;
     Ok(middle)
-}
-
-/// Lists all files in `folder` and its subfolders with their lengths, sorted by path.
-fn files(folder: &Path) -> Result<Vec<(PathBuf, u64)>> {
-    let mut found = Vec::new();
-    let entries = fs::read_dir(folder).with_context(|| format!("cannot read {}", folder.display()))?;
-    for entry in entries {
-        let entry = entry?;
-        if entry.file_type()?.is_dir() {
-            found.extend(files(&entry.path())?);
-        } else {
-            found.push((entry.path(), entry.metadata()?.len()));
-        }
-    }
-    found.sort();
-    Ok(found)
 }

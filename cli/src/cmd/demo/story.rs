@@ -52,10 +52,7 @@ pub(super) async fn run_tour(folder: &Path) -> Result<()> {
     heading("7. A live producer is killed, and a standby producer takes over")?;
     take_over(folder, &mut consumer).await?;
 
-    heading("8. The folder contains the objects of an object store")?;
-    for (name, length) in tour.objects()? {
-        say(&format!("  {:>10}  {name}", bytes(length)))?;
-    }
+    heading("8. After all this, every stored version is intact")?;
     run(&tour, &["verify", &dataset_of(&tour)]).await?;
 
     heading("9. A bad release reaches the canary alone, and is taken back")?;
@@ -118,7 +115,13 @@ fn farewell(tour: &Tour) -> Result<()> {
     ] {
         say(&format!("  {program} {line}"))?;
     }
-    Ok(())
+    if cfg!(feature = "services") {
+        heading("To browse the airports and their history, run this and open http://127.0.0.1:8080")?;
+        say(&format!("  {program} serve {dataset}"))
+    } else {
+        heading("To browse the airports and their history, build and start the web page")?;
+        say("  make serve")
+    }
 }
 
 /// Returns the path of this program for a shell, relative to the working directory if possible.
