@@ -24,23 +24,25 @@ pub(super) fn records(version: &VersionSummary) -> u64 {
 
 /// Shows the counts as three cells of a table.
 pub(super) fn cells(counts: Option<ChangeCounts>) -> Markup {
-    html! { @for (class, text) in signed(counts) { td.n.(class) { (text) } } }
+    html! { @for (class, text) in labelled(counts) { td.n.(class) { (text) } } }
 }
 
 /// Shows the counts in a line of text.
 pub(super) fn in_line(counts: Option<ChangeCounts>) -> Markup {
     html! {
-        @for (class, text) in signed(counts) {
+        @for (class, text) in labelled(counts) {
             @if !text.is_empty() { " " span.count.(class) { (text) } }
         }
     }
 }
 
-fn signed(counts: Option<ChangeCounts>) -> [(&'static str, String); 3] {
+fn labelled(counts: Option<ChangeCounts>) -> [(&'static str, String); 3] {
     let ChangeCounts { added, removed, changed } = counts.unwrap_or_default();
-    [("added", '+', added), ("removed", '−', removed), ("changed", '~', changed)].map(
-        |(class, sign, count)| {
-            (class, if count == 0 { String::new() } else { format!("{sign}{}", number(count)) })
-        },
-    )
+    [
+        ("added", added, format!("+{}", number(added))),
+        ("removed", removed, format!("−{}", number(removed))),
+        // A tilde would read as "about".
+        ("changed", changed, format!("{} changed", number(changed))),
+    ]
+    .map(|(class, count, text)| (class, if count == 0 { String::new() } else { text }))
 }

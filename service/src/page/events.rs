@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 
 use super::words::{Units, duration};
-use super::{counts, rollout};
+use super::{counts, refusal, rollout};
 use crate::read::answers::{Event, EventKind, Hold, VersionSummary};
 
 /// Tells an event in one line.
@@ -31,9 +31,7 @@ pub(super) fn told(event: &Event) -> Markup {
             span.(rollout::colour(step)) { (rollout::headline(step)) @if !step.why.is_empty() { ":" } }
             " " bdi { (step.why) }
         },
-        EventKind::Refused(refusal) => html! {
-            span.alert { "Publish refused:" } " " bdi { (refusal.reasons.join("; ")) }
-        },
+        EventKind::Refused(refused) => refusal::event(refused),
     }
 }
 

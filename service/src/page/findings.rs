@@ -4,9 +4,10 @@ use hollowcast_runtime::status::{Diagnosis, Severity};
 use maud::{Markup, html};
 
 use super::events::sentence;
-use super::json;
+use super::{json, refusal};
+use crate::read::answers::Refusal;
 
-pub(super) fn notices(found: &Diagnosis) -> Markup {
+pub(super) fn notices(found: &Diagnosis, last_refusal: Option<&Refusal>) -> Markup {
     let colour = |severity| match severity {
         Severity::Damage => "removed",
         Severity::Problem => "alert",
@@ -15,7 +16,10 @@ pub(super) fn notices(found: &Diagnosis) -> Markup {
     html! {
         @for finding in &found.findings {
             div.notice.(colour(finding.severity)) data-finding=(finding.kind) {
-                p { bdi { (sentence(&json::start(&finding.message, 1000))) } }
+                @match last_refusal.filter(|_| finding.kind == "refused") {
+                    Some(refused) => { (refusal::notice(refused)) }
+                    None => { p { bdi { (sentence(&json::start(&finding.message, 1000))) } } }
+                }
                 p { "Next: " code { (finding.next) } }
             }
         }

@@ -24,6 +24,7 @@ mod live;
 mod part;
 mod record;
 mod records;
+mod refusal;
 mod rollout;
 mod rules;
 mod schema;

@@ -36,7 +36,7 @@ pub(super) fn page(
         trail: Vec::new(),
         heading: html! { (subject.dataset.name) },
         answer: answer(subject, found),
-        notice: findings::notices(found),
+        notice: findings::notices(found, subject.dataset.refusal.as_ref()),
         content: html! {
             div.overview { (chart::of(subject, &timeline.versions)) (facts(subject, timeline, signers)) }
             (rules::section(rules, subject.clock))
