@@ -110,6 +110,7 @@ impl ConsumerBuilder {
             identity: Identity {
                 name: String::new(),
                 host: String::new(),
+                pod: None,
                 ring: String::new(),
                 place,
                 part: None,

@@ -27,6 +27,7 @@ pub(crate) struct Identity {
     /// Empty for a consumer that does not report.
     pub(crate) name: String,
     pub(crate) host: String,
+    pub(crate) pod: Option<String>,
     pub(crate) ring: String,
     pub(crate) place: Place,
     /// The part that it holds of some types.
@@ -321,10 +322,10 @@ impl Membership {
         interval: Duration,
         checks_signatures: bool,
     ) -> (Report, Details, Option<Duration>) {
-        let (Identity { name, host, ring, place, part }, facts) = (self.identity.clone(), self.facts());
+        let (Identity { name, host, pod, ring, place, part }, facts) = (self.identity.clone(), self.facts());
         let report = Report {
             name,
-            host: super::parts::host_with(host, part),
+            host: super::parts::host_with(host, pod, part),
             ring,
             place,
             dataset: facts.journal.dataset,

@@ -103,6 +103,14 @@ impl Fleet {
     /// # Errors
     /// `Invalid` if the variable names no store.
     pub fn open(dataset: &Dataset) -> Result<Self> {
+        Self::with_variables(dataset, variable)
+    }
+
+    /// Like [`Fleet::open`], with the environment variables that `variable` returns.
+    pub(crate) fn with_variables(
+        dataset: &Dataset,
+        variable: impl Fn(&str) -> Option<String>,
+    ) -> Result<Self> {
         let home = match variable("HOLLOWCAST_FLEET") {
             None => dataset.clone(),
             Some(url) => Store::open(url, &[])

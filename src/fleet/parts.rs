@@ -5,13 +5,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Report;
-use crate::identity::variable;
 use crate::log::{LogEntry, ring_label};
 use crate::part::Part;
 
-/// Returns the host as a consumer of `part` in this process reports it.
-pub(super) fn host_with(mut host: String, part: Option<Part>) -> String {
-    host.extend(variable("HOLLOWCAST_POD").map(|pod| format!(" (pod {pod})")));
+/// Returns the host as a consumer of `part` in `pod` reports it.
+pub(super) fn host_with(mut host: String, pod: Option<String>, part: Option<Part>) -> String {
+    host.extend(pod.map(|pod| format!(" (pod {pod})")));
     host.extend(part.map(|part| format!(" (part {part})")));
     host
 }

@@ -14,6 +14,7 @@ use crate::identifiers::{DatasetId, Version};
 use crate::identity::variable;
 use crate::log::LogEntry;
 use crate::state::State;
+use crate::store::Dataset;
 use crate::workers;
 
 /// The time between two purges. A fleet spreads its compactions over it.
@@ -76,6 +77,14 @@ pub(crate) struct Purger {
 impl Purger {
     /// Fails if the environment has an invalid interval.
     pub(crate) fn new(loader: &VersionLoader) -> Result<Self> {
+        Self::with_variables(&loader.dataset, variable)
+    }
+
+    /// Like [`Purger::new`], with the environment variables that `variable` returns.
+    pub(crate) fn with_variables(
+        dataset: &Dataset,
+        variable: impl Fn(&str) -> Option<String>,
+    ) -> Result<Self> {
         let interval = variable("HOLLOWCAST_PURGE_INTERVAL").map_or(Ok(PURGE_INTERVAL), |text| {
             let is_valid = |time: &Duration| (1..=7 * 24 * 3600).contains(&time.as_secs());
             humantime::parse_duration(&text).ok().filter(is_valid).ok_or_else(|| {
@@ -83,7 +92,7 @@ impl Purger {
                 Error::new(ErrorKind::Invalid, problem)
             })
         })?;
-        let due_at = loader.dataset.environment().clock.monotonic() + interval;
+        let due_at = dataset.environment().clock.monotonic() + interval;
         Ok(Self { interval, due_at, listed_at: None, candidates: Default::default() })
     }
 

@@ -51,6 +51,21 @@ test("worker threads may end at any moment", async (t) => {
   assert.equal(await dataset.script(source), "1000\n");
 });
 
+test("a worker thread has its own variables for reports and purges", async (t) => {
+  const dataset = await movies(new Dataset(t), "one");
+  const source = `const { parentPort } = require("node:worker_threads");
+    require("hollowcast").open(${JSON.stringify(dataset.url)}, { name: "shop" })
+      .then(() => parentPort.postMessage("opened"), (error) => parentPort.postMessage(error.message));`;
+  const openWith = (variables) =>
+    dataset.script(`
+      const env = { ...process.env, ...${JSON.stringify(variables)} };
+      const worker = new (require("node:worker_threads").Worker)(${JSON.stringify(source)}, { eval: true, env });
+      console.log(...(await require("node:events").once(worker, "message")));`);
+  assert.equal(await openWith({}), "opened\n");
+  assert.match(await openWith({ HOLLOWCAST_PURGE_INTERVAL: "0s" }), /from 1s to 7d/);
+  assert.match(await openWith({ HOLLOWCAST_FLEET: "unknown://reports" }), /HOLLOWCAST_FLEET/);
+});
+
 /** Publishes two versions. `start` runs a script that ends as told, and returns what it printed and how it ended. */
 async function twoVersions(t, options) {
   const dataset = await movies(new Dataset(t), "one");

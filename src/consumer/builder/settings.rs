@@ -8,10 +8,10 @@ use super::{ConsumerBuilder, Wait};
 use crate::announce::PollOptions;
 use crate::cache::{Memory, StateDirectoryOptions, StateSources};
 use crate::error::Result;
-use crate::fleet::Place;
+use crate::fleet::{Fleet, Place};
 use crate::identifiers::Version;
 use crate::identity::host;
-use crate::loader::RowForm;
+use crate::loader::{Purger, RowForm};
 use crate::schema::TypeFilter;
 use crate::state::DeclaredIndex;
 
@@ -65,12 +65,15 @@ impl ConsumerSettings {
     }
 }
 
-/// How a consumer keeps its records.
-pub(super) struct Storage {
+/// What a consumer starts with, once all sources of settings are read.
+pub(super) struct Resolved {
     pub(super) memory: Memory,
     pub(super) options: StateDirectoryOptions,
     pub(super) limit: Option<u64>,
     pub(super) row_form: RowForm,
+    /// Where it reports; `None` without a name.
+    pub(super) fleet: Option<Fleet>,
+    pub(super) purger: Purger,
 }
 
 impl ConsumerBuilder {
@@ -98,8 +101,8 @@ impl ConsumerBuilder {
         })
     }
 
-    /// Completes the identity, and decides on the storage. What the builder was given prevails over all other sources.
-    pub(super) fn resolve(&mut self) -> Result<Storage> {
+    /// Completes the identity, and reads the other settings. What the builder was given prevails.
+    pub(super) fn resolve(&mut self) -> Result<Resolved> {
         let variable = |name: &str| {
             let own = self.variables.get(name).map(OsString::from);
             own.or_else(|| std::env::var_os(name)).filter(|value| !value.is_empty())
@@ -108,6 +111,10 @@ impl ConsumerBuilder {
         self.identity.ring = self.ring.take().or_else(|| text("HOLLOWCAST_RING")).unwrap_or_default();
         self.identity.host = self.host.take().or_else(|| text("HOLLOWCAST_HOST")).unwrap_or_else(host);
         self.identity.place = Place::of(self.dataset.name(), &self.identity.host);
+        self.identity.pod = text("HOLLOWCAST_POD");
+        let is_named = !self.identity.name.is_empty();
+        let fleet = is_named.then(|| Fleet::with_variables(&self.dataset, text)).transpose()?;
+        let purger = Purger::with_variables(&self.dataset, text)?;
 
         let memory = match self.memory.take() {
             Some(Memory::Mapped(None)) => Memory::Mapped(variable("HOLLOWCAST_STATE_DIR").map(Into::into)),
@@ -123,11 +130,13 @@ impl ConsumerBuilder {
             None if self.unpacks_lookups => RowForm::AsPublished,
             Some(false) | None => RowForm::Plain,
         };
-        Ok(Storage {
+        Ok(Resolved {
             memory,
             options: self.state_directory.take().map_or_else(|| sources.options(), Ok)?,
             limit: sources.limit(self.state_limit)?,
             row_form,
+            fleet,
+            purger,
         })
     }
 }

@@ -8,7 +8,7 @@ use futures::FutureExt;
 use futures::future;
 use tokio::sync::{Mutex, Notify};
 
-use super::settings::Storage;
+use super::settings::Resolved;
 use super::{ConsumerBuilder, Wait};
 use crate::announce::{AnnouncementWatcher, watch};
 use crate::cache::SegmentStore;
@@ -20,7 +20,7 @@ use crate::consumer::reaper::Reaper;
 use crate::consumer::{Consumer, ConsumerError, Meter, RefreshListener, Shared, StateChange};
 use crate::environment::{Backoff, Environment};
 use crate::error::{Error, ErrorKind, Result};
-use crate::fleet::{Fleet, Membership, Reporter, Starting};
+use crate::fleet::{Membership, Reporter, Starting};
 use crate::keys::TrustError;
 use crate::listeners::Listeners;
 use crate::loader::{Purger, RowForm, VersionLoader};
@@ -42,7 +42,7 @@ impl ConsumerBuilder {
     /// `NotFound` or `Unavailable` if there is no state after the time set with [`ConsumerBuilder::wait`]; at once if a chosen type or the pinned version does
     /// not exist, if data is corrupt, or if the program refuses the target and no rollout names a version before it.
     pub async fn start(mut self) -> Result<Consumer> {
-        let Storage { memory, options, limit, row_form } = self.resolve()?;
+        let Resolved { memory, options, limit, row_form, fleet, purger } = self.resolve()?;
         check_ring_name(&self.identity.ring)?;
         if let Some((index, count, types)) = self.part.take() {
             let part = Part::new(index, count)?;
@@ -54,10 +54,9 @@ impl ConsumerBuilder {
         }
         let segments = memory.open_with_limit(&self.dataset, options, limit)?;
         let rows = RowChoice::new(row_form, &segments)?;
-        if self.identity.name.is_empty() {
-            return Box::pin(self.follow(segments, rows, None)).await;
-        }
-        let fleet = Fleet::open(&self.dataset)?;
+        let Some(fleet) = fleet else {
+            return Box::pin(self.follow(segments, rows, purger, None)).await;
+        };
         let membership = Membership::open(
             &self.dataset,
             self.identity.clone(),
@@ -69,7 +68,7 @@ impl ConsumerBuilder {
         let starting = Starting::begin(&reporter);
         // The program may die again as soon as it has a state.
         reporter.deliver_trouble(self.first_refresh).await;
-        let started = Box::pin(self.follow(segments, rows, Some(membership))).await;
+        let started = Box::pin(self.follow(segments, rows, purger, Some(membership))).await;
         if started.is_err() {
             reporter.leave().await;
         }
@@ -82,6 +81,7 @@ impl ConsumerBuilder {
         mut self,
         segments: SegmentStore,
         RowChoice { form, packer, obstacle }: RowChoice,
+        purger: Purger,
         membership: Option<Arc<Membership>>,
     ) -> Result<Consumer> {
         let environment = self.dataset.environment().clone();
@@ -108,7 +108,7 @@ impl ConsumerBuilder {
             packer: packer.clone(),
             listeners: Arc::clone(&listeners),
             turn: Mutex::default(),
-            purger: Mutex::new(Purger::new(&loader)?),
+            purger: Mutex::new(purger),
         };
         let options = FollowerOptions {
             identity: self.identity,
