@@ -24,7 +24,8 @@ beside() {
         mv "$work/target/debug/hollowcast" "$older"
     fi
 
-    HOLLOWCAST_OLDER=$older cargo test --locked -p hollowcast-cli --test cli upgrades:: -- --ignored "${skipped[@]/#/--skip=}"
+    # With the whole workspace, these tests share their dependencies with the suites.
+    HOLLOWCAST_OLDER=$older cargo test --locked --workspace --test cli upgrades:: -- --ignored "${skipped[@]/#/--skip=}"
 }
 
 # The first release, and the last commit that knows only log format 1.
