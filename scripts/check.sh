@@ -6,7 +6,7 @@ set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
 target=${CARGO_TARGET_DIR:-target}
 tools=${HOLLOWCAST_SERVERS:-target/servers}
-all_suites=(quick features lints released long stores production services pages postgres kafka kv python spark readers columns deployment docs platforms fuzz)
+all_suites=(quick features lints released long stores production services pages postgres kafka kv python spark readers columns deployment docs platforms packages fuzz)
 
 # Tests of the quick suite that take more than a few seconds of CPU time. The suite `long` runs them instead.
 slow_tests=(
@@ -190,6 +190,11 @@ suite_platforms() {
     step "type check for macOS" scripts/dist/cross.sh check aarch64-apple-darwin --keep-going --workspace
 }
 
+suite_packages() {
+    if is_short; then return; fi
+    step "cargo package" publishable_crates_are_packaged
+}
+
 suite_fuzz() {
     if is_short; then return; fi
     step "a short search with each fuzz target" make --silent fuzz MINUTES=1
@@ -260,6 +265,16 @@ print(*(t["name"] for p in json.load(sys.stdin)["packages"] for t in p["targets"
         grep -qw -e "--test $name" scripts/check.sh || { echo "no suite runs the tests '$name'; add them to scripts/check.sh" && result=1; }
     done
     return "$result"
+}
+
+# Cargo builds each crate from its archive, so a file that the archive lacks is an error.
+publishable_crates_are_packaged() {
+    local packages
+    packages=$(cargo metadata --locked --no-deps --format-version 1 | python3 -c '
+import json, sys
+print(*("--package=" + p["name"] for p in json.load(sys.stdin)["packages"] if p["publish"] != []))') || return
+    # shellcheck disable=SC2086 # Each word is an argument.
+    cargo package --locked --allow-dirty $packages
 }
 
 planted_bugs_apply() {

@@ -3,7 +3,6 @@
 #![deny(unsafe_code)]
 
 #[cfg(target_env = "musl")]
-#[path = "../../../cli/src/resolver.rs"]
 mod resolver;
 
 use std::process::ExitCode;
