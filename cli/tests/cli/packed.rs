@@ -268,3 +268,14 @@ mod service {
 fn a_value_after_a_space_is_not_taken_for_a_dataset() {
     Sandbox::new().run("serve", &["--check", "--packed", "false"]).fails(2, &["--packed=false"]);
 }
+
+#[test]
+fn a_record_that_is_too_large_to_pack_gets_a_warning() {
+    let warnings = |text: &str| {
+        let options = ["--type", "Item", "--key", "id", "--packed"];
+        Sandbox::new().publish("1.csv", &format!("id,text\n1,{text}\n"), &options).succeeds().stderr
+    };
+    let said = warnings(&"a".repeat(4_200_000));
+    assert!(said.contains("type Item is not packed: a record has more than 4 MiB"), "{said}");
+    assert!(!warnings("tea").contains("is not packed"));
+}

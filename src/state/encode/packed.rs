@@ -7,7 +7,9 @@ use std::sync::Arc;
 use super::{EncodeError, TableEncoder};
 use crate::cache::{CacheError, with_room};
 use crate::format::sections::message::SectionError;
-use crate::format::sections::packed::{PackError, PackedRows, UnpackedRow, Wanted, pack_to_words};
+use crate::format::sections::packed::{
+    PackError, PackedRows, StaysPlain, UnpackedRow, Wanted, pack_to_words,
+};
 use crate::format::sections::shard::ShardRows;
 use crate::format::sections::sharding::Sharding;
 use crate::format::{SectionId, SectionKind};
@@ -44,7 +46,13 @@ impl TableEncoder<'_> {
         let framed = match pack_to_words(plain) {
             Ok(framed) => framed,
             Err(PackError::StaysPlain(reason)) => {
-                tracing::info!(%reason, "a shard of type {} stays plain", self.table.name());
+                let message = format!("a shard of type {} is not packed: {reason}", self.table.name());
+                // Saving too little is usual for small types, and does no harm.
+                if reason == StaysPlain::SavesTooLittle {
+                    tracing::info!("{message}");
+                } else {
+                    tracing::warn!("{message}");
+                }
                 return Ok(None);
             }
             Err(PackError::Write(error)) => return Err(CacheError::of_section(error).into()),
