@@ -79,7 +79,8 @@ impl VersionLoader {
         opened.await
     }
 
-    /// Returns a section of a recorded state, or `None` if it is gone. Packed rows get their plain form.
+    /// Returns a section of a recorded state, or `None` if it is gone or damaged. Packed rows get their
+    /// plain form.
     pub(super) fn find_recorded(
         &self,
         name: SectionName,
@@ -92,10 +93,17 @@ impl VersionLoader {
         if !PackedRows::is_packed(section.words()) {
             return Ok(Some(section));
         }
+        let discard = |error: SectionError| {
+            tracing::warn!(%error, section = %name, "the packed rows of a recorded state are damaged");
+            Ok(None)
+        };
         // The record does not have the plain size, which is usually about three times the packed one.
-        let Ok(rows) = PublishedRows::open(section, 3 * name.length, &self.segments) else { return Ok(None) };
-        if rows.unpack()?.is_err() {
-            return Ok(None);
+        let rows = match PublishedRows::open(section, 3 * name.length, &self.segments) {
+            Ok(rows) => rows,
+            Err(error) => return discard(error),
+        };
+        if let Err(error) = rows.unpack()? {
+            return discard(error);
         }
         // The seal of the packed rows vouches for their records.
         rows.seal().into_iter().for_each(PendingSeal::seal_if_possible);

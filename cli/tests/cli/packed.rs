@@ -119,6 +119,34 @@ fn only_the_flag_makes_a_writer_pack_and_the_dataset_remembers_it() {
 }
 
 #[cfg(feature = "services")]
+#[test]
+fn a_restart_names_the_packed_rows_that_it_cannot_open() {
+    use std::fs::{self, File};
+    use std::os::unix::fs::FileExt;
+
+    let (sandbox, state) = (Sandbox::new(), on_disk());
+    let items: String = (0..500).map(|id| item(id, id)).collect();
+    sandbox.publish("1.jsonl", &items, &["--type=Item", "--key=id", "--packed"]).succeeds();
+    run(command(&sandbox, "watch", &state, "true"), "--until 1").succeeds();
+    // After the frame come the root pointer and the format; see docs/internals/packed-rows.md.
+    let head = [0, 0, 0, 0, 4, 0, 0, 0, 1, 0, 0, 0];
+    for entry in fs::read_dir(state.path().join("segments")).unwrap() {
+        let path = entry.unwrap().path();
+        if fs::read(&path).unwrap().get(8..20) == Some(&head[..]) {
+            fs::set_permissions(&path, std::os::unix::fs::PermissionsExt::from_mode(0o600)).unwrap();
+            // Damage by the disk changes no date, so the seal stays valid.
+            let file = File::options().write(true).open(path).unwrap();
+            let modified = file.metadata().unwrap().modified().unwrap();
+            file.write_all_at(&[99], 16).unwrap();
+            file.set_modified(modified).unwrap();
+        }
+    }
+    let mut serve = command(&sandbox, "serve", &state, "true");
+    crate::support::service::Service::spawn(&sandbox, "serve", serve.arg("--listen=127.0.0.1:0"))
+        .logs("the packed rows of a recorded state are damaged");
+}
+
+#[cfg(feature = "services")]
 mod service {
     use tempfile::TempDir;
 
