@@ -212,10 +212,10 @@ fn remove_unreadable(directory: &StateDirectory, name: SectionName) -> bool {
 /// Lists the sections of a state directory.
 pub(super) fn sections(directory: &StateDirectory) -> Result<Vec<SectionName>, CacheError> {
     let folder = directory.segments_folder();
-    let entries = fs::read_dir(&folder).and_then(Iterator::collect::<io::Result<Vec<_>>>);
-    let entries = if_usable("list", &folder, entries)?.unwrap_or_default();
-    let names = entries.iter().filter_map(|entry| SectionName::of_segment_file(entry.file_name().to_str()?));
-    Ok(names.collect())
+    let name = |entry: fs::DirEntry| SectionName::of_segment_file(entry.file_name().to_str()?);
+    let names: io::Result<Vec<_>> = fs::read_dir(&folder)
+        .and_then(|entries| entries.filter_map(|entry| entry.map(name).transpose()).collect());
+    Ok(if_usable("list", &folder, names)?.unwrap_or_default())
 }
 
 /// Returns the time of last use, which is that of the seal. Sections without a seal are evicted first.

@@ -195,7 +195,8 @@ pub(super) async fn delete_old(to: &Dataset, tail: &LogEntry) -> Result<u64> {
 
 /// Deletes objects, and returns their number.
 pub(super) async fn delete(to: &Dataset, names: Vec<ObjectName>) -> Result<u64> {
-    let deletions: Vec<_> = names.iter().map(|name| to.delete(name).boxed()).collect();
-    stream::iter(deletions).buffer_unordered(REQUESTS).try_for_each(future::ok).await?;
-    Ok(names.len() as u64)
+    let count = names.len() as u64;
+    let deletions = stream::iter(names).map(|name| async move { to.delete(&name).await });
+    deletions.buffer_unordered(REQUESTS).try_for_each(future::ok).await?;
+    Ok(count)
 }

@@ -191,20 +191,17 @@ impl Retention {
     async fn delete(&self, objects: &[ListedObject], progress: &dyn Progress) -> Result<()> {
         let total = Some(objects.iter().map(|object| object.bytes).sum());
         progress.stage(Stage { name: "deleting", unit: Unit::Bytes, total });
-        let is_entry = |object: &&ListedObject| matches!(object.name, ObjectName::LogEntry(_));
-        let (entries, others): (Vec<_>, Vec<_>) = objects.iter().partition(is_entry);
-        self.delete_in_parallel(&others, progress).await?;
-        self.delete_in_parallel(&entries, progress).await
+        let is_entry = |object: &ListedObject| matches!(object.name, ObjectName::LogEntry(_));
+        let (entries, others): (Vec<_>, Vec<_>) = objects.iter().copied().partition(is_entry);
+        self.delete_in_parallel(others, progress).await?;
+        self.delete_in_parallel(entries, progress).await
     }
 
-    async fn delete_in_parallel(&self, objects: &[&ListedObject], progress: &dyn Progress) -> Result<()> {
+    async fn delete_in_parallel(&self, objects: Vec<ListedObject>, progress: &dyn Progress) -> Result<()> {
         let dataset = self.log.dataset();
-        let deletions = objects.iter().map(|object| {
-            let (dataset, name, bytes) = (dataset.clone(), object.name, object.bytes);
-            async move { dataset.delete(&name).await.map(|()| bytes) }
-        });
-        let deletions: Vec<_> = deletions.collect();
-        let mut deleted = stream::iter(deletions).buffered(REQUESTS);
+        let delete =
+            |object: ListedObject| async move { dataset.delete(&object.name).await.map(|()| object.bytes) };
+        let mut deleted = stream::iter(objects).map(delete).buffered(REQUESTS);
         while let Some(bytes) = deleted.try_next().await? {
             progress.advance(bytes);
         }

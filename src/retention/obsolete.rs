@@ -115,10 +115,9 @@ pub(crate) async fn obsolete_entries(dataset: &Dataset, tail: &LogEntry) -> Resu
         false => dataset.list(ObjectKind::Log, None).await?,
     };
     listed.sort_unstable_by_key(|entry| entry.name);
-    let before_tail = listed.into_iter().filter(|object| object.name < tail.name());
-    let reads: Vec<_> = before_tail.map(|object| read(dataset, object)).collect();
-    let mut unread = reads.len() as u64;
-    let mut entries = stream::iter(reads).buffered(REQUESTS);
+    listed.retain(|object| object.name < tail.name());
+    let mut unread = listed.len() as u64;
+    let mut entries = stream::iter(listed).map(|object| read(dataset, object)).buffered(REQUESTS);
     let (mut obsolete, mut previous) = (Vec::new(), None::<(ListedObject, LogEntry)>);
     while let Some((object, bytes)) = entries.try_next().await? {
         unread -= 1;
