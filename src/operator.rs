@@ -132,6 +132,8 @@ impl Operator {
 
     /// Pins a ring like [`Operator::pin`], but changes nothing if it is held for another reason than `why`.
     ///
+    /// It does not look for missing objects, so that a rollback can publish such a version again.
+    ///
     /// # Errors
     /// As [`Operator::pin`].
     pub async fn pin_unless_held(
@@ -254,6 +256,10 @@ impl Operator {
             why: why.to_owned(),
             yields,
         };
+        // Holding a ring where it is makes nothing worse.
+        if !yields && chain.entry().target(&pin.ring).manifest != Some(pin.manifest) {
+            chain.ensure_stored(pin.manifest).await?;
+        }
         let bases = chain.bases_of(pin.manifest).await?;
         let outcome = self.append(&IfLoadable { operation: &pin, bases }).await?;
         if outcome.entry.target(&pin.ring).manifest == Some(pin.manifest) {

@@ -5,6 +5,7 @@ mod gaps;
 mod named;
 mod pages;
 mod previous;
+mod stored;
 mod taken_back;
 
 use std::collections::HashMap;

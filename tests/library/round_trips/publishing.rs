@@ -64,7 +64,7 @@ async fn old_versions_are_restored_and_deleted_in_few_round_trips() {
     let distant = Distant::published(32).await;
     let rollback = async {
         let mut operator = Operator::new(&distant.far, "ops");
-        operator.pin("", Version(1), "wrong names").await.unwrap();
+        operator.pin_unless_held("", Version(1), "wrong names").await.unwrap();
         let mut producer = distant.start(&distant.far).await;
         published(producer.rollback(Version(1)).await);
         producer.stop().await;
