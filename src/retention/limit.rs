@@ -35,14 +35,15 @@ impl ShortHistory {
         max_age: Duration,
     ) -> BoxFuture<'a, Result<Option<Self>>> {
         async move {
-            let Some(first) = tail.start_of_limited_history().filter(|_| !max_age.is_zero()) else {
+            if max_age.is_zero() {
                 return Ok(None);
-            };
+            }
             let chain = Chain::at(dataset, tail.clone());
-            let created_at_ms = chain.manifest(&chain.find(Some(first)).await?).await?.created_at_ms;
+            let Some(first) = chain.oldest_after_cut().await? else { return Ok(None) };
+            let created_at_ms = chain.manifest(&first).await?.created_at_ms;
             let now = milliseconds(dataset.environment().clock.now());
             let age = Duration::from_millis(now.saturating_sub(created_at_ms));
-            let versions = tail.latest_version().next().0.saturating_sub(first.0);
+            let versions = tail.latest_version().next().0.saturating_sub(first.version.0);
             Ok((age < max_age).then_some(Self { versions, age }))
         }
         .boxed()

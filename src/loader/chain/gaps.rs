@@ -6,9 +6,9 @@ use futures::future::BoxFuture;
 use super::Chain;
 use super::taken_back::unless_lost;
 use crate::error::Result;
-use crate::format::ManifestReference;
+use crate::format::{ManifestLink, ManifestReference};
 use crate::identifiers::Version;
-use crate::log::Bases;
+use crate::log::{Bases, LogEntry};
 
 impl Chain {
     /// Returns the versions whose snapshots lead to a version. Costs a request, unless it has a snapshot itself.
@@ -34,6 +34,18 @@ impl Chain {
             Ok(())
         }
         .boxed()
+    }
+
+    /// Returns the oldest version from which on all are loadable, if the limit of snapshots has cut off
+    /// earlier ones. Costs a request for every 256 versions if the log is at that limit.
+    pub(crate) async fn oldest_after_cut(&self) -> Result<Option<ManifestReference>> {
+        let Some(start) = self.entry.start_of_limited_history() else { return Ok(None) };
+        let links = Self::at(&self.dataset, LogEntry { floor: start, ..self.entry.clone() }).links().await?;
+        let dropped = links.iter().find(|link| link.is_break() && !self.has_snapshot_of(link.version));
+        let cut = dropped.map_or(start, |link| link.version);
+        let first = self.entry.snapshots.iter().map(|snapshot| snapshot.version).find(|first| *first >= cut);
+        let link = links.iter().find(|link| Some(link.version) == first && link.version > Version(1));
+        Ok(link.map(ManifestLink::manifest_reference))
     }
 
     fn has_snapshot_of(&self, version: Version) -> bool {

@@ -1,5 +1,6 @@
 //! Limits the number of snapshots in an entry.
 
+use super::Bases;
 use crate::identifiers::Version;
 use crate::log::entry::{LogEntry, SnapshotReference};
 
@@ -39,12 +40,14 @@ impl LogEntry {
         all.len() >= Self::SNAPSHOTS && smallest_gap(all, &needed(all, Version::NONE, self)).is_none()
     }
 
-    /// Returns where the history begins if the limit of snapshots cuts it off: at the floor, or above the pins that
-    /// keep the floor from rising.
+    /// Returns where the history begins if the limit of snapshots may have cut it off: after the newest gap,
+    /// which outlasts its pin, or else at the oldest snapshot. An entry does not show a gap after a break.
     pub(crate) fn start_of_limited_history(&self) -> Option<Version> {
-        let needed = needed(&self.snapshots, Version::NONE, self);
-        let first = self.snapshots.get(needed.iter().position(|is_needed| !is_needed)?)?.version;
-        (self.is_at_capacity() && first > Version(1)).then_some(first)
+        let mut versions = self.snapshots.iter().map(|snapshot| snapshot.version);
+        let oldest = versions.next()?;
+        let after_gap = versions
+            .rfind(|version| !Bases::without_breaks(Version(version.0.saturating_sub(1))).are_in(self));
+        after_gap.or(self.is_at_capacity().then_some(oldest))
     }
 }
 
@@ -180,6 +183,8 @@ mod tests {
             let start = entry.start_of_limited_history().unwrap().0;
             assert!((7_500..9_000).contains(&(version - start)), "{start}");
             assert_eq!(entry.floor.0, 1);
+            entry.targets.drain(..pins.len());
+            assert_eq!(entry.start_of_limited_history(), Some(Version(start)), "the gap outlasts the pins");
         }
     }
 
