@@ -10,7 +10,7 @@ use crate::cache::Memory;
 use crate::error::Result;
 use crate::format::{Manifest, ManifestLink};
 use crate::identifiers::{ContentHash, Version};
-use crate::loader::{Chain, KeyChange, VersionLoader};
+use crate::loader::{Chain, KeyChange, LoadError, VersionLoader};
 use crate::progress::{Progress, Stage, Unit};
 use crate::schema::{Schema, StructIndex, TypeFilter};
 use crate::state::{Key, State, TableMismatch, check_key};
@@ -159,6 +159,7 @@ impl History {
             record,
             manifest: None,
             effects: None,
+            gap: None,
         })
     }
 
@@ -189,7 +190,8 @@ async fn is_newest(state: &State, loader: &VersionLoader, chain: &Chain) -> Resu
 /// The changes of a record, newest first.
 ///
 /// Each older version costs one request for a small part of its delta, and each change two more. A version without a delta is loaded as a whole. If
-/// retention deletes versions in the meantime, the history ends early.
+/// retention deletes versions in the meantime, the history ends early. It also ends at a break whose
+/// previous version is not loadable.
 pub struct Changes<'h> {
     history: &'h History,
     type_name: String,
@@ -202,6 +204,7 @@ pub struct Changes<'h> {
     manifest: Option<Manifest>,
     /// The changes by the next deltas.
     effects: Option<BoxStream<'h, Result<DeltaEffect>>>,
+    gap: Option<Version>,
 }
 
 /// The change of a key from a version back to the one before.
@@ -222,10 +225,13 @@ impl<'h> Changes<'h> {
             self.links = older;
             self.manifest = None;
             let before = match older.first() {
-                Some(parent) => {
-                    let before = self.record_before(link, parent).await;
-                    self.history.unless_deleted(parent.version, before).await?
-                }
+                Some(parent) => match self.record_before(link, parent).await {
+                    Err(error) if matches!(error.downcast_ref(), Some(LoadError::NoRoute { .. })) => {
+                        self.gap = Some(parent.version);
+                        None
+                    }
+                    before => self.history.unless_deleted(parent.version, before).await?,
+                },
                 None => None,
             };
             let change = match before {
@@ -244,6 +250,13 @@ impl<'h> Changes<'h> {
             }
         }
         Ok(None)
+    }
+
+    /// Returns the newest version that was not searched, if the history has ended because it is not loadable.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn gap(&self) -> Option<Version> {
+        self.gap
     }
 
     async fn entry(&mut self, link: &ManifestLink, change: RecordChange) -> Result<Option<HistoryEntry>> {

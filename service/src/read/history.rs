@@ -2,6 +2,7 @@
 
 use std::time::Instant;
 
+use hollowcast::Version;
 use hollowcast::schema::{Schema, TypeFilter};
 use hollowcast::tools::{Changes, History, HistoryEntry, HistoryOptions, RecordChange as Found};
 use hollowcast_records::Field;
@@ -33,9 +34,9 @@ pub(super) async fn of(
         let history = History::open_beside(followed.dataset(), options, packed).await?;
         read_all(history.changes_by(type_name, bytes)?, &mut found).await
     };
-    let is_complete = match tokio::time::timeout_at(deadline.into(), read).await {
-        Ok(read) => read.map(|()| true)?,
-        Err(_) => false,
+    let (is_complete, gap) = match tokio::time::timeout_at(deadline.into(), read).await {
+        Ok(read) => (true, read?),
+        Err(_) => (false, None),
     };
     if found.is_empty() && is_complete {
         return Err(ReadError::UnknownKey { type_name: type_name.to_owned(), key: key.to_owned() });
@@ -47,14 +48,19 @@ pub(super) async fn of(
         message: entry.message,
         change: change(entry.change),
     });
-    Ok(RecordHistory { changes: changes.collect(), oldest: followed.past.oldest(), is_complete })
+    let oldest = gap.map_or_else(|| followed.past.oldest(), |gap| gap.next().0);
+    Ok(RecordHistory { changes: changes.collect(), oldest, is_complete })
 }
 
-async fn read_all(mut changes: Changes<'_>, found: &mut Vec<HistoryEntry>) -> hollowcast::Result<()> {
+/// Returns the gap at which the history ends, if any.
+async fn read_all(
+    mut changes: Changes<'_>,
+    found: &mut Vec<HistoryEntry>,
+) -> hollowcast::Result<Option<Version>> {
     while let Some(entry) = changes.next().await? {
         found.push(entry);
     }
-    Ok(())
+    Ok(changes.gap())
 }
 
 fn change(found: Found) -> Change {
