@@ -79,10 +79,12 @@ pub use error::{LogError, RolloutError};
 pub use guard::Signed;
 pub use lookback::Lookback;
 pub(crate) use marker::{Marker, Role};
+#[doc(hidden)]
+pub use operations::Bases;
+pub(crate) use operations::IfLoadable;
 pub use operations::{
     AddSnapshot, Claim, Commit, Decide, Decision, Operation, Pin, RaiseFloor, SetPolicy, StartRollout, Unpin,
 };
-pub(crate) use operations::{Bases, IfLoadable};
 pub use ownership::Ownership;
 pub use plan::{Plan, Stage, Staging};
 pub use refusal::Refusal;

@@ -10,6 +10,8 @@ use hollowcast::{Dataset, Producer, Schema, Version};
 use serde_json::Value;
 
 use crate::support::Sandbox;
+#[cfg(feature = "services")]
+use crate::support::service::Service;
 
 /// Publishes these versions as breaks, each of which takes one of the 64 snapshots for good.
 fn break_at(sandbox: &Sandbox, versions: std::ops::RangeInclusive<u32>) {
@@ -41,6 +43,42 @@ fn on_a_terminal(sandbox: &Sandbox, verb: &str) -> Vec<String> {
     numbers.filter(|word| word.parse::<u64>().is_ok()).map(str::to_owned).collect()
 }
 
+#[cfg(feature = "services")]
+fn serve(sandbox: &Sandbox) -> Service {
+    Service::spawn(sandbox, "serve", sandbox.command("serve").args(["--listen=127.0.0.1:0", "--poll=50ms"]))
+}
+
+/// Deletes the object at `place` in a folder of the dataset, and returns its name.
+fn delete_by_hand(sandbox: &Sandbox, folder: &str, place: usize) -> String {
+    let files = fs::read_dir(sandbox.dataset().join(folder)).unwrap();
+    let mut names: Vec<_> = files.map(|file| file.unwrap().file_name().into_string().unwrap()).collect();
+    names.sort();
+    let name = format!("{folder}/{}", names[place]);
+    fs::remove_file(sandbox.dataset().join(&name)).unwrap();
+    name
+}
+
+/// Checks the history and the web page of a dataset with 66 versions, of which 2 and 3 lie in a gap.
+fn readers_are_told_of_the_gap(sandbox: &Sandbox) {
+    let warning = "the history ends at version 4, because version 3 is not loadable";
+    let history = sandbox.run("history", &["1", "--json"]).succeeds();
+    assert!(history.stderr.contains(warning), "{history:?}");
+    let lines = Value::from(history.lines());
+    assert_eq!(column(&lines, "version"), (4..=66).rev().collect::<Vec<u64>>());
+    assert_eq!(lines[62]["change"], "oldest");
+    sandbox.run("history", &["2"]).fails(4, &[warning, "not found in any searched version"]);
+    #[cfg(feature = "services")]
+    {
+        let service = serve(sandbox);
+        service.answers("/api/airports?before=6", r#""version":1,"#);
+        let page = service.get("/airports?before=6");
+        let rows = page.split(r#"scope="row">"#).skip(1);
+        let marks: Vec<_> = rows.map(|row| row.contains("Not loadable")).collect();
+        assert_eq!(marks, [false, false, true, true, false], "{page}");
+        service.answers("/api/airports/Item/1/history", r#""oldest":4,"is_complete":true"#);
+    }
+}
+
 #[test]
 fn a_forgotten_pin_and_a_full_log_are_explained_semantics_14() {
     let sandbox = Sandbox::new();
@@ -69,7 +107,10 @@ fn a_forgotten_pin_and_a_full_log_are_explained_semantics_14() {
         assert_eq!((log.len(), log[29].clone()), (30, entries.len().to_string()));
     }
 
+    readers_are_told_of_the_gap(&sandbox);
+
     sandbox.run("unpin", &["--ring=legacy"]).succeeds();
+    sandbox.run("retain", &["--dry-run"]).fails(0, &["warning: only 63 versions of the last "]);
     break_at(&sandbox, 67..=67);
     let status = sandbox.run("status", &["--json"]).succeeds().json();
     assert_eq!(status["status"], "ok");
@@ -84,10 +125,65 @@ fn a_forgotten_pin_and_a_full_log_are_explained_semantics_14() {
         sandbox.file("produce.toml", configuration);
         let mut command = sandbox.program();
         command.current_dir(sandbox.folder()).args(["produce", "--config=produce.toml"]);
-        let service = crate::support::service::Service::spawn(&sandbox, "produce", &mut command);
+        let service = Service::spawn(&sandbox, "produce", &mut command);
         service.logs("are kept, although retention.max_age is 7days");
     }
     assert!(!sandbox.run("retain", &["--max-age=0s"]).succeeds().stderr.contains("warning"));
+}
+
+#[test]
+fn a_pin_is_refused_if_each_route_lacks_an_object() {
+    let sandbox = Sandbox::new();
+    // With so many records, a small delta does not make a snapshot due.
+    let rows: Vec<_> = (0..3000_u64).map(|id| format!("{id},{}", id.pow(3))).collect();
+    sandbox
+        .publish("items.csv", &format!("id,n\n{}\n", rows.join("\n")), &["--type=Item", "--key=id"])
+        .succeeds();
+    for version in 2..=5 {
+        sandbox.run("set", &["1", &format!("n={version}")]).succeeds();
+    }
+    sandbox.run("snapshot", &["--version=3"]).succeeds();
+    assert_eq!(sandbox.snapshot_formats().len(), 2);
+    let is_refused = |version: &str, object: &str| {
+        let problem = format!("version {version} is not loadable, because {object} is missing");
+        sandbox.run("pin", &[version]).fails(4, &[&problem, "hollowcast verify"]);
+    };
+
+    delete_by_hand(&sandbox, "snapshots", 1);
+    sandbox.run("pin", &["3", "--ring=detour"]).succeeds();
+    is_refused("4", &delete_by_hand(&sandbox, "manifests", 3));
+    is_refused("2", &delete_by_hand(&sandbox, "deltas", 0));
+    is_refused("1", &delete_by_hand(&sandbox, "snapshots", 0));
+    // Consumers can still be held where they are.
+    sandbox.run("pin", &["5"]).succeeds();
+}
+
+#[cfg(feature = "services")]
+#[tokio::test]
+async fn serve_forgets_old_versions_and_reads_them_again_for_a_page() {
+    let sandbox = Sandbox::new();
+    for number in 1..=3 {
+        let options = ["--type=Item", "--key=id", &format!("--message=release {number}")];
+        sandbox.publish("items.csv", &format!("id,n\n1,{number}\n"), &options).succeeds();
+    }
+    sandbox.run("pin", &["3"]).succeeds();
+    let service = serve(&sandbox);
+    service.answers("/api/airports", "release 1");
+    let builder = Producer::builder(&Dataset::open(sandbox.dataset()).unwrap(), Schema::default());
+    let mut producer = builder.memory(Memory::Heap).start().await.unwrap();
+    for version in 4..=270 {
+        producer.rollback(Version(version - 2)).await.unwrap();
+        // A service that falls far behind reads everything again.
+        if version % 30 == 0 {
+            service.answers("/api/airports?limit=1", &format!(r#""version":{version},"#));
+        }
+    }
+    producer.stop().await;
+
+    service.answers("/api/airports?limit=1", "release 3");
+    delete_by_hand(&sandbox, "manifests", 1);
+    service.answers("/api/airports?before=3", "release 1");
+    assert!(!service.get("/api/airports?before=3").contains("release 2"));
 }
 
 #[test]

@@ -126,7 +126,8 @@ async fn versions(visit: Visit) -> Answer {
         tokio::join!(followed.timeline(parameters.before, VERSIONS), found, taken_back);
     let timeline = timeline.map_err(|error| visit.failure(&error))?;
     let (signers, rules) = (followed.signers(), followed.rules());
-    Ok(timeline::page(subject, &timeline, &found, &signers, &rules, taken_back.as_ref(), parameters.before))
+    let marks = timeline::Marks { taken_back, in_gaps: followed.in_gaps(&timeline) };
+    Ok(timeline::page(subject, &timeline, &found, &signers, &rules, &marks, parameters.before))
 }
 
 async fn schema(visit: Visit) -> Result<Response, Failure> {

@@ -110,7 +110,7 @@ fn an_undone_version_says_how_long_readers_had_it() {
         &Diagnosis::default(),
         &Signers::default(),
         &Ok(None),
-        None,
+        &timeline::Marks::default(),
         None,
     ));
     assert!(shown.contains("Version 15 is 38 hours old. Readers get the newest."), "{shown}");
@@ -141,7 +141,7 @@ fn a_version_that_was_taken_back_does_not_wait_for_an_unpin() {
         &Diagnosis::default(),
         &Signers::default(),
         &Ok(None),
-        None,
+        &timeline::Marks::default(),
         None,
     ));
     assert!(shown.contains("A newer one was taken back."), "{shown}");
@@ -161,7 +161,7 @@ fn a_silent_store_is_told_with_its_time() {
         &Diagnosis::default(),
         &Signers::default(),
         &Ok(None),
-        None,
+        &timeline::Marks::default(),
         None,
     ));
     assert!(shown.contains("Version 15 is 38 hours old, and was the newest 3 minutes ago."), "{shown}");

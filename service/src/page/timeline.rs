@@ -18,16 +18,23 @@ use super::words::{Units, bytes, duration, number};
 use crate::read::answers::{Event, EventKind, HoldReason, RolloutState, Timeline, VersionSummary};
 use crate::read::{KnownRules, Signers};
 
+/// What the log tells about the versions of a page.
+#[derive(Default)]
+pub(super) struct Marks {
+    /// `None` if the store has not answered. The events then tell what they know.
+    pub(super) taken_back: Option<BTreeSet<Version>>,
+    /// The versions that no new host can load.
+    pub(super) in_gaps: Vec<u64>,
+}
+
 /// Shows versions and events. `before` is the version that the address names as the end of the page.
-///
-/// `taken_back` is `None` if the store has not answered. The events then tell what they know.
 pub(super) fn page(
     subject: &Subject,
     timeline: &Timeline,
     found: &Diagnosis,
     signers: &Signers,
     rules: &KnownRules,
-    taken_back: Option<&BTreeSet<Version>>,
+    marks: &Marks,
     before: Option<u64>,
 ) -> Markup {
     let address = subject.address(&[]).with("before", before);
@@ -40,7 +47,7 @@ pub(super) fn page(
         content: html! {
             div.overview { (chart::of(subject, &timeline.versions)) (facts(subject, timeline, signers)) }
             (rules::section(rules, subject.clock))
-            (versions(subject, timeline, signers, rules, taken_back))
+            (versions(subject, timeline, signers, rules, marks))
             (pages(subject, timeline, before))
         },
         has_search: false,
@@ -151,7 +158,7 @@ fn versions(
     timeline: &Timeline,
     signers: &Signers,
     rules: &KnownRules,
-    taken_back: Option<&BTreeSet<Version>>,
+    marks: &Marks,
 ) -> Markup {
     html! {
         div.scroll tabindex="0" role="region" aria-label="Versions" {
@@ -168,7 +175,7 @@ fn versions(
                 tbody {
                     @for row in rows(timeline) {
                         @match row {
-                            Row::Version(version) => { (version_row(subject, timeline, version, signers.of_versions.get(&version.version), rules, taken_back)) }
+                            Row::Version(version) => { (version_row(subject, timeline, version, signers.of_versions.get(&version.version), rules, marks)) }
                             Row::Event(event) => { (event_row(subject, event)) }
                         }
                     }
@@ -184,10 +191,13 @@ fn version_row(
     version: &VersionSummary,
     key: Option<&String>,
     rules: &KnownRules,
-    taken_back: Option<&BTreeSet<Version>>,
+    marks: &Marks,
 ) -> Markup {
     let revisions = rules.as_ref().map(Option::as_slice).unwrap_or_default();
-    let changes = subject.changes_of(version.version).filter(|_| version.version > timeline.oldest);
+    let is_comparable = version.version > timeline.oldest
+        && !marks.in_gaps.contains(&version.version)
+        && !marks.in_gaps.contains(&(version.version - 1));
+    let changes = subject.changes_of(version.version).filter(|_| is_comparable);
     html! {
         tr {
             th.n scope="row" {
@@ -198,7 +208,7 @@ fn version_row(
             }
             td {
                 @if let Some(reason) = events::reason(version) { bdi { (reason) } }
-                (tags(subject, timeline, version, taken_back))
+                (tags(subject, timeline, version, marks))
                 @if is_unchecked(revisions, Version(version.version), &version.tags) { " " span.tag.alert { "Not checked by the rules" } }
                 @if !version.writer.is_empty() { small { bdi { (version.writer) } @if let Some(key) = key { ", signed by " bdi { (key) } } } }
             }
@@ -210,20 +220,16 @@ fn version_row(
     }
 }
 
-fn tags(
-    subject: &Subject,
-    timeline: &Timeline,
-    version: &VersionSummary,
-    taken_back: Option<&BTreeSet<Version>>,
-) -> Markup {
+fn tags(subject: &Subject, timeline: &Timeline, version: &VersionSummary, marks: &Marks) -> Markup {
     let current = subject.dataset.current.as_ref().map_or(0, |current| current.version);
     let state = rollout_state(timeline, version.version);
-    let is_taken_back = match taken_back {
+    let is_taken_back = match &marks.taken_back {
         Some(versions) => versions.contains(&Version(version.version)),
         None => state == Some(RolloutState::TakenBack),
     };
     html! {
         @if version.version == current { " " span.tag { "Readers are here" } }
+        @if marks.in_gaps.contains(&version.version) { " " span.tag.alert { "Not loadable" } }
         @if is_taken_back { " " span.tag.alert { "Taken back" } }
         @match state {
             Some(RolloutState::Running | RolloutState::Halted) => { " " span.tag.held { "On trial" } }

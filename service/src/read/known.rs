@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use hollowcast::format::{Manifest, ManifestReference};
 use hollowcast::identifiers::{Epoch, Sequence};
-use hollowcast::log::{EntryKind, LogEntry};
+use hollowcast::log::{Bases, EntryKind, LogEntry};
 use hollowcast::signing::{CheckedEntry, Signed};
 use hollowcast::tools;
 
@@ -18,6 +18,10 @@ use super::holds;
 const HOLDS: usize = 500;
 /// The time between two searches for refusals, while one producer keeps publishing.
 const REFUSALS_EVERY: Duration = Duration::from_secs(60);
+/// Largest number of versions on a page. Each of them can cost a request. So many stay in memory.
+pub(super) const MOST_VERSIONS: usize = 256;
+/// How long older versions stay in memory after somebody has asked for some.
+const BROWSING: Duration = Duration::from_secs(60);
 
 /// The versions and events that have been read.
 #[derive(Default)]
@@ -35,9 +39,13 @@ pub(super) struct Known {
     /// The manifests that other manifests lead to.
     references: BTreeMap<u64, ManifestReference>,
     /// Versions whose manifest was read; `None` if it is damaged or missing.
-    versions: BTreeMap<u64, Option<VersionSummary>>,
+    versions: BTreeMap<u64, Option<(VersionSummary, Bases)>>,
     /// The names of the trusted keys that have published versions.
     keys: BTreeMap<u64, String>,
+    /// The version that readers get, which can be older than all others in memory.
+    served: Option<VersionSummary>,
+    /// When another page than the first was last asked for.
+    browsed_at: Option<Instant>,
 }
 
 /// Who has signed a dataset.
@@ -69,15 +77,32 @@ impl Known {
     }
 
     /// Moves to a new entry of the log. Unless it builds on the last one, the numbers may stand for other versions, and all is read again.
-    pub(super) fn follow(&mut self, entry: Arc<LogEntry>) {
+    pub(super) fn follow(&mut self, entry: Arc<LogEntry>, served: u64) {
         if !self.entry.as_ref().is_some_and(|known| entry.builds_on(known.nonce)) {
             *self = Self::default();
         }
         self.references.extend(entry.latest.map(|latest| (latest.version.0, latest)));
-        self.references = self.references.split_off(&entry.floor.0);
-        self.versions = self.versions.split_off(&entry.floor.0);
-        self.keys = self.keys.split_off(&entry.floor.0);
+        self.served = self.version(served).filter(|_| served >= entry.floor.0);
+        self.forget_old_versions(&entry);
         self.entry = Some(entry);
+    }
+
+    /// The floor alone would not limit the memory, because a pin keeps it from rising.
+    fn forget_old_versions(&mut self, entry: &LogEntry) {
+        let last_forgotten = match self.browsed_at.is_some_and(|at| at.elapsed() < BROWSING) {
+            true => 0,
+            false => entry.latest_version().0.saturating_sub(MOST_VERSIONS as u64),
+        };
+        // The reference of one unread manifest stays, and leads to the older ones.
+        self.references = self.references.split_off(&last_forgotten.max(entry.floor.0));
+        let first = (last_forgotten + 1).max(entry.floor.0);
+        self.versions = self.versions.split_off(&first);
+        self.keys = self.keys.split_off(&first);
+    }
+
+    /// Keeps older versions in memory for a while.
+    pub(super) fn note_browsing(&mut self) {
+        self.browsed_at = Some(Instant::now());
     }
 
     /// Returns the number of the newest log entry whose events are known.
@@ -129,7 +154,8 @@ impl Known {
 
     /// Adds a manifest, or that it is damaged or missing.
     pub(super) fn add_manifest(&mut self, reference: &ManifestReference, manifest: Option<&Manifest>) {
-        self.versions.insert(reference.version.0, manifest.map(summary));
+        self.versions
+            .insert(reference.version.0, manifest.map(|manifest| (summary(manifest), Bases::of(manifest))));
         let floor = self.entry.as_ref().map_or(0, |entry| entry.floor.0);
         let links = manifest.map_or(&[][..], |manifest| &manifest.links);
         let links = links.iter().take_while(|link| link.version.0 >= floor);
@@ -155,11 +181,20 @@ impl Known {
 
     /// Returns a version whose manifest was read.
     pub(super) fn version(&self, version: u64) -> Option<VersionSummary> {
-        let summary = self.versions.get(&version)?.clone()?;
+        let summary = match self.versions.get(&version) {
+            Some(Some((summary, _))) => summary,
+            _ => self.served.as_ref().filter(|served| served.version == version)?,
+        };
         // Snapshots can be added to a version later.
         let mut snapshots = self.entry.iter().flat_map(|entry| &entry.snapshots);
         let snapshot = snapshots.find(|snapshot| snapshot.version.0 == version);
-        Some(VersionSummary { snapshot_bytes: snapshot.map(|snapshot| snapshot.bytes), ..summary })
+        Some(VersionSummary { snapshot_bytes: snapshot.map(|snapshot| snapshot.bytes), ..summary.clone() })
+    }
+
+    /// Tells whether no snapshot leads to a version whose manifest was read.
+    pub(super) fn is_in_gap(&self, version: u64) -> bool {
+        let read = self.versions.get(&version).and_then(Option::as_ref);
+        read.zip(self.entry.as_ref()).is_some_and(|((_, bases), entry)| !bases.are_in(entry))
     }
 
     /// Returns the last refused publish.
@@ -175,7 +210,8 @@ impl Known {
 
     /// Returns the last refused publish, unless a version was published since.
     pub(super) fn refusal(&self) -> Option<Refusal> {
-        let newest = self.versions.values().rev().flatten().next().and_then(|version| version.created_at);
+        let newest =
+            self.versions.values().rev().flatten().next().and_then(|(version, _)| version.created_at);
         self.kept_refusals().next().filter(|refusal| newest.is_none_or(|newest| refusal.at > newest))
     }
 

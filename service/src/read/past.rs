@@ -15,12 +15,10 @@ use tokio::sync::Notify;
 use super::answers::{Event, Hold, Refusal, Rollout, VersionSummary};
 use super::first_readings::FirstReadings;
 use super::holds;
-use super::known::{Known, Page, Signers};
+use super::known::{Known, MOST_VERSIONS, Page, Signers};
 
 /// Number of versions that are read in the background, so that the first page is complete at once, and while the store is down.
 const VERSIONS: usize = 60;
-/// Largest number of versions on a page. Each of them can cost a request.
-const MOST_VERSIONS: usize = 256;
 /// Number of log entries that are read for events.
 const ENTRIES: usize = 200;
 /// Number of requests at the same time.
@@ -31,7 +29,7 @@ const PATIENCE: Duration = Duration::from_secs(3);
 /// The stored rules, or the reason why no writer can use them.
 pub(crate) type KnownRules = Result<Option<Revision>, String>;
 
-/// Reads manifests and the log, and keeps what they say. Both never change, so each object is read once.
+/// Reads manifests and the log, and keeps what they say. Both never change.
 pub(super) struct Past {
     loader: VersionLoader,
     known: Mutex<Known>,
@@ -54,9 +52,9 @@ impl Past {
     }
 
     /// Moves to the newest entry of the log, which the consumer has just read.
-    pub(super) fn follow(&self, entry: Option<Arc<LogEntry>>) {
+    pub(super) fn follow(&self, entry: Option<Arc<LogEntry>>, served: u64) {
         if let Some(entry) = entry {
-            self.known().follow(entry);
+            self.known().follow(entry, served);
             self.refreshed.notify_one();
         }
     }
@@ -166,6 +164,9 @@ impl Past {
     /// Returns versions older than `before`. Reads those that are not in memory, if the store answers soon.
     pub(super) async fn page(&self, before: Option<u64>, limit: usize) -> Page {
         let limit = limit.min(MOST_VERSIONS);
+        if before.is_some() {
+            self.known().note_browsing();
+        }
         match tokio::time::timeout(PATIENCE, self.complete(before, limit)).await {
             Ok(Ok(())) => {}
             Ok(Err(error)) => tracing::debug!(%error, "some versions cannot be read"),
@@ -197,6 +198,11 @@ impl Past {
     /// Returns a version if its manifest was read.
     pub(super) fn version(&self, version: u64) -> Option<VersionSummary> {
         self.known().version(version)
+    }
+
+    /// Tells whether no snapshot leads to a version whose manifest was read.
+    pub(super) fn is_in_gap(&self, version: u64) -> bool {
+        self.known().is_in_gap(version)
     }
 
     /// Returns the last refused publish, unless a version was published since.

@@ -8,14 +8,15 @@ use crate::log::error::LogError;
 
 /// The versions from whose snapshots a new host can load `version`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Bases {
+pub struct Bases {
     oldest: Version,
     version: Version,
 }
 
 impl Bases {
     /// Follows the deltas that `manifest` lists back to a break.
-    pub(crate) fn of(manifest: &Manifest) -> Self {
+    #[must_use]
+    pub fn of(manifest: &Manifest) -> Self {
         let deltas = match manifest.is_break() {
             true => 0,
             false => 1 + manifest.links.iter().take_while(|link| !link.is_break()).count() as u64,
@@ -33,7 +34,8 @@ impl Bases {
     }
 
     /// Tells whether `entry` names a snapshot of one of the versions.
-    pub(crate) fn are_in(self, entry: &LogEntry) -> bool {
+    #[must_use]
+    pub fn are_in(self, entry: &LogEntry) -> bool {
         entry.snapshots.iter().any(|snapshot| (self.oldest..=self.version).contains(&snapshot.version))
     }
 

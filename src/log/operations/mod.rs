@@ -15,7 +15,8 @@ pub use claim::Claim;
 pub(super) use claim::fenced;
 pub use commit::Commit;
 pub use floor::RaiseFloor;
-pub(crate) use loadable::{Bases, IfLoadable};
+pub use loadable::Bases;
+pub(crate) use loadable::IfLoadable;
 pub use pin::{Pin, Unpin};
 pub use rollout::{Decide, Decision, SetPolicy, StartRollout};
 

@@ -116,12 +116,13 @@ impl Followed {
         if self.waits_for_store.load(Ordering::Relaxed) {
             return;
         }
+        let served = state.version().0;
         if before.as_ref().is_none_or(|before| !Arc::ptr_eq(&before.state, &state)) {
             self.current.store(Some(Arc::new(Prepared::new(state, before.as_deref(), &self.revisions))));
             replaced.retain(|state| state.strong_count() > 0);
             replaced.extend(before.map(|before| Arc::downgrade(&before.state)));
         }
-        self.past.follow(consumer.entry());
+        self.past.follow(consumer.entry(), served);
         self.older.forget(self.name(), ..self.past.oldest());
     }
 
