@@ -16,11 +16,12 @@ pub use error::VerifyError;
 use walk::Walk;
 
 use crate::announce::Announcement;
-use crate::error::Result;
+use crate::error::{Error, ErrorKind, Result};
 use crate::format::{Manifest, ManifestReference};
 use crate::identifiers::Version;
 use crate::loader::transfer::TransferOptions;
 use crate::loader::{Chain, VersionLoader};
+use crate::log::ring_label;
 use crate::progress::Progress;
 use crate::store::{Dataset, REQUESTS};
 
@@ -88,10 +89,28 @@ async fn verify_chain(
     manifests.retain(|(_, manifest)| version.is_none_or(|version| manifest.version <= version));
     let report = Walk::new(loader, chain.entry(), version, &mut damage).along(&manifests).await?;
     damage.into_result()?;
+    if version.is_none() {
+        verify_targets(&chain).await?;
+    }
     if report.versions == 0 && version.is_some() {
         chain.find(version).await?;
     }
     Ok(VerificationReport { entries, ..report })
+}
+
+/// A gap is no damage, unless an older release has pinned a ring to a version in it.
+async fn verify_targets(chain: &Chain) -> Result<()> {
+    for target in &chain.entry().targets {
+        let Some(manifest) = target.manifest else { continue };
+        if let Err(gap) = chain.bases_of(manifest).await?.check(chain.entry()) {
+            let ring = ring_label(&target.ring);
+            let problem = format!(
+                "new consumers of ring {ring} cannot start until it is pinned elsewhere or unpinned: {gap}"
+            );
+            return Err(Error::new(ErrorKind::Corrupt, problem));
+        }
+    }
+    Ok(())
 }
 
 /// Returns the manifests that can be read, oldest first. Checks that each one names the previous one as its parent.

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use hollowcast::identifiers::Attempt;
 use hollowcast::loader::{Chain, VersionPages};
+use hollowcast::log::{Log, Pin};
 use hollowcast::producer::{CycleOptions, Producer};
 use hollowcast::retention::{Backlog, ShortHistory};
 use hollowcast::store::ObjectName;
@@ -85,6 +86,27 @@ async fn only_the_versions_just_above_an_old_pin_cannot_be_loaded_or_pinned_sema
     assert!(error.to_string().contains("the next loadable version is 8"), "{error}");
     fixture.verify().await.unwrap();
     assert_eq!(short_history(&fixture, DAY).await.map(|history| history.versions), Some(63));
+}
+
+#[tokio::test(start_paused = true)]
+async fn verify_finds_a_pin_in_a_gap() {
+    let fixture = Fixture::new();
+    break_at(&fixture, 1..=1).await;
+    fixture.operator().pin("legacy", Version(1), "").await.unwrap();
+    break_at(&fixture, 2..=66).await;
+    let chain = Chain::open(&fixture.dataset()).await.unwrap();
+    // Release 0.2.1 appends this without looking for gaps.
+    let pin = Pin {
+        dataset: chain.entry().dataset,
+        ring: "trial".to_owned(),
+        manifest: chain.find(Some(Version(3))).await.unwrap(),
+        by: String::new(),
+        why: String::new(),
+        yields: false,
+    };
+    Log::new(fixture.dataset(), "ops").append(&pin).await.unwrap();
+    let error = fixture.verify().await.unwrap_err().to_string();
+    assert!(error.contains("ring trial") && error.contains("version 3 is not loadable"), "{error}");
 }
 
 #[tokio::test(start_paused = true)]
