@@ -229,6 +229,7 @@ async fn a_team_without_retention_is_told() {
 
     let note = publish(3);
     assert!(note.contains("of the 111 stored versions; schedule `hollowcast retain`"), "{note}");
+    assert!(note.contains("ignore this if you run it with a --max-age above 7days"), "{note}");
     let status = sandbox.run("status", &["--json"]).succeeds().json();
     assert_eq!(column(&status["notes"], "kind"), ["retention_due"]);
     // The first two versions are of today, and their age would keep all later ones.

@@ -26,8 +26,10 @@ pub fn short_history_text(history: ShortHistory, setting: &str, max_age: Duratio
 pub fn backlog_text(backlog: Backlog) -> String {
     format!(
         "retention does not seem to run: with its defaults, it would delete at least {} of the {} stored versions; \
-         schedule `hollowcast retain`",
-        backlog.deletable, backlog.stored
+         schedule `hollowcast retain`, or ignore this if you run it with a --max-age above {}",
+        backlog.deletable,
+        backlog.stored,
+        time_text(RetentionPolicy::default().max_age)
     )
 }
 
