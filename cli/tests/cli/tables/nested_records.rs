@@ -1,5 +1,6 @@
 //! No record inside a JSON document is lost, invented or mixed up in silence.
 
+use super::pasted::pasted;
 use super::{first, publish, records};
 use crate::support::{RunResult, Sandbox};
 
@@ -143,4 +144,17 @@ fn a_parent_field_that_is_not_clear_is_refused() {
     json("{'n':1,'a':[{'n':2,'in':[{'id':1}]}]}", "--records=a.*.in --parent-field=n")
         .1
         .fails(3, &[r#"".n" or ".a.*.n""#]);
+}
+
+#[test]
+fn a_bare_parent_field_never_moves_to_another_level() {
+    let (sandbox, _) = json("{'a':[{'n':2,'in':[{'id':1}]}]}", "--records=a.*.in --parent-field=of=n");
+    let moved = r#"{"n":9,"a":[{"in":[{"id":1}]}]}"#;
+    let again =
+        |field: &str| publish(&sandbox, "2.json", moved, &["--records=a.*.in", "--parent-field", field]);
+    let refused = again("of=n");
+    assert_eq!(records(&sandbox), "{'of':2,'id':1}");
+    again(&pasted(&refused, "write ")[0]).succeeds();
+    assert_eq!(records(&sandbox), "{'of':9,'id':1}");
+    reads("{'n':9,'in':{'x':[{}]}}", "--records=in.* --parent-field=n", "{'id':'x','n':9}");
 }

@@ -12,6 +12,7 @@ use super::scanner::Scanner;
 use super::walker::{Stop, Walker, encoded};
 use crate::ingest::error::shown;
 use crate::ingest::{Fault, InputError, Source};
+use crate::shell::quoted;
 
 /// The values of all parent fields in a source.
 #[derive(Debug, Default)]
@@ -53,26 +54,21 @@ impl Parents {
         if parents.fields.is_empty() {
             return Ok(parents);
         }
-        let (mut walker, mut first_line) = (Walker::new(source, path, &|_| {})?, None);
+        let (mut walker, mut first_record) = (Walker::new(source, path, &|_| {})?, None);
         while let Some(stop) = walker.advance()? {
             if stop == Stop::Record {
-                first_line.get_or_insert(walker.scanner.line);
+                first_record.get_or_insert_with(|| (walker.scanner.line, walker.depth_of_parent()));
                 walker.scanner.pass_value(None)?;
             } else {
                 parents.add(&mut walker)?;
             }
         }
-        match first_line.zip(parents.fields.iter().find(|field| field.place.is_none())) {
-            Some((line, ParentField { member, .. })) => Err(refusal(
-                source,
-                line,
-                format!(
-                    "no object around the records has the parent field {}: check its spelling; for a member of a nested object, name that whole object",
-                    shown(member)
-                ),
-            )),
-            None => Ok(parents),
+        if let Some((line, nearest)) = first_record
+            && let Some(problem) = parents.fields.iter().find_map(|field| field.problem(nearest))
+        {
+            return Err(refusal(source, line, problem));
         }
+        Ok(parents)
     }
 
     /// Reads the entry beside the path at which `walker` is.
@@ -138,6 +134,27 @@ impl ParentField {
         let (name, member) = field_and_member(given);
         let (written_name, name, member) = (encoded(name), name.to_owned(), member.to_owned());
         Self { name, written_name, member, place: None, values: Vec::new() }
+    }
+
+    /// Says why the member was not found in its place. `nearest` is the depth of the object that holds the records.
+    ///
+    /// A bare name is valid only there. Otherwise a later file could fill the field from another level.
+    fn problem(&self, nearest: Option<usize>) -> Option<String> {
+        let member = shown(&self.member);
+        let Some((depth, path)) = &self.place else {
+            return Some(format!(
+                "no object around the records has the parent field {member}: check its spelling; \
+                 for a member of a nested object, name that whole object"
+            ));
+        };
+        let is_path = self.member == *path || (*depth > 0 && self.member == path[1..]);
+        (!is_path && Some(*depth) != nearest).then(|| {
+            format!(
+                "the parent field {member} is not in the object that holds the records, but further out: \
+                 check the source; if you mean that member, write {}",
+                quoted(&format!("{}={path}", self.name))
+            )
+        })
     }
 
     /// Returns the place of the value for the record at which `walker` is.

@@ -138,6 +138,11 @@ impl<'a> Walker<'a> {
         &self.path[..self.path.len() - self.above.last().map_or(0, |level| level.rest.len())]
     }
 
+    /// Returns the depth of the innermost object that can have members beside the path.
+    pub(super) fn depth_of_parent(&self) -> Option<usize> {
+        self.above.iter().rposition(|level| level.container.is_object && level.group.is_none())
+    }
+
     /// Names the entries that gave no records, such as a page that holds an error.
     pub(super) fn note_on_gaps(&self) -> Option<Message> {
         let (line, entry) = self.first_gap.as_ref()?;

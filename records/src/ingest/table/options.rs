@@ -91,7 +91,8 @@ pub struct TextOptions {
     pub records_key: Option<String>,
     /// Give each record a member of an object around it, such as the sku above '*.prices'; can be repeated
     ///
-    /// Write product=id to store the member id in the field product. If several levels have the name, write its path: 'shops.*.id'.
+    /// Write product=id to store the member id in the field product. For a member further out, write its
+    /// path: 'shops.*.id'.
     #[cfg_attr(
         feature = "clap",
         arg(
