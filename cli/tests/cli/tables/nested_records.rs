@@ -158,3 +158,19 @@ fn a_bare_parent_field_never_moves_to_another_level() {
     assert_eq!(records(&sandbox), "{'of':9,'id':1}");
     reads("{'n':9,'in':{'x':[{}]}}", "--records=in.* --parent-field=n", "{'id':'x','n':9}");
 }
+
+#[test]
+fn an_empty_page_has_no_records_and_a_failed_one_is_refused() {
+    let (page, options) = ("{'a':[{'n':2,'in':[{'id':1}]}]}", "--records=a.*.in --parent-field=n");
+    for empty in ["{'a':[]}", "{'a':{}}", "{'a':[{'in':[]}]}"] {
+        reads(&format!("{empty}\n{page}\n{empty}"), options, "{'n':2,'id':1}");
+    }
+    for failed in ["{}", "{'a':null}", "{'a':[{'error':'busy'}]}"] {
+        json(&format!("{page}\n{{'a':[]}}\n{failed}"), options).1.fails(3, &["1.json:3", "found none"]);
+    }
+    let sandbox = json("[{'in':[{'id':1}]}]", "--records=*.in").0;
+    let last = sandbox.file("last.json", "[]").display().to_string();
+    publish(&sandbox, "2.json", r#"[{"in":[{"id":1},{"id":2}]}]"#, &[&last, "--records=*.in"]).succeeds();
+    sandbox.run("publish", &[&last, "--records=*.in"]).fails(3, &["has no records"]);
+    assert_eq!(records(&sandbox), "{'id':1}{'id':2}");
+}

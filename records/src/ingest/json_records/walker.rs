@@ -27,6 +27,8 @@ pub(super) struct Walker<'a> {
     pub(super) records: Option<Container>,
     /// Whether the path was found in the current document.
     is_found: bool,
+    /// The number of gaps before the current document, once its path has led to a wildcard.
+    earlier_gaps: Option<u64>,
     /// The line of the entry that a wildcard has matched, until the path has led on from there.
     unfinished: Option<u64>,
     /// The number of entries in which the path has led nowhere.
@@ -61,6 +63,7 @@ impl<'a> Walker<'a> {
             levels: 0,
             records: None,
             is_found: true,
+            earlier_gaps: None,
             unfinished: None,
             gaps: 0,
             first_gap: None,
@@ -91,12 +94,12 @@ impl<'a> Walker<'a> {
                 }
                 let Some(rest) = rest else { return Ok(Some(Stop::Beside)) };
                 rest
-            } else if !self.is_found {
+            } else if !self.is_found && !self.is_empty_page() {
                 return Err(self.wrong_path("none"));
             } else if self.scanner.peek()?.is_none() {
                 return Ok(None);
             } else {
-                self.is_found = false;
+                (self.is_found, self.earlier_gaps) = (false, None);
                 self.path
             };
             let has_wildcard = self.above.iter().any(|level| below_wildcard(level.rest).is_some());
@@ -115,8 +118,11 @@ impl<'a> Walker<'a> {
                     (self.is_found, self.records, self.unfinished) = (true, Some(records), None);
                 }
                 Some(container) => {
-                    // The entries of a further wildcard answer for themselves.
-                    self.unfinished = self.unfinished.filter(|_| below_wildcard(rest).is_none());
+                    if below_wildcard(rest).is_some() {
+                        // The entries of a further wildcard answer for themselves.
+                        self.unfinished = None;
+                        self.earlier_gaps.get_or_insert(self.gaps);
+                    }
                     self.levels += 1;
                     self.above.push(Level { container, number: self.levels, rest, group: None });
                 }
@@ -170,6 +176,11 @@ impl<'a> Walker<'a> {
         };
         self.gaps += 1;
         self.first_gap.get_or_insert((line, entry));
+    }
+
+    /// Whether a document without records follows the path up to wildcards that have nothing to match.
+    fn is_empty_page(&self) -> bool {
+        self.earlier_gaps == Some(self.gaps)
     }
 
     fn wrong_path(&self, found: &str) -> InputError {
