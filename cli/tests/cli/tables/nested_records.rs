@@ -18,11 +18,17 @@ fn reads(content: &str, options: &str, expected: &str) {
 }
 
 #[test]
-fn a_header_in_another_order_is_refused() {
+fn a_header_with_another_order_or_other_names_is_refused() {
     for (content, path) in [
         ("[['id','b','a'],['x','2','1']]", "."),
         ("[['B','\\u0061','id'],['2','1','x']]", "."),
         ("[['id','b','c'],['x','2','1']]", "."),
+        ("[['id','a','c'],['x','p','q']]", "."),
+        ("[['id','sell','buy'],['x','2','1']]", "."),
+        ("[['b','land','buy'],[2,'x',1]]", "."),
+        ("[['code','sell','buy'],['x','2','1']]", "."),
+        ("[{'in':[['id','a','b'],['x','1','2']]},{'in':[['id','d','c'],['y','4','3']]}]", "*.in"),
+        ("{'fields':['id','b','a'],'in':[['x',2,1]]}", "in"),
         ("[['id','a','b'],['x','1','2'],['id','b','a'],['y','4','3']]", "."),
         ("[{'in':[['id','a','b'],['x','1','2']]},{'in':[['id','b','a'],['y','4','3']]}]", "*.in"),
     ] {
@@ -30,6 +36,18 @@ fn a_header_in_another_order_is_refused() {
             .1
             .fails(3, &["the header \"id,a,b\"", "--names"]);
     }
+}
+
+#[test]
+fn the_values_below_a_renamed_header_reach_their_fields() {
+    let sandbox = json("[['id','buy','sell'],['x','1','2']]", "--records=. --names=id,buy,sell").0;
+    let renamed = r#"[["id","ask","bid"],["x","4","3"]]"#;
+    let again =
+        |options: &[&str]| publish(&sandbox, "2.json", renamed, &[&["--records=."], options].concat());
+    again(&["--names=id,buy,sell"]).fails(3, &["--names id,ask,bid"]);
+    again(&["--names=id,ask,bid"]).fails(3, &["--fill"]);
+    again(&["--names=id,ask,bid", "--fill=buy=bid", "--fill=sell=ask"]).succeeds();
+    assert_eq!(records(&sandbox), "{'id':'x','buy':'3','sell':'4'}");
 }
 
 #[test]
@@ -42,14 +60,17 @@ fn the_header_of_each_page_is_skipped() {
 }
 
 #[test]
-fn other_names_get_a_note() {
+fn what_may_be_a_record_or_a_header_gets_a_note() {
     for (content, note) in [
-        ("{'in':[['id','a','c'],['x','p','q']]}", "counts as a record"),
-        ("{'in':[['code','buy','sell'],['x','1','2']]}", "--names code,buy,sell"),
-        ("{'fields':['id','b','a'],'in':[['x',2,1]]}", "--names id,b,a"),
+        ("{'in':[['id','Indonesian','n/a'],['de','German','5']]}", "counts as a record"),
+        ("{'in':[['basic','free','unlimited'],['pro','1','2']]}", "--names basic,free,unlimited"),
+        ("{'in':[['id','a','b'],['x','1','2']]}{'in':[['p','q','r'],['y','4','3']]}", "--names p,q,r"),
+        ("{'sort':['id','b','a'],'in':[['x',2,1]]}", "--names id,b,a"),
+        ("{'columns':['id','sell','buy'],'in':[['x',2,1]]}", "--names id,sell,buy"),
     ] {
         json(content, "--names=id,a,b --records=in").1.fails(0, &[note]);
     }
+    json("[['id','Assam'],['price','5']]", "--names=id,a --records=.").1.fails(0, &["counts as a record"]);
     reads("{'fields':['id','a'],'in':[['a',1]]}", "--names=id,a --records=in", "{'id':'a','a':1}");
 }
 

@@ -103,7 +103,7 @@ impl<'a> RecordReader<'a> {
             if stop == Stop::Record {
                 return Ok(true);
             }
-            self.rows.pass_beside(&mut self.walker.scanner)?;
+            self.rows.pass_beside(&mut self.walker)?;
         }
         if let Some(note) = self.walker.note_on_gaps() {
             self.source.table().findings.note("gaps", note);

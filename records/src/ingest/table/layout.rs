@@ -115,14 +115,12 @@ pub(in crate::ingest) fn is_header(rows: &[Vec<String>]) -> Option<bool> {
         let cells: Vec<_> = rest.iter().filter_map(|row| row.get(at)).filter(is_present).collect();
         let mostly =
             |test: &dyn Fn(&str) -> bool| 10 * cells.iter().filter(|it| test(it)).count() > 8 * cells.len();
-        let is_usual =
-            name.split(' ').count() <= 2 && (has_word(name, &IDENTIFIERS) || has_word(name, &HEADINGS));
         let is_series =
             is_year(name) && first.get(at + 1).is_some_and(|next| is_year(next)) && !mostly(&is_year);
         let is_odd = cells.len() > 8
             && cells.iter().all(|it| it.len() == cells[0].len() && it.len() != name.len())
             && !is_value(name);
-        if is_usual || is_odd || is_series || (mostly(&is_value) && !is_value(name)) {
+        if is_usual_heading(name) || is_odd || is_series || (mostly(&is_value) && !is_value(name)) {
             return Some(true);
         }
         let has_length =
@@ -139,8 +137,13 @@ pub(in crate::ingest) fn is_header(rows: &[Vec<String>]) -> Option<bool> {
     verdict
 }
 
+/// Whether a cell is a usual name of a column, such as `country_code`.
+pub(in crate::ingest) fn is_usual_heading(cell: &str) -> bool {
+    cell.split(' ').count() <= 2 && (has_word(cell, &IDENTIFIERS) || has_word(cell, &HEADINGS))
+}
+
 /// Whether a cell is a number, a date or the like.
-fn is_value(cell: &str) -> bool {
+pub(in crate::ingest) fn is_value(cell: &str) -> bool {
     CellKind::of(cell).is_number()
         || (cell.contains(|it: char| it.is_ascii_digit()) && !cell.contains(char::is_alphabetic))
 }

@@ -41,7 +41,7 @@ pub(super) use dialect::Dialect;
 pub(crate) use expected::Expected;
 pub(super) use header::{Header, if_plain_quotes};
 pub(crate) use layout::{IDENTIFIERS, Layout, has_word};
-pub(super) use layout::{is_header, numbered_names};
+pub(super) use layout::{is_header, is_usual_heading, is_value, numbered_names};
 pub(super) use lines::above_footer;
 pub use options::TextOptions;
 pub(crate) use remarks::Remarks;
