@@ -48,13 +48,6 @@ pub(super) fn naming_all(
         message = next.message();
     }
     let mut message = error.message();
-    for (column, _) in found.iter().filter(|(column, _)| observed.key.contains(column)) {
-        let mut members = observed.records.members().iter();
-        if members.any(|it| it.name == *column && it.shape.float.seen() && !it.shape.text.seen()) {
-            let decimal = Advice::ColumnType { column: column.clone(), to: "decimal".to_owned() };
-            message = message + "; to compare the keys as numbers, " + decimal;
-        }
-    }
     if found.len() > 1 || has_whole_object {
         let count = if has_whole_object { "many".to_owned() } else { found.len().to_string() };
         let facts = format!("{count} columns need a type; to keep all their values, ");

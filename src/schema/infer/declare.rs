@@ -255,10 +255,10 @@ impl<'a> Declarer<'a> {
         let place = if shape.float.seen() { shape.float.first } else { shape.first() };
         let mut problem = Message::new(format!("{found} cannot be in a key: use integers, texts or bools"));
         if shape.float.seen() {
-            problem = problem + ", or " + Advice::ColumnAsText(name.into());
-            problem = problem
-                + "; if all are whole numbers such as 5.0, "
-                + Advice::ColumnType { column: name.into(), to: "Int64".into() };
+            let typed = |to: &str| Advice::ColumnType { column: name.into(), to: to.into() };
+            problem = problem + "; if these are codes, " + Advice::ColumnAsText(name.into());
+            problem = problem + "; to compare them as numbers, " + typed("decimal");
+            problem = problem + "; if all are whole numbers such as 5.0, " + typed("Int64");
         }
         Err(self.column.error(place, problem))
     }

@@ -75,8 +75,13 @@ impl Publish {
         }
         let words = env::args_os().skip(1).map(|word| word.into_string().ok()).collect::<Option<Vec<_>>>()?;
         let flags = words.iter().take_while(|word| *word != "--").map(|word| flag_of(word).to_owned());
-        let given =
-            Attempt::new(self.input_options(None), self.text_options(), self.delimiter, flags.collect());
+        let given = Attempt::new(
+            self.input_options(None),
+            self.text_options(),
+            self.delimiter,
+            self.version.rules.clone(),
+            flags.collect(),
+        );
         let found = Proposal::find(given, &|| search.list()?.open(self.format))?;
         let count = match (found.records, found.repeated) {
             (1, 0) => "1 record".to_owned(),

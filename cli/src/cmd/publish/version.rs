@@ -70,7 +70,7 @@ pub(in crate::cmd) struct VersionArgs {
     #[command(flatten)]
     checks: Checks,
     #[command(flatten)]
-    rules: Rules,
+    pub(super) rules: Rules,
     /// Skip the dataset's stored validation rules; this needs --message
     ///
     /// The log keeps the message, and `versions` marks the version. All other checks still apply.

@@ -74,6 +74,7 @@ fn no_command_is_proposed_against_a_given_option() {
         ("1.csv", "land,year,n\na,1,7\na,2,8\nb,1,9\n", "--key=land"),
         ("1.csv", "code,n\na,1\nb,2\n", "--key=id"),
         ("1.csv", "Prices\nof March\nid,n,m\na,1,2\nb,2,3\n", "--skip-lines=1"),
+        ("1.csv", "id,n\na,1\n", "--require=price>0"),
         ("1.json", r#"{"a":{"n":1},"b":"x"}"#, "--records=."),
         ("1.json", r#"{"rows":[{"id":1},{"id":2}]}"#, "--records=items"),
     ] {
@@ -171,4 +172,24 @@ fn later_versions_and_failed_checks_get_no_command() {
 fn years_are_names_of_columns() {
     let result = publish(&Sandbox::new(), "1.csv", "land,1990,1991\na,0.5,\n", &["--type=T", "--no-key"]);
     assert!(!result.succeeds().stderr.contains("header"));
+}
+
+#[test]
+fn both_ends_of_a_band_become_decimals_if_a_fraction_is_in_the_key() {
+    let (bands, rule) = ("id,upto\n0.5,2.5\n2.5,10\n", "--no-overlap=id:exclusive,upto");
+    let expected = "{'id':'0.5','upto':'2.5'}{'id':'2.5','upto':'10'}";
+    for key in ["--key=id", "--key=id,upto"] {
+        proposes("1.csv", bands, &[key, rule], "--column id=decimal --column upto=decimal", expected);
+    }
+    for given in ["--column=id=Text", "--column=id=decimal"] {
+        let advised = pasted(&first("1.csv", bands, &[rule, given]).1, "pass ");
+        let options: Vec<_> = [rule, given].into_iter().chain(advised.iter().map(String::as_str)).collect();
+        assert_eq!(records(&first("1.csv", bands, &options).0), expected);
+    }
+    let sandbox = first("1.csv", bands, &["--column=id=Text"]).0;
+    sandbox.run("rules", &[rule]).fails(2, &["--drop-type Tea"]);
+    publish(&sandbox, "1.csv", bands, &["--column=id=decimal", "--column=upto=decimal", "--drop-type=Tea"])
+        .succeeds();
+    sandbox.run("rules", &[rule]).succeeds();
+    proposes("1.csv", "id\n1.10\n", &["--key=id"], "--column id=Text", "{'id':'1.10'}");
 }

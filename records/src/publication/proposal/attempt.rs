@@ -4,7 +4,7 @@ use hollowcast::advice::{Advice, Message, Term};
 
 use super::command_line::{FlagAndValue, KEY_FLAGS, REPEATABLE};
 use crate::ingest::{Delimiter, Duplicates, IDENTIFIERS, TextOptions, has_word};
-use crate::publication::{InputOptions, Typed};
+use crate::publication::{InputOptions, NoOverlap, Rules, Typed};
 
 /// An option that the user has not given.
 #[derive(Clone, Debug, PartialEq)]
@@ -23,6 +23,7 @@ pub struct Attempt {
     pub(super) options: InputOptions,
     pub(super) text: TextOptions,
     pub(super) delimiter: Option<Delimiter>,
+    pub(super) rules: Rules,
     /// The flags that the user has given. No amendment replaces their values.
     given_flags: Vec<String>,
     pub(super) amendments: Vec<Amendment>,
@@ -35,9 +36,10 @@ impl Attempt {
         options: InputOptions,
         text: TextOptions,
         delimiter: Option<Delimiter>,
+        rules: Rules,
         given_flags: Vec<String>,
     ) -> Self {
-        Self { options, text, delimiter, given_flags, amendments: Vec::new() }
+        Self { options, text, delimiter, rules, given_flags, amendments: Vec::new() }
     }
 
     /// Returns the options to add. Of two values for one flag, the later one counts.
@@ -63,6 +65,13 @@ impl Attempt {
         self.options.keys.first().map_or(&[], |key| &key.value)
     }
 
+    /// Whether a column of the key is an end of the ranges that a given rule checks.
+    fn is_end_in_key(&self, column: &str) -> bool {
+        let mut ranges = self.rules.no_overlap.iter().filter_map(NoOverlap::ends);
+        self.key().iter().any(|it| it == column)
+            && ranges.any(|ends| [ends.first, ends.last].contains(&column))
+    }
+
     /// Follows the first advice of a message, and that for further columns. Returns `None` if nothing changes.
     pub(super) fn follow(&mut self, message: &Message) -> Option<()> {
         let mut all = message.advice();
@@ -81,6 +90,13 @@ impl Attempt {
 
     pub(super) fn advise(&mut self, advice: Advice) -> Option<()> {
         let advice = match advice {
+            // The ends of a range are amounts, which texts would put in another order.
+            Advice::ColumnAsText(column) if self.is_end_in_key(&column) => {
+                Advice::ColumnType { column, to: "decimal".to_owned() }
+            }
+            Advice::ColumnType { column, to } if to == "Text" && self.is_end_in_key(&column) => {
+                Advice::ColumnType { column, to: "decimal".to_owned() }
+            }
             // Text would turn `false` into "false". Only a key needs it.
             Advice::ColumnAsText(column)
                 if !self.key().contains(&column) && !has_word(&column, &IDENTIFIERS) =>

@@ -97,7 +97,10 @@ impl Attempt {
         for _ in 0..MAX_ATTEMPTS {
             let result = match self.prepare(open) {
                 Ok((records, notes)) if self.follow_notes(&records, &notes, &layout) => continue,
-                result => result.and_then(|(records, notes)| Ok((sample_of(&records)?, records, notes))),
+                result => result.and_then(|(records, notes)| {
+                    self.rules.refuse_misfits(&records.schema)?;
+                    Ok((sample_of(&records)?, records, notes))
+                }),
             };
             let (sample, records, notes) = match result {
                 Ok(found) => Some(found).filter(|(sample, ..)| sample.is_complete && sample.records > 0)?,

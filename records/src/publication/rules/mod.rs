@@ -93,6 +93,12 @@ impl Rules {
         refuse_misfits(&self.require, schema)?;
         refuse_misfits(&self.max_field_change, schema)?;
         refuse_misfits(&self.unique, schema)?;
+        for rule in &self.no_overlap {
+            if let Some(advice) = schema.types().iter().find_map(|record| rule.decimal_advice(schema, record))
+            {
+                return Err(OptionsError::advising(advice.on_one_line()));
+            }
+        }
         refuse_misfits(&self.no_overlap, schema)
     }
 }

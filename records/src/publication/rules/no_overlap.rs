@@ -2,8 +2,9 @@
 
 use std::str::FromStr;
 
+use hollowcast::advice::{Advice, Message};
 use hollowcast::producer::{Candidate, Finding, Validator};
-use hollowcast::schema::RecordType;
+use hollowcast::schema::{Logical, RecordType, Type};
 use hollowcast::state::{EXCLUSIVE, IntervalDefinition, Overlaps, Table};
 use hollowcast::{Result, Schema, State};
 
@@ -33,7 +34,41 @@ impl NoOverlap {
     #[doc(hidden)]
     #[must_use]
     pub fn excludes_start(&self) -> bool {
-        matches!(&self.fields[..], [.., first, last] if Ends::new(first, last).excludes_start)
+        self.ends().is_some_and(|ends| ends.excludes_start)
+    }
+
+    pub(in crate::publication) fn ends(&self) -> Option<Ends<'_>> {
+        let [.., first, last] = &self.fields[..] else { return None };
+        Some(Ends::new(first, last))
+    }
+
+    /// Advises decimals for ends of which only one is stored as text, as a fraction in a key is.
+    pub(super) fn decimal_advice(&self, schema: &Schema, record: &RecordType) -> Option<Message> {
+        let ends = self.ends().filter(|_| self.type_name().is_none_or(|name| name == record.name))?;
+        let read = |field| FieldReader::new(schema, record, field).ok();
+        let mut fields = [read(ends.first)?, read(ends.last)?];
+        fields.sort_by_key(|field| field.value_type != Type::Text);
+        let [text, number] = fields;
+        let is_in_key = schema.key_names(schema.find_type(&record.name)?).contains(&text.column);
+        if text.value_type != Type::Text || !matches!(number.value_type, Type::Int64 | Type::Float64) {
+            return None;
+        }
+        let decimal = |column| Advice::ColumnType { column, to: Logical::AnyDecimal.to_string() };
+        let advice = Message::new(format!(
+            "the rule {self} needs ends of the same type; to compare {} and {} as numbers, ",
+            ends.first, ends.last
+        )) + decimal(number.column);
+        let advice = match text.label {
+            Some(label) if label.is_decimal() => advice,
+            None if is_in_key => advice + " and " + decimal(text.column),
+            _ => return None,
+        };
+        // A stored field of numbers would only get the label.
+        Some(
+            advice
+                + "; if the type exists, publish it again with both as decimals, and also "
+                + Advice::DropType(record.name.clone()),
+        )
     }
 
     /// Returns a warning if a question of `containing` reads these periods otherwise than this rule.
