@@ -70,7 +70,7 @@ impl TypeInput {
                 }
             }
             (None, Some(wrapped)) => error.message() + "; but " + advice_of(wrapped),
-            (None, None) => match self.nested_key(records) {
+            (None, None) => match self.nested_key(records).or_else(|| self.key_in_parent(records)) {
                 Some(advice) => error.message() + advice,
                 None => return self.naming_members(error),
             },

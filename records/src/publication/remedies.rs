@@ -28,6 +28,7 @@ impl TypeInput {
             InputError::Refused { source, .. } if is_duplicate(source) => {
                 let is_new = self.sources.iter().all(|source| !source.expected().has_fields());
                 let better = is_new.then(|| better_key(self, schema)).flatten();
+                let better = better.or_else(|| is_new.then(|| self.longer_key_from_parent()).flatten());
                 Some(better.unwrap_or_default() + "; to keep one of them, " + Advice::Duplicates)
             }
             InputError::Value { file, field, expected, found, .. } => self

@@ -100,6 +100,7 @@ impl Publish {
             found.note.map(|note| format!("\nnote: {}", note.worded(for_shell))).unwrap_or_default();
         if !found.skipped.is_empty() {
             note += &format!("\nnote: the command below leaves out {}", escaped(&found.skipped.join(", ")));
+            note += "\nnote: to give each record such a member, add --parent-field with its name or path";
         }
         if shown != words {
             note += "\nnote: the command below hides secrets; put them back in place of the dots";

@@ -195,3 +195,15 @@ fn an_empty_page_has_no_records_and_a_failed_one_is_refused() {
     sandbox.run("publish", &[&last, "--records=*.in"]).fails(3, &["has no records"]);
     assert_eq!(records(&sandbox), "{'id':1}{'id':2}");
 }
+
+#[test]
+fn a_key_that_only_the_parent_has_is_advised_as_a_parent_field() {
+    let content = "{'id':'page','a':[{'id':'x','in':[{'n':1}]}]}";
+    for path in ["--records=a.*.in", "--records=.a[].in[]"] {
+        let field = pasted(&json(content, path).1, "add the parent field ");
+        reads(content, &format!("{path} --parent-field={}", field[0]), "{'id':'x','n':1}");
+    }
+    json("[{'sku':'A','in':[{'id':1}]},{'sku':'B','in':[{'id':1}]}]", "--records=*.in")
+        .1
+        .fails(3, &["a parent field such as '*.sku'"]);
+}

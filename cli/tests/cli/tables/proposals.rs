@@ -151,6 +151,7 @@ fn what_the_command_leaves_out_is_named() {
     let document = r#"{"licence":"x","data":{"rows":[{"id":1},{"id":2}],"units":{"kg":1}}}"#;
     let refused = publish(&Sandbox::new(), "1.json", document, &[]);
     assert!(refused.stderr.contains("leaves out licence, data.units\n"), "{refused:?}");
+    assert!(refused.stderr.contains("add --parent-field"), "{refused:?}");
 }
 
 #[test]

@@ -26,15 +26,17 @@ impl Walk<'_> {
     fn follow(&mut self, above: &str, rest: &str) -> Result<(), InputError> {
         let entered = if rest.is_empty() { None } else { self.scanner.enter()? };
         let Some(mut container) = entered else { return self.scanner.pass_value(None) };
+        // Parent fields spell a wildcard as the path of the records does.
+        let path_to = |further: &str| format!("{above}{}", &rest[..rest.len() - further.len()]);
         while self.scanner.next_in(&mut container)? {
-            if let Some(rest) = below_wildcard(rest) {
-                self.follow(&format!("{above}*."), rest)?;
+            if let Some(further) = below_wildcard(rest) {
+                self.follow(&path_to(further), further)?;
                 continue;
             }
             let name = self.scanner.name_in(&container);
             let path = format!("{above}{name}");
             if let Some(rest) = below(rest, &name) {
-                self.follow(&format!("{path}."), rest)?;
+                self.follow(&path_to(rest), rest)?;
                 continue;
             }
             let mut parents = self.scanner.source.table().options.parent_fields.iter();
