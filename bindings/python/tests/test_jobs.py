@@ -294,7 +294,7 @@ def test_executors_use_the_options_of_the_store(s3_url, monkeypatch):
 @pytest.mark.parametrize(
     ("rule", "error"),
     [
-        (["--require", "price>1"], "stored rule require price>1: .* 199 in all"),
+        (["--require", "price>1"], "stored rule require price>1: .* 199 records fail"),
         (["--max-field-change", "price=10%"], "stored rule max-field-change"),
         (["--min-count", "200"], "stored rule min-count"),
         (["--unique", "id"], "stored rule unique id` needs all records at once"),

@@ -41,8 +41,8 @@ def test_a_dry_run_tells_the_result_and_publishes_nothing(publish_items):
 @pytest.mark.parametrize(
     ("rule", "finding"),
     [
-        ({"require": "price>0"}, 'price>0, 100 in all, among them 0 {"price":0}; 1 '),
-        ({"require": ["id>=0", "Item:id<99"]}, "id<99, 1 in all: 99 "),
+        ({"require": "price>0"}, '100 records fail `price>0`, among them 0 {"price":0}; 1 '),
+        ({"require": ["id>=0", "Item:id<99"]}, "1 record fails `id<99`: 99 "),
         ({"max_field_change": {"price": "20%"}}, "at most 20 % of 100"),
         ({"max_field_change": "Item:price=99"}, "at most 99 of 100"),
         ({"unique": "price"}, "the same price, 100 in all"),

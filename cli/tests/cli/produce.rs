@@ -162,7 +162,7 @@ fn the_service_obeys_the_rules_for_values() {
     let service = start(&sandbox, "producer", &source);
     service.logs("published version 1");
     sandbox.file("airports.csv", "icao,iata,runways\nEDDF,FRA,0\nEGLL,FRA,0\n");
-    service.logs("records break the rule runways>0, 2 in all");
+    service.logs("2 records fail `runways>0`");
     service.logs("runways changes in too many records");
     sandbox.file("airports.csv", "icao,iata,runways\nEDDF,FRA,4\negll,LHR,2\n");
     service.logs("too many keys would be removed");

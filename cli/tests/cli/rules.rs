@@ -30,7 +30,7 @@ fn a_refusal_counts_the_records_and_shows_three() {
     let sandbox = Sandbox::new();
     let rules = ["--require", "price>0", "--max-field-change", "price=20%", "--unique", "price"];
     let three = r#"among them 1 {"price":0}; 2 {"price":0}; 3 {"price":0}"#;
-    let require = format!("require: type Item: records break the rule price>0, 10 in all, {three}\n");
+    let require = format!("require: type Item: 10 records fail `price>0`, {three}\n");
     let unique = format!("unique: type Item: records have the same price, 10 in all, {three}\n");
     let first = [&NEW[..], &rules].concat();
     sandbox.publish("a.csv", &items(10), &first).fails(3, &[&require, &unique]);
@@ -55,25 +55,27 @@ fn a_filter_must_hold_for_every_element_and_null_is_as_in_find() {
 {"id":4,"price":8,"sizes":null,"offers":[{"price":3}]}"#;
     let sandbox = with("a.jsonl", lines);
     let require = |rule| sandbox.publish("a.jsonl", lines, &["--require", rule]);
-    require("price>0").fails(3, &[r#"1 in all: 2 {"price":null}"#]);
-    require("price!=null").fails(3, &["1 in all: 2 "]);
+    require("price>0").fails(3, &[r#"1 record fails `price>0`: 2 {"price":null}"#]);
+    require("price!=null").fails(3, &["1 record fails `price!=null`: 2 "]);
     require("price!=0").succeeds();
-    require("sizes>0").fails(3, &[r#"2 in all: 3 {"sizes":[3,0]}; 4 {"sizes":null}"#]);
-    require("sizes!=0").fails(3, &["1 in all: 3 "]);
-    require("offers.price>0").fails(3, &[r#"1 in all: 3 {"offers.price":[1,null]}"#]);
+    require("sizes>0").fails(3, &[r#"2 records fail `sizes>0`: 3 {"sizes":[3,0]}; 4 {"sizes":null}"#]);
+    require("sizes!=0").fails(3, &["1 record fails `sizes!=0`: 3 "]);
+    require("offers.price>0").fails(3, &[r#"1 record fails `offers.price>0`: 3 {"offers.price":[1,null]}"#]);
     require("offers.price!=9").succeeds();
 }
 
 #[test]
 fn old_records_fail_complete_files_but_can_be_corrected_one_by_one() {
     let (sandbox, rule) = (with("a.csv", &items(2)), ["--require", "price>0"]);
-    sandbox.publish("a.csv", &items(2), &rule).fails(3, &["2 in all: 1 "]);
+    sandbox.publish("a.csv", &items(2), &rule).fails(3, &["2 records fail `price>0`: 1 "]);
     assert_eq!(sandbox.publish("a.csv", &items(2), &["--require", "price>0", "--dry-run"]).code, 3);
-    sandbox.publish("a.csv", &(items(2) + "11,S11,1\n"), &rule).fails(3, &["2 in all: 1 "]);
+    sandbox.publish("a.csv", &(items(2) + "11,S11,1\n"), &rule).fails(3, &["2 records fail `price>0`: 1 "]);
 
-    upsert(&sandbox, "11,S11,0\n12,S12,1", &rule).fails(3, &["1 in all: 11 "]);
+    upsert(&sandbox, "11,S11,0\n12,S12,1", &rule).fails(3, &["1 record fails `price>0`: 11 "]);
     upsert(&sandbox, "12,S12,1", &rule).succeeds();
-    sandbox.run("set", &["1", "sku=other", "--require", "price>0"]).fails(3, &["1 in all: 1 "]);
+    sandbox
+        .run("set", &["1", "sku=other", "--require", "price>0"])
+        .fails(3, &["1 record fails `price>0`: 1 "]);
     sandbox.run("set", &["1", "price=1", "--require", "price>0"]).succeeds();
     sandbox.run("delete", &["3", "--require", "price>0"]).succeeds();
     assert_eq!(sandbox.versions(), [4, 3, 2, 1]);
@@ -114,13 +116,13 @@ fn a_rule_applies_to_the_type_that_it_names_or_to_all_with_its_field() {
         let keys = ["--key", "Item=id", "--key", "Sale=id", "--key", "Shop=id", "--require", rule];
         sandbox.run("publish", &[&files.each_ref().map(String::as_str)[..], &keys].concat())
     };
-    publish("price>9").fails(3, &["type Item: records", "type Sale: records"]);
+    publish("price>9").fails(3, &["type Item: 1 record fails", "type Sale: 1 record fails"]);
     publish("Item:price>0").succeeds();
     publish("price!=0").succeeds();
-    publish("Sale:price>0").fails(3, &["type Sale: records"]);
+    publish("Sale:price>0").fails(3, &["type Sale: 1 record fails"]);
     publish("Shop:price>0").fails(2, &["Shop has no field price"]);
     publish("\"Name:en\"=a:b").succeeds();
-    publish("Shop:Name:en=a").fails(3, &["type Shop: records"]);
+    publish("Shop:Name:en=a").fails(3, &["type Shop: 1 record fails"]);
 }
 
 #[test]
@@ -222,7 +224,7 @@ async fn a_rust_producer_adds_rules_as_validators() {
     let edit = Edit::new(state.schema(), state.table("Item").unwrap()).unwrap();
     let records = edit.set("7", &[("price".to_owned(), "-1".to_owned())]).unwrap();
     let error = records.publish(&mut producer, CycleOptions::default(), &()).await.unwrap_err().to_string();
-    assert!(error.contains(r#"price>0, 1 in all: 7 {"price":-1}"#), "{error}");
+    assert!(error.contains(r#"1 record fails `price>0`: 7 {"price":-1}"#), "{error}");
     assert!(error.contains("the rule cost>0 does not fit the dataset: Item has no field cost"), "{error}");
 }
 

@@ -18,7 +18,7 @@ use crate::support::waiting::WithDeadline;
 
 const ITEMS: &str = "id,sku,price\n1,A,5\n2,B,6\n3,C,7\n4,D,8\n";
 const PRICED: [&str; 2] = ["--require", "price>0"];
-const BROKEN: &str = "stored rule require price>0: type Item: records break the rule";
+const BROKEN: &str = "stored rule require price>0: type Item: 1 record fails `price>0`";
 
 /// A dataset with one version, and then these rules.
 fn with_rules(rules: &[&str]) -> Sandbox {
@@ -134,7 +134,7 @@ fn a_rule_is_tried_on_the_newest_version() {
     }
     let tried = sandbox.run("rules", &["--require", "price>5", "--min-count", "9", "--dry-run"]);
     assert!(
-        tried.code == 3 && tried.stdout.contains("1 in all") && tried.stdout.contains("too few"),
+        tried.code == 3 && tried.stdout.contains("1 record fails") && tried.stdout.contains("too few"),
         "{tried:?}"
     );
     sandbox.run("rules", &["--require", "price>4", "--dry-run"]).succeeds();

@@ -41,6 +41,8 @@ pub struct Finding {
     pub examples: Vec<String>,
     /// The way to publish the version in spite of the problem.
     pub advice: Option<Advice>,
+    /// Whether the reason states the count, so that the text does not repeat it.
+    has_count_in_reason: bool,
 }
 
 impl Finding {
@@ -48,6 +50,15 @@ impl Finding {
     #[must_use]
     pub fn new(reason: impl Into<String>) -> Self {
         Self { reason: reason.into(), ..Self::default() }
+    }
+
+    /// Describes the records that fail a condition, with the keys of some of them.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn failing(condition: &str, count: u64, examples: impl IntoIterator<Item = String>) -> Self {
+        let records_fail = if count == 1 { "record fails" } else { "records fail" };
+        let reason = format!("{count} {records_fail} `{condition}`");
+        Self { reason, has_count_in_reason: true, ..Self::default() }.records(count, examples)
     }
 
     pub(super) fn no_such_type(type_name: &str) -> Self {
@@ -111,7 +122,7 @@ impl fmt::Display for Facts<'_> {
         if let Some((expected, found)) = &finding.figures {
             write!(out, ": expected {expected}, found {found}")?;
         }
-        if finding.count > 0 {
+        if finding.count > 0 && !finding.has_count_in_reason {
             write!(out, ", {} in all", finding.count)?;
         }
         match finding.examples.as_slice() {

@@ -190,8 +190,8 @@ impl Require {
 
     fn finding(&self, tally: Tally) -> Option<Finding> {
         let found = tally.offenders;
-        let finding = Finding::new(format!("records break the rule {}", self.condition));
-        (found.count > 0).then(|| finding.records(found.count, found.examples().cloned()))
+        (found.count > 0)
+            .then(|| Finding::failing(&self.condition.to_string(), found.count, found.examples().cloned()))
     }
 }
 
