@@ -20,7 +20,7 @@ ROOT = Path(__file__).resolve().parent.parent
 CONTENTS = Path("docs/SUMMARY.md")
 # It is outside the contents and the search, and links to it lead to its plain text.
 ARCHIVE = Path("docs/archive.md")
-STYLE = Path("docs/site.css")
+SETTINGS_AND_STYLE = ["docs/book.toml", "docs/site.css", "docs/site.js"]
 PAGES = ["*.md", "docs/**/*.md", "bindings/*/README.md", "examples/**/README.md"]
 BOOK = Path("target/book")
 SITE = Path("target/site")
@@ -63,8 +63,8 @@ class Book:
         self.add_page(CONTENTS, Path("SUMMARY.md"))
         for page in sorted(filter(Path.exists, self.pages)):
             self.add_page(page, self.place_of(page))
-        shutil.copy("docs/book.toml", BOOK)
-        shutil.copy(STYLE, BOOK)
+        for file in SETTINGS_AND_STYLE:
+            shutil.copy(file, BOOK)
 
     def add_page(self, page: Path, place: Path) -> None:
         def adjust(match: re.Match[str]) -> str:

@@ -181,6 +181,7 @@ suite_docs() {
     step "move from Redis" python3 -B scripts/from_redis.py "$target/debug/hollowcast"
     tests "examples in doc comments" --doc
     if is_short; then return; fi
+    step "layout of the site in Chromium" python3 -B scripts/site_layout.py
     RUSTDOCFLAGS="-D warnings" step "rustdoc" cargo doc --locked --quiet --workspace --no-deps
 }
 
