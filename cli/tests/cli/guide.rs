@@ -184,6 +184,15 @@ fn the_output_in_the_guide_to_columns_is_right() {
 }
 
 #[test]
+fn the_output_on_the_page_on_sizing_is_right() {
+    let (sandbox, airports) = (Sandbox::new(), Path::new(env!("CARGO_MANIFEST_DIR")).join("airports"));
+    for name in ["03.csv.zst", "04.csv.zst"] {
+        fs::copy(airports.join(name), sandbox.folder().join(name)).unwrap();
+    }
+    follow_in(&sandbox, &page("docs/sizing.md"), || {});
+}
+
+#[test]
 fn the_output_in_the_recipes_for_lookups_is_right() {
     follow(page("docs/indexes.md").split_once("## Indexes in Rust").unwrap().0);
 }
