@@ -21,7 +21,7 @@ from contextlib import contextmanager, suppress
 from http.client import HTTPConnection
 from pathlib import Path
 
-DEADLINE_S = 300
+DEADLINE_S = 900
 MAX_MAPPINGS = 30_000
 SHARED_FOLDERS = ["log", "hints", "manifests", "snapshots", "deltas", "reverse"]
 

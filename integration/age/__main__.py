@@ -17,15 +17,16 @@ from pathlib import Path
 
 from .fleet import DEADLINE_S, FOLLOWERS, MIRROR, SOURCE, Site
 from .store import Connection, Store
-from .usage import Figures, Window, compare, show
+from .usage import Figures, Window, compare, levels, show
 
 # Memory, files and mappings are read after so many versions. A prime number meets each phase of a compaction.
 SAMPLE_EVERY = 13
+PROGRESS_EVERY = 500
 
 
 async def measure(site: Site, processes: dict[str, int], last: int, versions: int) -> Figures:
     """Publishes up to version `last`, and measures the last `versions`."""
-    await publish_until(site, last - versions)
+    await publish_until(site, processes, last - versions)
     window = Window(processes, site.store.counts)
     for number in range(versions):
         await site.publish()
@@ -39,9 +40,18 @@ async def measure(site: Site, processes: dict[str, int], last: int, versions: in
     return figures
 
 
-async def publish_until(site: Site, last: int) -> None:
+async def publish_until(site: Site, processes: dict[str, int], last: int) -> None:
     while site.version < last:
         await site.publish()
+        if site.version % PROGRESS_EVERY == 0:
+            memory = ", ".join(f"{role} {levels(process)[0]:.1f}" for role, process in processes.items())
+            print(f"{time.strftime('%X')} version {site.version}; private MiB: {memory}")
+
+
+async def await_retention(site: Site) -> None:
+    """Waits until the producer has begun two more runs of retention, so that one is complete."""
+    goal = site.store.retentions + 2
+    await site.until(lambda: site.store.retentions >= goal, "a run of retention")
 
 
 async def loads(site: Site, url: str, version: int) -> bool:
@@ -81,7 +91,7 @@ async def trial(options: argparse.Namespace, folder: Path, stack: ExitStack) -> 
     total, window = options.versions, options.versions // 20
 
     young = await measure(site, processes, options.young or total // 10, window)
-    await publish_until(site, total * 35 // 100)
+    await publish_until(site, processes, total * 35 // 100)
     [tail] = await site.run("log", SOURCE, "--limit=1")
     pin = await site.run("pin", SOURCE, str(tail["oldest"]), "--ring=legacy")
     assert isinstance(pin, dict), pin
@@ -90,6 +100,9 @@ async def trial(options: argparse.Namespace, folder: Path, stack: ExitStack) -> 
 
     unpin = await site.run("unpin", SOURCE, "--ring=legacy")
     assert isinstance(unpin, dict), unpin
+    # What the pin has kept is deleted once, which is not the work for a version.
+    await publish_until(site, processes, total - window)
+    await await_retention(site)
     old = await measure(site, processes, total, window)
     # Otherwise its retention could delete a version after it was chosen.
     site.processes["produce"].send_signal(signal.SIGSTOP)

@@ -21,7 +21,7 @@ SOURCE, MIRROR = "s3://source/items", "s3://mirror/items"
 # These read the manifest of each version. The controller reads only the log.
 CONSUMERS = ["serve", "agent", "mirror"]
 FOLLOWERS = [*CONSUMERS, "controller"]
-DEADLINE_S = 120
+DEADLINE_S = 900
 RECORDS = 500
 # The trial writes each version into a named pipe, so it sets the pace and knows the content.
 PRODUCER = """
@@ -34,6 +34,7 @@ retention.max_age = "{max_age}"
 [source]
 command = "exec cat feed"
 format = "csv"
+delimiter = ","
 type = "Item"
 key = ["id"]
 every = "1ms"

@@ -54,6 +54,8 @@ class Store:
         self.objects: dict[str, StoredObject] = {}
         self.paths: list[str] = []
         self.writes = 0
+        # Each run of retention lists the staged objects once.
+        self.retentions = 0
         self.counts: defaultdict[str, Counter[str]] = defaultdict(Counter)
         # The hint at the last poll of each follower, and the answers that wait for another one.
         self.polled: dict[str, StoredObject | None] = dict.fromkeys(followers)
@@ -156,6 +158,7 @@ class Store:
     def listing(self, request: Request) -> Answer:
         bucket, query = request.path, request.query
         prefix = f"{bucket}/{query.get('prefix', '')}"
+        self.retentions += request.role == "produce" and prefix.endswith("/staging/")
         after = f"{bucket}/{query.get('continuation-token') or query.get('start-after', '')}"
         start = max(bisect_left(self.paths, prefix), bisect_right(self.paths, after))
         end = bisect_left(self.paths, f"{prefix}\x7f")

@@ -15,6 +15,8 @@ LIMIT = 1.3
 DELETING, LIMIT_WHILE_DELETING = ("produce", "mirror"), 2.0
 # They keep a connection for each deletion that runs at the same time.
 CONNECTIONS_FOR_DELETING = 16
+# A log entry grows until it names 64 snapshots, of 104 bytes each. The controller reads little else.
+SNAPSHOTS_KB = 64 * 0.104
 
 
 def cpu_seconds(process: int) -> float:
@@ -70,6 +72,8 @@ def compare(young: Figures, old: Figures, is_deleting: bool) -> bool:
             limit = before * (LIMIT_WHILE_DELETING if deletes else LIMIT)
             if deletes and column == "files":
                 limit = before * LIMIT + CONNECTIONS_FOR_DELETING
+            if (name, column) == ("controller", "KB"):
+                limit = max(limit, before + SNAPSHOTS_KB)
             if column != "deletions" and value > LIMIT * before:
                 verdict = "holds" if value <= limit else "FAILS"
                 print(f"{name}, {column}: from {before:.2f} to {value:.2f}, at most {limit:.2f}: {verdict}")
