@@ -53,7 +53,7 @@ pub struct Serve {
     /// Polling interval for the store [default: 10s]
     #[arg(long, value_name = "TIME", value_parser = positive_time)]
     poll: Option<Duration>,
-    /// Minimum refresh interval; it does not delay pins, rollbacks, aborted rollouts or waits for a position [default: none]
+    /// Minimum refresh interval; it does not delay pins, rollbacks, take-backs or waits for a position [default: none]
     #[arg(long, value_name = "TIME", value_parser = positive_time)]
     pace: Option<Duration>,
     /// Shell command that runs after each refresh; it gets `HOLLOWCAST_DATASET`, `HOLLOWCAST_VERSION` and `HOLLOWCAST_PREVIOUS_VERSION`, and is retried until it succeeds

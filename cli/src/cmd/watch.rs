@@ -61,7 +61,7 @@ pub struct Watch {
     /// Polling interval for the store [default: 2s]
     #[arg(long, value_name = "TIME", value_parser = positive_time)]
     poll: Option<Duration>,
-    /// Minimum refresh interval; pins, rollbacks and aborted rollouts apply at once [default: none]
+    /// Minimum refresh interval; pins, rollbacks and take-backs apply at once [default: none]
     #[arg(long, value_name = "TIME", value_parser = positive_time)]
     pace: Option<Duration>,
     /// Follow only this type; can be repeated

@@ -57,7 +57,7 @@ fn answer(datasets: &[DatasetStatus]) -> Markup {
         })
         .collect();
     html! {
-        @if sentences.is_empty() { "Readers get the newest version of " (all(datasets.len())) "." }
+        @if sentences.is_empty() { "Consumers get the newest version of " (all(datasets.len())) "." }
         @for sentence in &sentences { (sentence) " " }
     }
 }
@@ -80,7 +80,7 @@ fn table(datasets: &[DatasetStatus], clock: Clock) -> Markup {
                         @for name in ["Version", "Age", "Added", "Removed", "Changed", "Records", "Memory"] {
                             th.n scope="col" { (name) }
                         }
-                        th scope="col" { "Readers get" }
+                        th scope="col" { "Consumers get" }
                     }
                 }
                 tbody { @for dataset in datasets { (row(dataset, clock)) } }

@@ -94,7 +94,7 @@ fn undo(subject: &Subject, timeline: &Timeline, newer: &VersionSummary) -> Marku
         div.notice.removed {
             p {
                 "Version " (newer.version) " was undone by version " (undo.by) "."
-                @if let Some(lasted) = undo.lasted { " Readers had it for " (duration(lasted, Units::Long)) "." }
+                @if let Some(lasted) = undo.lasted { " Consumers had it for " (duration(lasted, Units::Long)) "." }
             }
             @if let Some((at, hold)) = undo.hold {
                 @if !hold.why.is_empty() { p { "“" bdi { (hold.why) } "”" } }

@@ -50,7 +50,7 @@ pub(super) fn author(event: &Event) -> &str {
 fn held(hold: &Hold) -> String {
     match (&*hold.ring, hold.is_held_back) {
         ("", false) => format!("Held at version {}", hold.version),
-        ("", true) => format!("Held back, readers stay at version {}", hold.version),
+        ("", true) => format!("Held back, consumers stay at version {}", hold.version),
         (ring, _) => format!("Ring {ring} held at version {}", hold.version),
     }
 }

@@ -21,13 +21,13 @@ pub(super) fn address(subject: &Subject) -> Address {
 }
 
 pub(super) fn page(subject: &Subject, fleet: &Readers) -> Markup {
-    let readers = count(fleet.total as u64, "reader");
+    let readers = count(fleet.total as u64, "consumer");
     subject.render(Page {
         tab: Tab::Fleet,
         trail: vec![("Fleet".to_owned(), address(subject))],
         heading: html! { (subject.dataset.name) },
         answer: match (fleet.total, fleet.stuck) {
-            (0, _) => html! { "No reader has reported." },
+            (0, _) => html! { "No consumer has reported." },
             (_, 0) => html! { "The fleet has " (readers) ", and none is stuck." },
             (_, 1) => html! { "1 of " (readers) " is stuck." },
             (_, stuck) => html! { (number(stuck as u64)) " of " (readers) " are stuck." },
@@ -45,15 +45,15 @@ fn table(subject: &Subject, fleet: &Readers) -> Markup {
             @for (version, readers) in fleet.versions.iter().rev().take(VERSIONS) {
                 li {
                     @if *version == 0 { "No version" } @else { "Version " (version) }
-                    ": " span.soft { (count(*readers as u64, "reader")) }
+                    ": " span.soft { (count(*readers as u64, "consumer")) }
                 }
             }
         }
-        div.scroll tabindex="0" role="region" aria-label="Readers" {
+        div.scroll tabindex="0" role="region" aria-label="Consumers" {
             table.fold.fleet {
                 thead {
                     tr {
-                        @for name in ["Reader and host", "Ring"] { th scope="col" { (name) } }
+                        @for name in ["Consumer and host", "Ring"] { th scope="col" { (name) } }
                         @for name in ["Place", "Version", "Reported"] { th.n scope="col" { (name) } }
                         th scope="col" { "State and last error" }
                     }
@@ -94,7 +94,7 @@ fn row(member: &Reader, is_signed: bool) -> Markup {
 fn nobody(subject: &Subject) -> Markup {
     html! {
         div.blank {
-            p.soft { "A reader appears here if it has a name and may write to " code { "fleet/" } " of the dataset. To start one:" }
+            p.soft { "A consumer appears here if it has a name and may write to " code { "fleet/" } " of the dataset. To start one:" }
             pre tabindex="0" { "hollowcast watch " (subject.dataset.url) " --name probe" }
         }
     }

@@ -28,7 +28,7 @@ pub(super) fn dataset_parts(dataset: &DatasetStatus, seen: u64, clock: Clock) ->
     let version = dataset.current.as_ref().map_or(0, |current| current.version);
     let news = (seen != 0 && version != seen).then(|| {
         html! {
-            p { "Readers have version " (version) " now. You still see version " (seen) "." }
+            p { "Consumers have version " (version) " now. You still see version " (seen) "." }
             // An empty address is that of the page itself.
             p { a href="" { "See version " (version) } }
         }

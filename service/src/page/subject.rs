@@ -131,7 +131,7 @@ impl Subject {
         html! {
             @if let (Some(version), Some(current)) = (self.version, current) && version != current {
                 div.notice {
-                    p { "You see version " (version) ". Readers have version " (current) "." }
+                    p { "You see version " (version) ". Consumers have version " (current) "." }
                     p { a href=(Address::new(&[&self.dataset.name])) { "See version " (current) } }
                 }
             }

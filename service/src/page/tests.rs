@@ -113,7 +113,7 @@ fn an_undone_version_says_how_long_readers_had_it() {
         &timeline::Marks::default(),
         None,
     ));
-    assert!(shown.contains("Version 15 is 38 hours old. Readers get the newest."), "{shown}");
+    assert!(shown.contains("Version 15 is 38 hours old. Consumers get the newest."), "{shown}");
     assert!(shown.contains("Release 14 Undone after 17 min"), "{shown}");
     assert!(shown.contains("Held at version 13 for 10 min: elevations are in metres"), "{shown}");
     assert!(!shown.contains("Release 13 Undone"), "{shown}");
@@ -189,7 +189,10 @@ fn a_single_changed_field_is_named() {
     let timeline = timeline_with_undo();
     let shown = text(difference::page(&subject(timeline.dataset.clone()), &difference, &timeline, None));
     assert!(shown.contains("Only elevation changed, in 26,886 of 28,291 records."), "{shown}");
-    assert!(shown.contains("Version 14 was undone by version 15. Readers had it for 17 minutes."), "{shown}");
+    assert!(
+        shown.contains("Version 14 was undone by version 15. Consumers had it for 17 minutes."),
+        "{shown}"
+    );
 }
 
 #[test]

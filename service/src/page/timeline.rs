@@ -70,9 +70,9 @@ fn answer(subject: &Subject, found: &Diagnosis) -> Markup {
             html! { (age) ". Other rings may have another one." }
         }
         (Some(_), ..) if dataset.newest > current.version => html! {
-            (age) ". Readers are held there, and version " (dataset.newest) " waits."
+            (age) ". Consumers are held there, and version " (dataset.newest) " waits."
         },
-        (Some(_), ..) => html! { (age) ". Readers are held there." },
+        (Some(_), ..) => html! { (age) ". Consumers are held there." },
         (None, Some(_), Some(time)) => html! {
             (age) ", and was the newest " (subject.clock.age(time, Units::Long)) " ago."
         },
@@ -81,7 +81,7 @@ fn answer(subject: &Subject, found: &Diagnosis) -> Markup {
         }
         _ if found.findings.iter().any(|finding| finding.kind != "refused") => html! { (age) "." },
         _ => html! {
-            (age) ". Readers get the newest." @if dataset.refusal.is_some() { " The last publish was refused." }
+            (age) ". Consumers get the newest." @if dataset.refusal.is_some() { " The last publish was refused." }
         },
     }
 }
@@ -94,12 +94,12 @@ fn facts(subject: &Subject, timeline: &Timeline, signers: &Signers) -> Markup {
         None => html! { "Nobody" },
     };
     let mut facts = vec![
-        ("Readers held by", holder),
+        ("Consumers held by", holder),
         ("Records", html! { (number(counts::records(current))) }),
         ("In memory", html! { (bytes(dataset.memory_bytes)) }),
     ];
     if let Some(size) = sent_to_a_new_reader(&timeline.versions, current.version) {
-        facts.push(("Sent to a new reader", html! { (bytes(size)) }));
+        facts.push(("Sent to a new consumer", html! { (bytes(size)) }));
     }
     facts.push(("Versions kept", html! { (timeline.oldest) " to " (dataset.newest) }));
     if let Some(signed) = &signers.newest {
@@ -228,7 +228,7 @@ fn tags(subject: &Subject, timeline: &Timeline, version: &VersionSummary, marks:
         None => state == Some(RolloutState::TakenBack),
     };
     html! {
-        @if version.version == current { " " span.tag { "Readers are here" } }
+        @if version.version == current { " " span.tag { "Consumers are here" } }
         @if marks.in_gaps.contains(&version.version) { " " span.tag.alert { "Not loadable" } }
         @if is_taken_back { " " span.tag.alert { "Taken back" } }
         @match state {

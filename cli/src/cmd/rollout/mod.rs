@@ -44,7 +44,7 @@ enum Action {
     #[command(after_help = "Examples:
   hollowcast rollout halt ./data/airports --message 'latency has doubled'")]
     Halt(steer::Reasoned),
-    /// Abort the rollout: roll all rings back to the version before it. This also works right after it has completed
+    /// Take the version back: return all rings to the one before it. This also works right after its rollout
     #[command(after_help = "Examples:
   hollowcast rollout back ./data/airports --message 'wrong runways'")]
     Back(steer::Reasoned),

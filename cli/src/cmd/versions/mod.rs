@@ -28,7 +28,7 @@ use row::{COLUMNS, Marks, OPTIONAL, Row};
 ///
 /// With --json, a version also has its parent, its epoch, its fingerprint, and the rings whose target it is; ring "" is the default ring. Its `refusals`
 /// are the refused attempts to publish the version after it. It is `unchecked` if the dataset had rules, and its writer did not run them.
-/// It is `taken_back` if its rollout was aborted, and none was finished later.
+/// It is `taken_back` if a rollout took it back, and none was finished later.
 ///
 /// A version that is marked "not loadable" lies in a gap above an old pin; its `loadable` is false, and `pin` and `rollback` refuse it.
 ///
