@@ -1,8 +1,83 @@
 //! Reference data at memory speed, on every instance of a fleet.
 //!
-//! A [`Producer`] publishes a dataset as a chain of versions (snapshots, deltas and reverse deltas of Cap'n Proto records) to an object store.
-//! [`Consumer`]s follow the chain: they fetch the deltas, verify them, map them into memory and replace their whole state with one pointer swap.
-//! A lookup costs its cache misses: no network, no deserialization, no allocation, no lock.
+//! A [`Producer`] publishes a dataset as a chain of versions to an object store. [`Consumer`]s fetch the
+//! changes, verify them, and switch to each version atomically. A lookup needs no network call and no lock.
+//!
+//! Start with `#[derive(hollowcast::Record)]`, which takes the schema, the key and the indexes from your
+//! struct. Enable the feature `derive`. A publisher also needs `hollowcast-records`, with the same feature.
+//!
+//! ```
+//! use hollowcast::{Consumer, Dataset};
+//!
+//! # #[cfg(feature = "derive")]
+//! #[derive(Debug, PartialEq, hollowcast::Record)]
+//! struct Item {
+//!     #[hollowcast(key)]
+//!     sku: String,
+//!     #[hollowcast(index)]
+//!     brand: String,
+//!     price: f64,
+//! }
+//!
+//! # #[cfg(feature = "derive")]
+//! #[tokio::main]
+//! async fn main() -> Result<(), Box<dyn std::error::Error>> {
+//!     let url = "./data/items";
+//! #     let folder = tempfile::tempdir()?;
+//! #     let url = &format!("{}/items", folder.path().display())[..];
+//!
+//!     // In the publisher
+//!     let items = [Item { sku: "T-1".into(), brand: "Acme".into(), price: 19.5 }];
+//! #     /* That crate depends on this one.
+//!     hollowcast_records::publish(url).all(&items).await?;
+//! #     */
+//! #     let mut producer = hollowcast::Producer::open(url, hollowcast::Schema::default()).await?;
+//! #     producer.declare::<Item>()?;
+//! #     producer.cycle(|writer| writer.add_record(&items[0])).await?;
+//!
+//!     // In each service
+//!     let consumer = Consumer::builder(&Dataset::open(url)?).record::<Item>().start().await?;
+//!     let state = consumer.read(); // one version, without a lock
+//!     assert_eq!(state.get::<Item>("T-1")?.as_ref(), items.first());
+//!     assert_eq!(state.find(Item::BRAND, "Acme")?, items);
+//!     Ok(())
+//! }
+//! # #[cfg(not(feature = "derive"))]
+//! # fn main() {}
+//! ```
+//!
+//! # Which way to take
+//!
+//! Take the first row that fits. A reader need not take the same way as the writer.
+//!
+//! | to read | use |
+//! |---|---|
+//! | fields that you know | the derive, as above; a `&str` borrows from the dataset |
+//! | parts of large records in place | [generated code](#with-generated-code) |
+//! | through your own `Deserialize` | [serde](dynamic#serde), which is slower and not checked at the start |
+//! | any schema, as a tool does | [`dynamic`] |
+//!
+//! | to write | use |
+//! |---|---|
+//! | a CSV, Excel, JSON or Parquet file | the command `hollowcast publish` |
+//! | all records of one type | the derive and `hollowcast_records::publish`, as above |
+//! | single changes, or several types at once | the derive and a [`Producer`], with `declare` |
+//! | by a Cap'n Proto schema | [generated code](#with-generated-code) |
+//! | by a schema that is known only at run time | [`dynamic`] |
+//!
+//! # Features
+//!
+//! None is on by default. Stores in a local folder or in memory need none.
+//!
+//! | feature | adds |
+//! |---|---|
+//! | `derive` | `#[derive(Record)]`, and the modules `record` and `testing` |
+//! | `chrono`, `ipnet`, `rust_decimal`, `serde_json`, `time`, `uuid` | the types of that crate as fields |
+//! | `serde` | records from any `Serialize` and into any `Deserialize` |
+//! | `s3`, `gcs`, `azure` | stores in Amazon S3, Google Cloud Storage and Azure Blob Storage |
+//! | `web` | mirrors at `https://` and `http://` |
+//!
+//! # With generated code
 //!
 //! ```standalone_crate
 //! // src/main.rs
@@ -48,8 +123,6 @@
 //! }
 //! ```
 //!
-//! # From a schema to code
-//!
 //! `movies_capnp` is generated from a Cap'n Proto schema, which names the primary key of each record type:
 //!
 //! ```capnp
@@ -82,8 +155,6 @@
 //! | publish | [`producer`]: [`Validator`](producer::Validator)s decide whether a version may go out, [`Standby`](producer::Standby) takes over from a producer that died |
 //! | build a version on many machines | [`producer::distributed`] |
 //! | follow and read | [`consumer`], [`state::TypedTable`] |
-//! | read and write your own structs, without generated code | `record`, with the feature `derive` |
-//! | read and write records whose schema is known only at run time | [`dynamic`] |
 //! | find records by other fields than their key | [`state::IndexDefinition`], [`state::TypedIndex`], [`state::SortedIndex`], [`state::Index`] |
 //! | use references, lists, sets and maps of a record | [`Consumer::reference`], [`collections`] |
 //! | pin consumers to a version, delete old versions | [`Operator`], [`Retention`] |
