@@ -16,6 +16,7 @@ use syn::{Attribute, Ident, Meta, Result, Type};
 use crate::attributes::FieldOptions;
 
 const CONVERSIONS: [&str; 6] = ["from", "try_from", "into", "with", "serialize_with", "deserialize_with"];
+const NULL_IN_OPTION: &str = " for a null in an Option, so a value that a file leaves out reads as `None`";
 
 pub(crate) struct Warning {
     span: Span,
@@ -51,6 +52,7 @@ pub(crate) fn of(container: &Container<'_>) -> Result<Vec<Warning>> {
         return Ok(Vec::new());
     }
     let mut warnings = conversions(&container.original.attrs);
+    warnings.extend(unknown_fields(container));
     let fields: Vec<_> = match &container.data {
         Data::Struct(_, fields) => fields.iter().collect(),
         Data::Enum(variants) => {
@@ -59,13 +61,30 @@ pub(crate) fn of(container: &Container<'_>) -> Result<Vec<Warning>> {
             variants.flat_map(|variant| &variant.fields).collect()
         }
     };
+    let mut has_option_without_default = false;
     for field in fields {
         let is_stored = !field.attrs.skip_serializing() && !FieldOptions::parse(field.original)?.is_skipped;
         if is_stored && !is_allowed(&field.original.attrs) {
             warnings.extend(of_field(container, field));
+            has_option_without_default |=
+                is_option(field.ty) && field.attrs.default().is_none() && !field.attrs.flatten();
         }
     }
+    // A macro cannot see whether `Default` is derived, and so has only `None`.
+    if has_option_without_default && matches!(container.attrs.default(), Default::Default) {
+        let remedy = "if `Default` has `Some` there, use the type without the Option; if it has `None`, put \
+                      `#[serde(default)]` on the field too";
+        warnings.push(Warning::new(container.ident.span(), "default", NULL_IN_OPTION, remedy));
+    }
     Ok(warnings)
+}
+
+/// A schema keeps each field that it ever had, so to deny unknown ones would refuse all later versions.
+fn unknown_fields(container: &Container<'_>) -> Option<Warning> {
+    let word = words(&container.original.attrs, "serde").find(|word| word == "deny_unknown_fields")?;
+    let effect = ", so the value of a misspelt or new field is left out without an error";
+    let remedy = "check a file with serde before you publish it";
+    Some(Warning::new(word.span(), &word.to_string(), effect, remedy))
 }
 
 fn of_variant(variant: &Variant<'_>) -> Vec<Warning> {
@@ -94,9 +113,8 @@ fn of_field(container: &Container<'_>, field: &Field<'_>) -> Vec<Warning> {
         let effect = ", so the field reads as what is stored";
         warnings.push(Warning::new(span, "skip_deserializing", effect, "mark it `#[hollowcast(skip)]`"));
     } else if has_own_default && is_option(field.ty) {
-        let effect = " for a null in an Option, so a value that a file leaves out reads as `None`";
         let remedy = "use the type without the Option, or apply the default after reading";
-        warnings.push(Warning::new(span, "default = \"…\"", effect, remedy));
+        warnings.push(Warning::new(span, "default = \"…\"", NULL_IN_OPTION, remedy));
     }
     warnings
 }
@@ -162,6 +180,9 @@ mod tests {
             (r#"enum A { #[serde(with = "m")] B(u8) }"#, "(with)"),
             (r#"enum A { #[serde(serialize_with = "f")] B(u8) }"#, "(serialize_with)"),
             (r#"enum A { #[serde(deserialize_with = "f")] B(u8) }"#, "(deserialize_with)"),
+            ("#[serde(deny_unknown_fields)] struct A { a: u8 }", "(deny_unknown_fields)"),
+            ("#[serde(deny_unknown_fields)] enum A { B { a: u8 } }", "(deny_unknown_fields)"),
+            ("#[serde(default)] struct A { a: Option<u8>, b: Option<u8> }", "(default)"),
             ("enum A { #[serde(skip)] B }", "(skip)"),
             ("enum A { #[serde(skip_deserializing)] B }", "(skip_deserializing)"),
             ("struct A { #[serde(skip_deserializing)] a: u8 }", "(skip_deserializing)"),
@@ -179,6 +200,7 @@ mod tests {
     #[test]
     fn an_attribute_that_changes_no_value_has_no_warning() {
         for code in [
+            "#[serde(default)] struct A { a: u8, #[serde(default)] b: Option<u8> }",
             "struct A<'a> { #[serde(borrow)] a: Cow<'a, str> }",
             r#"struct A { #[serde(skip, with = "m")] a: u8 }"#,
             r#"struct A { #[serde(with = "m", skip_deserializing)] #[hollowcast(skip)] a: u8 }"#,

@@ -17,7 +17,7 @@ type Result<T> = std::result::Result<T, Box<dyn Error>>;
 /// Declares structs that derive `Record`, after the attributes that they share.
 macro_rules! structs {
     (#[$shared:meta] $($name:ident $fields:tt)*) => {
-        $(#[derive(Deserialize, Record, Serialize)] #[$shared] struct $name $fields)*
+        $(#[derive(Deserialize, Record, Serialize)] #[allow(deprecated)] #[$shared] struct $name $fields)*
     };
 }
 
