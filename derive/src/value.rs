@@ -126,7 +126,7 @@ pub(crate) fn of_enum(container: &Container<'_>, variants: &[Variant<'_>]) -> Re
     if variants.is_empty() {
         return Err(Error::new(container.ident.span(), "an enum needs a variant to be stored"));
     }
-    let [mut members, mut writes, mut reads, mut units, mut texts] = [const { Vec::new() }; 5];
+    let [mut members, mut writes, mut reads, mut units, mut texts, mut with_data] = [const { Vec::new() }; 6];
     let (mut all, mut other) = (Vec::new(), quote!(None));
     for (at, Variant { ident, attrs, style, fields, original }) in variants.iter().enumerate() {
         each_word(&original.attrs, |_, meta| Err(meta.error("a variant takes only serde's attributes")))?;
@@ -152,6 +152,7 @@ pub(crate) fn of_enum(container: &Container<'_>, variants: &[Variant<'_>]) -> Re
                 quote!(Self::#ident #pattern => { let __to = __to.variant(#at, #name, __out)?; #write }),
             );
             reads.push(quote!(#at => #read));
+            with_data.extend(aliases.iter().map(ToTokens::to_token_stream));
             all.extend(fields.stored);
             shape
         };
@@ -167,7 +168,8 @@ pub(crate) fn of_enum(container: &Container<'_>, variants: &[Variant<'_>]) -> Re
         __private::Shape::Enum(__private::Compound::of::<Self>("", ::std::vec![#(#members),*]).tagged(#tagging))
     };
     let read = quote! {
-        let (__at, __from) = __from.variant(&[#(#units),*], ::core::option::Option::#other)?;
+        let (__at, __from) =
+            __from.variant(&[#(#units),*], &[#(#with_data),*], ::core::option::Option::#other)?;
         match __at { #(#reads)* _ => ::core::unreachable!("the plan has the variants of the enum") }
     };
     let searched =

@@ -55,7 +55,7 @@ pub(super) struct Binder<'s> {
     /// Positions in `members`, so that a type that contains itself is bound once.
     pub(super) known: HashMap<(Origin, StructIndex), usize>,
     /// See [`Plan::used`].
-    used: BTreeMap<StructIndex, BTreeSet<String>>,
+    pub(super) used: BTreeMap<StructIndex, BTreeSet<String>>,
     /// The structs that stand for enums. A variant that they lack is no missing field.
     enums: HashSet<StructIndex>,
     /// The stored fields that serde would not leave to a flattened map.
@@ -115,8 +115,10 @@ impl Binder<'_> {
                     (entry.members[0].shape)(),
                     Node { is_map_key: true, ..Node::element(Type::Text, None) },
                 )?;
-                let fields =
-                    parent.fields.iter().map(|field| self.bind(value(), Node::field(schema, parent, field)));
+                // Null stands for no entry, so `None` cannot be written.
+                let fields = parent.fields.iter().map(|field| {
+                    Ok(Node { is_nullable: false, ..self.bind(value(), Node::field(schema, parent, field))? })
+                });
                 Form::Object(Node { is_exact: false, ..key }.into(), fields.collect::<Mapped<_>>()?)
             }
             (Shape::Struct(own) | Shape::Tuple(own), Type::Struct(index)) => self.structure(own, *index)?,
@@ -237,9 +239,7 @@ impl Binder<'_> {
         self.claimed.extend(fields.iter().map(|&field| (index, field.shown_name())));
         let is_searched = is_indexed || self.key.iter().any(|field| std::ptr::eq(*field, first));
         let mut node = self.member(member, Node { is_searched, ..Node::field(schema, parent, first) })?;
-        // A lost field that cannot be null has 0 in each record.
-        let aliases = fields[1..].iter().map(|field| Node::field(schema, parent, field));
-        for place in aliases.filter(|place| place.is_nullable) {
+        for place in fields[1..].iter().map(|field| Node::field(schema, parent, field)) {
             let alias = self.or_unreadable(place.clone(), |binder| binder.member(member, place));
             node.aliases.push(alias);
         }

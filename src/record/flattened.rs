@@ -36,6 +36,10 @@ impl Binder<'_> {
                         .map(|field| Node { form: Form::Scalar, ..Node::field(schema, parent, field) })
                         .collect()
                 });
+                // Each record reads as `None`, which is reported as for any option that the schema lacks.
+                if fields.as_ref().is_some_and(Vec::is_empty) {
+                    self.used.entry(index).or_default().insert(name.to_owned());
+                }
                 let content = self.or_unreadable(place.clone(), |it| it.among_fields(inner(), name, index));
                 Form::FlattenedOption { content: content.into(), fields }
             }

@@ -6,7 +6,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
 use super::Readable;
-use super::plan::{Form, Node, Plan};
+use super::plan::{Form, Node, Plan, REPLACE};
 use super::private::Mapped;
 use super::scalar::{Scalar, expected, missed, problem, within};
 use super::tagged::unreadable_enum;
@@ -82,7 +82,7 @@ impl<'s> Sources<'s> {
         }
         for node in &from.node.aliases {
             let alias = Source { node, ..from };
-            if !alias.is_set()? {
+            if !alias.is_written()? {
                 continue;
             }
             if from.node.is_searched {
@@ -93,6 +93,20 @@ impl<'s> Sources<'s> {
             return alias.readable();
         }
         Ok(from)
+    }
+
+    /// Refuses a second variant, which an inferred enum can hold because it is no union.
+    fn refuse_variant_after(self, position: usize) -> Mapped {
+        for at in position + 1..self.nodes.len() {
+            if self.aliased(at)?.is_set()? {
+                let (first, second) = (&self.nodes[position].name, &self.nodes[at].name);
+                return Err(expected(
+                    "one variant",
+                    format_args!("{first} and {second}; remove one of them"),
+                ));
+            }
+        }
+        Ok(())
     }
 
     /// Tells whether the member at `position` takes its default. A stored `None` does not.
@@ -163,6 +177,14 @@ impl<'s> Source<'s> {
     /// Tells whether the field has a value. An inferred schema has no unions: all variants but one are null.
     fn is_set(self) -> Mapped<bool> {
         Ok(if self.node.arm.is_some() { self.selects(self.node.arm) } else { !self.is_null()? })
+    }
+
+    /// Tells whether the field is known to have a value. A lost one that cannot be null has 0 in each record.
+    fn is_written(self) -> Mapped<bool> {
+        if self.node.is_nullable {
+            return self.is_set();
+        }
+        Ok(data_bits(&self.node.value_type).is_some_and(|width| width > 0 && self.bits(width) != 0))
     }
 
     fn readable(self) -> Mapped<Self> {
@@ -315,9 +337,14 @@ impl<'s> Source<'s> {
 
     /// Returns the position of the stored variant, and its data.
     ///
-    /// `units` has the names and positions of the variants without data, each name before its aliases. `other`
-    /// stands for unknown variants.
-    pub fn variant(self, units: &[(&str, usize)], other: Option<usize>) -> Mapped<(usize, Self)> {
+    /// `units` has the names and positions of the variants without data, each name before its aliases.
+    /// `with_data` has the names of the rest. `other` stands for unknown variants.
+    pub fn variant(
+        self,
+        units: &[(&str, usize)],
+        with_data: &[&str],
+        other: Option<usize>,
+    ) -> Mapped<(usize, Self)> {
         let unknown = |name: &str| {
             let remedy = if self.node.is_searched { "add it" } else { "add it, or use #[serde(other)]" };
             let name = || format!("{name:.60}").escape_debug().to_string();
@@ -327,6 +354,11 @@ impl<'s> Source<'s> {
             Form::Scalar => {
                 let name = self.text()?;
                 let unit = units.iter().find(|(known, _)| *known == name);
+                if unit.is_none() && with_data.contains(&name) {
+                    return Err(problem(format_args!(
+                        "the dataset stores the variant {name} without data; adapt the enum, or {REPLACE}"
+                    )));
+                }
                 let at = unit.map_or_else(|| unknown(name), |(_, at)| Ok(*at))?;
                 if self.node.is_searched
                     && let Some((own, _)) = units.iter().find(|(_, position)| *position == at)
@@ -350,6 +382,9 @@ impl<'s> Source<'s> {
                 for at in 0..variants.nodes.len() {
                     let data = variants.aliased(at)?;
                     if data.is_set()? {
+                        if data.node.arm.is_none() {
+                            variants.refuse_variant_after(at)?;
+                        }
                         return Ok((at, data));
                     }
                 }
@@ -365,6 +400,13 @@ impl<'s> Source<'s> {
         let parent = schema.structure(*index);
         if parent.discriminant_offset.is_some() {
             return Ok(());
+        }
+        // The other fields belong to the struct around it, so they are no unknown variants.
+        if self.node.is_flattened {
+            return Err(problem(
+                "the record has no variant of the flattened enum, or one with empty data, which a file does \
+                 not store; add the variant, or publish the records with the derive",
+            ));
         }
         for field in &parent.fields {
             let node = Node { form: Form::Scalar, ..Node::field(schema, parent, field) };

@@ -29,8 +29,10 @@ types! {
     #[serde(rename_all = "camelCase")] struct CamelCase { unit_price: u8 }
     #[serde(rename_all = "kebab-case")] enum KebabCase { ExtraLarge, Small }
     #[serde(rename_all_fields = "UPPERCASE")] enum UpperFields { A { size: u8 } }
+    #[allow(deprecated)]
     #[serde(deny_unknown_fields, expecting = "a strict one", crate = "serde")] struct Strict { a: u8 }
-    #[derive(Default)] #[serde(default)] struct AllDefault { a: u8, b: String, c: Option<u8> }
+    #[derive(Default)] #[serde(default)]
+    struct AllDefault { a: u8, b: String, #[serde(default)] c: Option<u8> }
     #[serde(transparent)] struct Transparent { inner: u8 }
     #[serde(tag = "type")] struct TaggedStruct { a: u8 }
     #[serde(bound = "T: Serialize + DeserializeOwned")] struct Bounded<T> { a: T }
@@ -81,6 +83,7 @@ types! {
     struct FlatOptionals { a: u8, #[serde(flatten)] note: Option<Note> }
     struct FlatInternal { a: u8, #[serde(flatten)] r#type: Internal }
     struct FlatExternal { a: u8, #[serde(flatten)] rule: External }
+    struct FlatMixed { a: u8, #[serde(flatten)] rule: Mixed }
     struct FlatAdjacent { a: u8, #[serde(flatten)] rule: Option<AdjacentNumbers> }
     struct FlatUntagged { a: u8, #[serde(flatten)] rule: Untagged }
     struct FlatBoth { #[serde(flatten)] rule: InternalUnits, #[serde(flatten)] rest: BTreeMap<String, String> }
@@ -265,7 +268,7 @@ async fn flattened_values_read_their_json() {
 #[tokio::test]
 async fn json_that_only_serde_can_read_is_refused_by_name() {
     let json = "#[hollowcast(json)]";
-    let cases: [(Type, &str, &[&str], &str); 12] = [
+    let cases: [(Type, &str, &[&str], &str); 13] = [
         (of::<Untagged>(), r#"{"x":1,"y":2}|{"width":3}"#, &[], json),
         (of::<UntaggedText>(), r#""Auto""#, &[], json),
         (of::<UntaggedNumber>(), "1", &[], json),
@@ -282,6 +285,7 @@ async fn json_that_only_serde_can_read_is_refused_by_name() {
         ),
         (of::<FlatMap>(), r#"{"a":1,"size":2}"#, &[], r#"["size"]"#),
         (of::<FlatJson>(), r#"{"a":1,"colour":"red"}"#, &[], r#"["colour"]"#),
+        (of::<FlatMixed>(), r#"{"a":1,"Low":3}|{"a":2,"Off":null}"#, &[], "empty data"),
         (of::<FlatUntagged>(), r#"{"a":1,"width":3}"#, &[], "untagged"),
     ];
     for (own, values, columns, reason) in cases {
@@ -290,6 +294,18 @@ async fn json_that_only_serde_can_read_is_refused_by_name() {
     // Serde reads the tag into the map too, and would then write it twice.
     let both = Fixture::of_file(".jsonl", r#"{"id":1,"value":{"type":"On"}}"#, &[]).await;
     assert_refused(both.first::<Item<FlatBoth>>().await, &["rest", r#"["type"]"#]);
+}
+
+#[tokio::test]
+async fn an_enum_that_serde_refuses_reads_as_no_variant() {
+    for (own, value, reason) in [
+        (of::<Mixed>(), r#""Low""#, "Low without data"),
+        (of::<AliasedData>(), r#""Old""#, "Old without data"),
+        (of::<External>(), r#"{"Low":1,"Pair":[2,3]}"#, "Low and Pair"),
+    ] {
+        let fixture = Fixture::of_file(".jsonl", &format!(r#"{{"id":1,"value":{value}}}"#), &[]).await;
+        assert_refused(own.read(&fixture, &[]).await, &["Item.value", reason]);
+    }
 }
 
 #[tokio::test]
@@ -332,7 +348,7 @@ async fn an_ignored_attribute_leaves_the_stored_value() -> Result<()> {
         On,
     }
     #[derive(Debug, PartialEq, Record)]
-    #[serde(remote = "Elsewhere", deny_unknown_fields)]
+    #[serde(remote = "Elsewhere")]
     struct Item<'a> {
         share: Share,
         #[serde(with = "cents", getter = "Elsewhere::price")]

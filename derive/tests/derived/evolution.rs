@@ -127,6 +127,37 @@ async fn a_renamed_field_does_not_become_zero() -> Result<()> {
 }
 
 #[tokio::test]
+async fn an_alias_is_read_after_a_rename_is_undone() -> Result<()> {
+    #[derive(Record)]
+    struct Renamed {
+        amount: Option<u32>,
+    }
+    #[derive(Record)]
+    struct Reader {
+        #[serde(alias = "cents")]
+        amount: Option<u32>,
+    }
+    let (fixture, old) = (Fixture::new(), items([Old { cents: 5 }]));
+    fixture.publish().all(&old).await?;
+    fixture.publish().allow_missing().all(&items([Renamed { amount: None }])).await?;
+    assert_eq!(fixture.first::<Item<Reader>>().await?.value.amount, None);
+    fixture.publish().allow_missing().all(&old).await?;
+    assert_eq!(fixture.first::<Item<Reader>>().await?.value.amount, Some(5));
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_map_from_a_file_does_not_lose_an_entry_with_none() -> Result<()> {
+    let fixture = Fixture::of_file(".jsonl", r#"{"id":1,"value":{"Bonn":3}}"#, &[]).await;
+    let stock = |count: Option<u8>| items([BTreeMap::from([("Bonn".to_owned(), count)])]);
+    assert_unchanged(fixture.publish().all(&stock(Some(3))).await);
+    assert_refused(fixture.publish().all(&stock(None)).await, &["value.Bonn", "None", "replace_type"]);
+    fixture.publish().replace_type().all(&stock(None)).await?;
+    assert_eq!(stock(None)[0], fixture.first().await?);
+    Ok(())
+}
+
+#[tokio::test]
 async fn an_optional_field_may_be_removed_but_not_renamed() -> Result<()> {
     #[derive(Record)]
     struct Noted {

@@ -153,3 +153,17 @@ async fn a_running_reader_refuses_another_key_semantics_25() -> Result<()> {
     assert_eq!(consumer.read().get::<Reader>(1)?.unwrap().regions, ["north"]);
     Ok(())
 }
+
+#[tokio::test]
+async fn a_flattened_option_without_any_stored_field_is_unfilled() -> Result<()> {
+    #[derive(Record)]
+    struct Item {
+        #[serde(flatten)]
+        length: Option<Length>,
+    }
+    for (file, expected) in [("id,cm\n1,3\n", &[][..]), ("id,mm\n1,30\n", &["Item.length"])] {
+        let consumer = Fixture::of_csv(file, &[]).await.consumer().record::<Item>().start().await?;
+        assert_eq!(unfilled(&consumer), expected);
+    }
+    Ok(())
+}
