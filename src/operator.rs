@@ -132,7 +132,7 @@ impl Operator {
 
     /// Pins a ring like [`Operator::pin`], but changes nothing if it is held for another reason than `why`.
     ///
-    /// It does not look for missing objects, so that a rollback can publish such a version again.
+    /// It does not warn of missing objects, because a rollback publishes the records again.
     ///
     /// # Errors
     /// As [`Operator::pin`].
@@ -256,9 +256,9 @@ impl Operator {
             why: why.to_owned(),
             yields,
         };
-        // Holding a ring where it is makes nothing worse.
+        // Missing objects must not block an undo, because running consumers may still reach the version.
         if !yields && chain.entry().target(&pin.ring).manifest != Some(pin.manifest) {
-            chain.ensure_stored(pin.manifest).await?;
+            chain.warn_unless_stored(pin.manifest).await?;
         }
         let bases = chain.bases_of(pin.manifest).await?;
         let outcome = self.append(&IfLoadable { operation: &pin, bases }).await?;

@@ -132,7 +132,7 @@ fn a_forgotten_pin_and_a_full_log_are_explained_semantics_14() {
 }
 
 #[test]
-fn a_pin_is_refused_if_each_route_lacks_an_object() {
+fn a_pin_warns_if_each_route_lacks_an_object() {
     let sandbox = Sandbox::new();
     // With so many records, a small delta does not make a snapshot due.
     let rows: Vec<_> = (0..3000_u64).map(|id| format!("{id},{}", id.pow(3))).collect();
@@ -144,18 +144,17 @@ fn a_pin_is_refused_if_each_route_lacks_an_object() {
     }
     sandbox.run("snapshot", &["--version=3"]).succeeds();
     assert_eq!(sandbox.snapshot_formats().len(), 2);
-    let is_refused = |version: &str, object: &str| {
-        let problem = format!("version {version} is not loadable, because {object} is missing");
-        sandbox.run("pin", &[version]).fails(4, &[&problem, "hollowcast verify"]);
+    let warns = |version: &str, object: &str| {
+        let problem = format!("a new host cannot load version {version}, because {object} is missing");
+        let said = sandbox.run("pin", &[version]).succeeds().stderr;
+        assert!(said.contains(&problem), "{said}");
     };
 
     delete_by_hand(&sandbox, "snapshots", 1);
-    sandbox.run("pin", &["3", "--ring=detour"]).succeeds();
-    is_refused("4", &delete_by_hand(&sandbox, "manifests", 3));
-    is_refused("2", &delete_by_hand(&sandbox, "deltas", 0));
-    is_refused("1", &delete_by_hand(&sandbox, "snapshots", 0));
-    // Consumers can still be held where they are.
-    sandbox.run("pin", &["5"]).succeeds();
+    assert!(!sandbox.run("pin", &["3", "--ring=detour"]).succeeds().stderr.contains("is missing"));
+    warns("4", &delete_by_hand(&sandbox, "manifests", 3));
+    warns("2", &delete_by_hand(&sandbox, "deltas", 0));
+    warns("1", &delete_by_hand(&sandbox, "snapshots", 0));
 }
 
 #[cfg(feature = "services")]

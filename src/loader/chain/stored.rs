@@ -11,17 +11,18 @@ use crate::loader::plan::plan;
 use crate::store::{ObjectName, REQUESTS};
 
 impl Chain {
-    /// Fails if the store lacks an object on each route of a new host to a version. Costs a request for each
+    /// Warns if the store lacks an object on each route of a new host to a version. Costs a request for each
     /// blob of a route, and does not verify their content.
-    pub(crate) fn ensure_stored(&self, reference: ManifestReference) -> BoxFuture<'_, Result<()>> {
+    pub(crate) fn warn_unless_stored(&self, reference: ManifestReference) -> BoxFuture<'_, Result<()>> {
         async move {
             let Some(object) = self.missing_object(reference).await? else { return Ok(()) };
-            let problem = format!(
-                "version {} is not loadable, because {object} is missing from {}; restore the object, or \
-                 choose another version; `hollowcast verify` lists the damage",
-                reference.version, self.dataset
+            tracing::warn!(
+                "a new host cannot load version {}, because {object} is missing from {}; restore the object, \
+                 or pin another version; `hollowcast verify` lists the damage",
+                reference.version,
+                self.dataset
             );
-            Err(Error::new(ErrorKind::NotFound, problem))
+            Ok(())
         }
         .boxed()
     }
