@@ -312,3 +312,33 @@ fn a_rollback_names_the_fields_that_stay() {
     sandbox.publish("3.csv", "id\n1\n2\n", &["--allow-missing"]).succeeds();
     assert!(!sandbox.run("rollback", &["2"]).succeeds().stderr.contains("no longer fills"));
 }
+
+#[test]
+fn a_number_that_only_some_records_have_is_noted_in_each_version() {
+    let sandbox = Sandbox::new();
+    let publish = |records: &str| {
+        let options = ["--type=Item", "--schema", &compiled_schema("shop")];
+        sandbox.publish("items.json", records, &options).succeeds().stderr
+    };
+    let note = "the member price of Item is missing in 2 of 3 records, and is stored as 0 there";
+    for price in [2, 3] {
+        let notes = publish(
+            &json!([{"id": 1, "item_title": "Tea", "price": price}, {"id": 2}, {"id": 3}]).to_string(),
+        );
+        assert!(notes.contains(note) && !notes.contains("item_title"), "{notes}");
+    }
+    let merged =
+        sandbox.change("--merge", "changes.json", r#"[{"id":1},{"id":2,"price":1}]"#, &["--type=Item"]);
+    assert!(!merged.succeeds().stderr.contains("is missing"));
+    let notes =
+        publish(r#"[{"id":1,"item_title":"Tea","price":0},{"id":2,"price":1.5},{"id":3,"price":"2"}]"#);
+    assert!(!notes.contains("is missing"), "{notes}");
+}
+
+#[test]
+fn a_default_of_the_schema_or_a_member_of_a_union_may_be_left_out_without_a_note() {
+    let tiles = r#"[{"at":{"x":1,"y":2},"name":"a","circle":1},{"at":{"x":2},"name":"b","picture":""}]"#;
+    let result =
+        Sandbox::new().publish("tiles.json", tiles, &["--schema", &compiled_schema("tiles")]).succeeds();
+    assert!(!result.stderr.contains("is missing"), "{result:?}");
+}

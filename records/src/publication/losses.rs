@@ -10,7 +10,7 @@ use hollowcast::unfilled::{FieldsByType, Guard, NextVersion, fields_of, refused_
 use hollowcast::{Error, Result, State};
 
 use super::error::Mismatch;
-use super::members::{Differences, Missing, Share, top_level_fields};
+use super::members::{Differences, Missing, Share, Zeroed, top_level_fields};
 use super::types::TypeInput;
 use super::{Content, InputOptions};
 use crate::ingest::{EncodeOptions, InputError, MissingFields, Order, encode_with};
@@ -118,6 +118,30 @@ impl LossCheck<'_> {
             }
         }
         if refused.is_empty() { Ok(notes) } else { Err(refusal(input, &refused, new, &stored)) }
+    }
+
+    /// Returns a note on each field that gets an invented value, because some objects of JSON leave it out.
+    pub(super) fn zeroed_notes(self, input: &TypeInput, schema: &Schema) -> Vec<String> {
+        // A merge keeps the stored values.
+        let applies = input.is_json() && self.options.content != Content::Merges;
+        let Some(records) = input.records.get().filter(|_| applies) else { return Vec::new() };
+        let is_listed = |field: &String| self.remembered.unfilled.contains(&input.name, field);
+        let needs_note = |zeroed: &&Zeroed| match zeroed.is_nested {
+            true => zeroed.given.count > 0 || !zeroed.fields.iter().all(is_listed),
+            // A lost column, or a change that lacks one, is refused unless the user has allowed it.
+            false => zeroed.given.count > 0 && self.options.content == Content::Complete,
+        };
+        let note = |Zeroed { column, is_nested, given, value, .. }: &Zeroed| {
+            format!(
+                "the member {column} of {} is missing in {} of {} {}, and is stored as {value} there, because its \
+                 field cannot be null; write the member if it has another default",
+                input.name,
+                given.all - given.count,
+                given.all,
+                if *is_nested { "objects" } else { "records" }
+            )
+        };
+        Differences::of(records, schema, &input.name).zeroed.iter().filter(needs_note).map(note).collect()
     }
 
     /// Finds the fields of `schema` that the inspected files lack, and lets changed records lack the accepted ones.

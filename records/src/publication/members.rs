@@ -16,6 +16,8 @@ pub(super) struct Differences {
     pub(super) missing: Vec<Missing>,
     /// The members with values, but without a field, as options name them.
     pub(super) unknown: Vec<String>,
+    /// The numbers, bools and enums that objects leave out, although their fields have no null and no default.
+    pub(super) zeroed: Vec<Zeroed>,
     /// The stored fields that some column has. Two columns may share a struct.
     present: BTreeSet<String>,
 }
@@ -33,8 +35,22 @@ pub(super) struct Missing {
     pub(super) may_be_null: bool,
 }
 
-/// `count` of `all` records have a member.
-#[derive(Clone, Copy)]
+/// A field that is stored as zero for the objects that lack its member.
+#[derive(Debug)]
+pub(super) struct Zeroed {
+    /// As options name it: `offers[].price`.
+    pub(super) column: String,
+    /// Its stored fields, as in [`StoredField::name`].
+    pub(super) fields: Vec<String>,
+    pub(super) is_nested: bool,
+    /// The objects that have the member.
+    pub(super) given: Share,
+    /// What the others read as.
+    pub(super) value: &'static str,
+}
+
+/// `count` of `all` records or nested objects have a member.
+#[derive(Clone, Copy, Debug)]
 pub(super) struct Share {
     pub(super) count: u64,
     pub(super) all: u64,
@@ -139,7 +155,12 @@ impl Search<'_> {
         }
         for field in &definition.fields {
             let (name, names) = (field.shown_name(), names_of(&stored, &groups, field));
-            let Some(shape) = members.remove(name) else {
+            let shape = members.remove(name);
+            if let Some((value, given)) = zero_value(field).zip(partial_share(shape, object)) {
+                let (column, is_nested) = (format!("{prefix}{name}"), !prefix.is_empty());
+                self.found.zeroed.push(Zeroed { column, fields: names.clone(), is_nested, given, value });
+            }
+            let Some(shape) = shape else {
                 if field.discriminant.is_none() && !names.is_empty() {
                     self.miss(prefix, name, names, may_be_null(schema, field));
                 }
@@ -218,6 +239,27 @@ fn may_be_null(schema: &Schema, field: &Field) -> bool {
                 && matches!(value_type, Type::Text | Type::Data | Type::Struct(_) | Type::List(_))
         }
     }
+}
+
+/// Returns what a field reads as without its member, unless that is null or a default of the schema.
+fn zero_value(field: &Field) -> Option<&'static str> {
+    let FieldKind::Slot { value_type, default: DefaultValue::Zero, .. } = &field.kind else { return None };
+    match value_type {
+        _ if field.discriminant.is_some() => None,
+        Type::Void | Type::Text | Type::Data | Type::Struct(_) | Type::List(_) => None,
+        Type::Bool => Some("false"),
+        Type::Enum(_) => Some("the first value of its enum"),
+        _ => Some("0"),
+    }
+}
+
+/// Returns the share of the `objects` that have a scalar `member`, unless all have it.
+fn partial_share(member: Option<&Shape>, objects: &ObjectShape) -> Option<Share> {
+    let sides = member.iter().flat_map(|it| [it.null, it.boolean, it.integer, it.float, it.text]);
+    let share = Share { count: sides.map(|side| side.count).sum(), all: objects.side.count };
+    // The entries of empty maps have a member without values.
+    let is_counted = member.is_none() || share.count > 0;
+    (is_counted && share.count < share.all).then_some(share)
 }
 
 /// A column of Parquet whose values were not read has no nulls either.

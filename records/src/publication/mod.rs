@@ -274,6 +274,9 @@ impl Input {
         let omissions = remembered.map(|remembered| {
             let mut all = Vec::new();
             for input in types.iter_mut().filter(|input| !input.sources.is_empty()) {
+                for note in losses.zeroed_notes(input, &schema) {
+                    notice(Message::new(note).on_one_line().into_data());
+                }
                 losses.settle(input, &schema);
                 input.settle_omissions(options.content);
                 all.push(input.omissions.clone());
