@@ -1,9 +1,11 @@
 //! The log on standard error.
 
 use std::backtrace::{Backtrace, BacktraceStatus};
+use std::cell::Cell;
 use std::fmt::Display;
 use std::io::{self, IsTerminal, Write, stderr};
 
+use hollowcast::advice::Message;
 use hollowcast::error::redact;
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::filter::LevelFilter;
@@ -13,6 +15,11 @@ use crate::{log_queue, output, progress};
 
 /// These libraries report routine work, or repeat errors that their callers report once.
 const QUIET: &str = "async_nats=off,aws_=off,openraft=off,fjall=warn,lsm_tree=warn,pg_walstream=error";
+
+thread_local! {
+    /// Whether the event that this thread is logging has been redacted already.
+    static IS_REDACTED: Cell<bool> = const { Cell::new(false) };
+}
 
 /// Starts the log of a command. `origin` is the option or variable that `filter` comes from, for the error message.
 pub fn init(origin: &str, filter: &str) -> Result<(), Usage> {
@@ -60,6 +67,16 @@ pub fn make_non_blocking() {
     }));
 }
 
+/// Passes the text of `message` to `log`, which must log nothing else. Secrets are hidden, but no advice, key,
+/// cell or column is taken for one.
+#[doc(hidden)]
+pub fn log_message(message: &Message, log: fn(&str)) {
+    let text = message.redacted(redact);
+    IS_REDACTED.set(true);
+    log(&text);
+    IS_REDACTED.set(false);
+}
+
 /// Parses a filter, which prevails over `quiet`.
 fn parse(origin: &str, quiet: &str, filter: &str) -> Result<EnvFilter, Usage> {
     let refuse = |error: &dyn Display| {
@@ -86,7 +103,11 @@ struct Redacting;
 
 impl Write for Redacting {
     fn write(&mut self, event: &[u8]) -> io::Result<usize> {
-        output::write_to_stderr(&redact(&String::from_utf8_lossy(event)));
+        let text = String::from_utf8_lossy(event);
+        match IS_REDACTED.take() {
+            true => output::write_to_stderr(&text),
+            false => output::write_to_stderr(&redact(&text)),
+        }
         Ok(event.len())
     }
 

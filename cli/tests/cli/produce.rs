@@ -98,6 +98,18 @@ fn files_are_published_when_they_change_and_refused_if_half_is_missing() {
 }
 
 #[test]
+fn the_log_takes_no_cell_for_a_secret() {
+    let sandbox = Sandbox::new();
+    sandbox.file("airports.csv", "icao,gates\nENGM,2\nESSA,3\nLIRF,pass=on\n");
+    let service = start(&sandbox, "producer", &airports(&sandbox));
+    service.logs("published version 1");
+    assert!(service.log().contains(r#""pass=on""#), "{}", service.log());
+    sandbox.file("airports.csv", "icao,gates\ntoken=7,2\ntoken=7,3\n");
+    service.logs("version 1 stays until the source changes");
+    assert!(service.log().contains("token=7"), "{}", service.log());
+}
+
+#[test]
 fn a_folder_that_cannot_be_listed_removes_no_records() {
     // The second folder can be listed, but not entered.
     for (pattern, mode) in [("*/*.csv", 0o300), ("*/airports.csv", 0o600)] {

@@ -5,6 +5,7 @@ use hollowcast::producer::{CycleOptions, CycleOutcome, Producer, ProducerError};
 use hollowcast::{Error, ErrorKind};
 use hollowcast_records::ingest::InputError;
 use hollowcast_records::publication::{InputOptions, Publisher};
+use hollowcast_runtime::log::log_message;
 
 use super::ending::Shutdown;
 use super::source::SourceInput;
@@ -31,6 +32,7 @@ pub(super) fn configured(configuration: &ProducerConfiguration) -> Publisher {
         .references(source.references.clone())
         .wording(settings)
         .notices(|text| tracing::info!("{text}"))
+        .notes(|note| log_message(&note.worded(settings), |text| tracing::info!("{text}")))
         .log_warnings()
         .fed_advice("choose another dataset, or stop the feed and end the feeding once with `hollowcast publish --take-over`")
 }

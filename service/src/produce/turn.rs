@@ -5,6 +5,7 @@ use std::time::{Duration, SystemTime};
 use hollowcast::log::LogEntry;
 use hollowcast::producer::{Producer, Standby, StandbyListener};
 use hollowcast::{Error, ErrorKind};
+use hollowcast_runtime::log::log_message;
 use hollowcast_runtime::producing::condition::Condition;
 use hollowcast_runtime::producing::{Readiness, described, kept};
 use tokio::time::sleep;
@@ -80,7 +81,8 @@ impl<'s> Turn<'s> {
                 Err(Failure::Invalid(error) | Failure::Refused(error)) => {
                     outage.ends();
                     let kept = kept(self.producer.version());
-                    tracing::error!("refused: {error}; {kept} until the source changes");
+                    let message = error.message() + format!("; {kept} until the source changes");
+                    log_message(&message, |text| tracing::error!("refused: {text}"));
                     // Such an attempt may not read the log, and a frequent source leaves `watch` no time for that.
                     tokio::select! {
                         confirmed = confirm(&mut self.producer, None, &self.service.readiness) => {
