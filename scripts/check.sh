@@ -19,6 +19,7 @@ slow_tests=(
     random_datasets
     random_versions_have_a_delta_unless_keys_collide
     routine_retention_rewrites_a_base
+    serve_forgets_old_versions_while_a_dashboard
     steps_sections_and_files_stay_bounded
     the_output_on_the_page_on_sizing_is_right
     the_tour_reports_the_right_numbers

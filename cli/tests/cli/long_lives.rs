@@ -160,6 +160,17 @@ fn a_pin_warns_if_each_route_lacks_an_object() {
 #[cfg(feature = "services")]
 #[tokio::test]
 async fn serve_forgets_old_versions_and_reads_them_again_for_a_page() {
+    old_versions_are_forgotten(270, "/api/airports?limit=1").await;
+}
+
+#[cfg(feature = "services")]
+#[tokio::test]
+async fn serve_forgets_old_versions_while_a_dashboard_polls_a_later_page() {
+    old_versions_are_forgotten(810, "/api/airports?limit=1&before=1000").await;
+}
+
+#[cfg(feature = "services")]
+async fn old_versions_are_forgotten(last: u64, polled_page: &str) {
     let sandbox = Sandbox::new();
     for number in 1..=3 {
         let options = ["--type=Item", "--key=id", &format!("--message=release {number}")];
@@ -170,11 +181,11 @@ async fn serve_forgets_old_versions_and_reads_them_again_for_a_page() {
     service.answers("/api/airports", "release 1");
     let builder = Producer::builder(&Dataset::open(sandbox.dataset()).unwrap(), Schema::default());
     let mut producer = builder.memory(Memory::Heap).start().await.unwrap();
-    for version in 4..=270 {
+    for version in 4..=last {
         producer.rollback(Version(version - 2)).await.unwrap();
         // A service that falls far behind reads everything again.
         if version % 30 == 0 {
-            service.answers("/api/airports?limit=1", &format!(r#""version":{version},"#));
+            service.answers(polled_page, &format!(r#""version":{version},"#));
         }
     }
     producer.stop().await;

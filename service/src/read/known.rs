@@ -22,6 +22,8 @@ const REFUSALS_EVERY: Duration = Duration::from_secs(60);
 pub(super) const MOST_VERSIONS: usize = 256;
 /// How long older versions stay in memory after somebody has asked for some.
 const BROWSING: Duration = Duration::from_secs(60);
+/// With more versions in memory, the older ones are forgotten anyway. A dashboard never stops asking.
+const MOST_WHILE_BROWSING: usize = 3 * MOST_VERSIONS;
 
 /// The versions and events that have been read.
 #[derive(Default)]
@@ -89,7 +91,8 @@ impl Known {
 
     /// The floor alone would not limit the memory, because a pin keeps it from rising.
     fn forget_old_versions(&mut self, entry: &LogEntry) {
-        let last_forgotten = match self.browsed_at.is_some_and(|at| at.elapsed() < BROWSING) {
+        let is_browsed = self.browsed_at.is_some_and(|at| at.elapsed() < BROWSING);
+        let last_forgotten = match is_browsed && self.versions.len() <= MOST_WHILE_BROWSING {
             true => 0,
             false => entry.latest_version().0.saturating_sub(MOST_VERSIONS as u64),
         };
