@@ -25,7 +25,7 @@ pub enum FormatError {
     },
     /// The object was written in another version of the format.
     #[error(
-        "{object}: unknown format version {found}, this release reads version {supported}; upgrade the reader"
+        "{object}: unknown format version {found}, this release reads version {supported}; upgrade this program"
     )]
     UnknownFormatVersion {
         /// Name of the object in the store.

@@ -50,7 +50,7 @@ pub enum TrustError {
     Signed,
     /// The trust file lacks the public key of this writer.
     #[error(
-        "the trust file does not list this writer's key for the dataset {dataset}; add \"{key}\" to `publish` in the trust files of all readers and writers"
+        "the trust file does not list this writer's key for the dataset {dataset}; add \"{key}\" to `publish` in the trust files of all consumers and writers"
     )]
     OwnKey {
         /// The name of the dataset.

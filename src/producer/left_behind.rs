@@ -31,7 +31,7 @@ impl LeftBehind {
         });
         let left: Vec<_> = fields.0.keys().cloned().collect();
         let facts = format!(
-            "version {} adds the type {} and does not write {}, so readers keep the old records of that",
+            "version {} adds the type {} and does not write {}, so consumers keep the old records of that",
             next.state.version(),
             some_names(&added),
             some_names(&left)

@@ -60,7 +60,7 @@ impl Dataset {
     pub(crate) fn warn_of_ignored_signatures(&self) {
         if self.ignores_signatures() && !self.keys.has_warned.swap(true, Ordering::Relaxed) {
             tracing::warn!(
-                "{self} is signed, but this reader does not check its signatures, so whoever can write to the store can change its data; set HOLLOWCAST_TRUST to a trust file with its keys, see docs/security.md"
+                "{self} is signed, but this program does not check its signatures, so whoever can write to the store can change its data; set HOLLOWCAST_TRUST to a trust file with its keys, see docs/security.md"
             );
         }
     }

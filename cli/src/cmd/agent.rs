@@ -31,14 +31,15 @@ const LONGEST_STOP: Duration = Duration::from_secs(120);
 
 /// Follow datasets for programs in other languages, which map them from the state directory
 ///
-/// A reader starts an agent of its own, so this command is needed only for a sidecar or for one agent per host. It listens on the socket agent.sock in
-/// the state directory; readers find it by the variable `HOLLOWCAST_AGENT`. Whoever can open the socket can read the listed datasets.
+/// The library starts an agent of its own, so this command is needed only for a sidecar or for one agent per
+/// host. It listens on the socket agent.sock in the state directory; programs find it by the variable
+/// `HOLLOWCAST_AGENT`. Whoever can open the socket can read the listed datasets.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast agent s3://bucket/airports s3://bucket/prices --state-dir /var/cache/hollowcast
   HOLLOWCAST_AGENT=/var/cache/hollowcast/agent.sock ./my-service")]
 pub(crate) struct Agent {
-    /// The datasets that readers may ask for
+    /// The datasets that programs may ask for
     #[arg(value_name = "URL", required_unless_present_any = ["stdio", "check"])]
     datasets: Vec<DatasetUrl>,
     /// Serve the parent process over standard input and output; it may ask for any dataset, and the agent ends with it

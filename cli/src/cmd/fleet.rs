@@ -89,7 +89,7 @@ impl Fleet {
 
 fn summary(survey: &Survey) -> String {
     if survey.consumers.is_empty() {
-        return "no consumer has reported: it needs a name (`watch --name`, `ConsumerBuilder::name`) and the right to write to fleet/".to_owned();
+        return "no consumer has reported: it needs a name (`watch --name`, `ConsumerBuilder::name`) and the right to write to fleet/, and must be running".to_owned();
     }
     let versions = survey.versions().into_iter().rev().map(|(version, count)| match version.is_none() {
         true => format!("{count} without a version"),

@@ -108,7 +108,7 @@ impl Classify for Mismatch {
                 let facts =
                     Message::new(format!("the producer no longer writes some fields: {}", fields.join(", ")));
                 facts
-                    + "; restore them, or if no reader needs them, "
+                    + "; restore them, or if no consumer needs them, "
                     + Advice::AllowMissing
                     + " (AllowMissing in Go, allowMissing in Java) or set HOLLOWCAST_ALLOW_MISSING=1 for one version"
             }

@@ -32,7 +32,7 @@ const LONGEST_PREFIX: usize = 40;
 /// The number of lost types and fields that a warning names.
 const MOST_NAMES: usize = 8;
 
-/// Write typed accessors for the reader in Go, Java or Node.js
+/// Write typed accessors for a program in Go, Java or Node.js
 ///
 /// The code finds its fields by name, so it also reads later versions with new fields. Its check refuses a version that drops, renames or
 /// changes a field, and names that field.

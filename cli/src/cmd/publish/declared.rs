@@ -45,7 +45,7 @@ pub(super) async fn warn_of_unwritten_types(unwritten: &[String], draft: &Draft)
         let readers = demand.describe(&FieldsByType::of_type(&name, fields));
         let readers = readers.map(|readers| format!("; {readers}")).unwrap_or_default();
         message(format!(
-            "warning: this cycle does not write the type {name}, so readers keep its old records{readers}; if the type was \
+            "warning: this cycle does not write the type {name}, so consumers keep its old records{readers}; if the type was \
              renamed or removed, pass the argument --drop-type={name} once; if it is published separately, pass --keep-type={name}"
         ));
     }

@@ -4,7 +4,7 @@ use super::*;
 use crate::support::service::Service;
 
 const KEYS: &str = "trust = 'trust.toml'\nsigning_key = 'owner.pem'\n";
-const UNCHECKED: &str = "is signed, but this reader does not check its signatures";
+const UNCHECKED: &str = "is signed, but this program does not check its signatures";
 const LISTEN: &str = "[http]\nlisten = '127.0.0.1:0'\n";
 
 impl Site {

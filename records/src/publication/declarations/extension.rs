@@ -149,7 +149,7 @@ impl<'d> Extension<'d> {
                 "changed from {unit} to a number without a unit; keep the duration, or give the field a new name"
             )),
             (None, Some(unit @ Logical::Duration(_))) => Some(format!(
-                "changed from {} to {unit}, so readers would get other values; keep the type, or give the field a new name",
+                "changed from {} to {unit}, so consumers would get other values; keep the type, or give the field a new name",
                 self.stored.type_name(stored.field.value_type()?)
             )),
             _ => None,
