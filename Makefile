@@ -256,7 +256,7 @@ rivals: ## Measure Hollowcast beside its rivals, and write docs/performance.md; 
 		--releases $(SERVERS)/releases/emojibase=hexcode --releases $(SERVERS)/releases/browsers=id \
 		--starts $(SERVERS)/cities/cities.json=geonameid=name --starts cli/airports/01.csv.zst=icao=name \
 		--starts $(SERVERS)/releases/emojibase/release-1.json=hexcode=label --starts $(SERVERS)/releases/browsers/browsers-1.json=id \
-		--page docs/performance.md $(PARTS) $(OPTIONS)
+		--page docs/performance.md --page benches/README.md $(PARTS) $(OPTIONS)
 
 kv-programs:
 	cargo build --profile examples $(KV_BUILD) --bins

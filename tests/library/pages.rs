@@ -27,17 +27,17 @@ fn the_figures_in_the_readme_are_those_that_were_measured() {
     let measured = include_str!("../../docs/performance.md");
     let number = |cell: &'static str| cell.trim_matches([' ', '*']).split(' ').next().unwrap();
     let header = measured.lines().find(|line| line.contains(" with sorted index |")).unwrap();
-    let columns = ["Hollowcast", "Netflix Hollow", "SQLite"]
-        .map(|name| header.split('|').position(|cell| cell.trim() == name).unwrap());
+    let column = |name: &str| header.split('|').position(|cell| cell.trim() == name).unwrap();
+    let columns = ["Hollowcast", "Netflix Hollow", "SQLite"].map(column);
     for row in rows(include_str!("../../README.md"), "| | Hollowcast | Netflix Hollow | SQLite |") {
         let anchor = format!("<a id=\"{}\">", row[0].split_once('#').unwrap().1.trim_end_matches(')'));
         let cells: Vec<_> =
             measured.lines().find(|line| line.contains(&anchor)).unwrap().split('|').collect();
         assert_eq!([row[1], row[2], row[3]].map(number), columns.map(|at| number(cells[at])));
+        if let Some((_, packed)) = row[1].split_once(", or ") {
+            assert_eq!(number(packed), number(cells[column("packed")]));
+        }
     }
-    let resident = measured.lines().find(|line| line.starts_with("| movies: resident bytes")).unwrap();
-    let packed = number(resident.split('|').nth(3).unwrap());
-    assert!(include_str!("../../README.md").contains(&format!(" or {packed} B [packed]")), "{packed}");
 }
 
 /// The lines of the code block that begins with `fence`.

@@ -1,6 +1,6 @@
 //! Measures Hollowcast beside its rivals: the same records, changes and questions, taking turns in one run. Every answer is checked.
 //!
-//! `make rivals` runs it and writes the tables of `docs/performance.md`.
+//! `make rivals` runs it and writes the tables of `docs/performance.md` and `benches/README.md`.
 
 mod addresses;
 mod catalogue;
@@ -64,9 +64,9 @@ struct Arguments {
     starts: Vec<RealData>,
     #[command(flatten)]
     tools: Tools,
-    /// A page in which the tables of the measured parts are replaced
-    #[arg(long, value_name = "FILE")]
-    page: Option<PathBuf>,
+    /// A page in which the tables of the measured parts are replaced; can be repeated
+    #[arg(long = "page", value_name = "FILE")]
+    pages: Vec<PathBuf>,
     /// The cgroup in which memory-limit creates its own [default: that of this process, with cgroups of version 1]
     #[arg(long, value_name = "FOLDER")]
     cgroup: Option<PathBuf>,
@@ -235,21 +235,21 @@ impl Arguments {
         self.replace(name, &text)
     }
 
-    /// Replaces the text of the page between `<!-- name -->` and the next `<!-- end -->`.
+    /// Replaces the text between `<!-- name -->` and the next `<!-- end -->`, in the first page that has them.
     fn replace(&self, name: &str, text: &str) -> Result<()> {
-        let Some(page) = &self.page else { return Ok(()) };
         let (begin, end) = (format!("<!-- {name} -->"), "<!-- end -->");
-        let old = fs::read_to_string(page).with_context(|| format!("cannot read {}", page.display()))?;
-        let Some((before, (_, after))) =
-            old.split_once(&begin).and_then(|(before, rest)| Some((before, rest.split_once(end)?)))
-        else {
-            eprintln!(
-                "{} does not get this table, because it lacks the lines {begin} and {end}",
-                page.display()
-            );
-            return Ok(());
-        };
-        Ok(fs::write(page, format!("{before}{begin}\n\n{text}\n{end}{after}"))?)
+        for page in &self.pages {
+            let old = fs::read_to_string(page).with_context(|| format!("cannot read {}", page.display()))?;
+            if let Some((before, rest)) = old.split_once(&begin)
+                && let Some((_, after)) = rest.split_once(end)
+            {
+                return Ok(fs::write(page, format!("{before}{begin}\n\n{text}\n{end}{after}"))?);
+            }
+        }
+        if !self.pages.is_empty() {
+            eprintln!("no page gets this table, because none has the lines {begin} and {end}");
+        }
+        Ok(())
     }
 }
 
