@@ -4,20 +4,22 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use hollowcast::consumer::{Refresh, RefreshListener};
 use hollowcast::{Dataset, Error};
+use tokio_util::sync::CancellationToken;
 
 use crate::read::ListenerOf;
 
 /// Returns the listeners that log each new version, and the beginning and the end of failures.
-pub(super) fn listeners() -> ListenerOf {
-    Arc::new(|dataset: &Dataset| {
+pub(super) fn listeners(shutdown: CancellationToken) -> ListenerOf {
+    Arc::new(move |dataset: &Dataset| {
         tracing::info!("following {}", hollowcast::error::without_secrets(&dataset.url()));
-        Arc::new(Journal { dataset: dataset.name().to_owned(), last: Mutex::default() })
-            as Arc<dyn RefreshListener>
+        let (dataset, shutdown) = (dataset.name().to_owned(), shutdown.clone());
+        Arc::new(Journal { dataset, shutdown, last: Mutex::default() }) as Arc<dyn RefreshListener>
     })
 }
 
 struct Journal {
     dataset: String,
+    shutdown: CancellationToken,
     last: Mutex<Last>,
 }
 
@@ -49,6 +51,10 @@ impl RefreshListener for Journal {
     }
 
     fn failed(&self, error: &Error) {
+        // The end of the runtime aborts the requests of a refresh, which is no failure of the store.
+        if self.shutdown.is_cancelled() {
+            return;
+        }
         let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
         let error = error.to_string();
         if last.error.as_ref() != Some(&error) {

@@ -50,7 +50,7 @@ impl ServeSettings {
         let shutdown = shutdown::on_signal().context("signals cannot be received")?;
         let server = Server::bind(self.http.server.listen).await?;
         let metrics = Metrics::new();
-        let mut listeners = vec![journal::listeners(), refreshes::listeners(&metrics)];
+        let mut listeners = vec![journal::listeners(shutdown.clone()), refreshes::listeners(&metrics)];
         listeners.extend(self.exec.clone().map(|line| command::listeners(line, exec_timeout, &metrics)));
         let options = Options {
             sources,
