@@ -16,10 +16,10 @@ use crate::support::published;
 /// The clock is paused, so this passes only when all tasks wait.
 const IDLE: Duration = Duration::from_secs(1);
 
-/// Publishes a snapshot of 10 MB.
-async fn large(fixture: &Fixture) -> Producer {
+/// Publishes a snapshot with 100 records.
+async fn large(fixture: &Fixture, megabytes: usize) -> Producer {
     let builder = fixture.producer_builder(schema()).compression(Compression::Plain);
-    let (mut producer, name) = (builder.start().await.unwrap(), "x".repeat(100_000));
+    let (mut producer, name) = (builder.start().await.unwrap(), "x".repeat(megabytes * 10_000));
     published(
         producer
             .cycle(|writer| (0..100).try_for_each(|id| add(writer, &[(id, &format!("{id}{name}"))])))
@@ -52,7 +52,7 @@ async fn stall(fixture: &Fixture, dataset: impl Fn() -> Dataset) -> (JoinSet<()>
 #[tokio::test(start_paused = true)]
 async fn the_downloads_of_many_stores_share_one_budget_and_return_it() {
     let fixture = Fixture::new();
-    large(&fixture).await;
+    large(&fixture, 10).await;
     for is_cancelled in [true, false] {
         let (mut starts, bytes) = stall(&fixture, || fixture.dataset()).await;
         assert!((64 << 20..128 << 20).contains(&bytes), "{bytes}");
@@ -65,9 +65,19 @@ async fn the_downloads_of_many_stores_share_one_budget_and_return_it() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_new_host_requests_a_whole_snapshot_only_if_it_fits_the_budget() {
+    let fixture = Fixture::new();
+    large(&fixture, 55).await;
+    let dataset = fixture.dataset();
+    let (_starts, bytes) = stall(&fixture, || dataset.clone()).await;
+    // One store may use five sixths of 112 MiB, which is room for one of these snapshots, but not for two.
+    assert!((54_000_000..98_000_000).contains(&bytes), "{bytes}");
+}
+
+#[tokio::test(start_paused = true)]
 async fn stalled_snapshots_hold_up_neither_a_small_refresh_nor_another_store() {
     let fixture = Fixture::new();
-    let (mut producer, dataset) = (large(&fixture).await, fixture.dataset());
+    let (mut producer, dataset) = (large(&fixture, 10).await, fixture.dataset());
     let consumer = start(dataset.clone()).await;
     let (_starts, bytes) = stall(&fixture, || dataset.clone()).await;
     assert!((64 << 20..128 << 20).contains(&bytes), "{bytes}");
