@@ -96,7 +96,7 @@ async def trial(options: argparse.Namespace, folder: Path, stack: ExitStack) -> 
     pin = await site.run("pin", SOURCE, str(tail["oldest"]), "--ring=legacy")
     assert isinstance(pin, dict), pin
     pinned = await measure(site, processes, total * 85 // 100, window)
-    results = [compare(young, pinned, is_deleting=False), await check_history(site, options.loads, pin["target"])]
+    results = [compare(young, pinned, unpinned_versions=0), await check_history(site, options.loads, pin["target"])]
 
     unpin = await site.run("unpin", SOURCE, "--ring=legacy")
     assert isinstance(unpin, dict), unpin
@@ -106,7 +106,8 @@ async def trial(options: argparse.Namespace, folder: Path, stack: ExitStack) -> 
     old = await measure(site, processes, total, window)
     # Otherwise its retention could delete a version after it was chosen.
     site.processes["produce"].send_signal(signal.SIGSTOP)
-    return all([*results, compare(young, old, is_deleting=True), await check_history(site, options.loads, None)])
+    results.append(compare(young, old, unpinned_versions=total // 2))
+    return all([*results, await check_history(site, options.loads, None)])
 
 
 def main() -> None:

@@ -17,6 +17,10 @@ DELETING, LIMIT_WHILE_DELETING = ("produce", "mirror"), 2.0
 CONNECTIONS_FOR_DELETING = 16
 # A log entry grows until it names 64 snapshots, of 104 bytes each. The controller reads little else.
 SNAPSHOTS_KB = 64 * 0.104
+# These list their state directory, which grows until it has 16,384 sections. `serve` also remembers as many hashes.
+CACHING, SECTIONS_MIB = ("produce", "serve", "agent"), 16_384 * 320 / 2**20
+# After an unpin, the names of all that the pin has kept are in memory once. The allocator keeps a part of that room.
+PINNED_VERSION_MIB = 1 / 1024
 
 
 def cpu_seconds(process: int) -> float:
@@ -62,18 +66,26 @@ def show(title: str, figures: Figures) -> None:
         print(f"{name:<12}" + "".join(f"{value:>13.2f}" for value in row.values()))
 
 
-def compare(young: Figures, old: Figures, is_deleting: bool) -> bool:
+def limit_of(name: str, column: str, before: float, unpinned_versions: int) -> float:
+    deletes = unpinned_versions > 0 and name in DELETING
+    if column == "private MiB":
+        sections = SECTIONS_MIB if name in CACHING else 0
+        backlog = unpinned_versions * PINNED_VERSION_MIB if deletes else 0
+        return max(before * LIMIT, before + sections + backlog)
+    if deletes and column == "files":
+        return before * LIMIT + CONNECTIONS_FOR_DELETING
+    if (name, column) == ("controller", "KB"):
+        return max(before * LIMIT, before + SNAPSHOTS_KB)
+    return before * (LIMIT_WHILE_DELETING if deletes else LIMIT)
+
+
+def compare(young: Figures, old: Figures, unpinned_versions: int) -> bool:
     """Prints each figure that has grown by more than LIMIT. Returns whether all are within their limits."""
     holds = True
     for name, row in old.items():
-        deletes = is_deleting and name in DELETING
         for column, value in row.items():
             before = young[name][column]
-            limit = before * (LIMIT_WHILE_DELETING if deletes else LIMIT)
-            if deletes and column == "files":
-                limit = before * LIMIT + CONNECTIONS_FOR_DELETING
-            if (name, column) == ("controller", "KB"):
-                limit = max(limit, before + SNAPSHOTS_KB)
+            limit = limit_of(name, column, before, unpinned_versions)
             if column != "deletions" and value > LIMIT * before:
                 verdict = "holds" if value <= limit else "FAILS"
                 print(f"{name}, {column}: from {before:.2f} to {value:.2f}, at most {limit:.2f}: {verdict}")
