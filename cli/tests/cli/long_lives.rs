@@ -166,7 +166,7 @@ async fn serve_forgets_old_versions_and_reads_them_again_for_a_page() {
 #[cfg(feature = "services")]
 #[tokio::test]
 async fn serve_forgets_old_versions_while_a_dashboard_polls_a_later_page() {
-    old_versions_are_forgotten(810, "/api/airports?limit=1&before=1000").await;
+    old_versions_are_forgotten(330, "/api/airports?limit=1&before=1000").await;
 }
 
 #[cfg(feature = "services")]

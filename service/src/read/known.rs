@@ -22,8 +22,6 @@ const REFUSALS_EVERY: Duration = Duration::from_secs(60);
 pub(super) const MOST_VERSIONS: usize = 256;
 /// How long older versions stay in memory after somebody has asked for some.
 const BROWSING: Duration = Duration::from_secs(60);
-/// With more versions in memory, the older ones are forgotten anyway. A dashboard never stops asking.
-const MOST_WHILE_BROWSING: usize = 3 * MOST_VERSIONS;
 
 /// The versions and events that have been read.
 #[derive(Default)]
@@ -48,6 +46,8 @@ pub(super) struct Known {
     served: Option<VersionSummary>,
     /// When another page than the first was last asked for.
     browsed_at: Option<Instant>,
+    /// The newest version at the time when old ones were last forgotten.
+    latest_when_forgotten: u64,
 }
 
 /// Who has signed a dataset.
@@ -92,10 +92,12 @@ impl Known {
     /// The floor alone would not limit the memory, because a pin keeps it from rising.
     fn forget_old_versions(&mut self, entry: &LogEntry) {
         let is_browsed = self.browsed_at.is_some_and(|at| at.elapsed() < BROWSING);
-        let last_forgotten = match is_browsed && self.versions.len() <= MOST_WHILE_BROWSING {
-            true => 0,
-            false => entry.latest_version().0.saturating_sub(MOST_VERSIONS as u64),
-        };
+        // A dashboard never stops asking, so browsing can only put this off.
+        let (latest, mut last_forgotten) = (entry.latest_version().0, 0);
+        if !is_browsed || latest > self.latest_when_forgotten + MOST_VERSIONS as u64 {
+            self.latest_when_forgotten = latest;
+            last_forgotten = latest.saturating_sub(MOST_VERSIONS as u64);
+        }
         // The reference of one unread manifest stays, and leads to the older ones.
         self.references = self.references.split_off(&last_forgotten.max(entry.floor.0));
         let first = (last_forgotten + 1).max(entry.floor.0);
