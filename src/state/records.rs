@@ -194,6 +194,21 @@ impl Records {
         }
     }
 
+    /// Prefetches the estimated place of a plain row's texts and lists, without reading the row.
+    ///
+    /// The estimate is wrong by a few pages. It still loads the right part of the page table, which is a large share of
+    /// a cache miss on a virtual machine.
+    #[inline(always)]
+    pub(super) fn prefetch_near_values(&self, row: u32) {
+        let PlainRows { rows, list, .. } = &self.plain;
+        let (words, count) = (list.segment().words(), rows.len() as usize);
+        // Values follow the rows, in their order. A shard ends with one bit for each row.
+        let first = rows.first_word() + count * rows.row_words();
+        let length = words.len().saturating_sub(first + count / 64);
+        let offset = length as f32 * row as f32 / count as f32;
+        words.get(first.saturating_add(offset as usize)).into_iter().for_each(prefetch);
+    }
+
     #[inline]
     pub(crate) fn typed<T: OwnedStruct>(&self, row: u32) -> T::Reader<'_> {
         match self.plain.list.get::<T>(row) {

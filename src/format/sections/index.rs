@@ -21,6 +21,8 @@ const GROUPS: u16 = 0;
 const STARTS: u16 = 1;
 /// The average number of keys in a bucket.
 const BUCKET_KEYS: usize = 2;
+/// The number of buckets between two sampled offsets. An estimate between them is seldom wrong by more than a cache line.
+const SAMPLED_BUCKETS: usize = 256;
 /// The length of the [`header`].
 pub(crate) const HEADER_BYTES: usize = 32;
 
@@ -138,6 +140,8 @@ pub(crate) struct Buckets {
     groups: SegmentBytes,
     starts: SegmentBytes,
     guide: Option<Guide>,
+    /// Every [`SAMPLED_BUCKETS`]th offset of a run without a guide. They are few enough to stay in the CPU's cache.
+    sampled_starts: Box<[u32]>,
 }
 
 impl Buckets {
@@ -151,8 +155,14 @@ impl Buckets {
             SegmentBytes::new(Arc::clone(segment), at..at + length).expect("a list is within its section")
         };
         let groups = bytes(8 * groups.at, 8 * groups.words.len());
-        let buckets = Self { groups, starts: bytes(starts.at, starts.bytes.len()), guide: None };
-        Ok(Self { guide: buckets.find_guide(segment), ..buckets })
+        let starts = bytes(starts.at, starts.bytes.len());
+        let mut buckets = Self { groups, starts, guide: None, sampled_starts: Box::default() };
+        buckets.guide = buckets.find_guide(segment);
+        if buckets.guide.is_none() {
+            let sampled = (0..=buckets.len()).step_by(SAMPLED_BUCKETS);
+            buckets.sampled_starts = sampled.map(|bucket| buckets.start(bucket) as u32).collect();
+        }
+        Ok(buckets)
     }
 
     fn find_guide(&self, segment: &Arc<Segment>) -> Option<Guide> {
@@ -197,6 +207,17 @@ impl Buckets {
     #[inline(always)]
     pub(crate) fn cells(&self, bucket: u32) -> &[[u8; 4]] {
         self.groups(bucket..bucket + 1).0.as_chunks().0
+    }
+
+    /// Prefetches the estimated place of a bucket's cells, so that they load at the same time as its offset.
+    #[inline(always)]
+    pub(crate) fn prefetch_cells(&self, bucket: u32) {
+        let (sample, distance) = (bucket as usize / SAMPLED_BUCKETS, bucket as usize % SAMPLED_BUCKETS);
+        let Some(&[start, end, ..]) = self.sampled_starts.get(sample..) else { return };
+        let estimate = start as usize + end.saturating_sub(start) as usize * distance / SAMPLED_BUCKETS;
+        for at in [estimate, estimate + 64, estimate.saturating_sub(64)] {
+            self.groups.bytes().get(at).into_iter().for_each(prefetch);
+        }
     }
 
     #[inline(always)]

@@ -57,6 +57,7 @@ impl Run {
     pub(super) fn candidates(&self, hash: u64, key: &[u8]) -> &[[u8; 4]] {
         let bucket = bucket_of(hash, self.buckets.len());
         if self.cells.is_some() {
+            self.buckets.prefetch_cells(bucket);
             return self.buckets.cells(bucket);
         }
         self.buckets.groups(bucket..bucket + 1).find(|group| group.key == key).unwrap_or_default().rows
