@@ -51,6 +51,8 @@ pub(super) struct Follower {
     indexer: Indexer,
     /// `None` for plain rows.
     packer: Option<Arc<Packer>>,
+    /// Whether the rows are plain only because the first state had no packed snapshots, and the log has not said so.
+    warns_of_packed_snapshots: bool,
     tail: Tail,
     identity: Identity,
     /// `None` for a consumer without a name.
@@ -126,6 +128,7 @@ impl Follower {
             loader,
             indexer,
             packer,
+            warns_of_packed_snapshots: false,
             tail,
             record_key: identity.ring.clone(),
             identity,

@@ -255,6 +255,34 @@ mod service {
     }
 
     #[test]
+    fn a_host_that_starts_with_a_version_without_packed_snapshots_warns_once() {
+        let (sandbox, states) = (Sandbox::new(), [on_disk(), on_disk()]);
+        let start = |name, state, variable| {
+            let mut command = command(&sandbox, "serve", state, variable);
+            Service::spawn(&sandbox, name, command.args(["--listen=127.0.0.1:0", "--poll=100ms"]))
+        };
+        let (path, warning) = ("/api/airports/Item/1", "restart it to use packed rows");
+        sandbox.publish("1.csv", "id,name\n1,tea\n", &["--type=Item", "--key=id"]).succeeds();
+        let (stopped, plain) = (start("stopped", &states[0], ""), start("plain", &states[1], "false"));
+        stopped.answers(path, "tea");
+        plain.answers(path, "tea");
+        stopped.terminate();
+
+        sandbox.publish("2.csv", "id,name\n1,coffee\n", &["--packed"]).succeeds();
+        let returned = start("returned", &states[0], "");
+        returned.logs(warning);
+        sandbox.publish("3.csv", "id,name\n1,cocoa\n", &[]).succeeds();
+        returned.answers(path, "cocoa");
+        plain.answers(path, "cocoa");
+        assert_eq!([&returned, &plain].map(|service| service.log().matches(warning).count()), [1, 0]);
+
+        returned.terminate();
+        let restarted = start("restarted", &states[0], "");
+        restarted.answers(path, "cocoa");
+        until(|| gauge(&restarted, "packed").ok_or_else(|| restarted.log()));
+    }
+
+    #[test]
     fn the_producer_service_has_a_key_for_packed_snapshots() {
         let sandbox = Sandbox::new();
         let file = sandbox.file("1.csv", "id,name\n1,tea\n");

@@ -13,6 +13,7 @@ impl Follower {
     /// Later snapshots are checked before they are shown.
     pub(in crate::consumer) fn keep_row_form(&mut self) -> bool {
         let is_packed = self.loader.row_form().is_packed(self.has_packed_snapshots());
+        self.warns_of_packed_snapshots = !is_packed && self.loader.row_form() == RowForm::AsPublished;
         let row_form = if is_packed { RowForm::Packed } else { RowForm::Plain };
         self.loader = self.loader.clone().with_row_form(row_form).deferring_checks(false);
         if !is_packed {
@@ -24,6 +25,19 @@ impl Follower {
                 .for_each(StateDirectory::stop_tracking_files);
         }
         is_packed
+    }
+
+    /// Warns once if the consumer would have packed rows, had it started with `new`.
+    pub(super) fn warn_if_rows_stay_plain(&mut self, new: &Loaded) {
+        if self.warns_of_packed_snapshots && new.has_packed_snapshots() {
+            self.warns_of_packed_snapshots = false;
+            tracing::warn!(
+                "version {} of {} has packed snapshots, but this consumer keeps plain rows, because it started with a \
+                 version without them; restart it to use packed rows",
+                new.state.version(),
+                self.loader.dataset().name()
+            );
+        }
     }
 
     /// Tells whether the dataset has packed snapshots at the current version.

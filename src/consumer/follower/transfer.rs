@@ -168,6 +168,7 @@ impl Follower {
 
     /// Makes `loaded` the current state, and keeps the previous one unless it belongs to a history that was replaced.
     fn replace(&mut self, loaded: Loaded) {
+        self.warn_if_rows_stay_plain(&loaded);
         self.field_watch.serve(&loaded.state);
         self.keys.learn(&loaded.state);
         let was_own = self.own().is_some();
