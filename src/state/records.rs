@@ -194,12 +194,16 @@ impl Records {
         }
     }
 
-    /// Prefetches the estimated place of a plain row's texts and lists, without reading the row.
+    /// Prefetches a row and the estimated place of its texts and lists, without waiting for the row.
     ///
     /// The estimate is wrong by a few pages. It still loads the right part of the page table, which is a large share of
     /// a cache miss on a virtual machine.
     #[inline(always)]
-    pub(super) fn prefetch_near_values(&self, row: u32) {
+    pub(super) fn prefetch_with_values(&self, row: u32) {
+        self.prefetch(row);
+        if self.packed().is_some() {
+            return;
+        }
         let PlainRows { rows, list, .. } = &self.plain;
         let (words, count) = (list.segment().words(), rows.len() as usize);
         // Values follow the rows, in their order. A shard ends with one bit for each row.

@@ -44,11 +44,6 @@ impl DirectField {
         None
     }
 
-    #[inline(always)]
-    pub(super) fn is_text(&self) -> bool {
-        matches!(self.slot, Slot::Text { .. })
-    }
-
     /// Passes the key of `record` to `each`, and tells it whether that is null. `scratch` is overwritten.
     #[inline(always)]
     pub(super) fn visit(

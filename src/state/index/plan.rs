@@ -98,10 +98,6 @@ impl Plan {
     #[inline(always)]
     pub(super) fn has_key(&self, row: Row<'_>, key: &[u8]) -> bool {
         let Some(direct) = &self.direct else { return false };
-        if direct.is_text() && !row.is_packed() {
-            let (records, number) = row.place();
-            records.prefetch_near_values(number);
-        }
         row.with_pointers(&self.wanted, |record| direct.has_key(record, key))
     }
 

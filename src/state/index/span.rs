@@ -176,6 +176,8 @@ impl Span {
         }
         let (section, row) = self.locate(number)?;
         let shard = &table.base.shards()[section as usize];
+        // The caller reads the key next. These cache misses overlap with those of the two checks.
+        shard.records.prefetch_with_values(row);
         let is_live = table.slots.pair(2 * u64::from(number)) & DEAD == 0;
         (is_live && shard.populated(row)).then(|| shard.records.row(row))
     }
