@@ -35,11 +35,13 @@ struct Site {
     sandbox: Sandbox,
     turn: usize,
     versions: u64,
+    /// The stored heartbeat before the last publish began.
+    earlier_heartbeat: Option<Vec<u8>>,
 }
 
 impl Site {
     fn new() -> Self {
-        let mut site = Self { sandbox: Sandbox::new(), turn: 0, versions: 0 };
+        let mut site = Self { sandbox: Sandbox::new(), turn: 0, versions: 0, earlier_heartbeat: None };
         fs::create_dir(site.temporary()).unwrap();
         site.publish();
         site
@@ -50,9 +52,14 @@ impl Site {
         self.sandbox.folder().join("tmp")
     }
 
+    fn heartbeat(&self) -> Option<Vec<u8>> {
+        fs::read(self.sandbox.dataset().join("hints/heartbeat")).ok()
+    }
+
     /// A publish with new content.
     fn next(&mut self, log: &str) -> Command {
         self.turn += 1;
+        self.earlier_heartbeat = self.heartbeat();
         let file = self.sandbox.file("airports.csv", airports(ROWS, self.turn));
         let mut command = self.sandbox.command("publish");
         command.env("TMPDIR", self.temporary()).arg(file);
@@ -74,8 +81,15 @@ impl Site {
         self.versions = found;
         self.sandbox.exports(&airports(ROWS, self.turn - 1 + added as usize), &[]);
         self.sandbox.run("verify", &[]).succeeds();
-        // Without `--wait`, this fails if the killed producer still counts as live.
-        self.publish();
+        if self.heartbeat() == self.earlier_heartbeat {
+            // Only a heartbeat names the process, so the claim counts as live until it is old.
+            assert!(["populate", "upload"].contains(&phase), "no heartbeat was written before {phase}");
+            self.versions += 1;
+            complete(self.next("warn").arg("--wait"));
+        } else {
+            // Without `--wait`, this fails if the killed producer still counts as live.
+            self.publish();
+        }
         assert_eq!(self.sandbox.versions(), (1..=self.versions).rev().collect::<Vec<u64>>());
         assert_eq!(entries(&self.temporary()), 0, "killed in {phase}");
         let temporary = self.sandbox.state_directory().join("tmp");
