@@ -191,7 +191,7 @@ fuzz: ## Feed hostile bytes to all parsers for MINUTES=15; TARGETS="csv http" ch
 
 .PHONY: fuzz-readers
 fuzz-readers: ## Feed damaged packed rows to the decoder of Go for MINUTES=5, and to that of Java for ROUNDS=100000 from SEED=1
-	go -C bindings/go test -run - -fuzz FuzzPackedSection -fuzztime $(or $(MINUTES),5)m .
+	go -C bindings/go test -run - -fuzz FuzzPackedSection -fuzztime $(or $(MINUTES),5)m -fuzzminimizetime 10x .
 	mvn -B -q -f bindings/java test -Dtest='PackedTest#damage*' -Drounds=$(or $(ROUNDS),100000) -Dseed=$(or $(SEED),1)
 
 miri: ## Test the unsafe code of the library under Miri; needs `rustup toolchain install nightly -c miri,rust-src`

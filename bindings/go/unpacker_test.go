@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"encoding/json"
+	"hash/crc32"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -183,16 +184,26 @@ func readAll(t *testing.T, read func([]byte) (*State, error), section []byte) bo
 		return sample[0].Value.Uint64()
 	}
 	var buffer RowBuffer
+	random := rand.New(rand.NewPCG(uint64(crc32.ChecksumIEEE(section)), 0))
 	before := allocated()
 	for record := range state.Table("Item").All() {
 		found, _ := state.Table("Item").Get(record.Field("id"))
-		_, _, _ = record.Map(), byField(record), record.Equal(found)
-		_, _ = record.Decode(new(map[string]any)), byField(record.Unpack(&buffer))
-		// A damaged code can make each row as large as the format allows. One of them is enough.
-		if used := allocated() - before; used > 1<<29 {
-			t.Fatalf("copies of a record have taken %d bytes", used)
-		} else if used > 1<<23 {
-			break
+		reads := []func(){
+			func() { _ = record.Map() },
+			func() { _ = byField(record) },
+			func() { _ = record.Equal(found) },
+			func() { _ = record.Decode(new(map[string]any)) },
+			func() { _ = byField(record.Unpack(&buffer)) },
+		}
+		for _, at := range random.Perm(len(reads)) {
+			reads[at]()
+			// A damaged code can make each row as large as the format allows. One copy of such a row is enough, because
+			// the fuzzer fails an input that takes ten seconds.
+			if used := allocated() - before; used > 1<<28 {
+				t.Fatalf("copies of a record have taken %d bytes", used)
+			} else if used > 1<<23 {
+				return true
+			}
 		}
 	}
 	return true
@@ -259,6 +270,7 @@ func FuzzPackedSection(f *testing.F) {
 	section, read := loadSample(f)
 	f.Add([]byte{})
 	f.Add([]byte{200, 0, 255, 0, 9, 1})
+	f.Add([]byte("b*v")) // Makes a huge list.
 	// Each three bytes change one of the section. Few other sections have the right length to be opened.
 	f.Fuzz(func(t *testing.T, changes []byte) {
 		damaged := slices.Clone(section)

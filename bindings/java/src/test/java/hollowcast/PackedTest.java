@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
@@ -13,16 +14,20 @@ import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 class PackedTest extends Fixture {
     private static final Path SAMPLE = Path.of("../corpus/sample-packed").toAbsolutePath();
@@ -87,6 +92,7 @@ class PackedTest extends Fixture {
     }
 
     @Test
+    @Timeout(value = 7, unit = TimeUnit.DAYS) // For `make fuzz-readers`. Each round has a deadline of its own.
     void damageGivesAnErrorOrAWrongValue() throws Exception {
         run(new ProcessBuilder("cp", "-R", SAMPLE + "/.", "."));
         State sound = read(folder);
@@ -102,30 +108,41 @@ class PackedTest extends Fixture {
                 damaged[random.nextInt(damaged.length)] ^= (byte) change;
             }
             Files.write(path, damaged, StandardOpenOption.WRITE);
-            Table items;
-            try {
-                items = read(folder).table("Item");
-            } catch (RuntimeException refused) {
-                continue;
-            }
-            opened++;
-            // A damaged code can make each row as large as the format allows, so a few must do.
-            for (Struct record : items.stream().skip(round % 36).limit(4).toList()) {
-                try {
-                    for (Slot slot : record.layout.slots) {
-                        record.isNull(slot.name());
-                        String.valueOf(record.get(slot, Object.class));
-                    }
-                    String.valueOf(record.getList("words", Object.class));
-                    List.of(Json.of(record), record.hashCode(), record.toMap(), "" + record.getString("country"),
-                            "" + record.getString("name"), items.getMany(record.getLong("id")).size());
-                } catch (HollowcastException damage) {
-                    assertEquals(HollowcastException.Kind.CORRUPT, damage.kind());
-                    errors++;
-                }
+            int first = round % 36;
+            OptionalInt found = assertTimeoutPreemptively(Duration.ofMinutes(2), () -> countErrors(first));
+            if (found.isPresent()) {
+                opened++;
+                errors += found.getAsInt();
             }
         }
         assertTrue(opened > 40 && errors > 0, opened + " sections, " + errors + " errors");
+    }
+
+    /** Counts the errors in a few records of the damaged sample. The result is empty if it cannot be opened. */
+    private OptionalInt countErrors(int first) throws Exception {
+        Table items;
+        try {
+            items = read(folder).table("Item");
+        } catch (RuntimeException refused) {
+            return OptionalInt.empty();
+        }
+        int errors = 0;
+        // A damaged code can make each row as large as the format allows, so a few must do.
+        for (Struct record : items.stream().skip(first).limit(4).toList()) {
+            try {
+                for (Slot slot : record.layout.slots) {
+                    record.isNull(slot.name());
+                    String.valueOf(record.get(slot, Object.class));
+                }
+                String.valueOf(record.getList("words", Object.class));
+                List.of(Json.of(record), record.hashCode(), record.toMap(), "" + record.getString("country"),
+                        "" + record.getString("name"), items.getMany(record.getLong("id")).size());
+            } catch (HollowcastException damage) {
+                assertEquals(HollowcastException.Kind.CORRUPT, damage.kind());
+                errors++;
+            }
+        }
+        return OptionalInt.of(errors);
     }
 
     @Test
