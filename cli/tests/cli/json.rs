@@ -95,6 +95,20 @@ fn a_map_is_an_object_with_only_its_own_keys() {
 }
 
 #[test]
+fn the_largest_object_becomes_a_map_if_a_schema_cannot_hold_all_columns() {
+    let object = |value: &str| {
+        let members: Vec<_> = (0..260).map(|key| format!(r#""k{key:03}":{value}"#)).collect();
+        format!("{{{}}}", members.join(","))
+    };
+    let record = format!(r#"{{"id":1,"size":{{"width":2}},"grid":{}}}"#, object(&object("7")));
+    let sandbox = Sandbox::new();
+    let published = first(&sandbox, &record, &[]).succeeds();
+    let output = published.stdout + &published.stderr;
+    assert!(output.contains("size Item.Size, grid map"), "{output}");
+    assert!(found(&sandbox, &["id=1"]) == record, "the record has changed");
+}
+
+#[test]
 fn an_object_with_too_many_keys_becomes_a_map() {
     let shops = |count| {
         lines(count, |id| {

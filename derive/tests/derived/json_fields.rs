@@ -59,3 +59,30 @@ async fn the_order_of_a_hash_table_makes_no_version() -> Result<()> {
     assert_unchanged(fixture.publish().all(&records(GIVEN)).await);
     Ok(())
 }
+
+#[tokio::test]
+async fn tuples_and_variants_are_stored_as_serde_json_writes_them() -> Result<()> {
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    struct Metres(u8);
+
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    struct Point(i8, i8);
+
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    enum Figure {
+        Line(Point, Point),
+        Circle { centre: Point, radius: Metres },
+    }
+
+    #[derive(Debug, PartialEq, Serialize, Record)]
+    struct Drawing(#[hollowcast(json)] (Figure, (), Figure));
+
+    let circle = Figure::Circle { centre: Point(0, -1), radius: Metres(5) };
+    let given = items([Drawing((Figure::Line(Point(4, 3), Point(2, 1)), (), circle))]);
+    let fixture = Fixture::new();
+    fixture.publish().all(&given).await?;
+    assert_eq!(fixture.json().await, serde_json::to_string(&given[0]).unwrap());
+    let state = fixture.consumer().record::<Item<Drawing>>().start().await?.state();
+    assert_eq!(state.all::<Item<Drawing>>()?.collect::<Result<Vec<_>>>()?, given);
+    Ok(())
+}

@@ -7,9 +7,10 @@ use std::time::Duration;
 use hollowcast::announce::{Bus, InProcessBus};
 use hollowcast::consumer::{ConsumerBuilder, Memory, Wait};
 use hollowcast::fleet::{Fleet, Stuck};
+use hollowcast::loader::Chain;
 use hollowcast::mirror::{Mirror, promote};
 use hollowcast::rollout::{Controller, Decision};
-use hollowcast::store::ObjectKind;
+use hollowcast::store::{ObjectKind, ObjectName};
 use hollowcast::{Consumer, Dataset, Producer, Store};
 use tokio::time::sleep;
 
@@ -197,4 +198,28 @@ async fn a_consumer_knows_whether_its_reports_can_reach_a_controller_semantics_3
     promoted(mirror).await;
     sleep(Duration::from_secs(61)).await;
     assert_eq!(failing(), [false, false, true, false]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_consumer_ahead_of_the_log_has_another_history_unless_the_log_catches_up() {
+    let fixture = Fixture::new();
+    let home = fixture.dataset();
+    publish(&home, "first").await;
+    let before = Chain::open(&home).await.unwrap();
+    publish(&home, "second").await;
+    let _consumer = fixture.quiet_consumer().name("shop").start().await.unwrap();
+    sleep(Duration::from_secs(1)).await;
+    let standing =
+        async || Fleet::open(&home).unwrap().survey(before.entry()).await.unwrap().consumers.remove(0);
+    assert_eq!(standing().await.stuck, None, "version 2 was published during the survey");
+
+    // As after the restore of a backup that has only version 1.
+    let mut entries = home.list(ObjectKind::Log, None).await.unwrap();
+    entries.retain(|entry| matches!(entry.name, ObjectName::LogEntry(at) if at > before.entry().sequence));
+    for object in entries.into_iter().chain(home.list(ObjectKind::Hints, None).await.unwrap()) {
+        home.delete(&object.name).await.unwrap();
+    }
+    let lost = standing().await;
+    assert_eq!(lost.stuck, Some(Stuck::Behind));
+    assert!(lost.report.last_error.unwrap().contains("its version 2 is from a lost history"));
 }

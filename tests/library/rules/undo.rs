@@ -81,3 +81,19 @@ async fn an_unpin_checks_a_version_that_is_published_meanwhile() {
     let error = unpinned.unwrap_err().to_string();
     assert!(error.contains("version 4 has the same records as version 2"), "{error}");
 }
+
+#[tokio::test(start_paused = true)]
+async fn previous_is_refused_once_retention_has_deleted_the_release() {
+    let fixture = Fixture::new();
+    let mut producer = fixture.producer_with(&[(1, "Rome")]).await;
+    grow(&mut producer, 2).await;
+    let mut operator = fixture.operator();
+    operator.pin("", Version(3), "").await.unwrap();
+    assert_eq!(operator.resolve(VersionName::Previous).await.unwrap(), Version(2));
+    grow(&mut producer, 70).await;
+    operator.pin("", Version(73), "").await.unwrap();
+    fixture.retention(1).run(&()).await.unwrap();
+    let error = operator.resolve(VersionName::Previous).await.unwrap_err();
+    assert_eq!(error.kind(), ErrorKind::NotFound);
+    assert!(error.to_string().contains("the log does not show the latest release"), "{error}");
+}
