@@ -107,7 +107,7 @@ site: ## Build the pages as a web site with search into target/site, and check i
 	scripts/servers.sh mdbook
 	python3 scripts/build_site.py $(SERVERS)/mdbook/mdbook
 
-coverage: ## Print the share of the library's lines that its tests reach, and expect more than 95 %
+coverage: ## Print the share of the library's lines that the tests of all crates and readers reach, and expect more than 95 %
 	scripts/coverage.sh
 
 test-damage: ## Corrupt each file of a store and a state directory with FLIPS=48 flipped bits and in other ways, and kill KILLS=300 processes

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Runs the tests of the library, and prints the share of its lines that they reach. Tests, generated code and the features of the clouds do not count.
+# Prints the share of the library's lines that are reached by its own tests, and by those of the other crates and of the
+# readers. Tests and generated code do not count.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -7,11 +8,28 @@ least=95
 report=target/coverage.lcov
 uncounted='(^|/)(examples|generated|testdata|testing|tests)/|/(tests|testing)\.rs$|/format/samples\.rs$'
 
-cargo llvm-cov --version >/dev/null 2>&1 || cargo install --quiet --locked --debug cargo-llvm-cov
-mkdir -p target
-# Processes that tests kill leave damaged profiles. Examples are built only as tests here, not as programs.
-cargo llvm-cov --locked -p hollowcast --features serde --no-fail-fast --failure-mode all \
-    --ignore-filename-regex "$uncounted" --lcov --output-path "$report" -- --skip examples::
+llvm=$(rustc --print target-libdir)/../bin
+if [ ! -x "$llvm/llvm-cov" ]; then
+    echo "llvm-cov is missing; run 'rustup component add llvm-tools'" >&2
+    exit 1
+fi
+scripts/setup.sh
+
+export CARGO_TARGET_DIR=$PWD/target/coverage INSTRUMENT_COVERAGE=1
+profiles=$CARGO_TARGET_DIR/profiles
+rm -rf "$profiles"
+# With %c, a program keeps its counters in the file while it runs, so it also counts if a test kills it.
+export LLVM_PROFILE_FILE=$profiles/%m%c.profraw
+
+scripts/check.sh --short features long stores python readers
+
+"$llvm/llvm-profdata" merge --sparse --failure-mode all --output "$profiles/all.profdata" "$profiles"/*.profraw
+objects=()
+for file in "$CARGO_TARGET_DIR"/debug/{deps,examples}/*; do
+    if [ -f "$file" ] && [ -x "$file" ] && grep -q __llvm_covmap "$file"; then objects+=(--object "$file"); fi
+done
+"$llvm/llvm-cov" export --format lcov --skip-functions --instr-profile "$profiles/all.profdata" \
+    --ignore-filename-regex "$uncounted" "${objects[@]}" --sources src >"$report"
 
 awk -F '[:,]' -v root="$PWD/src/" -v least="$least" '
     # Unit tests are the last part of their file.

@@ -1,4 +1,10 @@
 #!/usr/bin/env bash
+# For scripts/coverage.sh. Each crate is instrumented, because it compiles its own copies of the library's generic code.
+if [ -n "${INSTRUMENT_COVERAGE:-}" ]; then
+    set -- "$@" -C instrument-coverage
+    if [[ $OSTYPE = linux* ]]; then set -- "$@" -C llvm-args=-runtime-counter-relocation; fi
+fi
+
 # Compiles the tests and examples of the library without optimisation, and leaves the library itself as Cargo.toml says.
 # A profile of Cargo covers all targets of a package, and optimising these takes much longer than running them.
 case "${CARGO_PKG_NAME:-}: $* " in

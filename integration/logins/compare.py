@@ -49,7 +49,8 @@ class Trial:
         self.home.mkdir()
         self.cloud.callers.clear()
         self.options.clear()
-        os.environ.clear()
+        for name in set(os.environ) - {"LLVM_PROFILE_FILE"}:
+            del os.environ[name]
         os.environ.update(
             HOME=str(self.home), PATH=os.defpath, AZURE_MSI_ENDPOINT=f"{self.url}/metadata/identity/oauth2/token"
         )

@@ -45,6 +45,8 @@ class Site:
             "HOLLOWCAST_PROGRAM": self.program,
             "HOLLOWCAST_ADDON": str(build / f"deps/libhollowcast_node.{suffix}"),
         }
+        if "LLVM_PROFILE_FILE" in os.environ:
+            self.environment["LLVM_PROFILE_FILE"] = os.environ["LLVM_PROFILE_FILE"]
         package, classes = folder / "hollowcast", str(folder / "classes")
         shutil.copytree(BINDINGS / "python/hollowcast", package, ignore=shutil.ignore_patterns("*.so"))
         (package / "_native.abi3.so").symlink_to(build / f"deps/libhollowcast_python.{suffix}")

@@ -27,6 +27,7 @@ impl Host {
             .args(line.replace("URL", &format!("{}/airports", bucket.url)).split(' '))
             .current_dir(&self.0);
         command.env_clear().envs(bucket.environment()).env("HOME", self.0.path());
+        command.envs(std::env::var_os("LLVM_PROFILE_FILE").map(|file| ("LLVM_PROFILE_FILE", file)));
         let output = command.env("HOLLOWCAST_STATE_DIR", state.path()).kill_on_drop(true).output().await?;
         let text = String::from_utf8([output.stdout, output.stderr].concat())?;
         ensure!(

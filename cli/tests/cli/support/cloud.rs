@@ -64,6 +64,7 @@ impl Cloud {
             .env_clear()
             .env("HOME", sandbox.folder())
             .env("HOLLOWCAST_STATE_DIR", sandbox.state_directory());
+        command.envs(std::env::var_os("LLVM_PROFILE_FILE").map(|file| ("LLVM_PROFILE_FILE", file)));
         command.envs(["GCE_METADATA_HOST", "GCE_METADATA_IP"].map(|name| (name, self.address.to_string())));
         let amazon = ["AWS_ENDPOINT_URL", "AWS_ENDPOINT_URL_STS", "AWS_METADATA_ENDPOINT"];
         let others = ["GOOGLE_BASE_URL", "AZURE_STORAGE_ENDPOINT", "AZURE_AUTHORITY_HOST"];

@@ -23,6 +23,8 @@ pub(crate) fn as_nobody(sandbox: &Sandbox) -> Command {
     }
     let mut command = Command::new(program);
     command.uid(65_534).gid(65_534);
+    // That user may not write to the profiles of `make coverage`.
+    command.env("LLVM_PROFILE_FILE", "/dev/null");
     command
 }
 
