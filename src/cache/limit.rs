@@ -236,3 +236,32 @@ fn size(path: &Path, file: &Metadata, seen: &mut HashSet<(u64, u64)>) -> u64 {
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const MIB: u64 = 1 << 20;
+
+    #[tokio::test(start_paused = true)]
+    async fn the_claim_of_another_process_counts_until_that_process_dies_semantics_24() {
+        let (root, environment) = (tempfile::tempdir().unwrap(), crate::store::faulty::environment(1));
+        fs::create_dir(root.path().join("tmp")).unwrap();
+        // Each limit has a claim of its own, like a process. The allowance of the second is 10 MiB.
+        let [own, other] = [64, 640].map(|mib| Limit::of(root.path(), mib * MIB, &environment));
+        let free_at_first = own.free_bytes();
+        let taken_mib = || (free_at_first - own.free_bytes()) / MIB;
+
+        let charge = Charge::to(Some(&other));
+        charge.add(0, 3 * MIB).unwrap();
+        assert_eq!(taken_mib(), 10);
+        tokio::time::sleep(ALLOWANCE_RESPECTED).await;
+        assert_eq!(taken_mib(), 3);
+
+        // A killed process leaves its claim without a lock.
+        let claim = locked(&other.account).claim.take().unwrap();
+        claim.as_file().unlock().unwrap();
+        assert_eq!(taken_mib(), 0);
+        assert!(!claim.path().exists());
+    }
+}

@@ -140,3 +140,48 @@ impl Dataset {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use async_trait::async_trait;
+    use object_store::ObjectStore;
+    use object_store::list::PaginatedListResult;
+    use object_store::memory::InMemory;
+
+    use super::*;
+    use crate::identifiers::Sequence;
+    use crate::store::{CreateOutcome, Store};
+
+    struct PagesOfTwo(Arc<InMemory>);
+
+    #[async_trait]
+    impl PaginatedListStore for PagesOfTwo {
+        async fn list_paginated(
+            &self,
+            prefix: Option<&str>,
+            options: PaginatedListOptions,
+        ) -> object_store::Result<PaginatedListResult> {
+            let mut result = self.0.list_with_delimiter(prefix.map(Path::from).as_ref()).await?;
+            let start: usize = options.page_token.map_or(0, |token| token.parse().unwrap());
+            let page_token = (start + 2 < result.objects.len()).then(|| (start + 2).to_string());
+            result.objects = result.objects.into_iter().skip(start).take(2).collect();
+            Ok(PaginatedListResult { result, page_token })
+        }
+    }
+
+    #[tokio::test]
+    async fn only_a_sorted_listing_ends_at_the_page_of_the_last_name() {
+        let entry = |sequence| ObjectName::LogEntry(Sequence(sequence));
+        for (has_offsets, last, expected) in [(true, 3, 4), (true, 4, 4), (true, 9, 7), (false, 3, 7)] {
+            let objects = Arc::new(InMemory::new());
+            let pages = Some(Pages { client: Arc::new(PagesOfTwo(Arc::clone(&objects))), has_offsets });
+            let dataset = Store { pages, ..Store::new("memory://pages", objects) }.dataset("items").unwrap();
+            for sequence in 1..=7 {
+                assert!(matches!(dataset.create(&entry(sequence), "entry").await, CreateOutcome::Created));
+            }
+            let listed = dataset.list_until(&entry(last)).await.unwrap();
+            let names: Vec<_> = listed.into_iter().map(|object| object.name).collect();
+            assert_eq!(names, (1..=expected).map(entry).collect::<Vec<_>>());
+        }
+    }
+}

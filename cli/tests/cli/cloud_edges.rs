@@ -148,3 +148,14 @@ fn a_named_file_that_google_would_unpack_is_read() {
     // Requests in the protocol of S3 do not accept gzip.
     publish_from(&cloud, &sandbox, "s3://b/encoded/items.csv").fails(3, &["Content-Encoding"]);
 }
+
+#[test]
+fn a_store_that_does_not_implement_conditional_writes_is_refused() {
+    let cloud = Cloud::start(|request| {
+        request.starts_with("PUT ").then(|| (501, "<Error><Code>NotImplemented</Code></Error>".to_owned()))
+    });
+    let sandbox = Sandbox::new();
+    let file = sandbox.file("items.csv", "id\n1\n");
+    run(&cloud, &sandbox, &["publish", "s3://b/items", file.to_str().unwrap(), "--type=Item", "--key=id"])
+        .fails(3, &["the server refuses the condition If-None-Match"]);
+}

@@ -6,7 +6,7 @@ use hollowcast::{Record, Result};
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
-use crate::{Fixture, Item, assert_delta, assert_unchanged, items};
+use crate::{Fixture, Item, assert_delta, assert_refused, assert_unchanged, items};
 
 #[derive(Serialize, Deserialize)]
 struct Flattened<M> {
@@ -85,4 +85,13 @@ async fn tuples_and_variants_are_stored_as_serde_json_writes_them() -> Result<()
     let state = fixture.consumer().record::<Item<Drawing>>().start().await?.state();
     assert_eq!(state.all::<Item<Drawing>>()?.collect::<Result<Vec<_>>>()?, given);
     Ok(())
+}
+
+#[tokio::test]
+async fn a_json_field_cannot_read_a_column_of_numbers() {
+    #[derive(Debug, Record)]
+    struct Note(#[hollowcast(json)] Vec<u8>);
+
+    let fixture = Fixture::of_file(".jsonl", r#"{"id":1,"value":7}"#, &[]).await;
+    assert_refused(fixture.first::<Item<Note>>().await, &["stores Int64", "the struct has json"]);
 }

@@ -299,3 +299,13 @@ async fn readers_see_no_torn_view_while_10_000_deltas_land_semantics_15_semantic
     assert_eq!(deltas.count(), 10_000);
     assert!(!events.compactions().is_empty() && events.failed_compactions().is_empty());
 }
+
+#[tokio::test]
+async fn a_handle_tells_whether_a_state_has_its_index() {
+    let fixture = Fixture::new();
+    let consumer = consumer_of_items(&fixture).await;
+    let by_name = consumer.index::<item::Owned, String>("name").unwrap().clone();
+    by_name.check(&consumer.read()).unwrap();
+    let without_indexes = fixture.consumer().await.state();
+    assert_eq!(by_name.check(&without_indexes).unwrap_err().index(), "name");
+}

@@ -23,6 +23,7 @@ mod long_lives;
 mod mirrors;
 mod new_host;
 mod old_names;
+mod opening;
 mod operator;
 mod overtaken;
 mod pace;

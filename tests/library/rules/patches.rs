@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use object_store::ObjectStoreExt;
 
-use hollowcast::cache::SectionName;
+use hollowcast::cache::{CacheError, SectionName};
 use hollowcast::format::Manifest;
 use hollowcast::identifiers::ContentHash;
 use hollowcast::loader::{Chain, Loaded, Moved, VersionLoader};
@@ -270,4 +270,19 @@ async fn large_patches_are_cut_by_key_hash() {
     assert_eq!(parts, [(4, 0), (4, 1)]);
     assert!(delta.length < 2000, "{} bytes", delta.length);
     assert_eq!(fixture.verify().await.unwrap().deltas, 2);
+}
+
+#[tokio::test]
+async fn the_room_that_a_delta_needs_includes_its_expanded_rows() {
+    let fixture = Fixture::new();
+    let mut producer = producer(&fixture, Deltas::Fields).await;
+    let consumer =
+        fixture.quiet_consumer().memory(fixture.mapped()).state_limit(4 << 20).start().await.unwrap();
+    change(&mut producer, 800).await;
+    assert_eq!(formats(&fixture, "deltas").await, [2]);
+    fs::write(fixture.folder.path().join("other"), vec![1; 4 << 20]).unwrap();
+    let error = consumer.refresh().await.unwrap_err();
+    let Some(CacheError::TooSmall { needed_bytes, .. }) = error.downcast_ref() else { panic!("{error}") };
+    let changed_bytes = 800 * name(0, 1).len() as u64;
+    assert!((changed_bytes..2 * changed_bytes).contains(needed_bytes), "{error}");
 }

@@ -233,3 +233,16 @@ async fn a_path_that_is_no_reference_is_refused_semantics_29() {
     let shape = consumer.reference::<parcel::Owned, item::Owned, u64>("items").err().unwrap();
     assert!(shape.to_string().contains("keyed by"), "{shape}");
 }
+
+#[tokio::test]
+async fn a_reference_tells_whether_it_can_read_a_state() {
+    let (parcels, cities) = (Fixture::new(), Fixture::new());
+    let mut producer = producer(&parcels).await;
+    producer.incremental(|writer| Model::of_targets().state(&Model::default(), writer)).await.unwrap();
+    cities.producer_with(&[(1, "Rome")]).await;
+    let state = parcels.consumer().await.state();
+    let items = state.reference("Parcel", "items").unwrap();
+    items.check(&state).unwrap();
+    let error = items.check(&cities.consumer().await.state()).unwrap_err();
+    assert!(error.to_string().contains("Parcel"), "{error}");
+}

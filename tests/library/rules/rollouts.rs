@@ -235,3 +235,12 @@ async fn a_canary_notices_a_live_controller_that_reads_reports_elsewhere_semanti
     assert_eq!(run(&mut Controller::new(&dataset, "corrected"), 30).await, None);
     assert_eq!((canary.is_report_failing(), later.is_report_failing()), (false, false));
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_controller_that_runs_by_itself_completes_the_rollout() {
+    let (dataset, _producer, controller) = begin("canary:1m,100%", &["reports"]).await;
+    let (_canary, other) = (member(&dataset, "canary").await, member(&dataset, "eu").await);
+    assert_eq!(other.read().version().0, 1);
+    let Err(_elapsed) = tokio::time::timeout(Duration::from_secs(120), controller.run()).await;
+    assert_eq!(other.refresh().await.unwrap().to.0, 2);
+}

@@ -42,6 +42,10 @@ async fn lookups_by_value_name_the_part_of_a_foreign_key_semantics_37() {
             assert_eq!(found, if part.index() == 2 { Ok(id < 50) } else { Err(part) });
         }
     }
+    let table = state.part("City").unwrap();
+    let key = (0..100).find(|id| index_of(&state, *id, 4) == 3).unwrap().to_le_bytes();
+    let foreign = table.get_bytes(&key).err().unwrap();
+    assert_eq!((foreign.type_name(), foreign.held().index(), table.part_of(&key).index()), ("City", 2, 3));
     refused(cities.get("Rome"), "keyed by");
     refused(state.part_of("City", 1, 3), "found 3");
     refused(state.part_of("Town", 1, 4), "no type Town");
@@ -61,6 +65,7 @@ async fn generated_code_reads_a_part_through_its_own_handle_semantics_37() {
     let own: BTreeSet<u32> = (0..20).filter(|id| index_of(&state, *id, 2) == 1).collect();
     assert_eq!(items.iter_held(&state).map(item::Reader::get_id).collect::<BTreeSet<_>>(), own);
     assert_eq!(items.len_held(&state), own.len() as u64);
+    items.check(&state).unwrap();
     for id in 0..40 {
         match items.get(&state, id).map(|found| found.map(item::Reader::get_id)) {
             Ok(found) => assert_eq!((found, index_of(&state, id, 2)), (own.get(&id).copied(), 1)),
