@@ -272,12 +272,17 @@ print(*(t["name"] for p in json.load(sys.stdin)["packages"] for t in p["targets"
 
 # Cargo builds each crate from its archive, so a file that the archive lacks is an error.
 publishable_crates_are_packaged() {
-    local packages
+    local packages link=$target/packaging-$$-$RANDOM result=0
     packages=$(cargo metadata --locked --no-deps --format-version 1 | python3 -c '
 import json, sys
 print(*("--package=" + p["name"] for p in json.load(sys.stdin)["packages"] if p["publish"] != []))') || return
+    # Cargo caches our archives by their version and the path of the target folder. Without a new path, it would
+    # build each crate against the other crates of an earlier run.
+    ln -s . "$link" || return
     # shellcheck disable=SC2086 # Each word is an argument.
-    cargo package --locked --allow-dirty $packages
+    cargo package --locked --allow-dirty --target-dir "$link" $packages || result=1
+    rm "$link"
+    return "$result"
 }
 
 planted_bugs_apply() {
