@@ -112,7 +112,8 @@ async fn a_feed_publishes_its_namespaces_and_changes_nothing_else() -> Result<()
     })
     .await?;
     ensure!(http_get(&format!("http://{}/metrics", feed.address)).await?.1.contains("certificate_expiry"));
-    ensure!(cluster.refusal(&["set", "a", "1", ca, certificate, key]).await?.contains("feed may not write"));
+    let refusal = cluster.refusal(&["set", "a", "1", ca, certificate, key]).await?;
+    ensure!(refusal.contains("feed may not write"), "{refusal}");
 
     cluster.client.put_feed(&feed_of(&["prices"])).await?;
     let client = connect(cluster.nodes[&1].address, authority.files("feed")).await?;
