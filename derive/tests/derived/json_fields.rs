@@ -93,5 +93,5 @@ async fn a_json_field_cannot_read_a_column_of_numbers() {
     struct Note(#[hollowcast(json)] Vec<u8>);
 
     let fixture = Fixture::of_file(".jsonl", r#"{"id":1,"value":7}"#, &[]).await;
-    assert_refused(fixture.first::<Item<Note>>().await, &["stores Int64", "the struct has json"]);
+    assert_refused(fixture.first::<Item<Note>>().await, &["stores Int64", "with the logical type json"]);
 }
