@@ -51,9 +51,13 @@ fn kafka_conforms_also_after_a_crash() {
     with_servers(async {
         let mut server = KafkaServer::start().await?;
         let bus = KafkaBus::open(&format!("kafka://{}", server.address()))?;
+        // A broker that has just started can take longer for its first answer than an announcement waits.
+        let probe = announcement(&Store::memory().dataset("probe")?, 1);
+        Polling::every_ms(100).until(async || bus.announce(&probe).await).await?;
         conforms(&bus, &Timing::default()).await;
         server.process.kill();
         server.process.restart().await?;
+        Polling::every_ms(100).until(async || bus.announce(&probe).await).await?;
         conforms(&bus, &Timing::default()).await;
         Ok(())
     });
