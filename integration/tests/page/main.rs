@@ -48,6 +48,9 @@ const PICTURES: [(&str, &str); 4] = [
     ("/airports/Airport/LSZM", "record"),
     ("/airports/diff/1/2", "difference"),
 ];
+/// Shortens the path of the dataset in the commands that a page suggests.
+const HIDE_TEMPORARY_FOLDER: &str = r"for (const code of document.querySelectorAll('p > code'))
+    code.textContent = code.textContent.replace(/\S+\/data\//, './data/')";
 /// Pages of errors, with their status.
 const ERRORS: [(&str, u16); 7] = [
     ("/nowhere", 404),
@@ -265,6 +268,7 @@ async fn take_pictures(browser: &Browser, site: &Site, width: u32) -> Result<()>
     for (path, name) in PICTURES {
         browser.open(&site.url(path)).await?;
         let file = format!("{}/../docs/images/{name}-{width}.png", env!("CARGO_MANIFEST_DIR"));
+        browser.run(HIDE_TEMPORARY_FOLDER).await?;
         std::fs::write(file, browser.screenshot().await?)?;
     }
     Ok(())
