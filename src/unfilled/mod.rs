@@ -2,7 +2,7 @@
 //!
 //! A field stays in the schema when its source loses it, and a stored 0 does not show whether anybody wrote
 //! it. So each manifest lists the *unfilled* fields of each type. A writer only says which fields its
-//! records lack. [`next_list`] makes the list of the next version from that, and [`refused_losses`] decides
+//! records lack. `next_list` makes the list of the next version from that, and [`refused_losses`] decides
 //! whether a person has to accept it. The `FieldWatch` of a consumer compares the list with the fields that
 //! its program names.
 
