@@ -9,6 +9,7 @@ use serde_json::Value;
 use super::{Answer, LOOKUP, Port, bearer, line, publish, start};
 use crate::support::Sandbox;
 use crate::support::service::Service;
+use crate::support::waiting::until;
 
 /// What a request needs.
 #[derive(Clone, Copy, Debug, PartialEq, PartialOrd)]
@@ -82,6 +83,11 @@ fn service() -> (Sandbox, Service, Port) {
     sandbox.file("serve.toml", "[http]\ntoken_file = 'token'\ntokens_file = 'tokens.toml'\n");
     let (service, port) = start(&sandbox, &["data/salaries", "data/prices", "--config=serve.toml"]);
     port.awaits("/readyz", "", 200);
+    // The service reads the history in the background, so it can be ready before it knows all versions.
+    until(|| {
+        let body = port.get("/api", "owner").body;
+        if body.contains("Opening") && body.contains("Payday") { Ok(()) } else { Err(body) }
+    });
     (sandbox, service, port)
 }
 
