@@ -24,10 +24,14 @@ slow_tests=(
     the_output_on_the_page_on_sizing_is_right
     the_tour_reports_the_right_numbers
 )
-# Tests that start many processes, or publish real or huge files. Only the suite `features` runs them.
+# Tests that start many processes, or publish many versions or real or huge files. Only the suite `features` runs them.
 busy_tests=(
     access::parts:: no_file_has_an_erased a_download_has_all killed:: race:: read::tests:: unusual_datasets files_are_published_when_they_change
     a_row_with_too_many_cells a_too_long_line_is_refused indexes_change_no_answer status::faults:: a_failure_or_refusal_of_the_service
+    the_widest_table_of_numbers agent::room:: deeply_nested_intervals a_named_process_is_listed a_full_disk_is_reported_and_nothing
+    serve_forgets_old_versions_and_reads a_forgotten_pin_and_a_full_log a_record_that_is_too_large_to_pack rules::packed::memory::
+    a_shutdown_gives_up_a_publication versions_and_a_new_host_fit damaged_and_huge_workbooks a_log_is_replaced_in_one_step
+    any_rows_come_back repeated_retention_does_not_read a_backlog_is_found_with_few_requests shards_are_limited_in_keys
 )
 quick_targets=(--lib --test allocations --test library --test cli --test feed --test http --test tasks --test configurations)
 
