@@ -92,11 +92,15 @@ async fn a_search_that_takes_too_long_continues_on_the_next_page() {
     let airports = airports();
     let (_state, _datasets, followed) = service(&airports).await;
     let view = followed.current().unwrap();
-    let (mut keys, mut after, mut pages) = (Vec::new(), None, 0);
+    let (mut keys, mut after, mut pages, mut searched) = (Vec::new(), None, 0, 0);
     loop {
+        let previous = after.clone();
         let late = RecordQuery { deadline: Instant::now(), ..query("international", after, 100) };
         let page = view.records("Airport", late).await.unwrap();
-        assert!(page.searched > 0 && (page.searched < page.total) == page.matches.is_none());
+        assert_eq!(page.searched < page.total, page.matches.is_none());
+        assert_ne!(page.next, previous, "each page advances");
+        // One page may search nothing, because a part of the table can have only empty slots.
+        searched += page.searched;
         keys.extend(page.keys);
         pages += 1;
         after = page.next;
@@ -107,6 +111,7 @@ async fn a_search_that_takes_too_long_continues_on_the_next_page() {
     let all = view.records("Airport", query("international", None, 100_000)).await.unwrap();
     keys.sort();
     assert!(pages > keys.len().div_ceil(100) && keys == all.keys, "{pages} pages");
+    assert!(searched >= all.total, "only {searched} of {} records were searched", all.total);
     let deadline = Instant::now() - Duration::from_secs(10);
     let sorted = RecordQuery { sort: "name".to_owned(), ..RecordQuery::new("", 1, deadline) };
     assert_eq!(view.records("Airport", sorted).await.unwrap_err().status().as_u16(), 504);
