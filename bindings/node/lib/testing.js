@@ -2,7 +2,7 @@
 "use strict";
 
 const { execFile } = require("node:child_process");
-const { existsSync, mkdtempSync } = require("node:fs");
+const { existsSync, mkdtempSync, rmdirSync } = require("node:fs");
 const { rm, writeFile } = require("node:fs/promises");
 const { tmpdir } = require("node:os");
 const { join } = require("node:path");
@@ -23,9 +23,15 @@ class TestDataset {
   #stated = [];
   url = join(this.#folder, "dataset");
 
-  /** @param {{after(hook: () => unknown): unknown}} [test] */
+  /** @param {Partial<Record<"after" | "onTestFinished", (hook: () => Promise<void>) => unknown>>} [test] */
   constructor(test) {
-    test?.after(() => this.close());
+    if (test === undefined || test === null) return;
+    const atEnd = test.after ?? test.onTestFinished;
+    if (typeof atEnd !== "function") {
+      rmdirSync(this.#folder);
+      throw new TypeError("expected the context of a test of node:test or Vitest; otherwise pass nothing, and call close()");
+    }
+    atEnd.call(test, () => this.close());
   }
 
   /** @param {readonly import("./shape.js").Shape[]} shapes */
