@@ -38,6 +38,12 @@ export type KeyValue = string | number | bigint | boolean | Uint8Array | Date;
 /** A key of several fields is an array. */
 export type Key = KeyValue | readonly KeyValue[];
 
+/**
+ * The result of a scan or a search. Like the iterator of an array, it has helpers such as `map`, `take` and `toArray`
+ * from Node.js 22 on, and TypeScript knows them if its `lib` does.
+ */
+export type RecordIterator<T> = IterableIterator<T> & ReturnType<T[]["values"]>;
+
 /** The values to search for in an index: one, or an array with one for each field. */
 export type IndexKey = KeyValue | null | readonly (KeyValue | null)[];
 
@@ -287,7 +293,7 @@ export class State {
    * After deltas, this reads only the records that have changed since the last compaction. After a snapshot, it reads all.
    * Throws `"CORRUPT"` if a file of either state was truncated.
    */
-  changesSince<R = Fields, K = Key>(previous: State, type: string | Shape<R, K>): IterableIterator<Change<R, K>>;
+  changesSince<R = Fields, K = Key>(previous: State, type: string | Shape<R, K>): RecordIterator<Change<R, K>>;
 }
 
 /** A record that differs between two states. In a type without a key, `key` is undefined, and nothing is `"changed"`. */
@@ -325,7 +331,7 @@ export class Table<R = Fields, K = Key> implements Iterable<R> {
    */
   follow<T = Fields | undefined>(record: R, name: string): T;
   /** Iterates over all records, in no particular order. */
-  [Symbol.iterator](): IterableIterator<R>;
+  [Symbol.iterator](): RecordIterator<R>;
 }
 
 export interface FieldDescription {
@@ -359,14 +365,14 @@ export class Index<R = Fields> {
    * An index of intervals takes one value after those of the fields that must be equal, and finds the records that
    * contain it. The innermost is first: the one that begins last, and of those the one that ends first.
    */
-  find(key: IndexKey): IterableIterator<R>;
+  find(key: IndexKey): RecordIterator<R>;
   /** As {@link find} on a sorted index, but a text in the last value is a prefix. Without values, it finds all records. */
-  startingWith(key?: IndexKey, options?: ScanOptions): IterableIterator<R>;
+  startingWith(key?: IndexKey, options?: ScanOptions): RecordIterator<R>;
   /**
    * Iterates over a sorted index in ascending order, from one key up to another one, which is left out. A bound needs only
    * the leading values, and undefined is no bound. Without a lower bound, nulls are skipped.
    */
-  range(from?: IndexKey, to?: IndexKey, options?: ScanOptions): IterableIterator<R>;
+  range(from?: IndexKey, to?: IndexKey, options?: ScanOptions): RecordIterator<R>;
 }
 
 export interface ScanOptions {

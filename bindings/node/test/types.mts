@@ -35,6 +35,9 @@ for (const movie of consumer.state.index("by_title", Movie).range("A", undefined
   // @ts-expect-error There is no such field.
   titles.push(movie.year);
 }
+titles.push(consumer.state.index(byTitle).find("Up").next().value.title);
+// @ts-expect-error The library ES2023 has no helpers of iterators.
+consumer.state.index(byTitle).find("Up").toArray();
 // @ts-expect-error The key is a number.
 movies.get("1");
 // @ts-expect-error There is no such field.
