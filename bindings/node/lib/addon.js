@@ -1,8 +1,8 @@
 // Loads the addon, whose source is in ../src.
 "use strict";
 
-const { existsSync } = require("node:fs");
-const { join, resolve } = require("node:path");
+const { existsSync } = require("./builtins.js").fs;
+const { join, resolve } = require("./builtins.js").path;
 const { errorOf } = require("./error.js");
 
 /**

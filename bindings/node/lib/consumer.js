@@ -1,6 +1,6 @@
 "use strict";
 
-const { EventEmitter } = require("node:events");
+const { EventEmitter } = require("./builtins.js").events;
 const { addon, onEvent } = require("./addon.js");
 const { leaveOnSignal } = require("./ending.js");
 const { HollowcastError, errorOf, textOf } = require("./error.js");

@@ -1,9 +1,9 @@
 // Keeps a state of the addon while JavaScript can reach it, and sees to it that old ones are freed.
 "use strict";
 
-const { clearTimeout, setTimeout } = require("node:timers");
-const { setTimeout: sleep } = require("node:timers/promises");
-const { getHeapStatistics } = require("node:v8");
+const { clearTimeout, setTimeout } = require("./builtins.js").timers;
+const { setTimeout: sleep } = require("./builtins.js").timerPromises;
+const { getHeapStatistics } = require("./builtins.js").v8;
 const { addon } = require("./addon.js");
 const { Schema } = require("./schema.js");
 

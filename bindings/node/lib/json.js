@@ -1,7 +1,7 @@
 // Reads and writes JSON with integers of any size. Node.js 20 has no `JSON.rawJSON`, so no replacer could write them.
 "use strict";
 
-const { isDate, isMap, isNativeError, isUint8Array } = require("node:util").types;
+const { isDate, isMap, isNativeError, isUint8Array } = require("./builtins.js").types;
 const { spell } = require("./dates.js");
 
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;

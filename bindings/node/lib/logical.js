@@ -1,7 +1,7 @@
 // Converts values with logical types between their stored form and that of JavaScript.
 "use strict";
 
-const { isUint8Array } = require("node:util").types;
+const { isUint8Array } = require("./builtins.js").types;
 const { DATE } = require("./dates.js");
 const { parse, stringify } = require("./json.js");
 

@@ -1,7 +1,7 @@
 // Checks options, and puts them as the addon needs them.
 "use strict";
 
-const { fileURLToPath } = require("node:url");
+const { fileURLToPath } = require("./builtins.js").url;
 const { nameOf } = require("./shape.js");
 
 const DEFAULT_WAIT_MS = 30_000;

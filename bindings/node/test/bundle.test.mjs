@@ -21,3 +21,16 @@ test("a missing addon gets the advice for its cause", (t) => {
   assert.match(failureOf(t, "addon.js"), /node build\.js/);
   assert.match(failureOf(t, "bundle.js", "misspelt.node"), /misspelt\.node is missing; correct the variable/);
 });
+
+test("the package loads where require lacks the modules of Node.js, as in a bundled ES module", () => {
+  const source = `const { prototype } = require("node:module");
+    const original = prototype.require;
+    prototype.require = function (name) {
+      if (!name.startsWith(".")) throw new Error("dynamic require of " + name);
+      return original.call(this, name);
+    };
+    require("./index.js").open.name`;
+  const options = { cwd: new URL("../lib", import.meta.url), encoding: "utf8" };
+  const { stdout, stderr } = spawnSync(process.execPath, ["-p", source], options);
+  assert.equal(stdout + stderr, "open\n");
+});
