@@ -2,10 +2,9 @@
 
 import contextlib
 import inspect
-import threading
 from collections.abc import Callable, Iterator, Mapping
 
-from . import _native
+from . import _native, _threads
 from ._arguments import Names, names
 from ._errors import InvalidError
 from ._state import State
@@ -24,6 +23,7 @@ class Acceptance:
             raise _misshapen(require)
         self._required = {name: _fields(fields) for name, fields in (require or {}).items()}
         self._accept = accept
+        self._thread: int | None = None
 
     @property
     def required_fields(self) -> dict[str, list[str]]:
@@ -37,11 +37,15 @@ class Acceptance:
             yield None
             return
         candidates = _native.Candidates()
-        threading.Thread(target=self._run, args=[candidates], name="hollowcast-accept", daemon=True).start()
+        self._thread = _threads.start("hollowcast-accept", lambda: self._run(candidates))
         try:
             yield candidates
         finally:
             candidates.close_unused()
+
+    def join(self) -> None:
+        """Waits for the end of the thread, after its consumer was dropped."""
+        _threads.join(self._thread)
 
     def _run(self, candidates: _native.Candidates) -> None:
         while self._test_next(candidates):

@@ -4,6 +4,7 @@ import os
 from collections.abc import Iterable, Mapping
 from typing import Any, TypeAlias
 
+from . import _forks
 from ._errors import InvalidError
 from ._log import logger
 
@@ -55,6 +56,8 @@ def location(
     signing_key: Path | None = None,
     bus: str | None = "",
 ) -> dict[str, Any]:
+    # A child must release the files of its parent before it opens any of its own.
+    _forks.notice()
     return {
         "url": os.path.expanduser(url),
         "storage_options": dict(storage_options or {}) | _state_options(state_options),

@@ -3,21 +3,21 @@
 from __future__ import annotations
 
 import math
-import os
 import threading
 import warnings
 import weakref
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Mapping
 from datetime import datetime
 from numbers import Integral
 from typing import TYPE_CHECKING, Any, Literal
 
-from . import _native, _process
+from . import _ending, _forks, _native, _process, _servers, _threads
 from ._acceptance import Accept, Acceptance, Require
 from ._arguments import Names, Path, StateOptions, location, names
+from ._changes import Changes
 from ._errors import InvalidError
 from ._index import IndexDefinition, definition_of
-from ._state import Change, State, Tables
+from ._state import State, Tables
 from ._status import Status
 
 if TYPE_CHECKING:
@@ -73,7 +73,7 @@ def open(
         name: Joins the fleet under the name of the program, and reports to rollouts and `hollowcast fleet`.
         ring: The part of the fleet, such as `"canary"`. Default: `$HOLLOWCAST_RING`.
         leave_on_sigterm: Installs a handler of SIGTERM, so that the signal does not count as a crash. The process
-            leaves the fleet, and then the signal does what it did before. Only the main thread can pass it.
+            leaves the fleet, and then the signal does what it did before. Outside the main thread, it only warns.
         metrics_name: The label `dataset` in `Metrics`. Default: the name of the dataset.
         wait: Seconds to wait for a first version; `math.inf` for no limit.
         poll: Seconds between two checks for a new version.
@@ -123,14 +123,12 @@ def open(
         "packed": packed,
         "name": name,
         "ring": ring,
-        "leave_on_sigterm": leave_on_sigterm,
+        "leave_on_sigterm": leave_on_sigterm and _process.handle_sigterm(),
         "metrics_name": metrics_name,
         "wait": wait,
         "poll": poll,
         "pace": pace,
     }
-    if leave_on_sigterm:
-        _process.handle_sigterm()
     return Consumer(location(url, storage_options, state_dir, state_options, trust=trust, bus=bus), options)
 
 
@@ -148,8 +146,9 @@ class Consumer(Tables):
 
     def __init__(self, location: dict[str, Any], options: dict[str, Any]) -> None:
         self._location, self._options = location, options
+        self._started: _native.Consumer | None = None
+        self._iterations: weakref.WeakSet[Changes] = weakref.WeakSet()
         started = self._start(is_inherited=False)
-        self._started: _native.Consumer | None = started
         # This URL is absolute, because a child may have another working directory.
         self._location = {**location, "url": started.url}
         self._lock = threading.RLock()
@@ -157,13 +156,31 @@ class Consumer(Tables):
         _consumers.add(self)
 
     def _start(self, is_inherited: bool) -> _native.Consumer:
-        # Without a handler, the normal end of such a process would count as a crash.
-        if not self._options["leave_on_sigterm"] and _process.may_be_terminated(is_inherited):
-            self._options["name"] = ""
+        _process.install_hooks()
+        # The normal end of these processes would count as a crash.
+        lacks_handler = not self._options["leave_on_sigterm"] and _process.may_be_terminated(is_inherited)
+        is_forking_master = is_inherited and _servers.is_uwsgi_master()
+        self._name = "" if lacks_handler or is_forking_master else self._options["name"]
         with self._options["acceptance"].starting() as candidates:
-            started = _native.Consumer(self._location, self._options, candidates)
-        _process.add(started)
+            started = _native.Consumer(self._location, {**self._options, "name": self._name}, candidates)
+        _ending.add(started)
+        # Other greenlets run while the watcher starts, and must find this consumer started.
+        self._started = started
+        _process.start_watcher()
         return started
+
+    def _suspend(self) -> None:
+        """Leaves the fleet, and stops following until the next use."""
+        with self._lock:
+            if not self._started:
+                return
+            if not self._iterations:
+                self._started.close()
+                self._started = None
+                self._options["acceptance"].join()
+            elif _servers.is_uwsgi_master():
+                # A thread that waits for changes would start it again in the middle of the fork.
+                self._started.leave()
 
     def __repr__(self) -> str:
         return super().__repr__() if self._is_open else "<hollowcast.Consumer, closed>"
@@ -175,15 +192,20 @@ class Consumer(Tables):
         self.close()
 
     def _read(self) -> _native.State:
-        return (self._started or self._consumer()).state()
+        started = self._started
+        return (started and started.state_unless_inherited()) or self._consumer().state()
 
     def _consumer(self) -> _native.Consumer:
+        if started := self._consumer_if_open():
+            return started
+        raise InvalidError("the consumer is closed: open the dataset again")
+
+    def _consumer_if_open(self) -> _native.Consumer | None:
+        _forks.notice()
         with self._lock:
             if not self._is_open:
-                raise InvalidError("the consumer is closed: open the dataset again")
-            if not self._started:
-                self._started = self._start(is_inherited=True)
-            return self._started
+                return None
+            return self._started or self._start(is_inherited=True)
 
     def state(self) -> State:
         """Returns the current version, for several reads that must fit together."""
@@ -191,7 +213,7 @@ class Consumer(Tables):
 
     def refresh(self) -> int:
         """Checks for a new version now, and returns the current one. After an error, the old one stays."""
-        return self._consumer().refresh()
+        return _threads.run_cooperatively(self._consumer().refresh)
 
     def wait_for_position(self, position: str, *, timeout: float = 60) -> State:
         """Returns a state that contains a write to the source of the dataset, as soon as there is one.
@@ -205,11 +227,13 @@ class Consumer(Tables):
             ConflictError: A pin or a stopped rollout keeps the write from this consumer.
             UnavailableError: The time is over.
         """
-        return State(self._consumer().wait_for_position(position, timeout))
+        started = self._consumer()
+        return State(_threads.run_cooperatively(lambda: started.wait_for_position(position, timeout)))
 
-    def changes(self, *, since: State | None = None, timeout: float = math.inf) -> Iterator[Change]:
+    def changes(self, *, since: State | None = None, timeout: float = math.inf) -> Changes:
         """Yields a `Change` for each move to another version, until the consumer is closed.
 
+        Iterate with `for`, or under `asyncio` with `async for`, which needs no thread and can be cancelled.
         Each change begins where the one before ended, so a slow reader gets several versions in one change.
         After a restore from a backup, both states of a change can have the same number.
 
@@ -217,12 +241,9 @@ class Consumer(Tables):
             since: The beginning of the first change. Default: the version at the time of this call.
             timeout: Ends the iteration after waiting this many seconds for a version.
         """
-        return self._changes(since or self.state(), timeout)
-
-    def _changes(self, previous: State, timeout: float) -> Iterator[Change]:
-        while self._is_open and (state := self._consumer().state_after(previous._read(), timeout)):
-            yield Change(previous, State(state))
-            previous = State(state)
+        changes = Changes(self, since or self.state(), timeout)
+        self._iterations.add(changes)
+        return changes
 
     def status(self) -> Status:
         """Tells how current this consumer is, without asking the store."""
@@ -246,11 +267,12 @@ class Consumer(Tables):
     def report_problem(self, message: str) -> None:
         """Complains about the current version, so that its rollout is taken back. This needs a `name`."""
         self._consumer().report_problem(message)
-        if not self._options["name"]:
+        if not self._name:
             warnings.warn(f"a consumer without a name cannot report: {message}", stacklevel=2)
 
     def close(self) -> None:
         """Stops following, leaves the fleet, and ends `changes` in all threads. Each `State` stays valid."""
+        _forks.notice()
         with self._lock:
             self._is_open = False
             started, self._started = self._started, None
@@ -265,7 +287,16 @@ def _leave_parent() -> None:
     # Nothing starts here, because many children never read the dataset.
     for consumer in _consumers:
         consumer._started, consumer._lock = None, threading.RLock()
-    _process.leave_parent()
 
 
-os.register_at_fork(after_in_child=_leave_parent)
+def _suspend_all() -> None:
+    # uWSGI forks without the global interpreter lock, so a worker hangs if one of our threads holds it.
+    # Its master also reloads without any hook, which would count as a crash.
+    _forks.notice()
+    _process.stop_watcher()
+    for consumer in list(_consumers):
+        consumer._suspend()
+
+
+_forks.call_in_child(_leave_parent)
+_servers.call_before_uwsgi_forks(_suspend_all)

@@ -2,9 +2,8 @@
 
 import atexit
 import logging
-import os
 
-from . import _native
+from . import _forks, _native
 
 logger = logging.getLogger("hollowcast")
 
@@ -18,4 +17,4 @@ def forward() -> None:
 _native.collect_warnings()
 atexit.register(forward)
 # The parent logs those from before the fork.
-os.register_at_fork(after_in_child=_native.take_warnings)
+_forks.call_in_child(_native.take_warnings)

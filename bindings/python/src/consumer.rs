@@ -1,6 +1,7 @@
 //! A consumer that follows its dataset on the threads of one process.
 
 use std::collections::BTreeMap;
+use std::os::fd::{IntoRawFd, RawFd};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, SystemTime};
@@ -11,17 +12,19 @@ use hollowcast::consumer::{
 };
 use hollowcast::{Error, Version};
 use pyo3::prelude::*;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::UnixStream;
 use tokio::sync::watch;
-use tokio::time::timeout;
 
 use crate::acceptance::Candidates;
 use crate::dicts::Dicts;
+use crate::embedded::note_consumer;
 use crate::error::{Failure, Result};
 use crate::fork::{Reading, note_directory};
 use crate::indexes::Definition;
 use crate::location::Location;
 use crate::state::State;
-use crate::threads::{Threads, wait};
+use crate::threads::{Threads, join, wait};
 
 type StatusFields = (u64, u64, u64, SystemTime, f64, Option<&'static str>, Option<String>, Vec<String>);
 
@@ -134,6 +137,7 @@ impl Consumer {
             hollowcast::warnings::warn(&format!("the refresh failed: {error}"));
         }
         let (is_closed, reading, threads) = (watch::Sender::new(false), Mutex::default(), Threads::get(py)?);
+        note_consumer(py, &consumer, threads);
         Ok(Self { url: dataset.url(), consumer, last_refresh, meter, is_closed, reading, threads })
     }
 
@@ -150,6 +154,11 @@ impl Consumer {
             }
         };
         State::new(state, Arc::clone(reading))
+    }
+
+    /// Returns `None` in the child of a fork, where this consumer no longer follows.
+    fn state_unless_inherited(&self, py: Python<'_>) -> Option<State> {
+        (!self.threads.are_of_parent()).then(|| self.state(py))
     }
 
     fn refresh(&self, py: Python<'_>) -> Result<u64> {
@@ -171,22 +180,35 @@ impl Consumer {
         Ok(self.state(py))
     }
 
-    /// Waits for another version than `previous`. Returns `None` after `limit` seconds, or when the consumer is closed.
-    fn state_after(&self, py: Python<'_>, previous: &State, limit: f64) -> PyResult<Option<State>> {
-        let (mut refreshes, mut is_closed) =
-            (self.last_refresh.error.subscribe(), self.is_closed.subscribe());
+    /// Returns the current state if it has another version than `previous`.
+    fn state_after(&self, py: Python<'_>, previous: &State) -> Option<State> {
         // After a restore from a backup, another version can have the same number.
         let identity =
             |state: &hollowcast::State| (state.version(), state.content_hash(), state.tags().clone());
-        let previous = identity(&previous.state);
-        let moved = refreshes.wait_for(|_| identity(&self.consumer.read()) != previous);
-        let has_moved = wait(py, async {
+        Some(self.state(py)).filter(|current| identity(&current.state) != identity(&previous.state))
+    }
+
+    /// Hands over a socket that becomes readable at the next refresh or `close`, so that any event loop can
+    /// wait for them. Returns `None` if the consumer is closed.
+    fn alarm(&self) -> PyResult<Option<RawFd>> {
+        let (mut refreshes, mut is_closed) =
+            (self.last_refresh.error.subscribe(), self.is_closed.subscribe());
+        if *is_closed.borrow() {
+            return Ok(None);
+        }
+        let _entered = self.threads.runtime.enter();
+        let (mut sender, receiver) = UnixStream::pair()?;
+        tokio::spawn(async move {
             tokio::select! {
-                moved = timeout(seconds(limit), moved) => moved.is_ok(),
-                _ = is_closed.wait_for(|is_closed| *is_closed) => false,
+                _ = refreshes.changed() => (),
+                _ = is_closed.changed() => (),
+                // Python has closed its end.
+                _ = sender.read_u8() => (),
             }
-        })?;
-        Ok(has_moved.then(|| self.state(py)))
+            // Closing it is not enough while the child of a fork has a copy.
+            let _ = sender.shutdown().await;
+        });
+        Ok(Some(receiver.into_std()?.into_raw_fd()))
     }
 
     fn confirmed_at(&self) -> SystemTime {
@@ -219,7 +241,8 @@ impl Consumer {
     }
 
     fn leave(&self, py: Python<'_>) -> PyResult<()> {
-        wait(py, self.consumer.leave())
+        let consumer = Arc::clone(&self.consumer);
+        join(py, self.threads.spawn(async move { consumer.leave().await }))
     }
 
     /// Leaves the fleet, and ends the waits of other threads, which keep the consumer alive.
@@ -238,10 +261,13 @@ impl Consumer {
 /// Notes that the end of this process is no death, and makes the consumers that are still starting leave the fleet.
 #[pyfunction]
 pub(crate) fn expect_end(py: Python<'_>) {
-    py.detach(|| {
-        hollowcast::fleet::expect_end();
-        hollowcast::fleet::leave_starting_blocking(Duration::from_secs(5));
-    });
+    py.detach(announce_end);
+}
+
+/// Does the work of [`expect_end`] without Python.
+pub(crate) fn announce_end() {
+    hollowcast::fleet::expect_end();
+    hollowcast::fleet::leave_starting_blocking(Duration::from_secs(5));
 }
 
 /// Returns the metrics of some consumers in the text format of Prometheus.

@@ -8,6 +8,7 @@ mod consumer;
 mod descriptors;
 mod dicts;
 mod driver;
+mod embedded;
 mod error;
 mod executor;
 mod fork;
@@ -35,6 +36,7 @@ mod _native {
         acceptance::{Candidates, Verdict},
         consumer::{Consumer, expect_end, metrics},
         driver::Driver,
+        embedded::{call_before_fork, leave_at_exit},
         executor::{Encoder, Task},
         fork::release_inherited,
         history::{diff, versions},

@@ -3,9 +3,9 @@
 //! The threads never call Python, so they cannot disturb the end of the interpreter.
 
 use std::pin::pin;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::{self, RecvTimeoutError};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
+use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
+use std::sync::{Arc, Mutex, Once, PoisonError};
 use std::time::Duration;
 
 use hollowcast::{Error, ErrorKind};
@@ -20,9 +20,13 @@ use crate::error::Result;
 /// The time between two checks for signals.
 const SIGNAL_INTERVAL: Duration = Duration::from_millis(50);
 
+/// The number of forks between the first process that had threads and this one.
+static FORKS: AtomicU32 = AtomicU32::new(0);
+
 /// The threads of a process.
 pub(crate) struct Threads {
-    process: u32,
+    /// The value of [`FORKS`] in that process.
+    forks: u32,
     pub(crate) runtime: Runtime,
     /// Takes the place of the global pool of rayon, which cannot be started again after a fork.
     pool: ThreadPool,
@@ -41,13 +45,48 @@ impl Threads {
         Ok(*threads.get_or_insert_with(|| {
             let runtime = Builder::new_multi_thread().worker_threads(2).enable_all().build();
             let runtime = runtime.expect("a process can start two more threads");
-            Box::leak(Box::new(Self { process: std::process::id(), runtime, pool: new_pool() }))
+            Box::leak(Box::new(Self { forks: count_forks(), runtime, pool: new_pool() }))
         }))
     }
 
-    /// Whether a fork has left the threads behind.
+    /// Whether a fork has left the threads behind. Each lookup asks, so this makes no system call.
     pub(crate) fn are_of_parent(&self) -> bool {
-        self.process != std::process::id()
+        self.forks != FORKS.load(Ordering::Relaxed)
+    }
+
+    /// Runs `work` in a task, and returns a channel that is closed at its end.
+    ///
+    /// Unlike [`wait`], this works during `exit`, which has destroyed Tokio's thread-local variables.
+    pub(crate) fn spawn(&self, work: impl Future<Output = ()> + Send + 'static) -> Receiver<()> {
+        let (running, end) = mpsc::sync_channel(0);
+        self.runtime.spawn(async move {
+            work.await;
+            drop(running);
+        });
+        end
+    }
+}
+
+/// Counts all forks from now on, also those that bypass Python's hooks. Returns the count so far.
+#[allow(unsafe_code)]
+fn count_forks() -> u32 {
+    static REGISTERED: Once = Once::new();
+    extern "C" fn in_child() {
+        FORKS.fetch_add(1, Ordering::Relaxed);
+    }
+    // SAFETY: the function takes no lock, and stays valid because Python never unloads an extension.
+    REGISTERED.call_once(|| _ = unsafe { libc::pthread_atfork(None, None, Some(in_child)) });
+    FORKS.load(Ordering::Relaxed)
+}
+
+/// Waits for the `end` of a task of [`Threads::spawn`], or until a signal handler raises an exception.
+pub(crate) fn join(py: Python<'_>, mut end: Receiver<()>) -> PyResult<()> {
+    loop {
+        let end = &mut end;
+        match py.detach(move || end.recv_timeout(SIGNAL_INTERVAL)) {
+            Err(RecvTimeoutError::Timeout) => py.check_signals()?,
+            _ => return Ok(()),
+        }
     }
 }
 

@@ -181,3 +181,24 @@ def test_damaged_files_heal_with_the_next_version(fork, damage):
 
     publish(1)
     fork(follow)
+
+
+@pytest.mark.parametrize("first_use", ["pass", "items.status()", "hollowcast.open('items')"])
+def test_a_child_follows_after_a_fork_without_the_hooks_of_python(publish_items, first_use):
+    program = f"""if True:
+        import ctypes, hollowcast, os, signal, time
+        items = hollowcast.open("items", poll=0.01)
+        table = items["Item"]
+        table[7]
+        # Without its hooks, Python itself hangs if another thread wants to run during the fork.
+        hollowcast._process.stop_watcher()
+        if ctypes.PyDLL(None).fork():
+            hollowcast.publish("items", [dict(id=7, price=2)], mode="upsert")
+            raise SystemExit(os.waitstatus_to_exitcode(os.wait()[1]))
+        signal.alarm(60)
+        {first_use}
+        while table[7]["price"] != 2:
+            time.sleep(0.01)
+    """
+    publish_items(1)
+    subprocess.check_call([sys.executable, "-c", program], timeout=90)

@@ -46,7 +46,7 @@ def when_changes_wait(action):
     """Runs `action` on another thread as soon as this one is inside of `changes`."""
 
     def watch(waiter):
-        while sys._current_frames()[waiter].f_code.co_name != "_changes":
+        while sys._current_frames()[waiter].f_code.co_name != "__next__":
             time.sleep(0.01)
         action()
 

@@ -103,7 +103,9 @@ def test_with_the_option_sigterm_is_no_crash_and_has_its_effect(run, before, sta
 
 def test_only_the_option_installs_a_handler(run):
     assert run("start(); print(signal.getsignal(signal.SIGTERM).name)").stdout == "2\nSIG_DFL\n"
-    assert (
-        "only the main thread"
-        in run("import threading; threading.Thread(None, start, args=[1]).start()").stderr
-    )
+
+
+def test_outside_the_main_thread_the_option_warns(run):
+    result = run("import threading; t = threading.Thread(None, start, args=[1]); t.start(); t.join()")
+    assert result.stdout == "2\n"
+    assert "main.py:8: RuntimeWarning: leave_on_sigterm has no effect" in result.stderr
