@@ -133,6 +133,11 @@ test-readers: ## Compare the readers for Go, Java and Node.js with export in SEE
 	cargo build --locked -p hollowcast-cli -p hollowcast-node
 	SEEDS=$(or $(SEEDS),50) HOLLOWCAST_SOAK=$(SOAK) scripts/readers.sh
 
+.PHONY: test-frameworks
+test-frameworks: ## Try the libraries in uWSGI, gunicorn, Celery, Vitest and esbuild, and on their oldest and newest runtimes; PARTS="servers node-tools python=3.10" chooses parts; needs Linux and micromamba
+	cargo test --locked --no-run --workspace --test cli --test python --test addon
+	integration/frameworks/run.sh $(TARGET_DIR)/debug $(PARTS)
+
 .PHONY: test-reference-files
 test-reference-files: ## Publish real reference files from Debian, PyPI and npm unedited, and compare records and lookups with a script; HOLLOWCAST_PROGRAM may name a built program
 	$(if $(HOLLOWCAST_PROGRAM),,cargo build --locked -p hollowcast-cli --bin hollowcast --no-default-features --features services)

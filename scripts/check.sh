@@ -310,17 +310,18 @@ planted_bugs_apply() {
 scripts_pass_their_linters() {
     local -x MYPYPATH=""
     "$tools/shellcheck/shellcheck" .ci/* .github/*.sh scripts/{build-settings,changed-suites,check,demo-languages,fuzz,python-tool,readers,rustc-for-tests,setup,small-disk,spark,test-one,version}.sh scripts/dist/*.sh fuzz/instrument.sh \
-        tests/released/*.sh bindings/corpus/{.,accessors,objects,objects/*}/*.sh integration/{cluster,portable,production}/*.sh helm/hollowcast/files/*.sh || return
+        tests/released/*.sh bindings/corpus/{.,accessors,objects,objects/*}/*.sh integration/{cluster,frameworks,portable,production}/*.sh helm/hollowcast/files/*.sh || return
     "$tools/actionlint/actionlint" -shellcheck "$tools/shellcheck/shellcheck" || return
     local python_tool=$PWD/scripts/python-tool.sh
     # The empty name keeps the configuration files of the user out.
     local mypy=("$python_tool" mypy --strict --config-file "" --cache-dir /dev/null)
-    "$python_tool" ruff check --quiet --no-cache scripts tests/{ci,columns,released,settings} helm bindings/corpus examples/languages benches/rivals integration/{age,cluster,logins,portable,production,servers} || return
+    "$python_tool" ruff check --quiet --no-cache scripts tests/{ci,columns,released,settings} helm bindings/corpus examples/languages benches/rivals integration/{age,cluster,frameworks,logins,portable,production,servers} || return
     (cd tests/released && "${mypy[@]}" ./*.py rust/*.py) || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent examples/languages/follow.py tests/settings/*.py || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent tests/columns/*.py || return
     "${mypy[@]}" --follow-imports silent scripts/*.py scripts/dist/*.py benches/rivals/*.py integration/{logins,portable,servers/releases}/*.py || return
     "${mypy[@]}" --ignore-missing-imports integration/{age,production} || return
+    "${mypy[@]}" --ignore-missing-imports integration/frameworks/*.py || return
     (cd bindings/corpus && "${mypy[@]}" ./*.py)
 }
 

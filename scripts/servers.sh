@@ -242,6 +242,8 @@ if [[ "$wanted" = *" bus-clients "* ]]; then
     clients="confluent-kafka==2.16.2 nats-py==2.17.0 nkeys==0.2.1"
     install bus-clients "$clients $(python3 -V 2>&1)" pip3 "install Python 3.11 or newer, and pip" pip_install "$clients" & installs+=($!)
 fi
+# Only `make test-frameworks` needs them.
+if [[ "$wanted" = *" node-tools "* ]]; then from_npm node-tools npm "install Node.js 20 or newer" & installs+=($!); fi
 # Only `make dist` needs it.
 if [[ "$wanted" = *" hatchling "* ]]; then install hatchling "hatchling==1.33.0 $(python3 -V 2>&1)" pip3 "install Python 3.10 or newer, and pip" pip_install hatchling==1.33.0 & installs+=($!); fi
 # Only scripts/dist/cross.sh needs them. Rust has the oldest release that Cargo.toml allows.

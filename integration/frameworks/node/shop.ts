@@ -1,0 +1,7 @@
+// Compiles with old settings, and runs as a bundle.
+import { open } from "hollowcast";
+
+open("./items").then((consumer) => {
+  const items: IterableIterator<{ price: number }> = consumer.state.table<{ price: number }>("Item")[Symbol.iterator]();
+  console.log(items.next().value.price);
+});
