@@ -3,16 +3,14 @@ package hollowcast;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Holds the plans for reading the structs of one schema into the program's classes. Threads share it. */
+/** Makes the plans for reading the structs of one schema into the program's classes. Threads share it. */
 final class ClassReader {
     final Converters converters;
     final boolean likeHollow;
     final FieldWatch fieldWatch;
     final Warnings warnings = new Warnings(Warnings::log);
-    private final Map<List<Object>, ObjectPlan> plans = new ConcurrentHashMap<>();
     private final Map<List<Object>, Reading> fields = new ConcurrentHashMap<>();
 
     ClassReader(Converters converters, boolean likeHollow, FieldWatch fieldWatch) {
@@ -27,13 +25,25 @@ final class ClassReader {
     }
 
     /** Returns a source of functions that read structs. The results of one function share what they refer to. */
-    <T> Supplier<Function<Struct, T>> readers(State state, Layout layout, Class<T> type) {
-        ObjectPlan plan = plans.computeIfAbsent(List.of(layout, type),
-                absent -> new Planner(this, state).object(JavaType.of(type), layout, type.getName()));
+    <T> Supplier<RecordReader<T>> readers(State state, Layout layout, Class<T> type) {
+        ObjectPlan known = layout.plans.get(type);
+        ObjectPlan plan = known != null ? known
+                : layout.plans.computeIfAbsent(type, absent -> compile(state, layout, type));
+        if (!plan.refers) {
+            return () -> new RecordReader.Planned<>(type, plan);
+        }
         return () -> {
             var graph = new ObjectGraph(state);
             return struct -> type.cast(graph.read(plan, struct));
         };
+    }
+
+    private ObjectPlan compile(State state, Layout layout, Class<?> type) {
+        var planner = new Planner(this, state);
+        ObjectPlan plan = planner.object(JavaType.of(type), layout, type.getName());
+        // Only now is this known for a class that contains itself.
+        plan.refers = !planner.referenced.isEmpty();
+        return plan;
     }
 
     /** Tells whether {@link Struct} offers a class beyond those of its table. */

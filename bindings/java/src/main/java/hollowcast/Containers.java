@@ -58,7 +58,7 @@ final class Containers {
         if (raw.isArray()) {
             return list -> array(element, (List<?>) list);
         } else if (raw.isAssignableFrom(type.isMap() ? LinkedHashMap.class : ArrayList.class)) {
-            return UnaryOperator.identity();
+            return Reading.UNCHANGED;
         }
         Class<?> chosen = DEFAULTS.stream().filter(raw::isAssignableFrom).findFirst().orElse(raw);
         if (isSorted(raw) && type.isOfJdk() && !Comparable.class.isAssignableFrom(element)

@@ -86,10 +86,10 @@ public final class Decoder<T> {
 
     /** Reads a field. If it is null, or the version lacks it, the result is null or an empty collection. */
     public T read(Struct struct, Field field) {
-        if (this == TEXT && !struct.isNull(field)) {
-            return convert.apply(null, struct.getString(field));
-        }
         Slot slot = field.find(struct.layout);
+        if (this == TEXT && slot != null) {
+            return decode(null, struct.getString(slot));
+        }
         return slot == null ? absent : read(struct, slot);
     }
 

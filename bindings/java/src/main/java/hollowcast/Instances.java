@@ -17,11 +17,15 @@ final class Instances {
     static <T> T call(Call<T> call) {
         try {
             return call.run();
-        } catch (InvocationTargetException failure) {
-            throw new IllegalArgumentException("the constructor has thrown " + failure.getCause(), failure.getCause());
         } catch (ReflectiveOperationException failure) {
-            throw new IllegalArgumentException(failure + "; open the package to the module hollowcast", failure);
+            throw explain(failure);
         }
+    }
+
+    static IllegalArgumentException explain(ReflectiveOperationException failure) {
+        return failure instanceof InvocationTargetException
+                ? new IllegalArgumentException("the constructor has thrown " + failure.getCause(), failure.getCause())
+                : new IllegalArgumentException(failure + "; open the package to the module hollowcast", failure);
     }
 
     /** Uses the constructor without arguments. */

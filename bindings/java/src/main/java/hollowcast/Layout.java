@@ -14,6 +14,8 @@ final class Layout {
     final List<Slot> slots = new ArrayList<>();
     /** The line of the view for each slot. */
     final List<Line> lines = new ArrayList<>();
+    /** The plan for each class that this struct was read into. */
+    final Map<Class<?>, ObjectPlan> plans = new ConcurrentHashMap<>();
     /** Also remembers the fields of nested structs that were asked for. */
     private final Map<String, Slot> byName = new ConcurrentHashMap<>();
     private final Map<String, Slot> byHandle = new ConcurrentHashMap<>();

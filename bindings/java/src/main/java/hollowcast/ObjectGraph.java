@@ -36,11 +36,7 @@ final class ObjectGraph {
         this.state = state;
     }
 
-    /** Returns null for null. */
     Object read(ObjectPlan plan, Struct struct) {
-        if (struct == null || !plan.refers) {
-            return struct == null ? null : plan.create(struct.unpacked(), this);
-        }
         try {
             Node root = node(plan, struct);
             build(root);
@@ -122,7 +118,7 @@ final class ObjectGraph {
                 new Identity(plan, ByteBuffer.wrap(Keys.of(struct, plan.key))), absent -> new Node());
         if (node.plan == null) {
             node.plan = plan;
-            node.struct = struct.unpacked();
+            node.struct = struct;
         }
         return node;
     }

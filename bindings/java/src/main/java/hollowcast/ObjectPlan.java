@@ -3,9 +3,12 @@ package hollowcast;
 import hollowcast.JavaType.Property;
 import java.lang.reflect.Array;
 import java.lang.reflect.Constructor;
+import java.lang.reflect.Field;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 
 /** Builds the objects of one class from the structs of one layout. */
@@ -17,62 +20,123 @@ final class ObjectPlan {
     boolean hasEnums = true;
     /** The key of the records, if references lead to this plan; otherwise null. */
     Slot[] key;
+    /** Reads the values that {@link #build} takes. It is null until all fields are known. */
+    StructPlan allFields;
+    private final Map<Stage, StructPlan> stages = new EnumMap<>(Stage.class);
     private final List<Binding> bindings = new ArrayList<>();
-    /** A record has a constructor and the values of its unread components; another class has {@code blank}. */
+    private final List<Preset> presets = new ArrayList<>();
+    /** A record has a constructor and components; another class has {@code blank} and a setter for each value. */
     private final Constructor<?> constructor;
-    private final Object[] defaults;
     private final List<String> components;
+    private final List<Setter> setters = new ArrayList<>();
     private final Supplier<Object> blank;
 
     /** The order in which the fields of objects in a cycle are set, so that a hash code is final when it is needed. */
     enum Stage { VALUES, REFERENCES, COLLECTIONS }
 
-    private record Binding(Property property, int position, Reading reading, Stage stage) { }
+    /** A stored field. {@code inStruct} finds its references and enums in the struct that holds it. */
+    private record Binding(FieldPlan field, Reading inStruct, Stage stage) { }
+
+    /** The value of a field that is not read. */
+    private record Preset(int position, Object value) { }
+
+    private record Setter(Field field, Stage stage) { }
 
     ObjectPlan(Class<?> type) {
         this.type = type;
         List<RecordComponent> all = type.isRecord() ? List.of(type.getRecordComponents()) : List.of();
         components = all.stream().map(RecordComponent::getName).toList();
-        defaults = all.stream().map(component -> Array.get(Array.newInstance(component.getType(), 1), 0)).toArray();
+        for (RecordComponent component : all) {
+            presets.add(new Preset(presets.size(), Array.get(Array.newInstance(component.getType(), 1), 0)));
+        }
         constructor = type.isRecord() ? Instances.canonical(type) : null;
         blank = type.isRecord() ? null : Instances.blank(type);
     }
 
-    /** Adds a field. Its reading gets the whole stored value. */
-    void bind(Property property, Reading reading, boolean isReference) {
+    /** Returns the reading of a class that is stored as the value of its only field. */
+    static Reading wrapper(Class<?> type, Property property, Reading only) {
+        var plan = new ObjectPlan(type);
+        FieldPlan field = plan.addField(property, Stage.VALUES, null);
+        return new Reading(only.asked(), (stored, graph) -> {
+            Object[] values = new Object[plan.valueCount()];
+            try {
+                field.store(values, only.read(stored, graph));
+            } catch (RuntimeException failure) {
+                throw field.explain(failure);
+            }
+            return plan.build(values);
+        }, null, only.references(), only.enums());
+    }
+
+    /** Adds a field that is read from a slot of the struct itself. */
+    void bind(Property property, Slot slot, Reading reading) {
+        boolean isReference = !slot.references().isEmpty() && slot.type().kind() != ValueType.Kind.LIST;
         Stage stage = reading.references() == null ? Stage.VALUES : isReference ? Stage.REFERENCES : Stage.COLLECTIONS;
-        bindings.add(new Binding(property, components.indexOf(property.name()), reading, stage));
+        FieldPlan field = addField(property, stage, ValuePlan.of(slot, slot.type(), reading));
+        bindings.add(new Binding(field, reading.inField(slot), stage));
+    }
+
+    /** Adds a field that the struct lacks. */
+    void bindMissing(Property property, Object value) {
+        int position = addField(property, Stage.VALUES, null).position();
+        presets.add(new Preset(position, value));
+    }
+
+    private FieldPlan addField(Property property, Stage stage, ValuePlan value) {
+        int position = constructor == null ? setters.size() : components.indexOf(property.name());
+        if (constructor == null) {
+            setters.add(new Setter(property.field(), stage));
+        }
+        presets.removeIf(preset -> preset.position == position);
+        Class<?> declared = property.type().raw();
+        return new FieldPlan(type.getName() + "." + property.name(), declared.isPrimitive() ? declared : null, position,
+                value);
+    }
+
+    private int valueCount() {
+        return constructor == null ? setters.size() : components.size();
     }
 
     void complete() {
         refers = bindings.stream().anyMatch(binding -> binding.stage != Stage.VALUES);
-        hasEnums = bindings.stream().anyMatch(binding -> binding.reading.enums() != null);
+        hasEnums = bindings.stream().anyMatch(binding -> binding.inStruct.enums() != null);
+        allFields = new StructPlan(bindings.stream().map(Binding::field).toList(), valueCount());
+        for (Stage stage : Stage.values()) {
+            List<FieldPlan> fields = bindings.stream().filter(one -> one.stage == stage).map(Binding::field).toList();
+            stages.put(stage, new StructPlan(fields, valueCount()));
+        }
     }
 
-    Reading reading(Class<?> asked) {
-        return new Reading(asked, this::create, null, refers ? this::discover : null,
+    Reading reading() {
+        return new Reading(Struct.class, this, null, null, null, refers ? this::discover : null,
                 hasEnums ? this::checkEnums : null);
     }
 
     void checkEnums(Object stored, EnumCheck check) {
         for (Binding binding : bindings) {
-            binding.reading.checkEnums(stored, check);
+            binding.inStruct.checkEnums(stored, check);
         }
     }
 
     void discover(Object stored, ObjectGraph graph) {
-        bindings.forEach(binding -> binding.reading.discover(stored, graph));
+        bindings.forEach(binding -> binding.inStruct.discover(stored, graph));
     }
 
-    Object create(Object stored, ObjectGraph graph) {
+    Object create(Struct stored, ObjectGraph graph) {
+        return build(stored.decode(allFields, graph));
+    }
+
+    /** Makes an object of the values that a decoder has read for {@link #allFields}. */
+    Object build(Object[] values) {
         if (constructor == null) {
-            return fill(blank.get(), stored, null, graph);
+            return setFields(blank.get(), values, null);
         }
-        Object[] arguments = defaults.clone();
-        for (Binding binding : bindings) {
-            arguments[binding.position] = read(binding, stored, graph);
+        addPresets(values);
+        try {
+            return constructor.newInstance(values);
+        } catch (ReflectiveOperationException failure) {
+            throw Instances.explain(failure);
         }
-        return Instances.call(() -> constructor.newInstance(arguments));
     }
 
     /** Returns an object without its references, or null for a record, which can only be created whole. */
@@ -80,30 +144,30 @@ final class ObjectPlan {
         return blank == null ? null : fill(blank.get(), stored, Stage.VALUES, null);
     }
 
+    /** Reads and sets the fields of a stage. */
+    Object fill(Object object, Struct stored, Stage stage, ObjectGraph graph) {
+        return setFields(object, stored.decode(stages.get(stage), graph), stage);
+    }
+
     /** Sets the fields of a stage, or for null all. */
-    Object fill(Object object, Object stored, Stage stage, ObjectGraph graph) {
-        return Instances.call(() -> {
-            for (Binding binding : bindings) {
-                if (stage == null || binding.stage == stage) {
-                    binding.property.field().set(object, read(binding, stored, graph));
+    private Object setFields(Object object, Object[] values, Stage stage) {
+        addPresets(values);
+        try {
+            for (int position = 0; position < values.length; position++) {
+                Setter setter = setters.get(position);
+                if (stage == null || setter.stage == stage) {
+                    setter.field.set(object, values[position]);
                 }
             }
             return object;
-        });
+        } catch (IllegalAccessException failure) {
+            throw Instances.explain(failure);
+        }
     }
 
-    private Object read(Binding binding, Object stored, ObjectGraph graph) {
-        try {
-            Object value = binding.reading.read(stored, graph);
-            if (value == null && binding.property.type().raw().isPrimitive()) {
-                throw new IllegalArgumentException("the value is null; declare the field as "
-                        + Scalars.boxed(binding.property.type().raw()).getSimpleName());
-            }
-            return value;
-        } catch (HollowcastException | ForeignKeyException | Misfit named) {
-            throw named;
-        } catch (RuntimeException failure) {
-            throw new Misfit(type.getName() + "." + binding.property.name(), failure);
+    private void addPresets(Object[] values) {
+        for (Preset preset : presets) {
+            values[preset.position] = preset.value;
         }
     }
 }

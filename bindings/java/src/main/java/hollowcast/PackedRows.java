@@ -14,10 +14,13 @@ final class PackedRows {
     /** The position of the rows in the file. */
     final int rowsAt;
     final ByteBuffer tables;
+    final SharedTexts sharedTexts;
     /** The size of a row, as in {@link Struct}. */
     final int shape;
     /** The words of all fields. */
     final long[] codes;
+    /** For the code at each position, divided by {@link #CODE}, a byte with the bits that each bin takes in a row. */
+    final long[] binLengths;
     /** The first one is the record. */
     final Path[] fields;
     /** For each data word of a row, and for their end, the position of its first lane in {@link #codes}. */
@@ -29,8 +32,8 @@ final class PackedRows {
     /** A field of the section. Its header and its lanes, up to {@code end}, are positions in {@link #codes}. */
     record Path(int header, int end, int firstChild, int children, int tokens, int tokenBits) { }
 
-    /** Checks the section at a position. A damaged one causes a RuntimeException. */
-    PackedRows(ByteBuffer file, int at, int slots, int shape) {
+    /** Checks the section at a position, one of {@code shards} in its table. Damage causes a RuntimeException. */
+    PackedRows(ByteBuffer file, int at, int slots, int shape, int shards) {
         ByteBuffer rest = file.duplicate().position(at);
         ByteBuffer head = cut(rest, 5);
         this.shape = shape;
@@ -39,6 +42,7 @@ final class PackedRows {
                 && head.getInt(16) == shape && offsetBits >= 0 && offsetBits <= 32);
         var words = cut(rest, head.getInt(24)).asLongBuffer();
         tables = cut(rest, head.getInt(28));
+        sharedTexts = new SharedTexts(tables, shards);
         rowsAt = rest.position();
         rows = cut(rest, head.getInt(32));
         blocks = cut(rest, ((slots + 31) / 32 + 2) / 2);
@@ -46,6 +50,7 @@ final class PackedRows {
         insist(rest.remaining() == (slots + 63) / 64 * 8 && rows.capacity() > 0 && words.capacity() <= 1 << 18);
         codes = new long[words.capacity()];
         words.get(codes);
+        binLengths = new long[codes.length / CODE + 1];
         fields = readFields();
         firstLanes = new int[(char) shape + 1];
         for (int word = 0, lane = fields[0].header + CODE; word < firstLanes.length; word++) {
@@ -71,6 +76,7 @@ final class PackedRows {
             for (int code = at + 2; code < end; code += LANE) {
                 for (int bin = code + 1; bin < code + CODE; bin += 2) {
                     insist((codes[bin] & 0xFF) <= 3 && (codes[bin] >> 8 & 0xFF) <= 64 && codes[bin] >>> 16 <= 17);
+                    binLengths[code / CODE] |= (codes[bin] & 3) + (codes[bin] >> 8 & 0xFF) << 8 * ((bin - code) / 2);
                 }
                 if (code > at + 2) {
                     insist(codes[code - 1] % 8 == 0 && codes[code - 1] >= least && codes[code - 1] < 1 << 22);

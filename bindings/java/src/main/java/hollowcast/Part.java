@@ -72,6 +72,10 @@ record Part(ByteBuffer file, Layout layout, int first, int shape, int count, Byt
     }
 
     Struct record(int row) {
-        return new Struct(file, layout, positionOf(row), shape, packed);
+        return recordAt(positionOf(row));
+    }
+
+    Struct recordAt(int position) {
+        return new Struct(file, layout, position, shape, packed);
     }
 }

@@ -3,7 +3,6 @@ package hollowcast;
 import hollowcast.JavaType.Property;
 import hollowcast.ValueType.Kind;
 import java.lang.reflect.Modifier;
-import java.util.ArrayList;
 import java.util.Date;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -49,10 +48,9 @@ final class Planner {
             Slot slot = layout.match(property.name());
             if (slot != null) {
                 reader.fieldWatch.noteRead(slot);
-                plan.bind(property, value(property.type(), slot, slot.type(), field).inField(slot),
-                        !slot.references().isEmpty() && slot.type().kind() != Kind.LIST);
+                plan.bind(property, slot, value(property.type(), slot, slot.type(), field));
             } else if (!Annotations.isTransient(type, property)) {
-                plan.bind(property, missing(property, layout, field), false);
+                plan.bindMissing(property, missing(property, layout, field));
                 reader.fieldWatch.name(layout.name, property.name(), "similar");
             }
         }
@@ -87,7 +85,7 @@ final class Planner {
         if (scalar == null) {
             throw misfit(type, stored, place);
         }
-        return likeHollow ? scalar.then(value -> value, HOLLOW_NULLS.get(raw)) : scalar;
+        return likeHollow ? scalar.then(Reading.UNCHANGED, HOLLOW_NULLS.get(raw)) : scalar;
     }
 
     /** Reads a class from a referenced record, from a nested struct, or from the value of its only field. */
@@ -109,16 +107,13 @@ final class Planner {
             }
         }
         if (stored.kind() == Kind.STRUCT) {
-            return object(type, stored.layout(), place).reading(Struct.class);
+            return object(type, stored.layout(), place).reading();
         } else if (fields.size() != 1 || hasFields(fields.get(0).type())
                 && reader.converters.forClass(fields.get(0).type().raw()) == null) {
             throw misfit(type, stored, place);
         }
         Reading only = value(fields.get(0).type(), slot, stored, place);
-        var wrapper = new ObjectPlan(type.raw());
-        wrapper.bind(fields.get(0), only, false);
-        wrapper.complete();
-        return wrapper.reading(only.asked());
+        return ObjectPlan.wrapper(type.raw(), fields.get(0), only);
     }
 
     private Reading container(JavaType type, Slot slot, ValueType stored, String place) {
@@ -131,11 +126,7 @@ final class Planner {
     }
 
     private static Reading list(Reading element) {
-        return new Reading(List.class, (list, graph) -> {
-            var elements = new ArrayList<>(((List<?>) list).size());
-            Values.as(list, element.asked()).forEach(value -> elements.add(element.read(value, graph)));
-            return elements;
-        }, null, element.references() == null ? null
+        return new Reading(List.class, null, element, null, null, element.references() == null ? null
                 : (list, graph) -> Values.as(list, element.asked()).forEach(value -> element.discover(value, graph)),
                 element.enums() == null ? null : (list, check) -> Values.as(list, element.asked())
                         .forEach(value -> element.checkEnums(value, check)));
@@ -170,7 +161,7 @@ final class Planner {
     }
 
     /** A version from before a field was added lacks it. Only an Optional says that the class expects that. */
-    private Reading missing(Property property, Layout layout, String field) {
+    private Object missing(Property property, Layout layout, String field) {
         Class<?> type = property.type().raw();
         Converter converter = JdkValues.CONVERTERS.forClass(type);
         Object absent = type == Optional.class ? Optional.empty() : converter == null ? null : converter.absent;
@@ -181,7 +172,7 @@ final class Planner {
         } else if (absent == null && reader.fieldWatch.mayExplain(layout.name + "." + property.name())) {
             reader.warnings.once(message + ", and is read as null; rename it, or declare it as Optional");
         }
-        return Reading.of(Struct.class, struct -> absent);
+        return absent;
     }
 
     private static boolean hasFields(JavaType type) {

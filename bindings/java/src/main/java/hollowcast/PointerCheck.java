@@ -10,7 +10,7 @@ import java.nio.ByteBuffer;
  * schema, so damage can put any pointer in any field.
  */
 final class PointerCheck {
-    private static final int MOST_DEPTH = 256;
+    static final int MOST_DEPTH = 256;
 
     private final ByteBuffer file;
     /** In words. The structs of a list count twice, and an element without bits thrice: a row may have 2^19. */
@@ -18,6 +18,13 @@ final class PointerCheck {
 
     PointerCheck(ByteBuffer file) {
         this.file = file;
+    }
+
+    /** Returns a check of another buffer, with the rest of the budget. */
+    PointerCheck continuedIn(ByteBuffer other) {
+        var next = new PointerCheck(other);
+        next.budget = budget;
+        return next;
     }
 
     void struct(Struct struct, int depth) {

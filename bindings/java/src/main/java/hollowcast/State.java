@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -114,7 +113,8 @@ public final class State {
 
     /** Like {@link #table(Class)}, for a type with another name. */
     public <T> TypedTable<T> table(String type, Class<T> wanted) {
-        return new TypedTable<>(table(type), readers(table(type).layout, wanted));
+        Table table = table(type);
+        return new TypedTable<>(table, readers(table.layout, wanted));
     }
 
     /** Reads a struct of this state into a class, as {@link #table(Class)} does. It returns null for null. */
@@ -124,12 +124,13 @@ public final class State {
 
     /** Like {@link #index(String)}, with objects of your class as results. */
     public <T> TypedIndex<T> index(String name, Class<T> wanted) {
-        return new TypedIndex<>(index(name), readers(index(name).table.layout, wanted));
+        Index index = index(name);
+        return new TypedIndex<>(index, readers(index.table.layout, wanted));
     }
 
     /** Like {@link #intervalIndex(String)}, with objects of your class as results. */
     public <T> TypedIntervalIndex<T> intervalIndex(String name, Class<T> wanted) {
-        Supplier<Function<Struct, T>> readers = readers(table(intervalIndex(name).type).layout, wanted);
+        Supplier<RecordReader<T>> readers = readers(table(intervalIndex(name).type).layout, wanted);
         return new TypedIntervalIndex<>(intervalIndex(name), struct -> readers.get().apply(struct));
     }
 
@@ -179,7 +180,7 @@ public final class State {
         return record.getList(slot, keyClass(slot.type().element())).stream().map(key -> find(slot, key)).toList();
     }
 
-    private <T> Supplier<Function<Struct, T>> readers(Layout layout, Class<T> wanted) {
+    private <T> Supplier<RecordReader<T>> readers(Layout layout, Class<T> wanted) {
         return layout.reader.readers(this, layout, wanted);
     }
 

@@ -208,16 +208,18 @@ public final class Struct {
     /** Tells whether a Text without a default consists of the bytes from a position on. */
     boolean hasText(Slot slot, byte[] bytes, int from) {
         if (packed != null && isOwn(slot)) {
-            Unpacker unpacker = new Unpacker(packed, at, null);
-            int length = unpacker.unpackText(slot);
-            if (length >= 0) {
-                return unpacker.hasUnpacked(length, bytes, from);
-            }
+            // The record is compared in order to be read.
+            wasRead = true;
+            return unpacker().hasText(slot, bytes, from);
         }
         Struct holder = holder(slot);
-        long target = holder == null ? Values.NULL : holder.target(slot);
-        return target != Values.NULL && Values.length(slot.type(), target) == bytes.length - from
-                && Keys.isEqual(holder.file, (int) target, bytes, from, bytes.length - from);
+        return holder != null && Values.hasBytes(slot.type(), holder.file, holder.target(slot), bytes, from);
+    }
+
+    /** Returns the values of the fields that a plan wants. */
+    Object[] decode(StructPlan plan, ObjectGraph graph) {
+        return packed == null ? new PlainDecoder(file, null, graph).struct(plan, at, shape, 0)
+                : new PackedDecoder(new Unpacker(packed, at, starts), graph).record(plan);
     }
 
     private boolean getBoolean(Slot slot) {
@@ -242,18 +244,40 @@ public final class Struct {
         }
         if (packed == null && slot.outer() == null && slot.conditions() == null) {
             return slot.type().truncate(plainWord(file, at, shape, slot.offset()) ^ slot.defaultBits());
+        } else if (packed != null && slot.outer() == null && slot.conditions() != null
+                && slot.conditions().length == 2) {
+            return packedOptionalNumber(slot);
         }
         Struct holder = holder(slot);
         if (holder == null) {
-            throw new NoSuchElementException(slot + " is null; ask isNull first, or use get");
+            throw nullNumber(slot);
         }
         return holder.bits(slot);
     }
 
-    private String getString(Slot slot) {
+    /** Reads a number and the tag that tells whether it is present in one pass, whichever is stored first. */
+    private long packedOptionalNumber(Slot slot) {
+        int tag = 8 * slot.conditions()[0];
+        int firstPlace = Math.min(tag, slot.offset()) / 64;
+        int lastPlace = Math.max(tag, slot.offset()) / 64;
+        Unpacker unpacker = unpacker();
+        long first = unpacker.word(0, firstPlace);
+        long last = lastPlace == firstPlace ? first : unpacker.word(firstPlace + 1, lastPlace);
+        boolean isTagFirst = tag < slot.offset();
+        if ((char) ((isTagFirst ? first : last) >>> tag) != slot.conditions()[1]) {
+            throw nullNumber(slot);
+        }
+        return slot.type().truncate((isTagFirst ? last : first) >>> slot.offset() ^ slot.defaultBits());
+    }
+
+    private static NoSuchElementException nullNumber(Slot slot) {
+        return new NoSuchElementException(slot + " is null; ask isNull first, or use get");
+    }
+
+    String getString(Slot slot) {
         if (packed != null && slot.type().kind() == Kind.TEXT && isOwn(slot)) {
             String text = unpacker().text(slot);
-            return text != null ? text : get(slot, String.class);
+            return text != null || slot.defaultMessage() == null ? text : get(slot, String.class);
         }
         Struct holder = slot.type().kind() == Kind.TEXT ? holder(slot) : null;
         long target = holder == null ? Values.NULL : holder.target(slot);
@@ -268,7 +292,7 @@ public final class Struct {
         if (packed != null && type.kind() == Kind.TEXT && isOwn(slot)
                 && (wanted == String.class || wanted == Object.class && type.logical() == null)) {
             String text = unpacker().text(slot);
-            if (text != null) {
+            if (text != null || slot.defaultMessage() == null) {
                 return wanted.cast(text);
             }
         }

@@ -1,5 +1,7 @@
 package hollowcast;
 
+import static hollowcast.RecordReader.STRUCTS;
+
 import hollowcast.ValueType.Kind;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -88,17 +90,12 @@ public final class Table implements Records {
 
     /** Returns the record whose key is this integer, or null. For a UInt64, the number is taken as unsigned. */
     public Struct get(long number) {
-        if (integerKey == null) {
-            return get(new Object[] {number});
-        }
-        ValueType type = integerKey.type();
-        long bits = type.truncate(number);
-        return type.toLong(bits) == number ? find(Xxh3.hash(bits, type.width(), seed), bits, null) : impossible();
+        return integerKey == null ? get(new Object[] {number}) : findInteger(number, STRUCTS);
     }
 
     /** Returns the record whose key is this text or enumerant, or null. A text must be spelled as it is stored. */
     public Struct get(String text) {
-        return find(hasTextKey && text != null ? Keys.primary(text) : bytesOf(new Object[] {text}));
+        return find(hasTextKey && text != null ? Keys.primary(text) : bytesOf(new Object[] {text}), STRUCTS);
     }
 
     /**
@@ -109,7 +106,19 @@ public final class Table implements Records {
      * @throws IllegalArgumentException if the number or the classes of the values do not fit the key
      */
     public Struct get(Object... values) {
-        return find(bytesOf(values));
+        return read(values, STRUCTS);
+    }
+
+    /** Like {@link #get(Object...)}, with any kind of result. */
+    <T> T read(Object[] values, RecordReader<T> reader) {
+        Object only = values.length == 1 ? values[0] : null;
+        if (hasTextKey && only instanceof String text && key[0].type().logical() == null) {
+            return find(Keys.primary(text), reader);
+        } else if (integerKey != null && (only instanceof Long || only instanceof Integer small && small >= 0)) {
+            // A negative Integer must not find a UInt64, as a negative long does.
+            return findInteger(((Number) only).longValue(), reader);
+        }
+        return find(bytesOf(values), reader);
     }
 
     /** Like {@link #getMany(List)}, for integers. */
@@ -129,12 +138,17 @@ public final class Table implements Records {
      * @param keys values, or a list of values for each key of several fields
      */
     public List<Struct> getMany(List<?> keys) {
+        return readMany(keys, STRUCTS);
+    }
+
+    /** Like {@link #getMany(List)}, with any kind of result. */
+    <T> List<T> readMany(List<?> keys, RecordReader<T> reader) {
         byte[][] bytes = keys.stream()
                 .map(one -> hasTextKey && one instanceof String text ? Keys.primary(text) : bytesOf(Keys.spread(one)))
                 .toArray(byte[][]::new);
         long[] hashes = new long[bytes.length];
         Arrays.setAll(hashes, at -> bytes[at] == null ? 0 : Xxh3.hash(bytes[at], seed));
-        return inBatches(hashes, at -> bytes[at] == null ? impossible() : find(hashes[at], 0, bytes[at]));
+        return inBatches(hashes, at -> bytes[at] == null ? impossible() : find(hashes[at], 0, bytes[at], reader));
     }
 
     @Override
@@ -162,11 +176,12 @@ public final class Table implements Records {
     /** Returns the record with the bytes of a key. It is null also for a key of another part. */
     Struct held(byte[] bytes) {
         long hash = Xxh3.hash(bytes, seed);
-        return Part.scale(hash, rangeCount) == rangeIndex ? find(hash, 0, bytes) : null;
+        return Part.scale(hash, rangeCount) == rangeIndex ? find(hash, 0, bytes, STRUCTS) : null;
     }
 
-    private List<Struct> inBatches(long[] hashes, IntFunction<Struct> lookup) {
-        Struct[] found = new Struct[hashes.length];
+    private <T> List<T> inBatches(long[] hashes, IntFunction<T> lookup) {
+        @SuppressWarnings("unchecked") // The array stays within the list.
+        T[] found = (T[]) new Object[hashes.length];
         int[] positions = new int[BATCH];
         for (int first = 0; first < hashes.length; first += BATCH) {
             int count = Math.min(BATCH, hashes.length - first);
@@ -207,34 +222,43 @@ public final class Table implements Records {
         return shard == null || shard.count() == 0 ? null : shard;
     }
 
-    private Struct find(byte[] bytes) {
-        return bytes == null ? impossible() : find(Xxh3.hash(bytes, seed), 0, bytes);
+    private <T> T findInteger(long number, RecordReader<T> reader) {
+        ValueType type = integerKey.type();
+        long bits = type.truncate(number);
+        boolean fits = type.toLong(bits) == number;
+        return fits ? find(Xxh3.hash(bits, type.width(), seed), bits, null, reader) : impossible();
+    }
+
+    private <T> T find(byte[] bytes, RecordReader<T> reader) {
+        return bytes == null ? impossible() : find(Xxh3.hash(bytes, seed), 0, bytes, reader);
     }
 
     /** Finds a key by its bytes, or if these are null, by the bits of the integer key. */
-    private Struct find(long hash, long bits, byte[] bytes) {
+    private <T> T find(long hash, long bits, byte[] bytes, RecordReader<T> reader) {
         Part shard = shardOf(hash);
         if (shard != null) {
             int row = shard.rowOf(hash);
             int marks = shard.marksOf(row);
-            if ((marks & Part.DEAD) == 0 && hasKey(shard, row, bits, bytes)) {
-                return shard.record(row);
+            T found = (marks & Part.DEAD) == 0 ? withKey(shard, row, bits, bytes, reader) : null;
+            if (found != null) {
+                return found;
             } else if ((marks & Part.TOUCHED) == 0) {
                 return absent(hash);
             }
         }
-        return findChanged(hash, bits, bytes);
+        return findChanged(hash, bits, bytes, reader);
     }
 
-    private Struct findChanged(long hash, long bits, byte[] bytes) {
+    private <T> T findChanged(long hash, long bits, byte[] bytes, RecordReader<T> reader) {
         for (Level level : levels) {
             int mask = level.cells.capacity() - 1;
             for (int at = (int) hash << 3 & mask; level.cells.getLong(at) != 0; at = at + 8 & mask) {
                 long cell = level.cells.getLong(at);
                 if (cell >>> 48 == (char) (hash >>> 32)) {
                     Part part = level.parts[(char) (cell >>> 32) - 1];
-                    if (part.marksOf((int) cell) == 0 && hasKey(part, (int) cell, bits, bytes)) {
-                        return part.record((int) cell);
+                    T found = part.marksOf((int) cell) == 0 ? withKey(part, (int) cell, bits, bytes, reader) : null;
+                    if (found != null) {
+                        return found;
                     }
                 }
             }
@@ -243,7 +267,7 @@ public final class Table implements Records {
     }
 
     /** Ends each search that has found nothing. A table has no rows of other parts, so a hit needs no test. */
-    private Struct absent(long hash) {
+    private <T> T absent(long hash) {
         int range = Part.scale(hash, rangeCount);
         if (range != rangeIndex) {
             throw new ForeignKeyException(this, range);
@@ -252,14 +276,21 @@ public final class Table implements Records {
     }
 
     /** The keys that no record can have belong to one part, which is the same in all languages. */
-    private Struct impossible() {
+    private <T> T impossible() {
         return absent(Xxh3.empty(seed));
     }
 
-    private boolean hasKey(Part part, int row, long bits, byte[] bytes) {
+    /** Returns the record in a row, or null if it has another key. */
+    private <T> T withKey(Part part, int row, long bits, byte[] bytes, RecordReader<T> reader) {
+        int position = part.positionOf(row);
         if (bytes == null) {
-            return Struct.bits(part.file(), part.positionOf(row), part.shape(), part.packed(), integerKey) == bits;
+            boolean hasKey = Struct.bits(part.file(), position, part.shape(), part.packed(), integerKey) == bits;
+            return hasKey ? reader.apply(part.recordAt(position)) : null;
+        } else if (hasTextKey && bytes.length > Integer.BYTES && key[0].defaultMessage() == null) {
+            // Only an empty text, or a default, may be stored as a null pointer.
+            return reader.readIfKey(part, position, key[0], bytes);
         }
-        return Keys.isOf(part.record(row), key, bytes);
+        Struct record = part.recordAt(position);
+        return Keys.isOf(record, key, bytes) ? reader.apply(record) : null;
     }
 }

@@ -10,9 +10,9 @@ import java.util.function.Supplier;
  */
 public final class TypedIndex<T> {
     private final Index index;
-    private final Supplier<Function<Struct, T>> wrap;
+    private final Supplier<? extends Function<Struct, T>> wrap;
 
-    TypedIndex(Index index, Supplier<Function<Struct, T>> wrap) {
+    TypedIndex(Index index, Supplier<? extends Function<Struct, T>> wrap) {
         this.index = index;
         this.wrap = wrap;
     }
@@ -44,6 +44,6 @@ public final class TypedIndex<T> {
     }
 
     private Results<T> typed(Records records) {
-        return () -> records.stream().map(wrap.get()).iterator();
+        return () -> new MappedIterator<>(records.iterator(), wrap.get());
     }
 }

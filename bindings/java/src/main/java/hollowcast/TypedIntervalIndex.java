@@ -30,7 +30,7 @@ public final class TypedIntervalIndex<T> {
     /** Like {@link IntervalIndex#find(Object)}. */
     public Results<T> find(Object value) {
         Records records = index.find(value);
-        return () -> records.stream().map(wrap).iterator();
+        return () -> new MappedIterator<>(records.iterator(), wrap);
     }
 
     /** Like {@link IntervalIndex#find(Object, Object, Object...)}. */

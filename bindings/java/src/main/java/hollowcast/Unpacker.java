@@ -4,52 +4,47 @@ import static hollowcast.PackedRows.CODE;
 import static hollowcast.PackedRows.LANE;
 import static hollowcast.PackedRows.insist;
 import static hollowcast.PackedRows.peek;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import hollowcast.PackedRows.Path;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 
-/** Turns the bits of one packed row into ordinary words. It is used for one value, by one thread. */
-final class Unpacker {
-    private static final int MOST_WORDS = 1 << 19;
-    private static final int MOST_DEPTH = 64;
-    private static final int NULL = 0, TEXT = 1, DATA = 2, STRUCT = 3, STRUCTS = 4, LIST = 5, SHARED = 6;
-    private static final int[] ELEMENT_BITS = {0, 1, 8, 16, 32, 64, 64};
-    private static final double[] TENS =
-            {1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15};
-    private static final VarHandle WORDS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
-
-    private final PackedRows section;
+/** Finds the fields of one packed row, and turns their bits into ordinary words. It is used for one read. */
+final class Unpacker extends PackedCursor {
     private final long rowStart;
     /**
      * For each data word and pointer of the row, the bits before it, or 0 if they are not known. It can be null.
      * Threads may share it without locks, because all of them would write the same numbers.
      */
     private final int[] starts;
-    private long bit;
-    /** Counts the words that were skipped or written. */
+    /** Counts the words that were written. */
     private int words;
-    /** Is null while values are skipped. */
-    private byte[] out;
+    /** Has one budget for all values of the read. It is null until one is checked. */
+    private PointerCheck pointerCheck;
 
     Unpacker(PackedRows section, int position, int[] starts) {
-        this.section = section;
+        super(section, 8L * (position - section.rowsAt));
         this.starts = starts;
-        rowStart = 8L * (position - section.rowsAt);
-        bit = rowStart;
+        rowStart = bit;
     }
 
     /** Returns a number of the record in the lowest bits. */
     long bits(int offset, int width) {
+        return bits(0, offset, width);
+    }
+
+    /** Returns a data word of the record. The cursor must be at the start of the word {@code from}. */
+    long word(int from, int wanted) {
+        return bits(from, 64 * wanted, 64);
+    }
+
+    private long bits(int from, int offset, int width) {
         int place = offset >>> 6;
         if (place >= (char) section.shape) {
             return 0;
         }
-        skipWords(resume(place), place);
+        skipWords(resume(from, place), place);
         long word = 0;
         int lane = section.firstLanes[place];
         int end = section.firstLanes[place + 1];
@@ -64,39 +59,46 @@ final class Unpacker {
 
     boolean isNull(Slot slot) {
         Path field = seek(slot);
-        return field == null || (int) number(field.header()) >>> 29 == NULL;
+        return field == null || kindOf(number(field.header())) == NULL;
     }
 
-    /** Returns null unless the field has a text that is shared or made of tokens, as nearly all are. */
+    /** Returns null for a null pointer. */
     String text(Slot slot) {
-        int length = unpackText(slot);
-        return length < 0 ? null : new String(out, 0, length, UTF_8);
-    }
-
-    /** Tells whether the text that was unpacked consists of the bytes from a position on. */
-    boolean hasUnpacked(int length, byte[] bytes, int from) {
-        return Arrays.equals(out, 0, length, bytes, from, bytes.length);
-    }
-
-    /** Unpacks a text and returns its length, or -1 where {@link #text} returns null. */
-    int unpackText(Slot slot) {
         Path field = seek(slot);
-        int header = field == null ? NULL : (int) number(field.header());
-        int count = header & 0x1FFFFFFF;
-        if (header >>> 29 == SHARED) {
-            int length = (int) (peek(section.tables, 64L * count) >>> 35) - 1;
-            insist(length >= 0 && length <= 8 * MOST_WORDS && 8L * count + 8 + length <= section.tables.capacity());
-            out = new byte[length];
-            section.tables.get(8 * count + 8, out);
-            rememberEnd(slot);
-            return length;
-        } else if (header >>> 29 != TEXT) {
-            return -1;
+        if (field == null) {
+            return null;
         }
-        out = new byte[8 + 7 * Math.min(count, 64)];
-        int length = tokens(field, count, 0);
+        long header = number(field.header());
+        String text = text(field, header);
+        if (text == null && kindOf(header) != NULL) {
+            ByteBuffer message = value(slot.type(), field, header, 1);
+            long target = Values.target(message, 0);
+            text = target == Values.NULL ? null : Values.text(slot.type(), message, target);
+        }
         rememberEnd(slot);
-        return length;
+        return text;
+    }
+
+    /** Tells whether a text is not null, and consists of the bytes from a position on. */
+    boolean hasText(Slot slot, byte[] bytes, int from) {
+        return seek(slot) != null && hasNextText(slot, bytes, from);
+    }
+
+    /** Like {@link #hasText}, for the pointer of the record at which the cursor is. */
+    boolean hasNextText(Slot slot, byte[] bytes, int from) {
+        Path field = section.fields[1 + slot.offset()];
+        long header = number(field.header());
+        if (kindOf(header) == TEXT) {
+            int length = tokens(field, countOf(header), 0);
+            rememberEnd(slot);
+            return Arrays.equals(out, 0, length, bytes, from, bytes.length);
+        } else if (kindOf(header) == SHARED) {
+            long target = sharedTarget(header);
+            return sharedTextLength(target) == bytes.length - from
+                    && Keys.isEqual(section.tables, (int) target, bytes, from, bytes.length - from);
+        }
+        ByteBuffer message = value(slot.type(), field, header, 1);
+        return Values.hasBytes(slot.type(), message, Values.target(message, 0), bytes, from);
     }
 
     /** Returns a plain struct in which only one pointer can be read. */
@@ -107,14 +109,27 @@ final class Unpacker {
     /** Returns a checked message with the value of a pointer at its root. */
     ByteBuffer value(Slot slot) {
         Path field = seek(slot);
-        begin(1);
-        if (field != null) {
-            pointer(field, 0, 1);
-            rememberEnd(slot);
+        if (field == null) {
+            return value(slot.type(), null, NULL, 1);
         }
-        ByteBuffer file = ByteBuffer.wrap(out).order(ByteOrder.LITTLE_ENDIAN);
-        new PointerCheck(file).value(slot.type(), Values.target(file, 0), 0);
-        return file;
+        ByteBuffer message = value(slot.type(), field, number(field.header()), 1);
+        rememberEnd(slot);
+        return message;
+    }
+
+    /** Like {@link #value(Slot)}, for the pointer whose header has just been read. */
+    ByteBuffer value(ValueType type, Path field, long header, int depth) {
+        begin(1);
+        pointer(field, header, 0, depth);
+        ByteBuffer message = finish();
+        check(message, type, Values.target(message, 0));
+        return message;
+    }
+
+    /** Throws unless a value of this row can be read safely as its type. */
+    void check(ByteBuffer file, ValueType type, long target) {
+        pointerCheck = pointerCheck == null ? new PointerCheck(file) : pointerCheck.continuedIn(file);
+        pointerCheck.value(type, target, 0);
     }
 
     /** Returns the whole row as a plain struct. */
@@ -122,9 +137,15 @@ final class Unpacker {
         int shape = section.shape;
         begin(Struct.bytesOf(shape) / 8);
         elements(section.fields[0], 0, 1, (char) shape, shape >>> 16, 0);
-        var record = new Struct(ByteBuffer.wrap(out).order(ByteOrder.LITTLE_ENDIAN), layout, 0, shape);
+        var record = new Struct(finish(), layout, 0, shape);
         new PointerCheck(record.file).struct(record, 0);
         return record;
+    }
+
+    /** Like {@link #resume}, from one pointer of the record towards a later one. */
+    int jumpTowards(int from, int wanted) {
+        int data = (char) section.shape;
+        return resume(data + from, data + wanted) - data;
     }
 
     /** Skips all before a pointer of the record. Returns its field, or null if the row is narrower. */
@@ -133,25 +154,25 @@ final class Unpacker {
             return null;
         }
         int data = (char) section.shape;
-        int place = resume(data + slot.offset());
+        int place = resume(0, data + slot.offset());
         skipWords(place, data);
         for (int at = Math.max(place - data, 0) + 1; at <= slot.offset(); at++) {
-            pointer(section.fields[at], 0, 1);
+            skipPointer(section.fields[at], 1);
             remember(data + at);
         }
         return section.fields[1 + slot.offset()];
     }
 
     /** Goes to the last data word or pointer, up to a wanted one, whose start is known. Returns its number. */
-    private int resume(int wanted) {
-        for (int place = starts == null ? 0 : wanted; place > 0; place--) {
+    private int resume(int from, int wanted) {
+        for (int place = starts == null ? 0 : wanted; place > from; place--) {
             int start = starts[place];
             if (start != 0) {
                 bit = rowStart + start;
                 return place;
             }
         }
-        return 0;
+        return from;
     }
 
     private void remember(int place) {
@@ -174,79 +195,45 @@ final class Unpacker {
         }
     }
 
-    /** Skips the first data words of a nested struct. */
-    private void skipLanes(Path field, int count) {
-        for (int lane = field.header() + CODE; lane < field.end() && section.codes[lane] >> 6 < count; lane += LANE) {
-            skipLane(lane);
-        }
-    }
-
-    private void skipLane(int lane) {
-        long form = section.codes[lane + 2 + 2 * (int) (peek(section.rows, bit) & 7)];
-        bit += (form & 3) + (form >> 8 & 0xFF);
-    }
-
-    private long number(int code) {
-        long start = bit;
-        long number = peek(section.rows, start);
-        int bin = code + 2 * (int) (number & 7);
-        int form = (int) section.codes[bin + 1];
-        bit = start + (form & 3) + (form >> 8 & 0xFF);
-        return decoded(number, start, form, section.codes[bin]);
-    }
-
-    /** Decodes the number at the bit {@code start}. Unless it is very wide, {@code ahead} has all its bits. */
-    private long decoded(long ahead, long start, int form, long base) {
-        int width = form >> 8 & 0xFF;
-        int tag = form & 3;
-        long number = base
-                + (width <= 54 ? ahead >>> tag & (1L << width) - 1 : wide(section.rows, start + tag) & -1L >>> -width);
-        int kind = form >> 16;
-        return kind == 0 ? number
-                : kind == 1 ? peek(section.tables, 64 * number) : Double.doubleToRawLongBits(number / TENS[kind - 2]);
-    }
-
-    private static long wide(ByteBuffer area, long bit) {
-        return peek(area, bit) | peek(area, bit + 32) << 32;
-    }
-
-    /** Ends the skipping. */
     private void begin(int count) {
         out = new byte[128];
         words = 0;
         allocate(count);
     }
 
+    /** Gives the words away, so that no later text overwrites them. */
+    private ByteBuffer finish() {
+        ByteBuffer message = ByteBuffer.wrap(out).order(ByteOrder.LITTLE_ENDIAN);
+        out = null;
+        return message;
+    }
+
     /** Adds words that are zero, and returns the first. */
     private int allocate(long count) {
         insist(count <= MOST_WORDS - words);
+        spend(count);
         words += (int) count;
-        if (out != null && 8 * words > out.length) {
+        if (8 * words > out.length) {
             out = Arrays.copyOf(out, 16 * words);
         }
         return words - (int) count;
     }
 
     private void set(int at, long word) {
-        if (out != null) {
-            WORDS.set(out, 8 * at, word);
-        }
+        WORDS.set(out, 8 * at, word);
     }
 
     private void elements(Path field, int first, int count, int data, int pointers, int depth) {
-        insist(pointers <= field.children() && depth <= MOST_DEPTH);
-        if (pointers == 0 && out != null) {
+        checkElements(field, pointers, depth);
+        if (pointers == 0) {
             dataWords(field, first, count, data);
             return;
         }
         for (int at = first; at < first + count * (data + pointers); at += data + pointers) {
-            if (out == null) {
-                skipLanes(field, data);
-            } else {
-                dataWords(field, at, 1, data);
-            }
+            dataWords(field, at, 1, data);
             for (int child = 0; child < pointers; child++) {
-                pointer(section.fields[field.firstChild() + child], at + data + child, depth + 1);
+                Path inner = section.fields[field.firstChild() + child];
+                pointer(inner, number(inner.header()), at + data + child, depth + 1);
             }
         }
     }
@@ -284,15 +271,10 @@ final class Unpacker {
         bit = next;
     }
 
-    private void pointer(Path field, int at, int depth) {
-        long header = number(field.header());
-        int kind = (int) header >>> 29;
-        int count = (int) header & 0x1FFFFFFF;
-        int start = words;
-        if (out == null && (kind == TEXT || kind == DATA)) {
-            bit += (long) count * field.tokenBits();
-        } else if (kind != NULL && (out != null || kind != SHARED)) {
-            long pointer = subtree(field, kind, count, header >>> 32, depth);
+    private void pointer(Path field, long header, int at, int depth) {
+        if (kindOf(header) != NULL) {
+            int start = words;
+            long pointer = subtree(field, kindOf(header), countOf(header), header >>> 32, depth);
             set(at, pointer == 0 ? 0xFFFFFFFCL : pointer | start - at - 1 << 2);
         }
     }
@@ -315,8 +297,7 @@ final class Unpacker {
             elements(field, tag + 1, count, data, pointers, depth);
             return 1 | 7L << 32 | size << 35;
         } else if (kind == LIST) {
-            insist(upper <= 6);
-            int size = (int) (((long) count * ELEMENT_BITS[data] + 63) / 64);
+            int size = listWords(count, upper);
             elements(field, allocate(size), size, data == 6 ? 0 : 1, data == 6 ? 1 : 0, depth);
             return 1 | upper << 32 | (long) count << 35;
         }
@@ -329,28 +310,5 @@ final class Unpacker {
         }
         bit = kind == SHARED ? bit : from + 64;
         return lead & ~0xFFFFFFFCL;
-    }
-
-    /** Writes a text, and zeros after it. Returns its end. */
-    private int tokens(Path field, int count, int start) {
-        int width = field.tokenBits();
-        long last = bit + (long) count * width;
-        insist(last <= 8L * section.rows.capacity());
-        int end = start;
-        for (long next = bit; ; next += width) {
-            if (end + 8 > out.length) {
-                insist(end <= 8 * MOST_WORDS);
-                out = Arrays.copyOf(out, 2 * end + 8);
-            }
-            if (next == last) {
-                WORDS.set(out, end, 0L);
-                bit = last;
-                return end;
-            }
-            int number = (int) peek(section.rows, next) & (1 << width) - 1;
-            long token = section.tables.getLong(field.tokens() + 8 * number);
-            WORDS.set(out, end, token);
-            end += (int) (token >>> 56) & 7;
-        }
     }
 }

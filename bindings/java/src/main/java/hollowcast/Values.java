@@ -21,7 +21,9 @@ final class Values {
     /** The target of a null pointer. */
     static final long NULL = -1;
     /** Marks a list of structs, which begins with a word that has their number and size. */
-    private static final int COMPOSITE_LIST = 7;
+    static final int COMPOSITE_LIST = 7;
+    /** Marks a list of texts, bytes or lists. */
+    static final int POINTER_LIST = 6;
 
     private Values() { }
 
@@ -34,6 +36,12 @@ final class Values {
     static int length(ValueType type, long target) {
         int length = target == NULL ? 0 : (int) (target >>> 35);
         return type.kind() == Kind.TEXT ? Math.max(length - 1, 0) : length;
+    }
+
+    /** Tells whether a Text or Data is not null, and consists of the bytes from a position on. */
+    static boolean hasBytes(ValueType type, ByteBuffer file, long target, byte[] bytes, int from) {
+        return target != NULL && length(type, target) == bytes.length - from
+                && Keys.isEqual(file, (int) target, bytes, from, bytes.length - from);
     }
 
     static String text(ValueType type, ByteBuffer file, long stored) {

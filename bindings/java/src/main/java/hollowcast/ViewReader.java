@@ -104,10 +104,11 @@ final class ViewReader {
         var parts = new ArrayList<Part>();
         var levels = new ArrayList<Table.Level>();
         Line range = WHOLE;
+        int packedShards = (int) lines.stream().filter(line -> line.verb().equals("packed")).count();
         for (Line line : lines) {
             switch (line.verb()) {
                 case "range" -> range = line;
-                case "shard", "packed", "changes" -> parts.add(part(line, layout));
+                case "shard", "packed", "changes" -> parts.add(part(line, layout, packedShards));
                 case "level" -> levels.add(
                         new Table.Level(range(line.word(1), 8 * line.number(2)), chosen(parts, line.from(3))));
                 default -> { }
@@ -167,14 +168,15 @@ final class ViewReader {
                 line.count(4), layout.at(line.word(5)), chosen(parts, line.from(6)));
     }
 
-    private Part part(Line line, Layout layout) {
+    private Part part(Line line, Layout layout, int packedShards) {
         boolean isShard = !line.verb().equals("changes");
         int markWidth = isShard ? 2 : 1;
         long count = line.count(2);
         ByteBuffer file = fileOf(line.word(1));
         int first = offsetOf(line.word(1));
         int shape = line.count(3) | line.count(4) << 16;
-        PackedRows packed = line.verb().equals("packed") ? new PackedRows(file, first, (int) count, shape) : null;
+        PackedRows packed = line.verb().equals("packed")
+                ? new PackedRows(file, first, (int) count, shape, packedShards) : null;
         return new Part(file, layout, first, packed == null ? shape : 0,
                 (int) count, range(line.word(5), (markWidth * count + 7) / 8), markWidth,
                 isShard ? range(line.word(6), (count + 7) / 8) : null,

@@ -17,9 +17,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Random;
 
-/** Answers the questions of bindings/corpus/corpus.py. */
+/**
+ * Answers the questions of bindings/corpus/corpus.py, which compares the records with {@code export}. It also reads
+ * random fields of the same records into classes, and fails if these differ from its answer.
+ */
 final class Corpus {
+    private static final Random RANDOM = new Random(1);
     /** The old and the new state that the listener has got last. */
     private static volatile State[] move;
 
@@ -107,14 +112,25 @@ final class Corpus {
     private static Object ofTable(Table table, Map<?, ?> asked) {
         return switch ((String) asked.get("do")) {
             case "count" -> table.size();
-            case "scan" -> table.stream().map(Struct::toMap).toList();
+            case "scan" -> scan(table);
             default -> get(table, (List<?>) asked.get("keys"));
         };
+    }
+
+    private static Object scan(Table table) {
+        for (int round = 0; round < table.layout.slots.size() / 2 + 1; round++) {
+            var fields = new RandomFields(table.layout, RANDOM);
+            fields.compare(table, fields.of(table));
+        }
+        return table.stream().map(Struct::toMap).toList();
     }
 
     /** Looks keys up in every way that they allow, and fails if the ways differ. */
     private static List<Struct> get(Table table, List<?> keys) {
         List<Struct> found = table.getMany(keys);
+        var fields = new RandomFields(table.layout, RANDOM);
+        fields.compare(found, fields.of(table).getMany(keys));
+        fields.compare(found, keys.stream().map(key -> fields.of(table).get(((List<?>) key).toArray())).toList());
         for (int at = 0; at < keys.size(); at++) {
             Object[] key = ((List<?>) keys.get(at)).toArray();
             same(found.get(at), table.get(key));
@@ -136,6 +152,10 @@ final class Corpus {
 
     private static List<Struct> ofIndex(Index index, Map<?, ?> asked) {
         var found = new ArrayList<>(search(index, asked).stream().toList());
+        if (asked.get("do").equals("find")) {
+            var fields = new RandomFields(index.table.layout, RANDOM);
+            fields.compare(found, fields.of(index).find(((List<?>) asked.get("values")).toArray()));
+        }
         if (Boolean.TRUE.equals(asked.get("backward"))) {
             Collections.reverse(found);
             List<Struct> backward = search(index.reversed(), asked).stream().toList();

@@ -34,6 +34,13 @@ class PackedTest extends Fixture {
 
     private final Mappings mappings = new Mappings(new Collector());
 
+    record Maker(String city) { }
+
+    record Node(int weight, List<Node> below) { }
+
+    record Whole(long id, double price, String name, Maker maker, Node tree, List<Boolean> flags,
+            List<List<String>> words, byte[] bytes, String country) { }
+
     @Test
     void theSampleHasItsInput() throws Exception {
         Table items = read(SAMPLE).table("Item");
@@ -70,6 +77,16 @@ class PackedTest extends Fixture {
         }
     }
 
+    @Test
+    void randomFieldsAreReadIntoClasses() throws Exception {
+        Table items = read(SAMPLE).table("Item");
+        var random = new Random(3);
+        for (int round = 0; round < 60; round++) {
+            var fields = new RandomFields(items.layout, random);
+            fields.compare(items, fields.of(items));
+        }
+    }
+
     /** The writer's samples have every kind of pointer and code, each beside the plain rows. */
     @Test
     void packedRowsHaveTheWordsOfPlainOnes() throws Exception {
@@ -82,7 +99,7 @@ class PackedTest extends Fixture {
             ByteBuffer file = bytesOf(path);
             ByteBuffer plain = bytesOf(Path.of(path.toString().replaceFirst("packed$", "rows")));
             int shape = file.getInt(24);
-            var section = new PackedRows(file, 8, file.getInt(20), shape);
+            var section = new PackedRows(file, 8, file.getInt(20), shape, 1);
             for (int row = 0; row < file.getInt(20); row++) {
                 Struct found = new Unpacker(section, section.positionOf(row), null)
                         .record(new Layout("Row", null));
@@ -109,7 +126,7 @@ class PackedTest extends Fixture {
             }
             Files.write(path, damaged, StandardOpenOption.WRITE);
             int first = round % 36;
-            OptionalInt found = assertTimeoutPreemptively(Duration.ofMinutes(2), () -> countErrors(first));
+            OptionalInt found = assertTimeoutPreemptively(Duration.ofMinutes(2), () -> countErrors(first, random));
             if (found.isPresent()) {
                 opened++;
                 errors += found.getAsInt();
@@ -119,17 +136,21 @@ class PackedTest extends Fixture {
     }
 
     /** Counts the errors in a few records of the damaged sample. The result is empty if it cannot be opened. */
-    private OptionalInt countErrors(int first) throws Exception {
-        Table items;
+    private OptionalInt countErrors(int first, Random random) throws Exception {
+        State state;
         try {
-            items = read(folder).table("Item");
+            state = read(folder);
         } catch (RuntimeException refused) {
             return OptionalInt.empty();
         }
+        Table items = state.table("Item");
+        var fields = new RandomFields(items.layout, random);
         int errors = 0;
         // A damaged code can make each row as large as the format allows, so a few must do.
         for (Struct record : items.stream().skip(first).limit(4).toList()) {
-            try {
+            errors += countDamage(() -> state.read(record, Whole.class));
+            errors += countDamage(() -> Json.of(fields.read(record)));
+            errors += countDamage(() -> {
                 for (Slot slot : record.layout.slots) {
                     record.isNull(slot.name());
                     String.valueOf(record.get(slot, Object.class));
@@ -137,12 +158,25 @@ class PackedTest extends Fixture {
                 String.valueOf(record.getList("words", Object.class));
                 List.of(Json.of(record), record.hashCode(), record.toMap(), "" + record.getString("country"),
                         "" + record.getString("name"), items.getMany(record.getLong("id")).size());
-            } catch (HollowcastException damage) {
-                assertEquals(HollowcastException.Kind.CORRUPT, damage.kind());
-                errors++;
-            }
+            });
         }
+        // The sample has a number as its key, so a text stands in for one.
+        RecordReader<Whole> reader = items.layout.reader.readers(state, items.layout, Whole.class).get();
+        Part shard = items.parts[0];
+        errors += countDamage(() ->
+                reader.readIfKey(shard, shard.positionOf(first), items.layout.get("country"), Keys.primary("Germany")));
         return OptionalInt.of(errors);
+    }
+
+    /** Returns 1 if a read reports damage, and 0 if it succeeds. Any other failure ends the test. */
+    private static int countDamage(Runnable read) {
+        try {
+            read.run();
+            return 0;
+        } catch (HollowcastException damage) {
+            assertEquals(HollowcastException.Kind.CORRUPT, damage.kind());
+            return 1;
+        }
     }
 
     @Test
@@ -151,12 +185,15 @@ class PackedTest extends Fixture {
         long node = 1L << 32 | 1L << 48;
         long nodes = 1 | 7L << 32;
         check(tree, node, 0, nodes | 2L << 35, 1 << 2 | node, 0, 0);
+        assertEquals(new Node(0, List.of(new Node(0, null))),
+                decodeShared(node, 0, nodes | 2L << 35, 1 << 2 | node, 0, 0));
         // A loop, many empty structs, a list that is too long, a struct before the start, and a list without its tag.
         for (long[] words : new long[][] {
             {node, 0, nodes | 2L << 35, 1 << 2 | node, 0, nodes | 2L << 35 | 0xFFFFFFF4L}, {node, 0, nodes, 1 << 30},
             {node, 0, nodes | 2L << 35, 2 << 2 | node, 0, 0}, {node | 0xFFFFFF00L, 0, 0}, {node, 0, nodes | 2L << 35},
         }) {
             assertThrows(HollowcastException.class, () -> check(tree, words));
+            assertThrows(HollowcastException.class, () -> decodeShared(words));
         }
     }
 
@@ -256,9 +293,24 @@ class PackedTest extends Fixture {
     }
 
     private static void check(ValueType type, long... words) {
+        ByteBuffer file = bufferOf(words);
+        new PointerCheck(file).value(type, Values.target(file, 0), 0);
+    }
+
+    /** Reads some words as a tree that packed rows share. */
+    private Object decodeShared(long... words) throws IOException {
+        Table items = read(SAMPLE).table("Item");
+        Slot tree = items.layout.get("tree");
+        Reading reading = new Planner(items.layout.reader, null).value(JavaType.of(Node.class), tree, tree.type(), "");
+        ByteBuffer file = bufferOf(words);
+        return new PlainDecoder(file, new Unpacker(items.parts[0].packed(), 0, null), null)
+                .read(ValuePlan.of(tree, tree.type(), reading), Values.target(file, 0), 0);
+    }
+
+    private static ByteBuffer bufferOf(long... words) {
         ByteBuffer file = ByteBuffer.allocate(8 * words.length).order(ByteOrder.LITTLE_ENDIAN);
         file.asLongBuffer().put(words);
-        new PointerCheck(file).value(type, Values.target(file, 0), 0);
+        return file;
     }
 
     private State read(Path from) throws IOException {

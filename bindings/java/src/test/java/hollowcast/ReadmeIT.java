@@ -36,8 +36,8 @@ class ReadmeIT extends Fixture {
     }
 
     @Test
-    void aFileIsReadIntoARecord() throws Exception {
-        contains("\nItem[sku=T-1, price=19.5]\n",
+    void fieldsAreReadByName() throws Exception {
+        contains("\nTeapot costs 19.5\n",
                 outputOf(codeIn("README.md", "java").get(1), "java -cp \"$JARS.jar\" Shop.java"));
     }
 

@@ -1,0 +1,50 @@
+package hollowcast;
+
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.List;
+
+/** The wanted fields of a struct, arranged so that a decoder passes over it once and skips all others. */
+final class StructPlan {
+    /** Tells for each data word, up to the last that is needed, whether a field or its presence depends on it. */
+    final boolean[] wantedWords;
+    /** The fields that are pointers, in stored order. */
+    final FieldPlan[] pointers;
+    /** The offset of the first of them, or MAX_VALUE if there is none. */
+    final int firstPointer;
+    private final FieldPlan[] data;
+    private final int valueCount;
+
+    StructPlan(List<FieldPlan> fields, int valueCount) {
+        this.valueCount = valueCount;
+        data = fields.stream().filter(field -> !field.value().type().isPointer()).toArray(FieldPlan[]::new);
+        pointers = fields.stream().filter(field -> field.value().type().isPointer())
+                .sorted(Comparator.comparingInt(field -> field.value().slot().offset())).toArray(FieldPlan[]::new);
+        firstPointer = pointers.length == 0 ? Integer.MAX_VALUE : pointers[0].value().slot().offset();
+        var words = new BitSet();
+        for (FieldPlan field : fields) {
+            Slot slot = field.value().slot();
+            if (!slot.type().isPointer()) {
+                words.set(slot.offset() / 64);
+            }
+            for (int pair = 0; slot.conditions() != null && pair < slot.conditions().length; pair += 2) {
+                words.set(slot.conditions()[pair] / 8);
+            }
+        }
+        wantedWords = new boolean[words.length()];
+        words.stream().forEach(word -> wantedWords[word] = true);
+    }
+
+    /** Returns the values for an object, to which the decoder still has to add those of the pointers. */
+    Object[] readData(long[] words, ObjectGraph graph) {
+        Object[] values = new Object[valueCount];
+        for (FieldPlan field : data) {
+            try {
+                field.store(values, field.value().readData(words, graph));
+            } catch (RuntimeException failure) {
+                throw field.explain(failure);
+            }
+        }
+        return values;
+    }
+}
