@@ -97,6 +97,7 @@
           <testSourceDirectories>
             <directory>src/test/java</directory>
             <directory>../../benches/rivals/java</directory>
+            <directory>../../benches/rivals/everyday/java</directory>
           </testSourceDirectories>
           <!-- Checkstyle cannot parse it. -->
           <excludes>module-info.java</excludes>
