@@ -25,7 +25,7 @@ use_conda() {
 
 # use_python_packages PIP_ARGUMENT...: makes these packages and ours importable.
 use_python_packages() {
-    python3 -m pip install --quiet --disable-pip-version-check --no-compile --only-binary :all: "$@"
+    python3 -m pip install --quiet --root-user-action ignore --disable-pip-version-check --no-compile --only-binary :all: "$@"
     ln -sf "${HOLLOWCAST_EXTENSION:-$built/deps/libhollowcast_python.so}" bindings/python/hollowcast/_native.abi3.so
     export PYTHONPATH=$root/bindings/python
 }

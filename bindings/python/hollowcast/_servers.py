@@ -133,6 +133,11 @@ def _watch_celery_pool_worker(worker: Any) -> None:
         _ending.end(_native.Consumer.leave)
         if configured:
             configured(process, status)
+        # billiard now blocks this signal while it holds the lock of a shared queue. One of our threads would
+        # get it instead, and the process would die with that lock, which stops the whole pool.
+        terminate = sys.modules["billiard.common"].TERM_SIGNAL
+        if signal.getsignal(terminate) == signal.SIG_DFL:
+            signal.signal(terminate, signal.SIG_IGN)
 
     worker.on_exit = on_exit
 
