@@ -35,8 +35,5 @@ func hasIndexKey(stored Value, key []byte) bool {
 	case key[0] == 1:
 		key = key[1:]
 	}
-	if stored.isPacked() {
-		return stored.hasPackedBytes(key)
-	}
-	return string(stored.mapped()) == string(key)
+	return stored.hasBytes(key)
 }

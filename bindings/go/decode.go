@@ -8,7 +8,6 @@ import (
 	"strconv"
 
 	"hollowcast/internal/jsonfields"
-	"hollowcast/internal/scalar"
 )
 
 // Decode copies the record into a struct or map, by the rules of [json.Unmarshal]. A null field leaves its target as it is.
@@ -16,23 +15,24 @@ import (
 // A [time.Time] or [time.Duration] gets what [Value.Time] or [Value.Duration] returns, if the field has such a logical
 // type. A float can get NaN and the infinities, and a map can get a list with the logical type map(entries). Types such
 // as sql.NullString, those of pgx, UUIDs and decimals are read as the producer writes them.
+//
+// It reads only the fields that a struct has. Short strings of one record share their memory, up to 512 bytes.
+// If it notices that a packed row is damaged, it returns [ErrCorrupt].
 func (r Record) Decode(target any) error {
 	pointer := reflect.ValueOf(target)
 	if pointer.Kind() != reflect.Pointer || pointer.IsNil() || r.layout == nil {
 		return json.Unmarshal([]byte("null"), target)
 	}
-	if r.isPacked() {
-		buffer := rowBuffers.Get().(*RowBuffer)
-		defer buffer.release()
-		r = r.Unpack(buffer)
-	}
 	value := pointer.Elem()
 	plan := r.layout.planFor(value.Type())
-	return plan.decode(r.asValue(&plan.stored), value)
+	if r.isPacked() {
+		return plan.runPacked(r, value)
+	}
+	return plan.run(r.asValue(plan.stored), value)
 }
 
-// decoder copies a value that is not null into an addressable target. Like encoding/json, it goes on after an error,
-// and returns the first.
+// decoder is a slow step of a [plan]. It copies a plain value that is not null into an addressable target. Like
+// encoding/json, it goes on after an error, and returns the first.
 type decoder func(v Value, target reflect.Value) error
 
 // throughJSON decodes all that has no direct way, and words the errors for values that do not fit.
@@ -44,91 +44,42 @@ func throughJSON(v Value, target reflect.Value) error {
 	return json.Unmarshal(text, target.Addr().Interface())
 }
 
+func decodeStoredJSON(v Value, target reflect.Value) error {
+	return json.Unmarshal(v.Bytes(), target.Addr().Interface())
+}
+
+// decoderOf lets a slow step decode what it contains. A single number or text needs no filler.
 func decoderOf(stored *valueType, typ reflect.Type) decoder {
-	if stored.kind != kindStruct {
-		return newDecoder(stored, typ)
-	}
-	// A struct may contain itself, so its plan is made at the first use.
-	return func(v Value, target reflect.Value) error { return stored.layout.planFor(typ).decode(v, target) }
-}
-
-func newDecoder(stored *valueType, typ reflect.Type) decoder {
-	if stored.kind == kindText && stored.label == "json" {
-		return func(v Value, target reflect.Value) error { return json.Unmarshal(v.Bytes(), target.Addr().Interface()) }
-	} else if decode := logicalDecoder(stored, typ); decode != nil {
-		return decode
-	} else if decode := formDecoder(stored, typ, scalar.Of(typ)); decode != nil {
-		return decode
-	}
-	switch kind := typ.Kind(); {
-	case kind == reflect.Pointer:
-		return pointerDecoder(decoderOf(stored, typ.Elem()))
-	case jsonfields.Implements[json.Unmarshaler](typ):
-		return decodeOwnJSON
-	case stored.kind == kindStruct && (kind == reflect.Struct || kind == reflect.Map) && !isOnlyText(typ):
-		return recordDecoder(stored.layout, typ)
-	case jsonfields.Implements[encoding.TextUnmarshaler](typ):
-		return decodeText
-	case kind == reflect.Interface && typ.NumMethod() == 0:
-		return anyDecoder(stored)
-	case stored.isMap("map") && kind == reflect.Struct || kind == reflect.Map && (stored.isMap("map") || stored.isMap("map(entries)")):
-		return entriesDecoder(stored.element.layout, typ)
-	case stored.kind == kindList && !stored.isMap("map") && (kind == reflect.Slice || kind == reflect.Array):
-		return listDecoder(orNull(decoderOf(stored.element, typ.Elem())))
+	switch p := planOf(stored, typ); {
+	case p.decode != nil:
+		return p.decode
+	case p.action == copyBits:
+		return func(v Value, target reflect.Value) error { destinationOf(target).setBits(v.bits, p.size); return nil }
+	case p.action == resizeInteger:
+		return func(v Value, target reflect.Value) error { return setInteger(p, v, destinationOf(target)) }
+	case p.action == copyText:
+		return decodeString
 	default:
-		return plainDecoder(stored, typ)
+		return p.run
 	}
 }
 
-// isOnlyText tells a type such as netip.Addr from a record that has UnmarshalText beside its fields.
-func isOnlyText(typ reflect.Type) bool {
-	return jsonfields.Implements[encoding.TextUnmarshaler](typ) && (typ.Kind() != reflect.Struct || jsonfields.HidesAll(typ))
-}
-
-// orNull extends a decoder to the nulls in lists and maps, whose targets are zero.
+// orNull extends a decoder to the nulls in maps.
 func orNull(decode decoder) decoder {
 	return func(v Value, target reflect.Value) error {
-		if !v.IsNull() {
-			return decode(v, target)
-		} else if own, ok := target.Addr().Interface().(json.Unmarshaler); ok {
-			return own.UnmarshalJSON([]byte("null"))
+		if v.IsNull() {
+			return decodeNull(target)
 		}
-		return nil
+		return decode(v, target)
 	}
 }
 
-func pointerDecoder(decode decoder) decoder {
-	return func(v Value, target reflect.Value) error {
-		if target.IsNil() {
-			target.Set(reflect.New(target.Type().Elem()))
-		}
-		return decode(v, target.Elem())
+// decodeNull handles a null in a list or map, whose target is zero.
+func decodeNull(target reflect.Value) error {
+	if own, ok := target.Addr().Interface().(json.Unmarshaler); ok {
+		return own.UnmarshalJSON([]byte("null"))
 	}
-}
-
-func listDecoder(decode decoder) decoder {
-	return func(v Value, target reflect.Value) (first error) {
-		count := v.Len()
-		switch {
-		case target.Kind() == reflect.Array:
-			target.SetZero()
-		case count == 0:
-			target.Set(reflect.MakeSlice(target.Type(), 0, 0))
-		case count <= target.Cap():
-			target.SetLen(count)
-			target.Clear()
-		default:
-			target.SetZero()
-			target.Grow(count)
-			target.SetLen(count)
-		}
-		for at := range min(count, target.Len()) {
-			if err := decode(v.At(at), target.Index(at)); first == nil {
-				first = err
-			}
-		}
-		return first
-	}
+	return nil
 }
 
 // anyDecoder chooses the Go type as encoding/json does.
@@ -150,18 +101,39 @@ func anyDecoder(stored *valueType) decoder {
 			result = inner.Interface()
 		case kind == kindInt || kind == kindUint:
 			result = v.Float()
-		case kind == kindBool || kind == kindText || kind == kindFloat && stored.width == 64:
+		case kind == kindText:
+			result = v.Text()
+		case kind == kindBool || kind == kindFloat && stored.width == 64:
 			result = v.Any()
 		default:
 			return throughJSON(v, target)
 		}
-		target.Set(reflect.ValueOf(result))
+		destinationOf(target).setAny(result)
 		return err
 	}
 }
 
+// membersDecoder reads a record into a map.
+func membersDecoder(members []member, typ reflect.Type) decoder {
+	decoders, setKey := make([]decoder, len(members)), keyDecoder(typ.Key())
+	for at, member := range members {
+		decoders[at] = decoderOf(member.typ, typ.Elem())
+	}
+	return func(v Value, target reflect.Value) error {
+		// Wide records are often sparse.
+		filler := newMapFiller(target, min(len(members), 32), setKey)
+		for at, member := range members {
+			if value := member.of(v.Record()); !value.IsNull() {
+				filler.add(member.name, value, decoders[at])
+			}
+		}
+		return filler.err
+	}
+}
+
 // entriesDecoder reads a stored map into a map or struct.
-func entriesDecoder(entry *layout, typ reflect.Type) decoder {
+func entriesDecoder(stored *valueType, typ reflect.Type) decoder {
+	entry := stored.layout
 	if len(entry.slots) < 2 {
 		return throughJSON
 	}
@@ -178,14 +150,14 @@ func entriesDecoder(entry *layout, typ reflect.Type) decoder {
 		}
 	}
 	fields := jsonfields.Visible(typ)
-	decoders := make([]fieldDecoder, len(fields))
+	plans := make([]*plan, len(fields))
 	for at, field := range fields {
-		decoders[at] = newFieldDecoder(member{slot: value}, field)
+		plans[at] = structPlan(stored, typ, []step{newStep(member{slot: value}, typ, field)})
 	}
 	return func(v Value, target reflect.Value) (first error) {
 		for entry := range v.All() {
 			if at := fieldNamed(fields, entry.Record().read(key).Text()); at >= 0 {
-				first = cmp.Or(first, decodeFields(decoders[at:at+1], entry.Record(), target))
+				first = cmp.Or(first, plans[at].run(entry, target))
 			}
 		}
 		return first

@@ -22,25 +22,20 @@ func (t *valueType) isTime() bool {
 	return t.kind == kindText && (t.label == "date" || strings.HasPrefix(t.label, "timestamp"))
 }
 
-// plainDecoder reads into a bool, number, string or []byte that has no methods for that.
-func plainDecoder(stored *valueType, typ reflect.Type) decoder {
-	switch zero := reflect.Zero(typ); {
-	case stored.kind == kindBool && typ.Kind() == reflect.Bool:
-		return func(v Value, target reflect.Value) error { target.SetBool(v.Bool()); return nil }
+// scalarDecoder converts a value to a number, string or []byte that has no methods for that.
+func scalarDecoder(stored *valueType, typ reflect.Type) decoder {
+	switch {
 	case stored.kind == kindText && stored.label == "uuid" && scalar.IsBareUUID(typ):
 		return func(v Value, target reflect.Value) error { *(*UUID)(target.Bytes()) = v.UUID(); return nil }
 	case stored.kind == kindData && typ.Kind() == reflect.Slice && typ.Elem().Kind() == reflect.Uint8:
 		return func(v Value, target reflect.Value) error { target.SetBytes(v.AppendTo([]byte{})); return nil }
-	case (stored.kind == kindText || stored.kind == kindEnum) && typ.Kind() == reflect.String && typ != reflect.TypeFor[json.Number]():
+	case stored.kind == kindEnum && isPlainString(typ):
 		return decodeString
 	case stored.kind == kindText && typ == reflect.TypeFor[json.Number]():
 		return decodeNumberText
-	case (stored.kind == kindInt || stored.kind == kindUint) && (zero.CanInt() || zero.CanUint()):
-		return decodeInteger
-	case stored.kind == kindFloat && zero.CanFloat() && stored.width == typ.Bits(),
-		stored.isNumber() && stored.kind != kindFloat && typ.Kind() == reflect.Float64:
+	case stored.isNumber() && stored.kind != kindFloat && typ.Kind() == reflect.Float64:
 		return func(v Value, target reflect.Value) error { target.SetFloat(v.Float()); return nil }
-	case stored.kind == kindFloat && zero.CanFloat():
+	case stored.kind == kindFloat && reflect.Zero(typ).CanFloat():
 		return decodeResizedFloat
 	default:
 		return throughJSON
@@ -62,18 +57,6 @@ func decodeNumberText(v Value, target reflect.Value) error {
 		return throughJSON(v, target)
 	}
 	target.SetZero()
-	return nil
-}
-
-func decodeInteger(v Value, target reflect.Value) error {
-	switch number, isSigned := v.Int(), v.typ.kind == kindInt; {
-	case target.CanInt() && (isSigned || number >= 0) && !target.OverflowInt(number):
-		target.SetInt(number)
-	case target.CanUint() && (!isSigned || number >= 0) && !target.OverflowUint(uint64(number)):
-		target.SetUint(uint64(number))
-	default:
-		return throughJSON(v, target)
-	}
 	return nil
 }
 
@@ -188,5 +171,24 @@ func scanDecoder(stored *valueType, form *scalar.Form) decoder {
 			return form.Set(target, v.Text())
 		}
 		return form.Set(target, single.Elem().Interface())
+	}
+}
+
+// quotedDecoder reads a field with the option string. A type that writes itself is stored without those quotes.
+func quotedDecoder(typ reflect.Type, unquoted decoder) decoder {
+	isMarshaler := jsonfields.IsMarshaler(jsonfields.Pointee(typ))
+	holderType := reflect.StructOf([]reflect.StructField{{Name: "Value", Type: typ, Tag: `json:",string"`}})
+	return func(v Value, target reflect.Value) error {
+		holder := reflect.New(holderType)
+		text, _ := json.Marshal(struct{ Value any }{v.Any()})
+		err := json.Unmarshal(text, holder.Interface())
+		if err == nil {
+			target.Set(holder.Elem().Field(0))
+		} else if isMarshaler {
+			return unquoted(v, target)
+		} else if misfit, ok := err.(*json.UnmarshalTypeError); ok {
+			misfit.Field = ""
+		}
+		return err
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net/netip"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -21,7 +22,22 @@ func (s *shouted) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-func mixedRecords(t *testing.T) *hollowcast.Table {
+// plainAndPacked returns the table Item in both forms.
+func plainAndPacked(h history) []*hollowcast.Table {
+	packed := h.open(onDisk(h.T), hollowcast.Packed(true))
+	awaitPacking(h.T, packed)
+	equal(h.T, len(hollowcast.PlainShards(packed.State().Table("Item"))), 0)
+	return []*hollowcast.Table{h.open().State().Table("Item"), packed.State().Table("Item")}
+}
+
+func recordsOf(tables []*hollowcast.Table) (all []hollowcast.Record) {
+	for _, table := range tables {
+		all = slices.AppendSeq(all, table.All())
+	}
+	return all
+}
+
+func mixedRecords(t *testing.T) []*hollowcast.Table {
 	h := newHistory(t)
 	h.publish(`{"id":1,"flag":true,"small":-3,"huge":18446744073709551615,"narrow":0.1,"wide":1e300,"text":"dGVh","data":"AAE=",`+
 		`"kind":"fancy","texts":["a",null,"<b>"],"grid":[[1,300],[],null],"tree":{"a":1,"kids":[{"a":2}]},"box":{"a":5,"in":{"b":"x"}},`+
@@ -36,7 +52,7 @@ func mixedRecords(t *testing.T) *hollowcast.Table {
 		byName @15 :List(Entry) $H.logical("map"); extra @16 :Text $H.logical("json"); nothing @17 :Void; numbers @18 :List(UInt8);
 		preset @19 :Text = "tea";
 		enum Kind { plain @0; fancy @1; } struct Tree { a @0 :Int32; kids @1 :List(Tree); } struct Entry { key @0 :Text; value @1 :Int32; }`))
-	return h.open().State().Table("Item")
+	return plainAndPacked(h)
 }
 
 // decodesLikeJSON compares Decode with encoding/json, and tells whether the record fits the target.
@@ -69,7 +85,7 @@ func TestEachFieldDecodesIntoEachTypeLikeJSON(t *testing.T) {
 	}
 	names := "id FLAG small huge narrow wide text data kind texts grid tree box rare byName extra nothing numbers preset text,string id,string"
 	fitting := 0
-	for record := range mixedRecords(t).All() {
+	for _, record := range recordsOf(mixedRecords(t)) {
 		text := []byte(asJSON(t, record))
 		for _, typ := range types {
 			decodesLikeJSON(t, record, text, func() any { return reflect.New(typ).Interface() })
@@ -105,22 +121,67 @@ func TestDecodeKeepsAndEmbedsLikeJSON(t *testing.T) {
 		Numbers []int
 		Flag    bool `json:"-"`
 	}
-	table := mixedRecords(t)
-	for record := range table.All() {
+	tables := mixedRecords(t)
+	for _, record := range recordsOf(tables) {
 		text := []byte(asJSON(t, record))
 		equal(t, decodesLikeJSON(t, record, text, func() any {
 			return &filled{Text: new(string), Preset: "kept", ByName: map[string]int{"kept": 1}, Numbers: []int{9, 9, 9, 9}}
 		}), true)
 		equal(t, decodesLikeJSON(t, record, text, func() any { return new(struct{ *right }) }), false)
 	}
-	var partly struct {
-		Box  struct{ A string }
-		Text string
+	for _, table := range tables {
+		var partly struct {
+			// Of two errors, that of the first name counts, although this field is stored before the other.
+			Small string
+			Box   struct{ A string }
+			Text  string
+		}
+		var misfit *json.UnmarshalTypeError
+		record, _ := table.Get(1)
+		equal(t, errors.As(record.Decode(&partly), &misfit), true)
+		equal(t, misfit.Field+" "+partly.Text, "Box.A dGVh")
+		var numbers struct{ ID, Small int }
+		equal(t, hollowcast.Allocations(func() { _ = record.Decode(&numbers) }), 0)
 	}
-	var misfit *json.UnmarshalTypeError
-	record, _ := table.Get(1)
-	equal(t, errors.As(record.Decode(&partly), &misfit), true)
-	equal(t, misfit.Field+" "+partly.Text, "Box.A dGVh")
-	var numbers struct{ ID, Small int }
-	equal(t, hollowcast.Allocations(func() { _ = record.Decode(&numbers) }), 0)
+}
+
+func TestDecodeGoesBackForGroupsAndTwins(t *testing.T) {
+	h := newHistory(t)
+	var records strings.Builder
+	for id := range 20 {
+		fmt.Fprintf(&records, `{"id":%d,"parts":[{"one":{"a":"a%[1]d","c":"c%[1]d"},"two":{"b":["b%[1]d"],"d":"d%[1]d"}},`+
+			`{"two":{"d":"e%[1]d"}}],"Kind":"fancy","kind":"old%[1]d","Title":"new%[1]d","title":"old%[1]d"}`+"\n", id)
+	}
+	h.publish(records.String(), h.schema(`newTitle @1 :Text $H.name("Title"); parts @2 :List(Part); title @3 :Text;
+		kind @4 :Text; newKind @5 :Kind $H.name("Kind"); enum Kind { plain @0; fancy @1; }
+		struct Part { one :group { a @0 :Text; c @2 :Text; } two :group { b @1 :List(Text); d @3 :Text; } }`))
+	for _, record := range recordsOf(plainAndPacked(h)) {
+		var found struct {
+			Title, Kind string
+			Parts       []struct {
+				One *struct{ A, C string }
+				Two map[string]any
+			}
+		}
+		equal(t, record.Decode(&found), nil)
+		equal(t, asJSON(t, found), fmt.Sprintf(`{"Title":"new%d","Kind":"fancy","Parts":[`+
+			`{"One":{"A":"a%[1]d","C":"c%[1]d"},"Two":{"b":["b%[1]d"],"d":"d%[1]d"}},{"One":null,"Two":{"d":"e%[1]d"}}]}`,
+			record.Field("id").Int()))
+	}
+}
+
+func TestTheLargestPackedRowsAreWithinTheBudget(t *testing.T) {
+	const count = 8190 // Each element has 64 words, and a row at most 524,288.
+	var numbers strings.Builder
+	for at := range 62 {
+		fmt.Fprintf(&numbers, "n%d @%[1]d :Int64; ", at)
+	}
+	h := newHistory(t)
+	h.publish(`{"id":1,"parts":[`+strings.Repeat(`{"text":"a"},`, count-1)+`{"text":"z","n61":1}]}`,
+		h.schema(`parts @1 :List(Part); struct Part { `+numbers.String()+`text @62 :Text; }`))
+	record, _ := plainAndPacked(h)[1].Get(1)
+	var inPlace struct{ Parts []struct{ Text string } }
+	var unpacked struct{ Parts *[count]struct{ Text string } }
+	equal(t, errors.Join(record.Decode(&inPlace), record.Decode(&unpacked)), nil)
+	equal(t, inPlace.Parts[count-1].Text+unpacked.Parts[count-1].Text, "zz")
 }

@@ -10,7 +10,6 @@ import (
 	"net"
 	"net/netip"
 	"reflect"
-	"runtime"
 	"slices"
 	"sort"
 	"strconv"
@@ -152,7 +151,7 @@ func appendBytes(buffer []byte, given any, typ *valueType) ([]byte, bool) {
 // appendKeyField appends the bytes that a value has in a primary key.
 func appendKeyField(key []byte, given any, typ *valueType) ([]byte, bool) {
 	if text, ok := given.(string); ok && typ.isPointer() {
-		return append(binary.LittleEndian.AppendUint32(key, uint32(len(text))), text...), true
+		return appendKeyText(key, text), true
 	} else if given = converted(given, typ); typ.isPointer() {
 		start := len(key)
 		key, ok := appendBytes(append(key, 0, 0, 0, 0), given, typ)
@@ -162,6 +161,10 @@ func appendKeyField(key []byte, given any, typ *valueType) ([]byte, bool) {
 	number, ok := toInteger(given, typ)
 	end := len(key) + (typ.width+7)/8
 	return binary.LittleEndian.AppendUint64(key, number.bits)[:end], ok && number.fits(typ)
+}
+
+func appendKeyText(key []byte, text string) []byte {
+	return append(binary.LittleEndian.AppendUint32(key, uint32(len(text))), text...)
 }
 
 // fitsKeyField tells whether a field of a primary key can have a value of this type. An integer may be out of range.
@@ -178,12 +181,7 @@ func fitsKeyField(given any, typ *valueType) (ok bool) {
 func cutKeyField(key []byte, stored Value, typ *valueType) ([]byte, bool) {
 	if typ.isPointer() {
 		end := 4 + int(binary.LittleEndian.Uint32(key))
-		if stored.isPacked() {
-			return key[end:], stored.hasPackedBytes(key[4:end])
-		}
-		isEqual := string(key[4:end]) == string(stored.mapped())
-		runtime.KeepAlive(stored.file)
-		return key[end:], isEqual
+		return key[end:], stored.hasBytes(key[4:end])
 	}
 	var padded [8]byte
 	length := copy(padded[:], key[:(typ.width+7)/8])

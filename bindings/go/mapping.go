@@ -17,6 +17,8 @@ type mapping struct {
 	info os.FileInfo
 	// packed is nil unless the file is a packed section.
 	packed *packedRows
+	// nested is set if this is no file of its own, but stands for a struct in a row of that section.
+	nested *nestedStruct
 }
 
 // isAt tells whether a path still leads to the mapped file, and that is whole. Deleting it does no harm.

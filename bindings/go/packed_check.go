@@ -18,15 +18,35 @@ func (v Value) check(budget int64, depth int) int64 {
 	if v.file == nil || v.isDefault {
 		return budget
 	}
+	budget, count := v.checkOwnWords(budget, depth)
+	if v.typ.kind == kindStruct {
+		return v.Record().check(budget, depth)
+	}
+	for at := 0; at < count && budget >= 0; at++ {
+		if v.typ.element.kind >= kindList {
+			budget = v.At(at).check(budget, depth+1)
+		} else {
+			budget = v.file.checkBytes(int(v.bits)+8*at, budget)
+		}
+	}
+	return budget
+}
+
+// checkOwnWords is [Value.check] without what the words point to. It also counts the elements that have pointers.
+func (v Value) checkOwnWords(budget int64, depth int) (int64, int) {
 	room, bytes, count := int64(len(v.file.bytes))-int64(v.bits), int64(v.size>>3), 0
 	if int64(v.bits) < 0 || room < 0 || depth > 4*mostDepth {
-		return -1
+		return -1, 0
 	}
 	if element := v.typ.element; v.typ.kind == kindStruct {
+		if v.typ.layout.isGroup() {
+			// It has the words of its struct.
+			return budget, 0
+		}
 		bytes = 8 * int64(uint32(uint16(v.size))+v.size>>16)
 	} else if element != nil {
 		if room < 8 && (v.size&7 == compositeList || element.kind == kindStruct && bytes > 0) {
-			return -1
+			return -1, 0
 		}
 		length, bits, tag := int64(v.Len()), int64(element.width), int64(0)
 		if element.kind == kindStruct && length > 0 {
@@ -40,19 +60,9 @@ func (v Value) check(budget int64, depth int) int64 {
 		}
 	}
 	if budget -= (bytes + 7) / 8; bytes > room {
-		return -1
+		return -1, 0
 	}
-	if v.typ.kind == kindStruct {
-		return v.Record().check(budget, depth)
-	}
-	for at := 0; at < count && budget >= 0; at++ {
-		if v.typ.element.kind >= kindList {
-			budget = v.At(at).check(budget, depth+1)
-		} else {
-			budget = v.file.checkBytes(int(v.bits)+8*at, budget)
-		}
-	}
-	return budget
+	return budget, count
 }
 
 // checkBytes is the short form of [Value.check] for the pointer to a Text or Data, which most pointers are.

@@ -157,13 +157,22 @@ func (r Record) packedStart() uint64 {
 	return bit
 }
 
+// packedStruct returns the codes, the size and the first bit of a packed record.
+func (r Record) packedStruct() (*packedField, shape, uint64) {
+	if nested := r.file.nested; nested != nil {
+		return nested.field, nested.size, nested.bit
+	}
+	return &r.file.packed.fields[0], r.file.packed.shape, r.packedStart()
+}
+
 // packedBits is [Record.bits] for a packed record.
 func (r Record) packedBits(offset, width int) (word uint64) {
 	p, wanted := r.file.packed, uint64(offset)/64
-	if wanted >= uint64(p.words) {
+	field, size, start := r.packedStruct()
+	if wanted >= uint64(size.words) {
 		return 0
 	}
-	bit, lanes := p.skipLanes(p.fields[0].lanes, wanted, r.packedStart())
+	bit, lanes := p.skipLanes(field.lanes, wanted, start)
 	for end := uint64(offset&63 + width); len(lanes) > 0 && lanes[0].word == wanted && lanes[0].shift < end; lanes = lanes[1:] {
 		var number uint64
 		number, bit = p.number(&lanes[0].code, bit)
@@ -183,11 +192,14 @@ func (r Record) readPacked(field *slot) Value {
 	if !field.typ.isPointer() {
 		return Value{typ: field.typ, bits: r.packedBits(field.offset, field.typ.width) ^ field.defaultBits}
 	}
-	if field.offset < int(r.file.packed.pointers) {
-		value := r.packedPointer(field)
-		if runtime.KeepAlive(r.file); value.typ != nil {
-			return value
-		}
+	var value Value
+	if nested := r.file.nested; nested != nil && field.typ.kind >= kindList {
+		value = nested.subtree(r, field)
+	} else {
+		value = r.packedPointer(field)
+	}
+	if runtime.KeepAlive(r.file); value.typ != nil {
+		return value
 	}
 	return field.defaultValue()
 }

@@ -19,7 +19,7 @@ const packedRowsFeature = "packed-rows"
 // directory must be on a disk.
 //
 // Without packed snapshots, the consumer starts with plain rows while the agent packs them; see [Consumer.Packing]. A
-// list or nested record is unpacked each time that its field is read.
+// list is unpacked each time that its field is read.
 func Packed(isPacked bool) Option { return func(all *options) { all.packed = &isPacked } }
 
 // Packing returns "packing" until the plain rows have left memory, and then "packed". Without packed rows, it is "".

@@ -26,6 +26,9 @@ type shape struct {
 // shapeOf reads the upper half of a pointer to a struct.
 func shapeOf(size uint32) shape { return shape{uint16(size), uint16(size >> 16)} }
 
+// total counts the data words and the pointers.
+func (s shape) total() uint64 { return uint64(s.words) + uint64(s.pointers) }
+
 // Field returns the value of a field. A dotted name such as "address.city" leads into a nested record.
 // If the record has no such field, the value is null.
 func (r Record) Field(name string) Value {
@@ -86,10 +89,8 @@ func (r Record) read(field *slot) Value {
 	if r.isPacked() {
 		return r.readPacked(field)
 	}
-	for _, needed := range field.conditions {
-		if r.bits(needed.offset, 16) != needed.value {
-			return Value{}
-		}
+	if field.conditions != nil && !r.meets(field.conditions) {
+		return Value{}
 	}
 	if !field.typ.isPointer() {
 		return Value{typ: field.typ, bits: r.bits(field.offset, field.typ.width) ^ field.defaultBits}
@@ -100,6 +101,16 @@ func (r Record) read(field *slot) Value {
 		}
 	}
 	return field.defaultValue()
+}
+
+// meets tells whether a member of a union is present in a record that is not packed.
+func (r Record) meets(conditions []condition) bool {
+	for _, needed := range conditions {
+		if r.bits(needed.offset, 16) != needed.value {
+			return false
+		}
+	}
+	return true
 }
 
 // defaultValue returns what a null pointer stands for.

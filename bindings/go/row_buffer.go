@@ -9,7 +9,7 @@ import (
 type RowBuffer struct{ file mapping }
 
 // Unpack decompresses a [Packed] record in one pass, which is faster if you read most of its fields. It returns any
-// other record unchanged. [Record.Decode], [Record.Map] and [Record.Equal] do this by themselves.
+// other record unchanged. [Record.Decode], [Record.Map] and [Record.Equal] do not need it.
 //
 // The result and each [Value] from it are valid until the buffer is used again; strings and bytes are copies.
 // With a nil buffer, Unpack allocates, and the result stays valid.
@@ -17,16 +17,17 @@ func (r Record) Unpack(buffer *RowBuffer) Record {
 	if !r.isPacked() {
 		return r
 	}
-	u := unpacker{packedRows: r.file.packed, bit: r.packedStart()}
-	data, pointers := uint64(u.shape.words), uint64(u.pointers)
-	plain := Record{nil, r.layout, 0, u.shape}
+	field, size, start := r.packedStruct()
+	u := unpacker{packedRows: r.file.packed, bit: start}
+	data, pointers := uint64(size.words), uint64(size.pointers)
+	plain := Record{nil, r.layout, 0, size}
 	if buffer == nil {
 		plain.file = u.begin(data + pointers)
 	} else {
 		plain.file, u.out = &buffer.file, buffer.emptied()
 		u.allocate(data + pointers)
 	}
-	u.elements(&u.fields[0], 0, 1, data, pointers, 0)
+	u.elements(field, 0, 1, data, pointers, 0)
 	runtime.KeepAlive(r.file)
 	if plain.file.bytes = u.out; u.words > mostRowWords || plain.check(mostCheckedWords, 0) < 0 {
 		// A damaged row may have left bytes in the spare capacity, which must not reach the next one.

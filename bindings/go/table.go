@@ -24,6 +24,8 @@ type Table struct {
 	key    [][]*slot
 	// integerKey is the key if it is one integer of 32 or 64 bits in the record itself, which most are.
 	integerKey *slot
+	// textKey is the key if it is one Text in the record itself.
+	textKey *slot
 	// parts are the shards, followed by the changes.
 	parts  []part
 	shards uint64
@@ -127,6 +129,10 @@ func (t *Table) Get(key ...any) (Record, bool) {
 		}
 	}
 	var buffer [keyOnStack]byte
+	if text, ok := key[0].(string); ok && t.textKey != nil {
+		bytes := appendKeyText(buffer[:0], text)
+		return t.find(xxh3.Hash(bytes, t.seed), bytes)
+	}
 	bytes, ok := t.appendKey(buffer[:0], key)
 	if !ok {
 		t.warnOfMisfit(key)
@@ -289,6 +295,9 @@ func (t *Table) find(hash uint64, key []byte) (Record, bool) {
 }
 
 func (t *Table) hasKey(record Record, key []byte) bool {
+	if t.textKey != nil {
+		return record.read(t.textKey).hasBytes(key[4:])
+	}
 	for _, path := range t.key {
 		var ok bool
 		if key, ok = cutKeyField(key, record.follow(path), path[len(path)-1].typ); !ok {

@@ -37,33 +37,27 @@ type unpacker struct {
 	out []byte
 }
 
-// packedPointer unpacks only what it cannot read in place: a text waits until it is asked for, and a shared value is
-// made of ordinary words.
+// packedPointer unpacks only what it cannot read in place: a text or struct waits until it is asked for, and a shared
+// value is made of ordinary words.
 func (r Record) packedPointer(field *slot) Value {
 	u := unpacker{packedRows: r.file.packed}
-	children := u.fields[0].children
-	u.bit, _ = u.skipLanes(u.fields[0].lanes, uint64(u.shape.words), r.packedStart())
-	for at := range field.offset {
-		header, next := u.number(&children[at].header, u.bit)
-		switch count, kind, _ := splitHeader(header); kind {
-		case packedText:
-			u.bit = next + count*children[at].tokenBits
-		case packedNull, packedShared:
-			u.bit = next
-		default:
-			u.pointer(&children[at], 0, 1)
-		}
+	parent, size, start := r.packedStruct()
+	if field.offset >= int(size.pointers) {
+		return Value{}
 	}
-	child := &children[field.offset]
+	u.bit, _ = u.skipLanes(parent.lanes, uint64(size.words), start)
+	u.skipPointers(parent.children[:field.offset], 1)
+	child := &parent.children[field.offset]
 	header, next := u.number(&child.header, u.bit)
-	switch count, kind, _ := splitHeader(header); {
+	switch count, kind, upper := splitHeader(header); {
 	case kind == packedNull || u.words > mostRowWords || next > 8*uint64(len(u.rows)):
 		return Value{}
 	case kind == packedText && field.typ.kind == kindText || kind == packedData && field.typ.kind == kindData:
 		return Value{field.typ, r.file, 1<<63 | child.number<<48 | next, target{size: uint32(min(count, 8*mostRowWords))}}
+	case kind == packedStruct && field.typ.kind == kindStruct:
+		return r.file.nestedValue(field.typ, child, shapeOf(uint32(upper)), next)
 	case kind == packedShared:
-		size := uint32(peek(u.tables, 64*count) >> 32)
-		return Value{field.typ, r.file, u.tablesAt + 8*count + 8, target{size: size}}.checked()
+		return r.file.sharedValue(field.typ, count).checked()
 	}
 	file := u.begin(1)
 	u.pointer(child, 0, 1)
@@ -71,6 +65,28 @@ func (r Record) packedPointer(field *slot) Value {
 		return Value{}
 	}
 	return pointerAt(field.typ, file, 0).checked()
+}
+
+// sharedValue returns a subtree in the tables of a packed section. It is not checked yet.
+func (m *mapping) sharedValue(typ *valueType, index uint64) Value {
+	size := uint32(peek(m.packed.tables, 64*index) >> 32)
+	return Value{typ, m, m.packed.tablesAt + 8*index + 8, target{size: size}}
+}
+
+// skipPointers moves behind one pointer of each field. out must be nil.
+func (u *unpacker) skipPointers(fields []packedField, depth int) {
+	for at := range fields {
+		field := &fields[at]
+		header, next := u.number(&field.header, u.bit)
+		switch count, kind, _ := splitHeader(header); kind {
+		case packedText:
+			u.bit = next + count*field.tokenBits
+		case packedNull, packedShared:
+			u.bit = next
+		default:
+			u.pointer(field, 0, depth)
+		}
+	}
 }
 
 // begin ends the skipping. Small values take one allocation.
@@ -106,18 +122,20 @@ func (u *unpacker) elements(field *packedField, at, count, data, pointers uint64
 	for ; count > 0 && data+pointers > 0 && u.words <= mostRowWords; count, at = count-1, at+data+pointers {
 		if u.out == nil {
 			u.bit, _ = u.skipLanes(field.lanes, data, u.bit)
-		} else {
-			u.bit = u.readLanes(field.lanes, u.bit, u.out[8*at:8*(at+data)])
+			u.skipPointers(field.children[:pointers], depth+1)
+			continue
 		}
+		u.bit, _ = u.readLanes(field.lanes, u.bit, u.out[8*at:8*(at+data)])
 		for child := range pointers {
 			u.pointer(&field.children[child], at+data+child, depth+1)
 		}
 	}
 }
 
-// readLanes fills data words, and returns the bit after them.
-func (p *packedRows) readLanes(lanes []lane, bit uint64, words []byte) uint64 {
-	for at := 0; at < len(lanes) && 8*lanes[at].word < uint64(len(words)); at++ {
+// readLanes fills data words, and returns the bit after them and the lanes that follow.
+func (p *packedRows) readLanes(lanes []lane, bit uint64, words []byte) (uint64, []lane) {
+	at := 0
+	for ; at < len(lanes) && 8*lanes[at].word < uint64(len(words)); at++ {
 		// Most numbers need no more than this, and a call would take as long again.
 		lane, number := &lanes[at], peek(p.rows, bit)
 		if bin := &lane.code[number&7]; bin.kind == 0 && bin.length <= 57 {
@@ -128,7 +146,7 @@ func (p *packedRows) readLanes(lanes []lane, bit uint64, words []byte) uint64 {
 		word := words[8*lane.word : 8*lane.word+8]
 		binary.LittleEndian.PutUint64(word, binary.LittleEndian.Uint64(word)|number<<(lane.shift&63))
 	}
-	return bit
+	return bit, lanes[at:]
 }
 
 func (u *unpacker) pointer(field *packedField, at uint64, depth int) {
@@ -197,9 +215,11 @@ func (u *unpacker) copySubtree(kind, index uint64) uint64 {
 
 // appendTokens appends a text. It stops where that exceeds a row or the section.
 func (p *packedRows) appendTokens(text []byte, field *packedField, bit, count uint64) []byte {
-	end, limit := min(bit+count*field.tokenBits, 8*uint64(len(p.rows))), len(text)+8*mostRowWords
-	for mask := uint64(1)<<(field.tokenBits&63) - 1; bit < end && len(text) <= limit; bit += field.tokenBits {
-		token := binary.LittleEndian.Uint64(field.tokens[8*(peek(p.rows, bit)&mask):])
+	rows, tokens, width := p.rows, field.tokens, field.tokenBits
+	end, limit := min(bit+count*width, 8*uint64(len(rows))), len(text)+8*mostRowWords
+	for mask := uint64(1)<<(width&63) - 1; bit < end && len(text) <= limit; bit += width {
+		at := 8 * (peek(rows, bit) & mask)
+		token := binary.LittleEndian.Uint64(tokens[at : at+8])
 		text = binary.LittleEndian.AppendUint64(text, token)[:len(text)+int(token>>56&7)]
 	}
 	return text
@@ -209,12 +229,16 @@ func (p *packedRows) appendTokens(text []byte, field *packedField, bit, count ui
 // tokens in size.
 func (v Value) isPacked() bool { return int64(v.bits) < 0 && v.file != nil }
 
+func (v Value) firstToken() (field *packedField, bit uint64) {
+	return &v.file.packed.fields[v.bits<<1>>49], v.bits & (1<<48 - 1)
+}
+
 // appendPacked goes through a buffer of its own, because a token overwrites the bytes after it.
 func (v Value) appendPacked(buffer []byte) []byte {
 	const atOnce = 16
 	var piece [8 * atOnce]byte
 	p, start := v.file.packed, len(buffer)
-	field, bit := &p.fields[v.bits<<1>>49], v.bits&(1<<48-1)
+	field, bit := v.firstToken()
 	for done := uint64(0); done < uint64(v.size) && len(buffer)-start <= 8*mostRowWords; done += atOnce {
 		buffer = append(buffer, p.appendTokens(piece[:0], field, bit+done*field.tokenBits, min(atOnce, uint64(v.size)-done))...)
 	}
@@ -228,6 +252,10 @@ func (v Value) packedText() string {
 }
 
 func (v Value) hasPackedBytes(bytes []byte) bool {
-	var buffer [keyOnStack]byte
-	return string(v.appendPacked(buffer[:0])) == string(bytes)
+	// A token writes eight bytes, also at the end of a key.
+	var buffer [keyOnStack + 8]byte
+	field, bit := v.firstToken()
+	text := v.file.packed.appendTokens(buffer[:0], field, bit, uint64(v.size))
+	runtime.KeepAlive(v.file)
+	return string(text) == string(bytes)
 }

@@ -193,6 +193,10 @@ func readAll(t *testing.T, read func([]byte) (*State, error), section []byte) bo
 			func() { _ = byField(record) },
 			func() { _ = record.Equal(found) },
 			func() { _ = record.Decode(new(map[string]any)) },
+			func() { _ = record.Decode(new(sampleItem)) },
+			func() { _ = record.Decode(new(sampleSubset)) },
+			func() { _ = record.Field("tree").Record().Decode(new(sampleNode)) },
+			func() { _, _ = record.Field("tree.below").Any(), record.Field("maker.city").Text() },
 			func() { _ = byField(record.Unpack(&buffer)) },
 		}
 		for _, at := range random.Perm(len(reads)) {

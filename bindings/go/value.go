@@ -33,6 +33,9 @@ type target struct {
 // compositeList marks a list of structs, which begins with a word that has their number and size.
 const compositeList = 7
 
+// pointerList marks a list of texts, data or lists.
+const pointerList = 6
+
 func pointerAt(typ *valueType, file *mapping, at int) Value {
 	pointer := file.word(at)
 	if pointer == 0 {
@@ -128,6 +131,16 @@ func (v Value) mapped() []byte {
 		length = max(length-1, 0)
 	}
 	return v.file.bytes[at : at+length]
+}
+
+// hasBytes compares a Text or Data. Null is empty.
+func (v Value) hasBytes(bytes []byte) bool {
+	if v.isPacked() {
+		return v.hasPackedBytes(bytes)
+	}
+	isEqual := string(v.mapped()) == string(bytes)
+	runtime.KeepAlive(v.file)
+	return isEqual
 }
 
 // Record returns a nested record.

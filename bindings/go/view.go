@@ -168,6 +168,8 @@ func (v *viewReader) beginTable(line lines.Line) {
 	}
 	if key := table.key; len(key) == 1 && key[0][0].typ.isWideInteger() && key[0][0].conditions == nil {
 		table.integerKey = key[0][0]
+	} else if len(key) == 1 && key[0][0].typ.kind == kindText {
+		table.textKey = key[0][0]
 	}
 	v.table, v.state.tables[table.name] = table, table
 }
