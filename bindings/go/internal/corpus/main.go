@@ -81,7 +81,9 @@ func answer(consumer *hollowcast.Consumer, asked request) any {
 	case "count":
 		return table.Len()
 	case "scan":
-		return list(table.All())
+		records := list(table.All())
+		checkSubsets(records)
+		return records
 	case "get":
 		found := make([]hollowcast.Record, len(asked.Keys))
 		for at, key := range asked.Keys {
