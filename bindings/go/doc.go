@@ -6,4 +6,6 @@
 // [Consumer.State] returns one version, which never changes. Its [Table]s find [Record]s, whose fields are [Value]s.
 // All of these are safe for concurrent use and need not be closed: they stay valid for as long as they are reachable,
 // also after the consumer is closed.
+//
+// To read several fields, use [TableOf], which copies them into your own struct in one pass.
 package hollowcast

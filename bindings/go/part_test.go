@@ -75,6 +75,9 @@ func partsHave(t *testing.T, consumers []*hollowcast.Consumer, prices map[int]in
 			}
 			for id := range 350 {
 				answers(t, table, keyOf(id), prices, id)
+				_, _, expected := table.Lookup(keyOf(id))
+				_, _, err := hollowcast.TableOf[struct{}](state, name).Get(keyOf(id))
+				equal(t, fmt.Sprint(err), fmt.Sprint(expected))
 			}
 			answers(t, state.Table("ByID"), uint64(1<<63), prices, -1)
 		}
