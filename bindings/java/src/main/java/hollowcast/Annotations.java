@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/** Finds the annotations of Netflix Hollow and JPA by their names, so that the library depends on neither. */
+/** Finds the annotations of Netflix Hollow, JPA and Kotlin by their names, so that the library depends on none. */
 final class Annotations {
     static final String HOLLOW = "com.netflix.hollow.core.write.objectmapper.";
 
@@ -18,6 +18,11 @@ final class Annotations {
 
     static Annotation hollow(AnnotatedElement element, String name) {
         return find(element, HOLLOW + name);
+    }
+
+    /** Returns what Kotlin's compiler has noted about a class, or null for a Java class. */
+    static Annotation kotlin(Class<?> type) {
+        return find(type, "kotlin.Metadata");
     }
 
     /** Returns a name that an annotation of Hollow gives, or null. The element can be null. */
@@ -103,7 +108,7 @@ final class Annotations {
                 .findAny().orElse(null);
     }
 
-    private static Object valueOf(Annotation annotation, String attribute) {
+    static Object valueOf(Annotation annotation, String attribute) {
         try {
             return annotation == null ? null : annotation.annotationType().getMethod(attribute).invoke(annotation);
         } catch (ReflectiveOperationException failure) {

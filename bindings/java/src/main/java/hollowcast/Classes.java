@@ -185,6 +185,7 @@ final class Classes {
                 throw new IllegalArgumentException(place + " is also a field of "
                         + property.field().getDeclaringClass().getName() + "; rename one, or make it transient");
             }
+            new KotlinFields(losses.warnings(), options.converters).checkType(property, place.text, null);
             type.add(member(property, place));
         }
         if (owner.raw().isEnum()) {

@@ -56,7 +56,7 @@ final class ObjectPlan {
     /** Returns the reading of a class that is stored as the value of its only field. */
     static Reading wrapper(Class<?> type, Property property, Reading only) {
         var plan = new ObjectPlan(type);
-        FieldPlan field = plan.addField(property, Stage.VALUES, null);
+        FieldPlan field = plan.addField(property, Stage.VALUES, null, null);
         return new Reading(only.asked(), (stored, graph) -> {
             Object[] values = new Object[plan.valueCount()];
             try {
@@ -69,20 +69,20 @@ final class ObjectPlan {
     }
 
     /** Adds a field that is read from a slot of the struct itself. */
-    void bind(Property property, Slot slot, Reading reading) {
+    void bind(Property property, Slot slot, Reading reading, Runnable nullWarning) {
         boolean isReference = !slot.references().isEmpty() && slot.type().kind() != ValueType.Kind.LIST;
         Stage stage = reading.references() == null ? Stage.VALUES : isReference ? Stage.REFERENCES : Stage.COLLECTIONS;
-        FieldPlan field = addField(property, stage, ValuePlan.of(slot, slot.type(), reading));
+        FieldPlan field = addField(property, stage, ValuePlan.of(slot, slot.type(), reading), nullWarning);
         bindings.add(new Binding(field, reading.inField(slot), stage));
     }
 
     /** Adds a field that the struct lacks. */
     void bindMissing(Property property, Object value) {
-        int position = addField(property, Stage.VALUES, null).position();
+        int position = addField(property, Stage.VALUES, null, null).position();
         presets.add(new Preset(position, value));
     }
 
-    private FieldPlan addField(Property property, Stage stage, ValuePlan value) {
+    private FieldPlan addField(Property property, Stage stage, ValuePlan value, Runnable nullWarning) {
         int position = constructor == null ? setters.size() : components.indexOf(property.name());
         if (constructor == null) {
             setters.add(new Setter(property.field(), stage));
@@ -90,7 +90,7 @@ final class ObjectPlan {
         presets.removeIf(preset -> preset.position == position);
         Class<?> declared = property.type().raw();
         return new FieldPlan(type.getName() + "." + property.name(), declared.isPrimitive() ? declared : null, position,
-                value);
+                value, nullWarning);
     }
 
     private int valueCount() {

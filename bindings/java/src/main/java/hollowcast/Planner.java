@@ -2,13 +2,16 @@ package hollowcast;
 
 import hollowcast.JavaType.Property;
 import hollowcast.ValueType.Kind;
+import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.Date;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Matches a class and those of its fields with a schema, and throws {@link IllegalArgumentException} if they do not
@@ -25,11 +28,13 @@ final class Planner {
     /** Is null if references are not followed. */
     private final State state;
     private final Map<List<Object>, ObjectPlan> plans = new HashMap<>();
+    private final KotlinFields kotlin;
     private boolean likeHollow;
 
     Planner(ClassReader reader, State state) {
         this.reader = reader;
         this.state = state;
+        kotlin = new KotlinFields(reader.warnings, reader.converters);
         likeHollow = reader.likeHollow;
     }
 
@@ -43,17 +48,24 @@ final class Planner {
         likeHollow |= Annotations.isOfHollow(type.raw());
         plan = new ObjectPlan(type.raw());
         plans.put(List.of(type, layout), plan);
+        var read = new HashSet<Field>();
         for (Property property : type.declaredProperties()) {
             String field = type.raw().getName() + "." + property.name();
             Slot slot = layout.match(property.name());
             if (slot != null) {
                 reader.fieldWatch.noteRead(slot);
-                plan.bind(property, slot, value(property.type(), slot, slot.type(), field));
+                kotlin.checkType(property, field, slot.type());
+                plan.bind(property, slot, value(property.type(), slot, slot.type(), field),
+                        kotlin.nullWarning(property, field));
+                read.add(property.field());
             } else if (!Annotations.isTransient(type, property)) {
                 plan.bindMissing(property, missing(property, layout, field));
                 reader.fieldWatch.name(layout.name, property.name(), "similar");
+                kotlin.checkMissing(property, field);
+                read.add(property.field());
             }
         }
+        kotlin.checkSkippedConstructor(type.raw(), read);
         plan.complete();
         return plan;
     }
@@ -113,6 +125,8 @@ final class Planner {
             throw misfit(type, stored, place);
         }
         Reading only = value(fields.get(0).type(), slot, stored, place);
+        kotlin.checkType(fields.get(0), place, stored);
+        kotlin.checkSkippedConstructor(type.raw(), Set.of(fields.get(0).field()));
         return ObjectPlan.wrapper(type.raw(), fields.get(0), only);
     }
 

@@ -1,0 +1,113 @@
+package hollowcast;
+
+import hollowcast.JavaType.Property;
+import hollowcast.KotlinMetadata.Declaration;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Warns of the fields of Kotlin classes that do not get the values which their source code suggests. */
+record KotlinFields(Warnings warnings, Converters converters) {
+    private static final String DURATION = "kotlin.time.Duration";
+    private static final Pattern UNSIGNED = Pattern.compile("kotlin\\.U(Byte|Short|Int|Long)(Array)?");
+    private static final String NULL_ADVICE =
+            ", and is read as null in spite of its Kotlin type and any default; declare it as nullable";
+
+    /** Warns if a field holds durations or unsigned numbers. {@code stored} is null for a producer. */
+    void checkType(Property property, String place, ValueType stored) {
+        String inlined = inlinedClass(property.field());
+        String found = inlined != null ? inlined : boxedClass(property.type());
+        if (DURATION.equals(found)) {
+            warnings.once(place + " holds a " + found + ", which is read and published as its internal bits, so it"
+                    + " differs from a stored duration or count; declare it as java.time.Duration");
+        } else if (found != null && !(found.equals("kotlin.ULong") && isUInt64(stored))) {
+            warnings.once(place + " holds a " + found + ", which is read and published as a signed number, so large"
+                    + " and negative values are wrong or throw; declare it as a wider signed type");
+        }
+    }
+
+    /** Warns of the fields that are not among {@code read}, if no constructor will give them their initial values. */
+    void checkSkippedConstructor(Class<?> type, Set<Field> read) {
+        Annotations.lineage(type).filter(owner -> Annotations.kotlin(owner) != null && skipsConstructor(type))
+                .flatMap(owner -> Stream.of(owner.getDeclaredFields()))
+                .filter(field -> !read.contains(field) && hasInitialValue(field))
+                .forEach(field -> warnings.once(type.getName() + "." + field.getName() + " is null or 0 instead of its"
+                        + " default, because no constructor runs; add a constructor without parameters,"
+                        + " or compute the value in a getter"));
+    }
+
+    /** Warns of a field that the dataset lacks, unless its type allows null. */
+    void checkMissing(Property property, String place) {
+        if (forbidsNull(property) && property.type().raw() != Optional.class) {
+            warnings.once(place + " is missing in the dataset" + NULL_ADVICE);
+        }
+    }
+
+    /** Returns what warns if null is read into a field; or null if Kotlin does not forbid that. */
+    Runnable nullWarning(Property property, String place) {
+        String message = place + " is null in a record" + NULL_ADVICE;
+        return forbidsNull(property) ? () -> warnings.once(message) : null;
+    }
+
+    private static boolean forbidsNull(Property property) {
+        Declaration declared = declarationOf(property.field());
+        return declared != null && !declared.isNullable();
+    }
+
+    private static boolean skipsConstructor(Class<?> type) {
+        return !type.isRecord()
+                && Stream.of(type.getDeclaredConstructors()).allMatch(one -> one.getParameterCount() > 0);
+    }
+
+    private static boolean hasInitialValue(Field field) {
+        Declaration declared = declarationOf(field);
+        return !Modifier.isStatic(field.getModifiers()) && !field.isSynthetic()
+                && (declared == null || !declared.isLateinit());
+    }
+
+    private static boolean isUInt64(ValueType stored) {
+        return stored != null && (stored.name().equals("UInt64") || isUInt64(stored.element()));
+    }
+
+    private static boolean isMisread(String className) {
+        return className.equals(DURATION) || UNSIGNED.matcher(className).matches();
+    }
+
+    private static Declaration declarationOf(Field field) {
+        return KotlinMetadata.of(field.getDeclaringClass()).get(field.getName());
+    }
+
+    /** Returns the misread class that the compiler has replaced by its content, also within a value class; or null. */
+    private static String inlinedClass(Field field) {
+        Declaration declared = declarationOf(field);
+        if (declared == null || declared.className().isEmpty()
+                || declared.className().equals(field.getType().getName())) {
+            return null;
+        } else if (isMisread(declared.className())) {
+            return declared.className();
+        }
+        try {
+            Class<?> valueClass =
+                    Class.forName(declared.className(), false, field.getDeclaringClass().getClassLoader());
+            return JavaType.of(valueClass).declaredProperties().stream().map(Property::field)
+                    .filter(content -> content.getType() == field.getType() && !content.equals(field))
+                    .findAny().map(KotlinFields::inlinedClass).orElse(null);
+        } catch (ClassNotFoundException noValueClass) {
+            // Types such as kotlin.IntArray exist only in the compiler.
+            return null;
+        }
+    }
+
+    /** Returns the misread class of a nullable field or of elements, unless it has a converter; or null. */
+    private String boxedClass(JavaType type) {
+        if (converters.forClass(type.raw()) != null) {
+            return null;
+        }
+        return isMisread(type.raw().getName()) ? type.raw().getName()
+                : type.arguments().stream().map(this::boxedClass).filter(Objects::nonNull).findFirst().orElse(null);
+    }
+}

@@ -1,0 +1,98 @@
+package hollowcast;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import java.util.List;
+import java.util.logging.Logger;
+import kotlin.Metadata;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Fields of Kotlin classes that are misread get warnings, and keep their values. */
+class KotlinTest extends Fixture {
+    private final Logger logger = Logger.getLogger("hollowcast");
+
+    // The fields and the annotation that Kotlin 2.3 compiles this class to, as `javap -p -v` shows them:
+    //
+    // class Rule(val id: Long, private val timeout: Duration, val count: UInt, val unit: String = "kg",
+    //            val note: String?) {
+    //     @Transient val hits = 1
+    // }
+    @Metadata(d1 =
+        "\0\52\12\2\30\2\12\2\20\0\12\0\12\2\20\11\12\0\12\2\30\2\12\0\12\2\30\2\12\0\12\2\20\16\12\2\10\15\12"
+        + "\2\20\10\12\0\30\0\62\2\60\1\102\63\22\6\20\2\32\2\60\3\22\6\20\4\32\2\60\5\22\6\20\6\32\2\60\7\22\10"
+        + "\10\2\20\10\32\2\60\11\22\10\20\12\32\4\30\1\60\11\242\6\4\10\13\20\14\122\21\20\2\32\2\60\3\242\6\10"
+        + "\12\0\32\4\10\15\20\16\122\20\20\4\32\2\60\5\130\202\4\242\6\4\12\2\20\17\122\23\20\6\32\2\60\7\242"
+        + "\6\12\12\2\20\22\32\4\10\20\20\21\122\21\20\10\32\2\60\11\242\6\10\12\0\32\4\10\23\20\24\122\23\20\12"
+        + "\32\4\30\1\60\11\242\6\10\12\0\32\4\10\25\20\24\122\24\20\26\32\2\60\27\130\206\104\242\6\10\12\0\32"
+        + "\4\10\30\20\21",
+        d2 = {
+            "LRule;", "", "id", "", "timeout", "Lkotlin/time/Duration;", "count", "Lkotlin/UInt;", "unit", "", "note",
+            "<init>", "(JJILjava/lang/String;Ljava/lang/String;Lkotlin/jvm/internal/DefaultConstructorMarker;)V",
+            "getId", "()J", "J", "getCount-pVg5ArA", "()I", "I", "getUnit", "()Ljava/lang/String;", "getNote", "hits",
+            "", "getHits"})
+    static final class Rule {
+        long id;
+        long timeout;
+        int count;
+        String unit;
+        String note;
+        transient int hits = 1;
+
+        Rule(long id, long timeout, String unit) {
+            this.id = id;
+            this.timeout = timeout;
+            this.unit = unit;
+        }
+    }
+
+    @Metadata(d1 = "of a later compiler", d2 = { })
+    record Later(long id) { }
+
+    @BeforeEach
+    void listen() {
+        logger.setFilter(entry -> !warnings.add(entry.getMessage()));
+    }
+
+    @AfterEach
+    void stopListening() {
+        logger.setFilter(null);
+    }
+
+    @Test
+    void eachMisreadFieldIsNamedOnce() {
+        builder().key(Rule.class, "id").build().runCycle(cycle -> {
+            cycle.add(new Rule(1, 60, "kg"));
+            cycle.add(new Rule(2, 60, null));
+        });
+        assertEquals(List.of("timeout", "count"), takeNamedFields());
+        TypedTable<Rule> rules = dataset.open(builder -> builder.require(Rule.class)).state().table(Rule.class);
+        assertEquals(60, rules.get(1).timeout);
+        contains("declare it as java.time.Duration", warnings);
+        assertEquals(List.of("timeout", "count", "hits"), takeNamedFields());
+        assertNull(rules.get(2).unit);
+        assertNull(rules.get(2).note);
+        assertEquals(List.of("unit"), takeNamedFields());
+    }
+
+    @Test
+    void aMissingFieldGetsNoDefault() {
+        dataset.publish("Rule", "id", "{\"id\": 1, \"timeout\": 2, \"count\": 3}");
+        assertNull(dataset.open().state().table(Rule.class).get(1).unit);
+        contains("Rule.unit is missing in the dataset", warnings);
+    }
+
+    @Test
+    void unknownMetadataOnlyWarns() {
+        assertEquals(new Later(1), movies().open().state().table("Movie", Later.class).get(1));
+        contains("cannot read the Kotlin metadata of " + Later.class.getName(), warnings);
+    }
+
+    private List<String> takeNamedFields() {
+        List<String> fields = warnings.stream().map(text -> text.replaceFirst(".*Rule\\.(\\w+) .*", "$1")).toList();
+        warnings.clear();
+        return fields;
+    }
+}
