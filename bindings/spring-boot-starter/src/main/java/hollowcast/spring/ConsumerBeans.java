@@ -1,51 +1,47 @@
 package hollowcast.spring;
 
 import hollowcast.Consumer;
-import hollowcast.ConsumerBuilder;
-import java.util.Map;
-import org.springframework.beans.factory.BeanFactory;
+import java.util.Set;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.beans.factory.support.AutowireCandidateQualifier;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.beans.factory.support.RootBeanDefinition;
-import org.springframework.boot.context.properties.bind.BindHandler;
-import org.springframework.boot.context.properties.bind.Bindable;
-import org.springframework.boot.context.properties.bind.Binder;
-import org.springframework.boot.context.properties.bind.handler.NoUnboundElementsBindHandler;
-import org.springframework.boot.context.properties.source.UnboundElementsSourceFilter;
 import org.springframework.context.annotation.ImportBeanDefinitionRegistrar;
 import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotationMetadata;
 
-/** Defines a {@link Consumer} for each dataset. Spring closes it after the web server and the beans that use it. */
+/**
+ * Defines a {@link Consumer} for each dataset. Spring closes it after the web server and the beans that use it.
+ *
+ * <p>The definitions hold only names. So the values may appear later, and AOT processing can turn them into code.
+ */
 final class ConsumerBeans implements ImportBeanDefinitionRegistrar {
-    private final Environment environment;
-    private final BeanFactory beans;
+    private static final String FACTORY = ConsumerFactory.class.getName();
 
-    ConsumerBeans(Environment environment, BeanFactory beans) {
+    private final Environment environment;
+
+    ConsumerBeans(Environment environment) {
         this.environment = environment;
-        this.beans = beans;
     }
 
     @Override
     public void registerBeanDefinitions(AnnotationMetadata importer, BeanDefinitionRegistry registry) {
-        var refuseTypos = new NoUnboundElementsBindHandler(BindHandler.DEFAULT, new UnboundElementsSourceFilter());
-        Binder.get(environment).bind("hollowcast.datasets", Bindable.mapOf(String.class, Dataset.class), refuseTypos)
-                .orElse(Map.of()).forEach((name, dataset) -> {
-                    var bean = new RootBeanDefinition(Consumer.class, () -> start(name, dataset));
-                    bean.setDestroyMethodName("close");
-                    // Even a service with lazy beans must not get ready without its data.
-                    bean.setLazyInit(false);
-                    bean.addQualifier(new AutowireCandidateQualifier(Qualifier.class, name));
-                    // A class Movies of the service has taken the name "movies".
-                    registry.registerBeanDefinition(registry.isBeanNameInUse(name) ? name + "Consumer" : name, bean);
-                });
-    }
-
-    private Consumer start(String name, Dataset dataset) {
-        ConsumerBuilder builder = dataset.builder(name);
-        beans.getBeanProvider(ConsumerCustomizer.class).orderedStream()
-                .forEach(customizer -> customizer.customize(name, builder));
-        return builder.start(dataset.startTimeout());
+        Set<String> names = ConsumerFactory.datasetsIn(environment).keySet();
+        var factory = new RootBeanDefinition(ConsumerFactory.class);
+        factory.getConstructorArgumentValues().addIndexedArgumentValue(0, names.toArray(String[]::new));
+        registry.registerBeanDefinition(FACTORY, factory);
+        for (String name : names) {
+            var bean = new RootBeanDefinition();
+            bean.setTargetType(Consumer.class);
+            bean.setFactoryBeanName(FACTORY);
+            bean.setUniqueFactoryMethodName("start");
+            bean.getConstructorArgumentValues().addIndexedArgumentValue(0, name);
+            bean.setDestroyMethodName("close");
+            // Even a service with lazy beans must not get ready without its data.
+            bean.setLazyInit(false);
+            bean.addQualifier(new AutowireCandidateQualifier(Qualifier.class, name));
+            // A class Movies of the service has taken the name "movies".
+            registry.registerBeanDefinition(registry.isBeanNameInUse(name) ? name + "Consumer" : name, bean);
+        }
     }
 }

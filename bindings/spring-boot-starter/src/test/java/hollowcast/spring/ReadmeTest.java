@@ -5,11 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.net.URI;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -17,8 +20,13 @@ import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.platform.engine.discovery.DiscoverySelectors;
+import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
+import org.junit.platform.launcher.core.LauncherFactory;
+import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
+import org.junit.platform.launcher.listeners.TestExecutionSummary.Failure;
 
-/** Runs the service of the README in a JVM of its own. */
+/** Runs the service of the README in a JVM of its own, and its test. */
 @Timeout(240)
 class ReadmeTest {
     @TempDir
@@ -61,6 +69,26 @@ class ReadmeTest {
             assertEquals(teapot, get("/items/T-1"));
         } finally {
             service.destroyForcibly().waitFor();
+        }
+    }
+
+    @Test
+    void theTestPasses() throws Exception {
+        String test = found("(?s)## Test.*?```java\n(.*?)```", Files.readString(Path.of("README.md")));
+        assertEquals(0, ToolProvider.getSystemJavaCompiler().run(null, null, null, "-proc:none", "-cp",
+                System.getProperty("java.class.path"), "-d", folder.toString(),
+                Files.writeString(folder.resolve("Shop.java"), shop()).toString(),
+                Files.writeString(folder.resolve("ShopTest.java"), test).toString()));
+        ClassLoader before = Thread.currentThread().getContextClassLoader();
+        try (var loader = new URLClassLoader(new URL[] {folder.toUri().toURL()}, before)) {
+            Thread.currentThread().setContextClassLoader(loader);
+            var results = new SummaryGeneratingListener();
+            LauncherFactory.create().execute(LauncherDiscoveryRequestBuilder.request()
+                    .selectors(DiscoverySelectors.selectClass("com.example.shop.ShopTest")).build(), results);
+            assertEquals(List.of(), results.getSummary().getFailures().stream().map(Failure::getException).toList());
+            assertEquals(1, results.getSummary().getTestsSucceededCount());
+        } finally {
+            Thread.currentThread().setContextClassLoader(before);
         }
     }
 

@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.logging.Logger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -39,6 +40,8 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.env.MapPropertySource;
+import org.springframework.test.context.DynamicPropertyRegistrar;
+import org.springframework.test.context.support.DynamicPropertyRegistrarBeanInitializer;
 import org.springframework.util.FileSystemUtils;
 
 @Timeout(120)
@@ -126,6 +129,40 @@ class StarterTest {
         set("items.rnig", "canary");
         Throwable cause = NestedExceptionUtils.getMostSpecificCause(assertThrows(RuntimeException.class, this::start));
         assertTrue(cause.getMessage().contains("hollowcast.datasets.items.rnig"), cause.getMessage());
+    }
+
+    @Test
+    void valuesMayAppearLateButNamesMayNot() {
+        set("items.url", "");
+        set("items.poll", "${late.poll}");
+        context.registerBean(DynamicPropertyRegistrarBeanInitializer.class);
+        context.registerBean(DynamicPropertyRegistrar.class, () -> late -> {
+            late.add("hollowcast.datasets.items.url", items::url);
+            late.add("late.poll", () -> "1s");
+            late.add("hollowcast.datasets.shops.url", items::url);
+        });
+        var warnings = new ArrayList<String>();
+        Logger logger = Logger.getLogger("hollowcast");
+        logger.setFilter(entry -> !warnings.add(entry.getMessage()));
+        try {
+            start();
+        } finally {
+            logger.setFilter(null);
+        }
+        assertEquals(1, context.getBean(Consumer.class).state().version());
+        assertEquals(1, warnings.size(), warnings::toString);
+        assertTrue(warnings.get(0).contains("the dataset shops has no Consumer bean"), warnings::toString);
+    }
+
+    @Test
+    void namesKeepTheirSpelling() {
+        for (String name : List.of("oldItems", "new_items", "[eu.items]")) {
+            set(name + ".url", items.url());
+            set(name + ".state-directory", folder + "/shared");
+        }
+        start();
+        assertEquals(List.of("eu.items", "items", "new_items", "oldItems"),
+                Stream.of(context.getBeanNamesForType(Consumer.class)).sorted().toList());
     }
 
     @Test
