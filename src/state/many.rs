@@ -26,12 +26,38 @@ impl Table {
         let groups = std::iter::from_fn(move || {
             let mut group = ArrayVec::<_, GROUP>::new();
             group.extend(keys.by_ref().take(GROUP));
-            (!group.is_empty()).then(|| self.get_group(&group))
+            (!group.is_empty()).then(|| self.get_group(&group, |row, key| self.has_key(row, key)))
         });
         groups.flatten()
     }
 
-    fn get_group(&self, keys: &[impl AsRef<[u8]>]) -> Take<IntoIter<Option<Row<'_>>, GROUP>> {
+    /// Passes each key and its [probable row](Table::probable_row) to `each`, until that fails.
+    #[inline]
+    pub(super) fn for_each_probable_row<'t, E>(
+        &'t self,
+        keys: impl IntoIterator<Item: AsRef<[u8]>>,
+        mut each: impl FnMut(&[u8], Option<Row<'t>>) -> Result<(), E>,
+    ) -> Result<(), E> {
+        let mut keys = keys.into_iter();
+        loop {
+            let mut group = ArrayVec::<_, GROUP>::new();
+            group.extend(keys.by_ref().take(GROUP));
+            let rows = self.get_group(&group, |row, key| row.is_packed() || self.has_key(row, key));
+            for (key, row) in group.iter().zip(rows) {
+                each(key.as_ref(), row)?;
+            }
+            if !group.is_full() {
+                return Ok(());
+            }
+        }
+    }
+
+    /// Looks up a group of keys. A candidate that `accepts` refuses is replaced by an ordinary lookup.
+    fn get_group(
+        &self,
+        keys: &[impl AsRef<[u8]>],
+        accepts: impl Fn(Row<'_>, &[u8]) -> bool,
+    ) -> Take<IntoIter<Option<Row<'_>>, GROUP>> {
         let (mut hashes, mut rows) = ([KeyHash(0); GROUP], [None; GROUP]);
         for (hash, key) in hashes.iter_mut().zip(keys) {
             *hash = self.numbers.hash(self.seed, key.as_ref());
@@ -41,7 +67,7 @@ impl Table {
         for places in [((1 << keys.len()) - 1) & !changed, changed] {
             for at in ones(places) {
                 let (row, key) = (&mut rows[at as usize % GROUP], keys[at as usize].as_ref());
-                if !row.is_some_and(|row| self.has_key(row, key)) {
+                if !row.is_some_and(|row| accepts(row, key)) {
                     *row = self.get_other(key);
                 }
             }
@@ -81,7 +107,7 @@ impl Table {
 
     /// Looks up a key that its candidate lacks: it is absent, or has another spelling.
     #[inline(never)]
-    fn get_other(&self, key: &[u8]) -> Option<Row<'_>> {
+    pub(super) fn get_other(&self, key: &[u8]) -> Option<Row<'_>> {
         self.get_bytes(key)
     }
 }

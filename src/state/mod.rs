@@ -50,6 +50,7 @@ mod typed;
 mod typed_part;
 mod typed_reference;
 mod view;
+mod wanted;
 
 use std::ops::Range;
 use std::sync::{Arc, OnceLock, Weak};

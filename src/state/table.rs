@@ -202,7 +202,24 @@ impl Table {
     #[inline(always)]
     #[must_use]
     pub fn get_bytes(&self, key: &[u8]) -> Option<Row<'_>> {
-        match self.locate(KeyPlan::hash(self.seed, key), key) {
+        self.get_by(key, ByKey(key))
+    }
+
+    /// As [`Table::get_bytes`], but a packed row is returned without a look at its key.
+    #[inline(always)]
+    pub(super) fn probable_row(&self, key: &[u8]) -> Option<Row<'_>> {
+        self.get_by(key, ByPlainKey::<true>(key))
+    }
+
+    /// Continues a lookup whose probable row is packed and has another key.
+    #[inline(never)]
+    pub(super) fn row_behind_packed(&self, key: &[u8]) -> Option<Row<'_>> {
+        self.get_by(key, ByPlainKey::<false>(key))
+    }
+
+    #[inline(always)]
+    fn get_by(&self, key: &[u8], lookup: impl Lookup) -> Option<Row<'_>> {
+        match self.find(self.numbers.hash(self.seed, key), lookup) {
             Some((_, row)) => Some(row),
             None => self.get_respelled(&self.keys.respelled(key)?),
         }
@@ -402,17 +419,30 @@ struct ByKey<'k>(&'k [u8]);
 impl Lookup for ByKey<'_> {
     #[inline(always)]
     fn matches(self, table: &Table, row: Row<'_>) -> bool {
-        if row.is_packed() {
-            return self.matches_fields(table, row);
-        }
-        table.numbers.matches(row.fields(), self.0).unwrap_or_else(|| self.matches_fields(table, row))
+        if row.is_packed() { self.matches_fields(table, row) } else { self.matches_plain(table, row) }
     }
 }
 
 impl ByKey<'_> {
+    #[inline(always)]
+    fn matches_plain(self, table: &Table, row: Row<'_>) -> bool {
+        table.numbers.matches(row.fields(), self.0).unwrap_or_else(|| self.matches_fields(table, row))
+    }
+
     #[inline(never)]
     fn matches_fields(self, table: &Table, row: Row<'_>) -> bool {
         row.with_key(|record| table.keys.matches(record, self.0))
+    }
+}
+
+/// Matches the plain row whose key has these bytes. The answer for a packed row is `IF_PACKED`.
+#[derive(Clone, Copy)]
+struct ByPlainKey<'k, const IF_PACKED: bool>(&'k [u8]);
+
+impl<const IF_PACKED: bool> Lookup for ByPlainKey<'_, IF_PACKED> {
+    #[inline(always)]
+    fn matches(self, table: &Table, row: Row<'_>) -> bool {
+        if row.is_packed() { IF_PACKED } else { ByKey(self.0).matches_plain(table, row) }
     }
 }
 

@@ -29,6 +29,8 @@ pub struct KeyPlan {
     has_labels: bool,
     /// Set if the key is a single number, bool or enum of the record itself. Such keys are common and compared faster.
     number: Option<NumberKey>,
+    /// The pointer of a key that is a single text of the record itself, for the same reason.
+    text: Option<u32>,
 }
 
 /// A key that is a single number, bool or enum in the data section of the record.
@@ -147,8 +149,9 @@ impl KeyPlan {
         let kinds = record.key.iter().map(|path| kind_of(schema, record, path));
         let (fields, kinds) = (fields.collect::<Box<[KeyField]>>(), kinds.collect());
         let number = if let [field] = &*fields { NumberKey::of(field) } else { None };
+        let text = if let [field] = &*fields { field.route.text() } else { None };
         let has_labels = fields.iter().any(|field| field.label.is_some());
-        Self { type_name: record.name.as_str().into(), fields, kinds, has_labels, number }
+        Self { type_name: record.name.as_str().into(), fields, kinds, has_labels, number, text }
     }
 
     /// Returns the logical type of each key field that is a text and has one.
@@ -255,11 +258,21 @@ impl KeyPlan {
     /// Returns whether `key_bytes` are the key of `record`. Records of a type without a key must be rows or canonical.
     ///
     /// A record that cannot be read matches no key.
+    #[inline]
     #[must_use]
     pub fn matches(&self, record: StructReader<'_>, key_bytes: &[u8]) -> bool {
         if let Some(matches) = self.number_matches(record, key_bytes) {
             return matches;
         }
+        match self.text.and_then(|pointer| record.terminated_bytes(pointer)) {
+            Some(text) => key_bytes.split_first_chunk() == Some((&(text.len() as u32).to_le_bytes(), text)),
+            None => self.fields_match(record, key_bytes),
+        }
+    }
+
+    /// Like [`KeyPlan::matches`], without its shortcuts.
+    #[inline(never)]
+    fn fields_match(&self, record: StructReader<'_>, key_bytes: &[u8]) -> bool {
         if self.is_keyless() {
             return key_bytes.len().is_multiple_of(8) && row_equals(record, &words_of(key_bytes));
         }

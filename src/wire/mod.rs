@@ -81,8 +81,8 @@ pub(crate) use pointer::{
 pub use reader::{Pointer, StructReader};
 pub use record_builder::{ListPosition, PointerPosition, RecordBuilder, RecordBuilderError, StructPosition};
 pub(crate) use reference::{HeldKey, ReferencePlan};
-pub(crate) use slot::data_bits;
 pub use slot::element_size;
+pub(crate) use slot::{add_pointers, data_bits};
 pub(crate) use subtree::subtree_of_root;
 pub use subtree::{Child, Subtree, subtree};
 pub(crate) use values::{

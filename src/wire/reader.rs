@@ -245,8 +245,14 @@ impl<'a> StructReader<'a> {
     #[cfg(feature = "derive")]
     #[inline(always)]
     pub(crate) fn valid_text(self, index: u32) -> Option<&'a str> {
+        str::from_utf8(self.terminated_bytes(index)?).ok()
+    }
+
+    /// As [`StructReader::text_bytes`] with fewer instructions, but `None` also stands for a malformed text.
+    #[inline(always)]
+    pub(super) fn terminated_bytes(self, index: u32) -> Option<&'a [u8]> {
         let (words, len) = self.byte_list(index)?;
-        str::from_utf8(bytemuck::cast_slice(words).get(..len as usize)?.strip_suffix(&[0_u8])?).ok()
+        bytemuck::cast_slice(words).get(..len as usize)?.strip_suffix(&[0_u8])
     }
 
     /// Returns the bytes of the text at pointer `index`, or `None` for null. They may be invalid UTF-8.

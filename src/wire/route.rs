@@ -69,6 +69,14 @@ impl FieldRoute {
         }
     }
 
+    /// Returns the pointer if the field is a text of the record itself.
+    pub(super) fn text(&self) -> Option<u32> {
+        match (&*self.steps, &self.slot) {
+            ([], SlotReader::Text { pointer, .. }) => Some(*pointer),
+            _ => None,
+        }
+    }
+
     /// Returns the pointer of the record that leads to the field, unless the field is in its data section.
     pub(crate) fn first_pointer(&self) -> Option<u32> {
         let followed = self.steps.iter().find_map(|step| match step {

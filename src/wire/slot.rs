@@ -1,6 +1,6 @@
 //! Sizes of the types of a schema.
 
-use crate::schema::{Schema, Type};
+use crate::schema::{FieldKind, Schema, Type};
 
 use super::ElementSize;
 
@@ -15,6 +15,22 @@ pub(crate) fn data_bits(value_type: &Type) -> Option<u32> {
         Type::Int64 | Type::UInt64 | Type::Float64 => 64,
         Type::Text | Type::Data | Type::Struct(_) | Type::List(_) => return None,
     })
+}
+
+/// Adds the pointers that a field takes in its struct.
+pub(crate) fn add_pointers(schema: &Schema, kind: &FieldKind, pointers: &mut Vec<u16>) {
+    match kind {
+        FieldKind::Group(group) => {
+            schema
+                .structure(*group)
+                .fields
+                .iter()
+                .for_each(|field| add_pointers(schema, &field.kind, pointers));
+        }
+        FieldKind::Slot { offset, value_type, .. } => {
+            pointers.extend(data_bits(value_type).is_none().then_some(*offset as u16));
+        }
+    }
 }
 
 /// Returns the element size of a list of `element`. Structs have their declared widths.

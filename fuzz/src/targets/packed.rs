@@ -6,7 +6,7 @@ use anyhow::{Result, bail};
 use hollowcast::format::sections::packed::{PackedRows, UnpackedRow, Wanted, pack_to_words};
 use hollowcast::format::sections::shard::ShardRows;
 use hollowcast::segment::Segment;
-use hollowcast::wire::words_behind;
+use hollowcast::wire::{StructReader, words_behind};
 
 use super::labelled;
 
@@ -26,6 +26,7 @@ pub(super) fn section(input: &[u8]) -> Result<()> {
             compare_with_plain_section(&packed)?;
             for slot in 0..packed.len().min(MOST_SLOTS) {
                 packed.prefetch(slot);
+                compare_with_tested_row(&packed, slot);
                 // A damaged row is also skipped in part.
                 let [whole, part] = choices.each_ref().map(|wanted| -> Result<u64> {
                     packed.unpack(slot, wanted, &mut row)?;
@@ -38,6 +39,7 @@ pub(super) fn section(input: &[u8]) -> Result<()> {
             let packed = open(&pack_to_words(&words)?[1..]).expect("a written section opens");
             let rows = ShardRows::open(&words)?.rows;
             for slot in 0..rows.len().min(MOST_SLOTS) {
+                compare_with_tested_row(&packed, slot);
                 for wanted in &choices {
                     packed.unpack(slot, wanted, &mut row).expect("a written row unpacks");
                     copy.copy(rows.row(&words, slot), wanted)?;
@@ -48,6 +50,25 @@ pub(super) fn section(input: &[u8]) -> Result<()> {
         _ => bail!("no kind of section"),
     }
     Ok(())
+}
+
+/// Unpacks a row as a lookup does, which reads a key halfway. That must change neither the words nor the damage.
+fn compare_with_tested_row(packed: &PackedRows, slot: u32) {
+    let (mut row, mut expected) = (UnpackedRow::default(), UnpackedRow::default());
+    let key = (slot % 6) as u16;
+    let is_intact = packed.unpack(slot, &Wanted::only([1, 4, key]), &mut expected).is_ok();
+    for passes in [false, true] {
+        let test = |record: StructReader<'_>| {
+            let _ = record.text_bytes(key.into());
+            passes
+        };
+        let found = packed.unpack_if(slot, &Wanted::only([key]), test, &Wanted::only([1, 4]), &mut row);
+        // The damage may lie behind the key.
+        if is_intact || passes {
+            assert_eq!(found.ok(), is_intact.then_some(passes));
+        }
+    }
+    assert_eq!(row.words(), expected.words());
 }
 
 /// Unpacks a small section as a host does. Its numbers must come out the same, or the damage be reported.

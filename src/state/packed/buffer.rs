@@ -1,5 +1,7 @@
 //! Reads rows that may be packed.
 
+use std::cell::Cell;
+
 use capnp::traits::OwnedStruct;
 
 use crate::error::Result;
@@ -61,4 +63,17 @@ impl RowBuffer {
     pub fn typed<'b, T: OwnedStruct>(&'b mut self, row: Row<'b>) -> T::Reader<'b> {
         if row.unpack(&Wanted::ALL, &mut self.0) { self.0.typed::<T>() } else { row.typed::<T>() }
     }
+}
+
+/// Lends the buffer of this thread to `read`.
+#[inline(always)]
+pub(in crate::state) fn with_buffer<R>(read: impl FnOnce(&mut UnpackedRow) -> R) -> R {
+    thread_local! {
+        static SPARE: Cell<Option<Box<UnpackedRow>>> = const { Cell::new(None) };
+    }
+    // A call within `read`, or at the end of the thread, gets a new buffer.
+    let mut buffer = SPARE.try_with(Cell::take).ok().flatten().unwrap_or_default();
+    let result = read(&mut buffer);
+    let _ = SPARE.try_with(|spare| spare.set(Some(buffer)));
+    result
 }

@@ -10,11 +10,11 @@ mod packing;
 mod published;
 mod reader;
 
-use std::cell::Cell;
 use std::collections::HashSet;
 use std::sync::Arc;
 
 pub use buffer::RowBuffer;
+pub(super) use buffer::with_buffer;
 pub(super) use deferred::SnapshotFacts;
 pub(super) use keys::KeptBytes;
 pub(crate) use published::PublishedRows;
@@ -32,7 +32,7 @@ pub(super) struct Packed {
     pub(super) section: Arc<Section>,
     pub(super) rows: PackedRows,
     /// The pointers that lead to the key.
-    key: Wanted,
+    pub(super) key: Wanted,
 }
 
 impl<'s> Row<'s> {
@@ -79,8 +79,9 @@ impl<'s> Row<'s> {
     }
 
     /// Passes a record to `read` that has at least the `wanted` pointers.
+    #[doc(hidden)]
     #[inline(always)]
-    pub(super) fn with_pointers<R>(self, wanted: &Wanted, read: impl FnOnce(StructReader<'_>) -> R) -> R {
+    pub fn with_pointers<R>(self, wanted: &Wanted, read: impl FnOnce(StructReader<'_>) -> R) -> R {
         if self.is_packed() { self.with_unpacked(wanted, read) } else { read(self.reader()) }
     }
 
@@ -96,14 +97,7 @@ impl<'s> Row<'s> {
 
     #[inline(never)]
     fn with_unpacked<R>(self, wanted: &Wanted, read: impl FnOnce(StructReader<'_>) -> R) -> R {
-        thread_local! {
-            static SPARE: Cell<UnpackedRow> = Cell::default();
-        }
-        // A call within `read`, or at the end of the thread, gets a new buffer.
-        let mut buffer = SPARE.try_with(Cell::take).unwrap_or_default();
-        let result = read(if self.unpack(wanted, &mut buffer) { buffer.reader() } else { self.reader() });
-        let _ = SPARE.try_with(|spare| spare.set(buffer));
-        result
+        with_buffer(|buffer| read(self.read_pointers(wanted, buffer)))
     }
 
     /// Begins to load the values of a plain row. A packed row has them within itself.

@@ -1,13 +1,16 @@
 //! Looks up rows that may be packed, through generated code.
 
+use std::convert::Infallible;
+
 use capnp::introspect::Introspect;
 use capnp::traits::OwnedStruct;
 
 use crate::error::Result;
 use crate::format::sections::packed::{UnpackedRow, Wanted};
-use crate::schema::{FieldKind, Schema, TypeIndex};
-use crate::state::{Key, Row, State, TypedTable};
-use crate::wire::{KeyPlan, data_bits};
+use crate::schema::TypeIndex;
+use crate::state::wanted::Found;
+use crate::state::{Key, Row, State, Table, TypedTable};
+use crate::wire::{KeyPlan, add_pointers};
 
 /// Finds records of the generated type `T` without touching the plain form of [packed rows](crate::consumer::ConsumerBuilder::packed).
 ///
@@ -71,19 +74,7 @@ impl<T: OwnedStruct + Introspect, K: Key + ?Sized> TableReader<T, K> {
     #[inline]
     pub fn get<'r>(&'r mut self, state: &'r State, key: K::Borrowed<'_>) -> Option<T::Reader<'r>> {
         let (table, key) = (self.table.table(state)?, K::bytes(key));
-        let key = key.as_ref();
-        // An unchanged row is unpacked once, for both its key and its fields.
-        if let Some((slot, row)) = table.base.find(table.numbers.hash(table.seed, key))
-            && table.slots.pair(2 * slot.0) == 0
-            && row.unpack(self.only.as_ref().unwrap_or(&Wanted::ALL), &mut self.buffer)
-        {
-            match table.keys.number_matches(self.buffer.reader(), key) {
-                Some(false) => return None,
-                None if !table.keys.matches(self.buffer.reader(), key) => {}
-                _ => return Some(self.buffer.typed::<T>()),
-            }
-        }
-        Some(self.read(table.get_bytes(key)?))
+        self.read_probable(table, table.probable_row(key.as_ref())?, key.as_ref())
     }
 
     /// Passes the result of [`TableReader::get`] for each key to `each`, in the order of the keys.
@@ -96,8 +87,21 @@ impl<T: OwnedStruct + Introspect, K: Key + ?Sized> TableReader<T, K> {
         mut each: impl FnMut(Option<T::Reader<'_>>),
     ) {
         let Some(table) = self.table.table(state) else { return keys.into_iter().for_each(|_| each(None)) };
-        for row in table.get_many_bytes(keys.into_iter().map(K::bytes)) {
-            each(row.map(|row| self.read(row)));
+        let Ok(()) = table.for_each_probable_row(keys.into_iter().map(K::bytes), |key, row| {
+            each(row.and_then(|row| self.read_probable(table, row, key)));
+            Ok::<(), Infallible>(())
+        });
+    }
+
+    /// Reads the record with `key`, given its [probable row](Table::probable_row).
+    #[inline(always)]
+    fn read_probable<'r>(&'r mut self, table: &'r Table, row: Row<'r>, key: &[u8]) -> Option<T::Reader<'r>> {
+        if !row.is_packed() {
+            return Some(self.read(row));
+        }
+        match table.unpack_by_key(row, key, self.only.as_ref().unwrap_or(&Wanted::ALL), &mut self.buffer)? {
+            Found::InBuffer => Some(self.buffer.typed::<T>()),
+            Found::InRow(row) => Some(self.read(row)),
         }
     }
 
@@ -107,21 +111,5 @@ impl<T: OwnedStruct + Introspect, K: Key + ?Sized> TableReader<T, K> {
         let is_in_buffer = row.unpack(self.only.as_ref().unwrap_or(&Wanted::ALL), &mut self.buffer)
             || self.only.as_ref().is_some_and(|only| self.buffer.copy(row.reader(), only).is_ok());
         if is_in_buffer { self.buffer.typed::<T>() } else { row.typed::<T>() }
-    }
-}
-
-/// Adds the pointers that a field takes in its struct.
-fn add_pointers(schema: &Schema, kind: &FieldKind, pointers: &mut Vec<u16>) {
-    match kind {
-        FieldKind::Group(group) => {
-            schema
-                .structure(*group)
-                .fields
-                .iter()
-                .for_each(|field| add_pointers(schema, &field.kind, pointers));
-        }
-        FieldKind::Slot { offset, value_type, .. } => {
-            pointers.extend(data_bits(value_type).is_none().then_some(*offset as u16));
-        }
     }
 }

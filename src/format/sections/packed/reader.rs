@@ -10,6 +10,7 @@ use super::{BLOCK_SLOTS, Damage, FORMAT, HEAD_WORDS, ROOT, UnpackedRow, Wanted};
 use crate::format::sections::message::{SectionError, inconsistent};
 use crate::format::sections::rows::RowWidth;
 use crate::segment::{Segment, prefetch};
+use crate::wire::StructReader;
 
 const MAX_SLOTS: usize = 1 << 25;
 
@@ -105,18 +106,33 @@ impl PackedRows {
     }
 
     /// Unpacks the data words and the `wanted` pointers of the row in `slot`. After an error, `row` is an empty struct.
-    #[inline]
     pub fn unpack(&self, slot: u32, wanted: &Wanted, row: &mut UnpackedRow) -> Result<(), Damage> {
-        row.fill(|out| self.unpack_words(slot, wanted, out))
+        self.unpack_if(slot, &Wanted::NONE, |_| true, wanted, row).map(drop)
     }
 
-    /// Unpacks into the first words of `out`, and returns their number.
-    fn unpack_words(&self, slot: u32, wanted: &Wanted, out: &mut Vec<u64>) -> Result<usize, Damage> {
-        let block = self.prefetch_in_block(slot as usize)?;
-        let offset = peek(self.area(&self.offsets), slot as usize * self.offset_bits as usize)?;
-        let bit = 8 * (block + low(offset, self.offset_bits) as usize);
-        Unpacker::new(&self.fields, self.area(&self.tables), self.area(&self.rows), out)
-            .row(bit, self.width, wanted)
+    /// Unpacks the `tested` pointers, and in the same pass the `wanted` ones if the record passes `test`.
+    ///
+    /// Returns whether it has passed. Otherwise `row` is an empty struct.
+    #[inline(always)]
+    pub fn unpack_if(
+        &self,
+        slot: u32,
+        tested: &Wanted,
+        test: impl FnOnce(StructReader<'_>) -> bool,
+        wanted: &Wanted,
+        row: &mut UnpackedRow,
+    ) -> Result<bool, Damage> {
+        let words = row.fill(
+            #[inline(always)]
+            |out| {
+                let block = self.prefetch_in_block(slot as usize)?;
+                let offset = peek(self.area(&self.offsets), slot as usize * self.offset_bits as usize)?;
+                let bit = 8 * (block + low(offset, self.offset_bits) as usize);
+                Unpacker::new(&self.fields, self.area(&self.tables), self.area(&self.rows), out)
+                    .row(bit, self.width, tested, test, wanted)
+            },
+        )?;
+        Ok(words > 0)
     }
 
     /// Returns the first byte of the block of `slot`. Guesses the place of the row, so that it loads beside its offset.

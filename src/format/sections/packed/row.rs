@@ -117,15 +117,19 @@ impl UnpackedRow {
             }
             Ok(out.len())
         })
+        .map(drop)
     }
 
     /// Replaces the row. `write` returns the length of its message. After an error, the row is an empty struct.
     #[inline(always)]
-    pub(super) fn fill<E>(&mut self, write: impl FnOnce(&mut Vec<u64>) -> Result<usize, E>) -> Result<(), E> {
+    pub(super) fn fill<E>(
+        &mut self,
+        write: impl FnOnce(&mut Vec<u64>) -> Result<usize, E>,
+    ) -> Result<usize, E> {
         let mut room = std::mem::take(self).0.into_segments().room;
         let written = write(&mut room);
         self.0 = Message { room, length: *written.as_ref().unwrap_or(&0) }.into_reader();
-        written.map(drop)
+        written
     }
 }
 

@@ -75,7 +75,9 @@ impl<'a> RowPacker<'a> {
         let length = self.bits.finish();
 
         let unpacker = Unpacker::new(&self.fields, &self.model.tables, self.bits.bytes(), &mut self.unpacked);
-        let words = unpacker.row(0, width, &Wanted::ALL).map_err(|_| StaysPlain::Irregular)?;
+        let words = unpacker
+            .row(0, width, &Wanted::NONE, |_| true, &Wanted::ALL)
+            .map_err(|_| StaysPlain::Irregular)?;
         if is_unpacked_row(row, &self.unpacked[..words]) { Ok(length) } else { Err(StaysPlain::Irregular) }
     }
 

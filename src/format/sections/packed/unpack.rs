@@ -4,7 +4,7 @@ use super::bits::{low, peek, wide};
 use super::fields::Field;
 use super::{Damage, MAX_ROW_WORDS, Wanted, header};
 use crate::format::sections::rows::RowWidth;
-use crate::wire::{EMPTY_STRUCT, ElementSize, composite_pointer, list_pointer, struct_pointer};
+use crate::wire::{EMPTY_STRUCT, ElementSize, StructReader, composite_pointer, list_pointer, struct_pointer};
 
 const MAX_DEPTH: u32 = 64;
 /// The element size code of a list of pointers.
@@ -57,16 +57,35 @@ impl<'a> Unpacker<'a> {
         Self { fields, tables, bytes, out, end: 0, words_left: MAX_ROW_WORDS }
     }
 
-    /// Unpacks the row at `bit`. Returns the number of words in its message.
+    /// Unpacks the row at `bit`. Returns the number of words in its message, or 0 if it fails `test`.
+    ///
+    /// The test runs as soon as the `tested` pointers are there.
     #[inline(always)]
-    pub(super) fn row(mut self, bit: usize, width: RowWidth, wanted: &Wanted) -> Result<usize, Damage> {
+    pub(super) fn row(
+        mut self,
+        bit: usize,
+        width: RowWidth,
+        tested: &Wanted,
+        test: impl FnOnce(StructReader<'_>) -> bool,
+        wanted: &Wanted,
+    ) -> Result<usize, Damage> {
         let (data, pointers) = (usize::from(width.data_words), usize::from(width.pointer_words));
         let record = self.fields.first().ok_or(Damage)?;
         let children = self.children(record, pointers)?;
         self.allocate::<true>(1 + data + pointers)?;
         self.out[0] = pointer_to(struct_pointer(width.data_words, width.pointer_words), 0, 1);
         let mut bit = self.data::<true>(record, bit, 1, data)?;
-        for (index, child) in children.iter().enumerate().take(wanted.end()) {
+        let tested_end = tested.end().min(pointers);
+        for (index, child) in children[..tested_end].iter().enumerate() {
+            bit = match tested.contains(index as u16) || wanted.contains(index as u16) {
+                true => self.pointer::<true>(child, bit, 1 + data + index, 1)?,
+                false => self.pointer::<false>(child, bit, 0, 1)?,
+            };
+        }
+        if !test(StructReader::within(&self.out[..self.end], 1, (self.out[0] >> 32) as u32)) {
+            return Ok(0);
+        }
+        for (index, child) in (tested_end..wanted.end()).zip(&children[tested_end..]) {
             bit = match wanted.contains(index as u16) {
                 true => self.pointer::<true>(child, bit, 1 + data + index, 1)?,
                 false => self.pointer::<false>(child, bit, 0, 1)?,
