@@ -49,10 +49,12 @@ pub(crate) fn implement(
     let [unborrowed, inferred] =
         ["static", "_"].map(|lifetime| with_lifetimes(quote!(#ident #arguments), lifetime));
     let read = fields.read(&quote!(Self), &quote!(__plan.fields(__words)));
-    let read = match generics.lifetimes().next() {
-        Some(_) => quote!(let __words = __row.reader(); #read),
-        None => quote!(__row.with_record(|__words| #read)),
-    };
+    let from_words = generics.lifetimes().next().is_none().then(|| {
+        quote! {
+            const FROM_WORDS: ::core::option::Option<__private::FromWords<Self>> =
+                ::core::option::Option::Some(|__plan, __words| #read);
+        }
+    });
     // The fields of a generic struct can be checked only where it is used.
     let (checks, late_checks) = match generics.lifetimes().count() == generics.params.len() {
         true => (with_lifetimes(quote!(#(const _: () = #checks;)*), "static"), None),
@@ -74,8 +76,10 @@ pub(crate) fn implement(
             }
         }
         #from_row {
+            #from_words
             #[inline(always)]
             fn from_stored_row(__plan: &'__s __private::Plan, __row: ::hollowcast::state::Row<'__s>) -> __private::Mapped<Self> {
+                let __words = __row.reader();
                 #read
             }
         }

@@ -97,6 +97,10 @@ pub(crate) fn of_struct(container: &Container<'_>, fields: &Fields<'_>) -> Token
                 fn integer_key(&self) -> ::core::option::Option<i128> {
                     __record::Value::integer_key(&self.#member)
                 }
+                #[inline]
+                fn text_key(&self) -> ::core::option::Option<&str> {
+                    __record::Value::text_key(&self.#member)
+                }
             }),
         }
     });

@@ -81,9 +81,9 @@ impl Binder<'_> {
                 return Err(problem("the dataset stores json; mark the field #[hollowcast(json)]"));
             }
             (Shape::Scalar(own, label), stored) if converts(own, label.as_ref(), &node) => {
-                node.is_exact = own.to_string() == schema.type_name(stored)
-                    && node.arm.or(node.some).is_none()
-                    && node.default == DefaultValue::Zero;
+                node.is_exact_if_selected =
+                    own.to_string() == schema.type_name(stored) && node.default == DefaultValue::Zero;
+                node.is_exact = node.is_exact_if_selected && node.arm.or(node.some).is_none();
                 node.lacking_label = label.clone().filter(|_| *stored == Type::Text && node.label.is_none());
                 Form::Scalar
             }
@@ -119,7 +119,8 @@ impl Binder<'_> {
                 let fields = parent.fields.iter().map(|field| {
                     Ok(Node { is_nullable: false, ..self.bind(value(), Node::field(schema, parent, field))? })
                 });
-                Form::Object(Node { is_exact: false, ..key }.into(), fields.collect::<Mapped<_>>()?)
+                let key = Node { is_exact: false, is_exact_if_selected: false, ..key };
+                Form::Object(key.into(), fields.collect::<Mapped<_>>()?)
             }
             (Shape::Struct(own) | Shape::Tuple(own), Type::Struct(index)) => self.structure(own, *index)?,
             (Shape::Enum(own), Type::Struct(index)) => match self.tagged(own, *index)? {

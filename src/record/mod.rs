@@ -42,6 +42,7 @@ mod coverage;
 mod extension;
 mod flattened;
 mod plan;
+mod pointers;
 mod scalar;
 mod shape;
 mod source;
@@ -71,6 +72,9 @@ pub mod private {
 
     /// The box keeps the results of a lookup small.
     pub type Mapped<T = ()> = Result<T, Box<crate::wire::mapping::MappingError>>;
+
+    /// Reads a struct from words that it outlives.
+    pub type FromWords<T> = for<'w> fn(&'w Plan, crate::wire::StructReader<'w>) -> Mapped<T>;
 }
 
 /// A type that a field of a record, a key or a searched value can have.
@@ -109,6 +113,13 @@ pub trait Value {
     #[doc(hidden)]
     #[inline(always)]
     fn integer_key(&self) -> Option<i128> {
+        None
+    }
+
+    /// Returns the value of a string, for the fast path of lookups.
+    #[doc(hidden)]
+    #[inline(always)]
+    fn text_key(&self) -> Option<&str> {
         None
     }
 

@@ -57,6 +57,8 @@ pub(crate) struct Node {
     pub(super) is_sorted: bool,
     /// Whether the stored bits are the value, without a conversion, a union or a default.
     pub(super) is_exact: bool,
+    /// The same for the records in which `arm` and `some` select the field.
+    pub(super) is_exact_if_selected: bool,
     /// Whether the value is in the key or in an index.
     pub(super) is_searched: bool,
     /// Whether the value consists of fields of the struct around it.
@@ -117,6 +119,7 @@ impl Node {
             is_group: false,
             is_map_key: false,
             is_exact: false,
+            is_exact_if_selected: false,
             is_searched: false,
             is_flattened: false,
             aliases: Vec::new(),

@@ -151,6 +151,13 @@ impl<'s> Source<'s> {
             && self.selects(self.node.some)
     }
 
+    /// Tells whether the stored bits are the value in this record.
+    #[inline(always)]
+    pub(super) fn is_exact(self) -> bool {
+        let node = self.node;
+        node.is_exact || node.is_exact_if_selected && self.selects(node.arm) && self.selects(node.some)
+    }
+
     fn pointer(self) -> Mapped<Pointer<'s>> {
         let pointer = match self.holder {
             Holder::Struct(fields) if self.is_selected() && self.node.is_group => Pointer::Struct(fields),
@@ -239,6 +246,12 @@ impl<'s> Source<'s> {
 
     #[inline(never)]
     fn any_text(self) -> Mapped<&'s str> {
+        if self.is_exact()
+            && matches!(self.node.value_type, Type::Text)
+            && let Some(text) = self.pointer()?.text()?
+        {
+            return Ok(text);
+        }
         match self.scalar()? {
             Scalar::Text(Cow::Borrowed(text)) => Ok(text),
             other => Err(other.is_no::<str>()),
@@ -270,7 +283,21 @@ impl<'s> Source<'s> {
     }
 
     /// Returns the content of an option.
+    #[inline(always)]
     pub(super) fn optional(self) -> Mapped<Option<Self>> {
+        if let (Form::Optional(node), Holder::Struct(fields)) = (&self.node.form, self.holder)
+            && node.is_exact_if_selected
+        {
+            let content = Self { node, ..self };
+            let is_null_pointer = matches!(node.value_type, Type::Text | Type::Data)
+                && fields.pointer_section().get(node.offset as usize).is_none_or(|pointer| *pointer == 0);
+            return Ok((content.is_exact() && !is_null_pointer).then_some(content));
+        }
+        self.any_optional()
+    }
+
+    #[inline(never)]
+    fn any_optional(self) -> Mapped<Option<Self>> {
         match &self.node.form {
             Form::Wrapped(node) => Self { node, holder: self.structure()?, ..self }.optional(),
             Form::Optional(node) if !self.is_null()? => Ok(Some(Self { node, ..self })),

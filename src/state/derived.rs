@@ -1,4 +1,4 @@
-//! Lookups that return the structs of `#[derive(Record)]`.
+//! Binds the structs of `#[derive(Record)]` to a state, and returns them from searches and scans.
 
 use std::any::TypeId;
 use std::ops::{Bound, RangeBounds};
@@ -6,19 +6,22 @@ use std::sync::OnceLock;
 
 use smallvec::SmallVec;
 
-use super::natural_key::{KeyValue, NaturalKey, natural_key_bytes};
 use super::typed::table_index;
-use super::{Index, IndexValue, KeyBytes, Row, State, TableMismatch};
+use super::{Index, IndexValue, Row, State};
 use crate::error::{Error, ErrorKind, Result};
-use crate::record::private::{Description, IndexDescription, Mapped, Plan, Scalar, Scalars};
+use crate::format::sections::packed::Wanted;
+use crate::record::private::{Description, FromWords, IndexDescription, Mapped, Plan, Scalar, Scalars};
 use crate::record::{IndexOf, Node, Record, Value};
-use crate::schema::Type;
 use crate::wire::mapping::MappingError;
 
 /// A [`Record`] that a state which lives for `'s` can return. The derive implements it.
 #[diagnostic::on_unimplemented(note = "derive `hollowcast::Record` for a struct with named fields")]
 pub trait FromRow<'s>: Record + Sized {
-    /// Reads the packed row, unless the struct borrows.
+    /// Reads an unpacked row. A struct that borrows has `None`.
+    #[doc(hidden)]
+    const FROM_WORDS: Option<FromWords<Self>> = None;
+
+    /// Reads the plain row.
     #[doc(hidden)]
     fn from_stored_row(plan: &'s Plan, row: Row<'s>) -> Mapped<Self>;
 }
@@ -34,44 +37,29 @@ pub(crate) struct Binding {
     /// The position in [`State::tables`].
     pub(crate) table: usize,
     pub(crate) plan: Plan,
+    /// The pointers that the plan reads.
+    pub(crate) wanted: Wanted,
 }
 
 impl State {
-    /// Finds a record by its key: a value such as `42`, `"T-1"` or a date, or a tuple for a key of several fields.
-    ///
-    /// A lookup takes no lock. With numbers and `&str` as key and fields, it does not allocate.
-    ///
-    /// # Errors
-    /// `Invalid` if the key has another type, or if another part has it. Also if `T` cannot read the record, which
-    /// `ConsumerBuilder::record` rules out.
-    #[inline(always)]
-    pub fn get<'s, T: FromRow<'s>>(&'s self, key: impl Value) -> Result<Option<T>> {
-        let binding = self.binding::<T>()?;
-        let table = &*self.tables[binding.table];
-        let row = match key
-            .integer_key()
-            .filter(|_| table.part.is_none())
-            .map(|key| (key, width(key, &binding.plan.key)))
-        {
-            Some((key, 4)) => table.get_bytes(&(key as u32).to_le_bytes()),
-            Some((key, 8)) => table.get_bytes(&(key as u64).to_le_bytes()),
-            _ => self.row_by_key(binding, &key)?,
-        };
-        match row {
-            Some(row) => read(&binding.plan, row).map(Some),
-            None => Ok(None),
-        }
-    }
-
     /// Finds the records whose indexed field has `value`, or contains it. An index of several fields takes a tuple.
     ///
     /// # Errors
     /// `Invalid` if the value has another type, or if the consumer was built without `record::<T>()`.
     pub fn find<'s, T: FromRow<'s>>(&'s self, index: IndexOf<T>, value: impl Value) -> Result<Vec<T>> {
-        let (plan, own) = (&self.binding::<T>()?.plan, &T::DESCRIPTION.indexes[index.0]);
+        let binding = self.binding::<T>()?;
+        let (plan, own) = (&binding.plan, &T::DESCRIPTION.indexes[index.0]);
         let values = self.stored(&value, own.fields.iter().map(|field| plan.leaf(*field)))?;
-        let rows = self.derived_index(own)?.find(&index_values(&values)?)?;
-        rows.map(|row| read(plan, row)).collect()
+        let (index, values) = (self.derived_index(own)?, index_values(&values)?);
+        let Some(from_words) = T::FROM_WORDS else {
+            return index.find(&values)?.map(|row| read(binding, row)).collect();
+        };
+        let mut records = Vec::new();
+        index.read_equal(&values, &binding.wanted, &mut |words| {
+            records.push(named(from_words(plan, words))?);
+            Ok(())
+        })?;
+        Ok(records)
     }
 
     /// Iterates in ascending order over the records whose field in a sorted index is within `range`.
@@ -83,7 +71,8 @@ impl State {
         index: IndexOf<T>,
         range: R,
     ) -> Result<impl DoubleEndedIterator<Item = Result<T>> + use<'s, T, V, R>> {
-        let (plan, own) = (&self.binding::<T>()?.plan, &T::DESCRIPTION.indexes[index.0]);
+        let binding = self.binding::<T>()?;
+        let (plan, own) = (&binding.plan, &T::DESCRIPTION.indexes[index.0]);
         let (start, end) = (range.start_bound(), range.end_bound());
         let [from, to] = [start, end].map(|bound| match bound {
             Bound::Included(value) | Bound::Excluded(value) => {
@@ -94,7 +83,7 @@ impl State {
         let (from, to) = (from?, to?);
         let (from, to) = (index_values(&from)?, index_values(&to)?);
         let rows = self.derived_index(own)?.range(start.map(|_| &from[..]), end.map(|_| &to[..]))?;
-        Ok(rows.map(move |row| read(plan, row)))
+        Ok(rows.map(move |row| read(binding, row)))
     }
 
     /// Iterates over all records in the order of a sorted index, with `None` first.
@@ -105,8 +94,8 @@ impl State {
         &'s self,
         index: IndexOf<T>,
     ) -> Result<impl DoubleEndedIterator<Item = Result<T>>> {
-        let plan = &self.binding::<T>()?.plan;
-        Ok(self.derived_index(&T::DESCRIPTION.indexes[index.0])?.rows()?.map(move |row| read(plan, row)))
+        let binding = self.binding::<T>()?;
+        Ok(self.derived_index(&T::DESCRIPTION.indexes[index.0])?.rows()?.map(move |row| read(binding, row)))
     }
 
     /// Iterates over all records, in no particular order. Of a partial type, these are the records of the part.
@@ -114,8 +103,8 @@ impl State {
     /// # Errors
     /// `Invalid` if `T` does not match the schema.
     pub fn all<'s, T: FromRow<'s>>(&'s self) -> Result<impl Iterator<Item = Result<T>>> {
-        let Binding { table, plan, .. } = self.binding::<T>()?;
-        Ok(self.tables[*table].rows().map(move |row| read(plan, row)))
+        let binding = self.binding::<T>()?;
+        Ok(self.tables[binding.table].rows().map(move |row| read(binding, row)))
     }
 
     #[inline(always)]
@@ -141,51 +130,17 @@ impl State {
         let table = table_index(own.name, self)?;
         let index = self.schema.find_type(own.name).expect("a table is of a type of its schema");
         let plan = Plan::new(&self.schema, self.schema.record_type(index), own)?;
-        end.0.get_or_init(|| (Binding { id, table, plan }, Box::default()));
+        let wanted = Wanted::only(plan.pointers());
+        end.0.get_or_init(|| (Binding { id, table, plan, wanted }, Box::default()));
         if let Some(listener) = self.name_listener() {
             listener.name_record(id, *own);
         }
         Ok(())
     }
 
-    #[inline(never)]
-    fn row_by_key(&self, binding: &Binding, key: &impl Value) -> Result<Option<Row<'_>>> {
-        let table = &self.tables[binding.table];
-        Ok(match self.key_bytes(binding, key)? {
-            Some(bytes) => table.get_in_part(bytes.as_ref())?,
-            None => table.check_key(&[]).map(|()| None)?,
-        })
-    }
-
-    /// Encodes a key. Returns `None` if no record can have it.
-    #[inline]
-    pub(crate) fn key_bytes<K: Value>(&self, binding: &Binding, key: &K) -> Result<Option<KeyBytes>> {
-        let (stored, table) = (self.stored(key, binding.plan.key.iter())?, &self.tables[binding.table]);
-        let mismatch = || TableMismatch::Key {
-            type_name: table.name().to_owned(),
-            asked: std::any::type_name::<K>(),
-            declared: format!("{:?}", table.keys().kinds()),
-        };
-        let mut values = SmallVec::<[KeyValue<'_>; 4]>::new();
-        for value in &stored {
-            values.push(match value {
-                Scalar::Bool(value) => KeyValue::Bool(*value),
-                Scalar::Integer(value) => KeyValue::Integer(*value),
-                Scalar::Text(text) => KeyValue::Text(text),
-                Scalar::Bytes(bytes) => KeyValue::Data(bytes),
-                Scalar::Null | Scalar::Decimal(_) | Scalar::Nanoseconds(_) => return Ok(None),
-                Scalar::Float(_) | Scalar::Float32(_) => return Err(mismatch().into()),
-            });
-        }
-        natural_key_bytes(&self.schema, table, Values(&values)).map_err(|error| match error {
-            TableMismatch::Key { .. } => mismatch().into(),
-            other => other.into(),
-        })
-    }
-
     /// Converts a searched value to the types of these fields.
     #[inline]
-    fn stored<'v, 'n>(
+    pub(super) fn stored<'v, 'n>(
         &self,
         value: &'v impl Value,
         fields: impl Iterator<Item = &'n Node>,
@@ -206,22 +161,18 @@ impl State {
     }
 }
 
-/// Returns the bytes of a key that is one integer of 32 or 64 bits and can have this value, and otherwise 0.
 #[inline(always)]
-fn width(value: i128, key: &[Node]) -> u8 {
-    let [field] = key else { return 0 };
-    match field.value_type {
-        Type::UInt32 if u32::try_from(value).is_ok() => 4,
-        Type::Int32 if i32::try_from(value).is_ok() => 4,
-        Type::UInt64 if u64::try_from(value).is_ok() => 8,
-        Type::Int64 if i64::try_from(value).is_ok() => 8,
-        _ => 0,
-    }
+fn read<'s, T: FromRow<'s>>(Binding { plan, wanted, .. }: &'s Binding, row: Row<'s>) -> Result<T> {
+    named(match T::FROM_WORDS {
+        Some(from_words) if row.is_packed() => row.with_pointers(wanted, |words| from_words(plan, words)),
+        _ => T::from_stored_row(plan, row),
+    })
 }
 
+/// Adds the name of the type to an error.
 #[inline(always)]
-fn read<'s, T: FromRow<'s>>(plan: &'s Plan, row: Row<'s>) -> Result<T> {
-    T::from_stored_row(plan, row).map_err(|error| error.within(T::DESCRIPTION.name).into())
+pub(super) fn named<T: Record>(record: Mapped<T>) -> Result<T> {
+    record.map_err(|error| error.within(T::DESCRIPTION.name).into())
 }
 
 fn index_values<'v>(values: &'v [Scalar<'_>]) -> Result<SmallVec<[IndexValue<'v>; 4]>> {
@@ -239,12 +190,4 @@ fn index_values<'v>(values: &'v [Scalar<'_>]) -> Result<SmallVec<[IndexValue<'v>
         })
     });
     converted.collect()
-}
-
-struct Values<'v, 'k>(&'v [KeyValue<'k>]);
-
-impl<'k> NaturalKey<'k> for Values<'_, 'k> {
-    fn values(self) -> impl AsRef<[KeyValue<'k>]> {
-        self.0
-    }
 }

@@ -16,6 +16,8 @@ mod compaction;
 mod comparison;
 #[cfg(feature = "derive")]
 mod derived;
+#[cfg(feature = "derive")]
+mod derived_keys;
 mod dynamic;
 mod encode;
 mod expansion;

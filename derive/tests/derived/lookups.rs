@@ -100,6 +100,26 @@ async fn a_struct_reads_some_columns_of_a_csv() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_batch_answers_in_the_order_of_its_keys() -> Result<()> {
+    #[derive(hollowcast::Record)]
+    struct Item {
+        title: String,
+        price: f64,
+    }
+    let dataset = Fixture::of_csv("id,title,price,stock\nT-1,Teapot,19,\nT-2,Kettle,35,4\n", &[]).await.0;
+    let consumer = Consumer::builder(&dataset).record::<Item>().start().await?;
+    let state = consumer.read(); // one version, without a lock
+    let teapot: Option<Item> = state.get("T-1")?;
+    let basket: Vec<Option<Item>> = state.get_many(["T-2", "T-9", "T-1"])?;
+    assert_eq!(teapot.unwrap().title, "Teapot");
+    let prices: Vec<_> = basket.into_iter().map(|item| Some(item?.price)).collect();
+    assert_eq!(prices, [Some(35.0), None, Some(19.0)]);
+    assert!(state.get_many::<Item>([""; 0])?.is_empty());
+    assert_refused(state.get_many::<Item>([None, Some(1), None]), &["keyed by [Text], not by"]);
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_start_is_refused_if_a_record_cannot_be_read() {
     for (csv, expected) in [
         ("id,title\n1,5\n", ["field Item.value:", r#"["id", "title"]"#]),
@@ -163,6 +183,10 @@ async fn owned_structs_read_packed_rows() -> Result<()> {
     let state = consumer.read();
     assert!(state.tables()[0].rows().all(|row| row.is_packed()));
     assert_eq!(state.get(7)?, Some(product(7)));
+    let found = state.get_many([7, 3000, -1, (1_i64 << 32) + 7, 2999])?;
+    assert_eq!(found, [Some(product(7)), None, None, None, Some(product(2999))]);
+    assert_eq!(state.find(Product::PRICE, 7)?, [product(7)]);
+    assert_eq!(state.find(Product::BRAND, "Brand 1")?.len(), 1000);
     assert_eq!(state.sorted(Product::PRICE)?.collect::<Result<Vec<_>>>()?, products);
     Ok(())
 }

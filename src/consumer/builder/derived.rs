@@ -68,7 +68,9 @@ impl Guard {
             return Ok(());
         }
         table.par_rows_unlike(checked).try_for_each(|row| {
-            let Err(error) = row.with_record(|record| (self.check_record)(plan.source(record))) else {
+            let checked =
+                row.with_pointers(&binding.wanted, |record| (self.check_record)(plan.source(record)));
+            let Err(error) = checked else {
                 return Ok(());
             };
             let key = new.held_records(name)?.key(row).map(|key| format!("record {:?}: ", key.to_string()));

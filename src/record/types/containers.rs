@@ -101,6 +101,11 @@ macro_rules! pointers {
             fn integer_key(&self) -> Option<i128> {
                 <$inner>::integer_key(self)
             }
+
+            #[inline(always)]
+            fn text_key(&self) -> Option<&str> {
+                <$inner as Value>::text_key(self)
+            }
         }
     )+};
 }

@@ -45,7 +45,7 @@ macro_rules! primitive {
         impl<'s> Readable<'s> for $own {
             #[inline(always)]
             fn read(from: Source<'s>) -> Mapped<Self> {
-                if from.node.is_exact { Ok($of_bits(from.bits($width))) } else { converted(from, $of_scalar) }
+                if from.is_exact() { Ok($of_bits(from.bits($width))) } else { converted(from, $of_scalar) }
             }
 
             $($reading)*
@@ -187,6 +187,11 @@ impl Value for str {
     fn searched<'v>(&'v self, values: &mut Scalars<'v>) -> Mapped {
         values.push(Scalar::Text(self.into()));
         Ok(())
+    }
+
+    #[inline(always)]
+    fn text_key(&self) -> Option<&str> {
+        Some(self)
     }
 }
 

@@ -42,6 +42,8 @@ mod typed_key;
 mod unique;
 mod value;
 mod view;
+#[cfg(feature = "derive")]
+mod wanted;
 mod warnings;
 
 use std::ops::Bound;

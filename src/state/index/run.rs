@@ -72,10 +72,23 @@ impl Run {
         hash: u64,
         key: &[u8],
     ) -> Option<Row<'s>> {
+        let row = self.probable_row(&index.table, candidate, hash)?;
+        (self.cells.is_none() || index.plan.has_key(row, key)).then_some(row)
+    }
+
+    /// Returns the row of a candidate, if it is live. The row of a cell may have another key.
+    #[inline(always)]
+    pub(super) fn probable_row<'s>(
+        &self,
+        table: &'s Table,
+        candidate: [u8; 4],
+        hash: u64,
+    ) -> Option<Row<'s>> {
         let candidate = u32::from_le_bytes(candidate);
-        let Some(cells) = self.cells else { return self.span.live_row(&index.table, candidate) };
-        let row = self.span.checked_row(&index.table, cells.row(candidate, hash)?)?;
-        index.plan.has_key(row, key).then_some(row)
+        match self.cells {
+            Some(cells) => self.span.checked_row(table, cells.row(candidate, hash)?),
+            None => self.span.live_row(table, candidate),
+        }
     }
 
     /// Finds the group of a whole key in a sorted run. The group has no rows if the key is absent.
