@@ -34,7 +34,7 @@ use crate::listeners::Listeners;
 use crate::loader::{Chain, Cutoff, Loaded, REPLANS, VersionLoader};
 use crate::log::position::LogPosition;
 use crate::log::{Hold, LogEntry, Signed, Tail, TailObject};
-use crate::state::{Indexer, State};
+use crate::state::{Indexer, PlainReadWarning, State};
 use crate::unfilled::FieldWatch;
 pub(super) use admission::Test;
 use history::History;
@@ -76,6 +76,7 @@ pub(super) struct Follower {
     mirror: Mirror,
     handles: Arc<Handles>,
     field_watch: Arc<FieldWatch>,
+    plain_read_warning: Option<Arc<PlainReadWarning>>,
     keys: KnownKeys,
     tests: Vec<Test>,
     remote: Option<Arc<dyn Remote>>,
@@ -99,6 +100,7 @@ pub(super) struct FollowerOptions {
     pub(super) reaper: Arc<Reaper<State>>,
     pub(super) handles: Arc<Handles>,
     pub(super) field_watch: Arc<FieldWatch>,
+    pub(super) plain_read_warning: Option<Arc<PlainReadWarning>>,
     pub(super) keys: KnownKeys,
 }
 
@@ -118,6 +120,7 @@ impl Follower {
             reaper,
             handles,
             field_watch,
+            plain_read_warning,
             keys,
         } = options;
         let mut tail = Tail::new(loader.dataset().clone());
@@ -147,6 +150,7 @@ impl Follower {
             mirror: Mirror::default(),
             handles,
             field_watch,
+            plain_read_warning,
             keys,
             tests,
             remote,

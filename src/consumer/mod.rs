@@ -361,7 +361,7 @@ impl Consumer {
     {
         let index = self.handle::<T, _, _>(|state| TypedIntervalIndex::new(state, name))?;
         let (kind, handle) = (format!("{} {name}", type_name::<TypedIntervalIndex<T>>()), index.clone());
-        self.shared.handles.add(kind, move |state| handle.index(state).map(|_| ()));
+        self.shared.handles.add(kind, move |state| handle.check(state));
         Ok(index)
     }
 

@@ -6,6 +6,7 @@ use std::sync::OnceLock;
 
 use smallvec::SmallVec;
 
+use super::plain_reads::PlainRead;
 use super::typed::table_index;
 use super::{Index, IndexValue, Row, State};
 use crate::error::{Error, ErrorKind, Result};
@@ -48,6 +49,7 @@ impl State {
     /// `Invalid` if the value has another type, or if the consumer was built without `record::<T>()`.
     pub fn find<'s, T: FromRow<'s>>(&'s self, index: IndexOf<T>, value: impl Value) -> Result<Vec<T>> {
         let binding = self.binding::<T>()?;
+        self.report_if_borrowing::<T>();
         let (plan, own) = (&binding.plan, &T::DESCRIPTION.indexes[index.0]);
         let values = self.stored(&value, own.fields.iter().map(|field| plan.leaf(*field)))?;
         let (index, values) = (self.derived_index(own)?, index_values(&values)?);
@@ -72,6 +74,7 @@ impl State {
         range: R,
     ) -> Result<impl DoubleEndedIterator<Item = Result<T>> + use<'s, T, V, R>> {
         let binding = self.binding::<T>()?;
+        self.report_if_borrowing::<T>();
         let (plan, own) = (&binding.plan, &T::DESCRIPTION.indexes[index.0]);
         let (start, end) = (range.start_bound(), range.end_bound());
         let [from, to] = [start, end].map(|bound| match bound {
@@ -95,6 +98,7 @@ impl State {
         index: IndexOf<T>,
     ) -> Result<impl DoubleEndedIterator<Item = Result<T>>> {
         let binding = self.binding::<T>()?;
+        self.report_if_borrowing::<T>();
         Ok(self.derived_index(&T::DESCRIPTION.indexes[index.0])?.rows()?.map(move |row| read(binding, row)))
     }
 
@@ -104,7 +108,19 @@ impl State {
     /// `Invalid` if `T` does not match the schema.
     pub fn all<'s, T: FromRow<'s>>(&'s self) -> Result<impl Iterator<Item = Result<T>>> {
         let binding = self.binding::<T>()?;
+        self.report_if_borrowing::<T>();
         Ok(self.tables[binding.table].rows().map(move |row| read(binding, row)))
+    }
+
+    /// Notes a read of plain rows if `T` borrows from them.
+    #[inline(always)]
+    pub(super) fn report_if_borrowing<'s, T: FromRow<'s>>(&self) {
+        if T::FROM_WORDS.is_none() {
+            self.report_plain_read(
+                T::DESCRIPTION.name,
+                PlainRead::BorrowingStruct(std::any::type_name::<T>()),
+            );
+        }
     }
 
     #[inline(always)]

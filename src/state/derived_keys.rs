@@ -95,6 +95,7 @@ impl State {
         row: Row<'s>,
     ) -> Result<Option<T>> {
         let (table, Binding { plan, wanted, .. }) = (&*self.tables[binding.table], binding);
+        self.report_if_borrowing::<T>();
         let record = if let Some(from_words) = T::FROM_WORDS {
             with_buffer(|buffer| Some(from_words(plan, table.read_probable(row, key, wanted, buffer)?)))
         } else {

@@ -3,6 +3,7 @@
 use rayon::prelude::*;
 
 use super::natural_key::{KeyValue, KeyValues, NaturalKey, natural_key_bytes};
+use super::plain_reads::{PlainRead, PlainReadWarning};
 use super::row::batches;
 use super::typed::{table_index, whole_table_index};
 use super::{Row, State, Table, TableMismatch};
@@ -28,6 +29,7 @@ pub struct DynamicTable<'s> {
     schema: &'s Schema,
     record_type: &'s RecordType,
     table: &'s Table,
+    warning: Option<&'s PlainReadWarning>,
 }
 
 impl State {
@@ -44,7 +46,12 @@ impl State {
     pub fn held_records(&self, type_name: &str) -> Result<DynamicTable<'_>> {
         let table = &self.tables[table_index(type_name, self)?];
         let index = self.schema.find_type(type_name).expect("a table is of a type of its schema");
-        Ok(DynamicTable { schema: &self.schema, record_type: self.schema.record_type(index), table })
+        Ok(DynamicTable {
+            schema: &self.schema,
+            record_type: self.schema.record_type(index),
+            table,
+            warning: self.plain_read_warning(),
+        })
     }
 }
 
@@ -143,8 +150,12 @@ impl<'s> DynamicTable<'s> {
     }
 
     /// Reads a row, which must be of this table.
+    #[inline]
     #[must_use]
     pub fn record(self, row: Row<'s>) -> DynamicStruct<'s> {
+        if let Some(warning) = self.warning {
+            warning.report(self.table, PlainRead::DynamicTable);
+        }
         self.with_words(row.reader())
     }
 
@@ -165,7 +176,7 @@ impl<'s> DynamicTable<'s> {
         let values = key.iter().map(|path| {
             let null =
                 || KeyError::Null { type_name: name.clone(), field: self.schema.path_name(*structure, path) };
-            Ok(KeyValue::of(self.record(row).at(path)?).ok_or_else(null)?)
+            Ok(KeyValue::of(self.with_words(row.reader()).at(path)?).ok_or_else(null)?)
         });
         values.collect::<Result<_>>().map(KeyValues)
     }

@@ -34,6 +34,7 @@ mod overlay;
 mod packed;
 mod partial;
 mod per_schema;
+mod plain_reads;
 mod range_sums;
 mod records;
 mod reference;
@@ -87,6 +88,7 @@ pub(crate) use open::{ShardedSections, TypeSections};
 pub(crate) use packed::PublishedRows;
 pub use packed::{RowBuffer, TableReader};
 pub use partial::{ForeignKey, PartTable};
+pub(crate) use plain_reads::PlainReadWarning;
 pub use reference::Reference;
 pub use row::{Row, RowError};
 #[doc(hidden)]
@@ -135,6 +137,8 @@ pub struct State {
     unfilled: Option<Arc<FieldsByType>>,
     /// Learns of the fields that the program names. Shared by the states that come from this one.
     name_listener: Arc<OnceLock<Weak<dyn NameListener>>>,
+    /// Shared in the same way.
+    plain_read_warning: Arc<OnceLock<Arc<PlainReadWarning>>>,
     filter: TypeFilter,
     tables: Vec<Arc<Table>>,
     /// Empty until an [`Indexer`] adds them, and again after each change of the tables.
@@ -167,6 +171,7 @@ impl State {
             tags,
             unfilled: None,
             name_listener: Arc::default(),
+            plain_read_warning: Arc::default(),
             filter,
             tables,
             indexes: Arc::default(),

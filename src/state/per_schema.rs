@@ -5,6 +5,7 @@ use std::sync::Arc;
 use arc_swap::ArcSwap;
 
 use super::State;
+use super::plain_reads::PlainRead;
 use crate::schema::Schema;
 
 /// Caches a value for the schema that it was created with, and for one other schema.
@@ -13,6 +14,8 @@ use crate::schema::Schema;
 pub(super) struct PerSchema<V> {
     /// Lies in the handle itself, which spares a lookup one load after the other.
     first: (Arc<Schema>, V),
+    /// The address of the first schema, or 0 if reads of plain rows are reported. One comparison thus checks both.
+    unreported_schema: usize,
     latest: Arc<ArcSwap<Known<V>>>,
 }
 
@@ -26,7 +29,13 @@ impl<V: Clone> PerSchema<V> {
     /// Creates a cache with the value for the schema of `state`.
     pub(super) fn new(state: &State, value: V) -> Self {
         let latest = Known { schema: Arc::clone(state.schema()), value: Some(value.clone()) };
-        Self { first: (Arc::clone(state.schema()), value), latest: Arc::new(ArcSwap::from_pointee(latest)) }
+        let unreported_schema =
+            if state.plain_read_warning().is_some() { 0 } else { Arc::as_ptr(state.schema()).addr() };
+        Self {
+            first: (Arc::clone(state.schema()), value),
+            unreported_schema,
+            latest: Arc::new(ArcSwap::from_pointee(latest)),
+        }
     }
 
     /// Calls `read` with the value for the schema of `state`. `find` derives the value if it is not cached.
@@ -41,6 +50,34 @@ impl<V: Clone> PerSchema<V> {
             return Some(read(&self.first.1));
         }
         self.with_latest(state, find, read)
+    }
+
+    /// As [`PerSchema::with`], for a call that lends plain rows to the generated code whose schema is `own`.
+    #[inline(always)]
+    pub(super) fn with_plain_rows<R>(
+        &self,
+        state: &State,
+        own: &Arc<Schema>,
+        find: impl FnOnce(&State) -> Option<V>,
+        read: impl FnOnce(&V) -> R,
+    ) -> Option<R> {
+        if self.unreported_schema == Arc::as_ptr(state.schema()).addr() {
+            return Some(read(&self.first.1));
+        }
+        self.with_report(state, own, find, read)
+    }
+
+    #[cold]
+    #[inline(never)]
+    fn with_report<R>(
+        &self,
+        state: &State,
+        own: &Arc<Schema>,
+        find: impl FnOnce(&State) -> Option<V>,
+        read: impl FnOnce(&V) -> R,
+    ) -> Option<R> {
+        state.report_plain_read(&own.types()[0].name, PlainRead::GeneratedCode);
+        self.with(state, find, read)
     }
 
     #[cold]
@@ -63,6 +100,6 @@ impl<V: Clone> PerSchema<V> {
 
 impl<V: Clone> Clone for PerSchema<V> {
     fn clone(&self) -> Self {
-        Self { first: self.first.clone(), latest: Arc::clone(&self.latest) }
+        Self { first: self.first.clone(), latest: Arc::clone(&self.latest), ..*self }
     }
 }

@@ -6,6 +6,7 @@ use either::Either;
 use rayon::prelude::*;
 
 use super::per_schema::PerSchema;
+use super::plain_reads::PlainRead;
 use super::typed::{table_index, whole_table_index};
 use super::{Row, State, TableMismatch};
 use crate::schema::{RecordType, Schema, TypeIndex};
@@ -78,12 +79,14 @@ impl Reference {
             let target = &state.tables()[plan.target];
             // A single reference needs no allocation.
             let (mut first, mut others) = (None, Vec::new());
-            plan.keys.visit(state.schema(), row.reader(), &mut |_, key| {
-                let found = target.get_bytes(key);
-                match first {
-                    None => first = Some(found),
-                    Some(_) => others.push(found),
-                }
+            row.with_record(|record| {
+                plan.keys.visit(state.schema(), record, &mut |_, key| {
+                    let found = target.get_bytes(key);
+                    match first {
+                        None => first = Some(found),
+                        Some(_) => others.push(found),
+                    }
+                })
             })?;
             Ok::<_, WireError>((first, others))
         };
@@ -106,6 +109,7 @@ impl Reference {
         if let Some(rows) = self.with(state, look_up).flatten() {
             return Ok(Either::Left(rows));
         }
+        state.report_plain_read(&self.type_name, PlainRead::ReferenceScan);
         let scan = |plan: &Plan| {
             let holds = |row: Row<'s>| {
                 let mut found = false;

@@ -78,7 +78,7 @@ impl<T: OwnedStruct + Introspect, K: Key + ?Sized> TypedTable<T, K> {
     #[inline(always)]
     #[must_use]
     pub fn get<'s>(&self, state: &'s State, key: K::Borrowed<'_>) -> Option<T::Reader<'s>> {
-        let table = self.table(state)?;
+        let table = self.plain_table(state)?;
         if size_of::<K::Bytes>() <= size_of::<u64>() {
             return table.get_number(K::bytes(key)).map(T::Reader::from);
         }
@@ -93,7 +93,7 @@ impl<T: OwnedStruct + Introspect, K: Key + ?Sized> TypedTable<T, K> {
         state: &'s State,
         keys: impl IntoIterator<Item = K::Borrowed<'k>>,
     ) -> impl Iterator<Item = Option<T::Reader<'s>>> {
-        let rows = match self.table(state) {
+        let rows = match self.plain_table(state) {
             Some(table) => Either::Left(table.get_many_bytes(keys.into_iter().map(K::bytes))),
             None => Either::Right(keys.into_iter().map(|_| None)),
         };
@@ -102,7 +102,7 @@ impl<T: OwnedStruct + Introspect, K: Key + ?Sized> TypedTable<T, K> {
 
     /// Iterates over all records, in no particular order.
     pub fn iter<'s>(&self, state: &'s State) -> impl Iterator<Item = T::Reader<'s>> {
-        self.table(state).into_iter().flat_map(Table::rows).map(|row| row.typed::<T>())
+        self.plain_table(state).into_iter().flat_map(Table::rows).map(|row| row.typed::<T>())
     }
 
     /// Passes all records to `map` in parallel, on the caller's [`rayon`] pool, and iterates over the results.
@@ -113,7 +113,10 @@ impl<T: OwnedStruct + Introspect, K: Key + ?Sized> TypedTable<T, K> {
         state: &'s State,
         map: impl Fn(T::Reader<'s>) -> R + Send + Sync,
     ) -> impl ParallelIterator<Item = R> {
-        self.table(state).into_par_iter().flat_map(Table::par_rows).map(move |row| map(row.typed::<T>()))
+        self.plain_table(state)
+            .into_par_iter()
+            .flat_map(Table::par_rows)
+            .map(move |row| map(row.typed::<T>()))
     }
 
     /// Iterates over all records in batches of `size`, without copying them. The last batch may be smaller.
@@ -155,6 +158,14 @@ impl<T: OwnedStruct + Introspect, K: Key + ?Sized> TypedTable<T, K> {
     pub(super) fn table<'s>(&self, state: &'s State) -> Option<&'s Table> {
         let position = |state: &State| find::<K>(&self.own, state, self.reads_part).ok();
         let index = self.tables.with(state, position, |index| *index)?;
+        state.tables().get(index).map(|table| &**table)
+    }
+
+    /// Returns the table for a call that reads its plain rows.
+    #[inline(always)]
+    pub(super) fn plain_table<'s>(&self, state: &'s State) -> Option<&'s Table> {
+        let position = |state: &State| find::<K>(&self.own, state, self.reads_part).ok();
+        let index = self.tables.with_plain_rows(state, &self.own, position, |index| *index)?;
         state.tables().get(index).map(|table| &**table)
     }
 }

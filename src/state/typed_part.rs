@@ -22,7 +22,7 @@ impl<T: OwnedStruct + Introspect, K: Key + ?Sized> TypedPart<T, K> {
         state: &'s State,
         key: K::Borrowed<'_>,
     ) -> Result<Option<T::Reader<'s>>, ForeignKey> {
-        let Some(table) = self.0.table(state) else { return Ok(None) };
+        let Some(table) = self.0.plain_table(state) else { return Ok(None) };
         Ok(table.get_in_part(K::bytes(key).as_ref())?.map(|row| row.typed::<T>()))
     }
 

@@ -62,7 +62,10 @@ where
         key: K::Borrowed<'_>,
     ) -> Result<impl Iterator<Item = S::Reader<'s>> + use<'s, S, T, K>, WireError> {
         let find = |_: &usize| self.reference.referring(state, K::bytes(key).as_ref());
-        let rows = self.sources.with(state, |state| find_type(&self.own, state).ok(), find).transpose()?;
+        let rows = self
+            .sources
+            .with_plain_rows(state, &self.own, |state| find_type(&self.own, state).ok(), find)
+            .transpose()?;
         Ok(rows.into_iter().flatten().map(|row| row.typed::<S>()))
     }
 }

@@ -26,7 +26,7 @@ use crate::listeners::Listeners;
 use crate::loader::{Purger, RowForm, VersionLoader};
 use crate::log::{LogError, check_ring_name};
 use crate::part::Part;
-use crate::state::Indexer;
+use crate::state::{Indexer, PlainReadWarning};
 use crate::tasks;
 
 /// The pause after the first failed refresh. Most failures are short.
@@ -124,6 +124,8 @@ impl ConsumerBuilder {
             reaper: Arc::new(Reaper::new(environment.clone())),
             handles: Arc::default(),
             field_watch: self.field_watch,
+            plain_read_warning: (form == RowForm::Packed && !self.unpacks_lookups)
+                .then(|| PlainReadWarning::new(dataset.name())),
             keys: self.keys,
         };
         let mut follower = Follower::new(loader, options);

@@ -110,6 +110,9 @@ impl Follower {
     pub(super) async fn test(&mut self, new: &Loaded) -> Result<()> {
         let listener = Arc::downgrade(&self.field_watch);
         new.state.set_name_listener(listener);
+        if let Some(warning) = &self.plain_read_warning {
+            new.state.set_plain_read_warning(warning);
+        }
         self.expose(new).await;
         if self.tests.is_empty() {
             return self.offer(new, false).await;

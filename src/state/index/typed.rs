@@ -86,7 +86,7 @@ impl<T: OwnedStruct + Introspect, K: IndexKey> TypedIndex<T, K> {
     #[inline(always)]
     fn index<'s>(&self, state: &'s State) -> Option<&'s Index> {
         let find = |state: &State| position::<K>(&self.own, state, &self.name).ok();
-        state.indexes().get(self.positions.with(state, find, |position| *position)?)
+        state.indexes().get(self.positions.with_plain_rows(state, &self.own, find, |position| *position)?)
     }
 }
 
@@ -99,7 +99,7 @@ pub struct SortedIndex<T, K>(TypedIndex<T, K>);
 impl<T: OwnedStruct + Introspect, K: IndexKey> SortedIndex<T, K> {
     /// Creates a handle after checking that the index is sorted.
     pub(crate) fn new(state: &State, handle: TypedIndex<T, K>) -> Result<Self, IndexError> {
-        handle.index(state).map_or(Ok(()), Index::expect_sorted).map(|()| Self(handle))
+        state.index(&handle.name).map_or(Ok(()), Index::expect_sorted).map(|()| Self(handle))
     }
 
     /// Finds the records with keys in `range`. Without a lower bound, nulls in the first field are skipped.

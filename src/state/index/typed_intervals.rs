@@ -75,10 +75,15 @@ impl<T: OwnedStruct + Introspect> TypedIntervalIndex<T> {
         Ok(self.index(state)?.find_for(equal, value)?.map(|row| row.typed::<T>()))
     }
 
+    /// Checks that this handle can read `state`.
+    pub(crate) fn check(&self, state: &State) -> Result<(), IndexError> {
+        position(&self.own, state, &self.name).map(|_| ()).map_err(|problem| problem.of(&self.name))
+    }
+
     #[inline(always)]
-    pub(crate) fn index<'s>(&self, state: &'s State) -> Result<&'s IntervalIndex, IndexError> {
+    fn index<'s>(&self, state: &'s State) -> Result<&'s IntervalIndex, IndexError> {
         let find = |state: &State| position(&self.own, state, &self.name);
-        let at = self.positions.with(state, |state| find(state).ok(), |at| *at);
+        let at = self.positions.with_plain_rows(state, &self.own, |state| find(state).ok(), |at| *at);
         let index = at.and_then(|at| state.interval_indexes().get(at));
         index.ok_or_else(|| find(state).err().unwrap_or(Problem::NoIntervals).of(&self.name))
     }
