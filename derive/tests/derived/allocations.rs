@@ -1,11 +1,11 @@
-//! A lookup into a borrowing struct allocates no memory.
+//! A lookup into a borrowing struct allocates no memory, and none is spent on fields that a struct lacks.
 
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::cell::Cell;
 
 use hollowcast::Record;
 
-use crate::Fixture;
+use crate::{Fixture, start_packed};
 
 thread_local! {
     static ALLOCATIONS: Cell<u64> = const { Cell::new(0) };
@@ -48,4 +48,33 @@ async fn a_borrowing_lookup_does_not_allocate() {
     }
     assert_eq!(ALLOCATIONS.get(), before);
     assert_ne!(before, 0);
+}
+
+/// The buffer of the thread would have to grow for the long list.
+#[tokio::test]
+async fn a_field_that_the_struct_lacks_is_not_unpacked() {
+    #[derive(Record)]
+    struct Item {
+        #[hollowcast(index)]
+        title: String,
+    }
+    let line = |id| {
+        let tags = vec!["tag"; if id == 2 { 2000 } else { 1 }];
+        format!(r#"{{"tags":{tags:?},"id":"M-{id}","title":"Part {id}"}}"#)
+    };
+    let fixture = Fixture::of_file(".jsonl", &(0..50).map(line).collect::<Vec<_>>().join("\n"), &[]).await;
+    let (consumer, _folder) = start_packed(fixture.consumer().record::<Item>()).await;
+    let state = consumer.read();
+    let allocations = |key: &str, title: &str| {
+        let before = ALLOCATIONS.get();
+        assert_eq!(state.get::<Item>(key).unwrap().unwrap().title, title);
+        assert!(state.get_many::<Item>([key]).unwrap()[0].is_some());
+        assert_eq!(state.find(Item::TITLE, title).unwrap().len(), 1);
+        ALLOCATIONS.get() - before
+    };
+    allocations("M-0", "Part 0");
+    assert_eq!(allocations("M-1", "Part 1"), allocations("M-2", "Part 2"));
+    let before = ALLOCATIONS.get();
+    assert_eq!(state.all::<Item>().unwrap().flatten().count(), 50);
+    assert_eq!(ALLOCATIONS.get() - before, 50);
 }

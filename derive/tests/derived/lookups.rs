@@ -1,12 +1,11 @@
 //! Lookups by key and index, and the struct as the guard of a consumer.
 
 use chrono::NaiveDate;
-use hollowcast::consumer::{Memory, Packing};
 use hollowcast::{Consumer, Record, Result, testing};
 use rust_decimal::Decimal;
 use uuid::Uuid;
 
-use crate::{Fixture, assert_refused, items};
+use crate::{Fixture, assert_refused, items, start_packed};
 
 #[derive(Debug, PartialEq, Record)]
 #[hollowcast(sorted(brand, price))]
@@ -176,12 +175,8 @@ async fn owned_structs_read_packed_rows() -> Result<()> {
     };
     let (fixture, products) = (Fixture::new(), (0..3000).map(product).collect::<Vec<_>>());
     fixture.publish().all(&products).await?;
-    let folder = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
-    let builder = fixture.consumer().memory(Memory::Mapped(Some(folder.path().into())));
-    let consumer = builder.packed(true).record::<Product>().start().await?;
-    crate::waiting::until(|| consumer.packing() == Some(Packing::Finished)).await;
+    let (consumer, _folder) = start_packed(fixture.consumer().record::<Product>()).await;
     let state = consumer.read();
-    assert!(state.tables()[0].rows().all(|row| row.is_packed()));
     assert_eq!(state.get(7)?, Some(product(7)));
     let found = state.get_many([7, 3000, -1, (1_i64 << 32) + 7, 2999])?;
     assert_eq!(found, [Some(product(7)), None, None, None, Some(product(2999))]);

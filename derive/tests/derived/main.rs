@@ -8,19 +8,22 @@ mod flattened;
 mod json_fields;
 mod lookups;
 mod losses;
+mod plain_reads;
 mod searches;
 mod serialized;
 #[expect(dead_code, reason = "only its test runs")]
 #[path = "../examples/service.rs"]
 mod service;
 mod shapes;
+mod subsets;
 mod unfilled;
 #[path = "../../../src/waiting.rs"]
 mod waiting;
 
 use std::fmt::Display;
+use std::sync::Mutex;
 
-use hollowcast::consumer::{ConsumerBuilder, Memory, Wait};
+use hollowcast::consumer::{ConsumerBuilder, Memory, Packing, Wait};
 use hollowcast::producer::{CycleOptions, CycleOutcome, ProducerBuilder};
 use hollowcast::tools::json::JsonPrinter;
 use hollowcast::{Consumer, Dataset, Producer, Record, Result, Schema, Store};
@@ -28,6 +31,7 @@ use hollowcast_records::Publish;
 use hollowcast_records::ingest::Source;
 use hollowcast_records::publication::{Input, InputOptions, Publisher, Typed};
 use serde::{Deserialize, Serialize};
+use tempfile::TempDir;
 
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize, Record)]
 struct Item<T> {
@@ -53,7 +57,13 @@ impl Fixture {
     }
 
     async fn of_file(suffix: &str, text: &str, columns: &[&str]) -> Self {
-        let (fixture, file) = (Self::new(), tempfile::NamedTempFile::with_suffix(suffix).unwrap());
+        let fixture = Self::new();
+        fixture.publish_file(suffix, text, columns).await;
+        fixture
+    }
+
+    async fn publish_file(&self, suffix: &str, text: &str, columns: &[&str]) {
+        let file = tempfile::NamedTempFile::with_suffix(suffix).unwrap();
         std::fs::write(&file, text).unwrap();
         let publisher = Publisher::new(InputOptions {
             type_name: Some("Item".into()),
@@ -62,9 +72,8 @@ impl Fixture {
             ..InputOptions::default()
         });
         let sources = vec![Typed { type_name: None, value: Source::open(file.path(), None).unwrap() }];
-        let draft = publisher.draft(fixture.producer(), |_| Ok(Input { sources, deletes: Vec::new() }));
+        let draft = publisher.draft(self.producer(), |_| Ok(Input { sources, deletes: Vec::new() }));
         Box::pin(Box::pin(draft).await.unwrap().publish(CycleOptions::default())).await.unwrap();
-        fixture
     }
 
     fn publish(&self) -> Publish {
@@ -105,6 +114,23 @@ impl Fixture {
             .unwrap();
         String::from_utf8(json).unwrap()
     }
+}
+
+/// Starts a consumer whose rows are all packed, and returns it with its state directory.
+async fn start_packed(builder: ConsumerBuilder) -> (Consumer, TempDir) {
+    let folder = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+    let builder = builder.memory(Memory::Mapped(Some(folder.path().into()))).packed(true);
+    let consumer = Box::pin(builder.start()).await.unwrap();
+    waiting::until(|| consumer.packing() == Some(Packing::Finished)).await;
+    assert!(consumer.read().tables()[0].rows().all(|row| row.is_packed()));
+    (consumer, folder)
+}
+
+/// Takes the warnings about one dataset since the last call, and keeps those of other tests.
+fn warnings_of(dataset: &str) -> Vec<String> {
+    static WARNINGS: Mutex<Vec<String>> = Mutex::new(Vec::new());
+    hollowcast::warnings::collect(|| WARNINGS.lock().unwrap().extend(hollowcast::warnings::take()));
+    WARNINGS.lock().unwrap().extract_if(.., |it| it.starts_with(&format!("{dataset}:"))).collect()
 }
 
 #[track_caller]

@@ -63,10 +63,8 @@ fn unfilled(consumer: &Consumer) -> Vec<String> {
 
 #[tokio::test]
 async fn a_reader_is_warned_once_of_the_fields_of_its_struct_semantics_38() -> Result<()> {
-    let warnings = || {
-        hollowcast::warnings::take().into_iter().filter(|it| it.starts_with("warned:")).collect::<Vec<_>>()
-    };
-    hollowcast::warnings::collect(|| ());
+    let warnings = || crate::warnings_of("warned");
+    warnings();
     let fixture = flags("warned").await?;
     let consumer = fixture.consumer().record::<Reader>().start().await?;
     assert_eq!((unfilled(&consumer), warnings()), (vec![], vec![]));
