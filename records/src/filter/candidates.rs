@@ -36,6 +36,8 @@ pub(super) struct Planner<'s, 'c> {
     pub(super) state: &'s State,
     pub(super) table: &'s Table,
     pub(super) comparisons: &'c [Comparison],
+    /// An index that leaves more records than this is not used.
+    pub(super) most_candidates: usize,
 }
 
 impl<'s, 'c> Planner<'s, 'c> {
@@ -207,7 +209,7 @@ impl<'s, 'c> Planner<'s, 'c> {
 
     /// Returns the largest number of candidates that is better than a scan.
     fn most(&self) -> usize {
-        (self.table.len() as usize / SELECTIVITY).max(FEW)
+        (self.table.len() as usize / SELECTIVITY).max(FEW).min(self.most_candidates)
     }
 }
 

@@ -174,12 +174,7 @@ impl<'s> Query<'s> {
     /// # Errors
     /// `Corrupt` for a malformed record.
     pub fn find(&self) -> Result<Found<'s>> {
-        let key = self.state.schema().key_names(self.record_type);
-        let planner = Planner { state: self.state, table: self.table, comparisons: &self.comparisons };
-        let in_order = || self.tests.is_empty().then(|| planner.in_order(&self.sort, self.limit))?;
-        let candidates =
-            planner.by_key(&key).or_else(in_order).or_else(|| planner.by_index(self.enclosure.as_ref()));
-        let Some(Candidates { rows, index, interval_index, matches }) = candidates else {
+        let Some(Candidates { rows, index, interval_index, matches }) = self.candidates(usize::MAX) else {
             return self.scan(0..usize::MAX);
         };
         let found = if rows.iter().any(Row::is_packed) {
@@ -189,6 +184,26 @@ impl<'s> Query<'s> {
             self.finish(self.search_all(parts.collect())?, None)
         };
         Ok(Found { index, interval_index, matches: matches.unwrap_or(found.matches), ..found })
+    }
+
+    /// As [`Query::find`], but on the calling thread and without any pool. Returns `None` unless the key or an
+    /// index leaves at most `most_candidates` records.
+    #[doc(hidden)]
+    pub fn find_among_few(&self, most_candidates: usize) -> Result<Option<Found<'s>>> {
+        let Some(Candidates { rows, index, interval_index, matches }) = self.candidates(most_candidates)
+        else {
+            return Ok(None);
+        };
+        let found = self.search_few(&rows)?;
+        Ok(Some(Found { index, interval_index, matches: matches.unwrap_or(found.matches), ..found }))
+    }
+
+    fn candidates(&self, most_candidates: usize) -> Option<Candidates<'s>> {
+        let key = self.state.schema().key_names(self.record_type);
+        let planner =
+            Planner { state: self.state, table: self.table, comparisons: &self.comparisons, most_candidates };
+        let in_order = || self.tests.is_empty().then(|| planner.in_order(&self.sort, self.limit))?;
+        planner.by_key(&key).or_else(in_order).or_else(|| planner.by_index(self.enclosure.as_ref()))
     }
 
     /// Finds the matches in a range of [`Table::parts`], in parallel.
