@@ -190,7 +190,7 @@ impl Blob {
                 let framed = Patches::open(own.words(), table.seed)?.expand_rows(
                     table.width,
                     old,
-                    |row, buffer| row.either(|own| own.read(buffer), |foreign| foreign),
+                    |row, buffer| Ok(row.either(|own| own.read(buffer), |foreign| foreign)),
                     prefetch,
                 )?;
                 match is_wide {

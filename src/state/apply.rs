@@ -10,14 +10,14 @@ use super::many;
 use super::overlay::OverlaySection;
 use super::row::{Row, RowError};
 use super::section::Section;
-use super::table::{Position, Table};
+use super::table::{DEAD, Position, TOUCHED, Table};
 use super::together::UnreadRows;
 use crate::error::{Classify, ErrorKind};
 use crate::format::sections::message::SectionError;
 use crate::format::sections::sharding::Sharding;
 use crate::identifiers::{Fingerprint, KeyHash};
 use crate::part::Part;
-use crate::wire::prefetch_values;
+use crate::wire::{StructReader, gather, prefetch_values, record_hash};
 
 /// The least number of changes for one task.
 pub(super) const BATCH: usize = 512;
@@ -40,11 +40,19 @@ impl Table {
     ) -> Result<(), ApplyError> {
         let opened = sections.into_iter().map(|section| OverlaySection::open(section, true));
         let opened = opened.collect::<Result<Vec<_>, _>>()?;
-        let parts = opened.len();
+        let (parts, before) = (opened.len(), self.fingerprint);
         for (part, section) in opened.into_iter().enumerate() {
             check_part(&section, self.range(), part, parts)?;
-            self.apply_changes(section.hashes(), Some(&section), unread.as_deref_mut())?;
-            self.apply_changes(section.removed(), None, unread.as_deref_mut())?;
+            let usual = if unread.is_some() { OldRows::ReadLater } else { OldRows::ReadNow };
+            let updated = match section.records().section().replaced {
+                Some(replaced) if replaced.table == before => {
+                    self.fingerprint = self.fingerprint.minus(replaced.sum);
+                    OldRows::ReadBefore
+                }
+                _ => usual,
+            };
+            self.apply_changes(section.hashes(), Some(&section), updated, unread.as_deref_mut())?;
+            self.apply_changes(section.removed(), None, usual, unread.as_deref_mut())?;
             for hash in section.hashes() {
                 self.touch(KeyHash(*hash));
             }
@@ -58,14 +66,14 @@ impl Table {
         &mut self,
         hashes: &[u64],
         written: Option<&OverlaySection>,
+        old_rows: OldRows,
         mut unread: Option<&mut UnreadRows>,
     ) -> Result<(), ApplyError> {
-        let reads_base = unread.is_none();
         for (group, hashes) in hashes.chunks(GROUP).enumerate() {
             let table = &*self;
             let changes = hashes.par_chunks(many::GROUP).enumerate().with_min_len(BATCH / many::GROUP);
             let effects = changes.try_fold(
-                || Effects::new(table, reads_base),
+                || Effects::new(table, old_rows),
                 |mut effects, (at, hashes)| {
                     effects.change(hashes, (group * GROUP + at * many::GROUP) as u32, written)?;
                     Ok(effects)
@@ -92,6 +100,33 @@ impl Table {
         Ok(())
     }
 
+    /// Returns the only live row that can have the key hash `hash`, without reading it.
+    pub(super) fn locate_unread(&self, hash: KeyHash) -> Option<(Position, Row<'_>)> {
+        let in_base = self.base.find(hash);
+        let bits = in_base.map_or(TOUCHED, |(slot, _)| self.slots.pair(2 * slot.0));
+        if bits & TOUCHED != 0
+            && let Some((at, row)) = self.overlay.find(hash, |_| true)
+        {
+            return Some((Position::Overlay(at), row));
+        }
+        in_base.filter(|_| bits & DEAD == 0).map(|(slot, row)| (Position::Base(slot), row))
+    }
+
+    /// Returns the fingerprint of a record that is updated or removed. Fails unless its key has the hash `hash`.
+    pub(super) fn fingerprint_of_old(
+        &self,
+        hash: KeyHash,
+        record: StructReader<'_>,
+        scratch: &mut Vec<u64>,
+    ) -> Result<Fingerprint, ApplyError> {
+        scratch.clear();
+        gather(record, scratch).map_err(RowError::from)?;
+        if self.keys.hash_of(self.seed, record).map_err(RowError::from)? != hash {
+            return Err(ApplyError::NoRecord { hash });
+        }
+        Ok(self.fingerprint_of_record(record_hash(scratch)))
+    }
+
     /// Adds a section whose slots are marked as touched.
     pub(super) fn push_section(&mut self, section: Arc<OverlaySection>) {
         self.count += u64::from(section.len());
@@ -110,13 +145,22 @@ fn check_part(section: &OverlaySection, held: Part, part: usize, parts: usize) -
     foreign.map_or(Ok(()), |hash| Err(ApplyError::OtherPart { hash, part, parts }))
 }
 
+/// When the rows that die are read, to confirm their keys and to take them out of the fingerprint.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum OldRows {
+    /// The expansion of their patches has done that.
+    ReadBefore,
+    ReadNow,
+    /// Those in unchanged slots of the base are only listed, for [`UnreadRows`].
+    ReadLater,
+}
+
 /// The effects of some changes on a table.
 struct Effects<'t> {
     table: &'t Table,
     /// The rows that die.
     dead: Vec<Position>,
-    /// If not, the rows that die in unchanged slots of the base are only listed in `unread`.
-    reads_base: bool,
+    old_rows: OldRows,
     unread: Vec<(KeyHash, Slot)>,
     /// The difference to the fingerprint of the table.
     fingerprint: Fingerprint,
@@ -124,11 +168,11 @@ struct Effects<'t> {
 }
 
 impl<'t> Effects<'t> {
-    fn new(table: &'t Table, reads_base: bool) -> Self {
+    fn new(table: &'t Table, old_rows: OldRows) -> Self {
         Self {
             table,
             dead: Vec::new(),
-            reads_base,
+            old_rows,
             unread: Vec::new(),
             fingerprint: Fingerprint::default(),
             scratch: Vec::new(),
@@ -145,10 +189,12 @@ impl<'t> Effects<'t> {
         let changes = hashes.iter().map(|hash| KeyHash(*hash)).zip(first..);
         let old = changes.clone().filter(|(_, row)| written.is_none_or(|section| !section.added(*row)));
         let mut old: ArrayVec<_, { many::GROUP }> = old.map(|(hash, _)| hash).collect();
-        if !self.reads_base {
+        if self.old_rows == OldRows::ReadLater {
             old.retain(|hash| !self.leave_unread(*hash));
         }
-        self.table.prefetch_records(&old);
+        if self.old_rows != OldRows::ReadBefore {
+            self.table.prefetch_records(&old);
+        }
         if let Some(section) = written {
             // The values of an expansion lie in the order of its patches, not in that of its rows.
             changes.clone().for_each(|(_, row)| prefetch_values(section.row(row).reader()));
@@ -166,10 +212,13 @@ impl<'t> Effects<'t> {
     }
 
     fn remove(&mut self, hash: KeyHash) -> Result<(), ApplyError> {
-        let (position, row) = self.table.locate_hash(hash).ok_or(ApplyError::NoRecord { hash })?;
-        let removed = self.table.fingerprint_of_row(row, &mut self.scratch).map_err(RowError::from)?;
+        let (position, row) = self.table.locate_unread(hash).ok_or(ApplyError::NoRecord { hash })?;
+        if self.old_rows != OldRows::ReadBefore {
+            let removed =
+                row.with_record(|old| self.table.fingerprint_of_old(hash, old, &mut self.scratch))?;
+            self.fingerprint = self.fingerprint.minus(removed);
+        }
         self.dead.push(position);
-        self.fingerprint = self.fingerprint.minus(removed);
         Ok(())
     }
 

@@ -4,12 +4,13 @@
 
 use std::sync::Arc;
 
-use super::{Section, Table};
+use super::section::ReplacedRows;
+use super::{ApplyError, Section, Table};
 use crate::cache::{CacheError, SegmentStore, StateDirectory};
 use crate::digest::Digest;
 use crate::format::sections::message::SectionError;
-use crate::format::sections::patches::Patches;
-use crate::identifiers::ContentHash;
+use crate::format::sections::patches::{Patches, no_old_row};
+use crate::identifiers::{ContentHash, Fingerprint, KeyHash};
 
 /// Tells the recipes of expansions from others. A release that expands patches to other bytes may keep it, as long as they are a valid section.
 const RECIPE_PREFIX: &[u8] = b"expansion 1";
@@ -49,15 +50,22 @@ impl Expansion {
         patches: &Section,
         segments: &SegmentStore,
     ) -> Result<Self, ExpandError> {
-        let old = |hash| table.locate_hash(hash).map(|(_, row)| row);
-        let prefetch = |hashes: &[_]| table.prefetch_records(hashes);
-        let opened = Patches::open(patches.words(), table.seed)?;
-        let framed = opened.expand_rows(table.width, old, |row, buffer| row.read(buffer), prefetch)?;
+        let (mut sum, mut scratch) = (Fingerprint::default(), Vec::new());
+        let framed = Patches::open(patches.words(), table.seed)?.expand_rows(
+            table.width,
+            |hash| table.locate_unread(hash).map(|(_, row)| (hash, row)),
+            |(hash, row), buffer| {
+                let record = row.read(buffer);
+                let fingerprint = table.fingerprint_of_old(*hash, record, &mut scratch);
+                sum = sum.plus(fingerprint.map_err(|error| unusable_old_row(*hash, &error))?);
+                Ok(record)
+            },
+            |hashes| table.prefetch_records(hashes),
+        )?;
         let (name, segment) = segments.store(bytemuck::cast_slice(&framed))?;
-        Ok(Self {
-            section: Arc::new(Section::new(name, segment)),
-            unshared: Some(recipe(table, patches, segments)),
-        })
+        let mut section = Section::new(name, segment);
+        section.replaced = Some(ReplacedRows { table: table.fingerprint, sum });
+        Ok(Self { section: Arc::new(section), unshared: Some(recipe(table, patches, segments)) })
     }
 
     pub(crate) fn section(&self) -> &Arc<Section> {
@@ -69,6 +77,17 @@ impl Expansion {
         if let Some(recipe) = self.unshared {
             segments.note_derived(recipe, self.section.name());
         }
+    }
+}
+
+fn unusable_old_row(hash: KeyHash, error: &ApplyError) -> SectionError {
+    match error {
+        ApplyError::NoRecord { .. } => no_old_row(hash),
+        _ => SectionError::Inconsistent {
+            what: "the old row of a patch",
+            expected: "a readable record".to_owned(),
+            found: error.to_string(),
+        },
     }
 }
 
@@ -93,4 +112,43 @@ fn recipe(table: &Table, patches: &Section, segments: &SegmentStore) -> ContentH
     let steps = table.applied.iter().flat_map(|step| step.sections.iter().copied());
     inputs.extend(base.chain(steps).flat_map(|name| name.hash.0));
     Digest::of(&inputs).name()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::format::sections::patches::{Patch, write_patches};
+    use crate::state::testing::{Items, SEED, base_of, fingerprint_of, message};
+    use crate::wire::{KeyPlan, StructReader};
+
+    fn table_of(items: [(u64, u64); 2]) -> Table {
+        Table::clone(&base_of(&Items::from(items)).tables()[0])
+    }
+
+    /// Expands a patch that changes the value of the item `id` from 10 to 11.
+    fn expand(table: &Table, id: u64) -> Result<Arc<Section>, ExpandError> {
+        let messages = [message(id, 10), message(id, 11)];
+        let [old, new] = messages.each_ref().map(|message| StructReader::root(message).ok());
+        let patch = Patch { hash: KeyPlan::hash(SEED, &id.to_le_bytes()), old, new };
+        let (written, heap) = (write_patches(table.width, &table.keys, &[patch])?, SegmentStore::heap());
+        let patches = Section::store(&written.framed, &heap)?;
+        Ok(Expansion::compute(table, &patches, &heap)?.section)
+    }
+
+    #[test]
+    fn old_fingerprints_are_reused_only_for_the_same_records() {
+        let section = expand(&table_of([(1, 10), (2, 20)]), 1).unwrap();
+        assert_eq!(section.replaced.unwrap().sum, fingerprint_of(&Items::from([(1, 10)])));
+        for old_value in [10, 99] {
+            let mut table = table_of([(1, old_value), (2, 20)]);
+            table.apply(vec![Arc::clone(&section)]).unwrap();
+            assert_eq!(table.fingerprint(), fingerprint_of(&Items::from([(1, 11), (2, 20)])));
+        }
+    }
+
+    #[test]
+    fn a_patch_of_an_absent_key_does_not_take_the_row_in_its_slot() {
+        let error = expand(&table_of([(1, 10), (2, 10)]), 3).unwrap_err();
+        assert!(error.to_string().contains("that of an existing record"), "{error}");
+    }
 }

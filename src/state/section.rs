@@ -16,6 +16,17 @@ pub(crate) struct Section {
     /// The fingerprint of its records, if it is known.
     fingerprint: Option<Fingerprint>,
     pub(super) form: Form,
+    /// Set if this process has expanded the section from patches.
+    pub(super) replaced: Option<ReplacedRows>,
+}
+
+/// What an expansion has learnt about the rows that it updates, so that applying it need not read them again.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct ReplacedRows {
+    /// The fingerprint of the table in which all of them were found.
+    pub(super) table: Fingerprint,
+    /// The sum of their fingerprints.
+    pub(super) sum: Fingerprint,
 }
 
 /// The relation of a section to the packed rows of a snapshot.
@@ -32,13 +43,13 @@ pub(super) enum Form {
 impl Section {
     /// Names a segment. The caller has checked that its bytes match `name`.
     pub(crate) fn new(name: SectionName, segment: Segment) -> Self {
-        Self { name, segment: Arc::new(segment), fingerprint: None, form: Form::Ordinary }
+        Self { name, segment: Arc::new(segment), fingerprint: None, form: Form::Ordinary, replaced: None }
     }
 
     /// Returns the same bytes with another form.
     pub(super) fn with_form(&self, form: Form) -> Arc<Self> {
         let segment = Arc::clone(&self.segment);
-        Arc::new(Self { name: self.name, segment, fingerprint: self.fingerprint, form })
+        Arc::new(Self { name: self.name, segment, fingerprint: self.fingerprint, form, replaced: None })
     }
 
     /// Stores a section that this process has built. `framed` includes its frame.

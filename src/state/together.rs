@@ -10,7 +10,6 @@ use rayon::prelude::*;
 
 use super::apply::{ApplyError, BATCH};
 use super::base::Slot;
-use super::row::RowError;
 use super::{State, Step, Table, many};
 use crate::identifiers::{Fingerprint, KeyHash};
 
@@ -57,10 +56,7 @@ fn sum_of(table: &Table, rows: &[(KeyHash, Slot)]) -> Result<Fingerprint, ApplyE
         group.iter().for_each(|(_, slot)| table.base.row(*slot).prefetch_values());
         for &(hash, slot) in group {
             let row = table.base.row(slot);
-            if table.key_hash(row).map_err(RowError::from)? != hash {
-                return Err(ApplyError::NoRecord { hash });
-            }
-            sum = sum.plus(table.fingerprint_of_row(row, &mut scratch).map_err(RowError::from)?);
+            sum = sum.plus(row.with_record(|old| table.fingerprint_of_old(hash, old, &mut scratch))?);
         }
     }
     Ok(sum)

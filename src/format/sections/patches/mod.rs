@@ -145,7 +145,7 @@ impl<'s> Patches<'s> {
         old: impl Fn(KeyHash) -> Option<StructReader<'t>>,
         prefetch: impl Fn(&[KeyHash]),
     ) -> Result<Words, SectionError> {
-        self.expand_rows(width, old, |row, _| *row, prefetch)
+        self.expand_rows(width, old, |row, _| Ok(*row), prefetch)
     }
 
     /// As [`Patches::expand`], for old rows that `read` may have to unpack.
@@ -153,7 +153,7 @@ impl<'s> Patches<'s> {
         self,
         width: RowWidth,
         old: impl Fn(KeyHash) -> Option<R>,
-        read: impl for<'b> Fn(&'b R, &'b mut UnpackedRow) -> StructReader<'b>,
+        mut read: impl for<'b> FnMut(&'b R, &'b mut UnpackedRow) -> Result<StructReader<'b>, SectionError>,
         prefetch: impl Fn(&[KeyHash]),
     ) -> Result<Words, SectionError> {
         let Self { expanded_words, names, mut inputs } = self;
@@ -181,12 +181,10 @@ impl<'s> Patches<'s> {
                     let old = match name.action {
                         Action::Remove => continue,
                         Action::Add => None,
-                        Action::Update => Some(old(name.hash).ok_or_else(|| {
-                            let found = format!("{:016x}", name.hash.0);
-                            inconsistent("key hash of a patch", "that of an existing record", found)
-                        })?),
+                        Action::Update => Some(old(name.hash).ok_or_else(|| no_old_row(name.hash))?),
                     };
-                    decoder.record(*row, width, old.as_ref().map(|old| read(old, &mut buffer)))?;
+                    let old = old.as_ref().map(|old| read(old, &mut buffer)).transpose()?;
+                    decoder.record(*row, width, old)?;
                 }
             }
             match decoder.left {
@@ -224,4 +222,9 @@ fn sorted(names: &[Name], are_removed: bool) -> Result<Vec<(KeyHash, usize)>, Se
         return Err(inconsistent("key of a patch", "unique", "repeated"));
     }
     Ok(hashes)
+}
+
+/// Returns the error for a patch that updates a record which does not exist.
+pub(crate) fn no_old_row(hash: KeyHash) -> SectionError {
+    inconsistent("key hash of a patch", "that of an existing record", format!("{:016x}", hash.0))
 }
