@@ -47,22 +47,12 @@ impl SegmentStore {
         recipe: ContentHash,
         writer: SectionWriter,
     ) -> Result<Segment, CacheError> {
-        self.finish_named(recipe, writer).map(|(_, segment)| segment)
-    }
-
-    /// As [`SegmentStore::finish_derived`], with the name of the section if the state directory has it.
-    pub(crate) fn finish_named(
-        &self,
-        recipe: ContentHash,
-        writer: SectionWriter,
-    ) -> Result<(Option<SectionName>, Segment), CacheError> {
         let (segment, seal) = writer.finish(None)?.split();
-        let name = seal.name();
-        if let Some(name) = name {
+        if let Some(name) = seal.name() {
             seal.seal_if_possible();
             self.note_derived(recipe, name);
         }
-        Ok((name, segment))
+        Ok(segment)
     }
 
     /// Stores a section that was computed from sections that are not verified yet. The caller seals it afterwards.
@@ -93,6 +83,7 @@ impl SegmentStore {
 impl StateDirectory {
     /// Removes the notes whose sections are gone. Errors are ignored, because such a note costs only its space.
     pub(super) fn remove_stale_notes(&self) {
+        self.remove_stale_checks();
         for entry in fs::read_dir(self.path().join("derived")).into_iter().flatten().flatten() {
             if !read_note(&entry.path()).is_some_and(|name| self.segment_path(name).exists()) {
                 let _ = fs::remove_file(entry.path());

@@ -280,6 +280,11 @@ impl StateDirectory {
         Ok(None)
     }
 
+    /// Tells whether a process of the host has verified the content that `name` stands for.
+    pub(crate) fn has_seal(&self, name: SectionName) -> bool {
+        matches!(self.read_seal(name), Ok(Some(seal)) if seal.section == name && seal.verifier == VERIFIER_VERSION)
+    }
+
     fn read_seal(&self, name: SectionName) -> Result<Option<Seal>, CacheError> {
         let path = self.seal_path(name);
         let text = if_usable("read", &path, fs::read(&path))?;

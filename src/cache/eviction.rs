@@ -144,6 +144,11 @@ impl StateDirectory {
     /// Evicts the `candidates` that are neither mapped nor needed for a restart, and the temporary files of dead processes.
     pub(crate) fn evict_among(&self, candidates: &mut Vec<SectionName>) {
         let _ = temporary::remove_stale(&self.temporary_folder());
+        // A scan may have unpacked a candidate since it was listed.
+        let other_forms: Vec<_> = candidates.iter().filter_map(|name| self.other_form(*name)).collect();
+        candidates.extend(other_forms);
+        candidates.sort_unstable();
+        candidates.dedup();
         let (needed, before) = (self.needed_sections(), candidates.len());
         candidates.retain(|name| {
             needed.contains(name) || !remove(self, *name) && self.segment_path(*name).exists()

@@ -17,6 +17,7 @@
 //!            <content hash>-<length>.seal   its seal; the time of modification is the last use of the section
 //!   current/<dataset id>.<hash of a URL>    the last state that was served from that URL; up to release 0.2.0 without the extension
 //!           <dataset id>-<hash>.<the same>  the same for a ring, a place, some of the types, a fallback, or tools
+//!   checks/<section>.<hash of a base>       how far the fingerprint of a base without seals was checked
 //!   consumers/<hash>-<number>               the journal of a named consumer, locked by its process
 //!   derived/<recipe>                        the name of a section that the host has computed, such as a run of an index, an expansion of patches, or the other form of rows
 //!   origins/<hash of a URL>                 the id of the dataset at that URL
@@ -30,6 +31,7 @@
 //!
 //! Other programs must not write to the directory: they could change mapped bytes.
 
+mod check_note;
 mod derived;
 mod directory;
 mod error;
@@ -41,6 +43,7 @@ mod open_files;
 mod options;
 mod origin;
 mod precedence;
+mod recipe_lock;
 mod residence;
 mod seal;
 mod section;
@@ -53,6 +56,7 @@ mod store;
 mod temporary;
 mod writer;
 
+pub(crate) use check_note::{CheckFile, CheckProgress};
 pub(crate) use derived::{packing_recipe, unpacking_recipe};
 pub use directory::StateDirectory;
 pub use error::CacheError;

@@ -4,7 +4,10 @@ use std::io::Write;
 use std::path::PathBuf;
 
 use super::options::limit_of_process;
-use super::{CacheError, SectionName, SectionWriter, StateDirectory, StateDirectoryOptions, UnsealedSection};
+use super::{
+    CacheError, PendingSeal, SectionName, SectionWriter, StateDirectory, StateDirectoryOptions,
+    UnsealedSection,
+};
 use crate::environment::Environment;
 use crate::identifiers::ContentHash;
 use crate::segment::Segment;
@@ -100,6 +103,29 @@ impl SegmentStore {
     /// As [`StateDirectory::find`].
     pub fn find_unsealed(&self, name: &SectionName) -> Result<Option<UnsealedSection>, CacheError> {
         self.reusable().map_or(Ok(None), |directory| directory.find_unsealed(name))
+    }
+
+    /// Returns a section whose hash is right, with a seal if it has not been verified yet.
+    pub(crate) fn find_sealed_or_not(
+        &self,
+        name: &SectionName,
+    ) -> Result<Option<(Segment, Option<PendingSeal>)>, CacheError> {
+        if let Some(sealed) = self.find(name)? {
+            return Ok(Some((sealed, None)));
+        }
+        let unsealed = self.find_unsealed(name)?.map(UnsealedSection::split);
+        Ok(unsealed.map(|(segment, seal)| (segment, Some(seal))))
+    }
+
+    /// Hashes a mapped section again, and tells whether it is still `name`. If not, its file is removed.
+    pub(crate) fn verify_hash(&self, name: SectionName, segment: &Segment) -> bool {
+        let Some(directory) = &self.directory else { return true };
+        let is_right = directory.name_of(segment.section_bytes()) == name;
+        if !is_right {
+            // This keeps a good file that another process has put in its place.
+            let _ = directory.find_unsealed(&name);
+        }
+        is_right
     }
 
     /// Returns the store for a patches section of `length` bytes, which is needed only until it is expanded.

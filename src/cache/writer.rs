@@ -123,7 +123,7 @@ impl PendingSeal {
     }
 
     /// Returns the name of the section in the state directory.
-    pub(super) fn name(&self) -> Option<SectionName> {
+    pub(crate) fn name(&self) -> Option<SectionName> {
         self.0.as_ref().map(|(_, name, _)| *name)
     }
 

@@ -216,7 +216,7 @@ impl ConsumerBuilder {
     /// Says that no lookup of the program reads a plain row, as in all front ends.
     ///
     /// Rows are then packed by default if the dataset has packed snapshots, and such a snapshot is served at the
-    /// start before it is unpacked. A scan may wait for that.
+    /// start before its fingerprints are checked. Plain rows are written only when something reads them.
     #[doc(hidden)]
     #[must_use]
     pub fn unpacks_lookups(mut self) -> Self {

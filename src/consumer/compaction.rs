@@ -8,7 +8,7 @@ use tokio::sync::Mutex;
 
 use super::follower::with_room;
 use super::listener::{Compacted, RefreshListener};
-use super::packing::Packer;
+use super::packing::{Packer, Release};
 use super::{Consumer, Shared};
 use crate::cache::{FilePressure, SegmentStore, is_at_process_limit};
 use crate::error::Result;
@@ -120,12 +120,12 @@ impl Shared {
 
     /// Compacts once, and tells the listeners. If the disk is full, the kept states make room. The caller has the turn.
     pub(super) async fn compact_with_room(&self, due: DueTables) -> Result<()> {
-        self.finish_unpacking().await?;
+        self.finish_check().await?;
         let compactor = &self.compactor;
         let compact = || catch_panic(self.compact(compactor, due).boxed());
         match with_room(&self.follower, &self.reaper, compact).await {
             Ok(Some(compacted)) => {
-                self.release_idle_files(true).await;
+                self.release_idle_files(Release::NewFiles).await;
                 compactor.listeners.tell(|listener| listener.compacted(&compacted));
                 Ok(())
             }

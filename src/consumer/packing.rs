@@ -2,7 +2,8 @@
 //!
 //! The first state is served plain and packed in the background. Later bases are packed before they are shown. If packing fails, plain rows serve.
 //!
-//! A first state from a packed snapshot goes the other way: it is served packed, and unpacked and checked in the background.
+//! A first state from a packed snapshot is served packed, and checked in the background. Its tables are unpacked
+//! only if the program keeps searching them.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -21,7 +22,7 @@ use crate::loader::{COMPACTION_RETRY, catch_panic};
 use crate::state::State;
 use crate::workers;
 
-/// Plain rows that were read leave memory again after this time. Scans that follow each other closely still find them.
+/// Plain rows leave memory again when nothing has scanned them for this time.
 const RELEASE_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The progress of a consumer with [packed rows](super::ConsumerBuilder::packed).
@@ -43,7 +44,7 @@ impl Consumer {
         Some(if is_finished { Packing::Finished } else { Packing::Running })
     }
 
-    /// Tells whether the consumer serves a packed snapshot that it has yet to unpack and to check.
+    /// Tells whether the consumer serves a packed snapshot whose fingerprints it has yet to check.
     #[doc(hidden)]
     #[must_use]
     pub fn is_unpacking(&self) -> bool {
@@ -59,6 +60,19 @@ pub(super) struct Packer {
     is_finished: AtomicBool,
     /// Notified when a state needs other files than the one before.
     has_work: Notify,
+    /// Notified when a search would like plain rows.
+    is_searched: Arc<Notify>,
+}
+
+/// The reason for taking idle files out of memory.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Release {
+    /// The state has new files, which are also read into memory.
+    NewFiles,
+    /// The consumer has moved to another base, which is in memory already.
+    Moved,
+    /// [`RELEASE_INTERVAL`] has passed.
+    Interval,
 }
 
 impl Packer {
@@ -74,6 +88,7 @@ impl Packer {
             directory,
             is_finished: AtomicBool::new(false),
             has_work: Notify::new(),
+            is_searched: Arc::default(),
         }))
     }
 
@@ -84,6 +99,7 @@ impl Packer {
 
     /// Prepares `new` for taking the place of `current`. It waits for packing only if the program has packed rows already.
     pub(super) async fn prepare(&self, new: &Arc<State>, current: Option<&State>) {
+        new.report_searches_to(&self.is_searched, current);
         if current.is_some_and(|current| new.extends(current)) {
             return;
         }
@@ -126,18 +142,42 @@ impl Packer {
 }
 
 impl Shared {
-    /// Packs the shards that are still plain, and releases idle files from time to time.
+    /// Gives the rows the forms that the program needs.
     pub(super) async fn keep_packed(&self) {
-        let Some(packer) = &self.compactor.packer else { return };
+        if let Some(packer) = &self.compactor.packer {
+            futures::future::join(self.pack_and_release(packer), self.unpack_for_searches(packer)).await;
+        }
+    }
+
+    /// Unpacks the tables that the program keeps searching.
+    async fn unpack_for_searches(&self, packer: &Packer) {
+        let stop = CancellationToken::new();
+        let _stop_when_dropped = stop.clone().drop_guard();
+        loop {
+            packer.is_searched.notified().await;
+            let turn = self.compactor.turn.lock().await;
+            let (state, directory, stop) = (self.state.load_full(), packer.directory.clone(), stop.clone());
+            let unpack = move || state.unpack_searched(&directory, || stop.is_cancelled());
+            let unpacked = catch_panic(workers::run_in_background(unpack)).await;
+            drop(turn);
+            if let Err(error) = unpacked {
+                tracing::warn!(%error, "cannot write plain rows; searches keep reading packed ones, which is slower");
+                self.environment.clock.sleep(COMPACTION_RETRY).await;
+            }
+        }
+    }
+
+    /// Checks the snapshot, packs the shards that are still plain, and releases idle files from time to time.
+    async fn pack_and_release(&self, packer: &Packer) {
         let (clock, mut retry_at, mut is_prompted) = (&self.environment.clock, Duration::ZERO, true);
-        let mut has_reloaded = false;
+        let (mut has_reloaded, mut release_at) = (false, clock.monotonic() + RELEASE_INTERVAL);
         loop {
             let turn = self.compactor.turn.lock().await;
             if (is_prompted || clock.monotonic() >= retry_at)
-                && let Err(error) = self.finish_unpacking().await
+                && let Err(error) = self.finish_check().await
                 && !self.state.load().has_failed_check()
             {
-                tracing::warn!(%error, "the rows cannot be unpacked, so their fingerprints are not checked yet");
+                tracing::warn!(%error, "the fingerprints of the snapshot cannot be checked yet");
                 retry_at = clock.monotonic() + COMPACTION_RETRY;
             }
             if (is_prompted || clock.monotonic() >= retry_at)
@@ -146,7 +186,12 @@ impl Shared {
                 tracing::warn!(%error, "the rows cannot be packed; the plain ones stay in use");
                 retry_at = clock.monotonic() + COMPACTION_RETRY;
             }
-            self.release_idle_files(false).await;
+            if is_prompted {
+                self.release_idle_files(Release::Moved).await;
+            } else {
+                self.release_idle_files(Release::Interval).await;
+                release_at = clock.monotonic() + RELEASE_INTERVAL;
+            }
             drop(turn);
             // If this fails too, the ordinary refreshes go on trying.
             if !has_reloaded && self.state.load().has_failed_check() {
@@ -156,25 +201,21 @@ impl Shared {
             is_prompted = tokio::select! {
                 biased;
                 () = packer.has_work.notified() => true,
-                () = clock.sleep(RELEASE_INTERVAL) => false,
+                () = clock.sleep(release_at.saturating_sub(clock.monotonic())) => false,
             };
         }
     }
 
-    /// Unpacks the snapshot of the current state and checks its fingerprints, unless that was done. The caller has the turn.
-    pub(super) fn finish_unpacking(&self) -> BoxFuture<'_, Result<()>> {
+    /// Checks the fingerprints of the current snapshot, unless that was done. The caller has the turn.
+    pub(super) fn finish_check(&self) -> BoxFuture<'_, Result<()>> {
         async move {
             let state = self.state.load_full();
             let Some(object) = state.unchecked_snapshot().map(str::to_owned) else { return Ok(()) };
             let stop = CancellationToken::new();
             let _stop_when_dropped = stop.clone().drop_guard();
-            let check = || {
-                let (state, stop) = (Arc::clone(&state), stop.clone());
-                catch_panic(workers::run_in_background(move || {
-                    Ok::<_, Error>(state.check_snapshot(|| stop.is_cancelled())?)
-                }))
-            };
-            let Err(error) = with_room(&self.follower, &self.reaper, check).await? else { return Ok(()) };
+            let unchecked = Arc::clone(&state);
+            let check = workers::run_in_background(move || Ok(unchecked.check_snapshot(|| stop.is_cancelled())));
+            let Err(error) = catch_panic(check).await? else { return Ok(()) };
             let error = self.follower.lock().await.refuse_snapshot(&state, object, error);
             tracing::error!(%error, "the served snapshot has failed its check; loading the version on another route");
             self.compactor.packer.iter().for_each(|packer| packer.has_work.notify_one());
@@ -198,7 +239,7 @@ impl Shared {
             with_room(&self.follower, &self.reaper, pack).await?;
             if self.state.load().is_packed() && !packer.is_finished.load(Ordering::Acquire) {
                 self.follower.lock().await.offer_compacted().await;
-                self.release_idle_files(true).await;
+                self.release_idle_files(Release::NewFiles).await;
                 packer.is_finished.store(true, Ordering::Release);
                 self.listeners.tell(<dyn RefreshListener>::packed);
                 // The changes may be too large for the smaller base.
@@ -209,14 +250,15 @@ impl Shared {
         .boxed()
     }
 
-    /// Takes the files out of memory that lookups in the current state do not read, and reads the others if it `is_new`.
+    /// Takes the files out of memory that neither lookups nor recent scans of the current state read.
     ///
     /// The caller has the turn of the compactor, so no file belongs to a state that is yet to be shown.
-    pub(super) async fn release_idle_files(&self, is_new: bool) {
+    pub(super) async fn release_idle_files(&self, reason: Release) {
         let Some(packer) = &self.compactor.packer else { return };
         let follower = self.follower.lock().await;
         let state = self.state.load_full();
-        let idle = packer.directory.idle_files(state.needed_segments());
+        let scanned = state.plain_rows_in_use(reason == Release::Interval);
+        let idle = packer.directory.idle_files(state.needed_segments().chain(scanned));
         drop(follower);
         if !state.is_packed() {
             packer.is_finished.store(false, Ordering::Release);
@@ -224,7 +266,7 @@ impl Shared {
         // This waits for the disk, and must not take a thread from the refreshes.
         let released = workers::run_blocking(move || {
             idle.into_iter().for_each(|file| file.release());
-            if is_new {
+            if reason == Release::NewFiles {
                 prefault(&state);
             }
         });

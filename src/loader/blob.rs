@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::fetch::FetchedSections;
+use crate::cache::SegmentStore;
 use crate::error::{Classify, ErrorKind};
 use crate::format::sections::message::SectionError;
 use crate::format::{BlobDescription, BlobHeader, SectionKind};
@@ -23,7 +24,11 @@ pub(crate) struct Blob {
 
 impl Blob {
     /// Opens the state of a snapshot. Verifies the sections, unless all of them are sealed. Partial types stay empty.
-    pub(super) fn open(&self, indexer: Option<&Indexer>) -> Result<State, BlobError> {
+    pub(super) fn open(
+        &self,
+        indexer: Option<&Indexer>,
+        segments: &SegmentStore,
+    ) -> Result<State, BlobError> {
         let description = self.header.description();
         let schema = Arc::new(schema_of(description)?.ok_or(BlobError::NoSchema)?);
         let is_whole = |name: &str| self.filter.has(name) && self.filter.part_of(name).is_none();
@@ -51,7 +56,7 @@ impl Blob {
             types.collect::<Result<Vec<_>, _>>()?,
             !self.fetched.seals.is_empty(),
         );
-        Ok(state?.narrowed(&self.filter).with_deferred_check(&self.name))
+        Ok(state?.narrowed(&self.filter).with_deferred_check(&self.name, segments)?)
     }
 
     /// Returns the step of a delta or reverse delta. Types with patches have no sections in it.

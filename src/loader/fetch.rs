@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::blob::Blob;
 use super::partial::{is_wide, part_of};
 use super::transfer::{RemoteBlob, Requests, SectionSink};
-use crate::cache::{PendingSeal, SectionName, SectionWriter, SegmentStore, UnsealedSection};
+use crate::cache::{PendingSeal, SectionName, SectionWriter, SegmentStore};
 use crate::error::Result;
 use crate::format::{BlobHeader, BlobReference, SectionEntry, SectionId, SectionKind};
 use crate::identifiers::TypeId;
@@ -23,6 +23,9 @@ const HEADER_LENGTH: u64 = 8 << 10;
 
 /// A new host fetches a snapshot of up to this length with one request. A longer one is decoded while it arrives.
 const SMALL_SNAPSHOT_LENGTH: u64 = 1 << 20;
+
+/// Returns the bytes that a section takes in the state directory.
+pub(super) type RoomOfSection = fn(&SectionEntry) -> u64;
 
 /// Sections in memory.
 pub(crate) struct FetchedSections {
@@ -51,6 +54,7 @@ pub(super) async fn fetch_blob(
     reference: &BlobReference,
     filter: &TypeFilter,
     requests: &Requests,
+    room: RoomOfSection,
 ) -> Result<Blob> {
     // The host is more likely to have the sections of a snapshot already.
     let is_delta = !matches!(ObjectName::parse(&reference.name), Some(ObjectName::Snapshot { .. }));
@@ -62,7 +66,7 @@ pub(super) async fn fetch_blob(
     let header = Arc::clone(remote.header());
     let (wide, own): (Vec<_>, _) =
         wanted_sections(&header, filter).into_iter().partition(|entry| is_wide(entry.id, filter));
-    let mut fetched = fetch_sections(&remote, own, segments).await?;
+    let mut fetched = fetch_if_room(&remote, own, segments, room).await?;
     if !wide.is_empty() {
         // Like patches, they are needed only until they are rewritten.
         let segments = segments.for_patches(wide.iter().map(|entry| entry.plain_length).sum());
@@ -82,14 +86,22 @@ pub(super) async fn fetch_sections(
     wanted: Vec<SectionEntry>,
     segments: &SegmentStore,
 ) -> Result<FetchedSections> {
+    fetch_if_room(remote, wanted, segments, SectionEntry::host_bytes).await
+}
+
+async fn fetch_if_room(
+    remote: &RemoteBlob,
+    wanted: Vec<SectionEntry>,
+    segments: &SegmentStore,
+    room: RoomOfSection,
+) -> Result<FetchedSections> {
     let directory = segments.clone();
     let search = move || {
-        let found = wanted.into_iter().map(|entry| Ok((entry, find(&directory, name_of(&entry))?)));
+        let found = wanted.into_iter().map(|entry| Ok((entry, find(&directory, &entry)?)));
         let found = found.collect::<Result<Vec<_>>>()?;
         if let Some(directory) = directory.state_directory() {
             let missing = found.iter().filter(|(_, segment)| segment.is_none());
-            directory
-                .expect_room(missing.map(|(entry, _)| entry.host_bytes()).fold(0, u64::saturating_add))?;
+            directory.expect_room(missing.map(|(entry, _)| room(entry)).fold(0, u64::saturating_add))?;
         }
         Result::<_>::Ok(found)
     };
@@ -115,12 +127,13 @@ pub(super) async fn fetch_sections(
 }
 
 /// Finds a section in the state directory. Returns a seal with it if the section has not been verified.
-fn find(segments: &SegmentStore, name: SectionName) -> Result<Option<(Segment, Option<PendingSeal>)>> {
-    if let Some(sealed) = segments.find(&name)? {
-        return Ok(Some((sealed, None)));
-    }
-    let unsealed = segments.find_unsealed(&name)?.map(UnsealedSection::split);
-    Ok(unsealed.map(|(segment, seal)| (segment, Some(seal))))
+fn find(segments: &SegmentStore, entry: &SectionEntry) -> Result<Option<(Segment, Option<PendingSeal>)>> {
+    let (name, is_packed) = (name_of(entry), entry.unpacked_length.is_some());
+    Ok(match segments.find_sealed_or_not(&name)? {
+        // Damage that is found while the rows are unpacked would be blamed on the blob.
+        Some((sealed, None)) if is_packed && !segments.verify_hash(name, &sealed) => None,
+        found => found,
+    })
 }
 
 /// Returns the sections of the types that `filter` has. Of a partial type, these are the ones that overlap its part.

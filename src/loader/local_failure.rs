@@ -85,7 +85,7 @@ impl VersionLoader {
                     let Some(expanded) = expanded_bytes(&remote, section).await else { return error };
                     let parts = part_of(section.id, &self.filter).map_or(1, Part::count);
                     let bytes = match u64::from(parts / section.id.parts) {
-                        0 | 1 => section.host_bytes() + expanded,
+                        0 | 1 => self.room_of_section()(&section) + expanded,
                         // The old rows of other parts are about as large as the expansion.
                         cut => section.host_bytes() + expanded + section.host_bytes().max(expanded) / cut,
                     };

@@ -150,6 +150,8 @@ pub struct VersionLoader {
     row_form: RowForm,
     /// See [`VersionLoader::deferring_checks`].
     defers_checks: bool,
+    /// See [`VersionLoader::unpacking_lookups`].
+    unpacks_lookups: bool,
     progress: Arc<dyn Progress>,
     refused_blobs: Arc<RefusedBlobs>,
     /// See [`VersionLoader::notices_repair`].
@@ -210,6 +212,7 @@ impl VersionLoader {
             indexer: None,
             row_form: RowForm::Plain,
             defers_checks: false,
+            unpacks_lookups: false,
             progress: Arc::new(()),
             refused_blobs: Arc::new(RefusedBlobs::new(dataset.environment().clone())),
             repaired: Arc::default(),
@@ -456,8 +459,10 @@ impl VersionLoader {
         let (expected, object) = (Arc::clone(manifest), target.name().to_string());
         let (refused_blobs, segments) = (Arc::clone(&self.refused_blobs), self.segments.clone());
         let (checks_parts, indexer) = (self.checks_parts, self.indexer.clone());
+        let omits_plain_rows = self.compacts_without_plain_rows(manifest.has_packed_snapshots());
         let state = workers::run(move || {
             let state = build(start, &blobs, &refused_blobs, &segments, indexer.as_ref())?;
+            let state = state.omitting_plain_rows(omits_plain_rows);
             if let Err(error) = check(&state, &expected, object, checks_parts) {
                 // Any of the blobs may be the wrong one.
                 blobs.iter().for_each(|blob| refused_blobs.add(&blob.name));
@@ -482,7 +487,8 @@ impl VersionLoader {
         requests: &'a Requests,
     ) -> BoxFuture<'a, Result<Blob>> {
         async move {
-            let fetched = fetch_blob(&self.dataset, &self.segments, reference, &self.filter, requests).await;
+            let (filter, room) = (&self.filter, self.room_of_section());
+            let fetched = fetch_blob(&self.dataset, &self.segments, reference, filter, requests, room).await;
             fetched.map_err(|error| self.blame(reference, error))
         }
         .boxed()
@@ -532,7 +538,7 @@ fn build(
     let (mut state, deltas) = match (start, blobs) {
         (Some(state), deltas) => (State::clone(&state), deltas),
         (None, [snapshot, deltas @ ..]) => {
-            let whole = snapshot.open(indexer).map_err(|error| refuse(snapshot, error))?;
+            let whole = snapshot.open(indexer, segments).map_err(|error| refuse(snapshot, error))?;
             (snapshot.open_parts(whole, segments)?.map_err(|error| refuse(snapshot, error))?, deltas)
         }
         (None, []) => unreachable!("a route without a current state begins with a snapshot"),

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::blob::{Blob, BlobError};
+use super::fetch::RoomOfSection;
 use super::partial::is_wide;
 use super::{LoadError, Loaded, VersionLoader};
 use crate::cache::{CacheError, PendingSeal, SectionName, SegmentStore};
@@ -29,6 +30,21 @@ impl RowForm {
     }
 }
 
+/// The forms that a packed shard must have before its state is shown.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum NeededForms {
+    Plain,
+    Packed,
+    /// Lookups read packed rows, but the program may also borrow plain ones.
+    Both,
+}
+
+impl NeededForms {
+    fn section_of(self, rows: PublishedRows) -> Arc<Section> {
+        if self == Self::Plain { rows.into_plain() } else { rows.into_packed() }
+    }
+}
+
 impl Loaded {
     /// Tells whether the dataset has packed snapshots at this version.
     pub(crate) fn has_packed_snapshots(&self) -> bool {
@@ -47,10 +63,41 @@ impl VersionLoader {
         self.row_form
     }
 
-    /// Sets whether a state with packed rows is returned before it is unpacked. The caller must then
+    /// Sets whether a state with packed rows is returned before its fingerprints are known. The caller must then
     /// [check its snapshot](crate::state::State::check_snapshot).
     pub(crate) fn deferring_checks(self, defers_checks: bool) -> Self {
         Self { defers_checks, ..self }
+    }
+
+    /// Sets whether the program can do without the plain form of packed rows.
+    pub(crate) fn unpacking_lookups(self, unpacks_lookups: bool) -> Self {
+        Self { unpacks_lookups, ..self }
+    }
+
+    /// Older releases may share the state directory of a dataset without packed snapshots, and need plain bases.
+    pub(super) fn compacts_without_plain_rows(&self, has_packed_snapshots: bool) -> bool {
+        has_packed_snapshots && self.needed_forms(true) == NeededForms::Packed
+    }
+
+    pub(super) fn room_of_section(&self) -> RoomOfSection {
+        match self.needed_forms(true) {
+            NeededForms::Packed => |entry| entry.plain_length,
+            NeededForms::Plain | NeededForms::Both => SectionEntry::host_bytes,
+        }
+    }
+
+    pub(super) fn needed_forms(&self, has_packed_snapshots: bool) -> NeededForms {
+        match (self.row_form.is_packed(has_packed_snapshots), self.unpacks_lookups) {
+            (false, _) => NeededForms::Plain,
+            (true, false) => NeededForms::Both,
+            (true, true) => NeededForms::Packed,
+        }
+    }
+
+    /// Tells whether a state with these `forms` is returned before its fingerprints are known.
+    pub(super) fn defers_check_of(&self, forms: NeededForms) -> bool {
+        // Only the manifest has the fingerprints of a part, and they are those after the deltas.
+        forms == NeededForms::Packed && self.defers_checks && self.filter.part().is_none()
     }
 
     /// Keeps the snapshot `object`, which has failed its deferred check, out of the next routes. Returns the error.
@@ -64,11 +111,10 @@ impl VersionLoader {
         if blob.header.sections().iter().all(|entry| entry.unpacked_length.is_none()) {
             return Ok(blob);
         }
-        let keeps_packed = self.row_form.is_packed(manifest.has_packed_snapshots());
-        // Only the manifest has the fingerprints of a part, and they are those after the deltas.
-        let defers = keeps_packed && self.defers_checks && self.filter.part().is_none();
+        let forms = self.needed_forms(manifest.has_packed_snapshots());
+        let defers = self.defers_check_of(forms) && !blob.fetched.seals.is_empty();
         let (segments, refused_blobs) = (self.segments.clone(), Arc::clone(&self.refused_blobs));
-        let opened = workers::run(move || match blob.open_packed_rows(keeps_packed, defers, &segments) {
+        let opened = workers::run(move || match blob.open_packed_rows(forms, defers, &segments) {
             Ok(()) => Ok(blob),
             Err(UnpackError::Cache(error)) => Err(Error::from(error)),
             Err(UnpackError::Rows(error)) => {
@@ -79,35 +125,44 @@ impl VersionLoader {
         opened.await
     }
 
-    /// Returns a section of a recorded state, or `None` if it is gone or damaged. Packed rows get their
-    /// plain form.
+    /// Returns a section of a recorded state with the seals that it lacks, or `None` if it is gone or damaged.
+    ///
+    /// Sections without a seal count as gone, unless the check of the state `is_unfinished`.
     pub(super) fn find_recorded(
         &self,
         name: SectionName,
-        keeps_packed: bool,
-    ) -> Result<Option<Arc<Section>>> {
-        let Some(segment) = self.segments.find(&name)? else {
-            return Ok(PublishedRows::find_plain(name, &self.segments)?);
+        forms: NeededForms,
+        is_unfinished: bool,
+    ) -> Result<Option<(Arc<Section>, Vec<PendingSeal>)>> {
+        let found = if is_unfinished {
+            self.segments.find_sealed_or_not(&name)?
+        } else {
+            self.segments.find(&name)?.map(|segment| (segment, None))
         };
-        let section = Arc::new(Section::new(name, segment));
+        let Some((segment, seal)) = found else {
+            return Ok(PublishedRows::find_plain(name, &self.segments)?.map(|plain| (plain, Vec::new())));
+        };
+        let (section, mut seals) = (Arc::new(Section::new(name, segment)), Vec::from_iter(seal));
         if !PackedRows::is_packed(section.words()) {
-            return Ok(Some(section));
+            return Ok(Some((section, seals)));
         }
         let discard = |error: SectionError| {
             tracing::warn!(%error, section = %name, "the packed rows of a recorded state are damaged");
             Ok(None)
         };
-        // The record does not have the plain size, which is usually about three times the packed one.
-        let rows = match PublishedRows::open(section, 3 * name.length, &self.segments) {
+        let rows = match PublishedRows::open(section, None, &self.segments) {
             Ok(rows) => rows,
             Err(error) => return discard(error),
         };
-        if let Err(error) = rows.unpack()? {
+        if forms == NeededForms::Packed {
+            rows.reuse_plain()?;
+        } else if let Err(error) = rows.unpack()? {
             return discard(error);
         }
-        // The seal of the packed rows vouches for their records.
-        rows.seal().into_iter().for_each(PendingSeal::seal_if_possible);
-        Ok(Some(if keeps_packed { rows.into_packed() } else { rows.into_plain() }))
+        if !seals.is_empty() {
+            seals.extend(rows.seal());
+        }
+        Ok(Some((forms.section_of(rows), seals)))
     }
 }
 
@@ -126,19 +181,20 @@ impl Blob {
     /// Replaces the fetched sections of packed rows by ones that a base can be opened from.
     fn open_packed_rows(
         &mut self,
-        keeps_packed: bool,
+        forms: NeededForms,
         defers: bool,
         segments: &SegmentStore,
     ) -> Result<(), UnpackError> {
         let mut shards: Vec<(SectionEntry, PublishedRows)> = Vec::new();
         for entry in self.header.sections() {
             if let Some((length, section)) = entry.unpacked_length.zip(self.fetched.sections.get(&entry.id)) {
-                shards.push((*entry, PublishedRows::open(Arc::clone(section), length, segments)?));
+                shards.push((*entry, PublishedRows::open(Arc::clone(section), Some(length), segments)?));
             }
         }
         let mut missing = Vec::new();
-        for (_, rows) in &shards {
-            if !rows.reuse_plain()? {
+        for (entry, rows) in &shards {
+            let needs_plain = forms != NeededForms::Packed || is_wide(entry.id, &self.filter);
+            if !rows.reuse_plain()? && needs_plain {
                 missing.push(rows);
             }
         }
@@ -146,15 +202,16 @@ impl Blob {
         if let Some(directory) = segments.state_directory() {
             directory.expect_free(sizes.clone().sum())?;
         }
-        if !defers {
-            let threads = workers::threads_for(2 * sizes.max().unwrap_or(0));
+        if let Some(largest) = sizes.max() {
+            let threads = workers::threads_for(2 * largest);
             workers::map_few_at_once(&missing, threads, |rows| Ok::<_, UnpackError>(rows.unpack()??))?;
         }
-        for (entry, rows) in shards {
+        for (entry, mut rows) in shards {
+            rows.defers_check = defers;
             // The rows of other parts are not verified, and the narrowed shard replaces both forms.
             let is_whole = !is_wide(entry.id, &self.filter);
             self.fetched.seals.extend(rows.seal().filter(|_| is_whole));
-            let section = if keeps_packed && is_whole { rows.into_packed() } else { rows.into_plain() };
+            let section = if is_whole { forms.section_of(rows) } else { rows.into_plain() };
             self.fetched.sections.insert(entry.id, section);
         }
         Ok(())

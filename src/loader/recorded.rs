@@ -1,14 +1,15 @@
 //! States that the host has recorded in its state directory, which are loaded without the network (keeps semantics 24).
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::SystemTime;
 
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use rayon::prelude::*;
 
+use super::packed::NeededForms;
 use super::{LoadError, Loaded, VersionLoader};
-use crate::cache::{Records, SectionName, ServedState};
+use crate::cache::{CheckFile, CheckProgress, Records, SectionName, ServedState};
 use crate::error::Result;
 use crate::format::ManifestReference;
 use crate::identifiers::{DatasetId, Sequence};
@@ -40,20 +41,38 @@ impl VersionLoader {
     /// # Errors
     /// `NotFound` if a section was deleted or the record lacks a type; `Corrupt` if the record does not fit its sections.
     pub(crate) fn reopen(&self, served: &ServedState, prefaulted: bool) -> Result<Loaded> {
-        let is_packed = self.row_form.is_packed(served.tags.contains_key(ServedState::PACKED));
-        let state = State::reopen(served, &self.filter, |names| {
-            names.par_iter().map(|name| self.reopen_section(*name, is_packed, prefaulted)).collect()
-        })?;
+        let has_packed_snapshots = served.tags.contains_key(ServedState::PACKED);
+        let (forms, snapshot) = (self.needed_forms(has_packed_snapshots), self.snapshot_under_check(served));
+        let missing_seals = Mutex::new(Vec::new());
+        let find = |name: &SectionName| -> Result<Arc<Section>> {
+            let found = self.find_recorded(*name, forms, snapshot.is_some())?;
+            let (section, seals) = found.ok_or_else(|| LoadError::SectionGone { name: name.to_string() })?;
+            missing_seals.lock().unwrap_or_else(PoisonError::into_inner).extend(seals);
+            if prefaulted && forms == NeededForms::Plain {
+                section.segment().prefault()?;
+            }
+            Ok(section)
+        };
+        let state = State::reopen(served, &self.filter, |names| names.par_iter().map(find).collect())?;
+        let mut state = state.omitting_plain_rows(self.compacts_without_plain_rows(has_packed_snapshots));
+        let seals = missing_seals.into_inner().unwrap_or_else(PoisonError::into_inner);
+        if let Some(snapshot) = snapshot.filter(|_| !seals.is_empty()) {
+            state = state.with_resumed_check(&snapshot, seals, &self.segments);
+            if !self.defers_check_of(forms) {
+                state.check_snapshot(|| false)?;
+            }
+        }
         Ok(Loaded { state: Arc::new(state), reference: served.manifest, manifest: None })
     }
 
-    fn reopen_section(&self, name: SectionName, is_packed: bool, prefaulted: bool) -> Result<Arc<Section>> {
-        let found = self.find_recorded(name, is_packed)?;
-        let section = found.ok_or_else(|| LoadError::SectionGone { name: name.to_string() })?;
-        if prefaulted && !is_packed {
-            section.segment().prefault()?;
+    /// Returns the snapshot of a state that may have been recorded before its check ended, unless that has failed.
+    fn snapshot_under_check(&self, served: &ServedState) -> Option<String> {
+        let files = served.types.iter().filter_map(|own| CheckFile::of(&self.segments, &own.name, &own.base));
+        let mut notes: Vec<_> = files.filter_map(|file| file.read()).collect();
+        if notes.iter().any(|note| note.progress == CheckProgress::Failed) {
+            return None;
         }
-        Ok(section)
+        notes.pop().map(|note| note.snapshot)
     }
 
     /// Records the newest version, which log entry `sequence` names, for processes that load it next. A failure costs them only time.

@@ -88,7 +88,8 @@ impl VersionLoader {
             let last = blobs.pop().expect("the route has steps");
             let start = current.filter(|_| !matches!(route, Route::Snapshot { .. }));
             let (mut state, mut fetched_bytes) = (start.map(|loaded| Arc::clone(&loaded.state)), 0);
-            // The compactions on the way need plain rows.
+            let omits_plain_rows = self.compacts_without_plain_rows(manifest.has_packed_snapshots());
+            // The compactions on the way need checked rows.
             let checking = self.clone().deferring_checks(false);
             for reference in blobs {
                 let blob = checking.fetch_on_route(reference, manifest, &requests).await?;
@@ -96,6 +97,7 @@ impl VersionLoader {
                 let (refused_blobs, segments) = (Arc::clone(&self.refused_blobs), self.segments.clone());
                 let next = workers::run(move || {
                     let next = build(state, std::slice::from_ref(&blob), &refused_blobs, &segments, None)?;
+                    let next = next.omitting_plain_rows(omits_plain_rows);
                     // A restart needs the seals. It finds no record of the state unless that matches the manifest in the end.
                     blob.seal(&next);
                     let thresholds = CompactionThresholds::default().on_disk(&next, &segments);

@@ -9,6 +9,7 @@ use super::records::Records;
 use super::row::Row;
 use super::rows_fingerprint;
 use super::section::Section;
+use crate::cache::ServedShard;
 use crate::format::sections::index::Buckets;
 use crate::format::sections::message::SectionError;
 use crate::format::sections::shard::{Populated, ShardKeys, ShardRows};
@@ -87,9 +88,16 @@ impl Base {
         &self.shards
     }
 
-    /// Tells whether a shard is yet to be unpacked.
-    pub(super) fn lacks_plain_rows(&self) -> bool {
-        self.shards.iter().any(|shard| shard.records.section_if_present().is_none())
+    /// Tells whether the fingerprint is checked only after the base was opened.
+    pub(super) fn defers_check(&self) -> bool {
+        self.shards.iter().any(|shard| shard.records.defers_check())
+    }
+
+    /// Returns the names of the sections, as a recorded state has them.
+    pub(super) fn section_names(&self) -> Vec<ServedShard> {
+        let names =
+            |shard: &Shard| ServedShard { rows: shard.records.name(), keys: shard.keys_section.name() };
+        self.shards.iter().map(names).collect()
     }
 
     /// Returns the shards whose hash range overlaps that of `shard` in the sharding `other`.
@@ -196,6 +204,14 @@ impl Shard {
     /// Returns the fingerprint of the records, which are of type `type_id`. An error comes with the slot of its record.
     pub(crate) fn fingerprint(&self, type_id: TypeId) -> Result<Fingerprint, (u32, WireError)> {
         let records = &self.records;
+        if let Some(packed) = records.packed().filter(|_| records.published.is_some()) {
+            if let Some(known) = packed.section.fingerprint() {
+                return Ok(known);
+            }
+            if records.defers_check() || records.section_if_present().is_none() {
+                return rows_fingerprint::of_packed_rows(&packed.rows, type_id);
+            }
+        }
         let compute = || {
             let ShardRows { rows, populated } =
                 ShardRows::open(records.words()).expect("it was opened before");

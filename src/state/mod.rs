@@ -318,7 +318,7 @@ impl State {
     #[doc(hidden)]
     #[must_use]
     pub fn is_intact(&self) -> bool {
-        !self.has_failed_check() && self.segments().all(Segment::is_intact)
+        !self.has_wrong_rows() && self.segments().all(Segment::is_intact)
     }
 
     /// Returns the addresses of all mapped memory that the state reads.

@@ -119,8 +119,8 @@ impl Table {
         self.attach_published();
         let (records, fingerprint) = expected.unwrap_or((self.count, Fingerprint::default()));
         let found = if verify { verify_base(self, first_index)? } else { fingerprint };
-        // `State::check_snapshot` sums up the shards that are yet to be unpacked.
-        self.fingerprint = if self.base.lacks_plain_rows() { fingerprint } else { found };
+        // `State::check_snapshot` sums up the shards that were left out.
+        self.fingerprint = if self.base.defers_check() { fingerprint } else { found };
         Ok(self.check_content(records, fingerprint)?)
     }
 
@@ -130,19 +130,21 @@ impl Table {
         for (number, shard) in self.base.shards().iter().enumerate() {
             shard.records.read_ahead();
             verify_slots(self, number..number + 1)?;
-            self.fingerprint = self.fingerprint.plus(fingerprint_of(self, std::slice::from_ref(shard))?);
+            self.fingerprint = self.fingerprint.plus(fingerprint_of(self, shard)?);
             shard.records.section().release();
         }
         Ok(self.check_content(self.count, expected)?)
     }
 }
 
-/// Verifies all slots of the base and computes its fingerprint.
+/// Verifies all slots of the base and computes its fingerprint, without the shards whose check is deferred.
 fn verify_base(table: &Table, first_index: Option<&FirstIndex>) -> Result<Fingerprint, OpenError> {
     if !first_index.is_some_and(|index| index.verify_and_build(table)) {
         verify_slots(table, 0..table.base.shards().len())?;
     }
-    fingerprint_of(table, table.base.shards())
+    let shards = table.base.shards().par_iter().filter(|shard| !shard.records.defers_check());
+    let fingerprints = shards.map(|shard| fingerprint_of(table, shard));
+    fingerprints.try_reduce(Fingerprint::default, |left, right| Ok(left.plus(right)))
 }
 
 /// Verifies all slots of the shards with these numbers.
@@ -162,14 +164,10 @@ fn verify_slots(table: &Table, numbers: Range<usize>) -> Result<(), OpenError> {
     })
 }
 
-/// Leaves out the shards that are yet to be unpacked.
-pub(super) fn fingerprint_of(table: &Table, shards: &[Shard]) -> Result<Fingerprint, OpenError> {
-    let type_id = TypeId::of(table.name());
-    let shards = shards.par_iter().filter(|shard| shard.records.section_if_present().is_some());
-    let fingerprints = shards.map(|shard| {
-        shard.fingerprint(type_id).map_err(|(slot, error)| wrong_slot(table, shard, slot, malformed(error)))
-    });
-    fingerprints.try_reduce(Fingerprint::default, |left, right| Ok(left.plus(right)))
+/// Computes the fingerprint of a shard of `table`.
+pub(super) fn fingerprint_of(table: &Table, shard: &Shard) -> Result<Fingerprint, OpenError> {
+    let fingerprint = shard.fingerprint(TypeId::of(table.name()));
+    fingerprint.map_err(|(slot, error)| wrong_slot(table, shard, slot, malformed(error)))
 }
 
 fn wrong_slot(table: &Table, shard: &Shard, slot: u32, problem: String) -> OpenError {
@@ -187,6 +185,7 @@ pub(super) fn verify_slot(
     slot: u32,
     record: StructReader<'_>,
 ) -> Result<(), String> {
+    let record = record.undamaged().map_err(malformed)?;
     let hash = table.keys.hash_of(table.seed, record).map_err(malformed)?;
     if table.base.sharding().shard(hash) != number {
         return Err("has a record of another shard".to_owned());

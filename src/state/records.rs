@@ -16,7 +16,7 @@ use crate::wire::{StructReader, prefetch_struct};
 
 /// The rows of a shard or of a changes section.
 ///
-/// A shard that was published packed may lack its plain rows for a while. The methods that return them then unpack
+/// A shard that was published packed may lack its plain rows. The methods that return them then unpack
 /// the whole shard first, so lookups must not call those for a row that [is packed](Row::is_packed).
 #[derive(Debug)]
 pub(crate) struct Records {
@@ -88,6 +88,7 @@ impl Records {
     }
 
     /// Returns the section of the plain rows, unless they are yet to be unpacked.
+    #[inline]
     pub(super) fn section_if_present(&self) -> Option<&Arc<Section>> {
         match self.was_opened_plain() {
             true => Some(&self.plain.section),
@@ -99,6 +100,11 @@ impl Records {
     pub(super) fn plain_bytes(&self) -> u64 {
         let expected = || self.published.as_ref().map_or(0, |published| published.expected_bytes());
         self.section_if_present().map_or_else(expected, |section| section.name().length)
+    }
+
+    /// Tells whether the fingerprint is checked only after the base was opened.
+    pub(super) fn defers_check(&self) -> bool {
+        self.published.as_ref().is_some_and(|published| published.defers_check)
     }
 
     #[inline(always)]
@@ -177,8 +183,17 @@ impl Records {
         if row < self.plain.rows.len() {
             return self.plain.rows.row(self.plain.list.segment().words(), row);
         }
-        let plain = self.unpacked();
-        plain.rows.row(plain.list.segment().words(), row)
+        match self.unpacked_unless_damaged() {
+            Some(plain) => plain.rows.row(plain.list.segment().words(), row),
+            None => StructReader::damaged(),
+        }
+    }
+
+    /// Returns `None` if the plain rows would come from a file with the wrong hash.
+    #[cold]
+    #[inline(never)]
+    fn unpacked_unless_damaged(&self) -> Option<&PlainRows> {
+        self.published.as_ref().map_or(Some(&self.plain), |published| published.plain_unless_damaged())
     }
 
     #[inline(always)]

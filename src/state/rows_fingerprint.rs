@@ -2,6 +2,7 @@
 //!
 //! It is most of the work of verifying a snapshot. The loader computes it for each section that arrives, while it fetches the others.
 
+use crate::format::sections::packed::{PackedRows, UnpackedRow, Wanted};
 use crate::format::sections::rows::RowList;
 use crate::format::sections::shard::{Populated, ShardRows};
 use crate::identifiers::{Fingerprint, TypeId};
@@ -31,6 +32,20 @@ pub(super) fn of_rows(
         if populated.get(words, slot) {
             message.clear();
             gather(rows.row(words, slot), &mut message).map_err(|error| (slot, error))?;
+            sum = sum.plus(Fingerprint::of_record(type_id, record_hash(&message)));
+        }
+    }
+    Ok(sum)
+}
+
+/// As [`of_rows`], for packed rows. Unused slots must unpack too, because lookups read them.
+pub(super) fn of_packed_rows(rows: &PackedRows, type_id: TypeId) -> Result<Fingerprint, (u32, WireError)> {
+    let (mut sum, mut row, mut message) = (Fingerprint::default(), UnpackedRow::default(), Vec::new());
+    for slot in 0..rows.len() {
+        rows.unpack(slot, &Wanted::ALL, &mut row).map_err(|_| (slot, WireError::DamagedRow))?;
+        message.clear();
+        gather(row.reader(), &mut message).map_err(|error| (slot, error))?;
+        if rows.is_populated(slot) {
             sum = sum.plus(Fingerprint::of_record(type_id, record_hash(&message)));
         }
     }

@@ -64,6 +64,12 @@ impl Section {
         self
     }
 
+    /// As [`Section::with_fingerprint`], for packed rows that this process has made of the message `plain`.
+    pub(super) fn with_fingerprint_of(mut self, plain: &[u64], type_id: TypeId) -> Self {
+        self.fingerprint = rows_fingerprint::of_section(plain, type_id);
+        self
+    }
+
     /// Returns the fingerprint of the records, if it is known.
     pub(super) fn fingerprint(&self) -> Option<Fingerprint> {
         self.fingerprint

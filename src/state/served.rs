@@ -7,7 +7,7 @@ use std::time::SystemTime;
 use super::open::TypeSections;
 use super::table::AppliedStep;
 use super::{ApplyError, ContentError, Section, State};
-use crate::cache::{SectionName, ServedShard, ServedState, ServedStep, ServedType};
+use crate::cache::{SectionName, ServedState, ServedStep, ServedType};
 use crate::error::{Classify, ErrorKind};
 use crate::format::Tags;
 use crate::format::sections::slots::slots_bits;
@@ -28,12 +28,7 @@ impl State {
             name: recorded_name(table.name(), &self.filter),
             record_count: table.len(),
             fingerprint: table.fingerprint(),
-            base: table
-                .base
-                .shards()
-                .iter()
-                .map(|shard| ServedShard { rows: shard.records.name(), keys: shard.keys_section.name() })
-                .collect(),
+            base: table.base.section_names(),
             overlay: table
                 .applied
                 .iter()
@@ -61,7 +56,7 @@ impl State {
         }
     }
 
-    /// Opens a recorded state from sections that are still sealed. Types that `filter` excludes are left out.
+    /// Opens a recorded state from its sections, without verifying them. Types that `filter` excludes are left out.
     ///
     /// `find` returns the sections with the given names, in the same order.
     pub(crate) fn reopen(

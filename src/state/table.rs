@@ -8,6 +8,7 @@ use rayon::prelude::*;
 use super::base::{Base, Shard, Slot};
 use super::number::NumberKeys;
 use super::overlay::Overlay;
+use super::packed::Searches;
 use super::row::Row;
 use super::section::Section;
 use crate::cache::SectionName;
@@ -42,6 +43,7 @@ pub struct Table {
     pub(crate) fingerprint: Fingerprint,
     /// `None` for a whole type. The shards of other parts are empty, and the sections of a step divide the part.
     pub(crate) part: Option<Part>,
+    pub(crate) searches: Arc<Searches>,
 }
 
 /// A step between two versions that was applied to a table.
@@ -129,7 +131,8 @@ impl Table {
     /// Returns an empty table of the same type.
     pub(crate) fn emptied(&self) -> Self {
         let (name, keys) = (Arc::clone(&self.name), Arc::clone(&self.keys));
-        Self { part: self.part, ..Self::without_records(name, keys, self.seed, self.width) }
+        let searches = Arc::clone(&self.searches);
+        Self { part: self.part, searches, ..Self::without_records(name, keys, self.seed, self.width) }
     }
 
     fn without_records(name: Arc<str>, keys: Arc<KeyPlan>, seed: KeySeed, width: RowWidth) -> Self {
@@ -146,6 +149,7 @@ impl Table {
             count: 0,
             fingerprint: Fingerprint::default(),
             part: None,
+            searches: Arc::default(),
         }
     }
 
@@ -287,6 +291,7 @@ impl Table {
     /// Iterates over all records, in no particular order.
     #[inline]
     pub fn rows(&self) -> impl Iterator<Item = Row<'_>> {
+        self.searches.note_scan();
         let shards = 0..self.base.shards().len();
         let base = shards.flat_map(|shard| self.shard_rows(shard));
         base.chain(self.overlay_rows()).map(|(_, row)| row)
@@ -294,6 +299,7 @@ impl Table {
 
     /// Iterates over all records in parallel.
     pub(crate) fn par_rows(&self) -> impl ParallelIterator<Item = Row<'_>> {
+        self.searches.note_scan();
         self.par_rows_unlike(None)
     }
 
@@ -312,6 +318,7 @@ impl Table {
 
     /// Splits the records into parts, for a scan that threads share or that is continued later. A table returns the same parts each time.
     pub fn parts(&self) -> impl Iterator<Item = impl Iterator<Item = Row<'_>> + Send> {
+        self.searches.note_scan();
         self.parts_of(self.base.shards())
     }
 
@@ -431,7 +438,7 @@ impl ByKey<'_> {
 
     #[inline(never)]
     fn matches_fields(self, table: &Table, row: Row<'_>) -> bool {
-        row.with_key(|record| table.keys.matches(record, self.0))
+        row.with_key(|record| table.keys.matches(record, self.0) || record.is_damaged())
     }
 }
 

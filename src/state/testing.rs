@@ -46,7 +46,7 @@ pub(crate) fn base_of(items: &Items) -> State {
     let empty = State::without_records(DatasetId([1; 16]), Version::NONE, SEED, Arc::clone(&schema));
     let (filled, segments) = (step(&empty, &Items::new(), items), SegmentStore::heap());
     let encoder = TableEncoder { table: &filled.tables()[0], segments: &segments, blob: None };
-    let shards = encoder.write_base(|| false).unwrap();
+    let shards = encoder.write_base(super::encode::StoredForm::Plain, || false).unwrap();
     let expected = Some((items.len() as u64, fingerprint_of(items)));
     let types = vec![TypeSections { name: "Item".to_owned(), expected, shards, first_index: None }];
     State::open(DatasetId([1; 16]), Version(1), SEED, schema, Tags::new(), types, true).unwrap()

@@ -120,6 +120,10 @@ pub enum WireError {
         /// The requested index.
         index: u32,
     },
+    /// A packed row cannot be unpacked.
+    #[doc(hidden)]
+    #[error("a packed row is damaged; try again when the consumer has loaded the version anew")]
+    DamagedRow,
 }
 
 impl Classify for WireError {

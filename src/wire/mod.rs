@@ -30,6 +30,7 @@ mod arrange;
 mod builder;
 mod canonical;
 mod copy_error;
+mod damaged;
 mod dynamic;
 mod dynamic_debug;
 mod dynamic_value;

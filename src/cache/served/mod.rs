@@ -1,7 +1,8 @@
 //! The last served state of a dataset, so that a restart needs no network (keeps semantics 24).
 //!
 //! A [`ServedState`] names the sections of a state. If the state directory still has them, a consumer restores the state without replaying a chain of
-//! deltas. It is written after each refresh, when all sections are sealed. Processes with different URLs, rings, types or parts write different files (keeps
+//! deltas. It is written after each refresh. Its sections are sealed, or else its base has a note in `checks/`.
+//! Processes with different URLs, rings, types or parts write different files (keeps
 //! semantics 22).
 
 mod codec;

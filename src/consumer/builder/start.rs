@@ -97,6 +97,7 @@ impl ConsumerBuilder {
             .with_chosen_transfer(self.transfer)
             .with_types(self.types)
             .with_row_form(form)
+            .unpacking_lookups(self.unpacks_lookups)
             .deferring_checks(self.unpacks_lookups)
             .with_indexer(indexer.clone())
             .with_progress(self.progress);

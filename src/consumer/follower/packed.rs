@@ -50,7 +50,7 @@ impl Follower {
 
     /// Tells whether the current state must be loaded again, on another route.
     pub(super) fn has_wrong_snapshot(&self) -> bool {
-        self.loaded.as_ref().is_some_and(|loaded| loaded.state.has_failed_check())
+        self.loaded.as_ref().is_some_and(|loaded| loaded.state.has_wrong_rows())
     }
 
     /// Reports that the snapshot `object`, on which `state` builds, has failed its check (keeps semantics 22).

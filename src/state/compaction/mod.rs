@@ -14,11 +14,13 @@ use std::sync::Arc;
 pub use error::CompactionError;
 pub use thresholds::CompactionThresholds;
 
+use super::encode::StoredForm;
 use super::table::AppliedStep;
 use super::{EncodeError, Row, State, Table, TableEncoder};
 use crate::cache::SegmentStore;
 use crate::identifiers::{Fingerprint, Version};
 use crate::index::bits::SharedBits;
+use crate::wire::WireError;
 use thresholds::CompactionKind;
 
 /// The compacted tables of a state.
@@ -67,10 +69,18 @@ impl Compaction {
         let mut tables = Vec::new();
         for (table, kind) in due {
             let compacted = match kind {
-                CompactionKind::Levels => table.with_merged_levels(),
-                CompactionKind::Base => table.with_new_base(segments, &stopped)?,
-                CompactionKind::Changes => table.with_merged_changes(segments, state.version())?,
+                CompactionKind::Levels => Ok(table.with_merged_levels()),
+                CompactionKind::Base => {
+                    table.with_new_base(state.form_of_new_base(table, segments), segments, &stopped)
+                }
+                CompactionKind::Changes => table.with_merged_changes(segments, state.version()),
             };
+            let compacted = compacted.inspect_err(|_| {
+                // A damaged file would fail each later compaction too.
+                if !stopped() {
+                    table.verify_packed_files();
+                }
+            })?;
             tables.push(CompactedTable { original: Arc::clone(table), compacted, kind });
         }
         Ok(Self { version: state.version(), tables })
@@ -150,6 +160,22 @@ impl CompactedTable {
     }
 }
 
+impl State {
+    /// Chooses the form in which a compaction stores `table`. A consumer of packed rows packs a plain base afterwards.
+    fn form_of_new_base(&self, table: &Table, segments: &SegmentStore) -> StoredForm {
+        let is_packed = self.snapshot.omits_plain_rows && table.packs_changes();
+        let Some(directory) = segments.state_directory().filter(|_| is_packed) else {
+            return StoredForm::Plain;
+        };
+        let plain_bytes = table.base.shards().iter().map(|shard| shard.records.plain_bytes()).sum();
+        if table.searches.are_steady() && table.expect_room_for_plain_rows(plain_bytes, directory).is_ok() {
+            StoredForm::Both
+        } else {
+            StoredForm::Packed
+        }
+    }
+}
+
 impl Table {
     /// Tells whether this table has the same base as `earlier`, and all of its steps.
     pub(super) fn extends(&self, earlier: &Self) -> bool {
@@ -168,13 +194,14 @@ impl Table {
 
     fn with_new_base(
         &self,
+        form: StoredForm,
         segments: &SegmentStore,
         stopped: impl Fn() -> bool + Sync,
     ) -> Result<Self, CompactionError> {
-        let shards = TableEncoder { table: self, segments, blob: None }.write_base(stopped)?;
-        let (mut table, packs) = (self.emptied(), self.packs_changes());
-        table.open_base(shards, Some((self.count, self.fingerprint)), !packs, None)?;
-        if packs {
+        let shards = TableEncoder { table: self, segments, blob: None }.write_base(form, stopped)?;
+        let (mut table, packs_later) = (self.emptied(), form == StoredForm::Plain && self.packs_changes());
+        table.open_base(shards, Some((self.count, self.fingerprint)), !packs_later, None)?;
+        if packs_later {
             table.verify_shard_by_shard()?;
         }
         Ok(table)
@@ -186,7 +213,9 @@ impl Table {
             base: Arc::clone(&self.base),
             slots: SharedBits::new(self.slots.len()),
             count: self.base.records(),
-            fingerprint: self.fingerprint_of_base()?,
+            fingerprint: self
+                .fingerprint_of_base()
+                .map_err(|error| EncodeError::record(self.name(), error))?,
             ..self.emptied()
         };
         if table.fingerprint != self.fingerprint {
@@ -206,11 +235,11 @@ impl Table {
     }
 
     /// Computes the fingerprint of the base, including its dead rows.
-    fn fingerprint_of_base(&self) -> Result<Fingerprint, EncodeError> {
+    pub(super) fn fingerprint_of_base(&self) -> Result<Fingerprint, WireError> {
         let mut scratch = Vec::new();
         let mut sum = |rows: &mut dyn Iterator<Item = Row<'_>>| {
             let shares = rows.map(|row| self.fingerprint_of_row(row, &mut scratch));
-            shares.sum::<Result<Fingerprint, _>>().map_err(|error| EncodeError::record(self.name(), error))
+            shares.sum::<Result<Fingerprint, _>>()
         };
         let added = sum(&mut self.overlay.rows().map(|(_, row)| row))?;
         let dead = sum(&mut self.base_rows_died_since(&SharedBits::new(self.slots.len())))?;

@@ -9,10 +9,11 @@ use crate::format::SectionKind;
 use crate::format::sections::packed::PACKING_MEMORY_BYTES;
 use crate::format::sections::shard::{ShardError, ShardRecords};
 use crate::format::sections::sharding::{ShardSizes, Sharding};
+use crate::identifiers::KeyHash;
 use crate::index::perfect_hash::BuildError;
 use crate::segment::Words;
-use crate::state::{Position, Row, ShardedSections, Table};
-use crate::wire::{StructReader, key_text};
+use crate::state::{Position, Row, RowError, ShardedSections, Table};
+use crate::wire::{StructReader, gather, key_text};
 use crate::workers::{Spares, map_few_at_once, threads_for};
 
 /// The memory for a record besides its row: its place in the list of the shard, and in the construction of the perfect hash.
@@ -34,6 +35,15 @@ pub(crate) struct BaseEncoder<'e> {
     pub(crate) added: Option<&'e dyn AddedRecords>,
 }
 
+/// The form in which the segment store gets the rows of a base.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::state) enum StoredForm {
+    Plain,
+    Packed,
+    /// Packed, with plain rows for searches.
+    Both,
+}
+
 /// The split of a base, and the average size of its shards.
 #[derive(Clone, Copy)]
 struct Split {
@@ -44,11 +54,12 @@ struct Split {
 
 impl TableEncoder<'_> {
     /// Writes all records of the table as a base; see [`write_bases`].
-    pub(crate) fn write_base(
+    pub(in crate::state) fn write_base(
         &self,
+        form: StoredForm,
         stopped: impl Fn() -> bool + Sync,
     ) -> Result<Vec<ShardedSections>, EncodeError> {
-        Ok(write_bases(&[BaseEncoder { encoder: *self, added: None }], &stopped)?.remove(0))
+        Ok(write_bases_as(form, &[BaseEncoder { encoder: *self, added: None }], &stopped)?.remove(0))
     }
 }
 
@@ -56,6 +67,14 @@ impl TableEncoder<'_> {
 ///
 /// Reads the rows of the tables twice, and added records once. Fails with [`EncodeError::Cancelled`] once `stopped` returns true.
 pub(crate) fn write_bases(
+    bases: &[BaseEncoder<'_>],
+    stopped: &(dyn Fn() -> bool + Sync),
+) -> Result<Vec<Vec<ShardedSections>>, EncodeError> {
+    write_bases_as(StoredForm::Plain, bases, stopped)
+}
+
+fn write_bases_as(
+    form: StoredForm,
     bases: &[BaseEncoder<'_>],
     stopped: &(dyn Fn() -> bool + Sync),
 ) -> Result<Vec<Vec<ShardedSections>>, EncodeError> {
@@ -67,12 +86,13 @@ pub(crate) fn write_bases(
         .flat_map(|(base, split)| own(base, split).map(move |shard| (base, *split, shard)));
     let shards: Vec<_> = shards.collect();
     let largest = splits.iter().map(Split::memory_bytes).max().unwrap_or(0);
-    let packs_rows = bases.iter().any(|base| base.encoder.blob.is_some_and(|blob| blob.packs_rows));
+    let packs_rows = form != StoredForm::Plain
+        || bases.iter().any(|base| base.encoder.blob.is_some_and(|blob| blob.packs_rows));
     let largest = if packs_rows { largest + largest.min(PACKING_MEMORY_BYTES) } else { largest };
     let spares = Spares::new();
     let written = map_few_at_once(&shards, threads_for(largest), |(base, split, shard)| match stopped() {
         true => Err(EncodeError::Cancelled { type_name: base.encoder.table.name().to_owned() }),
-        false => base.write_shard(*split, *shard, &spares),
+        false => base.write_shard(*split, *shard, form, &spares),
     });
     let mut written = written?.into_iter();
     let complete = bases.iter().zip(&splits).map(|(base, split)| {
@@ -89,15 +109,17 @@ impl Split {
     }
 }
 
-impl<'e> BaseEncoder<'e> {
+impl BaseEncoder<'_> {
     /// Measures all records.
     fn split(&self) -> Result<Split, EncodeError> {
         let table = self.encoder.table;
         let add = |mut sizes: ShardSizes, rows: &mut dyn Iterator<Item = (Position, Row<'_>)>| {
             for (_, row) in rows {
-                let words = row.with_record(|record| table.words_of(record));
-                let words = words.map_err(|error| EncodeError::record(table.name(), error))?;
-                sizes.add(hash_of(table, row)?, u64::from(words) * 8);
+                let measured = row.with_record(|record| {
+                    Ok::<_, RowError>((table.words_of(record)?, table.keys.hash_of(table.seed, record)?))
+                });
+                let (words, hash) = measured.map_err(|error| EncodeError::record(table.name(), error))?;
+                sizes.add(hash, u64::from(words) * 8);
             }
             Ok::<_, EncodeError>(sizes)
         };
@@ -117,10 +139,12 @@ impl<'e> BaseEncoder<'e> {
         &self,
         split: Split,
         shard: u32,
+        form: StoredForm,
         spares: &Spares<Words>,
     ) -> Result<ShardedSections, EncodeError> {
         let (encoder, table) = (self.encoder, self.encoder.table);
-        let records = self.records_of(split, shard)?;
+        let mut unpacked = Words::default();
+        let records = self.records_of(split, shard, form, &mut unpacked)?;
         let sections =
             records.write_reusing(spares.take().unwrap_or_default(), table.width, with_margin(split.bytes));
         let sections = sections.map_err(|error| match error {
@@ -128,26 +152,52 @@ impl<'e> BaseEncoder<'e> {
             error => EncodeError::shard(table.name(), error),
         })?;
         drop(records);
-        let sources = &table.base.shards()[table.base.overlapping(split.sharding, shard)];
-        sources.iter().for_each(|source| source.records.release_if_packed());
-        let rows = encoder.add_rows(&sections.rows, shard, split.sharding)?;
-        if table.packs_changes() {
-            rows.release();
-        }
+        drop(unpacked);
+        let rows = if form == StoredForm::Plain {
+            let sources = &table.base.shards()[table.base.overlapping(split.sharding, shard)];
+            sources.iter().for_each(|source| source.records.release_if_packed());
+            let rows = encoder.add_rows(&sections.rows, shard, split.sharding)?;
+            if table.packs_changes() {
+                rows.release();
+            }
+            rows
+        } else {
+            encoder.add_packed_rows(&sections.rows, form == StoredForm::Both)?
+        };
         spares.put(sections.rows);
         Ok((rows, encoder.add_section(&sections.keys, SectionKind::Keys, shard, split.sharding)?))
     }
 
-    fn records_of(&self, split: Split, shard: u32) -> Result<ShardRecords<'e>, EncodeError> {
+    /// Lists the records of a shard. Those that are read from packed rows are kept in `unpacked`.
+    fn records_of<'r>(
+        &'r self,
+        split: Split,
+        shard: u32,
+        form: StoredForm,
+        unpacked: &'r mut Words,
+    ) -> Result<ShardRecords<'r>, EncodeError> {
         let (table, sharding) = (self.encoder.table, split.sharding);
         let mut records = ShardRecords::with_capacity(with_margin(split.records));
+        let (mut message, mut places) = (Vec::new(), Words::default());
         for own in table.base.overlapping(sharding, shard) {
             for (_, row) in table.shard_rows(own) {
-                let hash = hash_of(table, row)?;
-                if sharding.shard(hash) == shard {
-                    records.push(hash, row.reader());
+                if row.lacks_plain_form() || form == StoredForm::Packed && row.is_packed() {
+                    let hash = read_message(table, row, &mut message)?;
+                    if sharding.shard(hash) == shard {
+                        places.extend([hash.0, unpacked.len() as u64, message.len() as u64]);
+                        unpacked.extend_from_slice(&message);
+                    }
+                } else {
+                    let hash = hash_of(table, row)?;
+                    if sharding.shard(hash) == shard {
+                        records.push(hash, row.reader());
+                    }
                 }
             }
+        }
+        let unpacked: &'r [u64] = unpacked;
+        for &[hash, start, length] in places.as_chunks().0 {
+            records.push_own_message(KeyHash(hash), &unpacked[start as usize..][..length as usize]);
         }
         for (hash, position) in table.overlay.rows_of_shard(sharding, shard) {
             records.push(hash, table.row(Position::Overlay(position)).reader());
@@ -157,6 +207,16 @@ impl<'e> BaseEncoder<'e> {
         }
         Ok(records)
     }
+}
+
+/// Replaces `message` by the canonical message of `row`, and returns its key hash. A packed row is unpacked once.
+fn read_message(table: &Table, row: Row<'_>, message: &mut Vec<u64>) -> Result<KeyHash, EncodeError> {
+    message.clear();
+    let hash = row.with_record(|record| {
+        gather(record, message)?;
+        Ok::<_, RowError>(table.keys.hash_of(table.seed, record)?)
+    });
+    hash.map_err(|error| EncodeError::record(table.name(), error))
 }
 
 /// Returns a size that few shards exceed, given the average.

@@ -13,6 +13,7 @@ mod since;
 
 use std::sync::Arc;
 
+pub(super) use base::StoredForm;
 pub(crate) use base::{AddedRecords, BaseEncoder, write_bases};
 pub use error::EncodeError;
 

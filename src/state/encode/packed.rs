@@ -1,4 +1,4 @@
-//! Writing the packed shards of a snapshot.
+//! Writing the packed shards of a snapshot or of a compaction.
 //!
 //! The tables of a shard are learnt from its own rows alone, so that no erased value survives in them.
 
@@ -15,7 +15,8 @@ use crate::format::sections::sharding::Sharding;
 use crate::format::{SectionId, SectionKind};
 use crate::identifiers::TypeId;
 use crate::segment::Segment;
-use crate::state::Section;
+use crate::state::packed::store_packed;
+use crate::state::{PublishedRows, Section};
 
 impl TableEncoder<'_> {
     /// Adds a framed rows section to the segment store, and to the blob in the form that this asks for.
@@ -35,6 +36,25 @@ impl TableEncoder<'_> {
             return Ok(self.store(bytemuck::cast_slice(framed))?);
         }
         self.add_section(framed, kind, part, parts)
+    }
+
+    /// Adds the packed form of a framed rows section to the segment store, unless the shard stays plain.
+    pub(super) fn add_packed_rows(
+        &self,
+        framed: &[u64],
+        keeps_plain: bool,
+    ) -> Result<Arc<Section>, EncodeError> {
+        let (name, plain) = (self.table.name(), &framed[1..]);
+        let is_empty = ShardRows::open(plain)?.rows.is_empty();
+        let packed = if is_empty { None } else { store_packed(name, plain, self.segments)? };
+        let Some(packed) = packed else { return Ok(Section::store(framed, self.segments)?) };
+        // The packer has compared each row with the plain one, and opening the base verifies the slots.
+        let packed = Arc::new(packed.with_fingerprint_of(plain, TypeId::of(name)));
+        let rows = PublishedRows::open(packed, Some(size_of_val(framed) as u64), self.segments)?;
+        if keeps_plain && !rows.reuse_plain()? {
+            rows.store_plain(framed)?;
+        }
+        Ok(rows.into_packed())
     }
 
     /// Packs the rows section with the message `plain`. Returns `None` if it stays plain.

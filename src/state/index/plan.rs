@@ -98,7 +98,7 @@ impl Plan {
     #[inline(always)]
     pub(super) fn has_key(&self, row: Row<'_>, key: &[u8]) -> bool {
         let Some(direct) = &self.direct else { return false };
-        row.with_pointers(&self.wanted, |record| direct.has_key(record, key))
+        row.with_pointers(&self.wanted, |record| direct.has_key(record, key) || record.is_damaged())
     }
 
     /// Names the result of this plan for `input`. Other fields of the schema and the name of the index do not count.
@@ -166,7 +166,7 @@ impl KeyReader<'_> {
         record: StructReader<'_>,
         mut each: impl FnMut(&[u8], bool),
     ) -> Result<(), Problem> {
-        let plan = self.plan;
+        let (plan, record) = (self.plan, record.undamaged()?);
         if let Some(direct) = &plan.direct {
             return Ok(direct.visit(record, &mut self.key, each)?);
         }

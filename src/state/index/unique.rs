@@ -77,7 +77,7 @@ impl Index {
         let mut keys = rows.map(|row| {
             let mut bytes = Vec::new();
             // A key that cannot be read is shown as `?`.
-            let _ = self.table.keys.write_bytes(row.reader(), &mut bytes);
+            let _ = row.with_key(|record| self.table.keys.write_bytes(record, &mut bytes));
             key_text(self.table.keys.kinds(), &bytes)
         });
         keys.sort();

@@ -1,21 +1,24 @@
-//! The check of a packed snapshot that is served before it is unpacked (keeps semantics 22).
+//! The check of a packed snapshot that is served before its fingerprints are known (keeps semantics 22).
 //!
-//! Its hashes and slots were checked when it was opened. Its fingerprints need the plain rows.
+//! Its hashes and slots were checked when it was opened. The progress is noted after each shard, so that the next
+//! process continues there. Sections get their seals only at the end.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use crate::cache::{CacheError, PendingSeal};
+use crate::cache::{CheckFile, CheckProgress, PendingSeal, SegmentStore};
+use crate::format::sections::message::SectionError;
 use crate::identifiers::Fingerprint;
-use crate::state::base::Shard;
 use crate::state::open::fingerprint_of;
-use crate::state::{OpenError, State, Table};
+use crate::state::{ContentError, OpenError, State, Table};
 
 /// What a state knows of packed snapshots. The states that come from it inherit this.
 #[derive(Clone, Debug, Default)]
 pub(in crate::state) struct SnapshotFacts {
     /// The setting of the dataset, for a state that was recorded. Other states have it in their manifest.
     pub(in crate::state) is_recorded_as_packed: bool,
+    /// Whether compactions write packed shards without their plain rows.
+    pub(in crate::state) omits_plain_rows: bool,
     check: Option<Arc<DeferredCheck>>,
 }
 
@@ -30,10 +33,16 @@ struct DeferredCheck {
 
 #[derive(Debug)]
 struct Pending {
-    /// The tables as the snapshot has them, with the fingerprints of its header.
-    tables: Vec<Arc<Table>>,
+    tables: Vec<UncheckedTable>,
     /// For the sections of the snapshot, and of the deltas since.
     seals: Vec<PendingSeal>,
+}
+
+/// A table whose base comes from the snapshot. Its fingerprint is the one that it should have.
+#[derive(Clone, Debug)]
+struct UncheckedTable {
+    table: Arc<Table>,
+    note: CheckFile,
 }
 
 impl DeferredCheck {
@@ -43,18 +52,59 @@ impl DeferredCheck {
 }
 
 impl State {
-    /// Notes the tables of the snapshot `object` that were opened without their plain rows.
-    #[must_use]
-    pub(crate) fn with_deferred_check(mut self, object: &str) -> Self {
-        let tables: Vec<_> =
-            self.tables.iter().filter(|table| table.base.lacks_plain_rows()).cloned().collect();
-        if !tables.is_empty() {
-            self.snapshot.check = Some(Arc::new(DeferredCheck {
-                object: object.to_owned(),
-                pending: Mutex::new(Some(Pending { tables, seals: Vec::new() })),
-                has_failed: AtomicBool::new(false),
-            }));
+    /// Begins the check of the snapshot `object`, if tables were opened without their fingerprints.
+    ///
+    /// A snapshot that has failed on this host before is checked at once.
+    pub(crate) fn with_deferred_check(
+        self,
+        object: &str,
+        segments: &SegmentStore,
+    ) -> Result<Self, OpenError> {
+        let deferring = self.tables.iter().filter(|table| table.base.defers_check());
+        let tables: Vec<_> = deferring
+            .map(|table| UncheckedTable::of(table, segments).expect("packed rows have a state directory"))
+            .collect();
+        for unchecked in &tables {
+            match unchecked.progress() {
+                Some(CheckProgress::Failed) => _ = unchecked.check(object, &|| false)?,
+                Some(progress) => unchecked.note.write(object, progress),
+                None => {
+                    unchecked.note.write(object, CheckProgress::Summed { shards: 0, sum: Fingerprint(0) })
+                }
+            }
         }
+        Ok(if tables.is_empty() {
+            self
+        } else {
+            self.with_check(object, Pending { tables, seals: Vec::new() })
+        })
+    }
+
+    /// Continues the check of the snapshot `object`, for a recorded state whose sections lack these `seals`.
+    #[must_use]
+    pub(crate) fn with_resumed_check(
+        self,
+        object: &str,
+        seals: Vec<PendingSeal>,
+        segments: &SegmentStore,
+    ) -> Self {
+        let tables = self.tables.iter().filter_map(|table| UncheckedTable::of(table, segments)).collect();
+        self.with_check(object, Pending { tables, seals })
+    }
+
+    fn with_check(mut self, object: &str, pending: Pending) -> Self {
+        self.snapshot.check = Some(Arc::new(DeferredCheck {
+            object: object.to_owned(),
+            pending: Mutex::new(Some(pending)),
+            has_failed: AtomicBool::new(false),
+        }));
+        self
+    }
+
+    /// Sets whether compactions write packed shards without their plain rows.
+    #[must_use]
+    pub(crate) fn omitting_plain_rows(mut self, omits_plain_rows: bool) -> Self {
+        self.snapshot.omits_plain_rows = omits_plain_rows;
         self
     }
 
@@ -94,52 +144,82 @@ impl State {
         }
     }
 
-    /// Unpacks the shards of the snapshot one after the other, and checks its fingerprints, unless `stopped` returns
-    /// true. The outer error is one of this host, and the next call continues. The inner one is the snapshot's.
-    pub(crate) fn check_snapshot(
-        &self,
-        stopped: impl Fn() -> bool,
-    ) -> Result<Result<(), OpenError>, CacheError> {
-        let Some(check) = &self.snapshot.check else { return Ok(Ok(())) };
+    /// Checks the fingerprints of the snapshot, and seals its sections. If `stopped` returns true before the end,
+    /// the next call continues, also in another process.
+    pub(crate) fn check_snapshot(&self, stopped: impl Fn() -> bool) -> Result<(), OpenError> {
+        let Some(check) = &self.snapshot.check else { return Ok(()) };
         let tables = check.pending().as_ref().map(|pending| pending.tables.clone()).unwrap_or_default();
-        for table in &tables {
-            let mut found = Fingerprint::default();
-            for shard in table.base.shards() {
-                if stopped() {
-                    return Ok(Ok(()));
-                }
-                match table.unpack_and_sum(shard)? {
-                    Ok(fingerprint) => found = found.plus(fingerprint),
-                    Err(error) => return Ok(Err(error)),
-                }
-            }
-            let unpacked = Table { fingerprint: found, ..Table::clone(table) };
-            if let Err(error) = unpacked.check_content(table.count, table.fingerprint) {
-                return Ok(Err(error.into()));
+        for unchecked in &tables {
+            if !unchecked.check(&check.object, &stopped)? {
+                return Ok(());
             }
         }
-        let shards = tables.iter().flat_map(|table| table.base.shards());
-        let of_plain_rows = shards.filter_map(|shard| shard.records.published.as_ref()?.seal());
+        let shards = tables.iter().flat_map(|unchecked| unchecked.table.published_shards());
+        let of_plain_rows = shards.filter_map(super::PublishedRows::seal);
         // Whoever sees that the check has ended can rely on the seals.
         let mut pending = check.pending();
         if let Some(Pending { seals, .. }) = pending.take() {
-            of_plain_rows.chain(seals).for_each(PendingSeal::seal_if_possible);
+            seals.into_iter().chain(of_plain_rows).for_each(PendingSeal::seal_if_possible);
         }
-        Ok(Ok(()))
+        Ok(())
     }
 }
 
-impl Table {
-    /// Returns the fingerprint of a shard. Its plain rows leave memory at once. The errors are as for [`State::check_snapshot`].
-    fn unpack_and_sum(&self, shard: &Shard) -> Result<Result<Fingerprint, OpenError>, CacheError> {
-        if let Some(published) = &shard.records.published
-            && let Err(error) = published.unpack()?
-        {
-            return Ok(Err(OpenError::Base { name: self.name().to_owned(), error: error.into() }));
+impl UncheckedTable {
+    /// Returns `None` for a table without a base.
+    fn of(table: &Arc<Table>, segments: &SegmentStore) -> Option<Self> {
+        let note = CheckFile::of(segments, table.name(), &table.base.section_names())?;
+        Some(Self { table: Arc::clone(table), note })
+    }
+
+    fn progress(&self) -> Option<CheckProgress> {
+        self.note.read().map(|note| note.progress)
+    }
+
+    /// Checks the base, which comes from the snapshot `object`, and notes the result. Returns false if it was `stopped`.
+    fn check(&self, object: &str, stopped: &impl Fn() -> bool) -> Result<bool, OpenError> {
+        self.compare(object, stopped).inspect_err(|_| {
+            self.note.write(object, CheckProgress::Failed);
+            self.table.verify_packed_files();
+        })
+    }
+
+    fn compare(&self, object: &str, stopped: &impl Fn() -> bool) -> Result<bool, OpenError> {
+        let table = &*self.table;
+        let Some(found) = self.sum_of_shards(object, stopped)? else { return Ok(false) };
+        let expected = table.fingerprint_of_base().map_err(|error| OpenError::Base {
+            name: table.name().to_owned(),
+            error: SectionError::from(error).into(),
+        })?;
+        if found != expected {
+            return Err(ContentError::Fingerprint { name: table.name().to_owned(), expected, found }.into());
         }
-        shard.records.read_ahead();
-        let fingerprint = fingerprint_of(self, std::slice::from_ref(shard));
-        shard.records.release_if_packed();
-        Ok(fingerprint)
+        self.note.write(object, CheckProgress::Summed { shards: table.base.shards().len(), sum: found });
+        Ok(true)
+    }
+
+    /// Adds the fingerprints of the shards that no process has summed up yet. Returns `None` if it was `stopped`.
+    fn sum_of_shards(
+        &self,
+        object: &str,
+        stopped: &impl Fn() -> bool,
+    ) -> Result<Option<Fingerprint>, OpenError> {
+        let (mut done, mut found) = (0, Fingerprint::default());
+        loop {
+            match self.progress() {
+                Some(CheckProgress::Summed { shards, sum }) if shards >= done => {
+                    (done, found) = (shards, sum)
+                }
+                // Only a check that passes as a whole replaces a failure.
+                Some(CheckProgress::Failed) => {}
+                _ => self.note.write(object, CheckProgress::Summed { shards: done, sum: found }),
+            }
+            let Some(shard) = self.table.base.shards().get(done) else { return Ok(Some(found)) };
+            if stopped() {
+                return Ok(None);
+            }
+            found = found.plus(fingerprint_of(&self.table, shard)?);
+            done += 1;
+        }
     }
 }

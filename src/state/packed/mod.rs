@@ -1,7 +1,7 @@
 //! Packed rows: a second, smaller form of the shards, which a snapshot has or a host derives (docs/internals/packed-rows.md).
 //!
-//! The plain shard stays mapped, so a [`Row`] can always be read in place. Code that must not wait for the disk unpacks the row instead. If that
-//! fails, the packed file was damaged after it was verified, and the plain row answers.
+//! Code that must not wait for the disk unpacks a [`Row`]. If that fails, the plain row answers, or else a record
+//! that is [an error](StructReader::undamaged).
 
 mod buffer;
 mod deferred;
@@ -9,6 +9,7 @@ mod keys;
 mod packing;
 mod published;
 mod reader;
+mod searches;
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -17,8 +18,10 @@ pub use buffer::RowBuffer;
 pub(super) use buffer::with_buffer;
 pub(super) use deferred::SnapshotFacts;
 pub(super) use keys::KeptBytes;
+pub(super) use packing::store_packed;
 pub(crate) use published::PublishedRows;
 pub use reader::TableReader;
+pub(super) use searches::Searches;
 
 use super::base::Shard;
 use super::{Row, Section, State, Table};
@@ -56,7 +59,28 @@ impl<'s> Row<'s> {
     #[inline(always)]
     fn unpack(self, wanted: &Wanted, buffer: &mut UnpackedRow) -> bool {
         let (records, slot) = self.place();
-        records.packed().is_some_and(|packed| packed.rows.unpack(slot, wanted, buffer).is_ok())
+        records.packed().is_some_and(|packed| {
+            packed.rows.unpack(slot, wanted, buffer).is_ok() || self.replace_damaged(buffer)
+        })
+    }
+
+    /// Puts the record that is an error into `buffer`. Returns false if the plain row can answer instead.
+    #[cold]
+    #[inline(never)]
+    fn replace_damaged(self, buffer: &mut UnpackedRow) -> bool {
+        if let Some(published) = &self.place().0.published {
+            published.note_unreadable_row();
+        }
+        buffer.mark_as_damaged();
+        self.lacks_plain_form()
+    }
+
+    /// Tells whether [`Row::reader`] would first unpack the whole shard.
+    #[doc(hidden)]
+    #[inline]
+    #[must_use]
+    pub fn lacks_plain_form(&self) -> bool {
+        self.place().0.section_if_present().is_none()
     }
 
     /// Returns the whole record, in `buffer` if it is packed.
@@ -111,6 +135,18 @@ impl<'s> Row<'s> {
 }
 
 impl Table {
+    /// Iterates over the shards whose packed rows came first.
+    fn published_shards(&self) -> impl Iterator<Item = &PublishedRows> {
+        self.base.shards().iter().filter_map(|shard| shard.records.published.as_deref())
+    }
+
+    /// Hashes the packed files again. If one is damaged, the next refresh replaces the state.
+    pub(super) fn verify_packed_files(&self) {
+        for published in self.published_shards().filter(|rows| rows.packed_section().segment().is_intact()) {
+            published.verify_hash();
+        }
+    }
+
     /// Iterates over the shards that have a packed form.
     pub(super) fn packed_shards(&self) -> impl Iterator<Item = (&Shard, &Packed)> {
         self.base.shards().iter().filter_map(|shard| Some((shard, shard.records.packed()?)))
@@ -132,10 +168,15 @@ impl State {
         segments.map(Segment::resident_bytes).sum()
     }
 
-    /// Returns the size of the state with both forms of its rows.
+    /// Returns the size of the state with all forms of its rows that the host has.
     pub(crate) fn disk_bytes(&self) -> u64 {
-        let packed = self.tables.iter().flat_map(|table| table.packed_shards());
-        self.memory_bytes() + packed.map(|(shard, _)| shard.records.plain_bytes()).sum::<u64>()
+        self.memory_bytes() + self.replaced_rows().map(|section| section.name().length).sum::<u64>()
+    }
+
+    /// Tells whether the version must be loaded anew: its snapshot is wrong, or a packed file is damaged.
+    pub(crate) fn has_wrong_rows(&self) -> bool {
+        let mut shards = self.tables.iter().flat_map(|table| table.published_shards());
+        self.has_failed_check() || shards.any(PublishedRows::has_wrong_hash)
     }
 
     /// Iterates over the segments that lookups and refreshes read.

@@ -87,23 +87,14 @@ impl Table {
         // The packed form is smaller, so it leaves room for the next deltas.
         segments.state_directory().map_or(Ok(()), |directory| directory.expect_free(plain.name().length))?;
         let recipe = packing_recipe(plain.name());
-        let mut pieces = Pieces { writer: segments.create(plain.name().length / 2)?, piece: Vec::new() };
         records.read_ahead();
-        match pack(plain.words(), &mut pieces) {
-            Ok(head) => {
-                let written = pieces.flush().and_then(|()| pieces.writer.overwrite_start(&head));
-                written.map_err(CacheError::of_section)?;
-                let (name, segment) = segments.finish_named(recipe, pieces.writer)?;
-                let name = name.unwrap_or_else(|| SectionName::of(segment.section_bytes()));
-                let is_attached = self.attach(records, Arc::new(Section::new(name, segment)));
-                assert!(is_attached, "a section that was just packed has the rows of its shard");
-            }
-            Err(PackError::StaysPlain(reason)) => {
-                tracing::info!(%reason, "a shard of type {} stays plain", self.name());
-                records.packing.get_or_init(|| None);
-                segments.store_derived(recipe, bytemuck::cast_slice(&STAYS_PLAIN))?;
-            }
-            Err(PackError::Write(error)) => return Err(CacheError::of_section(error)),
+        if let Some(section) = store_packed(self.name(), plain.words(), segments)? {
+            segments.note_derived(recipe, section.name());
+            let is_attached = self.attach(records, Arc::new(section));
+            assert!(is_attached, "a section that was just packed has the rows of its shard");
+        } else {
+            records.packing.get_or_init(|| None);
+            segments.store_derived(recipe, bytemuck::cast_slice(&STAYS_PLAIN))?;
         }
         Ok(())
     }
@@ -127,6 +118,30 @@ impl Table {
         let key = if self.keys.is_keyless() { Wanted::ALL } else { Wanted::only(self.keys.pointers()) };
         records.packing.get_or_init(|| Some(Packed { section, rows, key }));
         true
+    }
+}
+
+/// Packs the rows section with the message `plain`, and stores the result. Returns `None` if it stays plain.
+pub(in crate::state) fn store_packed(
+    type_name: &str,
+    plain: &[u64],
+    segments: &SegmentStore,
+) -> Result<Option<Section>, CacheError> {
+    let mut pieces = Pieces { writer: segments.create(size_of_val(plain) as u64 / 2)?, piece: Vec::new() };
+    match pack(plain, &mut pieces) {
+        Ok(head) => {
+            let written = pieces.flush().and_then(|()| pieces.writer.overwrite_start(&head));
+            written.map_err(CacheError::of_section)?;
+            let (segment, seal) = pieces.writer.finish(None)?.split();
+            let name = seal.name().unwrap_or_else(|| SectionName::of(segment.section_bytes()));
+            seal.seal_if_possible();
+            Ok(Some(Section::new(name, segment)))
+        }
+        Err(PackError::StaysPlain(reason)) => {
+            tracing::info!(%reason, "a shard of type {type_name} stays plain");
+            Ok(None)
+        }
+        Err(PackError::Write(error)) => Err(CacheError::of_section(error)),
     }
 }
 

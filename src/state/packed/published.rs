@@ -1,8 +1,10 @@
-//! The packed rows that a snapshot had, and the plain rows that the host derives from them.
+//! A shard whose packed rows come first: from a snapshot, or from the compaction of such a shard.
 //!
-//! The plain rows are a computed section like an index, but they are sealed only together with their snapshot.
+//! Its plain rows are derived only for programs that read them. They are a computed section like an index, but
+//! get no seal before the packed rows have one.
 
 use std::panic::RefUnwindSafe;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use crate::cache::{CacheError, PendingSeal, SectionName, SegmentStore, unpacking_recipe};
@@ -14,18 +16,26 @@ use crate::state::Section;
 use crate::state::records::PlainRows;
 use crate::state::section::Form;
 
-/// The rows of a shard that was published packed.
+/// The packed rows of a shard, and its plain rows if the host has them.
 #[derive(Debug)]
 pub(crate) struct PublishedRows {
     packed: Arc<Section>,
     rows: PackedRows,
-    expected_bytes: u64,
+    /// The size of the plain rows, if it is known.
+    plain_bytes: Option<u64>,
+    estimated_bytes: u64,
+    /// Whether the fingerprint is checked only after the base was opened.
+    pub(crate) defers_check: bool,
     segments: SegmentStore,
     /// The child of a fork must neither wait for `turn` nor write to the state directory of its parent.
     process: u32,
     /// Locked while the rows are unpacked.
     turn: Mutex<()>,
     unpacked: OnceLock<Unpacked>,
+    /// For code that must lend a plain row, although the rows cannot be stored or some are damaged.
+    on_heap: OnceLock<PlainRows>,
+    has_unreadable_row: AtomicBool,
+    has_wrong_hash: AtomicBool,
 }
 
 // Programs read rows within `catch_unwind`. A panic while unpacking leaves at most a temporary file.
@@ -34,29 +44,32 @@ impl RefUnwindSafe for PublishedRows {}
 #[derive(Debug)]
 struct Unpacked {
     rows: PlainRows,
-    damaged_slot: Option<u32>,
-    /// `None` if the section is sealed already, or on the heap.
+    /// `None` if the section was sealed when it was found.
     seal: Option<PendingSeal>,
 }
 
 impl PublishedRows {
-    /// Opens `packed`, whose plain form has about `expected_bytes` and belongs into `segments`.
+    /// Opens `packed`, whose plain form has about `plain_bytes` and belongs into `segments`.
     pub(crate) fn open(
         packed: Arc<Section>,
-        expected_bytes: u64,
+        plain_bytes: Option<u64>,
         segments: &SegmentStore,
     ) -> Result<Self, SectionError> {
         let rows = PackedRows::open(Arc::clone(packed.segment()))?;
         rows.check_plain_size()?;
-        let (segments, process) = (segments.clone(), std::process::id());
         Ok(Self {
             packed,
+            estimated_bytes: rows.estimate_plain_bytes(),
             rows,
-            expected_bytes,
-            segments,
-            process,
+            plain_bytes,
+            defers_check: false,
+            segments: segments.clone(),
+            process: std::process::id(),
             turn: Mutex::new(()),
             unpacked: OnceLock::new(),
+            on_heap: OnceLock::new(),
+            has_unreadable_row: AtomicBool::new(false),
+            has_wrong_hash: AtomicBool::new(false),
         })
     }
 
@@ -73,34 +86,75 @@ impl PublishedRows {
     /// Takes the plain rows from the state directory, if it has them. Returns whether they are present now.
     pub(crate) fn reuse_plain(&self) -> Result<bool, CacheError> {
         if self.unpacked.get().is_none()
-            && let Some(section) = Self::find_plain(self.packed.name(), &self.segments)?
-            && let Ok(rows) = open_plain(section)
+            && let Some(name) = self.segments.derived_name(unpacking_recipe(self.packed.name()))
+            && let Some((segment, seal)) = self.segments.find_sealed_or_not(&name)?
+            && let Ok(rows) = open_plain(Arc::new(Section::new(name, segment)))
             && (rows.len(), rows.width()) == (self.rows.len(), self.rows.width())
         {
-            let _ = self.unpacked.set(Unpacked { rows, damaged_slot: None, seal: None });
+            self.keep(Unpacked { rows, seal });
         }
         Ok(self.unpacked.get().is_some())
     }
 
-    /// Unpacks the rows, unless that was done. The outer error is one of this host, the inner one is the snapshot's.
+    /// Unpacks the rows, unless that was done. The outer error is one of this host, the inner one is the section's.
     pub(crate) fn unpack(&self) -> Result<Result<(), SectionError>, CacheError> {
         let _turn = self.turn.lock().unwrap_or_else(PoisonError::into_inner);
-        if !self.reuse_plain()? {
-            let PlainSection { framed, damaged_slot } = self.plain_section();
-            let (name, segment, seal) = self.segments.store_unsealed(bytemuck::cast_slice(&framed[..]))?;
-            if damaged_slot.is_none() {
-                self.segments.note_derived(unpacking_recipe(self.packed.name()), name);
-            }
-            let _ = self.unpacked.set(Unpacked::new(Section::new(name, segment), damaged_slot, Some(seal)));
+        if self.reuse_plain()? {
+            return Ok(Ok(()));
         }
-        Ok(match self.unpacked.get().and_then(|unpacked| unpacked.damaged_slot) {
-            None => Ok(()),
-            Some(slot) => Err(SectionError::Inconsistent {
-                what: "a packed row",
-                expected: "one that can be unpacked".to_owned(),
-                found: format!("damaged in slot {slot} of section {}", self.packed.name()),
-            }),
-        })
+        let damaged = |place: &str| SectionError::Inconsistent {
+            what: "a packed row",
+            expected: "one that can be unpacked".to_owned(),
+            found: format!("damaged in {place} of section {}", self.packed.name()),
+        };
+        // Wrong values would otherwise get a right hash of their own.
+        if !self.verify_hash() {
+            return Ok(Err(damaged("the file")));
+        }
+        let PlainSection { framed, damaged_slot } = self.plain_section();
+        if let Some(slot) = damaged_slot {
+            return Ok(Err(damaged(&format!("slot {slot}"))));
+        }
+        self.store_plain(&framed).map(Ok)
+    }
+
+    /// Stores `framed`, which must be the plain form of these rows.
+    pub(in crate::state) fn store_plain(&self, framed: &[u64]) -> Result<(), CacheError> {
+        let (name, segment, seal) = self.segments.store_unsealed(bytemuck::cast_slice(framed))?;
+        self.segments.note_derived(unpacking_recipe(self.packed.name()), name);
+        self.keep(Unpacked { rows: open_own(Section::new(name, segment)), seal: Some(seal) });
+        Ok(())
+    }
+
+    fn keep(&self, unpacked: Unpacked) {
+        let _ = self.unpacked.set(unpacked);
+        // The seal of the packed rows vouches for their records.
+        if let Some(seal) = self.seal()
+            && self.segments.state_directory().is_some_and(|directory| directory.has_seal(self.packed.name()))
+        {
+            seal.seal_if_possible();
+        }
+    }
+
+    /// Tells whether the file still has its hash. If not, it is removed, and the next refresh replaces the state.
+    pub(super) fn verify_hash(&self) -> bool {
+        if !self.has_wrong_hash() && !self.segments.verify_hash(self.packed.name(), self.packed.segment()) {
+            let section = self.packed.name();
+            tracing::error!(%section, "packed rows in the state directory are damaged, and will be loaded anew");
+            self.has_wrong_hash.store(true, Ordering::Release);
+        }
+        !self.has_wrong_hash()
+    }
+
+    pub(super) fn has_wrong_hash(&self) -> bool {
+        self.has_wrong_hash.load(Ordering::Acquire)
+    }
+
+    /// Notes that a row cannot be unpacked. If the hash is right, the check of the snapshot finds the row too.
+    pub(super) fn note_unreadable_row(&self) {
+        if !self.has_unreadable_row.swap(true, Ordering::Relaxed) {
+            self.verify_hash();
+        }
     }
 
     /// Returns the seal that the plain rows get when the snapshot was verified.
@@ -120,7 +174,12 @@ impl PublishedRows {
 
     /// Returns about the size of the plain rows.
     pub(crate) fn expected_bytes(&self) -> u64 {
-        self.expected_bytes
+        self.plain_bytes.unwrap_or(self.estimated_bytes)
+    }
+
+    /// As [`PublishedRows::expected_bytes`], but the same in all processes, however they have opened the shard.
+    pub(in crate::state) fn estimated_bytes(&self) -> u64 {
+        self.estimated_bytes
     }
 
     pub(super) fn packed_section(&self) -> &Arc<Section> {
@@ -145,30 +204,40 @@ impl PublishedRows {
     }
 
     /// Returns the plain rows, and unpacks them if necessary. If they cannot be stored, they go to the heap.
+    #[inline]
     pub(in crate::state) fn plain(&self) -> &PlainRows {
-        if self.unpacked.get().is_none()
+        self.plain_unless_damaged().unwrap_or_else(|| self.plain_on_heap())
+    }
+
+    /// As [`PublishedRows::plain`], but derives nothing from a file with the wrong hash.
+    #[inline]
+    pub(in crate::state) fn plain_unless_damaged(&self) -> Option<&PlainRows> {
+        self.plain_if_present().or_else(|| self.unpack_now())
+    }
+
+    #[cold]
+    fn unpack_now(&self) -> Option<&PlainRows> {
+        if self.on_heap.get().is_none()
+            && !self.has_wrong_hash()
             && self.process == std::process::id()
             && let Err(error) = self.unpack()
         {
             tracing::warn!(%error, "a scan needs plain rows that cannot be stored, so they stay on the heap");
         }
-        let unpacked = self.unpacked.get_or_init(|| {
-            let PlainSection { framed, damaged_slot } = self.plain_section();
-            Unpacked::new(on_heap(&framed), damaged_slot, None)
-        });
-        &unpacked.rows
+        self.plain_if_present().or_else(|| (!self.has_wrong_hash()).then(|| self.plain_on_heap()))
+    }
+
+    fn plain_on_heap(&self) -> &PlainRows {
+        self.on_heap.get_or_init(|| open_own(on_heap(&self.plain_section().framed)))
     }
 
     fn plain_section(&self) -> PlainSection {
-        self.rows.to_plain(self.expected_bytes as usize).expect("`open` has checked the size")
+        self.rows.to_plain(self.expected_bytes() as usize).expect("`open` has checked the size")
     }
 }
 
-impl Unpacked {
-    fn new(section: Section, damaged_slot: Option<u32>, seal: Option<PendingSeal>) -> Self {
-        let rows = open_plain(Arc::new(section)).expect("this process has written the section");
-        Self { rows, damaged_slot, seal }
-    }
+fn open_own(section: Section) -> PlainRows {
+    open_plain(Arc::new(section)).expect("this process has written the section")
 }
 
 fn open_plain(section: Arc<Section>) -> Result<PlainRows, SectionError> {

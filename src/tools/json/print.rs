@@ -36,7 +36,7 @@ impl JsonPrinter {
         out: &mut Vec<u8>,
     ) -> Result<(), JsonError> {
         let mut printing = Printing::new(self, limit, out);
-        printing.structure(structure, record)?;
+        printing.structure(structure, record.undamaged()?)?;
         printing.room(0)
     }
 

@@ -373,7 +373,10 @@ async fn damage_state_directory(site: Site, chosen: fn(&[u8]) -> bool, is_packed
     let memory = Memory::Mapped(Some(folder.to_owned()));
     let builder =
         || site.fixture.consumer_builder().memory(memory.clone()).packed(is_packed).unpacks_lookups();
-    drop(packed(builder().start().await.unwrap()).await);
+    // The scan adds the plain form of packed rows.
+    let state = packed(builder().start().await.unwrap()).await.state();
+    assert!(state.table("City").unwrap().rows().all(|row| row.reader().text(0).is_ok()));
+    drop(state);
     let whole = files(folder);
     assert!(whole.len() >= 6, "sections, seals, the current state and its origin: {:?}", whole.keys());
     let mut outcomes = Vec::new();

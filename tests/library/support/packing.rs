@@ -13,7 +13,7 @@ pub(crate) fn folder_on_disk() -> tempfile::TempDir {
     tempfile::tempdir_in(DISK).unwrap()
 }
 
-/// Waits until a consumer has nothing left to pack or to unpack.
+/// Waits until a consumer has nothing left to pack or to check.
 pub(crate) async fn packed(consumer: Consumer) -> Consumer {
     until(|| consumer.packing() != Some(Packing::Running) && !consumer.is_unpacking()).await;
     consumer

@@ -8,6 +8,8 @@ use crate::format::sections::shard::{ROWS_POPULATED, ROWS_RECORDS};
 use crate::segment::Words;
 
 const MAX_SECTION_WORDS: u64 = MAX_SECTION_LENGTH / 8;
+/// The most rows by which the plain size is estimated.
+const SAMPLED_ROWS: u32 = 128;
 
 /// The rows section that a packed section stands for.
 #[derive(Debug)]
@@ -36,6 +38,15 @@ impl PackedRows {
             ));
         }
         Ok(())
+    }
+
+    /// Estimates the size of the plain rows from a sample, as if they shared no values.
+    pub(crate) fn estimate_plain_bytes(&self) -> u64 {
+        let slots = (0..self.len()).step_by(self.len().div_ceil(SAMPLED_ROWS).max(1) as usize);
+        let (count, mut row) = (slots.len().max(1) as u64, UnpackedRow::default());
+        let words_of =
+            |slot| self.unpack(slot, &Wanted::ALL, &mut row).map_or(0, |()| row.words().len() as u64 - 1);
+        (8 * slots.map(words_of).sum::<u64>() * u64::from(self.len()) / count).min(MAX_SECTION_LENGTH)
     }
 
     /// Unpacks all rows. `expected_bytes` is a hint for the size. Fails only as [`PackedRows::check_plain_size`].

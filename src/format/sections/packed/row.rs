@@ -96,6 +96,12 @@ impl UnpackedRow {
         root.expect("the root is a struct within the message").into_internal_struct_reader().into()
     }
 
+    /// Replaces the row by the record that stands for a damaged one.
+    pub(crate) fn mark_as_damaged(&mut self) {
+        let room = StructReader::damaged().segment().to_vec();
+        self.0 = Message { length: room.len(), room }.into_reader();
+    }
+
     /// Copies a plain row, with the same result as if it were unpacked.
     pub fn copy(&mut self, row: StructReader<'_>, wanted: &Wanted) -> Result<(), WireError> {
         self.fill(|out| {

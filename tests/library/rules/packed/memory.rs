@@ -106,6 +106,8 @@ mod busy {
         assert!(resident(plain) >= length(&plain[0]));
         assert_eq!(state.resident_bytes(), idle + resident(plain));
         tokio::time::sleep(Duration::from_secs(61)).await;
+        assert!(resident(plain) >= length(&plain[0]), "they were in use during that minute");
+        tokio::time::sleep(Duration::from_secs(60)).await;
         assert_eq!((resident(plain), state.resident_bytes()), (0, idle));
 
         drop((state, consumer));

@@ -2,7 +2,9 @@
 
 mod files;
 mod memory;
+mod restarts;
 mod snapshots;
+mod without_plain_rows;
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -21,23 +21,23 @@ use crate::support::published;
 use crate::support::waiting::{Polling, until};
 
 impl Site {
-    async fn packed(count: u32) -> Self {
+    pub(super) async fn packed(count: u32) -> Self {
         Self::with(count, |builder| builder.packed_snapshots(true)).await
     }
 
     /// A consumer such as `serve`, which does not choose a form of rows.
-    fn front_end(&self) -> ConsumerBuilder {
+    pub(super) fn front_end(&self) -> ConsumerBuilder {
         self.fixture.quiet_consumer().memory(self.fixture.mapped()).unpacks_lookups()
     }
 
     /// The number of files that have plain rows.
-    fn plain_files(&self) -> usize {
+    pub(super) fn plain_files(&self) -> usize {
         let text = name(30, 0);
         let has_text = |bytes: &Vec<u8>| bytes.windows(text.len()).any(|window| window == text.as_bytes());
         self.sections().iter().map(|path| std::fs::read(path).unwrap()).filter(has_text).count()
     }
 
-    fn is_sealed(&self) -> bool {
+    pub(super) fn is_sealed(&self) -> bool {
         self.sections().iter().all(|path| path.with_extension("seal").exists())
     }
 }
@@ -171,14 +171,15 @@ async fn the_tasks_of_a_distributed_build_pack_their_shards() {
 }
 
 #[tokio::test]
-async fn a_start_fails_unless_the_plain_rows_fit_too() {
+async fn only_a_start_that_needs_plain_rows_needs_room_for_them() {
     let site = Site::packed(12_000).await;
-    let error = site.front_end().state_limit(1 << 20).start().await.err().unwrap();
+    let error = site.builder().state_limit(1 << 20).start().await.err().unwrap();
     assert!(error.to_string().contains("no space for version 1"), "{error}");
+    site.check(&site.front_end().state_limit(1 << 20).start().await.unwrap().read());
 }
 
 /// A dataset whose second snapshot has `flaw`. The first one and a delta lead to the same version.
-async fn flawed(flaw: Flaw) -> Site {
+pub(super) async fn flawed(flaw: Flaw) -> Site {
     let mut site = Site::packed(400).await;
     site.change(1, 0..390, true).await;
     spoil_newest_snapshot(&site.fixture.dataset(), flaw).await.unwrap();
@@ -208,7 +209,7 @@ mod busy {
     use super::*;
 
     #[tokio::test]
-    async fn a_front_end_serves_the_published_bytes_before_it_unpacks_them_semantics_22() {
+    async fn a_front_end_serves_the_published_bytes_before_it_checks_them_semantics_22() {
         let mut site = Site::packed(3000).await;
         site.change(1, (1..2000).step_by(50), false).await;
         let indexes = [
@@ -227,7 +228,7 @@ mod busy {
         assert_eq!((consumer.is_unpacking(), site.plain_files(), site.is_sealed()), (true, 0, false));
 
         drop((state, packed(consumer).await));
-        assert_eq!((site.plain_files(), site.is_sealed()), (2, true), "cities and rivers");
+        assert_eq!((site.plain_files(), site.is_sealed()), (0, true));
 
         // A restart needs no store, and computes nothing again.
         let files = site.sections().len();
@@ -242,7 +243,7 @@ mod busy {
     async fn a_restart_needs_only_one_form_of_the_rows() {
         for keeps_packed in [true, false] {
             let site = Site::packed(2000).await;
-            packed(site.front_end().start().await.unwrap()).await;
+            site.start().await;
             for path in site.sections() {
                 let bytes = std::fs::read(&path).unwrap();
                 let (is_packed, is_plain) =

@@ -1,0 +1,126 @@
+//! Hosts that have only the packed form of their rows, until they keep searching.
+
+use std::fs;
+use std::os::unix::fs::{FileExt, PermissionsExt};
+use std::path::Path;
+use std::time::Duration;
+
+use hollowcast::Consumer;
+use hollowcast::consumer::ConsumerBuilder;
+use hollowcast::state::{CompactionThresholds, IndexDefinition, RowBuffer};
+use tokio::time::sleep;
+
+use super::{Site, name, river_key};
+use crate::rules::store::Answer;
+use crate::support::cities::cities;
+use crate::support::packing::packed;
+
+const MOMENT: Duration = Duration::from_secs(1);
+
+pub(super) fn has_packed_rows(path: &Path) -> bool {
+    fs::read(path).unwrap()[8..].starts_with(&[0, 0, 0, 0, 4, 0, 0, 0])
+}
+
+impl Site {
+    fn compacting(&self) -> ConsumerBuilder {
+        self.front_end()
+            .compaction(CompactionThresholds { base_records: 0, ..CompactionThresholds::default() })
+    }
+
+    /// Publishes a change after which `consumer` writes a new base of the cities.
+    async fn cause_new_base(&mut self, turn: u32, consumer: &Consumer) {
+        self.change(turn, 100..160, false).await;
+        consumer.refresh().await.unwrap();
+        sleep(MOMENT).await;
+        assert!(consumer.read().table("City").unwrap().rows().all(|row| row.is_packed()));
+        self.check(&consumer.read());
+    }
+
+    /// Lets all rows begin beyond their section, without a trace in the times of the files.
+    fn damage_packed_files(&self) {
+        for path in self.sections().iter().filter(|path| has_packed_rows(path)) {
+            let bytes = fs::read(path).unwrap();
+            let half = |at: usize| u32::from_le_bytes(bytes[4 * at..][..4].try_into().unwrap());
+            let (slots, blocks_at) = (half(5), 8 * (6 + half(8) + half(9) + half(10)));
+            let modified = path.metadata().unwrap().modified().unwrap();
+            fs::set_permissions(path, fs::Permissions::from_mode(0o600)).unwrap();
+            let file = fs::File::options().write(true).open(path).unwrap();
+            file.write_all_at(&vec![0x7F; 4 * slots.div_ceil(32) as usize], blocks_at.into()).unwrap();
+            file.set_modified(modified).unwrap();
+        }
+    }
+}
+
+/// Searches the cities, and tells whether they have plain rows a moment later.
+async fn search(consumer: &Consumer) -> bool {
+    consumer.read().table("City").unwrap().note_search();
+    sleep(MOMENT).await;
+    has_plain_rows(consumer)
+}
+
+fn has_plain_rows(consumer: &Consumer) -> bool {
+    !consumer.read().table("City").unwrap().lacks_plain_rows()
+}
+
+#[tokio::test(start_paused = true)]
+async fn compactions_indexes_and_restarts_write_no_plain_rows() {
+    let mut site = Site::packed(300).await;
+    for turn in 1..=2 {
+        let builder = site.compacting().index(IndexDefinition::unique("name", "City", ["name"]));
+        let consumer = builder.start().await.unwrap();
+        site.cause_new_base(turn, &consumer).await;
+        let state = consumer.read();
+        let row = state.index("name").unwrap().get(&[name(120, turn).as_str().into()]).unwrap().unwrap();
+        assert_eq!((RowBuffer::new().read(row).u32(0), site.plain_files()), (120, 0));
+    }
+    site.fixture.store.answer("", Answer::Fail);
+    assert_eq!(cities(&site.builder().packed(false).start().await.unwrap().read()), site.cities);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_table_has_plain_rows_as_long_as_it_is_searched() {
+    let mut site = Site::packed(300).await;
+    let (consumer, other) =
+        (site.compacting().start().await.unwrap(), site.front_end().start().await.unwrap());
+    for process in [&consumer, &other] {
+        assert_eq!([search(process).await, search(process).await], [false, true]);
+        assert_eq!((site.plain_files(), site.is_sealed()), (1, true));
+    }
+    site.cause_new_base(1, &consumer).await;
+    assert!(has_plain_rows(&consumer));
+    let state = consumer.state();
+    let mut plain = state.table("City").unwrap().rows().map(|row| row.reader());
+    assert!(plain.all(|city| city.text(0).unwrap().unwrap() == site.cities[&city.u32(0)]));
+    sleep(Duration::from_secs(12 * 60)).await;
+    site.cause_new_base(2, &consumer).await;
+    assert!(!has_plain_rows(&consumer));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_damaged_row_is_an_error_and_causes_a_download() {
+    let site = Site::packed(300).await;
+    let consumer = packed(site.front_end().start().await.unwrap()).await;
+    site.damage_packed_files();
+    let (state, mut buffer) = (consumer.state(), RowBuffer::new());
+    for (type_name, key) in [("City", 7_u32.to_le_bytes().to_vec()), ("River", river_key(7))] {
+        let table = state.table(type_name).unwrap();
+        for row in table.get_many_bytes([&key]).chain([table.get_bytes(&key)]) {
+            let record = buffer.read(row.expect("the record is not missing"));
+            assert!(record.undamaged().is_err() && record.text(0).is_err());
+        }
+    }
+    assert!(consumer.refresh().await.unwrap().fetched_bytes > 0);
+    site.check(&consumer.read());
+    assert_eq!(site.plain_files(), 0);
+}
+
+#[tokio::test(start_paused = true)]
+async fn no_plain_rows_are_derived_from_a_damaged_file() {
+    let site = Site::packed(300).await;
+    let consumer = packed(site.front_end().start().await.unwrap()).await;
+    site.damage_packed_files();
+    assert_eq!([search(&consumer).await, search(&consumer).await], [false, false]);
+    assert!(!consumer.read().is_intact());
+    assert!(consumer.read().table("River").unwrap().rows().all(|row| row.reader().undamaged().is_err()));
+    assert_eq!(cities(&site.builder().packed(false).start().await.unwrap().read()), site.cities);
+}
