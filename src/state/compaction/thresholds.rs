@@ -11,7 +11,8 @@ use crate::state::{State, Table};
 ///
 /// A table is compacted when many of its records have changed since its base was written, or when its changes are spread over many sections, steps
 /// or files. The defaults suit nearly all datasets. Whatever they are, a table with packed rows is also compacted when its changes take a quarter of
-/// the bytes of its base. Changes are merged sooner when the process nears its limit of open files or of mappings.
+/// the bytes of its base; a small base counts with its plain size.
+/// Changes are merged sooner when the process nears its limit of open files or of mappings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CompactionThresholds {
     /// A new base is written when more than one in `base_share` records has changed. Default: 8.
@@ -39,6 +40,9 @@ const CHEAP_SHARE: usize = 64;
 const PACKED_SHARE: u64 = 4;
 /// Changes of up to this size are no reason for that.
 const PACKED_CHANGES_BYTES: u64 = 1 << 20;
+/// Nor are changes up to that share of the plain base, whose size decides the cost of a compaction. This allows
+/// all tables together at most so many bytes, which `docs/sizing.md` includes.
+const PACKED_ALLOWANCE_BYTES: u64 = 32 << 20;
 
 impl Default for CompactionThresholds {
     fn default() -> Self {
@@ -112,7 +116,11 @@ impl State {
         thresholds: &CompactionThresholds,
     ) -> impl Iterator<Item = (&Arc<Table>, CompactionKind)> {
         let files = self.files_threshold(thresholds.files.max(1));
-        self.tables().iter().filter_map(move |table| Some((table, table.due_compaction(thresholds, files)?)))
+        let packed = self.tables().iter().filter(|table| table.packs_changes());
+        let all_plain_bytes = packed.map(|table| table.plain_base_bytes()).sum();
+        let tables = self.tables().iter();
+        tables
+            .filter_map(move |table| Some((table, table.due_compaction(thresholds, files, all_plain_bytes)?)))
     }
 
     /// Returns the number of files from which a table is compacted: the average over all tables with files, once they have `most` files together.
@@ -135,13 +143,19 @@ impl Table {
         (has_old_step && self.overlay.has_dead_rows()).then_some(CompactionKind::Changes)
     }
 
-    fn due_compaction(&self, thresholds: &CompactionThresholds, files: usize) -> Option<CompactionKind> {
+    /// `all_plain_bytes` is the plain size of all packed bases of the state.
+    fn due_compaction(
+        &self,
+        thresholds: &CompactionThresholds,
+        files: usize,
+        all_plain_bytes: u64,
+    ) -> Option<CompactionKind> {
         let changed = self.changed_records();
         let is_base_outdated = self.is_base_outdated(thresholds);
         if is_base_outdated && changed > thresholds.base_records {
             return Some(CompactionKind::Base);
         }
-        if let Some(kind) = self.due_beside_packed_rows(changed) {
+        if let Some(kind) = self.due_beside_packed_rows(changed, all_plain_bytes) {
             return Some(kind);
         }
         // The first step can be the result of a compaction, so its sections count as one.
@@ -176,17 +190,25 @@ impl Table {
     }
 
     /// Keeps the plain changes small beside a packed base. Merging them is enough if the same records change again and again.
-    fn due_beside_packed_rows(&self, changed: u64) -> Option<CompactionKind> {
+    fn due_beside_packed_rows(&self, changed: u64, all_plain_bytes: u64) -> Option<CompactionKind> {
         if !self.packs_changes() {
             return None;
         }
-        let shards = || self.base.shards().iter();
-        let most = PACKED_CHANGES_BYTES.max(shards().map(Shard::bytes).sum::<u64>() / PACKED_SHARE);
-        let bytes = self.bytes_of_steps();
-        let plain: u64 = shards().map(|shard| shard.records.plain_bytes()).sum();
+        let (plain, bytes) = (self.plain_base_bytes(), self.bytes_of_steps());
+        let most =
+            most_changes_bytes(self.base.shards().iter().map(Shard::bytes).sum(), plain, all_plain_bytes);
         let merged = changed.saturating_mul(plain / self.base.records().max(1));
         let is_merge_enough = self.applied.len() > 1 && merged < most / 2;
         (bytes > most).then_some(if is_merge_enough { CompactionKind::Changes } else { CompactionKind::Base })
+    }
+
+    /// All processes of a host get the same size, so that they compact at the same version and share the result.
+    fn plain_base_bytes(&self) -> u64 {
+        let of_shard = |shard: &Shard| match &shard.records.published {
+            Some(published) => published.estimated_bytes(),
+            None => shard.records.plain_bytes(),
+        };
+        self.base.shards().iter().map(of_shard).sum()
     }
 
     fn is_base_outdated(&self, thresholds: &CompactionThresholds) -> bool {
@@ -204,6 +226,14 @@ impl Table {
         let dead_in_base = (self.base.records() + in_overlay).saturating_sub(self.count);
         in_overlay.max(dead_in_base)
     }
+}
+
+/// Returns the size that the changes of a packed base may have. Tables share the allowance by their plain sizes.
+fn most_changes_bytes(packed_bytes: u64, plain_bytes: u64, all_plain_bytes: u64) -> u64 {
+    let allowance =
+        u128::from(PACKED_ALLOWANCE_BYTES) * u128::from(plain_bytes) / u128::from(all_plain_bytes.max(1));
+    let floor = (plain_bytes / PACKED_SHARE).min(allowance as u64).max(PACKED_CHANGES_BYTES);
+    floor.max(packed_bytes / PACKED_SHARE)
 }
 
 #[cfg(test)]
@@ -288,7 +318,18 @@ mod tests {
         let mut parts = AppliedStep::new((step.from, step.to), step.fingerprint, Vec::new());
         parts.sections = vec![step.sections[0]; 9];
         table.applied = vec![Arc::new(parts)];
-        assert_eq!(table.due_compaction(&CompactionThresholds { sections: 2, ..SMALL }, usize::MAX), None);
+        assert_eq!(table.due_compaction(&CompactionThresholds { sections: 2, ..SMALL }, usize::MAX, 0), None);
+    }
+
+    #[test]
+    fn packing_well_does_not_cause_earlier_compactions() {
+        let mib = |packed: u64, plain: u64, all: u64| {
+            most_changes_bytes(packed << 20, plain << 20, all << 20) >> 20
+        };
+        assert_eq!([mib(4, 80, 80), mib(40, 80, 80)], [20, 20]);
+        assert_eq!([mib(0, 0, 0), mib(1, 2, 2)], [1, 1]);
+        assert_eq!([mib(10, 300, 400), mib(10, 100, 400)], [24, 8], "two tables share 32 MiB");
+        assert_eq!(mib(400, 2000, 2000), 100);
     }
 
     #[test]
