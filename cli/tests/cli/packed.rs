@@ -281,6 +281,41 @@ mod service {
         }
 
         #[test]
+        fn searches_read_packed_rows_until_the_host_has_plain_ones() {
+            let (sandbox, states) = (published(), [on_disk(), on_disk()]);
+            let changed = |price| (0..=ITEMS).step_by(100).map(|id| item(id, price)).collect::<String>();
+            sandbox.change("--upsert", "2.jsonl", &changed(500), &["--packed"]).succeeds();
+            sandbox.change("--upsert", "3.jsonl", &changed(600), &[]).succeeds();
+            let plain = serve(&sandbox, &states[0], "plain", "state.packed = false");
+            let whole = gauge(&plain, "memory_bytes").unwrap();
+            let has_plain_rows = || {
+                let mut files = std::fs::read_dir(states[1].path().join("segments")).unwrap();
+                files.any(|file| file.unwrap().metadata().unwrap().len() > whole / 2)
+            };
+            let compare = |packed: &Service, search: &str| {
+                let path = format!("/api/airports/Item?{search}");
+                assert_eq!(body(packed, &path), body(&plain, &path), "{search}");
+            };
+            let searches = [
+                "q=price>12",
+                "q=maker.city=Delft&sort=-colour,price",
+                "q=GREEN+cups",
+                "sort=-note&after=70",
+            ];
+            for search in searches {
+                compare(&serve(&sandbox, &states[1], "once", ""), search);
+                assert!(!has_plain_rows(), "{search}");
+            }
+            let steady = serve(&sandbox, &states[1], "steady", "");
+            for _ in 0..2 {
+                for search in searches {
+                    compare(&steady, search);
+                }
+                until(|| has_plain_rows().then_some(()).ok_or_else(|| steady.log()));
+            }
+        }
+
+        #[test]
         fn the_producer_service_has_a_key_for_packed_snapshots() {
             let sandbox = Sandbox::new();
             let file = sandbox.file("1.csv", "id,name\n1,tea\n");

@@ -59,6 +59,11 @@ pub(super) struct RowComparison {
 }
 
 impl Comparison {
+    /// Returns the pointer of the record that leads to the field, unless that lies in the row.
+    pub(super) fn pointer(&self) -> Option<u16> {
+        self.route.pointer()
+    }
+
     pub(super) fn new(
         schema: &Schema,
         record: &RecordType,

@@ -211,8 +211,25 @@ impl<'s> Query<'s> {
     /// # Errors
     /// `Corrupt` for a malformed record.
     pub fn scan(&self, range: Range<usize>) -> Result<Found<'s>> {
-        let mut parts = self.table.parts().skip(range.start).peekable();
-        let (mut matches, mut done) = (Matches::default(), 0);
+        self.table.note_search();
+        if self.table.lacks_plain_rows() {
+            return Ok(self.scan_packed(range)?);
+        }
+        let (matches, next_part) = self.in_rounds(self.table.parts(), range, |matches, round| {
+            Ok(self.merge(matches, self.search_all(round)?))
+        })?;
+        Ok(self.finish(matches, next_part))
+    }
+
+    /// Lets `search` add the matches in a range of `parts`, until the deadline. Also returns the next part.
+    fn in_rounds<P, M: Default>(
+        &self,
+        parts: impl Iterator<Item = P>,
+        range: Range<usize>,
+        search: impl Fn(M, Vec<P>) -> Result<M, WireError>,
+    ) -> Result<(M, Option<usize>), WireError> {
+        let mut parts = parts.skip(range.start).peekable();
+        let (mut matches, mut done) = (M::default(), 0);
         while done < range.len() && parts.peek().is_some() {
             let size = match self.deadline {
                 Some(deadline) if done > 0 && Instant::now() >= deadline => break,
@@ -222,9 +239,9 @@ impl<'s> Query<'s> {
             };
             let round: Vec<_> = parts.by_ref().take(size.min(range.len() - done)).collect();
             done += round.len();
-            matches = self.merge(matches, self.search_all(round)?);
+            matches = search(matches, round)?;
         }
-        Ok(self.finish(matches, parts.peek().map(|_| range.start + done)))
+        Ok((matches, parts.peek().map(|_| range.start + done)))
     }
 
     fn search_all(&self, parts: Vec<impl Iterator<Item = Row<'s>> + Send>) -> Result<Matches<'s>, WireError> {

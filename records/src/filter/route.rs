@@ -81,6 +81,15 @@ impl Route {
         }
     }
 
+    /// Returns the pointer of the struct through which the path leads, if it leaves the struct.
+    pub(super) fn pointer(&self) -> Option<u16> {
+        match self {
+            Self::End | Self::Number(_) => None,
+            Self::Member(_, rest) => rest.pointer(),
+            Self::Pointer { index, .. } => u16::try_from(*index).ok(),
+        }
+    }
+
     /// Returns the first value. A damaged one is null.
     pub(super) fn first<'a>(&'a self, at: StructReader<'a>) -> Value<'a> {
         let mut found = Value::Null;

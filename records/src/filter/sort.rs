@@ -82,6 +82,11 @@ impl Sort {
         left.with_record(|left| right.with_record(|right| first.compare(left, right).is_eq()))
     }
 
+    /// Iterates over the pointers of a record that lead to the fields. That of an enclosure is left out.
+    pub(super) fn pointers(&self) -> impl Iterator<Item = u16> {
+        self.0.iter().filter_map(|field| field.route.pointer())
+    }
+
     /// Returns values that compare as the records do.
     pub(super) fn places(&self, record: StructReader<'_>) -> Vec<Place> {
         self.0.iter().map(|field| field.place(record)).collect()

@@ -7,6 +7,7 @@ mod member;
 use arrow_array::{RecordBatch, StructArray};
 use hollowcast::schema::Logical;
 use hollowcast::state::Row;
+use hollowcast::wire::{StructReader, gather};
 use hollowcast::{Error, ErrorKind, Result};
 
 use super::Exporter;
@@ -62,12 +63,31 @@ impl Exporter<'_> {
         let fields: Vec<_> =
             positions.iter().map(|at| &self.schema.structure(self.structure).fields[*at]).collect();
         let layout = Layout { schema: self.schema, printer: &self.printer, receiver };
+        let unpacked = rows.iter().any(Row::lacks_plain_form).then(|| messages_of(rows)).transpose()?;
         let mut column = Column::of_struct(layout, &fields, &[self.structure]);
-        for rows in rows.chunks(CACHED_RECORDS) {
-            column.push_structs(&rows.iter().map(|row| Some(row.reader())).collect::<Vec<_>>())?;
+        if let Some(messages) = &unpacked {
+            for messages in messages.chunks(CACHED_RECORDS) {
+                let records = messages.iter().map(|message| StructReader::root(message).map(Some));
+                column.push_structs(&records.collect::<Result<Vec<_>, _>>()?)?;
+            }
+        } else {
+            for rows in rows.chunks(CACHED_RECORDS) {
+                column.push_structs(&rows.iter().map(|row| Some(row.reader())).collect::<Vec<_>>())?;
+            }
         }
         Ok(StructArray::from(column.finish()?).into())
     }
+}
+
+/// Copies records without reading their plain rows.
+fn messages_of(rows: &[Row<'_>]) -> Result<Vec<Vec<u64>>> {
+    let mut message = Vec::new();
+    let copy = |row: &Row<'_>| {
+        message.clear();
+        row.with_record(|record| gather(record.undamaged()?, &mut message))?;
+        Ok(message.clone())
+    };
+    rows.iter().map(copy).collect()
 }
 
 fn unfit(problem: impl ToString) -> Error {
