@@ -29,11 +29,14 @@ beside() {
 }
 
 # The first release, and the last commit that knows only log format 1.
-beside 3fb6ca2 before_rollouts refuse_packed
-beside eaf6615 since_rollouts refuse_packed
+beside 3fb6ca2 before_rollouts since_packed refuse_packed
+beside eaf6615 since_rollouts since_packed refuse_packed
 # This release reads patches and checks signatures.
-beside 80de5a93 before_rollouts refuse_packed refuses_patches needs_a_repair
+beside 80de5a93 before_rollouts since_packed refuse_packed refuses_patches needs_a_repair
 # This one also obeys stored rules.
-beside d1417831 before_rollouts refuse_packed refuses_patches needs_a_repair its_versions_are_marked
+beside d1417831 before_rollouts since_packed refuse_packed refuses_patches needs_a_repair its_versions_are_marked
 # Release 0.2.1.
-beside fccb3842 before_rollouts refuses_patches needs_a_repair its_versions_are_marked
+beside fccb3842 before_rollouts since_packed refuses_patches needs_a_repair its_versions_are_marked
+# Release 0.2.2 reads packed snapshots, knows omitted columns, and creates datasets with patches.
+beside eea94230 before_rollouts refuse_packed refuses_patches needs_a_repair its_versions_are_marked \
+    an_omission_outlasts keeps_whole_rows

@@ -1,7 +1,7 @@
 //! An older release beside this one, on the same store and state directory. These tests prove `docs/upgrading.md`.
 //!
 //! `make test-upgrade` builds each older command line and names it in `HOLLOWCAST_OLDER`. Tests whose names begin
-//! with `since_rollouts` or `before_rollouts` hold only for such a release.
+//! with `since_rollouts`, `before_rollouts` or `since_packed_snapshots` hold only for such a release.
 
 use std::fs;
 
@@ -466,4 +466,50 @@ fn older_programs_refuse_packed_snapshots_by_name_until_these_are_gone() {
     for reader in [&old, &new] {
         reader.0.answers("/api/airports/Airport/A00001", "Renamed");
     }
+}
+
+#[test]
+#[ignore = "needs an older release"]
+fn since_packed_snapshots_both_releases_share_a_state_directory_and_restart_without_the_store() {
+    for [first, second] in both_ways() {
+        // Packed rows need a disk.
+        fs::create_dir_all(env!("CARGO_TARGET_TMPDIR")).unwrap();
+        let folders = [(); 2].map(|()| tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap());
+        let [shared, own] = folders.each_ref().map(|folder| folder.path().to_str().unwrap());
+        publish(&first, 1, &["--packed"]).succeeds();
+        let readers = [(&first, "a", shared), (&second, "b", shared), (&first, "c", own)]
+            .map(|(release, name, host)| Reader::start(release, name, host));
+        for reader in &readers {
+            reader.serves(1);
+        }
+        // The new records lead to a new base.
+        for turn in 2..=12 {
+            second.publish("more.csv", &airports(ROWS + 10 * turn, turn), &[]).succeeds();
+            for reader in &readers {
+                reader.serves(turn);
+            }
+        }
+        for host in [shared, own] {
+            until(|| {
+                (sealed_packed_shards(host) >= 2).then_some(()).ok_or(format!("{host} has no new base"))
+            });
+        }
+        for reader in readers {
+            reader.0.terminate();
+        }
+        fs::remove_dir_all(first.dataset()).unwrap();
+        for (release, name, host) in [(&second, "d", own), (&first, "e", shared), (&second, "f", shared)] {
+            let restarted = Reader::start(release, name, host);
+            restarted.serves(12);
+            restarted.0.answers("/metrics", "hollowcast_dataset_packed{dataset=\"airports\"} 1");
+            restarted.0.answers("/api/airports/Airport?q=turn+12&limit=700", "Airport 12 of turn 12");
+        }
+    }
+}
+
+fn sealed_packed_shards(host: &str) -> usize {
+    // After the frame come the root pointer and the format; see docs/internals/packed-rows.md.
+    let is_packed = |bytes: Vec<u8>| bytes.get(8..20) == Some(&[0, 0, 0, 0, 4, 0, 0, 0, 1, 0, 0, 0]);
+    let paths = fs::read_dir(format!("{host}/segments")).unwrap().map(|file| file.unwrap().path());
+    paths.filter(|path| path.with_extension("seal").exists() && fs::read(path).is_ok_and(is_packed)).count()
 }
