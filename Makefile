@@ -231,6 +231,11 @@ bench-kafka: ## Replay MESSAGES=1000000 Kafka messages, also with kills, next to
 	$(if $(HOLLOWCAST_PROGRAM),,cargo build --release --locked -p hollowcast-cli)
 	cargo run --profile examples --locked -p hollowcast-kafka-trials --features programs --bin bench-kafka -- --program $(or $(HOLLOWCAST_PROGRAM),$(TARGET_DIR)/release/hollowcast) --messages $(or $(MESSAGES),1000000)
 
+.PHONY: bench-packed-host
+bench-packed-host: ## Compare what a packed and a plain host spend on following versions; needs Linux; OPTIONS=--help lists the options; HOLLOWCAST_PROGRAM may name a built program
+	$(if $(HOLLOWCAST_PROGRAM),,cargo build --release --locked -p hollowcast-cli)
+	python3 -uB scripts/packed_host.py $(or $(HOLLOWCAST_PROGRAM),$(TARGET_DIR)/release/hollowcast) $(OPTIONS)
+
 bench-http: ## Measure what a lookup over HTTP costs, next to a constant from axum
 	cargo bench --profile examples --locked -p hollowcast-service --bench lookup
 
