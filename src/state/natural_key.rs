@@ -132,6 +132,27 @@ impl fmt::Display for KeyValues<'_> {
     }
 }
 
+impl Table {
+    /// Passes the bytes of a key to `read`, which are empty if no record can have it. Returns `None` if the
+    /// values do not have the types of the key's fields.
+    #[doc(hidden)]
+    #[inline]
+    pub fn with_key_bytes<'k, R>(
+        &self,
+        schema: &Schema,
+        key: impl NaturalKey<'k>,
+        read: impl FnOnce(&[u8]) -> R,
+    ) -> Option<R> {
+        let encoded = natural_key_bytes(schema, self, key);
+        let bytes: &[u8] = match &encoded {
+            Ok(Some(bytes)) => bytes.as_ref(),
+            Ok(None) => &[],
+            Err(_) => return None,
+        };
+        Some(read(bytes))
+    }
+}
+
 /// Encodes a key of `table`. Returns `None` if no record can have it, because a value is beyond the range of its field.
 pub(crate) fn natural_key_bytes<'k, K: NaturalKey<'k>>(
     schema: &Schema,

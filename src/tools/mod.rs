@@ -49,6 +49,8 @@
 //! # }
 //! ```
 
+#[doc(hidden)]
+pub mod conversion;
 mod diff;
 mod history;
 pub mod json;

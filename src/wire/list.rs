@@ -239,7 +239,7 @@ impl<'a> ListReader<'a> {
 
     /// Returns all words of the segment.
     #[inline]
-    pub(super) fn segment(self) -> &'a [u64] {
+    pub(crate) fn segment(self) -> &'a [u64] {
         self.words
     }
 

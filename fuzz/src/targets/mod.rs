@@ -2,6 +2,7 @@
 
 mod agent;
 mod avro;
+mod conversion;
 mod distributed;
 mod files;
 mod http;
@@ -24,11 +25,12 @@ use anyhow::{Context, Result};
 /// Parses an input and uses the result. An error means that the input was refused, which is no failure.
 pub(crate) type Target = Box<dyn FnMut(&[u8]) -> Result<()>>;
 
-pub(crate) const TARGETS: [(&str, fn() -> Result<Target>); 31] = [
+pub(crate) const TARGETS: [(&str, fn() -> Result<Target>); 32] = [
     ("agent", || Ok(Box::new(agent::conversation))),
     ("announcement", || Ok(Box::new(objects::announcement))),
     ("avro", || Ok(avro::start())),
     ("blob", || Ok(Box::new(objects::blob))),
+    ("conversion", conversion::start),
     ("csv", || files::start("input.csv")),
     ("dialect", files::dialects),
     ("http", http::start),
