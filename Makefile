@@ -128,9 +128,9 @@ test-pages: ## Open every view of 5 million records in Chromium, and print how l
 	scripts/servers.sh axe
 	RECORDS=$(or $(RECORDS),5000000) cargo test --profile examples --locked -p hollowcast-integration --test page many_records -- --nocapture
 
-test-readers: ## Compare the readers for Go, Java and Node.js with export in SEEDS=50 random histories; SOAK=20m reads beside new versions for that time
+test-readers: ## Compare the readers for Go, Java, Node.js and Python with export in SEEDS=50 random histories; SOAK=20m reads beside new versions for that time
 	scripts/servers.sh golangci-lint eslint nats-server
-	cargo build --locked -p hollowcast-cli -p hollowcast-node
+	cargo build --locked -p hollowcast-cli -p hollowcast-node -p hollowcast-python
 	SEEDS=$(or $(SEEDS),50) HOLLOWCAST_SOAK=$(SOAK) scripts/readers.sh
 
 .PHONY: test-frameworks

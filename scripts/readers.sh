@@ -6,6 +6,8 @@ cd "$(dirname "$0")/.."
 target=$(realpath "${CARGO_TARGET_DIR:-target}")
 tools=$(realpath "${HOLLOWCAST_SERVERS:-target/servers}")
 export HOLLOWCAST_PROGRAM=${HOLLOWCAST_PROGRAM:-$target/debug/hollowcast}
+suffix=so
+if [ "$(uname)" = Darwin ]; then suffix=dylib; fi
 
 corpus() {
     python3 -B bindings/corpus/corpus.py --seeds "${SEEDS:-5}" --only "${HISTORIES:-}" "$@"
@@ -32,8 +34,7 @@ java_reader() {
 }
 
 node_reader() {
-    local modules=$tools/eslint/node_modules suffix=so
-    if [ "$(uname)" = Darwin ]; then suffix=dylib; fi
+    local modules=$tools/eslint/node_modules
     export HOLLOWCAST_ADDON=${HOLLOWCAST_ADDON:-$target/debug/deps/libhollowcast_node.$suffix} HOLLOWCAST_SERVERS=$tools
     (cd bindings/node && NODE_PATH=$modules "$modules/.bin/eslint" --max-warnings 0)
     "$modules/.bin/tsc" --project bindings/node --typeRoots "$modules/@types"
@@ -47,6 +48,13 @@ node_reader() {
     NODE_PATH=$modules "$modules/.bin/eslint" --config bindings/node/eslint.config.js examples/languages tests/settings tests/columns
 }
 
+python_reader() {
+    ln -sf "${HOLLOWCAST_EXTENSION:-$target/debug/deps/libhollowcast_python.$suffix}" bindings/python/hollowcast/_native.abi3.so
+    local reader=(env PYTHONPATH=bindings/python python3 -B bindings/python/tests/corpus_reader.py)
+    corpus "${reader[@]}"
+    corpus --packed "${reader[@]}"
+}
+
 go_reader &
 go=$!
 java_reader &
@@ -57,4 +65,6 @@ result=0
 wait "$go" || result=1
 wait "$java" || result=1
 wait "$node" || result=1
+# In a short run, the suite `python` has its own choice of histories.
+if [ -z "${HISTORIES:-}" ]; then python_reader; fi
 exit "$result"

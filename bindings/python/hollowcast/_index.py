@@ -7,7 +7,7 @@ from typing import Literal, TypeAlias
 from . import _native
 from ._arguments import Names, names
 from ._errors import InvalidError
-from ._table import GivenField, Record
+from ._table import GivenField, Record, selection_of
 
 _Value: TypeAlias = GivenField | float | None
 IndexKey: TypeAlias = _Value | tuple[_Value, ...]
@@ -63,13 +63,20 @@ class Index:
         self.name = name
         self.type = read().type_of_index(name)
         self._read = read
+        self._selection: _native.Selection | None = None
 
     def __repr__(self) -> str:
         return f"<hollowcast.Index {self.name} on {self.type}>"
 
+    def select(self, fields: Names, *more: str) -> "Index":
+        """Returns this index with records that have only these top-level fields; see `Table.select`."""
+        selected = Index(self.name, self._read)
+        selected._selection = selection_of(self._read(), self.type, [*names(fields), *more])
+        return selected
+
     def get(self, key: IndexKey) -> Record | None:
         """Returns a record with this key, or the innermost interval that contains this value, or `None`."""
-        found = self._read().search(self.name, ("get", key, (), False, None))
+        found = self._read().search(self.name, ("get", key, (), False, None), self._selection)
         return found[0] if found else None
 
     def find(self, key: IndexKey, *, limit: int | None = None) -> list[Record]:
@@ -78,13 +85,13 @@ class Index:
         An index of intervals returns those that contain this value, the innermost first: the one that begins
         last, and of those the one that ends first.
         """
-        return self._read().search(self.name, ("find", key, (), False, limit))
+        return self._read().search(self.name, ("find", key, (), False, limit), self._selection)
 
     def starting_with(
         self, key: IndexKey = (), *, reverse: bool = False, limit: int | None = None
     ) -> list[Record]:
         """As `find` on a sorted index, but in order, and a text in the last value is a prefix. `()` finds all."""
-        return self._read().search(self.name, ("starting_with", key, (), reverse, limit))
+        return self._read().search(self.name, ("starting_with", key, (), reverse, limit), self._selection)
 
     def range(
         self,
@@ -103,4 +110,4 @@ class Index:
             limit: The most records to return.
         """
         start, stop = (() if bound is None else bound for bound in (start, stop))
-        return self._read().search(self.name, ("range", start, stop, reverse, limit))
+        return self._read().search(self.name, ("range", start, stop, reverse, limit), self._selection)

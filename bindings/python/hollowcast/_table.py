@@ -32,6 +32,7 @@ class _Rows:
     def __init__(self, name: str, read: Callable[[], _native.State]) -> None:
         self.name = name
         self._read = read
+        self._selection: _native.Selection | None = None
 
     def __iter__(self) -> Iterator[Key]:
         return self.keys()
@@ -42,12 +43,15 @@ class _Rows:
 
     def values(self) -> Iterator[Record]:
         """Iterates over the records, in no particular order."""
-        return self._in_parts(self._read().values)
+        return self._values(self._read())
 
     def items(self) -> Iterator[tuple[Key, Record]]:
         """Iterates over the keys with their records, in no particular order."""
         state = self._read()
-        return zip(self._in_parts(state.keys), self._in_parts(state.values))
+        return zip(self._in_parts(state.keys), self._values(state))
+
+    def _values(self, state: _native.State) -> Iterator[Record]:
+        return self._in_parts(lambda name, part: state.values(name, part, self._selection))
 
     def _in_parts(self, read: Callable[[str, int], list[T] | None]) -> Iterator[T]:
         numbers = itertools.count()
@@ -99,6 +103,20 @@ class Table(_Rows):
             raise InvalidError(f"the number of parts must be a power of two up to 64, found {count}")
         return self._read().part_of(self.name, key, count), count
 
+    def select(self, fields: Names, *more: str) -> "Table":
+        """Returns this table with records that have only these top-level fields, which is much faster to read.
+
+        Call it once, as in `table.select("name", "city")` or with a list, and keep the result. Keys, filters,
+        `sort` and a further `select` can still use all fields. A selected field that the producer no longer writes
+        is logged and shown in `Consumer.status`.
+
+        Raises:
+            InvalidError: The type has no such field. If a later version lacks it, each read raises this.
+        """
+        selected = Table(self.name, self._read)
+        selected._selection = selection_of(self._read(), self.name, [*names(fields), *more])
+        return selected
+
     def __len__(self) -> int:
         return self.count()
 
@@ -106,7 +124,7 @@ class Table(_Rows):
         return self._read().contains(self.name, key)
 
     def __getitem__(self, key: GivenKey) -> Record:
-        record = self._read().get(self.name, key)
+        record = self._read().get(self.name, key, self._selection)
         if record is None:
             raise KeyError(key)
         return record
@@ -117,7 +135,8 @@ class Table(_Rows):
     def get(self, key: GivenKey, default: T) -> Record | T: ...
     def get(self, key: GivenKey, default: object = None) -> object:
         """Returns the record with this key, or `default`. A key of another type is a `TypeError`."""
-        return self._read().get(self.name, key) or default
+        record = self._read().get(self.name, key, self._selection)
+        return default if record is None else record
 
     def __call__(self, key: Any) -> Record | None:
         """Does the same as `get` for `Series.map(table)`. A gap in the column has no record."""
@@ -128,7 +147,7 @@ class Table(_Rows):
         """Returns the record or `None` for each key, all from the same version."""
         if isinstance(keys, str | bytes | Address):
             raise TypeError(f"expected several keys, found {keys!r}: pass a list, or call `get`")
-        return self._read().get_many(self.name, list(keys))
+        return self._read().get_many(self.name, list(keys), self._selection)
 
     def find(
         self, *filters: str, select: Names = (), sort: Names = (), limit: int | None = None
@@ -140,11 +159,11 @@ class Table(_Rows):
                 `"name^=Kef"` (begins with), `"city~=ulm"` (any letter case), `"iata=null"`,
                 `"released.year=1972"` (nested), `"genres=Drama"` (any element of a list). Quote arbitrary text
                 as JSON: `f"name={json.dumps(name)}"`.
-            select: The top-level fields to return. Default: all.
+            select: The top-level fields to return. Default: those of this table.
             sort: The fields to sort by. `"-elevation"` sorts downwards; null is always last.
             limit: The most records to return.
         """
-        return self._read_for(filters).find(self.name, _search(filters, select, sort, limit))
+        return self._read_for(filters).find(self.name, _search(filters, select, sort, limit), self._selection)
 
     def count(self, *filters: str) -> int:
         """Returns the number of records for which all filters hold; see `find`."""
@@ -158,7 +177,9 @@ class Table(_Rows):
         Records are stored row by row, so this is a copy, which all processors build. Without filters, `sort`
         and `limit`, the rows have no particular order.
         """
-        return _arrow(self._read_for(filters), self.name, _search(filters, select, sort, limit))
+        return _arrow(
+            self._read_for(filters), self.name, _search(filters, select, sort, limit), self._selection
+        )
 
     def to_pandas(
         self, *filters: str, select: Names = (), sort: Names = (), limit: int | None = None
@@ -168,11 +189,14 @@ class Table(_Rows):
         A column of integers or bools that has a null gets a nullable type such as `Int64`, so no digit is lost.
         Floats with NaN, and times in other units than microseconds, get an `ArrowDtype`.
         """
-        return to_pandas(_arrow(self._read_for(filters), self.name, _search(filters, select, sort, limit)))
+        return to_pandas(
+            _arrow(self._read_for(filters), self.name, _search(filters, select, sort, limit), self._selection)
+        )
 
     def __arrow_c_stream__(self, requested_schema: object = None) -> object:
         """Copies all records for any library that reads the Arrow C interface."""
-        return self._read().batches(self.name, _search((), (), (), None)).__arrow_c_stream__(requested_schema)
+        batches = self._read().batches(self.name, _search((), (), (), None), self._selection)
+        return batches.__arrow_c_stream__(requested_schema)
 
     def _read_for(self, filters: tuple[str, ...]) -> _native.State:
         """Returns the state, and warns the caller of a search of filters that may not mean what they seem to."""
@@ -182,13 +206,22 @@ class Table(_Rows):
         return state
 
 
-def _arrow(state: _native.State, name: str, search: dict[str, Any]) -> "pyarrow.Table":
+def _arrow(
+    state: _native.State, name: str, search: dict[str, Any], selection: _native.Selection | None
+) -> "pyarrow.Table":
     try:
         import pyarrow
     except ImportError as error:
         advice = "run `pip install pyarrow`, or pass the table itself, as in `polars.DataFrame(table)`"
         raise ImportError(f"to_arrow() needs pyarrow: {advice}") from error
-    return pyarrow.table(state.batches(name, search))
+    return pyarrow.table(state.batches(name, search, selection))
+
+
+def selection_of(state: _native.State, type_name: str, fields: list[str]) -> _native.Selection:
+    """Selects each of the fields once, and raises at once if the state lacks one."""
+    selection = _native.Selection(list(dict.fromkeys(fields)))
+    state.check_selection(type_name, selection)
+    return selection
 
 
 def describe_size(state: _native.State, name: str) -> str:

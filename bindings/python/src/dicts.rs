@@ -1,143 +1,200 @@
-//! Converts records to dicts.
+//! Converts records to dicts, by the compiled plan of their schema.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
-use hollowcast::dynamic::{DynamicList, DynamicStruct, DynamicValue};
-use hollowcast::schema::{Field, FieldKind, Logical, Schema, StructDefinition, StructIndex, Type};
-use hollowcast::tools::json::JsonError;
-use hollowcast::wire::MAX_NESTING;
-use pyo3::IntoPyObjectExt;
+use hollowcast::schema::{Field, FieldKind, Logical, Schema, StructIndex, Type};
+use hollowcast::tools::conversion::{
+    Allowance, ConversionPlan, FieldPlan, PlannedList, PlannedStruct, PlannedText, PlannedValue,
+    PointerDefaults,
+};
+use hollowcast::wire::StructReader;
 use pyo3::prelude::*;
 use pyo3::types::{PyDict, PyList, PyString};
+use pyo3::{IntoPyObjectExt, intern};
 
-use crate::error::{Failure, Result};
+use crate::error::Result;
 use crate::{addresses, key};
 
-/// Converts the records of a schema. All dicts share the strings of their keys.
+/// Converts the records of a schema. It keeps no value of any record.
 pub(crate) struct Dicts {
     schema: Arc<Schema>,
-    /// The members of each struct and group, in the order of its fields.
-    structs: Vec<Vec<Member>>,
+    plan: ConversionPlan,
+    /// The layout with all fields of each struct and group, from its first use on.
+    whole: Vec<OnceLock<DictLayout>>,
     /// Whether a key has a text with a logical type, which has several spellings.
     pub(crate) has_spelled_keys: bool,
 }
 
+/// The dict for some fields of a struct or group. All such dicts share the strings of their keys.
+pub(crate) struct DictLayout {
+    /// Has `None` for each member, because a copy is much faster than a dict that grows. A struct with a
+    /// union has no template, as its keys vary.
+    template: Option<Py<PyDict>>,
+    members: Vec<Member>,
+}
+
 struct Member {
     name: Py<PyString>,
-    /// The struct or group in the value, or in its elements.
-    inner: Option<StructIndex>,
+    field: FieldPlan,
     label: Option<Logical>,
 }
 
 impl Dicts {
-    pub(crate) fn new(py: Python<'_>, schema: &Arc<Schema>) -> Arc<Self> {
-        let member = |parent: &StructDefinition, field: &Field| Member {
-            label: schema.logical(parent, field).cloned(),
-            name: PyString::intern(py, field.shown_name()).unbind(),
-            inner: match value_type(schema, field).innermost() {
-                Type::Struct(inner) => Some(*inner),
-                _ => None,
-            },
-        };
-        let structs = schema
-            .structs()
-            .iter()
-            .map(|known| known.fields.iter().map(|field| member(known, field)).collect());
+    pub(crate) fn new(_: Python<'_>, schema: &Arc<Schema>) -> Arc<Self> {
         let mut keys = schema.types().iter().flat_map(|record| key::stored_fields(schema, record));
-        let has_spelled_keys = keys.any(|(stored, label)| stored == Type::Text && label.is_some());
-        Arc::new(Self { schema: Arc::clone(schema), structs: structs.collect(), has_spelled_keys })
+        Arc::new(Self {
+            schema: Arc::clone(schema),
+            plan: ConversionPlan::new(schema, PointerDefaults::Applied),
+            whole: schema.structs().iter().map(|_| OnceLock::new()).collect(),
+            has_spelled_keys: keys.any(|(stored, label)| stored == Type::Text && label.is_some()),
+        })
     }
 
     pub(crate) fn is_for(&self, schema: &Arc<Schema>) -> bool {
         Arc::ptr_eq(&self.schema, schema)
     }
 
-    /// Converts the fields at `positions` of a struct that is inside `depth` others.
+    /// Compiles the layout for the fields at `positions` of a struct.
+    pub(crate) fn layout(
+        &self,
+        py: Python<'_>,
+        structure: StructIndex,
+        positions: impl Iterator<Item = usize>,
+    ) -> Result<DictLayout> {
+        let parent = self.schema.structure(structure);
+        let member = |at: usize| Member {
+            name: PyString::intern(py, parent.fields[at].shown_name()).unbind(),
+            field: self.plan.fields(structure)[at].clone(),
+            label: self.schema.logical(parent, &parent.fields[at]).cloned(),
+        };
+        let members: Vec<_> = positions.map(member).collect();
+        if members.iter().any(|member| member.field.is_in_union()) {
+            return Ok(DictLayout { template: None, members });
+        }
+        let template = PyDict::new(py);
+        for member in &members {
+            template.set_item(&member.name, py.None())?;
+        }
+        Ok(DictLayout { template: Some(template.unbind()), members })
+    }
+
+    /// Returns the layout for all fields of a struct.
+    #[inline]
+    pub(crate) fn whole(&self, py: Python<'_>, structure: StructIndex) -> Result<&DictLayout> {
+        let cell = &self.whole[structure.0 as usize];
+        if let Some(layout) = cell.get() {
+            return Ok(layout);
+        }
+        // A new dict can start the garbage collector, and so any code. The cell must not be locked then.
+        let layout = self.layout(py, structure, 0..self.plan.fields(structure).len())?;
+        Ok(cell.get_or_init(|| layout))
+    }
+
+    /// Converts a record.
+    #[inline]
     pub(crate) fn dict<'py>(
         &self,
         py: Python<'py>,
-        (structure, record): (StructIndex, DynamicStruct<'_>),
-        positions: impl Iterator<Item = usize>,
-        depth: u32,
+        layout: &DictLayout,
+        record: StructReader<'_>,
     ) -> Result<Bound<'py, PyDict>> {
-        if depth > MAX_NESTING {
-            return Err(Failure::of(JsonError::TooDeep));
-        }
-        let (members, fields) = (&self.structs[structure.0 as usize], &record.definition().fields);
-        let dict = PyDict::new(py);
-        for at in positions.filter(|at| record.is_set(&fields[*at])) {
-            let value = record.value(&fields[at]).map_err(Failure::of)?;
-            dict.set_item(&members[at].name, self.object(py, value, &members[at], depth)?)?;
+        Converter { py, dicts: self, allowance: Allowance::RECORD }
+            .dict(layout, PlannedStruct::record(record))
+    }
+}
+
+/// Converts the values of one record.
+struct Converter<'py, 'd> {
+    py: Python<'py>,
+    dicts: &'d Dicts,
+    allowance: Allowance,
+}
+
+impl<'py> Converter<'py, '_> {
+    fn dict(&mut self, layout: &DictLayout, record: PlannedStruct<'_>) -> Result<Bound<'py, PyDict>> {
+        let dict = match &layout.template {
+            Some(template) => template.bind(self.py).copy()?,
+            None => PyDict::new(self.py),
+        };
+        for member in &layout.members {
+            if !record.has(&member.field) {
+                continue;
+            }
+            match record.get(&member.field, &mut self.allowance)? {
+                PlannedValue::Null if layout.template.is_some() => {}
+                value => dict.set_item(&member.name, self.object(value, member.label.as_ref())?)?,
+            }
         }
         Ok(dict)
     }
 
-    fn map<'py>(
-        &self,
-        py: Python<'py>,
-        entries: DynamicList<'_>,
-        member: &Member,
-        depth: u32,
-    ) -> Result<Bound<'py, PyDict>> {
-        let (structure, map) = (member.inner.expect("a map has entries"), PyDict::new(py));
-        for entry in entries.iter() {
-            let DynamicValue::Struct(entry) = entry.map_err(Failure::of)? else {
+    #[inline(always)]
+    fn object(&mut self, value: PlannedValue<'_>, label: Option<&Logical>) -> Result<Bound<'py, PyAny>> {
+        let (py, dicts) = (self.py, self.dicts);
+        Ok(match value {
+            PlannedValue::Null => py.None().into_bound(py),
+            PlannedValue::Bool(value) => value.into_bound_py_any(py)?,
+            PlannedValue::Signed(value) => value.into_bound_py_any(py)?,
+            PlannedValue::Unsigned(value) => value.into_bound_py_any(py)?,
+            PlannedValue::Float(value) => value.into_bound_py_any(py)?,
+            PlannedValue::Text(text) => match label {
+                Some(label) => labelled_text(py, text.to_str()?, label)?,
+                None => string(py, text)?.into_any(),
+            },
+            PlannedValue::Data(value) => value.into_bound_py_any(py)?,
+            PlannedValue::Enum(index, number) => {
+                match dicts.schema.enumeration(index).enumerants.get(usize::from(number)) {
+                    Some(name) => name.into_bound_py_any(py)?,
+                    None => number.into_bound_py_any(py)?,
+                }
+            }
+            PlannedValue::Struct(structure, inner) => {
+                self.dict(dicts.whole(py, structure)?, inner)?.into_any()
+            }
+            PlannedValue::List(entries) if matches!(label, Some(Logical::Map)) && entries.has_structs() => {
+                self.map(entries)?.into_any()
+            }
+            PlannedValue::List(elements) => self.list(elements, label)?.into_any(),
+        })
+    }
+
+    fn list(&mut self, elements: PlannedList<'_>, label: Option<&Logical>) -> Result<Bound<'py, PyList>> {
+        let list = PyList::empty(self.py);
+        for index in 0..elements.count() {
+            let element = elements.get(index, &mut self.allowance)?;
+            list.append(self.object(element, label)?)?;
+        }
+        Ok(list)
+    }
+
+    fn map(&mut self, entries: PlannedList<'_>) -> Result<Bound<'py, PyDict>> {
+        let (py, dicts) = (self.py, self.dicts);
+        let map = PyDict::new(py);
+        for index in 0..entries.count() {
+            let PlannedValue::Struct(structure, entry) = entries.get(index, &mut self.allowance)? else {
                 unreachable!("an entry is a struct")
             };
-            let entry = self.dict(py, (structure, entry), 0..2, depth)?;
-            map.set_item(entry.get_item("key")?, entry.get_item("value")?)?;
+            let entry = self.dict(dicts.whole(py, structure)?, entry)?;
+            map.set_item(entry.get_item(intern!(py, "key"))?, entry.get_item(intern!(py, "value"))?)?;
         }
         Ok(map)
     }
+}
 
-    fn object<'py>(
-        &self,
-        py: Python<'py>,
-        value: DynamicValue<'_>,
-        member: &Member,
-        depth: u32,
-    ) -> Result<Bound<'py, PyAny>> {
-        Ok(match value {
-            DynamicValue::Null | DynamicValue::Void => py.None().into_bound(py),
-            DynamicValue::Bool(value) => value.into_bound_py_any(py)?,
-            DynamicValue::Int(value) => value.into_bound_py_any(py)?,
-            DynamicValue::UInt(value) => value.into_bound_py_any(py)?,
-            DynamicValue::Float32(value) => value.into_bound_py_any(py)?,
-            DynamicValue::Float64(value) => value.into_bound_py_any(py)?,
-            DynamicValue::Text(json)
-                if member.label == Some(Logical::Json) && Logical::Json.normalized(json).is_ok() =>
-            {
-                py.import("json")?.call_method1("loads", (json,))?
-            }
-            DynamicValue::Text(value) => addresses::or_text(py, value, member.label.as_ref())?,
-            DynamicValue::Data(value) => value.into_bound_py_any(py)?,
-            DynamicValue::Enum(value) => match value.name() {
-                Some(name) => name.into_bound_py_any(py)?,
-                None => value.value().into_bound_py_any(py)?,
-            },
-            DynamicValue::Struct(inner) => match inner.as_optional() {
-                Some(value) => self.object(py, value.map_err(Failure::of)?, member, depth)?,
-                None => {
-                    let (structure, known) = (member.inner.expect("it holds structs"), inner.definition());
-                    let depth = depth + u32::from(!known.is_group);
-                    self.dict(py, (structure, inner), 0..known.fields.len(), depth)?.into_any()
-                }
-            },
-            DynamicValue::List(entries)
-                if member.label == Some(Logical::Map)
-                    && matches!(entries.element_type(), Type::Struct(_)) =>
-            {
-                self.map(py, entries, member, depth + 1)?.into_any()
-            }
-            DynamicValue::List(elements) => {
-                let list = PyList::empty(py);
-                for element in elements.iter() {
-                    list.append(self.object(py, element.map_err(Failure::of)?, member, depth)?)?;
-                }
-                list.into_any()
-            }
-        })
+/// Python checks the encoding while it copies a text. Only a failure needs our check, which words the error.
+#[inline(always)]
+fn string<'py>(py: Python<'py>, text: PlannedText<'_>) -> Result<Bound<'py, PyString>> {
+    PyString::from_bytes(py, text.bytes).map_err(|error| match text.to_str() {
+        Ok(_) => error.into(),
+        Err(damage) => damage.into(),
+    })
+}
+
+fn labelled_text<'py>(py: Python<'py>, text: &str, label: &Logical) -> PyResult<Bound<'py, PyAny>> {
+    if *label == Logical::Json && label.normalized(text).is_ok() {
+        return py.import("json")?.call_method1("loads", (text,));
     }
+    addresses::or_text(py, text, Some(label))
 }
 
 /// Returns the type of a field as Python sees it: an optional group is its value, and another group is a struct.

@@ -2,6 +2,7 @@
 
 use hollowcast::error::{Classify, redact};
 use hollowcast::state::ForeignKey;
+use hollowcast::tools::conversion::ConversionError;
 use hollowcast::{Error, ErrorKind};
 use pyo3::prelude::*;
 
@@ -29,6 +30,12 @@ impl Failure {
 impl From<Error> for Failure {
     fn from(error: Error) -> Self {
         Self::Library(error)
+    }
+}
+
+impl From<ConversionError> for Failure {
+    fn from(error: ConversionError) -> Self {
+        Self::Library(error.into_error())
     }
 }
 

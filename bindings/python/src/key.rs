@@ -4,6 +4,7 @@ use std::borrow::Cow;
 
 use hollowcast::dynamic::{KeyValue, KeyValues};
 use hollowcast::schema::{Logical, RecordType, Schema, Type};
+use hollowcast::state::Table;
 use pyo3::IntoPyObjectExt;
 use pyo3::prelude::*;
 use pyo3::types::{PyBool, PyBytes, PyString, PyTuple};
@@ -33,6 +34,21 @@ pub(crate) fn fields<'py>(key: &Bound<'py, PyAny>) -> Vec<Bound<'py, PyAny>> {
 /// Runs [`value_from_python`] on all fields of a key.
 pub(crate) fn values_from_python<'k>(fields: &'k [Bound<'_, PyAny>]) -> Option<KeyValues<'k>> {
     fields.iter().map(value_from_python).collect::<Option<_>>().map(KeyValues)
+}
+
+/// Passes the bytes of a key to `read`. Returns `None` if the key is wrong, or needs [`as_stored`] first.
+#[inline]
+pub(crate) fn with_bytes<R>(
+    key: &Bound<'_, PyAny>,
+    schema: &Schema,
+    table: &Table,
+    read: impl FnOnce(&[u8]) -> R,
+) -> Option<R> {
+    if key.is_instance_of::<PyTuple>() {
+        table.with_key_bytes(schema, &values_from_python(&fields(key))?, read)
+    } else {
+        table.with_key_bytes(schema, value_from_python(key)?, read)
+    }
 }
 
 /// Iterates over the types and labels of the key fields.

@@ -21,6 +21,7 @@ mod notes;
 mod operator;
 mod outcome;
 mod publish;
+mod selection;
 mod state;
 mod stream;
 mod threads;
@@ -43,6 +44,7 @@ mod _native {
         notes::Notes,
         operator::{pin, rollback, unpin},
         publish::publish,
+        selection::Selection,
         state::State,
         stream::Batches,
     };

@@ -4,26 +4,28 @@ use std::sync::Arc;
 
 use hollowcast::Part;
 use hollowcast::consumer::StateChange;
-use hollowcast::dynamic::DynamicStruct;
 use hollowcast::format::Tags;
-use hollowcast::schema::{StructIndex, Type, TypeIndex};
-use hollowcast::state::{ForeignKey, Row, Table};
+use hollowcast::schema::{Type, TypeIndex};
+use hollowcast::state::{Row, Table};
 use hollowcast_records::export::Exporter;
-use hollowcast_records::filter::{Condition, Query, warning};
+use hollowcast_records::filter::{Condition, Found, Query, warning};
 use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
-use pyo3::types::{PyDict, PyTuple};
+use pyo3::types::PyDict;
 use rayon::prelude::*;
 
 use crate::error::{Failure, Result};
 use crate::fork::Reading;
 use crate::indexes::{Declared, Question};
 use crate::key;
+use crate::selection::{CompiledSelection, RecordMaker, Selection, positions, structure_of};
 use crate::stream::Batches;
 use crate::threads::compute;
 
 /// The number of records in a batch of Arrow.
 const BATCH_RECORDS: usize = 1 << 15;
+/// A filter tests up to this many candidates on the calling thread, which keeps the global interpreter lock.
+const FEW_CANDIDATES: usize = 256;
 
 type Objects<'py> = Vec<Bound<'py, PyAny>>;
 
@@ -85,8 +87,19 @@ impl State {
         }
     }
 
-    fn get<'py>(&self, name: &str, key: &Bound<'py, PyAny>) -> Result<Option<Bound<'py, PyDict>>> {
-        self.row(name, key)?.map(|row| self.dict_of_row(key.py(), self.structure(name)?, row)).transpose()
+    /// Fails if the type lacks a selected field.
+    fn check_selection(&self, py: Python<'_>, name: &str, selection: &Selection) -> Result<()> {
+        self.maker(py, self.table(name)?, Some(selection)).map(drop)
+    }
+
+    fn get<'py>(
+        &self,
+        name: &str,
+        key: &Bound<'py, PyAny>,
+        selection: Option<&Selection>,
+    ) -> Result<Option<Bound<'py, PyDict>>> {
+        let table = self.table(name)?;
+        self.record(table, key, &self.maker(key.py(), table, selection)?)
     }
 
     fn get_many<'py>(
@@ -94,30 +107,31 @@ impl State {
         py: Python<'py>,
         name: &str,
         keys: Objects<'py>,
+        selection: Option<&Selection>,
     ) -> Result<Vec<Option<Bound<'py, PyDict>>>> {
-        let (records, structure) = (self.state.held_records(name)?, self.structure(name)?);
-        let fields: Vec<_> = keys.iter().map(key::fields).collect();
-        let values: Option<Vec<_>> = fields.iter().map(|fields| key::values_from_python(fields)).collect();
-        let found: Vec<_> = match values.map(|values| records.rows(&values)) {
-            Some(Ok(found)) if self.reading.dicts.has_spelled_keys => {
-                let again = |(found, key): (Option<_>, _)| {
-                    found.map_or_else(|| self.row(name, key), |it| Ok(Some(it)))
-                };
-                found.into_iter().zip(&keys).map(again).collect::<Result<_>>()?
-            }
-            Some(Ok(found)) => found,
-            // Single lookups convert keys, and name the wrong one.
-            _ => keys.iter().map(|key| self.row(name, key)).collect::<Result<_>>()?,
-        };
-        let dict = |row: Option<_>| {
+        let table = self.table(name)?;
+        let maker = self.maker(py, table, selection)?;
+        let encode = |key| key::with_bytes(key, self.state.schema(), table, <[u8]>::to_vec);
+        let encoded: Vec<_> = keys.iter().map(|key| encode(key).unwrap_or_default()).collect();
+        let is_miss_final = table.part().is_none() && !self.reading.dicts.has_spelled_keys;
+        let mut records = Vec::with_capacity(keys.len());
+        table.read_by_keys(&encoded, maker.wanted(), |found| -> Result<()> {
             py.check_signals()?;
-            row.map(|row| self.dict_of_row(py, structure, row)).transpose()
-        };
-        found.into_iter().map(dict).collect()
+            let at = records.len();
+            records.push(match found {
+                Some(record) => Some(maker.make(py, record)?),
+                None if is_miss_final && !encoded[at].is_empty() => None,
+                // A single lookup converts its key, or tells what is wrong with it.
+                None => self.record(table, &keys[at], &maker)?,
+            });
+            Ok(())
+        })?;
+        Ok(records)
     }
 
     fn contains(&self, name: &str, key: &Bound<'_, PyAny>) -> Result<bool> {
-        Ok(self.row(name, key)?.is_some())
+        let table = self.table(name)?;
+        Ok(self.look_up(table, key, |bytes| table.get_bytes(bytes))?.is_some())
     }
 
     /// Returns the keys in a piece of the table, or `None` after the last one.
@@ -129,10 +143,17 @@ impl State {
     }
 
     /// Returns the records in a piece of the table, or `None` after the last one.
-    fn values<'py>(&self, py: Python<'py>, name: &str, part: usize) -> Result<Option<Objects<'py>>> {
-        let (records, structure) = (self.state.held_records(name)?, self.structure(name)?);
-        let dict = |row| Ok(self.dict(py, structure, records.record(row))?.into_any());
-        self.table(name)?.parts().nth(part).map(|rows| rows.map(dict).collect()).transpose()
+    fn values<'py>(
+        &self,
+        py: Python<'py>,
+        name: &str,
+        part: usize,
+        selection: Option<&Selection>,
+    ) -> Result<Option<Objects<'py>>> {
+        let table = self.table(name)?;
+        let maker = self.maker(py, table, selection)?;
+        let make = |row: Row<'_>| Ok(maker.make(py, row.reader())?.into_any());
+        table.parts().nth(part).map(|rows| rows.map(make).collect()).transpose()
     }
 
     /// Returns a warning for each filter that may not mean what it seems to.
@@ -145,20 +166,25 @@ impl State {
         if filters.is_empty() {
             return Ok(self.table(name)?.len());
         }
-        compute(py, |_| Ok(self.query(name, &filters)?.limit(0).find()?.matches))
+        Ok(answer(py, &self.query(name, &filters)?.limit(0))?.matches)
     }
 
-    fn find<'py>(&self, py: Python<'py>, name: &str, search: Search) -> Result<Vec<Bound<'py, PyDict>>> {
-        let structure = self.table(name).and_then(|_| self.structure(name))?;
-        let positions = self.positions(name, &search.select)?;
-        let dict = |row: Row<'_>| {
-            py.check_signals()?;
-            row.with_record(|record| {
-                let record = DynamicStruct::new(self.state.schema(), structure, record);
-                self.reading.dicts.dict(py, (structure, record), positions.iter().copied(), 0)
-            })
+    /// The fields of `search` take the place of `selection`.
+    fn find<'py>(
+        &self,
+        py: Python<'py>,
+        name: &str,
+        search: Search,
+        selection: Option<&Selection>,
+    ) -> Result<Vec<Bound<'py, PyDict>>> {
+        let (table, dicts) = (self.table(name)?, &*self.reading.dicts);
+        let maker = if search.select.is_empty() {
+            self.maker(py, table, selection)?
+        } else {
+            let compiled = CompiledSelection::new(py, dicts, self.state.schema(), table, &search.select)?;
+            RecordMaker::Selected(dicts, compiled)
         };
-        compute(py, |_| self.matches(name, &search))?.into_iter().map(dict).collect()
+        maker.make_all(py, &answer(py, &self.sorted_query(name, &search)?)?.rows)
     }
 
     fn type_of_index(&self, index: &str) -> Result<&str> {
@@ -170,22 +196,30 @@ impl State {
         py: Python<'py>,
         index: &str,
         question: Question<'py>,
+        selection: Option<&Selection>,
     ) -> Result<Vec<Bound<'py, PyDict>>> {
         let index = Declared::named(&self.state, index)?;
-        let structure = self.structure(index.type_name())?;
-        let dict = |row| {
-            py.check_signals()?;
-            self.dict_of_row(py, structure, row)
-        };
-        index.rows((self.state.schema(), structure), &question)?.into_iter().map(dict).collect()
+        let (schema, table) = (self.state.schema(), self.table(index.type_name())?);
+        let rows = index.rows((schema, structure_of(schema, table)), &question)?;
+        self.maker(py, table, selection)?.make_all(py, &rows)
     }
 
-    fn batches(&self, py: Python<'_>, name: &str, search: Search) -> Result<Batches> {
-        let positions = self.positions(name, &search.select)?;
+    fn batches(
+        &self,
+        py: Python<'_>,
+        name: &str,
+        search: Search,
+        selection: Option<&Selection>,
+    ) -> Result<Batches> {
+        let fields = match selection {
+            Some(selection) if search.select.is_empty() => &selection.fields,
+            _ => &search.select,
+        };
+        let positions = positions(self.state.schema(), self.table(name)?, fields)?;
         compute(py, |interrupt| {
             let rows = match (&search.filters[..], &search.sort[..], search.limit) {
                 ([], [], None) => self.table(name)?.rows().collect(),
-                _ => self.matches(name, &search)?,
+                _ => self.sorted_query(name, &search)?.find()?.rows,
             };
             let chunks = if rows.is_empty() { vec![&rows[..]] } else { rows.chunks(BATCH_RECORDS).collect() };
             let exporter = Exporter::new(self.state.schema(), self.table(name)?);
@@ -225,29 +259,53 @@ impl State {
         index.ok_or_else(|| self.table(name).expect_err("a table is of a type of its schema"))
     }
 
-    fn structure(&self, name: &str) -> Result<StructIndex> {
-        Ok(self.state.schema().record_type(self.index(name)?).structure)
+    #[inline]
+    fn maker(&self, py: Python<'_>, table: &Table, selection: Option<&Selection>) -> Result<RecordMaker<'_>> {
+        let dicts = &*self.reading.dicts;
+        Ok(match selection {
+            Some(selection) => {
+                RecordMaker::Selected(dicts, selection.compiled(py, dicts, &self.state, table)?)
+            }
+            None => RecordMaker::Whole(dicts, dicts.whole(py, structure_of(self.state.schema(), table))?),
+        })
     }
 
-    fn row(&self, name: &str, key: &Bound<'_, PyAny>) -> Result<Option<Row<'_>>> {
-        let records = self.state.held_records(name)?;
-        let found = match key.cast::<PyTuple>() {
-            Ok(tuple) => {
-                let fields: Vec<_> = tuple.iter().collect();
-                key::values_from_python(&fields).map(|values| records.row(&values))
-            }
-            Err(_) => key::value_from_python(key).map(|value| records.row(value)),
+    #[inline]
+    fn record<'py>(
+        &self,
+        table: &Table,
+        key: &Bound<'py, PyAny>,
+        maker: &RecordMaker<'_>,
+    ) -> Result<Option<Bound<'py, PyDict>>> {
+        let read =
+            |bytes: &[u8]| table.read_by_key(bytes, maker.wanted(), |record| maker.make(key.py(), record));
+        self.look_up(table, key, read)?.transpose()
+    }
+
+    /// Passes the bytes of a key to `find`: first as it is given, and if needed in its stored form.
+    #[inline]
+    fn look_up<R>(
+        &self,
+        table: &Table,
+        key: &Bound<'_, PyAny>,
+        find: impl Fn(&[u8]) -> Option<R>,
+    ) -> Result<Option<R>> {
+        let schema = self.state.schema();
+        // A table has no rows of other parts, so only a miss needs the check.
+        let find_in_part = |bytes: &[u8]| match find(bytes) {
+            None => table.check_key(bytes).map(|()| None),
+            found => Ok(found),
         };
-        if let Some(Ok(row)) = found
-            && (row.is_some() || !self.reading.dicts.has_spelled_keys)
+        if let Some(Ok(found)) = key::with_bytes(key, schema, table, find_in_part)
+            && (found.is_some() || !self.reading.dicts.has_spelled_keys)
         {
-            return Ok(row);
+            return Ok(found);
         }
-        let fields = self.stored_key(name, key)?;
-        match key::values_from_python(&fields).map(|values| records.row(&values)) {
-            Some(Ok(row)) => Ok(row),
-            Some(Err(error)) if error.downcast_ref::<ForeignKey>().is_some() => Err(error.into()),
-            _ => self.refuse_key(name, key),
+        let fields = self.stored_key(table.name(), key)?;
+        let values = key::values_from_python(&fields);
+        match values.and_then(|values| table.with_key_bytes(schema, &values, find_in_part)) {
+            Some(found) => found.map_err(Failure::of),
+            None => self.refuse_key(table.name(), key),
         }
     }
 
@@ -275,46 +333,22 @@ impl State {
         })
     }
 
-    /// Converts a record that a lookup has found, from its packed form if it has one.
-    fn dict_of_row<'py>(
-        &self,
-        py: Python<'py>,
-        structure: StructIndex,
-        row: Row<'_>,
-    ) -> Result<Bound<'py, PyDict>> {
-        row.with_record(|record| {
-            self.dict(py, structure, DynamicStruct::new(self.state.schema(), structure, record))
-        })
-    }
-
-    fn dict<'py>(
-        &self,
-        py: Python<'py>,
-        structure: StructIndex,
-        record: DynamicStruct<'_>,
-    ) -> Result<Bound<'py, PyDict>> {
-        self.reading.dicts.dict(py, (structure, record), 0..record.definition().fields.len(), 0)
-    }
-
     fn query(&self, name: &str, filters: &[String]) -> Result<Query<'_>> {
         let conditions = filters.iter().map(|filter| filter.parse().map_err(Failure::of));
         let conditions = conditions.collect::<Result<Vec<Condition>>>()?;
         Query::new(&self.state, self.index(name)?, &conditions).map_err(Failure::of)
     }
 
-    fn matches(&self, name: &str, search: &Search) -> Result<Vec<Row<'_>>> {
+    fn sorted_query(&self, name: &str, search: &Search) -> Result<Query<'_>> {
         let query = self.query(name, &search.filters)?.sort_by(&search.sort).map_err(Failure::of)?;
-        Ok(query.limit(search.limit.unwrap_or(usize::MAX)).find()?.rows)
+        Ok(query.limit(search.limit.unwrap_or(usize::MAX)))
     }
+}
 
-    /// Returns the positions of the selected fields, or of all if none is selected.
-    fn positions(&self, name: &str, select: &[String]) -> Result<Vec<usize>> {
-        let fields = &self.state.schema().structure(self.structure(name)?).fields;
-        let known: Vec<_> = fields.iter().map(hollowcast::schema::Field::shown_name).collect();
-        let position = |field: &String| {
-            let unknown = || format!("{name} has no column {field} to select; it has {}", known.join(", "));
-            known.iter().position(|known| known == field).ok_or_else(|| Failure::invalid(unknown()))
-        };
-        if select.is_empty() { Ok((0..known.len()).collect()) } else { select.iter().map(position).collect() }
+/// Answers a query. Handing it to the pool takes longer than testing a few candidates.
+fn answer<'s>(py: Python<'_>, query: &Query<'s>) -> Result<Found<'s>> {
+    match query.find_among_few(FEW_CANDIDATES)? {
+        Some(found) => Ok(found),
+        None => compute(py, |_| Ok(query.find()?)),
     }
 }

@@ -28,6 +28,14 @@ def test_require_and_indexes_name_what_a_rollback_leaves_unfilled(caplog):
     assert caplog.text.count("version 3 does not fill Item.Size.cm, Item.rank, Item.size, so this") == 1
 
 
+def test_select_names_its_fields():
+    with hollowcast.open("items") as items:
+        items["Item"].select("id", "title")
+        hollowcast.rollback("items", 1)
+        items.refresh()
+        assert items.status().unfilled_fields == ["Item.title"]
+
+
 def test_accept_can_refuse_an_unfilled_field():
     with hollowcast.open("items", accept=lambda _, new: "Item.title" not in new.unfilled_fields) as items:
         hollowcast.rollback("items", 1)
