@@ -112,7 +112,10 @@ impl State {
         let table = self.table(name)?;
         let maker = self.maker(py, table, selection)?;
         let encode = |key| key::with_bytes(key, self.state.schema(), table, <[u8]>::to_vec);
-        let encoded: Vec<_> = keys.iter().map(|key| encode(key).unwrap_or_default()).collect();
+        // Single lookups convert keys, and name the wrong one.
+        let Some(encoded) = keys.iter().map(encode).collect::<Option<Vec<Vec<u8>>>>() else {
+            return keys.iter().map(|key| self.record(table, key, &maker)).collect();
+        };
         let is_miss_final = table.part().is_none() && !self.reading.dicts.has_spelled_keys;
         let mut records = Vec::with_capacity(keys.len());
         table.read_by_keys(&encoded, maker.wanted(), |found| -> Result<()> {
@@ -120,8 +123,7 @@ impl State {
             let at = records.len();
             records.push(match found {
                 Some(record) => Some(maker.make(py, record)?),
-                None if is_miss_final && !encoded[at].is_empty() => None,
-                // A single lookup converts its key, or tells what is wrong with it.
+                None if is_miss_final => None,
                 None => self.record(table, &keys[at], &maker)?,
             });
             Ok(())
