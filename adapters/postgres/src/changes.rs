@@ -86,9 +86,11 @@ impl<'c> Rows<'c> {
 
     /// Finds a large value, which the stream leaves out if it has not changed (TOAST).
     fn unchanged(&self, encoder: &Encoder, place: &(usize, Vec<u8>), at: usize) -> Result<Cell<'c>> {
+        let targets = || encoder.targets.iter().filter(|target| target.column_index == at);
+        let Some(target) = targets().next() else { return Ok(Cell::Null) };
         let found = match self.rows.get(place) {
             Some(pending) => pending.as_ref().map(|row| row[at]),
-            None if encoder.columns[at].kind.is_pointer() => {
+            None if targets().all(|target| target.kind.is_pointer()) => {
                 let record =
                     self.parent.table(&encoder.type_name).and_then(|table| table.get_bytes(&place.1));
                 record.map(|record| Cell::Kept(record.reader()))
@@ -96,7 +98,7 @@ impl<'c> Rows<'c> {
             None => None,
         };
         // So it is with a row that enters the row filter of the publication.
-        let (table, column) = (&encoder.table, &encoder.columns[at].column);
+        let (table, column) = (&encoder.table, &target.column);
         found.ok_or_else(|| {
             copy_again(format!("the stream leaves out a large value in column {column} of {table}"))
         })

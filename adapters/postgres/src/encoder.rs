@@ -10,7 +10,7 @@ use hollowcast::wire::{
 use hollowcast::{Result, Schema};
 
 use crate::field_type::{FieldType, Spelling};
-use crate::mapping::{MappedTable, field_of};
+use crate::mapping::{MappedField, MappedTable, field_of};
 use crate::text::{self, Token};
 use crate::{invalid, scalar};
 
@@ -32,7 +32,7 @@ pub(crate) struct Encoder {
     pub(crate) type_name: String,
     /// The indexes of the key's columns.
     pub(crate) key: Vec<usize>,
-    pub(crate) columns: Vec<Target>,
+    pub(crate) targets: Vec<Target>,
     keys: KeyPlan,
     widths: (u16, u16),
 }
@@ -40,6 +40,9 @@ pub(crate) struct Encoder {
 /// Where the values of a column go.
 pub(crate) struct Target {
     pub(crate) column: String,
+    pub(crate) column_index: usize,
+    /// The name of the field for users.
+    pub(crate) shown_name: String,
     /// The name of the field, or of the optional group around it.
     pub(crate) name: String,
     pub(crate) kind: FieldType,
@@ -53,11 +56,14 @@ pub(crate) struct Target {
 }
 
 impl Encoder {
-    pub(crate) fn new(schema: &Schema, MappedTable { table, type_name, fields }: MappedTable<'_>) -> Self {
+    pub(crate) fn new(
+        schema: &Schema,
+        MappedTable { table, type_name, fields, .. }: MappedTable<'_>,
+    ) -> Self {
         let index = schema.find_type(&type_name).expect("it was declared");
         let structure = schema.structure(schema.record_type(index).structure);
-        let targets = table.columns.iter().zip(fields).map(|(column, kind)| {
-            let outer = field_of(structure, &column.name);
+        let targets = fields.into_iter().map(|MappedField { name, column_index, kind }| {
+            let outer = field_of(structure, &name);
             let (group, field) = match outer.kind {
                 FieldKind::Group(group) => (
                     Some(schema.structure(group).clone()),
@@ -70,7 +76,9 @@ impl Encoder {
             };
             let element = element_size(schema, value_type.innermost());
             Target {
-                column: column.name.clone(),
+                column: table.columns[column_index].name.clone(),
+                column_index,
+                shown_name: name,
                 name: outer.name.clone(),
                 kind,
                 group,
@@ -84,7 +92,7 @@ impl Encoder {
         Self {
             table: table.to_string(),
             key: table.key().iter().filter_map(place).collect(),
-            columns: targets.collect(),
+            targets: targets.collect(),
             keys: KeyPlan::new(schema, index),
             widths: (structure.data_words, structure.pointer_words),
             type_name,
@@ -97,7 +105,7 @@ impl Encoder {
         builder: &mut RecordBuilder,
         cell: impl Fn(usize) -> Cell<'c>,
     ) -> Result<()> {
-        self.encode_columns(builder, 0..self.columns.len(), &cell)
+        self.encode_targets(builder, self.targets.iter(), &cell)
     }
 
     /// Returns the bytes of a row's key.
@@ -106,24 +114,24 @@ impl Encoder {
         builder: &mut RecordBuilder,
         cell: impl Fn(usize) -> Cell<'c>,
     ) -> Result<Vec<u8>> {
-        self.encode_columns(builder, self.key.iter().copied(), &cell)?;
+        let of_key = self.targets.iter().filter(|target| self.key.contains(&target.column_index));
+        self.encode_targets(builder, of_key, &cell)?;
         let mut bytes = Vec::new();
         self.keys.write_bytes(builder.reader(), &mut bytes).map_err(invalid)?;
         Ok(bytes)
     }
 
-    fn encode_columns<'c>(
+    fn encode_targets<'c, 't>(
         &self,
         builder: &mut RecordBuilder,
-        columns: impl Iterator<Item = usize>,
+        targets: impl Iterator<Item = &'t Target>,
         cell: &impl Fn(usize) -> Cell<'c>,
     ) -> Result<()> {
         let root = builder.root(self.widths.0, self.widths.1).map_err(invalid)?;
-        for at in columns {
-            let target = &self.columns[at];
+        for target in targets {
             target
-                .set(builder, root, cell(at))
-                .map_err(|fault| self.misfit(Some(at), &fault.to_string(), cell))?;
+                .set(builder, root, cell(target.column_index))
+                .map_err(|fault| self.misfit(Some(target), &fault.to_string(), cell))?;
         }
         Ok(())
     }

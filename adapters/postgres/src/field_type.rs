@@ -30,17 +30,25 @@ pub(crate) struct FieldType {
 }
 
 impl FieldType {
-    /// Returns the field for a column of the type `type_name`. `given` prevails; `name[]` there is about the elements of an array.
-    pub(crate) fn of(column: &Column, is_key: bool, type_name: &str, given: &[ColumnType]) -> Self {
+    /// Returns the field `name` for a column of the type `type_name`.
+    ///
+    /// `given` prevails; `name[]` there is about the elements of an array.
+    pub(crate) fn of(
+        column: &Column,
+        name: &str,
+        is_key: bool,
+        type_name: &str,
+        given: &[ColumnType],
+    ) -> Self {
         let given = |name: &str| {
             let (stored, label) = given.iter().rev().find_map(|given| given.given_to(type_name, name))?;
             Some((stored.clone(), label.cloned()))
         };
         let (stored, label, spelling) = base(column.base, column.modifier);
         let is_array = column.arrays == 1 && column.has_commas;
-        let (stored, label) = given(&column.name).unwrap_or_else(|| match stored {
+        let (stored, label) = given(name).unwrap_or_else(|| match stored {
             _ if is_array && !is_key => {
-                let (element, label) = given(&format!("{}[]", column.name)).unwrap_or((stored, label));
+                let (element, label) = given(&format!("{name}[]")).unwrap_or((stored, label));
                 (Type::List(Box::new(element)), label)
             }
             _ if column.arrays > 0 => (Type::Text, None),

@@ -9,7 +9,7 @@ use hollowcast::schema::{
 use hollowcast::unfilled::{FieldsByType, Loss, NextVersion, refused_losses};
 use hollowcast::wire::RecordBuilder;
 use hollowcast::{Error, ErrorKind, Result, Schema, State};
-use hollowcast_runtime::feed::SourceContext;
+use hollowcast_runtime::feed::{SourceContext, TypeFills, fill_advice};
 
 use crate::catalogue::{Catalogue, Table};
 use crate::encoder::{Cell, Encoder};
@@ -31,7 +31,17 @@ pub(crate) struct Mapping {
 pub(crate) struct MappedTable<'t> {
     pub(crate) table: &'t Table,
     pub(crate) type_name: String,
-    pub(crate) fields: Vec<FieldType>,
+    pub(crate) fields: Vec<MappedField>,
+    /// The names of the key's fields.
+    key: Vec<String>,
+}
+
+/// A field that a column fills. With `source.fill`, a column can fill several fields, or none.
+pub(crate) struct MappedField {
+    /// The name that users see, which is that of the column unless `source.fill` says otherwise.
+    pub(crate) name: String,
+    pub(crate) column_index: usize,
+    pub(crate) kind: FieldType,
 }
 
 /// A stored field whose column is gone. It stays, and is null.
@@ -64,14 +74,16 @@ impl Mapping {
             return Ok(mapping);
         }
         let sentences = catalogue.tables.iter().filter_map(|table| {
-            let name = type_name(table);
-            let lost = losses.iter().filter(|loss| loss.type_name == name).map(|loss| loss.path.as_str());
-            let columns = lost.collect::<Vec<_>>().join(", ");
-            (!columns.is_empty())
-                .then(|| format!("{table} lacks the column {columns}, which the dataset has"))
+            let mapped = MappedTable::new(table, stored, context);
+            let lost = losses.iter().filter(|loss| loss.type_name == mapped.type_name);
+            let lost: Vec<_> = lost.map(|loss| loss.path.as_str()).collect();
+            (!lost.is_empty()).then(|| {
+                let advice = fill_advice(&mapped.type_name, &lost, &mapped.new_columns(stored));
+                format!("{table} lacks the column {}, which the dataset has; {advice}", lost.join(", "))
+            })
         });
         let reason = format!(
-            "{}; restore it, or set source.allow_missing = true to make the field null",
+            "{}; otherwise restore it, or set source.allow_missing = true to make the field null",
             sentences.collect::<Vec<_>>().join("; ")
         );
         Err(Error::new(ErrorKind::Invalid, reason).losing(Loss::fields(&losses)))
@@ -81,7 +93,8 @@ impl Mapping {
     ///
     /// A type with a changed field or key is declared anew. The feed decides whether that may be published.
     pub(crate) fn new(catalogue: &Catalogue, stored: &Schema, context: &SourceContext) -> Result<Self> {
-        let tables: Vec<_> = catalogue.tables.iter().map(|table| MappedTable::new(table, context)).collect();
+        let tables: Vec<_> =
+            catalogue.tables.iter().map(|table| MappedTable::new(table, stored, context)).collect();
         let (known, mut declaration) = (stored.to_declaration(), SchemaDeclaration::default());
         let members_of = |mapped: &MappedTable<'_>| {
             let kept = known.structs.iter().find(|known| known.name == mapped.type_name);
@@ -89,6 +102,7 @@ impl Mapping {
         };
         let gone: Vec<_> = tables.iter().map(|mapped| mapped.gone(stored, members_of(mapped))).collect();
         check_names(&tables, &gone, context)?;
+        check_fills(&tables, &gone, context)?;
         let mut lacking = FieldsByType::default();
         for (mapped, gone) in tables.iter().zip(&gone) {
             for Gone { column, .. } in gone {
@@ -105,12 +119,37 @@ impl Mapping {
 }
 
 impl<'t> MappedTable<'t> {
-    fn new(table: &'t Table, context: &SourceContext) -> Self {
+    fn new(table: &'t Table, stored: &Schema, context: &SourceContext) -> Self {
         let type_name = type_name(table);
-        let fields = table.columns.iter().map(|column| {
-            FieldType::of(column, table.key().contains(&column.name), &type_name, &context.columns)
-        });
-        Self { table, fields: fields.collect(), type_name }
+        let fills = TypeFills::new(&context.fill, &type_name, stored);
+        let columns: Vec<_> = table.columns.iter().map(|column| column.name.as_str()).collect();
+        let key: Vec<_> =
+            table.key().iter().map(|column| fills.key_field_of(column, &columns).to_owned()).collect();
+        let mut fields = Vec::new();
+        for (column_index, column) in table.columns.iter().enumerate() {
+            let mut names = fills.fields_of("", &column.name, &columns);
+            if names.is_empty() && key.contains(&column.name) {
+                names.push(&column.name);
+            }
+            for name in names.into_iter().map(str::to_owned) {
+                let kind = FieldType::of(column, &name, key.contains(&name), &type_name, &context.columns);
+                fields.push(MappedField { name, column_index, kind });
+            }
+        }
+        Self { table, type_name, fields, key }
+    }
+
+    fn field(&self, name: &str) -> Option<&MappedField> {
+        self.fields.iter().find(|field| field.name == name)
+    }
+
+    /// Returns the columns whose fields the stored type lacks.
+    fn new_columns(&self, stored: &Schema) -> Vec<&str> {
+        let Some(index) = stored.find_type(&self.type_name) else { return Vec::new() };
+        let known = &stored.structure(stored.record_type(index).structure).fields;
+        let new =
+            self.fields.iter().filter(|field| known.iter().all(|known| known.shown_name() != field.name));
+        new.map(|field| self.table.columns[field.column_index].name.as_str()).collect()
     }
 
     /// Returns those `members` of the stored type whose columns the table lacks.
@@ -120,7 +159,7 @@ impl<'t> MappedTable<'t> {
         let gone = members.iter().filter_map(|member| {
             let column = names(member).1;
             let field = structure.fields.iter().find(|field| field.shown_name() == column)?;
-            self.table.columns.iter().all(|known| known.name != column).then_some(())?;
+            self.field(column).is_none().then_some(())?;
             let label = stored.logical(structure, field).cloned();
             Some(Gone { column: column.to_owned(), stored: value_type(member)?.clone(), label })
         });
@@ -129,17 +168,16 @@ impl<'t> MappedTable<'t> {
 
     /// Returns whether the stored type stays, with its fields.
     fn continues(&self, stored: &Schema) -> bool {
-        let (table, index) = (self.table, stored.find_type(&self.type_name));
+        let index = stored.find_type(&self.type_name);
         let Some(record_type) = index.map(|index| stored.record_type(index)) else { return false };
         let structure = stored.structure(record_type.structure);
         let key = record_type.key.iter().map(|path| stored.field(record_type.structure, path).shown_name());
-        key.eq(table.key())
+        key.eq(&self.key)
             && structure.fields.iter().all(|field| {
-                let at = table.columns.iter().position(|column| column.name == field.shown_name());
+                let mapped = self.field(field.shown_name());
                 // The field `aB` of a column `a_b` needs another name if there is a column `aB`.
-                let is_name_taken = field.name != field.shown_name()
-                    && table.columns.iter().any(|column| column.name == field.name);
-                !is_name_taken && at.is_none_or(|at| holds(stored, structure, field, &self.fields[at]))
+                let is_name_taken = field.name != field.shown_name() && self.field(&field.name).is_some();
+                !is_name_taken && mapped.is_none_or(|mapped| holds(stored, structure, field, &mapped.kind))
             })
     }
 
@@ -150,9 +188,8 @@ impl<'t> MappedTable<'t> {
         gone: &[Gone],
         declaration: &mut SchemaDeclaration,
     ) {
-        let key = self.table.key();
-        let present =
-            self.table.columns.iter().zip(&self.fields).map(|(column, field)| (&column.name, &field.stored));
+        let key = &self.key;
+        let present = self.fields.iter().map(|field| (&field.name, &field.kind.stored));
         let columns: Vec<_> = present.chain(gone.iter().map(|gone| (&gone.column, &gone.stored))).collect();
         let mut taken: HashSet<_> = columns.iter().map(|(column, _)| (*column).clone()).collect();
         taken.extend(members.iter().flat_map(|member| <[&str; 2]>::from(names(member))).map(str::to_owned));
@@ -180,8 +217,7 @@ impl<'t> MappedTable<'t> {
     fn label(&self, gone: &[Gone], schema: &mut Schema) -> Result<()> {
         let structure =
             schema.record_type(schema.find_type(&self.type_name).expect("it was declared")).structure;
-        let present =
-            self.table.columns.iter().zip(&self.fields).map(|(column, field)| (&column.name, &field.label));
+        let present = self.fields.iter().map(|field| (&field.name, &field.kind.label));
         for (column, label) in present.chain(gone.iter().map(|gone| (&gone.column, &gone.label))) {
             let Some(label) = label.clone() else { continue };
             let name = field_of(schema.structure(structure), column).name.clone();
@@ -261,7 +297,7 @@ fn check_names(tables: &[MappedTable<'_>], gone: &[Vec<Gone>], context: &SourceC
     }
     for given in &context.columns {
         let is_in = |(mapped, gone): (&MappedTable<'_>, &Vec<Gone>)| {
-            let present = mapped.table.columns.iter().map(|column| &column.name);
+            let present = mapped.fields.iter().map(|field| &field.name);
             let columns = present.chain(gone.iter().map(|gone| &gone.column));
             let mut names = columns.flat_map(|column| [column.clone(), format!("{column}[]")]);
             names.any(|name| given.given_to(&mapped.type_name, &name).is_some())
@@ -270,6 +306,24 @@ fn check_names(tables: &[MappedTable<'_>], gone: &[Vec<Gone>], context: &SourceC
             let column = given.column();
             return Err(invalid(format!(
                 "source.columns names the column {column}, which its table or the publication lacks; correct or remove it"
+            )));
+        }
+    }
+    Ok(())
+}
+
+/// Refuses an entry of `source.fill` whose field no type has or gets. Its column may be yet to come.
+fn check_fills(tables: &[MappedTable<'_>], gone: &[Vec<Gone>], context: &SourceContext) -> Result<()> {
+    for fill in &context.fill {
+        let is_in = |(mapped, gone): (&MappedTable<'_>, &Vec<Gone>)| {
+            let has_field =
+                mapped.field(&fill.field).is_some() || gone.iter().any(|gone| gone.column == fill.field);
+            fill.type_name.as_ref().is_none_or(|name| *name == mapped.type_name)
+                && (has_field || fill.field == fill.column)
+        };
+        if !tables.iter().zip(gone).any(is_in) {
+            return Err(invalid(format!(
+                "source.fill has {fill}, but the publication has no such type, field or column; correct or remove it"
             )));
         }
     }

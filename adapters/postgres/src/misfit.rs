@@ -5,7 +5,7 @@ use hollowcast::producer::ProducerError;
 use hollowcast::schema::Logical;
 use hollowcast::wire::MAX_VALUE_BYTES;
 
-use crate::encoder::{Cell, Encoder};
+use crate::encoder::{Cell, Encoder, Target};
 use crate::invalid;
 
 /// A longer value of a key is cut.
@@ -20,20 +20,21 @@ impl Encoder {
         let found = reason.strip_prefix(&format!("{}.", self.type_name)).and_then(|rest| {
             let (path, problem) = rest.split_once(": ")?;
             let field = path.split(['.', '[']).next()?;
-            let at = self.columns.iter().position(|target| target.name == field || target.column == field)?;
-            Some((at, problem))
+            let target =
+                self.targets.iter().find(|target| target.name == field || target.shown_name == field)?;
+            Some((target, problem))
         });
         match found {
-            Some((at, problem)) => self.misfit(Some(at), problem, cell),
+            Some((target, problem)) => self.misfit(Some(target), problem, cell),
             None => self.misfit(None, reason, cell),
         }
     }
 
-    /// Returns the error about a row, and about the column with the index `column` if that is known.
+    /// Returns the error about a row, and about the column of `target` if that is known.
     #[cold]
     pub(crate) fn misfit<'c>(
         &self,
-        column: Option<usize>,
+        target: Option<&Target>,
         fault: &str,
         cell: &impl Fn(usize) -> Cell<'c>,
     ) -> Error {
@@ -41,23 +42,20 @@ impl Encoder {
         let shown = |at: &usize| format!("{:.SHOWN_LETTERS$}", String::from_utf8_lossy(bytes(*at)));
         let key = self.key.iter().map(shown).collect::<Vec<_>>().join(", ");
         let Self { table, type_name, .. } = self;
-        let Some(at) = column else {
+        let Some(Target { column, column_index, shown_name, kind, .. }) = target else {
             return invalid(format!(
                 "{table}, in the row with the key {key}: {fault}; correct or delete the row"
             ));
         };
-        let (column, kind) = (&self.columns[at].column, &self.columns[at].kind);
+        let value = bytes(*column_index);
         let is_plain = kind.is_pointer() && kind.label.is_none() && !kind.is_array;
-        let advice = if is_plain
-            || bytes(at).len() > MAX_VALUE_BYTES as usize
-            || str::from_utf8(bytes(at)).is_err()
-        {
+        let advice = if is_plain || value.len() > MAX_VALUE_BYTES as usize || str::from_utf8(value).is_err() {
             "correct or delete the row, or leave the column out of the publication".to_owned()
         } else {
             // Invalid JSON stays so within an array.
             let other = if kind.is_array && kind.label != Some(Logical::Json) { "json" } else { "Text" };
             format!(
-                "correct the row, or set source.columns = [\"{type_name}={column}={other}\"], with source.widen if the dataset has the field"
+                "correct the row, or set source.columns = [\"{type_name}={shown_name}={other}\"], with source.widen if the dataset has the field"
             )
         };
         invalid(format!("column {column} of {table}, in the row with the key {key}: {fault}; {advice}"))

@@ -120,7 +120,7 @@ impl ChangeSource for PostgresSource {
             |catalogue: &Catalogue| newest.tags().get(CATALOGUE_TAG) == Some(&self.stamp(catalogue));
         let doubt = match Catalogue::read(&control, &self.database.exclusions).await?.filter(is_known) {
             _ if !position.leads_to(end) => "the database has failed over, or was restored".to_owned(),
-            None => "the tables or source.columns have changed".to_owned(),
+            None => "source.fill, the tables or source.columns have changed".to_owned(),
             Some(catalogue) => match Slot::start(&control, &self.slot, position.lsn).await? {
                 Err(CopyAgain(gap)) => gap,
                 Ok(_) => {
@@ -325,7 +325,9 @@ impl PostgresSource {
 
     /// Returns a text that changes with everything that decides what record a row becomes.
     fn stamp(&self, catalogue: &Catalogue) -> String {
-        let columns = xxh3_64(format!("{:?}", self.context.columns).as_bytes());
+        let mut settings = format!("{:?}", self.context.columns);
+        settings.extend(self.context.fill.iter().map(|fill| format!("\n{fill}")));
+        let columns = xxh3_64(settings.as_bytes());
         format!("{:032x}", catalogue.hash ^ u128::from(columns))
     }
 

@@ -9,7 +9,7 @@ use hollowcast::{Dataset, State};
 use hollowcast_records::publication::{ColumnType, Reference, TypedKey};
 use tokio_util::sync::CancellationToken;
 
-use super::Health;
+use super::{Fill, Health};
 use crate::metrics::Metrics;
 
 /// The surroundings of a [source](super::ChangeSource), and the keys of the table `[source]` that concern it.
@@ -28,6 +28,9 @@ pub struct SourceContext {
     pub type_name: Option<String>,
     /// Types of columns, instead of the declared or inferred ones.
     pub columns: Vec<ColumnType>,
+    /// The columns that fill fields whose own columns are gone.
+    #[doc(hidden)]
+    pub fill: Vec<Fill>,
     /// References, which the feed adds to the schema of the source.
     pub references: Vec<Reference>,
     /// The keys of new types.
@@ -61,6 +64,7 @@ impl SourceContext {
             shutdown,
             type_name: None,
             columns: Vec::new(),
+            fill: Vec::new(),
             references: Vec::new(),
             key: Vec::new(),
             allow_missing: false,

@@ -9,6 +9,7 @@
 
 mod context;
 mod copies;
+mod fills;
 mod health;
 mod losses;
 mod metrics;
@@ -36,6 +37,8 @@ use tokio_util::sync::CancellationToken;
 
 use crate::producing::{Outage, RetentionConfiguration, condition, loadability, renewal, retention};
 pub use context::SourceContext;
+#[doc(hidden)]
+pub use fills::{Fill, TypeFills, fill_advice};
 pub use health::Health;
 pub use pace::DEFAULT_SNAPSHOT_EVERY;
 pub use safeguards::Safeguards;

@@ -72,6 +72,7 @@ impl ProducerConfiguration {
         let mut context = SourceContext::new(self.open_dataset()?, Metrics::new(), shutdown);
         context.type_name = self.source.type_name.clone();
         context.columns = self.source.columns.clone();
+        context.fill = self.source.fills()?;
         context.references = self.source.references.clone();
         context.key = self.source.key.clone();
         context.allow_missing = self.source.allow_missing;

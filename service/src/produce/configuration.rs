@@ -8,6 +8,7 @@ use hollowcast::producer::Deltas;
 use hollowcast::{Dataset, Result};
 use hollowcast_records::ingest::{Delimiter, Duplicates, Encoding, FileSearch, Format, TextOptions};
 use hollowcast_records::publication::{Checks, ColumnType, Reference, Rules, TypedKey, TypedPath};
+use hollowcast_runtime::feed::Fill;
 use hollowcast_runtime::http::MonitoringConfiguration;
 use hollowcast_runtime::producing::RetentionConfiguration;
 use serde::{Deserialize, Deserializer};
@@ -191,6 +192,11 @@ pub struct SourceConfiguration {
 }
 
 impl SourceConfiguration {
+    /// Returns `fill` for a streaming source.
+    pub(super) fn fills(&self) -> Result<Vec<Fill>> {
+        self.fill.iter().map(|entry| entry.parse()).collect()
+    }
+
     pub(super) fn text_options(&self) -> TextOptions {
         let mut options = TextOptions::default();
         options.decimal_comma = self.decimal_comma;
@@ -236,6 +242,9 @@ impl ProducerConfiguration {
         let source = &self.source;
         let sources =
             usize::from(!source.files.is_empty()) + source.command.iter().len() + source.streams.len();
+        if !source.streams.is_empty() {
+            source.fills().map_err(|error| ConfigurationError::new("source.fill", error.to_string()))?;
+        }
         let (place, reason) = match sources {
             _ if self.dataset.is_empty() => {
                 ("dataset", "name the dataset to publish, such as s3://bucket/airports")
@@ -254,9 +263,6 @@ impl ProducerConfiguration {
             }
             _ if !source.streams.is_empty() && !source.include.is_empty() => {
                 ("source.include", "only files and commands omit columns; remove it")
-            }
-            _ if !source.streams.is_empty() && !source.fill.is_empty() => {
-                ("source.fill", "only files and commands can fill a field from another column; remove it")
             }
             _ if source.thousands && source.decimal_comma => {
                 ("source.thousands", "decimal_comma reads thousands separators too; set only one of them")

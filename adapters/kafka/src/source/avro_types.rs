@@ -175,6 +175,7 @@ impl AvroTypes {
         let fields = fields.collect::<Result<_, String>>()?;
         let names = schema["name"].as_str().map(str::to_owned).into_iter().chain(texts(&schema["aliases"]));
         Ok(Record {
+            original: None,
             names: names.filter_map(|name| name.rsplit('.').next().map(str::to_owned)).collect(),
             // Kafka Connect returns to an earlier id when a column that was added is dropped again.
             id: self.id.filter(|_| schema["connect.name"].is_null()),

@@ -20,6 +20,7 @@ use super::kind::{Field, Kind};
 use super::message::{Body, Failure, Message, member, parse, refusal};
 use super::moves::other_key;
 use super::registry::SchemaId;
+use super::renaming::Renaming;
 use super::resolution::Resolution;
 use super::setup::{Setup, Topic};
 
@@ -31,6 +32,8 @@ pub(super) struct Decoder<'s> {
     given: Vec<Kind>,
     /// The last schema of an envelope in each topic, and that of its rows.
     envelopes: Vec<Option<(Arc<Kind>, Arc<Kind>)>>,
+    /// One for each topic.
+    renamings: Vec<Renaming>,
 }
 
 impl<'s> Decoder<'s> {
@@ -42,6 +45,7 @@ impl<'s> Decoder<'s> {
             formats: Formats::new(setup, runtime),
             parser: JsonParser::default(),
             given: setup.topics.iter().map(given).collect(),
+            renamings: setup.topics.iter().map(|topic| setup.fill.renaming(&topic.type_name)).collect(),
             envelopes: vec![None; setup.topics.len()],
         }
     }
@@ -82,13 +86,14 @@ impl<'s> Decoder<'s> {
             (Err(Failure::Invalid(reason)), Ok(())) => Body::Invalid(reason),
             (Ok(body), Ok(())) => body,
         };
+        let kind = message.kinds[0].as_deref().unwrap_or(&self.given[topic]);
+        message.other_key = other_key(received, &message.body, kind, &mut self.parser).unwrap_or_default();
+        self.renamings[topic].apply(&mut message, &mut self.parser);
         message.identity = match received.key() {
             _ if !message.key.is_empty() => key::identity(&message.key),
             Some(bytes) => !xxh3_128(bytes),
             None => !xxh3_128(message.place(self.setup).as_bytes()),
         };
-        let kind = message.kinds[0].as_deref().unwrap_or(&self.given[topic]);
-        message.other_key = other_key(received, &message.body, kind, &mut self.parser).unwrap_or_default();
         Ok(message)
     }
 
@@ -252,7 +257,7 @@ fn kind_after(envelope: Arc<Kind>, known: &mut Option<(Arc<Kind>, Arc<Kind>)>) -
 }
 
 fn given_kind(topic: &Topic) -> Kind {
-    let kinds = topic.labels.iter().map(|(column, label)| match label.logical().clone() {
+    let kinds = topic.labels_of_columns.iter().map(|(column, label)| match label.logical().clone() {
         label @ Logical::Decimal { scale, .. } => {
             Field::new(column, Kind::Decimal { label, scale: Some(scale.into()) })
         }
@@ -270,7 +275,7 @@ fn refuse_unclear(topic: &Topic, row: Members<'_>) -> Result<(), String> {
             "without a schema, decimals look like text and times like numbers: {SCHEMAS}, or name their types in source.columns"
         ));
     }
-    for (column, label) in &topic.labels {
+    for (column, label) in &topic.labels_of_columns {
         match (label.logical(), member(row, column)) {
             (_, Some(Value::Number(_))) if *label != ColumnLabel::from(label.logical().clone()) => {
                 return Err(format!(

@@ -10,7 +10,7 @@ use hollowcast::format::{MAX_TEXT_LENGTH, Tags};
 use hollowcast::unfilled::{FieldsByType, Guard, Loss, NextVersion, refused_losses};
 use hollowcast::{Error, ErrorKind, Schema, State};
 use hollowcast_records::ingest::json_lines::JsonParser;
-use hollowcast_runtime::feed::CopyAgain;
+use hollowcast_runtime::feed::{CopyAgain, fill_advice};
 use serde::{Deserialize, Serialize};
 
 use super::backlog::Backlog;
@@ -128,7 +128,7 @@ impl Evolution {
             }
             let dropped: Vec<_> =
                 lacking.into_iter().filter(|it| !it.is_renamed).map(|it| it.column).collect();
-            arrivals.refuse_losses(stored, &dropped, &accepted, newest.stamp)?;
+            arrivals.refuse_losses(stored, &kind, &dropped, &accepted, newest.stamp)?;
             let resolution = Resolution::of(&kind, key);
             if resolution != newest.resolution && !is_replay && stored.find_type(type_name).is_some() {
                 let reason =
@@ -173,10 +173,11 @@ impl Evolution {
 }
 
 impl Arrivals<'_> {
-    /// Refuses the schema at `stamp` if it has `dropped` columns whose loss was never accepted.
+    /// Refuses the schema `kind` at `stamp` if it has `dropped` columns whose loss was never accepted.
     fn refuse_losses(
         &self,
         stored: &Schema,
+        kind: &Kind,
         dropped: &[String],
         accepted: &BTreeSet<String>,
         Stamp { partition, offset, .. }: Stamp,
@@ -197,10 +198,14 @@ impl Arrivals<'_> {
         }
         let is_lost =
             |column: &&String| fields.get(*column).is_some_and(|field| lost.contains(type_name, field));
-        let columns = dropped.iter().filter(is_lost).map(String::as_str).collect::<Vec<_>>().join(", ");
+        let gone: Vec<_> = dropped.iter().filter(is_lost).map(String::as_str).collect();
+        // A new column of the row cannot fill a field within an object.
+        let is_new = |column: &&str| !fields.contains_key(*column) && !gone.iter().any(|it| it.contains('.'));
+        let new: Vec<_> = kind.members().iter().map(|column| column.name.as_str()).filter(is_new).collect();
+        let (columns, advice) = (gone.join(", "), fill_advice(type_name, &gone, &new));
         let reason = format!(
             "topic {name}, partition {partition}, offset {offset}: the schema lacks the column {columns}, which {type_name} \
-             has: restore it, give its new name an alias, or set source.allow_missing"
+             has: {advice}; otherwise restore it, or set source.allow_missing"
         );
         Err(Error::new(ErrorKind::Invalid, reason).losing(lost).into())
     }

@@ -59,7 +59,9 @@ pub(super) fn arranged<'k>(key: &'k [KeyPart], columns: &[String]) -> Result<Vec
         let names = key.iter().map(|part| part.name.as_str()).collect::<Vec<_>>().join(", ");
         let found =
             if names.is_empty() { "a single value".to_owned() } else { format!("the members {names}") };
-        format!("expected a key with the columns {}, found {found}", columns.join(", "))
+        let advice =
+            if key.len() == columns.len() { "; if a column was renamed, set source.fill" } else { "" };
+        format!("expected a key with the columns {}, found {found}{advice}", columns.join(", "))
     })
 }
 

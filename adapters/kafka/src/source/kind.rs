@@ -42,9 +42,11 @@ pub(super) struct Record {
     /// The id of its schema in the registry, if a newer version has a greater one.
     pub(super) id: Option<u32>,
     pub(super) fields: Vec<Field>,
+    /// The record before its fields were renamed. It must live on, because a [`Link`] in them may lead to it.
+    pub(super) original: Option<Arc<Record>>,
 }
 
-#[derive(Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq)]
 pub(super) struct Field {
     pub(super) name: String,
     pub(super) kind: Kind,

@@ -27,6 +27,7 @@ mod position;
 mod reader;
 mod registry;
 mod rejections;
+mod renaming;
 mod resolution;
 mod rows;
 mod sample;

@@ -97,6 +97,7 @@ mod tests {
             key: Vec::new(),
             options: InferenceOptions::default(),
             labels: Vec::new(),
+            labels_of_columns: Vec::new(),
         };
         let topics = [topic("A", "a"), topic("B", "a.0")];
         let offsets = vec![(0..600).map(|partition| 999_999_999_999_999 - partition).collect(), vec![7]];

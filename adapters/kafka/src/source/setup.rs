@@ -11,6 +11,7 @@ use super::configuration::{
     Envelope, InvalidMessages, KafkaConfiguration, KeyFormat, MessageFormat, TypedTopic,
 };
 use super::registry::Registry;
+use super::renaming::FillSetting;
 use super::unconverted::Unconverted;
 use crate::KafkaError;
 use crate::settings::Settings;
@@ -24,6 +25,7 @@ pub(super) struct Setup {
     pub(super) key_format: KeyFormat,
     pub(super) envelope: Envelope,
     pub(super) allow_missing: bool,
+    pub(super) fill: FillSetting,
     pub(super) skips: bool,
     pub(super) unconverted: Unconverted,
     /// The folder for messages that do not fit the memory.
@@ -38,6 +40,8 @@ pub(super) struct Topic {
     pub(super) key: Vec<String>,
     pub(super) options: InferenceOptions,
     pub(super) labels: Vec<(String, ColumnLabel)>,
+    /// The same labels, also for the columns that fill their fields under `source.fill`.
+    pub(super) labels_of_columns: Vec<(String, ColumnLabel)>,
 }
 
 impl Setup {
@@ -70,6 +74,12 @@ impl Setup {
                 None => ensure!(kafka.topics.len() == 1, "source.key needs its type: write TYPE=COLUMN"),
             }
         }
+        for name in context.fill.iter().filter_map(|fill| fill.type_name.as_ref()) {
+            ensure!(
+                kafka.topics.iter().any(|topic| topic.type_name == *name),
+                "source.fill names the type {name}, which kafka.topics lacks"
+            );
+        }
         let registry = match (kafka.format, &kafka.registry) {
             (MessageFormat::Avro, Some(url)) => Some(Registry::new(url, settings.clone())?),
             (MessageFormat::Json, None) => None,
@@ -88,6 +98,7 @@ impl Setup {
             key_format: kafka.key_format,
             envelope: kafka.envelope,
             allow_missing: context.allow_missing,
+            fill: FillSetting::new(context.fill.clone()),
             skips: kafka.invalid == InvalidMessages::Skip,
             unconverted: Unconverted::default(),
             folder,
@@ -103,12 +114,21 @@ impl Topic {
         let columns = || context.columns.iter().filter_map(|given| given.within(type_name));
         let types = columns().map(|(column, value_type, _)| (column.to_owned(), value_type.clone()));
         let labels = columns().filter_map(|(column, _, label)| Some((column.to_owned(), label?.clone())));
+        let labels: Vec<_> = labels.collect();
+        let mut labels_of_columns = labels.clone();
+        for fill in
+            context.fill.iter().filter(|fill| fill.type_name.as_ref().is_none_or(|name| name == type_name))
+        {
+            let of_field = labels.iter().filter(|(field, _)| *field == fill.field);
+            labels_of_columns.extend(of_field.map(|(_, label)| (fill.column.clone(), label.clone())));
+        }
         Self {
             name: name.clone(),
             type_name: type_name.clone(),
             key: key.map(|key| key.value.clone()).unwrap_or_default(),
             options: InferenceOptions { columns: types.collect(), widen: context.widen },
-            labels: labels.collect(),
+            labels,
+            labels_of_columns,
         }
     }
 }

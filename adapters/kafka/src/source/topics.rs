@@ -88,6 +88,7 @@ impl TopicSource {
         (self.cluster, self.retention) = (cluster, retention);
         let continued = newest.filter(|newest| !self.context.replaces(newest));
         self.setup.unconverted.continue_from(continued.map(State::tags));
+        self.setup.fill.continue_from(continued.map(State::schema));
         Ok(())
     }
 
@@ -160,7 +161,7 @@ impl ChangeSource for TopicSource {
         let tags = newest.map(State::tags).cloned().unwrap_or_default();
         self.trails = Trail::all_of(&tags, &self.setup.topics, self.setup.skips);
         Ok(newest
-            .filter(|_| !self.needs_replay)
+            .filter(|_| !self.needs_replay && self.setup.fill.is_stated_in(&tags))
             .and_then(|newest| Position::of(newest.tags(), &self.setup.topics)))
     }
 
@@ -260,6 +261,7 @@ impl ChangeSource for TopicSource {
             .filter(|stored| !draft.is_replay && stored.offsets == position.offsets && is_recent(stored));
         let mut tags = stored.as_ref().unwrap_or(position).tags(&self.setup.topics);
         tags.extend(draft.evolution.tags(&draft.schema));
+        self.setup.fill.state(&mut tags);
         self.setup.unconverted.state(&mut tags);
         draft.rejections.mark(&mut draft.trails);
         Trail::state_all(&draft.trails, &self.setup.topics, &mut tags);

@@ -211,7 +211,14 @@ mod tests {
     #[test]
     fn tags_are_read_with_and_without_a_trail() {
         let (name, type_name, options) = ("items".into(), "Item".into(), InferenceOptions::default());
-        let topics = [Topic { name, type_name, key: Vec::new(), options, labels: Vec::new() }];
+        let topics = [Topic {
+            name,
+            type_name,
+            key: Vec::new(),
+            options,
+            labels: Vec::new(),
+            labels_of_columns: Vec::new(),
+        }];
         let older = [("kafka.offsets.Item.items.0", "8"), ("kafka.caught_up_at", "1970-01-01T00:01:00.000Z")];
         let older: Tags = older.into_iter().map(|(name, value)| (name.into(), value.into())).collect();
         let seen = |tags, skips| {

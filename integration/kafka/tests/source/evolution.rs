@@ -16,12 +16,12 @@ pub(crate) fn connect(fields: &Value, row: Value) -> String {
     json!({"schema": {"type": "struct", "fields": fields}, "payload": row}).to_string()
 }
 
-fn integers(names: &[&str]) -> Value {
+pub(crate) fn integers(names: &[&str]) -> Value {
     names.iter().map(|name| json!({"field": name, "type": "int32", "optional": true})).collect()
 }
 
 /// Checks that the stream has reached these records, and that a new dataset gets the same.
-fn stream_and_replay(
+pub(crate) fn stream_and_replay(
     site: &Site,
     topic: &Topic,
     service: &Service,

@@ -9,6 +9,7 @@ mod losses;
 mod moves;
 mod reading;
 mod registry;
+mod renames;
 mod restarts;
 mod stored;
 mod values;
@@ -121,6 +122,9 @@ fn trials_on_one_broker() -> Result<()> {
         evolution::a_lost_column_is_refused_until_it_returns_or_is_accepted,
         evolution::a_nested_column_of_avro_is_lost_but_another_record_loses_none,
         evolution::only_columns_that_were_lost_before_an_upgrade_are_accepted,
+        renames::a_fill_ends_the_refusal_of_a_renamed_column,
+        renames::a_fill_set_early_follows_keys_and_members,
+        renames::a_fill_set_late_repairs_json_without_a_schema,
         debezium::unavailable_values_are_kept_without_an_envelope,
         debezium::a_forgotten_envelope_is_named_and_can_be_mended,
         debezium::plain_avro_has_logical_types_references_and_guids,

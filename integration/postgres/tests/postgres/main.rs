@@ -9,6 +9,7 @@ mod exclusions;
 mod locks;
 mod migrations;
 mod obstacles;
+mod renames;
 mod restores;
 mod rows;
 mod sessions;
