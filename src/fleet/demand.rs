@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::{Fleet, NamedFields};
+use super::{Fleet, NamedFields, Surveyed};
 use crate::advice::escaped;
 use crate::error::{Error, ErrorKind, Result};
 use crate::identifiers::Version;
@@ -31,8 +31,10 @@ pub struct FieldReader {
 /// The named consumers of a dataset, and the fields that they read.
 #[derive(Clone, Debug, Default)]
 pub struct Demand {
-    /// The consumers.
+    /// The consumers, without those that were replaced.
     pub readers: Vec<FieldReader>,
+    /// The silent consumers that a deployment has replaced, each with its host.
+    pub replaced: Vec<(FieldReader, String)>,
     /// Why the reports could not be read.
     pub failure: Option<String>,
     /// The consumers whose release cannot read packed snapshots, each as its program and host.
@@ -43,17 +45,22 @@ impl Fleet {
     /// Reads which fields the consumers of [`Fleet::survey`] name. It writes nothing.
     #[doc(hidden)]
     pub async fn demand(&mut self, entry: &LogEntry) -> Result<Demand> {
-        let standings = self.standings_by_own_clock(entry).await?;
-        let older = standings.iter().filter(|(_, details)| !details.reads_packed_snapshots);
-        let without_packed_snapshots = older
-            .map(|(standing, _)| format!("{} on {}", standing.report.name, standing.report.host))
-            .collect();
-        let readers = standings.into_iter().map(|(standing, details)| FieldReader {
-            program: standing.report.name,
-            target: standing.target,
-            named: details.named,
-        });
-        Ok(Demand { readers: readers.collect(), failure: None, without_packed_snapshots })
+        let mut demand = Demand::default();
+        for Surveyed { standing, is_replaced, details } in self.survey_by_own_clock(entry).await? {
+            let reader =
+                FieldReader { program: standing.report.name, target: standing.target, named: details.named };
+            if is_replaced {
+                demand.replaced.push((reader, standing.report.host));
+                continue;
+            }
+            if !details.reads_packed_snapshots {
+                demand
+                    .without_packed_snapshots
+                    .insert(format!("{} on {}", reader.program, standing.report.host));
+            }
+            demand.readers.push(reader);
+        }
+        Ok(demand)
     }
 }
 

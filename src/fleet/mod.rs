@@ -23,6 +23,7 @@ mod membership;
 mod named_fields;
 mod parts;
 mod process;
+mod replacement;
 mod report;
 mod reporter;
 mod starting;
@@ -50,6 +51,8 @@ pub(crate) use reporter::Reporter;
 pub(crate) use starting::{Starting, leave_starting_of};
 #[doc(hidden)]
 pub use starting::{leave_starting, leave_starting_blocking};
+#[doc(hidden)]
+pub use survey::Surveyed;
 pub use survey::{Standing, Stuck, Survey};
 
 use crate::error::{Error, ErrorKind, Result};
@@ -89,6 +92,11 @@ impl Member {
     /// Tells whether its report is half an interval overdue at `now`, by the store's clock.
     pub(crate) fn is_silent(&self, now: SystemTime) -> bool {
         now.duration_since(self.written_at).is_ok_and(|age| age > self.report.interval * 3 / 2)
+    }
+
+    /// Returns the time of its start, by the store's clock.
+    fn started_at(&self) -> Option<SystemTime> {
+        self.written_at.checked_sub(self.report.uptime)
     }
 
     /// Tells whether it has been silent for so long that it is no longer listed.

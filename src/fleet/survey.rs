@@ -1,11 +1,12 @@
 //! The fleet for people: the age of each report, and the consumers that are stuck.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
 
 use super::lag::{Lag, LagCheck};
+use super::replacement::replaced;
 use super::{Details, Fleet, Member, Report};
 use crate::error::Result;
 use crate::identifiers::Version;
@@ -32,6 +33,24 @@ pub struct Standing {
     pub target: Version,
     /// The way in which it is stuck, if it is.
     pub stuck: Option<Stuck>,
+}
+
+/// A [`Standing`] with the further facts that `status` needs.
+#[derive(Clone, Debug)]
+pub struct Surveyed {
+    /// The consumer.
+    pub standing: Standing,
+    /// Whether it is silent only because a deployment has replaced it.
+    pub is_replaced: bool,
+    pub(super) details: Details,
+}
+
+impl Surveyed {
+    /// Returns the shortest time between two of its versions; zero if it has no pace.
+    #[must_use]
+    pub fn pace(&self) -> Duration {
+        self.details.pace.unwrap_or_default()
+    }
 }
 
 /// The way in which a consumer is stuck, the worst first.
@@ -97,33 +116,31 @@ impl Fleet {
         };
         let store_time = self.store_time().await;
         let now = store_time.unwrap_or_else(|| self.home.environment().clock.now()).max(newest);
-        let (consumers, checks) = self
-            .standings(&members, entry, now)
-            .await?
+        let compared = self.with_lags(&members, entry, now).await?;
+        let (consumers, checks) = standings(&compared, &BTreeSet::new(), entry, now)
             .into_iter()
-            .map(|(standing, details)| (standing, details.checks_signatures))
+            .map(|each| (each.standing, each.details.checks_signatures))
             .unzip();
         Ok((Survey { consumers, is_by_own_clock: store_time.is_none() }, checks))
     }
 
-    /// Returns the consumers of [`Fleet::survey`], each with its pace or zero. It writes nothing, so ages go by the clock of this host.
+    /// Returns the consumers of [`Fleet::survey_by_own_clock`], each with its pace or zero.
     #[doc(hidden)]
     pub async fn standings_with_paces(&mut self, entry: &LogEntry) -> Result<Vec<(Standing, Duration)>> {
-        let standings = self.standings_by_own_clock(entry).await?;
-        Ok(standings
-            .into_iter()
-            .map(|(standing, details)| (standing, details.pace.unwrap_or_default()))
-            .collect())
+        let surveyed = self.survey_by_own_clock(entry).await?;
+        Ok(surveyed.iter().map(|each| (each.standing.clone(), each.pace())).collect())
     }
 
-    pub(super) async fn standings_by_own_clock(
-        &mut self,
-        entry: &LogEntry,
-    ) -> Result<Vec<(Standing, Details)>> {
+    /// Returns the consumers of [`Fleet::survey`]. It writes nothing, so ages go by the clock of this host.
+    #[doc(hidden)]
+    pub async fn survey_by_own_clock(&mut self, entry: &LogEntry) -> Result<Vec<Surveyed>> {
         let members = self.members_of(entry).await?;
         let times = members.iter().map(|(_, member, _)| member.written_at);
         let now = times.fold(self.home.environment().clock.now(), Ord::max);
-        self.standings(&members, entry, now).await
+        let compared = self.with_lags(&members, entry, now).await?;
+        let members: Vec<_> = compared.iter().map(|(member, ..)| *member).collect();
+        let replaced = Box::pin(replaced(&members, &self.dataset, entry, now)).await?;
+        Ok(standings(&compared, &replaced, entry, now))
     }
 
     /// Reads the reports about the dataset of `entry`.
@@ -136,12 +153,12 @@ impl Fleet {
         Ok(members)
     }
 
-    async fn standings(
+    async fn with_lags<'m>(
         &mut self,
-        members: &[(ObjectName, Member, Details)],
+        members: &'m [(ObjectName, Member, Details)],
         entry: &LogEntry,
         now: SystemTime,
-    ) -> Result<Vec<(Standing, Details)>> {
+    ) -> Result<Vec<(&'m Member, &'m Details, Lag)>> {
         let mut check = LagCheck::new(&self.dataset, &mut self.lookback, entry);
         let mut compared = Vec::new();
         for (_, member, details) in members {
@@ -150,7 +167,7 @@ impl Fleet {
                 compared.push((member, details, lag));
             }
         }
-        Ok(standings(&compared, entry, now))
+        Ok(compared)
     }
 
     /// Reads the store's clock by writing an empty object, whose name sorts after all reports.
@@ -161,26 +178,32 @@ impl Fleet {
     }
 }
 
+/// `replaced` has indexes of `members`.
 fn standings(
     members: &[(&Member, &Details, Lag)],
+    replaced: &BTreeSet<usize>,
     entry: &LogEntry,
     now: SystemTime,
-) -> Vec<(Standing, Details)> {
+) -> Vec<Surveyed> {
     // The successor of a pod has another name.
     let mut last_starts = BTreeMap::new();
-    for (Member { report, written_at }, ..) in members {
-        let last = last_starts.entry((&report.name, report.host_without_pod())).or_default();
-        *last = written_at.checked_sub(report.uptime).max(*last);
+    for (member, ..) in members {
+        let last = last_starts.entry((&member.report.name, member.report.host_without_pod())).or_default();
+        *last = member.started_at().max(*last);
     }
-    let present = members.iter().filter_map(|&(member, details, lag)| {
+    let present = members.iter().enumerate().filter_map(|(at, &(member, details, lag))| {
         let standing = Standing::of(member, details, lag, entry, now);
         let has_successor =
             last_starts[&(&member.report.name, member.report.host_without_pod())] > Some(member.written_at);
         let is_gone = member.is_gone(now) || has_successor && standing.stuck == Some(Stuck::Silent);
-        (!is_gone).then_some((standing, details.clone()))
+        (!is_gone).then(|| Surveyed {
+            standing,
+            is_replaced: replaced.contains(&at),
+            details: details.clone(),
+        })
     });
     let mut standings: Vec<_> = present.collect();
-    standings.sort_by_cached_key(|(Standing { stuck, report, .. }, _)| {
+    standings.sort_by_cached_key(|Surveyed { standing: Standing { stuck, report, .. }, .. }| {
         (stuck.is_none(), *stuck, report.name.clone(), report.host.clone())
     });
     standings

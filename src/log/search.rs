@@ -1,7 +1,7 @@
 //! Finds earlier entries of the log by bisection, so that the cost depends on how far back they are, and not on
 //! the length of the log.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use super::entry::LogEntry;
@@ -84,6 +84,32 @@ impl LogSearch {
             if entry.sequence.0 < high && !is_late(&entry) { early = entry } else { high = middle }
         }
         Ok(early)
+    }
+
+    /// Returns `first`, the tail, and the entries on both sides of each [intervention](LogEntry::interventions)
+    /// between them, in their order. If that takes more than `reads`, it returns an even sample.
+    pub(crate) async fn around_interventions(
+        &mut self,
+        first: Arc<LogEntry>,
+        reads: usize,
+    ) -> Result<Vec<Arc<LogEntry>>> {
+        let tail = self.tail();
+        // Each end of a span is a number in the log, with the count of interventions up to there.
+        let end = |entry: &LogEntry| (entry.sequence.0, entry.interventions());
+        let mut spans = VecDeque::from([(end(&first), end(&tail))]);
+        let mut found = vec![first, tail];
+        while found.len() < reads
+            && let Some((low, high)) = spans.pop_front()
+        {
+            if low.0 + 1 < high.0 && low.1 != high.1 {
+                let middle = low.0.midpoint(high.0);
+                let entry = self.first_from(middle).await?;
+                spans.extend([(low, (middle, entry.interventions())), (end(&entry), high)]);
+                found.push(entry);
+            }
+        }
+        found.sort_by_key(|entry| entry.sequence);
+        Ok(found)
     }
 
     /// Returns the entry with this number, or else the next one. The search ends at the tail.

@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use clap::Args;
-use hollowcast::fleet::{Demand, Fleet};
+use hollowcast::fleet::{Demand, Fleet, some_names};
 use hollowcast::loader::VersionName;
 use hollowcast_records::describe::fields::{FieldUse, VersionFields};
 use serde_json::{Value, json};
@@ -66,6 +66,14 @@ fn print_readers(uses: &[FieldUse], demand: &Demand) -> Result<()> {
     if !undeclared.is_empty() {
         print(format!("\nthese programs do not say what they read: {}\n", undeclared.join(", ")).as_bytes())?;
     }
+    if !demand.replaced.is_empty() {
+        let names: Vec<_> =
+            demand.replaced.iter().map(|(reader, host)| format!("{} on {host}", reader.program)).collect();
+        print(
+            format!("\nthese silent consumers were replaced, and do not count: {}\n", some_names(&names))
+                .as_bytes(),
+        )?;
+    }
     if demand.readers.is_empty() {
         message(
             "no consumer has reported: it needs a name, and the right to write to fleet/; see docs/fleet.md",
@@ -84,5 +92,10 @@ fn readers_json(version: u64, uses: &[FieldUse], demand: &Demand) -> Value {
         }
     }
     let types: Vec<_> = types.iter().map(|(name, fields)| json!({"name": name, "fields": fields})).collect();
-    json!({"version": version, "types": types, "undeclared": demand.undeclared()})
+    let replaced = demand.replaced.iter().map(|(reader, host)| {
+        let fields = reader.named.as_ref().map(|named| named.fields.names());
+        json!({"name": reader.program, "host": host, "fields": fields})
+    });
+    let replaced: Vec<_> = replaced.collect();
+    json!({"version": version, "types": types, "undeclared": demand.undeclared(), "replaced": replaced})
 }

@@ -1,5 +1,6 @@
 //! `status` on datasets in which a change has not arrived, and on healthy ones.
 
+mod deployments;
 #[cfg(feature = "services")]
 mod faults;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use hollowcast::fleet::{Fleet, Standing, Stuck};
+use hollowcast::fleet::{Fleet, Standing, Stuck, some_names};
 use hollowcast::log::{EntryKind, LogEntry};
 use hollowcast::{Result, Version};
 
@@ -16,6 +16,8 @@ pub struct Consumers {
     pub versions: BTreeMap<Version, usize>,
     /// The number of consumers that have stopped reporting.
     pub silent: usize,
+    /// Those of them that a deployment has replaced, each as its program and host.
+    pub replaced: Vec<String>,
     pub delayed: Vec<Delayed>,
     /// The number of consumers that may have reached their target since their last report.
     pub unconfirmed: usize,
@@ -34,19 +36,21 @@ impl Consumers {
     /// Compares the reports with `entry`, the tail of the log.
     pub async fn read(fleet: &mut Fleet, entry: &LogEntry) -> Result<Self> {
         let mut consumers = Self::default();
-        for (standing, pace) in fleet.standings_with_paces(entry).await? {
-            let Standing { report, target, stuck, .. } = &standing;
+        for surveyed in fleet.survey_by_own_clock(entry).await? {
+            let standing @ Standing { report, target, stuck, .. } = &surveyed.standing;
             match stuck {
                 Some(Stuck::Silent) => consumers.silent += 1,
                 _ => *consumers.versions.entry(report.version).or_default() += 1,
             }
-            if let Some((kind, cause)) = cause(&standing, pace, entry) {
+            if surveyed.is_replaced {
+                consumers.replaced.push(format!("{} on {}", report.name, report.host));
+            } else if let Some((kind, cause)) = cause(standing, surveyed.pace(), entry) {
                 let text = format!(
                     "{} on {} is at version {} and {cause}",
                     report.name, report.host, report.version
                 );
                 consumers.delayed.push(Delayed { version: report.version, kind, text });
-            } else if report.version != *target || predates_pin(&standing, entry) {
+            } else if report.version != *target || predates_pin(standing, entry) {
                 consumers.unconfirmed += 1;
             }
         }
@@ -108,6 +112,13 @@ impl Diagnosis {
                 "paced" => self.add(kind, Severity::Delay, text, self.command("fleet")),
                 _ => self.add(kind, Severity::Problem, text, self.command("fleet --stuck")),
             }
+        }
+        if !consumers.replaced.is_empty() {
+            let text = format!(
+                "newer consumers have replaced these silent ones: {}",
+                some_names(&consumers.replaced)
+            );
+            self.note("consumer_replaced", text, self.command("fleet"));
         }
         if consumers.versions.is_empty() && consumers.silent == 0 {
             self.skip("consumers", "none has reported here; they need a name, and the same HOLLOWCAST_FLEET");

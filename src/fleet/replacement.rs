@@ -1,0 +1,96 @@
+//! Finds the silent consumers that a deployment has replaced.
+//!
+//! Many programs end without deleting their report, and their successors start on other hosts. No report names a
+//! predecessor, so the times of starts and of last reports have to tell.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+
+use super::{Member, Report};
+use crate::error::Result;
+use crate::log::{LogEntry, LogSearch};
+use crate::store::Dataset;
+
+/// In a rolling update, a successor may start this long before the last report of its predecessor.
+const OVERLAP: Duration = Duration::from_secs(15 * 60);
+/// Consumers whose last reports are closer than this have ended together, so neither has replaced the other.
+const TOGETHER: Duration = Duration::from_secs(60);
+/// The most log entries that are read to find pins and take-backs that have ended.
+const LOG_READS: usize = 64;
+
+/// Returns the indexes of the `members` that were replaced, and whose silence is no cause for concern.
+pub(super) async fn replaced(
+    members: &[&Member],
+    dataset: &Dataset,
+    tail: &LogEntry,
+    now: SystemTime,
+) -> Result<BTreeSet<usize>> {
+    let mut replaced = with_successors(members, now);
+    replaced.retain(|at| members[*at].report.trouble.is_none());
+    let Some(oldest) = replaced.iter().map(|at| members[*at].report.version).min() else {
+        return Ok(replaced);
+    };
+    let mut search = LogSearch::new(dataset, tail);
+    let before = search.last_before(tail.sequence, |entry| entry.latest_version() >= oldest).await?;
+    let commit = search.first_from(before.map_or(1, |before| before.sequence.0 + 1)).await?;
+    let history = search.around_interventions(commit, LOG_READS).await?;
+    // Bad data may have ended such a consumer, and one that is only cut off still serves it.
+    replaced.retain(|at| !is_withdrawn(&members[*at].report, &history));
+    Ok(replaced)
+}
+
+/// Gives each silent member a successor of the same name, ring and part, as long as there are any.
+///
+/// A successor may be silent itself, after a further deployment.
+fn with_successors(members: &[&Member], now: SystemTime) -> BTreeSet<usize> {
+    let (mut replaced, mut successors) = (BTreeSet::new(), BTreeSet::new());
+    // A restart on the same host accounts for its own predecessor, and so for no other.
+    for is_by_host in [true, false] {
+        let mut groups = BTreeMap::<_, Vec<usize>>::new();
+        for (at, Member { report, .. }) in
+            members.iter().enumerate().filter(|(_, member)| !member.is_gone(now))
+        {
+            let host = is_by_host.then(|| report.host_without_pod());
+            groups.entry((&report.name, &report.ring, report.part(), host)).or_default().push(at);
+        }
+        for mut group in groups.into_values() {
+            group.sort_by_key(|at| Reverse(members[*at].started_at()));
+            let mut newcomers: VecDeque<_> =
+                group.iter().copied().filter(|at| !successors.contains(at)).collect();
+            group.retain(|at| members[*at].is_silent(now) && !replaced.contains(at));
+            // The last one to fall silent has the fewest candidates.
+            group.sort_by_key(|at| Reverse(earliest_successor(members[*at])));
+            for old in group {
+                let place = newcomers
+                    .iter()
+                    .take_while(|new| members[**new].started_at() > earliest_successor(members[old]))
+                    .position(|new| has_served_after(members[*new], members[old]));
+                if let Some(successor) = place.and_then(|place| newcomers.remove(place)) {
+                    successors.insert(successor);
+                    replaced.insert(old);
+                }
+            }
+        }
+    }
+    replaced
+}
+
+/// Returns the time after which a successor has started. One that ran beside `old` for most of its life is a replica.
+fn earliest_successor(old: &Member) -> Option<SystemTime> {
+    old.written_at.checked_sub(OVERLAP.min(old.report.uptime / 2))
+}
+
+fn has_served_after(new: &Member, old: &Member) -> bool {
+    !new.report.version.is_none() && new.written_at > old.written_at + TOGETHER.min(old.report.interval)
+}
+
+/// Tells whether a pin or a take-back has sent the ring of a consumer below its version, which it did not get again.
+fn is_withdrawn(report: &Report, history: &[Arc<LogEntry>]) -> bool {
+    let targets: Vec<_> =
+        history.iter().map(|entry| entry.target_of(&report.ring, report.place).version()).collect();
+    let last_served = targets.iter().rposition(|target| *target == report.version);
+    let reached = last_served.or_else(|| targets.iter().position(|target| *target > report.version));
+    targets[reached.unwrap_or(0)..].iter().any(|target| *target < report.version)
+}
