@@ -57,6 +57,7 @@ pub struct Error {
     message: Option<Box<Message>>,
     /// The fields whose loss is refused.
     lost_fields: Option<Box<FieldsByType>>,
+    is_caused_by_input: bool,
 }
 
 impl Error {
@@ -67,7 +68,8 @@ impl Error {
         let inner = cause.downcast_ref::<Self>();
         let message = inner.and_then(|inner| inner.message.clone());
         let lost_fields = inner.and_then(|inner| inner.lost_fields.clone());
-        Self { kind, cause, message, lost_fields }
+        let is_caused_by_input = inner.is_some_and(Self::is_caused_by_input);
+        Self { kind, cause, message, lost_fields, is_caused_by_input }
     }
 
     /// Creates an error from a message with advice.
@@ -125,12 +127,26 @@ impl Error {
     pub fn downcast_ref<E: std::error::Error + 'static>(&self) -> Option<&E> {
         self.cause.downcast_ref()
     }
+
+    /// Marks an error about options which suit the dataset, but no longer its input. That is no wrong usage.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn caused_by_input(self) -> Self {
+        Self { is_caused_by_input: true, ..self }
+    }
+
+    /// Tells whether the error has the mark of [`Error::caused_by_input`].
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_caused_by_input(&self) -> bool {
+        self.is_caused_by_input
+    }
 }
 
 impl<E: Classify> From<E> for Error {
     fn from(error: E) -> Self {
         let (kind, message) = (error.kind(), error.advised().map(Box::new));
-        Self { kind, message, cause: Box::new(error), lost_fields: None }
+        Self { kind, message, cause: Box::new(error), lost_fields: None, is_caused_by_input: false }
     }
 }
 

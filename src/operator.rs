@@ -15,6 +15,7 @@
 //! ```
 
 mod checked_unpin;
+mod unpin_warnings;
 
 use std::ffi::OsStr;
 use std::sync::Arc;
@@ -83,7 +84,8 @@ impl Operator {
     ///
     /// # Errors
     /// `Invalid` for a time that is more than five minutes ahead; `Conflict` if a time or `latest` names a version
-    /// that was taken back, or one with the same records; otherwise as [`Chain::resolve`].
+    /// that was taken back, or one with the same records, and if everyone is pinned below `previous`; otherwise as
+    /// [`Chain::resolve`].
     pub async fn resolve(&mut self, name: VersionName) -> Result<Version> {
         let now = self.log.dataset().environment().clock.now();
         match name {
@@ -147,6 +149,9 @@ impl Operator {
 
     /// Releases the consumers of `ring`. They go to the newest version, under a policy by a rollout.
     ///
+    /// The program's log gets a warning if the last publication was refused, or if nothing has been published since
+    /// the pin sent consumers back.
+    ///
     /// # Errors
     /// `NotFound` if the dataset does not exist, or if the ring has no target of its own; `Conflict` if a rollout holds it,
     /// or if the newest version was taken back or has the same records as one that was.
@@ -161,7 +166,12 @@ impl Operator {
     /// # Errors
     /// As [`Operator::unpin`].
     pub async fn unpin_with(&mut self, ring: &str, staging: Staging) -> Result<OperatorOutcome> {
-        self.remove_pin(ring, None, staging).await
+        let (chain, ring) = (Chain::read(self.log.tail()).await?, parse_ring(ring)?);
+        let outcome = self.remove_pin(&chain, &ring, None, staging).await?;
+        if outcome.is_new {
+            self.warn_unless_corrected(&ring, chain.entry(), &outcome.entry).boxed().await;
+        }
+        Ok(outcome)
     }
 
     /// Releases a ring at once, but only if it is held for the reason `why`.
@@ -169,7 +179,8 @@ impl Operator {
     /// # Errors
     /// As [`Operator::unpin`].
     pub async fn unpin_if_held(&mut self, ring: &str, why: &str) -> Result<OperatorOutcome> {
-        self.remove_pin(ring, Some(why.to_owned()), Staging::Now).await
+        let (chain, ring) = (Chain::read(self.log.tail()).await?, parse_ring(ring)?);
+        self.remove_pin(&chain, &ring, Some(why.to_owned()), Staging::Now).await
     }
 
     /// Sets the plan that every commit follows, or removes it. An active rollout keeps its plan.
@@ -225,7 +236,22 @@ impl Operator {
     /// # Errors
     /// As [`Operator::promote`]; `NotFound` if the rollout is done and the version before is no longer kept.
     pub async fn take_back(&mut self, why: &str) -> Result<OperatorOutcome> {
-        self.decide(Decision::Back, why).await
+        let taken_back = self.decide(Decision::Back, why).await;
+        taken_back.map_err(|error| self.with_pinned_version(error))
+    }
+
+    /// Replaces the advice to begin a rollout, which would lead past a pin of everyone.
+    fn with_pinned_version(&mut self, error: Error) -> Error {
+        let Some(pinned) = self.log.tail().known().and_then(|tail| tail.entry.pinned_version()) else {
+            return error;
+        };
+        let facts = match error.downcast_ref() {
+            Some(LogError::Rollout(RolloutError::Over(rollout))) => format!("{rollout} already"),
+            _ => return error,
+        };
+        let message =
+            format!("{facts}; consumers are pinned at version {pinned}: correct the source before you unpin");
+        error.with_message(message.into())
     }
 
     async fn decide(&mut self, decision: Decision, why: &str) -> Result<OperatorOutcome> {
@@ -281,19 +307,19 @@ impl Operator {
 
     async fn remove_pin(
         &mut self,
+        chain: &Chain,
         ring: &str,
         only: Option<String>,
         staging: Staging,
     ) -> Result<OperatorOutcome> {
-        let chain = Chain::read(self.log.tail()).await?;
-        let unpin = Unpin { dataset: chain.entry().dataset, ring: parse_ring(ring)?, only, staging };
+        let unpin = Unpin { dataset: chain.entry().dataset, ring: ring.to_owned(), only, staging };
         if unpin.staging != Staging::Now || unpin.only.is_some() {
-            return self.unpin_unless_taken_back(&chain, unpin).boxed().await;
+            return self.unpin_unless_taken_back(chain, unpin).boxed().await;
         }
         let outcome = self.append(&unpin).await?;
         let version = outcome.entry.target(&unpin.ring).version();
         if outcome.is_new && version != chain.entry().target(&unpin.ring).version() {
-            self.warn_if_taken_back(&chain, version).await;
+            self.warn_if_taken_back(chain, version).await;
         }
         Ok(outcome)
     }

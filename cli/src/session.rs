@@ -13,6 +13,7 @@ use hollowcast::state::Table;
 use hollowcast::{Dataset, Error, ErrorKind, Operator, State, Version};
 
 use crate::arguments::{Common, DatasetUrl};
+use crate::describe::holds::DEFAULT_RING;
 use crate::describe::mirrors::warn_if_stopped;
 use crate::describe::report_reading_ahead;
 use crate::exit::{NotFound, Usage};
@@ -74,7 +75,15 @@ impl Session {
 
 /// Returns the number of a version. For a time and for `previous`, a message shows how it was understood.
 pub(crate) async fn resolve(chain: &Chain, name: VersionName) -> Result<Version> {
-    Ok(explained(name, chain.resolve(name).await?))
+    let version = explained(name, chain.resolve(name).await?);
+    let everyone = chain.entry().target(DEFAULT_RING);
+    if name == VersionName::Previous && everyone.is_pinned() && everyone.version() < version {
+        warn(&format!(
+            "consumers are pinned at version {}, which is older than `previous`",
+            everyone.version()
+        ));
+    }
+    Ok(version)
 }
 
 /// Returns `version`, after a message on how `name` was understood, unless that is obvious.

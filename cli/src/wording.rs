@@ -1,8 +1,10 @@
 //! Words advice so that its options can be pasted into a shell.
 
 use hollowcast::advice::Message;
-use hollowcast_records::shell::for_shell;
+use hollowcast::error::without_secrets;
+use hollowcast_records::shell::{for_shell, quoted};
 
+use crate::arguments::Common;
 use crate::output::redacted;
 
 /// Words the advice in a message, and hides its secrets. Options that belong together lose the words between them.
@@ -21,4 +23,20 @@ pub(crate) fn reword(mut error: anyhow::Error) -> anyhow::Error {
         *inner = std::mem::replace(inner, placeholder).with_message(message);
     }
     error
+}
+
+/// Returns the URL with the options that a further command needs. Options that may be secrets are left out.
+pub(crate) fn dataset_arguments(url: String, common: &Common) -> String {
+    const PUBLIC: [&str; 6] = ["endpoint", "endpoint_url", "region", "allow_http", "profile", "account_name"];
+    let mut words = vec![url];
+    for (key, value) in &common.store_options {
+        if PUBLIC.iter().any(|name| key.ends_with(name)) {
+            words.push(format!("--store-option={key}={}", without_secrets(value)));
+        }
+    }
+    let [trust, _] = hollowcast::signing::defaults();
+    let trust =
+        trust.filter(|file| std::env::var_os("HOLLOWCAST_TRUST").as_deref() != Some(file.as_os_str()));
+    words.extend(trust.map(|file| format!("--trust={}", file.display())));
+    words.iter().map(|word| quoted(word)).collect::<Vec<_>>().join(" ")
 }

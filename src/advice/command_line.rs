@@ -86,6 +86,7 @@ fn words(advice: &Advice) -> Words {
         Advice::NullWord(word) => pass("--null", word),
         Advice::Omit(column) => pass("--omit", column),
         Advice::Parts(count) => format!("pass --parts {count}").into(),
+        Advice::PinRing { ring, version } => format!("run `hollowcast pin URL {version} --ring {ring}`").into(),
         Advice::PublishHeldBack => "publish with `--hold-back`".into(),
         Advice::PublishWithPlan => "run `hollowcast publish --plan`".into(),
         Advice::QuotedEscapes => Words::Option("--quoted-escapes", None),
@@ -95,6 +96,7 @@ fn words(advice: &Advice) -> Words {
             "find the last good entry with `hollowcast log URL`, and repair the log with `hollowcast sign URL --from ENTRY{}`",
             above.map_or_else(String::new, |above| format!(" --above {above}"))
         ).into(),
+        Advice::RollBack(version) => format!("run `hollowcast rollback URL {version}`").into(),
         Advice::Schema => Words::Option("--schema", None),
         Advice::Sheet => Words::Option("--sheet", None),
         Advice::ShortRows => Words::Option("--short-rows", None),

@@ -28,6 +28,8 @@ pub use command_line::command_line;
 pub use escape::escaped;
 pub use message::Message;
 
+use crate::identifiers::Version;
+
 /// Words advice for the users of one front end.
 ///
 /// With `#[deny(clippy::wildcard_enum_match_arm)]`, Clippy reports each variant that a wording leaves to its wildcard.
@@ -123,6 +125,13 @@ pub enum Advice {
     Omit(String),
     /// Publish with this number of parts.
     Parts(u32),
+    /// Pin one ring.
+    PinRing {
+        /// The ring.
+        ring: String,
+        /// The version that it is to get.
+        version: Version,
+    },
     /// Publish a version that consumers do not get yet.
     PublishHeldBack,
     /// Publish a version with the plan of a rollout.
@@ -138,6 +147,8 @@ pub enum Advice {
         /// The highest entry that this host has accepted, if the log lacks it.
         above: Option<u64>,
     },
+    /// Publish the records of this version again.
+    RollBack(Version),
     /// Give a schema instead of an inferred one.
     Schema,
     /// Name the sheet of a workbook.

@@ -274,6 +274,11 @@ impl LogEntry {
         own.or(self.targets.first()).expect("an entry has the target of ring \"\"")
     }
 
+    /// Returns the version at which everyone is pinned, apart from rings with a pin of their own.
+    pub(crate) fn pinned_version(&self) -> Option<Version> {
+        Some(self.target("")).filter(|everyone| everyone.is_pinned()).map(Target::version)
+    }
+
     /// Returns the target of a consumer: that of its named ring, else that of the smallest share that contains its place.
     #[must_use]
     pub fn target_of(&self, ring: &str, place: Place) -> &Target {

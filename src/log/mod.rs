@@ -55,6 +55,7 @@ mod operations;
 mod ownership;
 mod plan;
 pub mod position;
+mod publish_outcome;
 mod refusal;
 mod renewal;
 mod ring;
@@ -87,6 +88,8 @@ pub use operations::{
 };
 pub use ownership::Ownership;
 pub use plan::{Plan, Stage, Staging};
+#[doc(hidden)]
+pub use publish_outcome::{FailureCause, PublishFailure, PublishOutcome};
 pub use refusal::Refusal;
 pub(crate) use renewal::Renewal;
 pub use ring::{Place, check_ring_name, parse_ring, ring_label};

@@ -9,6 +9,8 @@ use capnp::serialize::write_message_to_words;
 use futures::future::try_join_all;
 use futures::{StreamExt, TryStreamExt, stream};
 
+use super::liveness::SourceState;
+use super::{EntryKind, LogEntry, last_entries};
 use crate::announce::PATIENCE;
 use crate::environment::{milliseconds, time_of};
 use crate::error::Result;
@@ -22,6 +24,8 @@ use crate::tasks::log_fields::with_version;
 const REASONS: usize = 32;
 /// Maximum length of a stored reason, in characters.
 const REASON_LENGTH: usize = 1024;
+/// The number of log entries that are searched for a run of a producer.
+const RECENT_ENTRIES: usize = 32;
 /// Takes the place of reasons that were erased.
 const ERASED: &str = "the findings were erased with the history of the dataset";
 
@@ -57,6 +61,26 @@ impl Refusal {
         let reads = objects.into_iter().take(limit).map(|object| Self::read(dataset, object.name));
         let refusals = stream::iter(reads.collect::<Vec<_>>()).buffered(REQUESTS);
         Ok(refusals.try_filter_map(|refusal| async { Ok(refusal) }).try_collect().await?)
+    }
+
+    /// Reads the latest refusal that no version of `tail` has followed.
+    #[doc(hidden)]
+    pub async fn after_newest_version(dataset: &Dataset, tail: &LogEntry) -> Result<Option<Self>> {
+        let refusals = Self::newest(dataset, Self::KEPT).await?;
+        Ok(refusals.into_iter().find(|refusal| refusal.version == tail.latest_version().next()))
+    }
+
+    /// Tells whether a producer has started since, or a service has accepted its input.
+    ///
+    /// Corrected input may equal the newest version, so that its run publishes nothing.
+    #[doc(hidden)]
+    pub async fn has_later_run(&self, dataset: &Dataset, tail: &LogEntry) -> Result<bool> {
+        let recent = last_entries(dataset, RECENT_ENTRIES).await?;
+        if recent.iter().any(|later| later.kind == EntryKind::Claim && later.at > self.at) {
+            return Ok(true);
+        }
+        let state = SourceState::find(dataset).await?.filter(|state| state.epoch >= tail.epoch);
+        Ok(state.is_some_and(|state| state.failure.is_none() && state.since > self.at))
     }
 
     /// Lists the stored refusals that retention deletes: all but the newest, and those from the time of the versions below `floor`.

@@ -91,7 +91,7 @@ fn advice_after_refusal(ring: &str, tail: &LogEntry) -> Message {
     ));
     match ring {
         "" => advice + Advice::UnpinNow,
-        ring => advice + format!("run `hollowcast pin URL {newest} --ring {ring}`"),
+        ring => advice + Advice::PinRing { ring: ring.to_owned(), version: newest },
     }
 }
 
@@ -134,7 +134,7 @@ impl Operation for CheckedUnpin {
 
 /// Tells whether an unpin of `ring` moves consumers to the newest version, or begins its rollout. A ring that only
 /// joins the others gets what was decided for them.
-fn releases_newest(ring: &str, before: &LogEntry, after: &LogEntry) -> bool {
+pub(super) fn releases_newest(ring: &str, before: &LogEntry, after: &LogEntry) -> bool {
     let has_newest = |entry: &LogEntry, ring: &str| entry.target(ring).manifest == entry.latest;
     let goes_alone = has_newest(after, ring) && !has_newest(after, "") && after.active_rollout().is_none();
     !has_newest(before, ring) && (ring.is_empty() || goes_alone)

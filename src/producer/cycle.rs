@@ -9,7 +9,7 @@ use super::newest::Baseline;
 use super::prepare::Preparation;
 use super::rollback::RestoredContent;
 use super::snapshot_policy::weight;
-use super::validate::{Validator, Verdict, judge, judge_unchanged};
+use super::validate::{PinnedComparison, Validator, Verdict, judge, judge_unchanged};
 use super::writer::CycleWriter;
 use super::{ChangeWriter, CycleKind, CycleOutcome, CycleStep, Producer, ProducerError, Writer};
 use crate::error::Result;
@@ -206,12 +206,17 @@ impl Producer {
             });
             let restores = restored.as_ref().map(|restored| restored.version);
             let same_content = restored.map(|restored| Arc::new(restored) as Arc<dyn Validator>);
-            let validators = self.settings.all_validators().into_iter().chain(same_content).collect();
+            let validators: Vec<_> = self.settings.all_validators().into_iter().chain(same_content).collect();
             let (before, after) = (Arc::clone(self.state()), Arc::clone(&prepared.state));
             // Deleting the spool takes about as long as writing it, so that happens during the upload.
             let spool = changes.types.first().map(|change| Arc::clone(&change.written.spool));
             let spool_deleted = workers::run(move || drop(spool));
-            let verdicts = judge(validators, kind, before, after, changes).await;
+            let verdicts = judge(validators.clone(), kind, before, Arc::clone(&after), changes).await;
+            let comparison =
+                PinnedComparison { validators, kind, after, drop_types: options.drop_types.clone() };
+            let verdicts =
+                comparison.revise(verdicts, self.log.tail(), &self.loader, &self.newest).boxed().await;
+            self.known_pin = self.log.tail().known().and_then(|tail| tail.entry.pinned_version());
             self.tracker.reach(CycleStep::Validated { verdicts: &verdicts });
             if !verdicts.iter().all(Verdict::passed) {
                 spool_deleted.await;

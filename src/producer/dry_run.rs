@@ -11,7 +11,7 @@ use super::newest::{self, Newest};
 use super::packed_warning::PackedWarning;
 use super::prepare::Preparation;
 use super::snapshot_policy::SnapshotDue;
-use super::validate::{judge, judge_unchanged};
+use super::validate::{PinnedComparison, judge, judge_unchanged};
 use super::writer::CycleWriter;
 use super::{ChangeWriter, CycleKind, CycleOptions, Standby, Writer};
 use crate::advice::Message;
@@ -80,14 +80,15 @@ impl Standby {
     }
 
     pub(super) fn complete_dry_run(
-        &self,
+        &mut self,
         newest: Newest,
         options: CycleOptions,
         writer: CycleWriter,
     ) -> BoxFuture<'_, Result<DryRun>> {
         async move {
             let (kind, validators) = (writer.kind, self.settings.all_validators());
-            let worded = |finding: Message| finding.worded(self.settings.wording).to_string();
+            let wording = self.settings.wording;
+            let worded = |finding: Message| finding.worded(wording).to_string();
             let (baseline, records) = writer.finish()?;
             let never = SnapshotDue::BeyondDelta(u64::MAX);
             let preparation =
@@ -109,7 +110,15 @@ impl Standby {
             }
             let emptied = preparation.refuse_emptied(&changes.types).err().filter(|_| !options.allow_empty);
             let after = prepared.state;
-            let verdicts = judge(validators, kind, Arc::clone(&before), Arc::clone(&after), changes).await;
+            let verdicts =
+                judge(validators.clone(), kind, Arc::clone(&before), Arc::clone(&after), changes).await;
+            let comparison = PinnedComparison {
+                validators,
+                kind,
+                after: Arc::clone(&after),
+                drop_types: options.drop_types,
+            };
+            let verdicts = comparison.revise(verdicts, self.log.tail(), &self.loader, &newest).boxed().await;
             let findings = emptied.iter().map(Message::of).chain(findings(&verdicts)).map(worded).collect();
             Ok(DryRun { before, after, findings })
         }

@@ -130,6 +130,8 @@ pub struct Producer {
     entry: Box<LogEntry>,
     /// Whether the log may name a newer version than `newest`, for example because the result of a commit is unknown.
     is_stale: bool,
+    /// The pin of everyone at the last validation, or at the last call of [`Producer::notices_new_pin`].
+    known_pin: Option<Version>,
     background_snapshot: BackgroundSnapshot,
     purger: Box<Purger>,
 }
@@ -246,6 +248,14 @@ impl Producer {
     pub fn has_new_rules(&mut self) -> BoxFuture<'_, bool> {
         let Self { settings, log, newest, .. } = self;
         settings.rules.have_changed(log.tail(), newest).map(|changed| changed.unwrap_or(false)).boxed()
+    }
+
+    /// Tells once that [`Producer::restore`] has found a new pin of everyone, so that a refused version is worth
+    /// another try.
+    #[doc(hidden)]
+    pub fn notices_new_pin(&mut self) -> bool {
+        let pinned = self.entry.pinned_version();
+        std::mem::replace(&mut self.known_pin, pinned) != pinned && pinned.is_some()
     }
 
     /// Stops the producer and releases the dataset, so that the next producer need not wait.

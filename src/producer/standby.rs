@@ -213,6 +213,7 @@ impl Standby {
             newest,
             entry: Box::new(entry),
             is_stale: false,
+            known_pin: None,
             background_snapshot: BackgroundSnapshot::default(),
             purger,
         })

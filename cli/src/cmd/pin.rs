@@ -23,7 +23,8 @@ use crate::session::{explained, operator};
 /// Consumers move to the version at once, also to an older one, and stay there until `unpin`. Versions that are published in the meantime
 /// are not visible to them. Without --ring, the pin ends a rollout, and holds all rings that have no pin of their own. Rollouts leave a pinned ring alone.
 ///
-/// `previous` is the version that everyone had before the latest release. A version that was taken back can only be pinned by its number. Times
+/// `previous` is the version that everyone had before the latest release; it is refused while everyone is pinned at an
+/// older one. A version that was taken back can only be pinned by its number. Times
 /// are UTC unless they have a time zone, and must not be in the future.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
@@ -51,6 +52,8 @@ pub struct Pin {
 /// Under a policy, this begins a rollout, unless --now is passed. A single ring then joins the other consumers.
 ///
 /// If the newest version was taken back, or has the same records as one that was, only --now releases it.
+///
+/// It warns if the last publication was refused, or if nothing has been published since the pin went back.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast unpin ./data/airports --message 'prices are correct again'

@@ -4,21 +4,23 @@ use std::sync::Arc;
 
 use anyhow::Result;
 use clap::Args;
-use hollowcast::advice::escaped;
+use hollowcast::advice::{Message, escaped};
 use hollowcast::identity::user_and_host;
 use hollowcast::loader::Chain;
 use hollowcast::producer::{CycleOptions, Scope, Writer};
 use hollowcast::rules::{self, Revision, Rule};
 use hollowcast::{Dataset, Error, ErrorKind, Producer, Schema};
+use hollowcast_records::publication::stored::LimitReview;
 use hollowcast_records::publication::{Checks, NoOverlap, Require, Rules, is_fed_unchecked, stored};
 use serde_json::json;
 
 use crate::arguments::{Common, DatasetUrl};
 use crate::describe::mirrors::warn_if_stopped;
 use crate::exit::{self, Usage};
-use crate::output::{counted, message, print, print_json, time};
+use crate::output::{counted, message, print, print_json, print_message, time};
 use crate::progress::bars;
-use crate::session::{Session, memory};
+use crate::session::{Session, memory, warn};
+use crate::wording::dataset_arguments;
 
 /// The most records that are loaded to try new rules, unless the user asks for it.
 const TRIED_RECORDS: u64 = 10_000_000;
@@ -28,6 +30,9 @@ const TRIED_RECORDS: u64 = 10_000_000;
 /// The options of the checks are those of `publish`. They are added to the stored rules; a new limit replaces the old one for the same type or field.
 /// Commands, services, sources, Python and Spark obey the rules from their next version on, without a restart. Their own options add to the rules, and
 /// never loosen them. Rules do not apply to `rollback` and `pin`.
+///
+/// A limit without a type holds for each type, beside any limit of its own. The command warns where that defeats the
+/// limit of a type, and of a type so small that a single record exceeds a limit.
 #[derive(Args, Debug)]
 #[command(mut_arg("allow_shrink", |flag| flag.hide(true)), after_help = "Examples:
   hollowcast rules ./data/items
@@ -91,7 +96,11 @@ impl RulesVerb {
         }
         if self.dry_run {
             let rules = self.edited(&given, stored_rules(&dataset).await)?;
-            warn_of_spelling(&rules, schema, newest_schema(&dataset, &chain, common)).await;
+            let schema = schema_for(&rules, schema, newest_schema(&dataset, &chain, common)).await;
+            warn_of_spelling(&rules, schema.as_deref());
+            if let Some(newest) = &newest {
+                self.warn_of_limits(&LimitReview::of(&rules, &newest.types, schema.as_deref()), common);
+            }
             return report_trial(&findings(&dataset, &rules, common).await?, common.json);
         }
         let revision = if self.clear || !given.is_empty() {
@@ -107,8 +116,10 @@ impl RulesVerb {
         show(revision.as_ref(), common.json)?;
         let stored = revision.map(|revision| revision.rules).unwrap_or_default();
         stored.iter().filter_map(obstacle).for_each(message);
-        warn_of_spelling(&stored, schema, newest_schema(&dataset, &chain, common)).await;
+        let schema = schema_for(&stored, schema, newest_schema(&dataset, &chain, common)).await;
+        warn_of_spelling(&stored, schema.as_deref());
         let Some(newest) = newest.filter(|_| !stored.is_empty()) else { return Ok(exit::DONE) };
+        self.warn_of_limits(&LimitReview::of(&stored, &newest.types, schema.as_deref()), common);
         if is_fed_unchecked(&newest.tags) {
             message(
                 "warning: a key-value store feeds this dataset, and its feed does not check stored rules",
@@ -124,6 +135,25 @@ impl RulesVerb {
             .await;
         }
         Ok(exit::DONE)
+    }
+
+    /// Prints the warnings, and the commands that end them. The limits by type come first, so that none is ever missing.
+    fn warn_of_limits(&self, review: &LimitReview, common: &Common) {
+        if review.warnings.is_empty() {
+            return;
+        }
+        for warning in &review.warnings {
+            warn(&escaped(warning));
+        }
+        message("to set limits by type, adjust the numbers and run:");
+        let url = dataset_arguments(self.dataset.to_string(), common);
+        for (flag, rules) in [("", &review.to_add), (" --remove", &review.to_remove)] {
+            if !rules.is_empty() {
+                let options: Vec<_> = rules.iter().map(option).collect();
+                let command = Message::new(format!("  hollowcast rules {url}{flag} "));
+                print_message(&(command + Message::new(options.join(" ")).into_data()));
+            }
+        }
     }
 
     /// Returns the rules after this command.
@@ -179,15 +209,19 @@ async fn refuse_joined(dataset: &Dataset, given: &[Require], schema: &Schema) ->
     Ok(())
 }
 
-/// Warns of rules that may not mean what they seem to. Loads the schema only if it is needed and not `known`.
-async fn warn_of_spelling(
+/// Returns the schema for the warnings about `rules`. Loads it only if they name fields, and it is not `known`.
+async fn schema_for(
     rules: &[Rule],
     known: Option<Arc<Schema>>,
     load: impl Future<Output = Result<Option<Arc<Schema>>>>,
-) {
-    let rules = requirements(rules);
-    let schema = if known.is_some() || rules.is_empty() { known } else { load.await.ok().flatten() };
-    for warning in rules.iter().filter_map(|rule| rule.warning(schema.as_deref())) {
+) -> Option<Arc<Schema>> {
+    let is_needed = rules.iter().any(|rule| matches!(rule.kind.as_str(), "require" | "max-field-change"));
+    if known.is_none() && is_needed { load.await.ok().flatten() } else { known }
+}
+
+/// Warns of rules that may not mean what they seem to.
+fn warn_of_spelling(rules: &[Rule], schema: Option<&Schema>) {
+    for warning in requirements(rules).iter().filter_map(|rule| rule.warning(schema)) {
         message(format_args!("warning: {warning}"));
     }
 }

@@ -11,7 +11,7 @@ use serde_json::json;
 use crate::arguments::{Common, DatasetUrl};
 use crate::exit;
 use crate::output::{bytes, print, print_json};
-use crate::session::{Session, optional_version_of};
+use crate::session::{Session, explained, operator, optional_version_of};
 
 /// Add a snapshot to a version that has none
 ///
@@ -39,7 +39,13 @@ impl Snapshot {
     /// Writes the snapshot and records it in the log.
     pub async fn run(&self, common: &Common) -> Result<u8> {
         let Session { loader } = Session::open(&self.dataset.open(common)?, common)?;
-        let version = optional_version_of(loader.dataset(), self.version).await?;
+        let version = match self.version {
+            // It must not lead past a pin.
+            Some(name @ VersionName::Previous) => {
+                Some(explained(name, operator(loader.dataset()).resolve(name).await?))
+            }
+            name => optional_version_of(loader.dataset(), name).await?,
+        };
         let mut builder = SnapshotBuilder::new(loader, user_and_host(), Compression::default())
             .compression_by_size()
             .message(&self.message)?;

@@ -8,12 +8,10 @@ use clap::Args;
 use futures::{StreamExt, stream};
 use hollowcast::Dataset;
 use hollowcast::advice::escaped;
-use hollowcast::error::without_secrets;
 use hollowcast::fleet::Fleet;
 use hollowcast::log::LogEntry;
 use hollowcast::store::RetryOptions;
-use hollowcast_records::shell::quoted;
-use hollowcast_runtime::status::{Consumers, Diagnosis, Severity, Unchecked, age_text};
+use hollowcast_runtime::status::{Consumers, Diagnosis, Severity, age_text};
 use serde_json::{Value, json};
 use tokio::time::{Instant, timeout_at};
 
@@ -22,6 +20,7 @@ use crate::describe::authors::author_text;
 use crate::describe::holds::{DEFAULT_RING, reason_name, rings_json};
 use crate::exit;
 use crate::output::{counted, print, print_json, redacted, time};
+use crate::wording::dataset_arguments;
 
 /// How long a failing request is repeated.
 const RETRIES: Duration = Duration::from_secs(10);
@@ -40,8 +39,8 @@ const INCOMPLETE: u8 = 11;
 
 /// Show why a change has not reached the consumers
 ///
-/// Prints the newest version, the producer, the version of each ring, and what holds a version back: a failing source, a refusal, a pin, a
-/// rollout, a stale mirror, a minimum refresh interval or a stuck consumer. Each finding names the next command, which never releases a held
+/// Prints the newest version, the producer, the version of each ring, and what holds a version back: a failing source, a failed `publish`,
+/// a refusal, a pin, a rollout, a stale mirror, a minimum refresh interval or a stuck consumer. Each finding names the next command, which never releases a held
 /// version. Whatever could not be checked is listed too.
 ///
 /// A URL that ends in /* checks each dataset in that folder or bucket. The exit status is then that of the worst one, and --json prints an array.
@@ -51,7 +50,7 @@ const INCOMPLETE: u8 = 11;
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   hollowcast status ./data/airports
-  hollowcast status s3://bucket/airports --max-age 25h --json
+  hollowcast status s3://bucket/airports --max-success-age 25h --json
   hollowcast status s3://east/airports --mirror s3://west/airports
   hollowcast status 's3://east/*' --mirror 's3://west/*'
 
@@ -67,6 +66,9 @@ pub(crate) struct Status {
     /// Report a newest version that is older than this
     #[arg(long, value_name = "TIME", value_parser = positive_time)]
     max_age: Option<Duration>,
+    /// Report if no publication has succeeded for this time; a `publish` of unchanged files counts too
+    #[arg(long, value_name = "TIME", value_parser = positive_time)]
+    max_success_age: Option<Duration>,
 }
 
 impl Status {
@@ -123,7 +125,7 @@ impl Status {
 
     /// Runs all checks of one dataset, which the proposed commands call `url`.
     async fn examine(&self, dataset: &Dataset, url: String, common: &Common) -> Result<Diagnosis> {
-        let (mut fleet, url) = (Fleet::open(dataset)?, Self::arguments(url, common));
+        let (mut fleet, url) = (Fleet::open(dataset)?, dataset_arguments(url, common));
         let mut found = Box::pin(Diagnosis::read(dataset, &mut fleet, url, deadline())).await?;
         // A trust file refuses an unknown name before the store is asked.
         let is_untrusted =
@@ -136,12 +138,6 @@ impl Status {
                 exit::NotFound(format!("there is no dataset at {}; check the URL", dataset.url())).into()
             );
         }
-        if found.producer.is_some() {
-            let reason =
-                "it leaves no trace; try the file with `publish --dry-run`, and monitor with --max-age";
-            let what = "whether `publish` failed on its input";
-            found.unchecked.push(Unchecked { what, reason: reason.to_owned(), failed: false });
-        }
         for mirror in &self.mirror {
             let mirror = match mirror.before_wildcard() {
                 Some(place) => place.open_store(common)?.dataset(dataset.name())?,
@@ -152,28 +148,14 @@ impl Status {
         if let Some(limit) = self.max_age {
             found.check_age(limit);
         }
+        if let Some(limit) = self.max_success_age {
+            found.check_success_age(limit);
+        }
         let messages = found.findings.iter_mut().map(|finding| &mut finding.message);
         for text in messages.chain(found.unchecked.iter_mut().map(|unchecked| &mut unchecked.reason)) {
             *text = redacted(text);
         }
         Ok(found)
-    }
-
-    /// Returns the URL with the options that a further command needs. Options that may be secrets are left out.
-    fn arguments(url: String, common: &Common) -> String {
-        const PUBLIC: [&str; 6] =
-            ["endpoint", "endpoint_url", "region", "allow_http", "profile", "account_name"];
-        let mut words = vec![url];
-        for (key, value) in &common.store_options {
-            if PUBLIC.iter().any(|name| key.ends_with(name)) {
-                words.push(format!("--store-option={key}={}", without_secrets(value)));
-            }
-        }
-        let [trust, _] = hollowcast::signing::defaults();
-        let trust =
-            trust.filter(|file| std::env::var_os("HOLLOWCAST_TRUST").as_deref() != Some(file.as_os_str()));
-        words.extend(trust.map(|file| format!("--trust={}", file.display())));
-        words.iter().map(|word| quoted(word)).collect::<Vec<_>>().join(" ")
     }
 }
 

@@ -81,6 +81,7 @@ mod serve;
 mod several_types;
 mod signing;
 #[cfg(all(feature = "services", target_os = "linux"))]
+mod small_types;
 mod state_directory;
 mod status;
 mod stored_rules;

@@ -3,6 +3,7 @@
 mod deployments;
 #[cfg(feature = "services")]
 mod faults;
+mod nights;
 
 use std::fs;
 use std::path::Path;
@@ -125,14 +126,6 @@ fn a_refusal_counts_until_a_later_run_succeeds() {
     empty.run("status", &[]).fails(4, &[]);
     empty.publish("1.csv", "a\n1\n", &["--type=T", "--key=a", "--min-count=2"]).fails(3, &[]);
     follow(&empty, &finds(&empty, &[], &["empty", "refused"], 9), "no version").succeeds();
-}
-
-#[test]
-fn invalid_input_is_listed_as_not_checked() {
-    let sandbox = two_versions();
-    sandbox.publish("short.csv", "icao\nEDDF\n", &[]).fails(3, &["--allow-missing"]);
-    let unchecked = is_healthy(&sandbox)["unchecked"].to_string();
-    assert!(unchecked.contains("publish --dry-run") && unchecked.contains("--max-age"), "{unchecked}");
 }
 
 #[test]
@@ -405,7 +398,7 @@ fn the_right_to_read_is_enough_and_a_denied_request_is_not_healthy() {
     allow(sandbox.folder(), 0o755);
     let status = || RunResult::from(as_nobody(&sandbox).arg("status").arg(sandbox.dataset()).run_to_end());
     assert!(status().succeeds().stdout.contains("no findings"));
-    rename(&sandbox, "Wrong", &["--require=name!=Wrong"]).fails(3, &[]);
+    sandbox.run("set", &["EDDF", "name=Wrong", "--require=name!=Wrong"]).fails(3, &[]);
     allow(&sandbox.dataset().join("refusals"), 0);
     let denied = status();
     allow(&sandbox.dataset().join("refusals"), 0o755);

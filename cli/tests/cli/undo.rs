@@ -2,6 +2,10 @@
 
 #![cfg(target_os = "linux")]
 
+mod corrections;
+mod drill;
+mod writers;
+
 use serde_json::Value;
 
 use crate::guide::{follow_in, page};
@@ -161,6 +165,70 @@ fn a_rollback_that_cannot_succeed_changes_nothing() {
     assert_eq!(log(&sandbox), before);
 }
 
+#[test]
+fn previous_does_not_lead_past_a_pin_semantics_21() {
+    let (sandbox, copy) = (with_first_version(), Sandbox::new());
+    publish(&sandbox, 2, &[]);
+    publish(&sandbox, 3, &[]);
+    sandbox.run("pin", &["1"]).succeeds();
+    let (before, url) = (log(&sandbox), sandbox.dataset().display().to_string());
+    for refused in [
+        sandbox.run("pin", &["previous"]),
+        sandbox.run("pin", &["previous", "--ring=lab"]),
+        sandbox.run("rollback", &["previous"]),
+        sandbox.run("snapshot", &["--version=previous"]),
+        copy.run("publish", &["--from", &url, "--from-version=previous"]),
+    ] {
+        refused.fails(5, &["`previous` is version 2", "pinned at version 1", "1 to 3"]);
+    }
+    assert_eq!(log(&sandbox), before);
+    sandbox.run("diff", &["previous"]).fails(0, &["warning: consumers are pinned at version 1"]);
+}
+
+#[test]
+fn advice_leads_to_a_pin_and_not_past_it() {
+    let sandbox = with_first_version();
+    publish(&sandbox, 2, &[]);
+    publish(&sandbox, 3, PLAN);
+    let pin = format!("`hollowcast pin {} 2`", sandbox.dataset().display());
+    sandbox.run("rollout back", &[]).fails(0, &["may carry the same data", &pin]);
+    sandbox.run("pin", &["1"]).succeeds();
+    sandbox.run("rollback", &["latest"]).fails(5, &["so name version 1"]);
+    sandbox.run("rollout back", &[]).fails(5, &["pinned at version 1"]);
+}
+
+#[test]
+fn an_unpin_warns_unless_a_version_has_followed_the_pin() {
+    let sandbox = with_first_version();
+    publish(&sandbox, 2, &[]);
+    sandbox.run("pin", &["1"]).succeeds();
+    publish(&sandbox, 2, &[]);
+    sandbox
+        .run("unpin", &[])
+        .fails(0, &["warning: nothing has been published since the pin went back to version 1"]);
+    for (price, second_pin, warns) in [(3, "2", false), (4, "1", true)] {
+        sandbox.run("pin", &["2"]).succeeds();
+        publish(&sandbox, price, &[]);
+        sandbox.run("pin", &[second_pin, "--message=again"]).succeeds();
+        assert_eq!(sandbox.run("unpin", &[]).succeeds().stderr.contains("warning"), warns);
+    }
+}
+
+#[test]
+fn an_unpin_warns_of_a_refused_correction() {
+    let sandbox = with_first_version();
+    let unpin = || {
+        sandbox.run("pin", &["1"]).succeeds();
+        sandbox.run("unpin", &[]).succeeds().stderr
+    };
+    sandbox.run("set", &["tea", "price=0", "--require=price>0"]).fails(3, &[]);
+    assert!(unpin().contains("the last publication was refused"));
+    publish(&sandbox, 1, &[]);
+    assert_eq!(unpin(), "");
+    sandbox.publish("cut.csv", "id\ntea\n", &[]).fails(3, &[]);
+    assert!(unpin().contains("the last publication was refused"));
+}
+
 /// Returns the text below a heading of a page.
 fn section(path: &str, heading: &str) -> String {
     let text = page(path);
@@ -179,9 +247,9 @@ fn incident(options: &str) -> String {
 
 #[test]
 fn the_page_undoes_a_job_and_a_rollout() {
-    let [pin, roll_back, take_back] =
-        ["Pin first", "Roll back", "Take a rollout back"].map(|heading| section("docs/undo.md", heading));
-    follow_in(&Sandbox::new(), &(incident("") + &pin + &roll_back), || {});
+    let recipe = ["1. ", "2. ", "3. "].map(|heading| section("docs/undo.md", heading)).concat();
+    let take_back = section("docs/undo.md", "Versions that were taken back");
+    follow_in(&Sandbox::new(), &(incident("") + &recipe), || {});
     follow_in(&Sandbox::new(), &(incident("--plan canary:1h,100%") + &take_back), || {});
 }
 
@@ -190,15 +258,20 @@ mod beside_produce {
     use super::*;
     use crate::support::service::Service;
 
-    /// Starts a service, which publishes good prices and then bad ones.
-    fn produce(sandbox: &Sandbox, dataset: &str) -> Service {
+    /// Starts a service for the file `prices.csv`.
+    pub(super) fn start(sandbox: &Sandbox, dataset: &str) -> Service {
         let source = "[source]\nfiles = ['prices.csv']\ntype = 'Price'\nkey = ['id']";
         sandbox
             .file("produce.toml", format!("dataset = '{dataset}'\n[http]\nlisten = '127.0.0.1:0'\n{source}"));
-        sandbox.file("prices.csv", "id,price\ntea,3\nmilk,1\n");
         let mut command = sandbox.program();
         command.current_dir(sandbox.folder()).args(["produce", "--config", "produce.toml"]);
-        let service = Service::spawn(sandbox, "produce", &mut command);
+        Service::spawn(sandbox, "produce", &mut command)
+    }
+
+    /// Starts a service, which publishes good prices and then bad ones.
+    fn produce(sandbox: &Sandbox, dataset: &str) -> Service {
+        sandbox.file("prices.csv", "id,price\ntea,3\nmilk,1\n");
+        let service = start(sandbox, dataset);
         service.logs("published version 1");
         sandbox.file("prices.csv", "id,price\ntea,0\nmilk,1\n");
         service.logs("published version 2");
@@ -219,21 +292,6 @@ mod beside_produce {
 
     mod busy {
         use super::*;
-
-        #[test]
-        fn the_page_undoes_a_bad_source() {
-            let sandbox = Sandbox::new();
-            let service = produce(&sandbox, "./data/prices");
-            let text = section("docs/undo.md", "Pin first") + &section("docs/undo.md", "Correct the source");
-            let mut steps = 0;
-            follow_in(&sandbox, &text, || {
-                steps += 1;
-                if steps == 2 {
-                    sandbox.file("prices.csv", "id,price\ntea,3\nmilk,20\n");
-                    service.logs("published version 3");
-                }
-            });
-        }
 
         #[test]
         fn a_rollback_is_refused_and_the_rehearsal_works() {

@@ -80,6 +80,15 @@ fn after_taking_back(entry: &LogEntry, rollout: &Rollout) -> Vec<String> {
     vec![next, format!("changes of single records build on version {newest}, not on version {before}")]
 }
 
+/// Advises a pin after a take-back, which holds consumers only until the next rollout. Commands name the dataset `url`.
+pub fn pin_advice(entry: &LogEntry, url: &str) -> Option<String> {
+    let before = holding_rollout(entry).filter(|rollout| !rollout.is_active())?.before.version;
+    Some(format!(
+        "the next version may carry the same data; to hold consumers until the source is corrected, run \
+         `hollowcast pin {url} {before}`"
+    ))
+}
+
 /// Returns the plan of the version that waits behind `rollout`.
 pub fn next_plan<'e>(entry: &'e LogEntry, rollout: &'e Rollout) -> &'e Plan {
     entry.policy.as_ref().unwrap_or(&rollout.plan)

@@ -91,11 +91,11 @@ pub(super) fn fill_notes(types: &[TypeInput], known: Option<&Schema>) -> Result<
     if let Some((source, Fill { field, column, .. })) =
         all().find(|(_, fill)| fill.has_replaced.is_set() && fill.has_kept.is_set())
     {
-        return Err(OptionsError(format!(
+        return Err(Error::from(OptionsError(format!(
             "{}: some records have both {field} and {column}, and others only {field}, so the field would mix the two: give each record a {column}, which may be null",
             source.name()
-        ))
-        .into());
+        )))
+        .caused_by_input());
     }
     let mut notes = Vec::<((&String, &String), String)>::new();
     for (source, Fill { field, column, has_replaced, .. }) in all() {

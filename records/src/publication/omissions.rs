@@ -105,7 +105,8 @@ impl TypeOmissions {
                 );
                 let message =
                     Message::new(facts) + Advice::Omit(first.clone()) + "; to publish the new column, ";
-                return Err(OptionsError::advising((message + Advice::Include(first)).on_one_line()));
+                return Err(OptionsError::advising((message + Advice::Include(first)).on_one_line())
+                    .caused_by_input());
             }
         }
         Ok(())

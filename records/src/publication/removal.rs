@@ -19,6 +19,10 @@ impl Validator for RemovedKeysUpTo {
         RemovedKeys.name()
     }
 
+    fn limits_change(&self) -> bool {
+        true
+    }
+
     fn judge(&self, candidate: &Candidate<'_>) -> Vec<Finding> {
         let findings = RemovedKeys.judge(candidate).into_iter();
         findings.filter_map(|finding| self.uphold(finding, candidate)).collect()
@@ -35,6 +39,10 @@ pub(super) struct EmptiedUpTo(pub(super) RemovedKeysUpTo);
 impl Validator for EmptiedUpTo {
     fn name(&self) -> &str {
         RemovedKeys.name()
+    }
+
+    fn limits_change(&self) -> bool {
+        true
     }
 
     fn judge(&self, candidate: &Candidate<'_>) -> Vec<Finding> {

@@ -157,7 +157,10 @@ impl SchemaSearch<'_> {
                 + format!(" names `{column}`, but the ")
                 + Term::Files
                 + " have no such column: check its spelling";
-            return Err(OptionsError::advising(problem));
+            let (error, path) = (OptionsError::advising(problem), column.replace("[]", ""));
+            let is_stored = known
+                .is_some_and(|known| self.types.iter().any(|input| input.field_in(known, &path).is_some()));
+            return Err(if is_stored { error.caused_by_input() } else { error });
         }
         Ok(shapes)
     }

@@ -12,6 +12,8 @@ use hollowcast::rules::Rule;
 use hollowcast::{Error, ErrorKind, Result, Schema, State};
 
 use super::references::{has_references, lost_references};
+#[doc(hidden)]
+pub use super::rules::LimitReview;
 use super::{
     Checks, CountLimit, MaxFieldChange, MaxRemoved, NoOverlap, OfType, OptionsError, Require, Rules, Unique,
 };
@@ -148,6 +150,14 @@ struct Stored {
 impl Validator for Stored {
     fn name(&self) -> &str {
         &self.name
+    }
+
+    fn limits_change(&self) -> bool {
+        self.check.limits_change()
+    }
+
+    fn can_compare_with(&self, pinned: &State, type_name: &str) -> bool {
+        self.check.can_compare_with(pinned, type_name)
     }
 
     fn judge(&self, candidate: &Candidate<'_>) -> Vec<Finding> {

@@ -8,7 +8,7 @@ use hollowcast::log::{HoldReason, LogEntry, Lookback};
 use hollowcast::rollout::{Rollout, RolloutState, Status, Verdict};
 use hollowcast::{Dataset, Result};
 use hollowcast_records::describe::holds::{DEFAULT_RING, held_elsewhere, held_text};
-use hollowcast_records::describe::rollouts::{holding_rollout, situation};
+use hollowcast_records::describe::rollouts::{holding_rollout, pin_advice, situation};
 use hollowcast_records::shell::quoted;
 
 use super::Severity::{Delay, Problem};
@@ -49,7 +49,10 @@ impl Diagnosis {
                 let text = format!("{text}; promote the rollout, or abort it with `rollout back`");
                 self.add_hold("halted", &text, status);
             }
-            _ => self.add_hold("taken_back", &text, status),
+            _ => {
+                let advice = pin_advice(entry, "URL").map(|advice| format!("; {advice}"));
+                self.add_hold("taken_back", &(text + &advice.unwrap_or_default()), status);
+            }
         }
     }
 

@@ -10,6 +10,7 @@ mod finding;
 mod holds;
 mod mirror;
 mod producer;
+mod publications;
 mod retention;
 
 use std::fmt::Display;
@@ -18,7 +19,7 @@ use std::time::{Duration, SystemTime};
 use hollowcast::fleet::Fleet;
 use hollowcast::format::Manifest;
 use hollowcast::loader::Chain;
-use hollowcast::log::LogEntry;
+use hollowcast::log::{LogEntry, PublishOutcome};
 use hollowcast::{Dataset, Error, ErrorKind, Result};
 use tokio::time::{Instant, timeout_at};
 
@@ -29,16 +30,13 @@ pub use holds::CONTROLLER_NOTICE;
 pub use mirror::is_stale;
 pub use retention::{backlog_text, short_history_text};
 
-/// The number of log entries that are searched for a run of a producer.
-const RECENT_ENTRIES: usize = 32;
-
 /// The state of a dataset, and what holds its versions back.
 #[derive(Debug, Default)]
 pub struct Diagnosis {
     /// The dataset as it is written in a command.
     url: String,
-    /// Since when a producer service has published its source without a failure or a refusal.
-    works_since: Option<SystemTime>,
+    /// How the runs of `publish` have ended; `None` if this store cannot tell.
+    outcome: Option<PublishOutcome>,
     /// The tail of the log; `None` if it is damaged or not trusted.
     pub entry: Option<LogEntry>,
     pub newest: Option<Manifest>,
@@ -128,6 +126,8 @@ impl Diagnosis {
         self.settle("the producer's source", checked);
         let checked = until(deadline, self.check_refusals(dataset, entry)).await;
         self.settle("refusals", checked);
+        let checked = until(deadline, self.check_last_run(dataset, entry)).await;
+        self.settle("the last run of `publish`", checked);
         let checked = until(deadline, self.check_controller(dataset, entry)).await;
         self.settle("the rollout's controller", checked);
         let checked = until(deadline, self.check_files(dataset)).await;

@@ -2,13 +2,12 @@
 
 use hollowcast::advice::escaped;
 use hollowcast::loader::Chain;
+use hollowcast::log::LogEntry;
 use hollowcast::log::liveness::{HEARTBEAT_TIMEOUT, Heartbeat, ProcessIdentity, SourceState};
-use hollowcast::log::{EntryKind, LogEntry, Refusal, last_entries};
 use hollowcast::{Dataset, Result, rules};
-use hollowcast_records::describe::authors::author_text;
 
 use super::Severity::{Damage, Problem};
-use super::{Diagnosis, RECENT_ENTRIES, age, age_text, is_damage};
+use super::{Diagnosis, age, age_text, is_damage};
 
 impl Diagnosis {
     pub(super) async fn check_producer(&mut self, dataset: &Dataset, entry: &LogEntry) -> Result<()> {
@@ -47,13 +46,9 @@ impl Diagnosis {
     pub(super) async fn check_source_state(&mut self, dataset: &Dataset, entry: &LogEntry) -> Result<()> {
         let state = SourceState::find(dataset).await?.filter(|state| state.epoch >= entry.epoch);
         let Some(SourceState { at, since, writer, failure, .. }) = state else { return Ok(()) };
-        match failure {
-            None => self.works_since = Some(since),
-            Some(error) if age(at) <= SourceState::LIFETIME => {
-                let text = format!("the producer ({writer}) has failed for {}: {error}", age_text(since));
-                self.add("producer_failing", Problem, text, self.command("log"));
-            }
-            Some(_) => {}
+        if let Some(error) = failure.filter(|_| age(at) <= SourceState::LIFETIME) {
+            let text = format!("the producer ({writer}) has failed for {}: {error}", age_text(since));
+            self.add("producer_failing", Problem, text, self.command("log"));
         }
         Ok(())
     }
@@ -64,28 +59,6 @@ impl Diagnosis {
         let Some(newest) = newest else { return false };
         let parent = Chain::at(dataset, entry.clone()).readable(newest.parent).await;
         heartbeat.at <= entry.at && parent.values().all(|parent| parent.epoch != heartbeat.epoch)
-    }
-
-    pub(super) async fn check_refusals(&mut self, dataset: &Dataset, entry: &LogEntry) -> Result<()> {
-        let refusals = Refusal::newest(dataset, Refusal::KEPT).await?;
-        let refusal = refusals.iter().find(|refusal| refusal.version == entry.latest_version().next());
-        let Some(Refusal { version, at, writer, message, reasons }) = refusal else { return Ok(()) };
-        let (author, reasons) = (author_text(writer, message), reasons.join("; "));
-        let text =
-            format!("version {version} was refused {} ago (attempted {author}): {reasons}", age_text(*at));
-        // Corrected input may equal the newest version, so that its run publishes nothing.
-        let recent = last_entries(dataset, RECENT_ENTRIES).await?;
-        let has_run = recent.iter().any(|later| later.kind == EntryKind::Claim && later.at > *at);
-        if has_run || self.works_since.is_some_and(|since| since > *at) {
-            self.skip(
-                "whether an earlier refusal still matters",
-                format!("a later run changed nothing; {text}"),
-            );
-        } else {
-            let verb = if entry.latest.is_some() { "versions" } else { "log" };
-            self.add("refused", Problem, text, self.command(verb));
-        }
-        Ok(())
     }
 
     pub(super) async fn check_rules(&mut self, dataset: &Dataset) -> Result<()> {

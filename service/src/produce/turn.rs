@@ -27,7 +27,7 @@ pub(super) struct Turn<'s> {
     producer: Producer,
     /// The newest version has the content of the source, as far as that is known.
     is_current: bool,
-    /// A check has refused the last input, so other rules are a reason to try it again.
+    /// A check has refused the last input, so other rules or a new pin are a reason to try it again.
     is_refused: bool,
 }
 
@@ -139,17 +139,17 @@ async fn set_policy(service: &ProducerService) {
 
 /// Reads the log from time to time until another producer has taken over, or the newest version is lost. Meanwhile, `metrics` show that the newest version is up to date.
 ///
-/// With `until_new_rules`, it also ends when the stored rules have changed.
+/// If the last input `is_refused`, it also ends when the stored rules have changed, or everyone has a new pin.
 async fn watch(
     producer: &mut Producer,
     metrics: Option<&ProducerMetrics>,
     readiness: &Readiness,
-    until_new_rules: bool,
+    is_refused: bool,
 ) -> Result<(), Over> {
     loop {
         sleep(CONFIRMATION).await;
         confirm(producer, metrics, readiness).await?;
-        if until_new_rules && producer.has_new_rules().await {
+        if is_refused && (producer.notices_new_pin() || producer.has_new_rules().await) {
             return Ok(());
         }
     }

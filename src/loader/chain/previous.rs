@@ -62,6 +62,19 @@ impl Chain {
         Ok(previous)
     }
 
+    /// Fails if everyone is pinned below `previous`. Whoever went further back has found that version bad too.
+    pub(super) fn refuse_previous_above_pin(&self, previous: Version) -> Result<()> {
+        let Some(pinned) = self.entry.pinned_version().filter(|pinned| *pinned < previous) else {
+            return Ok(());
+        };
+        let problem = format!(
+            "`previous` is version {previous}, but consumers are pinned at version {pinned}, so it could bring back \
+             what the pin has undone; name version {pinned}, or another one by its number: {}",
+            self.kept_versions()
+        );
+        Err(Error::new(ErrorKind::Conflict, problem))
+    }
+
     /// Returns the version that `version` restores, if it is a rollback. A damaged version must not block the way
     /// back from it.
     async fn restored_by(&self, version: Version) -> Result<Option<Version>> {

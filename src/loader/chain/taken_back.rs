@@ -255,14 +255,19 @@ impl Chain {
     }
 
     /// Resolves the name of a version that consumers are to get. A time and `latest` must not name one that was
-    /// taken back, because their author may not know which version they stand for.
+    /// taken back, and `previous` must not lead past a pin, because their author may not know which version they
+    /// stand for.
     #[doc(hidden)]
     pub async fn resolve_for_consumers(&self, name: VersionName) -> Result<Version> {
         let version = self.resolve(name).await?;
+        if name == VersionName::Previous {
+            self.refuse_previous_above_pin(version)?;
+        }
         if matches!(name, VersionName::Latest | VersionName::At(_))
             && let Some(found) = self.taken_back(version).await?
         {
-            let instead = found.instead;
+            let instead =
+                self.entry.pinned_version().map_or(found.instead, |pinned| pinned.min(found.instead));
             return Err(found.refusal(format!(
                 "{name} stands for version {version}, so name version {instead}, or version {version} if you do want it"
             )));

@@ -17,9 +17,13 @@ pub(crate) async fn with_holder(error: LogError, tail: &Tail) -> Error {
     let Some(facts) = error.live_producer() else { return error.into() };
     let message = match holder(tail).await {
         Ok(Some(name)) if [PRODUCER_SERVICE, FEED].iter().any(|prefix| name.starts_with(prefix)) => {
+            let meanwhile = match tail.known().and_then(|known| known.entry.pinned_version()) {
+                Some(pinned) => format!("consumers stay pinned at version {pinned}"),
+                None => "`hollowcast pin URL previous` sends consumers back".to_owned(),
+            };
             Message::new(format!(
                 "{} holds the dataset: {facts}; it would publish its source again, so correct the records there; \
-                 `hollowcast pin URL previous` sends consumers back meanwhile",
+                 {meanwhile} meanwhile",
                 escaped(&name)
             ))
         }

@@ -7,6 +7,7 @@ use futures::future::BoxFuture;
 use futures::{FutureExt, StreamExt, TryStreamExt, stream};
 
 use super::super::prepare::Prepared;
+use super::super::validate::verdict_of_distributed_build;
 use super::super::{
     CycleKind, CycleOptions, CycleOutcome, CycleStep, Producer, ProducerBuilder, ProducerError, Publication,
     Standby,
@@ -253,7 +254,11 @@ async fn conclude(
     match decision {
         Decision::Repeat => Ok(None),
         Decision::Unchanged => Ok(Some(CycleOutcome::Unchanged(producer.version()))),
-        Decision::Refuse(verdicts) => {
+        Decision::Refuse(mut verdicts) => {
+            let validators = producer.settings.all_validators();
+            let way_out =
+                Box::pin(verdict_of_distributed_build(&validators, &verdicts, producer.log.tail())).await;
+            verdicts.extend(way_out);
             producer.tracker.reach(CycleStep::Validated { verdicts: &verdicts });
             Err(ProducerError::refused(verdicts).into())
         }

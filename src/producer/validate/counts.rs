@@ -86,7 +86,8 @@ impl fmt::Display for Limit {
 
 /// Refuses a version if the number of records of a type changes too much.
 ///
-/// The first version passes, and so do types that the previous version did not have.
+/// The first version passes, and so do types that the previous version did not have. While everyone is pinned, a
+/// version also passes if all limits on change hold against the pinned version.
 #[derive(Clone, Debug)]
 pub struct CountChange {
     /// The type to check; `None` for all types of the previous version.
@@ -145,6 +146,10 @@ impl CountChange {
 impl Validator for CountChange {
     fn name(&self) -> &'static str {
         "count change"
+    }
+
+    fn limits_change(&self) -> bool {
+        true
     }
 
     fn scope(&self) -> Scope<'_> {

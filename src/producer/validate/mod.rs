@@ -4,6 +4,7 @@ mod candidate;
 mod counts;
 mod custom;
 mod dangling;
+mod pinned;
 mod ranges;
 mod removed_keys;
 mod verdict;
@@ -23,6 +24,7 @@ pub use candidate::{Candidate, ChangedRecord};
 pub use counts::{CountChange, Limit, MinimumCount};
 pub use custom::{ChangedRecords, Check};
 pub use dangling::DanglingReferences;
+pub(super) use pinned::{PinnedComparison, verdict_of_distributed_build};
 pub use ranges::{RangeValidator, Scope};
 pub(super) use ranges::{judge_sums, measure};
 pub use removed_keys::RemovedKeys;
@@ -52,6 +54,18 @@ pub trait Validator: Send + Sync {
     #[doc(hidden)]
     fn scope(&self) -> Scope<'_> {
         Scope::State
+    }
+
+    /// Tells whether it is a limit on change, which may hold against the pinned version instead of the newest.
+    #[doc(hidden)]
+    fn limits_change(&self) -> bool {
+        false
+    }
+
+    /// Tells whether `pinned` has what this limit on change measures in a type.
+    #[doc(hidden)]
+    fn can_compare_with(&self, pinned: &State, type_name: &str) -> bool {
+        pinned.table(type_name).is_some()
     }
 }
 

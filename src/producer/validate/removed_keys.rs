@@ -21,6 +21,10 @@ impl Validator for RemovedKeys {
         "removed keys"
     }
 
+    fn limits_change(&self) -> bool {
+        true
+    }
+
     fn scope(&self) -> Scope<'_> {
         Scope::Counts
     }

@@ -2,11 +2,13 @@
 
 mod declared;
 mod origin;
+mod outcome;
 mod proposal;
 mod report;
 mod version;
 
 use std::path::{Path, PathBuf};
+use std::time::Instant;
 
 use anyhow::Result;
 use clap::builder::{OsStringValueParser, TypedValueParser};
@@ -24,6 +26,7 @@ use crate::exit::Usage;
 use crate::output::message;
 use crate::schema_file::read_schema;
 pub(super) use report::{report, report_dry_run};
+use version::Finished;
 pub(super) use version::{VersionArgs, name_and_value};
 
 const TYPES: &str = "Types and their schema";
@@ -214,23 +217,39 @@ fn typed_path() -> impl TypedValueParser<Value = TypedPath> {
 impl Publish {
     /// Infers or extends the schema and publishes the files.
     pub async fn run(&self, common: &Common) -> Result<u8> {
-        let status = Box::pin(self.publish(common)).await;
-        if let (Err(error), true) = (&status, common.json) {
-            report::report_lost_fields(error)?;
-        }
-        status
-    }
-
-    async fn publish(&self, common: &Common) -> Result<u8> {
         if self.stored_types {
             return Box::pin(self.print_stored_types(common)).await;
         }
         let Self { allow_empty, accept_break, .. } = *self;
         let options = CycleOptions { allow_empty, accept_break, ..self.version.cycle_options()? };
+        let started = Instant::now();
+        match Box::pin(self.publish(options, common)).await {
+            Ok(finished) => {
+                let elapsed = started.elapsed();
+                if let Finished::Run { dataset, receipt, .. } = &finished {
+                    Box::pin(outcome::store_success(dataset, &receipt.after)).await;
+                }
+                self.version.report(&finished, elapsed, common).await
+            }
+            Err(error) => {
+                Box::pin(self.store_failure(&error, common)).await;
+                if common.json {
+                    report::report_lost_fields(&error)?;
+                }
+                Err(error)
+            }
+        }
+    }
+
+    async fn publish(&self, options: CycleOptions, common: &Common) -> Result<Finished> {
         if let Some(url) = &self.origin.url {
             return Box::pin(self.publish_from(url, options, common)).await;
         }
-        match self.version.publish(Box::pin(self.prepare(common)), options, common).await {
+        let finished = async {
+            let draft = Box::pin(self.prepare(common)).await?;
+            Box::pin(self.version.publish_draft(draft, options, common)).await
+        };
+        match finished.await {
             Err(error) => Err(Box::pin(self.with_proposal(error, common)).await),
             done => done,
         }
@@ -241,8 +260,7 @@ impl Publish {
         self.refuse_file_as_dataset()?;
         self.refuse_second_reader_of_standard_input()?;
         let given = self.schema.as_deref().map(read_schema).transpose().map_err(hollowcast::Error::from)?;
-        let (files, options) = (self.record_files().cloned(), common.borrowed_store_options());
-        let search = FileSearch::new(files, self.marker.clone(), self.dataset.as_os_str(), &options)?;
+        let search = self.file_search(common)?;
         let (dataset, mut options) = (search.open_dataset()?, self.input_options(given));
         let declarations = self.declare.as_deref().map(declared::read_declarations).transpose()?;
         options.allow_missing |= declarations.is_some() && declared::variable_allows_missing()?;
@@ -265,6 +283,11 @@ impl Publish {
             self.drop_type.iter().filter_map(warning).for_each(message);
         }
         Ok(draft)
+    }
+
+    fn file_search(&self, common: &Common) -> hollowcast::Result<FileSearch> {
+        let (files, options) = (self.record_files().cloned(), common.borrowed_store_options());
+        FileSearch::new(files, self.marker.clone(), self.dataset.as_os_str(), &options)
     }
 
     fn refuse_file_as_dataset(&self) -> Result<()> {

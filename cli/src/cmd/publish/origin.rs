@@ -1,7 +1,7 @@
 //! `publish --from` publishes a version of another dataset.
 
 use std::path::PathBuf;
-use std::time::{Duration, Instant, UNIX_EPOCH};
+use std::time::{Duration, UNIX_EPOCH};
 
 use anyhow::Result;
 use clap::{Args, Command, Id};
@@ -17,6 +17,7 @@ use hollowcast_records::ingest::TextOptions;
 use hollowcast_records::publication::{Content, InputOptions, Origin};
 
 use super::Publish;
+use super::version::Finished;
 use crate::arguments::{Common, DatasetUrl, parse_option};
 use crate::describe::holds::{DEFAULT_RING, held_elsewhere, held_text};
 use crate::exit::Usage;
@@ -92,8 +93,7 @@ impl Publish {
         url: &DatasetUrl,
         mut options: CycleOptions,
         common: &Common,
-    ) -> Result<u8> {
-        let started = Instant::now();
+    ) -> Result<Finished> {
         self.refuse_file_as_dataset()?;
         if url.as_file().is_some() {
             return Err(Usage(format!("{url} is a file, not a dataset: pass it without --from")).into());
@@ -124,7 +124,7 @@ impl Publish {
             publisher.prepare_origin(&origin, newest, remembered)
         });
         let draft = Box::pin(draft).await?;
-        Box::pin(self.version.publish_draft(draft, started, options, common)).await
+        Box::pin(self.version.publish_draft(draft, options, common)).await
     }
 
     /// Refuses types that only the target has, which often means that one of the URLs is wrong.

@@ -6,10 +6,10 @@ use anyhow::Result;
 use clap::Args;
 use hollowcast::format::MAX_LINKS;
 use hollowcast::log::LogEntry;
-use hollowcast::producer::{CycleOptions, DEFAULT_SNAPSHOT_EVERY, Deltas, Producer, ProducerBuilder};
+use hollowcast::producer::{CycleOptions, DEFAULT_SNAPSHOT_EVERY, Deltas, DryRun, Producer, ProducerBuilder};
 use hollowcast::retention::Backlog;
 use hollowcast::{Dataset, Schema};
-use hollowcast_records::publication::{Checks, Draft, InputOptions, Publisher, Rules};
+use hollowcast_records::publication::{Checks, Content, Draft, InputOptions, Publisher, Receipt, Rules};
 use hollowcast_records::shell::for_shell;
 use hollowcast_runtime::status::backlog_text;
 use tokio::time::timeout;
@@ -45,7 +45,7 @@ pub(in crate::cmd) struct VersionArgs {
     tags: Vec<(String, String)>,
     /// Only print what would happen: how many records would change, and which checks would fail. This also works while a producer is running
     #[arg(long)]
-    dry_run: bool,
+    pub(super) dry_run: bool,
     /// Publish, but keep consumers at their version; they move after `unpin` or `rollout start`. `log` and `versions` show the reason WHY
     #[arg(long, value_name = "WHY", num_args = 0..=1, require_equals = true, default_missing_value = "", conflicts_with_all = ["plan", "checks", "now"], help_heading = ROLLOUT)]
     hold_back: Option<String>,
@@ -76,6 +76,12 @@ pub(in crate::cmd) struct VersionArgs {
     /// The log keeps the message, and `versions` marks the version. All other checks still apply.
     #[arg(long, help_heading = VERSION)]
     skip_rules: bool,
+}
+
+/// What has become of a draft.
+pub(super) enum Finished {
+    DryRun(DryRun),
+    Run { dataset: Box<Dataset>, receipt: Box<Receipt>, content: Content },
 }
 
 /// Parses `NAME=VALUE`.
@@ -130,35 +136,45 @@ impl VersionArgs {
     ) -> Result<u8> {
         let started = Instant::now();
         let draft = draft.await?;
-        Box::pin(self.publish_draft(draft, started, options, common)).await
+        let finished = Box::pin(self.publish_draft(draft, options, common)).await?;
+        self.report(&finished, started.elapsed(), common).await
     }
 
-    /// Runs [`VersionArgs::publish`] for a draft whose preparation began at `started`.
+    /// Publishes a draft, or tries it in a dry run.
     pub(super) async fn publish_draft(
         &self,
         mut draft: Draft,
-        started: Instant,
         options: CycleOptions,
         common: &Common,
-    ) -> Result<u8> {
+    ) -> Result<Finished> {
         if self.dry_run {
-            return report_dry_run(&draft.dry_run(options).await?, common.json);
+            return Ok(Finished::DryRun(draft.dry_run(options).await?));
         }
-        let (content, staging) = (draft.records.content(), options.staging.clone());
-        let dataset = draft.standby.dataset().clone();
-        let receipt = match Box::pin(draft.publish(options)).await {
-            Ok(receipt) => receipt,
+        let (content, dataset) = (draft.records.content(), Box::new(draft.standby.dataset().clone()));
+        match Box::pin(draft.publish(options)).await {
+            Ok(receipt) => Ok(Finished::Run { dataset, receipt: Box::new(receipt), content }),
             Err(error) => {
                 if common.json {
                     report_refusal(&error)?;
                 }
-                return Err(error.into());
+                Err(error.into())
             }
-        };
-        report(&receipt.outcome, &receipt.after, started.elapsed(), common.json)?;
-        notes::of_publication(&receipt, content, &staging).into_iter().for_each(message);
-        note_backlog(&dataset, &receipt.after).await;
-        Ok(exit::DONE)
+        }
+    }
+
+    /// Prints the result, and returns the exit status.
+    pub(super) async fn report(&self, finished: &Finished, elapsed: Duration, common: &Common) -> Result<u8> {
+        match finished {
+            Finished::DryRun(dry_run) => report_dry_run(dry_run, common.json),
+            Finished::Run { dataset, receipt, content } => {
+                report(&receipt.outcome, &receipt.after, elapsed, common.json)?;
+                notes::of_publication(receipt, *content, &self.staging.staging()?)
+                    .into_iter()
+                    .for_each(message);
+                Box::pin(note_backlog(dataset, &receipt.after)).await;
+                Ok(exit::DONE)
+            }
+        }
     }
 }
 

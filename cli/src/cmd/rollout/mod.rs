@@ -45,6 +45,8 @@ enum Action {
   hollowcast rollout halt ./data/airports --message 'latency has doubled'")]
     Halt(steer::Reasoned),
     /// Take the version back: return all rings to the one before it. This also works right after its rollout
+    ///
+    /// The next version begins a new rollout, and may carry the same data. `pin` holds consumers until the source is corrected.
     #[command(after_help = "Examples:
   hollowcast rollout back ./data/airports --message 'wrong runways'")]
     Back(steer::Reasoned),

@@ -11,9 +11,10 @@ use super::plan::PlanArgs;
 use super::status::entry_json;
 use crate::arguments::{Common, DatasetUrl};
 use crate::describe::advise;
-use crate::describe::rollouts::{plan_text, situation};
-use crate::output::{print, print_json};
+use crate::describe::rollouts::{pin_advice, plan_text, situation};
+use crate::output::{message, print, print_json};
 use crate::session::operator;
+use crate::wording::dataset_arguments;
 use crate::{bus, exit};
 
 /// Set or show the plan that each new version follows, whichever producer publishes it
@@ -100,7 +101,10 @@ impl Reasoned {
         let before = Chain::open(&dataset).await?;
         let outcome = act(&mut operator, &self.message).await?;
         bus::warn_if_missing(common, &dataset);
-        report(before.entry(), &outcome, common, situation)
+        let status = report(before.entry(), &outcome, common, situation);
+        let url = dataset_arguments(self.dataset.to_string(), common);
+        pin_advice(&outcome.entry, &url).into_iter().for_each(message);
+        status
     }
 }
 

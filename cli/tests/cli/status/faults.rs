@@ -1,6 +1,6 @@
 //! Causes one or two faults at once, on a quiet and on a busy dataset. `status` must find each, and its commands must do no harm.
 //!
-//! `HOLLOWCAST_STATUS_SEEDS=0..46` chooses the seeds. Any 23 in a row begin with each fault once.
+//! `HOLLOWCAST_STATUS_SEEDS=0..58` chooses the seeds. Any 29 in a row begin with each fault once.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -12,6 +12,7 @@ use hollowcast::log::{EntryKind, LogEntry, last_entries};
 use rustix::process::Signal;
 use tokio::runtime::Runtime;
 
+use super::deployments::leave_report;
 use super::*;
 use crate::support::airports::SECOND;
 
@@ -43,7 +44,7 @@ const fn fault(
 }
 
 /// In the order in which they are caused: those that need new versions come before those that prevent them.
-const FAULTS: [Fault; 23] = [
+const FAULTS: [Fault; 29] = [
     fault("stopped mirror", &[Part::Mirror], &["mirror_stale"], |world| {
         world.mirror_from(&world.sandbox.dataset());
         age_mirror(&world.west.dataset());
@@ -93,6 +94,24 @@ const FAULTS: [Fault; 23] = [
         drop(consumer);
         world.change();
     }),
+    fault("two consumers with one successor", &[Part::Consumer], &["consumer_silent"], |world| {
+        leave_report(&world.sandbox, "old-a", 3, None);
+        leave_report(&world.sandbox, "old-b", 3, None);
+        world.change();
+        leave_report(&world.sandbox, "new-a", 0, None);
+    }),
+    fault("replaced consumer with trouble", &[Part::Consumer], &["consumer_silent"], |world| {
+        leave_report(&world.sandbox, "old-a", 3, Some("no room"));
+        world.change();
+        leave_report(&world.sandbox, "new-a", 0, None);
+    }),
+    fault("replaced consumer of a withdrawn version", &[Part::Consumer], &["consumer_silent"], |world| {
+        leave_report(&world.sandbox, "old-a", 3, None);
+        world.run("pin", &["1"]);
+        world.change();
+        world.run("unpin", &[]);
+        leave_report(&world.sandbox, "new-a", 0, None);
+    }),
     fault("pin", &[Part::Rings], &["pinned"], |world| world.run("pin", &["1"])),
     fault("pinned ring", &[Part::Rings], &["pinned"], |world| world.run("pin", &["1", "--ring=eu"])),
     fault("halted rollout", &[Part::Rings], &["halted"], |world| {
@@ -128,6 +147,20 @@ const FAULTS: [Fault; 23] = [
     fault("stopped producer", &[Part::Producer], &["too_old"], |world| {
         world.producer.take().unwrap().terminate();
         world.options.push("--max-age=1s".to_owned());
+    }),
+    fault("night with a renamed column", &[Part::Producer], &["publish_failed"], |world| {
+        world.producer.take().unwrap().terminate();
+        world.sandbox.publish("night.csv", &SECOND.replace("name", "title"), &[]).fails(3, &[]);
+    }),
+    fault("two failed nights", &[Part::Producer], &["publish_failed"], |world| {
+        world.producer.take().unwrap().terminate();
+        for row in ["EGLL,Wrong,1", "KJFK,Twice,1"] {
+            world.sandbox.publish("night.csv", &format!("{SECOND}{row}\n"), &[]).fails(3, &[]);
+        }
+    }),
+    fault("job that no longer runs", &[Part::Producer], &["no_recent_success"], |world| {
+        world.producer.take().unwrap().terminate();
+        world.options.push("--max-success-age=1s".to_owned());
     }),
     fault("lost snapshots", &[Part::Files], &["damaged"], |world| world.lose("snapshots")),
     fault("lost rules", &[Part::Files], &["rules_damaged"], |world| world.lose("rules")),
@@ -304,7 +337,7 @@ fn faults_of(seed: usize) -> Vec<&'static Fault> {
 
 fn seeds() -> Range<usize> {
     let Ok(text) = std::env::var("HOLLOWCAST_STATUS_SEEDS") else { return 0..2 };
-    let (first, end) = text.split_once("..").expect("a range such as 0..46");
+    let (first, end) = text.split_once("..").expect("a range such as 0..58");
     first.parse().unwrap()..end.parse().unwrap()
 }
 
@@ -327,6 +360,23 @@ fn each_fault_is_found(is_busy: bool) {
 
 mod busy {
     use super::*;
+
+    #[test]
+    fn idle_weekends_and_replaced_pods_are_no_fault() {
+        for seed in seeds().map(|seed| seed as u64) {
+            let sandbox = two_versions();
+            // Each deployment replaces all pods. The seed chooses their number, and the day of the week.
+            for day in 0..4 {
+                let last_workday = ((seed * 3 + day) % 7).min(4);
+                rename(&sandbox, &format!("Day {last_workday}"), &[]).succeeds();
+                for pod in 0..=seed % 3 {
+                    leave_report(&sandbox, &format!("pod-{day}-{pod}"), (3 - day) * 7, None);
+                }
+            }
+            let status = finds(&sandbox, &["--max-success-age=1h"], &[], 0);
+            assert_eq!(status["consumers"]["silent"], 3 * (seed % 3 + 1), "seed {seed}");
+        }
+    }
 
     #[test]
     fn each_fault_of_a_quiet_dataset_is_found() {

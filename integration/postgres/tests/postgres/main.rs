@@ -19,6 +19,7 @@ mod snapshots;
 mod surroundings;
 mod synchronous;
 mod types;
+mod undo;
 
 use std::process::Command;
 

@@ -26,7 +26,7 @@ pub struct MaxFieldChange {
     text: String,
     type_name: Option<String>,
     field: String,
-    limit: Limit,
+    pub(super) limit: Limit,
 }
 
 rule_as_text!(MaxFieldChange);
@@ -70,6 +70,16 @@ impl Rule for MaxFieldChange {
 impl Validator for MaxFieldChange {
     fn name(&self) -> &'static str {
         NAME
+    }
+
+    fn limits_change(&self) -> bool {
+        true
+    }
+
+    fn can_compare_with(&self, pinned: &State, type_name: &str) -> bool {
+        pinned
+            .table(type_name)
+            .is_some_and(|table| Excerpt::new(pinned.schema(), table, &[&self.field]).is_ok())
     }
 
     fn judge(&self, candidate: &Candidate<'_>) -> Vec<Finding> {
@@ -119,6 +129,7 @@ impl MaxFieldChange {
         let newer = Excerpt::new(after.schema(), table, &[field])?;
         let (mut changed, mut kept) = (Offenders::new(), table.len());
         let (mut key, mut old_values, mut new_values) = (Vec::new(), Vec::new(), Vec::new());
+        let has_same_schema = before.schema() == after.schema();
         for record in candidate.changes(table.name()) {
             let Some(new) = record.after() else { continue };
             // All records of a type that is replaced count as added, and may have another layout.
@@ -134,7 +145,7 @@ impl MaxFieldChange {
                     label,
                 ))
             };
-            let is_same = if record.before().is_some() && !reader.has_structs {
+            let is_same = if (has_same_schema || record.before().is_some()) && !reader.has_structs {
                 old_values.clear();
                 new_values.clear();
                 reader.read(old, &mut old_values)?;

@@ -46,6 +46,10 @@ impl Validator for MaxRemoved {
         "max removed"
     }
 
+    fn limits_change(&self) -> bool {
+        true
+    }
+
     fn scope(&self) -> Scope<'_> {
         Scope::Counts
     }

@@ -1,6 +1,7 @@
 //! Rules for the values of records.
 
 mod field_change;
+mod limit_review;
 mod max_removed;
 mod no_overlap;
 mod offenders;
@@ -18,6 +19,7 @@ use serde::Deserialize;
 
 use super::{OptionsError, stored};
 pub use field_change::MaxFieldChange;
+pub use limit_review::LimitReview;
 pub use max_removed::MaxRemoved;
 pub use no_overlap::NoOverlap;
 pub use require::Require;

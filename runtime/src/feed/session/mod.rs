@@ -182,7 +182,9 @@ impl<'f, S: ChangeSource> Session<'f, S> {
             }
             if began.duration_since(confirmed_at) > CONFIRMATION {
                 self.confirm().await?;
-                if refusals.failures() > 0 && self.producer.has_new_rules().await {
+                if refusals.failures() > 0
+                    && (self.producer.notices_new_pin() || self.producer.has_new_rules().await)
+                {
                     refusals.reset();
                 }
                 confirmed_at = began;
