@@ -68,7 +68,7 @@ async fn old_versions_are_restored_and_deleted_in_few_round_trips() {
         let mut producer = distant.start(&distant.far).await;
         published(producer.rollback(Version(1)).await);
         producer.stop().await;
-        operator.unpin("").await.unwrap();
+        operator.unpin_if_held("", "wrong names").await.unwrap();
     };
     takes(29, "roll back over 32 versions", rollback).await;
     let policy = RetentionPolicy { versions: 1, max_age: Duration::ZERO };
