@@ -4,6 +4,7 @@
 //! temporary file. The bytes of a blob do not depend on the order in which sections were added.
 
 mod finished;
+mod packing_cost;
 mod range_cut;
 mod staged;
 mod temporary_file;

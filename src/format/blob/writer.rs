@@ -19,6 +19,7 @@ use super::super::preamble::{
     Preamble,
 };
 use super::finished::{FinishedBlob, Piece};
+use super::packing_cost::PackingCost;
 use super::range_cut::RangeCut;
 use super::staged::StagedSection;
 use super::temporary_file::{RangeWriter, TemporaryFile};
@@ -92,6 +93,7 @@ pub struct BlobWriter {
     pub(crate) cut: Option<RangeCut>,
     pub(crate) packs_rows: bool,
     compression: Compression,
+    packing_cost: PackingCost,
     has_digests: bool,
     file: TemporaryFile,
     sections: Mutex<Vec<EncodedSection>>,
@@ -124,6 +126,7 @@ impl BlobWriter {
             cut: options.cut,
             packs_rows: options.packs_rows,
             compression: options.compression,
+            packing_cost: PackingCost::default(),
             has_digests: options.digests,
             file,
             sections: Mutex::default(),
@@ -159,6 +162,14 @@ impl BlobWriter {
         let saves_a_tenth = 10 * self.compression.stored_length(packed) <= 9 * with_padding;
         let compression = if saves_a_tenth { self.compression } else { Compression::Plain };
         self.add(id, (packed, ContentHash::of(packed)), &[], compression, Some(unpacked_length))
+    }
+
+    /// Samples the plain form of a packed section, so that [`BlobWriter::finish`] can warn if it is much smaller.
+    pub(crate) fn sample_plain_rows(&self, plain: &[u8]) {
+        // A task has only one range of one type, so it cannot judge the snapshot.
+        if self.cut.is_none() {
+            self.packing_cost.add(self.compression.stored_length(plain));
+        }
     }
 
     fn add(
@@ -247,6 +258,7 @@ impl BlobWriter {
         sort(&mut sections, description);
         let mut entries: Vec<SectionEntry> = sections.iter().map(|section| section.entry).collect();
         header::check(description, &entries)?;
+        self.packing_cost.warn_if_high(&entries);
         let pairs = sections.iter().filter_map(|section| Some((section.entry.hash, section.digest?)));
         let annex = self.has_digests.then(|| write_pairs(pairs.collect()));
         let encode = |entries: &[SectionEntry]| match &annex {

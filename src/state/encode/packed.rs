@@ -33,6 +33,7 @@ impl TableEncoder<'_> {
             let id = SectionId { type_id: TypeId::of(self.table.name()), kind, part, parts: parts.shards() };
             let add = || blob.add_packed(id, packed.segment().section_bytes(), size_of_val(framed) as u64);
             with_room(self.segments.state_directory(), add)?;
+            blob.sample_plain_rows(bytemuck::cast_slice(framed));
             return Ok(self.store(bytemuck::cast_slice(framed))?);
         }
         self.add_section(framed, kind, part, parts)
