@@ -7,7 +7,7 @@ use std::sync::Arc;
 use hollowcast::consumer::{Memory, StateChange};
 use hollowcast::producer::CycleOptions;
 use hollowcast::schema::{DeclaredType, MemberDeclaration, SchemaDeclaration};
-use hollowcast::state::TypedTable;
+use hollowcast::state::{IndexDefinition, IntervalDefinition, TypedTable};
 use hollowcast::{Consumer, Dataset, ErrorKind, Producer, Schema, State, Store};
 
 use crate::generated::keys_capnp::{
@@ -340,5 +340,44 @@ async fn a_reader_leaves_out_the_same_fields_of_packed_changed_and_plain_rows() 
         }
         let error = table.reader().only(["lable"]).err().unwrap();
         assert!(error.kind() == ErrorKind::NotFound && error.to_string().contains("label"), "{error}");
+    }
+}
+
+#[tokio::test]
+async fn generated_code_that_reads_plain_rows_beside_packed_ones_is_warned_of_once() {
+    static WARNINGS: std::sync::Mutex<Vec<String>> = std::sync::Mutex::new(Vec::new());
+    hollowcast::warnings::collect(|| WARNINGS.lock().unwrap().extend(hollowcast::warnings::take()));
+    let is_ours = |it: &&String| it.starts_with("lent:") && it.contains("`TypedTable::reader`");
+    let warnings = || WARNINGS.lock().unwrap().iter().filter(is_ours).count();
+    let (dataset, host) = (Store::memory().dataset("lent").unwrap(), folder_on_disk());
+    let mut producer = producer(&dataset, Schema::of::<by_number::Owned>().unwrap()).await;
+    producer.cycle(|writer| writer.add::<by_number::Owned>(|mut it| it.set_key(1))).await.unwrap();
+    for call in 0..4 {
+        let builder = Consumer::builder(&dataset)
+            .memory(Memory::Mapped(Some(host.path().into())))
+            .index(IndexDefinition::sorted("value", "ByNumber", ["value"]))
+            .interval_index(IntervalDefinition::between("span", "ByNumber", "value", "key"));
+        let consumer = packed(builder.packed(true).start().await.unwrap()).await;
+        let table = consumer.table::<by_number::Owned, u32>().unwrap();
+        let sorted = consumer.sorted_index::<by_number::Owned, u32>("value").unwrap();
+        let spans = consumer.interval_index::<by_number::Owned>("span").unwrap();
+        let key = 2 + call as u32;
+        producer
+            .incremental(|writer| writer.upsert::<by_number::Owned>(|mut it| it.set_key(key)))
+            .await
+            .unwrap();
+        consumer.refresh().await.unwrap();
+        let state = consumer.read();
+        assert!(table.reader().get(&state, 1).is_some() && !table.is_empty(&state));
+        assert_eq!(warnings(), call);
+        for _ in 0..2 {
+            let found = match call {
+                0 => table.get(&state, 1),
+                1 => table.iter(&state).next(),
+                2 => sorted.first(&state),
+                _ => spans.get(&state, 0_u32).unwrap(),
+            };
+            assert_eq!((found.is_some(), warnings()), (true, call + 1));
+        }
     }
 }

@@ -341,7 +341,29 @@ fn a_value_after_a_space_is_not_taken_for_a_dataset() {
 }
 
 mod busy {
+    use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
+
     use super::*;
+
+    #[test]
+    fn a_writer_warns_if_packing_enlarges_the_snapshot() {
+        let random = |of: (u64, u64, u8)| BuildHasherDefault::<DefaultHasher>::default().hash_one(of);
+        for are_similar in [true, false] {
+            let line = |id| {
+                let urls = [1, 2, 3].map(|size| {
+                    let parts =
+                        [0, 1, 2, 3].map(|part| random((id, if are_similar { 0 } else { size }, part)));
+                    format!("https://example.com/{}/{size}.jpg", parts.map(|it| format!("{it:x}")).concat())
+                });
+                format!("{id},{}\n", urls.join(","))
+            };
+            let csv = format!("id,small,medium,large\n{}", (0..1500).map(line).collect::<String>());
+            let run =
+                Sandbox::new().publish("1.csv", &csv, &["--type=Item", "--key=id", "--packed"]).succeeds();
+            let warnings = run.stderr.matches("packing makes the snapshot about").count();
+            assert_eq!(warnings, usize::from(are_similar), "{run:?}");
+        }
+    }
 
     #[test]
     fn watch_shows_the_saving_that_stats_foretells() {
