@@ -43,6 +43,7 @@ pub(crate) struct Goal {
 /// Returns the steps to an even cluster. After them, the same load leads to no further steps.
 pub(crate) fn plan(present: &Placement, load: &Load, goal: Goal) -> Result<Vec<Step>> {
     let mut wanted = present.clone();
+    wanted.fill_existing_shards(load, goal.limit);
     while wanted.split_heaviest(load, goal.limit)? || wanted.spread_slots(load, goal.tolerance) {}
     wanted.spread_replicas();
     wanted.spread_leaders();

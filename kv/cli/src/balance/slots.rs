@@ -14,22 +14,35 @@ impl Placement {
         (0..SLOTS).filter(move |slot| self.slots[*slot as usize] == shard)
     }
 
-    /// Gives half the slots of the heaviest shard to a new one if it is above the limit, and tells whether it was.
+    /// Relieves shards above the limit without a split if the others have room, as after an interrupted split.
+    pub(super) fn fill_existing_shards(&mut self, load: &Load, limit: Option<f64>) {
+        let Some(limit) = limit else { return };
+        let room = limit - self.average(load);
+        if room >= 0.0 && self.shard_to_split(load, limit).is_some() {
+            self.spread_beyond(load, room);
+        }
+    }
+
+    fn shard_to_split(&self, load: &Load, limit: f64) -> Option<GroupId> {
+        let (shard, weight) = self.loads(load).into_iter().max_by(|a, b| a.1.total_cmp(&b.1))?;
+        // Shards that are half empty on average have room. Without this rule, one heavy slot would add shards without end.
+        (weight > limit && self.average(load) > limit / 2.0).then_some(shard)
+    }
+
+    /// Gives half the slots of the heaviest shard to an empty one if it is above the limit, and tells whether it was.
     pub(super) fn split_heaviest(&mut self, load: &Load, limit: Option<f64>) -> Result<bool> {
         let Some(limit) = limit else { return Ok(false) };
-        let heaviest = self.loads(load).into_iter().max_by(|a, b| a.1.total_cmp(&b.1));
-        let (shard, weight) = heaviest.expect("a cluster has a shard");
-        // Shards that are half empty on average have room. Without this rule, one heavy slot would add shards without end.
-        if weight <= limit || self.average(load) <= limit / 2.0 {
-            return Ok(false);
-        }
-        if self.shards.len() >= MAX_SHARDS {
+        let Some(shard) = self.shard_to_split(load, limit) else { return Ok(false) };
+        // A shard with a single slot would leave the empty one empty, again and again.
+        let is_divisible = self.slots_of(shard).count() > 1;
+        let empty = self.shards.keys().copied().find(|shard| is_divisible && !self.slots.contains(shard));
+        if empty.is_none() && self.shards.len() >= MAX_SHARDS {
             return Err(Error::invalid(format!(
                 "a limit of {limit} for a total load of {:.0} leads to more than {MAX_SHARDS} shards; raise --split-above",
                 load.total()
             )));
         }
-        let new = self.add_shard(self.shards[&shard].nodes.len());
+        let new = empty.unwrap_or_else(|| self.add_shard(self.shards[&shard].nodes.len()));
         for slot in load.heaviest_first(self.slots_of(shard)).into_iter().skip(1).step_by(2) {
             self.slots[slot as usize] = new;
         }
@@ -40,8 +53,11 @@ impl Placement {
     ///
     /// Only a shard beyond the tolerance causes moves, and these go on to the average, so that the next small change causes none.
     pub(super) fn spread_slots(&mut self, load: &Load, tolerance: f64) -> bool {
+        self.spread_beyond(load, (self.average(load) * tolerance).max(load.noise))
+    }
+
+    fn spread_beyond(&mut self, load: &Load, slack: f64) -> bool {
         let average = self.average(load);
-        let slack = (average * tolerance).max(load.noise);
         let mut excess = self.loads(load);
         excess.values_mut().for_each(|weight| *weight -= average);
         let before = excess.clone();

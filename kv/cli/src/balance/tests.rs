@@ -112,6 +112,17 @@ fn a_shard_above_its_limit_gives_half_its_slots_to_the_empty_nodes() {
 }
 
 #[test]
+fn an_interrupted_split_continues_with_the_shards_that_it_has_made() {
+    let goal = Goal { limit: Some(1100.0), ..GOAL };
+    for (shards, moved_slots) in [(1, 0), (2, 0), (3, 0), (4, 0), (4, 300), (4, 1024), (4, 2500), (4, 2990)] {
+        let mut cluster = cluster(1, &vec![[1]; shards], 1);
+        (0..moved_slots).for_each(|slot| cluster.slots[slot as usize] = 2 + slot / 1024);
+        rebalance(&mut cluster, &Load::of_slots(), goal);
+        assert_eq!(slot_counts(&cluster), [1024; 4], "after {shards} shards and {moved_slots} slots");
+    }
+}
+
+#[test]
 fn a_large_slot_comes_to_rest_although_its_size_is_unknown() {
     for large in [0, 2047, 4095] {
         let mut cluster = cluster(1, &[[1]; 2], 2);
