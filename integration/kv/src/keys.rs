@@ -77,6 +77,19 @@ impl Cluster {
             .entry)
     }
 
+    /// Fails unless each replica of a key in the default namespace answers with this value.
+    pub async fn require_on_all_replicas(&self, key: &str, expected: Option<&String>) -> Result<()> {
+        let topology = self.client.topology();
+        for node in topology.group(topology.shard_of(DEFAULT_NAMESPACE, key.as_bytes()))?.nodes() {
+            let found = self.get_at(node, key, Level::Eventual).await?.map(|entry| text(&entry.value));
+            ensure!(
+                found.as_ref() == expected,
+                "expected {expected:?} for {key} on node {node}, found {found:?}"
+            );
+        }
+        Ok(())
+    }
+
     /// Scans the keys and values of a namespace as text.
     pub async fn contents(&self, namespace: &str) -> Result<BTreeMap<String, String>> {
         let scan = async || Ok(self.client.scan(Selection::of(namespace)).await?.pages.try_concat().await?);

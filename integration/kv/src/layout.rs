@@ -16,6 +16,7 @@ pub struct Layout {
     pub(crate) options: Options,
     pub(crate) data: Option<PathBuf>,
     pub(crate) has_relays: bool,
+    pub(crate) program: Option<PathBuf>,
 }
 
 impl Layout {
@@ -37,6 +38,7 @@ impl Layout {
             options: Options::default(),
             data: None,
             has_relays: false,
+            program: None,
         }
     }
 
@@ -60,6 +62,11 @@ impl Layout {
     /// Keeps the data below a folder, instead of in memory.
     pub fn data_in(self, folder: impl Into<PathBuf>) -> Self {
         Self { data: Some(folder.into()), ..self }
+    }
+
+    /// Runs the nodes with another program, such as an earlier release.
+    pub fn run_by(self, program: impl Into<PathBuf>) -> Self {
+        Self { program: Some(program.into()), ..self }
     }
 
     /// Puts a relay before each node, for [`Cluster::cut`].

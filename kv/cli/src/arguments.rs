@@ -30,7 +30,7 @@ pub(crate) struct Arguments {
 pub(crate) const GROUPS: &[Group] = &[
     ("Run services", &["serve", "proxy", "feed"]),
     ("Read and write keys", &["set", "get", "delete", "batch", "scan", "watch"]),
-    ("Create and fill namespaces", &["namespace", "load", "analyze", "restore"]),
+    ("Create and fill namespaces", &["namespace", "load", "analyze", "restore", "salvage"]),
     (
         "Operate the cluster",
         &[

@@ -11,6 +11,7 @@ mod cmd;
 mod exit;
 mod notation;
 mod service;
+mod spool;
 mod step;
 mod survey;
 mod tls;

@@ -66,7 +66,7 @@ impl Notation {
         )
     }
 
-    fn text<'a>(&self, bytes: &'a [u8]) -> Cow<'a, str> {
+    pub(crate) fn text<'a>(&self, bytes: &'a [u8]) -> Cow<'a, str> {
         match self.0 {
             Content::Bytes => BASE64_STANDARD.encode(bytes).into(),
             Content::Text | Content::Records => String::from_utf8_lossy(bytes),

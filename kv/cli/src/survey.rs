@@ -67,6 +67,39 @@ impl Survey {
         silent.chain(leaderless).collect()
     }
 
+    /// Describes the replicas that are stuck, damaged or short of disk, although their nodes answer.
+    pub(crate) fn unhealthy_replicas(&self) -> Vec<String> {
+        let mut problems = Vec::new();
+        for NodeStatus { node, replicas, is_full, .. } in self.answers.values().flatten() {
+            if *is_full {
+                let groups = listed(replicas.keys().copied().map(group_name));
+                let affected = if groups.is_empty() { groups } else { format!(" (it has {groups})") };
+                problems.push(format!(
+                    "the disk of node {node} is full; make room, or move replicas away{affected}"
+                ));
+            }
+            for (group, replica) in replicas {
+                let name = format!("the replica of {} on node {node}", group_name(*group));
+                if !replica.problem.is_empty() {
+                    problems
+                        .push(format!("{name} {}; check the disk, or replace the replica", replica.problem));
+                } else if !replica.has_majority && self.leader(*group).is_some() {
+                    problems.push(format!(
+                        "{name} is stuck: it does not hear its leader; check its links and its disk"
+                    ));
+                }
+            }
+        }
+        problems
+    }
+
+    /// Tells whether a node would be refused as the leader of a group.
+    pub(crate) fn is_unfit_to_lead(&self, group: GroupId, node: NodeId) -> bool {
+        self.node(node).is_none_or(|status| {
+            status.is_full || status.replicas.get(&group).is_some_and(|replica| !replica.problem.is_empty())
+        })
+    }
+
     /// The groups that lack a leader with a majority, or a majority that answers. A leader misses its majority only after seconds.
     pub(crate) fn without_majority(&self) -> impl Iterator<Item = GroupId> {
         let groups = self.topology.groups.iter();

@@ -96,6 +96,14 @@ impl Mapping {
         Ok(Operation { namespace: self.namespace.name.clone(), key, value: Some(value), expect: None })
     }
 
+    /// Returns the JSON of a typed entry with all its fields. The stored value may leave out those of the key.
+    #[doc(hidden)]
+    pub fn whole_record(&self, key: &[u8], value: &[u8]) -> Result<Bytes> {
+        let mut encoder = self.encoder();
+        let record = StructReader::root(encoder.record(key, value)?)?;
+        Ok(self.operation(record)?.value.unwrap_or_default())
+    }
+
     /// Returns the key bytes of the record of a key. Other spellings are refused, because two keys must not become one record.
     pub(crate) fn key_bytes(&self, key: &[u8]) -> Result<Vec<u8>> {
         if self.namespace.content() == Content::Bytes {

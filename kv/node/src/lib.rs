@@ -14,6 +14,7 @@ mod raft;
 mod replica;
 mod server;
 mod settings;
+mod statistics;
 mod store;
 mod throttle;
 
@@ -27,4 +28,8 @@ pub use node::Node;
 pub use server::serve_proxy;
 pub use settings::{Schemas, Settings};
 #[doc(hidden)]
-pub use store::DryRun;
+pub use {
+    settings::Tuning,
+    statistics::{EngineStatistics, Statistics, Timed, Timer},
+    store::{DryRun, PointReads, Salvage},
+};

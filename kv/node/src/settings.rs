@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use hollowcast_kv_client::{Channels, GroupId, Namespace, NodeId, Operation};
 
-use crate::Access;
+use crate::{Access, Timer};
 
 /// The settings of a node.
 #[derive(Clone)]
@@ -45,6 +45,24 @@ pub struct Settings {
     pub access: Access,
     /// Checks typed namespaces.
     pub schemas: Arc<dyn Schemas>,
+}
+
+/// Further settings. [`Settings`] cannot get new fields, because programs construct it.
+#[derive(Clone)]
+#[non_exhaustive]
+pub struct Tuning {
+    /// The memory for the hash tables of all replicas.
+    pub hash_table_bytes: u64,
+    /// The time for which writes are collected before a sync of the Raft logs.
+    pub sync_delay: Duration,
+    /// Receives the durations of requests and syncs.
+    pub timer: Timer,
+}
+
+impl Default for Tuning {
+    fn default() -> Self {
+        Self { hash_table_bytes: 256 << 20, sync_delay: Duration::ZERO, timer: Arc::new(|_, _| {}) }
+    }
 }
 
 /// Understands the schemas of namespaces. An error is a message for the user.

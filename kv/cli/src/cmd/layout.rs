@@ -81,7 +81,8 @@ pub(crate) enum Layout {
     },
     /// Move all replicas away from a node, and remove it from the cluster
     ///
-    /// The node may be dead. The cluster goes on with the drain after Ctrl-C, and `status` shows it. Afterwards, stop the node and delete its data.
+    /// The node may be dead. The cluster goes on with the drain after Ctrl-C, and `status` shows it. Keep the data of the node until
+    /// `status` no longer lists it.
     #[command(after_help = "Examples:
   hollowcast-kv drain 2")]
     Drain {

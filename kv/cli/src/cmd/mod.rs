@@ -15,6 +15,7 @@ mod namespace;
 mod proxy;
 mod rebalance;
 mod restore;
+mod salvage;
 mod scan;
 mod serve;
 mod status;
@@ -42,6 +43,7 @@ pub(crate) enum Verb {
     Analyze(analyze::Analyze),
     Feed(feed::Feed),
     Restore(restore::Restore),
+    Salvage(salvage::SalvageFolder),
     Status(status::Status),
     Rebalance(rebalance::Rebalance),
     #[command(flatten)]
@@ -87,6 +89,7 @@ impl Verb {
             Self::Analyze(verb) => verb.run(common).await,
             Self::Feed(verb) => verb.run(common).await,
             Self::Restore(verb) => verb.run(common).await,
+            Self::Salvage(verb) => verb.run(common).await,
             Self::Status(verb) => verb.run(common).await,
             Self::Rebalance(verb) => verb.run(common).await,
             Self::Layout(verb) => verb.run(common).await,

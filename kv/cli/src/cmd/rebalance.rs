@@ -82,7 +82,16 @@ impl Rebalance {
             tolerance: f64::from(self.tolerance) / 100.0,
             limit: self.split_above.map(|limit| limit.get() as f64),
         };
-        let steps = plan(&placement(&survey), &load, goal)?;
+        let mut steps = plan(&placement(&survey), &load, goal)?;
+        steps.retain(|step| match *step {
+            Step::TransferLeader { shard, node } if survey.is_unfit_to_lead(shard, node) => {
+                message(format_args!(
+                    "node {node} is not fit to lead shard {shard}; see `hollowcast-kv status`"
+                ));
+                false
+            }
+            _ => true,
+        });
         for step in &steps {
             match self.apply {
                 true => step.run(client, common).await.with_context(|| format!("cannot {step}"))?,

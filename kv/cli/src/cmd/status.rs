@@ -93,9 +93,6 @@ impl Report {
         let topology = &survey.topology;
         let namespaces: Vec<_> =
             topology.namespaces.values().map(|each| NamespaceRow::new(each, topology)).collect();
-        let full = survey.answers.values().flatten().filter(|node| node.is_full);
-        let full = full
-            .map(|node| format!("the disk of node {} is full; make room, or move replicas away", node.node));
         Self {
             cluster: format!("{:08x}", topology.cluster),
             nodes: topology.nodes.iter().map(|(id, node)| NodeRow::new(*id, node, survey)).collect(),
@@ -103,7 +100,7 @@ impl Report {
             notes: notes(topology, &namespaces),
             namespaces,
             changes: survey.changes(),
-            problems: survey.outages().into_iter().chain(full).collect(),
+            problems: survey.outages().into_iter().chain(survey.unhealthy_replicas()).collect(),
         }
     }
 

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use hollowcast_kv_client::{Channels, Namespace, NodeId, Operation, listed};
 use hollowcast_kv_datasets::NamespaceRules;
-use hollowcast_kv_node::{Access, Schemas, Settings};
+use hollowcast_kv_node::{Access, Schemas, Settings, Tuning};
 use hollowcast_runtime::configuration::{Configuration, ConfigurationError, LogConfiguration, optional};
 use serde::de::Error;
 use serde::{Deserialize, Deserializer};
@@ -32,6 +32,9 @@ pub(crate) struct NodeConfiguration {
     election_timeout: Duration,
     snapshot_entries: NonZeroU64,
     history_bytes: NonZeroU64,
+    hash_table_bytes: u64,
+    #[serde(with = "humantime_serde")]
+    sync_delay: Duration,
     cache_bytes: NonZeroU64,
     min_free_bytes: u64,
     copy_rate: NonZeroU64,
@@ -87,6 +90,22 @@ impl NodeConfiguration {
             access: self.access.clone(),
             schemas: Arc::new(Rules::default()),
         })
+    }
+
+    pub(crate) fn tuning(&self) -> Result<Tuning, ConfigurationError> {
+        // Votes and heartbeats wait for syncs too.
+        let limit = self.election_timeout / 10;
+        if self.sync_delay > limit {
+            let reason = format!(
+                "expected at most {limit:?}, a tenth of `election_timeout`, found {:?}",
+                self.sync_delay
+            );
+            return Err(ConfigurationError::new("sync_delay", reason));
+        }
+        let mut tuning = Tuning::default();
+        tuning.hash_table_bytes = self.hash_table_bytes;
+        tuning.sync_delay = self.sync_delay;
+        Ok(tuning)
     }
 
     /// Reads the certificate of a node or a proxy. Without one, the server must not be open by mistake.
@@ -197,7 +216,9 @@ mod tests {
     fn settings(text: &str) -> Result<Settings, ConfigurationError> {
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(&file, text).unwrap();
-        NodeConfiguration::load(Some(file.path()))?.settings()
+        let configuration = NodeConfiguration::load(Some(file.path()))?;
+        configuration.tuning()?;
+        configuration.settings()
     }
 
     #[test]
@@ -236,6 +257,7 @@ mod tests {
             ("tls.ca = 'a'\ntls.key = 'b'", "tls.certificate: ca, certificate and key"),
             ("access.peers = ['a']", "rights need certificates"),
             ("[[access.clients]]\nname = 'a'\nreed = []", "unknown field `reed`"),
+            ("sync_delay = '101ms'", "sync_delay: expected at most 100ms"),
             ("copy_rate = 0", "nonzero"),
             ("election_timeout = '0s'", "from 50ms"),
             ("data = ''", "data: expected a folder"),

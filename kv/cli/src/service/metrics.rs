@@ -8,9 +8,9 @@ use hollowcast_kv_client::{Channels, GroupId};
 use hollowcast_runtime::metrics::Metrics;
 
 /// The name of a metric, its help, and the function that reads it.
-type Definition<Read> = (&'static str, &'static str, Read);
+pub(super) type Definition<Read> = (&'static str, &'static str, Read);
 
-const REPLICA_GAUGES: [Definition<fn(&NodeStatus, &ReplicaStatus) -> f64>; 9] = [
+const REPLICA_GAUGES: [Definition<fn(&NodeStatus, &ReplicaStatus) -> f64>; 11] = [
     (
         "hollowcast_kv_leader",
         "1 if this node leads the group. Group 0 is the metadata group, all others are shards.",
@@ -36,6 +36,16 @@ const REPLICA_GAUGES: [Definition<fn(&NodeStatus, &ReplicaStatus) -> f64>; 9] = 
     }),
     ("hollowcast_kv_keys", "Keys in this replica.", |_, replica| replica.keys as f64),
     ("hollowcast_kv_data_bytes", "Bytes of its keys and values.", |_, replica| replica.bytes as f64),
+    (
+        "hollowcast_kv_reads_from_disk",
+        "1 while this replica has no hash table, because it does not fit `hash_table_bytes` or is being loaded.",
+        |_, replica| (!replica.has_hash_table).into(),
+    ),
+    (
+        "hollowcast_kv_replica_unhealthy",
+        "1 while this replica is stuck or damaged. `status` has the reason.",
+        |_, replica| (!replica.problem.is_empty()).into(),
+    ),
 ];
 
 const NODE_GAUGES: [Definition<fn(&NodeStatus) -> u64>; 5] = [
@@ -118,11 +128,14 @@ mod tests {
     use hollowcast_runtime::metrics::assert_documented;
 
     use super::*;
+    use crate::service::storage_metrics;
 
     #[test]
     fn metrics_are_documented() {
         let (node, proxy) = (Metrics::default(), Metrics::default());
         of_node(&node, NodeStatus::default);
+        storage_metrics::timer(&node);
+        storage_metrics::of_storage(&node, hollowcast_kv_node::Statistics::default);
         of_certificate(&node, &Channels::default());
         of_proxy(&proxy, BTreeMap::new);
         assert_documented("Key-value node", &node);

@@ -3,6 +3,7 @@
 mod configuration;
 mod founders;
 pub(crate) mod metrics;
+pub(crate) mod storage_metrics;
 
 pub(crate) use configuration::NodeConfiguration;
 pub(crate) use hollowcast_runtime::http::monitor;

@@ -53,7 +53,13 @@ impl<'h> Leadership<'h> {
                 pause_after(self.tend_members(&mut learner).await).await;
             }
         };
-        tokio::join!(slots, members);
+        let fitness = async {
+            loop {
+                pause_after(self.host.stand_back_if_unfit(self.replica).await).await;
+                tokio::time::sleep(self.host.settings.election_timeout / 4).await;
+            }
+        };
+        tokio::join!(slots, members, fitness);
     }
 
     /// Gives a new shard its slots, and cancels a move that the topology has given up.
@@ -90,7 +96,7 @@ impl<'h> Leadership<'h> {
         }
         let voters = wanted_voters(&group);
         if !voters.contains(&self.replica.id)
-            && let Some(successor) = self.replica.successors().pop()
+            && let Some(successor) = self.host.best_successor(self.replica).await
         {
             return self.replica.hand_over(successor).await;
         }

@@ -3,6 +3,7 @@
 //! Each change is first recorded in the topology, and then carried out by the leader of the moment, so that a crash only delays it. The leader of
 //! a group changes its replicas (`leadership`). The leader of the metadata group moves slots (`mover`) and empties nodes (`nodes`).
 
+mod fitness;
 mod groups;
 mod leadership;
 mod mover;

@@ -4,7 +4,7 @@
 //! under its old id.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{bail, ensure};
 use futures::future::join_all;
@@ -14,10 +14,13 @@ use hollowcast_kv_client::{
     Topology, listed, within,
 };
 
+use super::Host;
 use crate::Settings;
 use crate::control::new_group;
+use crate::proto::command::Action;
 use crate::proto::{HelloReply, HelloRequest, Identity, JoinRequest};
 use crate::raft::peer;
+use crate::replica::DEADLINE;
 
 const METADATA_REPLICAS: usize = 5;
 const PAUSE: Duration = Duration::from_millis(100);
@@ -30,9 +33,9 @@ pub(super) async fn admit(settings: &Settings, identity: Identity) -> anyhow::Re
         None => find_cluster(settings, identity.disk).await?,
     };
     let folder = settings.data.display();
-    let Some((id, node)) = topology.nodes.iter().find(|(_, node)| node.disk == identity.disk) else {
+    let Some((id, _)) = topology.nodes.iter().find(|(_, node)| node.disk == identity.disk) else {
         bail!(
-            "node {} was removed from the cluster; delete {folder} and start without `node` to join again",
+            "node {} was removed from the cluster; to join again, start without `node`, and with another `data` folder than {folder}",
             identity.node
         );
     };
@@ -41,17 +44,48 @@ pub(super) async fn admit(settings: &Settings, identity: Identity) -> anyhow::Re
             "{folder} belongs to node {id}, but the configuration says node {other}; correct `node` or `data`"
         );
     }
-    ensure!(
-        node.address == settings.address,
-        "the metadata group knows node {id} at {}, but the configuration says {}; correct it, or let a new node join there and drain this one",
-        node.address,
-        settings.address
-    );
+    require_address(settings, &topology, *id)?;
     // A configuration that names no other node says nothing about the cluster.
     if settings.nodes.values().any(|address| *address != settings.address) {
         require_agreement(settings, &topology)?;
     }
     Ok((*id, topology))
+}
+
+/// Only a node without peers may change its address, because they would go on calling the old one.
+fn require_address(settings: &Settings, topology: &Topology, id: NodeId) -> anyhow::Result<()> {
+    let known = &topology.node(id)?.address;
+    ensure!(
+        *known == settings.address || topology.nodes.len() == 1,
+        "the metadata group knows node {id} at {known}, but the configuration says {}; correct it, or let a new node \
+         join there and drain this one. If most nodes have lost their addresses, `hollowcast-kv salvage` exports \
+         the keys for a new cluster",
+        settings.address
+    );
+    Ok(())
+}
+
+/// Writes the changed address of a single node to the topology, and tells whether it has changed.
+///
+/// This goes straight to the replica, because the node's client would call the old address.
+pub(super) async fn record_new_address(host: &Host) -> anyhow::Result<bool> {
+    let (old, new) = (host.client.topology().node(host.id)?.address.clone(), &host.settings.address);
+    if old == *new {
+        return Ok(false);
+    }
+    let (began, patience) = (Instant::now(), DEADLINE + 3 * host.settings.election_timeout);
+    while let Err(error) = host.lead_metadata().await {
+        ensure!(began.elapsed() < patience, "cannot change the address ({error}); start the node at {old}");
+        tokio::time::sleep(PAUSE).await;
+    }
+    let mut topology = Topology::clone(&host.client.topology());
+    require_address(&host.settings, &topology, host.id)?;
+    topology.version += 1;
+    topology.nodes.entry(host.id).or_default().address = new.clone();
+    host.replica(METADATA)?.propose(Action::Topology(topology.clone())).await?;
+    host.client.learn(topology);
+    tracing::warn!("the only node of the cluster has moved from {old} to {new}");
+    Ok(true)
 }
 
 /// The cluster that the settings describe, without the ids of cluster and disks.

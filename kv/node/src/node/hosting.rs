@@ -69,7 +69,13 @@ impl Hosting {
         let (store, history_bytes) = (Arc::clone(&host.store), host.settings.history_bytes);
         let (log, machine) = blocking(move || store.open_replica(own, history_bytes)).await?;
         let (client, throttle) = (host.client.clone(), Arc::clone(&host.throttle));
-        let network = Network { client, to: own, throttle, snapshots: TaskTracker::new() };
+        let network = Network {
+            client,
+            to: own,
+            throttle,
+            snapshots: TaskTracker::new(),
+            acknowledged: Arc::default(),
+        };
         let replica = Arc::new(Replica::start(log, machine, network, host.settings.election_timeout).await?);
         host.replicas.write().insert(own.group, Arc::clone(&replica));
         let task = tokio::spawn(Arc::clone(&host).end_on_panic("replica", async move {

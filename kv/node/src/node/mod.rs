@@ -2,6 +2,8 @@
 
 mod admission;
 mod hosting;
+mod maintenance;
+mod reclaimer;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -24,7 +26,7 @@ use crate::replica::Replica;
 use crate::server::{Server, Services};
 use crate::store::Store;
 use crate::throttle::Throttle;
-use crate::{Settings, control};
+use crate::{Settings, Statistics, Timer, Tuning, control};
 pub(crate) use admission::{hello, plan};
 use hosting::Hosting;
 
@@ -48,23 +50,42 @@ pub(crate) struct Host {
     pub(crate) editing: Mutex<()>,
     /// By slot.
     pub(crate) requests: Vec<AtomicU64>,
+    pub(crate) timer: Timer,
+    statistics: RwLock<Statistics>,
     store: Arc<Store>,
     replicas: RwLock<BTreeMap<GroupId, Arc<Replica>>>,
-    shutdown: CancellationToken,
+    pub(crate) shutdown: CancellationToken,
     end: SetOnce<Result<(), String>>,
 }
 
 impl Node {
     /// Opens the data folder, founds or joins the cluster if the folder is new, and starts the replicas. The node runs until `shutdown`.
     pub async fn start(settings: Settings, shutdown: CancellationToken) -> anyhow::Result<Self> {
+        Self::start_with(settings, Tuning::default(), shutdown).await
+    }
+
+    /// Does what [`Node::start`] does, with further settings.
+    #[doc(hidden)]
+    pub async fn start_with(
+        settings: Settings,
+        tuning: Tuning,
+        shutdown: CancellationToken,
+    ) -> anyhow::Result<Self> {
         // A task of its own keeps the async code of the node out of the crate that calls this.
-        Host::launch(settings, shutdown).await?.map(Self)
+        Host::launch(settings, tuning, shutdown).await?.map(Self)
     }
 
     /// The figures of this node and its replicas.
     #[must_use]
     pub fn status(&self) -> NodeStatus {
         self.0.status()
+    }
+
+    /// The figures of the storage, which are about a second old.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn statistics(&self) -> Statistics {
+        *self.0.statistics.read()
     }
 
     /// The reasons why this node is not ready. Without any, the next node can be restarted.
@@ -94,21 +115,27 @@ impl Node {
 impl Host {
     fn launch(
         settings: Settings,
+        tuning: Tuning,
         shutdown: CancellationToken,
     ) -> tokio::task::JoinHandle<anyhow::Result<Arc<Self>>> {
         tokio::spawn(async move {
             let (folder, cache_bytes) = (settings.data.clone(), settings.cache_bytes);
-            let store =
-                Arc::new(tokio::task::spawn_blocking(move || Store::open(&folder, cache_bytes)).await??);
+            let timer = Arc::clone(&tuning.timer);
+            let store = Arc::new(
+                tokio::task::spawn_blocking(move || Store::open(&folder, cache_bytes, &tuning)).await??,
+            );
             let services = Services::new(Arc::clone(&store), plan(&settings));
             let server = Server::of_node(&settings, services.clone()).await?;
             let admitted = shutdown.run_until_cancelled(admission::admit(&settings, store.identity())).await;
             let (id, topology) = admitted
                 .ok_or_else(|| anyhow!("the node was stopped before it was a member of a cluster"))??;
             tracing::info!("this is node {id} of cluster {:08x}, at {}", topology.cluster, settings.address);
-            let host = Arc::new(Self::new(id, topology, settings, store, shutdown));
+            let host = Arc::new(Self::new(id, topology, settings, timer, store, shutdown));
             let mut hosting = Hosting::new(Arc::clone(&host));
             hosting.adjust().await?;
+            if admission::record_new_address(&host).await? {
+                hosting.adjust().await?;
+            }
             services.open(Arc::clone(&host));
             tokio::spawn(Arc::clone(&host).end_on_panic("node", Arc::clone(&host).run(hosting, server)));
             Ok(host)
@@ -119,6 +146,7 @@ impl Host {
         id: NodeId,
         topology: Topology,
         settings: Settings,
+        timer: Timer,
         store: Arc<Store>,
         shutdown: CancellationToken,
     ) -> Self {
@@ -134,6 +162,8 @@ impl Host {
             requests: (0..SLOTS).map(|_| AtomicU64::new(0)).collect(),
             replicas: RwLock::default(),
             end: SetOnce::new(),
+            statistics: RwLock::default(),
+            timer,
             settings,
             store,
             shutdown,
@@ -146,6 +176,7 @@ impl Host {
             error = server.failed() => return self.crash(error),
             () = self.store.log_writer_ended() => return self.crash("the thread that writes the Raft logs has ended"),
             () = self.client.follow_topology() => {}
+            () = self.maintain_storage() => {}
             () = control::supervise(&self) => {}
             () = self.hand_over_at_shutdown() => {}
         }
@@ -157,7 +188,7 @@ impl Host {
         self.shutdown.cancelled().await;
         let hand_over = |replica: Arc<Replica>| async move {
             replica.raft.runtime_config().elect(false);
-            if let Some(successor) = replica.successors().pop()
+            if let Some(successor) = self.best_successor(&replica).await
                 && let Err(error) = replica.hand_over(successor).await
             {
                 tracing::warn!(%error, "{} has to elect a leader", group_name(replica.group));

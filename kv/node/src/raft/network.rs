@@ -1,5 +1,6 @@
 //! Sends the messages of Raft. All groups share one connection to each node; `server::peer` is the other end.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -7,7 +8,7 @@ use async_stream::stream;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use futures::{FutureExt, Stream, StreamExt};
-use hollowcast_kv_client::{Channel, Client, MAX_MESSAGE_BYTES, ReplicaId, node_of, within};
+use hollowcast_kv_client::{Channel, Client, Error, MAX_MESSAGE_BYTES, ReplicaId, node_of, within};
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{RPCOption, stream_append_sequential};
 use openraft::raft::{
@@ -15,11 +16,12 @@ use openraft::raft::{
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::{EmptyNode, RaftNetworkFactory, RaftNetworkV2};
+use parking_lot::Mutex;
 use prost::Message;
 use tokio_util::task::TaskTracker;
 use tonic::{Response, Status};
 
-use super::{Snapshot, Types, Vote};
+use super::{LogId, Snapshot, Types, Vote};
 use crate::proto::peer_client::PeerClient;
 use crate::proto::{self, AppendRequest, Recipient, SnapshotPart, TakeOverRequest};
 use crate::store::{Contents, View};
@@ -39,6 +41,8 @@ pub(crate) struct Network {
     pub(crate) throttle: Arc<Throttle>,
     /// The snapshots that are being sent.
     pub(crate) snapshots: TaskTracker,
+    /// The last entry that each follower has acknowledged, and the leadership under which it did.
+    pub(crate) acknowledged: Arc<Mutex<BTreeMap<ReplicaId, (Vote, Option<LogId>)>>>,
 }
 
 pub(crate) fn peer(channel: Channel) -> PeerClient<Channel> {
@@ -62,7 +66,7 @@ impl Network {
     }
 
     fn parts(&self, vote: Vote, view: View) -> BoxStream<'static, SnapshotPart> {
-        let (mut pages, throttle) = (view.pairs(), Arc::clone(&self.throttle));
+        let (mut pages, throttle) = (view.freeze().pairs(), Arc::clone(&self.throttle));
         let (to, vote, progress) = (Some(self.to), Some(vote.into()), Some(view.state.progress.clone()));
         Box::pin(stream! {
             yield SnapshotPart { to, vote, progress, ..SnapshotPart::default() };
@@ -107,7 +111,21 @@ impl RaftNetworkV2<Types> for Network {
         request: AppendEntriesRequest<Types>,
         _: RPCOption,
     ) -> Sent<AppendEntriesResponse<Types>> {
-        Ok(answer(self.peer()?.append(AppendRequest { to: Some(self.to), ..request.into() })).await?.into())
+        let (vote, previous) = (request.vote, request.prev_log_id);
+        let last = request.entries.last().map(|entry| entry.log_id).or(previous);
+        let known = self.acknowledged.lock().get(&self.to.replica).copied();
+        let acknowledged = known.filter(|(earlier, _)| *earlier == vote).and_then(|(_, entry)| entry);
+        let reply =
+            answer(self.peer()?.append(AppendRequest { to: Some(self.to), ..request.into() })).await?;
+        if reply.is_appended {
+            self.acknowledged.lock().insert(self.to.replica, (vote, last.max(acknowledged)));
+        } else if reply.higher_vote.is_none() && previous <= acknowledged {
+            // The follower runs on an old copy of its folder. openraft asserts that this never happens.
+            return Err(unreachable(Error::unavailable(
+                "the follower has lost entries that it had acknowledged",
+            )));
+        }
+        Ok(reply.into())
     }
 
     async fn vote(&mut self, request: VoteRequest<Types>, _: RPCOption) -> Sent<VoteResponse<Types>> {

@@ -1,5 +1,6 @@
 //! A member of a Raft group on this node.
 
+mod health;
 mod proposer;
 mod upkeep;
 
@@ -7,7 +8,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use hollowcast_kv_client::proto::ReplicaStatus;
-use hollowcast_kv_client::{Error, ErrorKind, GroupId, ReplicaId, Result, Written, group_name, node_of};
+use hollowcast_kv_client::{Error, ErrorKind, GroupId, ReplicaId, Result, Written, node_of};
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::{RaftMetrics, ReadPolicy};
 use parking_lot::Mutex;
@@ -17,6 +18,7 @@ use tokio_util::task::TaskTracker;
 use crate::proto::command::Action;
 use crate::raft::{self, LogId, Network, Raft, Types};
 use crate::store::{Log, Machine};
+use health::Stall;
 use proposer::Proposer;
 pub(crate) use upkeep::Upkeep;
 
@@ -36,6 +38,7 @@ pub(crate) struct Replica {
     heard_at: Mutex<Instant>,
     /// The committed entry at the first contact.
     catch_up_to: OnceLock<u64>,
+    stall: Mutex<Stall>,
 }
 
 impl Replica {
@@ -61,6 +64,7 @@ impl Replica {
             election_timeout,
             heard_at,
             catch_up_to,
+            stall: Mutex::default(),
         })
     }
 
@@ -130,12 +134,13 @@ impl Replica {
     pub(crate) fn hear(&self, at: Instant, committed: Option<LogId>) {
         if let Some(committed) = committed {
             self.catch_up_to.get_or_init(|| committed.index);
+            self.note_committed(committed.index);
         }
         let mut heard_at = self.heard_at.lock();
         *heard_at = at.max(*heard_at);
     }
 
-    fn silence(&self) -> Duration {
+    pub(crate) fn silence(&self) -> Duration {
         self.heard_at.lock().elapsed()
     }
 
@@ -144,13 +149,18 @@ impl Replica {
         self.silence() < self.election_timeout * 18 / 10
     }
 
-    /// The reason why this replica could not stand in for another one.
-    pub(crate) fn obstacle(&self) -> Option<String> {
-        let name = group_name(self.group);
-        let Some(goal) = self.catch_up_to.get().filter(|_| self.has_majority()) else {
-            return Some(format!("the replica of {name} has no contact with a majority"));
-        };
-        (index(self.metrics().last_applied) < *goal).then(|| format!("the replica of {name} is catching up"))
+    /// Drops the applied entries from the log, unless the receiver of a snapshot needs them.
+    pub(crate) async fn purge_log(&self) -> anyhow::Result<()> {
+        let applied = index(self.metrics().last_applied);
+        self.raft.trigger().snapshot().await?;
+        let wait = self.raft.wait(Some(DEADLINE));
+        wait.metrics(|metrics| index(metrics.snapshot) >= applied, "a snapshot").await?;
+        // A follower that is only a moment behind should not need that snapshot.
+        tokio::time::sleep(self.election_timeout).await;
+        if self.outgoing_snapshots.is_empty() {
+            self.raft.trigger().purge_log(applied).await?;
+        }
+        Ok(())
     }
 
     pub(crate) fn metrics(&self) -> RaftMetrics<Types> {
@@ -175,6 +185,8 @@ impl Replica {
                 .collect(),
             keys: progress.keys,
             bytes: progress.bytes,
+            problem: self.problem().unwrap_or_default(),
+            has_hash_table: self.machine.has_hash_table(),
         }
     }
 }

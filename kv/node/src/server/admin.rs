@@ -88,6 +88,7 @@ impl Host {
             )));
         };
         if replica.successors().contains(&successor) {
+            self.require_fit(group, node).await?;
             replica.hand_over(successor).await?;
         } else if successor != replica.id {
             return Err(Error::unavailable(format!("node {node} does not answer the leader")));

@@ -40,7 +40,7 @@ impl Directory for Proxy {
 
 impl Host {
     /// Fails unless this node leads the metadata group. Its topology is then the current one.
-    pub(super) async fn lead_metadata(&self) -> Result<()> {
+    pub(crate) async fn lead_metadata(&self) -> Result<()> {
         let replica = self.replica(METADATA)?;
         replica.linearize().await?;
         self.learn_from(&replica).await;

@@ -9,6 +9,7 @@ use hollowcast_kv_client::{Batch, Changes, Client, Operation, Result, Selection,
 use tonic::{Request, Response};
 
 use super::rights::permitted;
+use super::unread::limit_watch;
 use super::{Messages, Reply, starting};
 use crate::node::Host;
 
@@ -77,7 +78,8 @@ impl Kv for Proxy {
 
     async fn watch(&self, request: Request<WatchRequest>) -> Reply<Self::WatchStream> {
         let WatchRequest { selection, after } = permitted(request)?;
-        Ok(Response::new(self.client()?.watch(selection.unwrap_or_default(), after).err_into().boxed()))
+        let changes = self.client()?.watch(selection.unwrap_or_default(), after);
+        Ok(Response::new(limit_watch(changes.err_into().boxed())))
     }
 }
 

@@ -11,6 +11,7 @@ mod listener;
 mod peer;
 mod rights;
 mod shard;
+mod unread;
 
 use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock};

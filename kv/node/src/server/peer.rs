@@ -40,6 +40,8 @@ impl Peer for Services {
     async fn append(&self, request: Request<AppendRequest>) -> Reply<AppendReply> {
         let request = request.into_inner();
         let (replica, committed) = (self.recipient(request.to)?, request.committed);
+        // Raft does not answer while the disk hangs.
+        replica.note_committed(committed.map_or(0, |entry| entry.index));
         let reply =
             AppendReply::from(replica.raft.append_entries(request.into()).await.map_err(Error::unavailable)?);
         if reply.higher_vote.is_none() {
@@ -71,7 +73,8 @@ impl Peer for Services {
         let SnapshotPart { to, vote, progress, .. } = parts.message().await?.unwrap_or_default();
         let (host, replica) = (self.host()?, self.recipient(to)?);
         host.require_space()?;
-        let (machine, pages) = (replica.machine.clone(), pages(Arc::clone(host), parts));
+        let (machine, pages) =
+            (replica.machine.clone(), pages(Arc::clone(host), Arc::clone(&replica), parts));
         let spare = blocking(move || machine.receive(pages)).await.map_err(Error::unavailable)?;
         let snapshot = Contents::Received(spare, progress.unwrap_or_default()).into();
         let installed = replica.raft.install_full_snapshot(vote.unwrap_or_default().into(), snapshot).await;
@@ -117,11 +120,16 @@ impl Host {
 }
 
 /// The pairs of a snapshot. They end with an error unless the last part arrives.
-fn pages(host: Arc<Host>, mut parts: Streaming<SnapshotPart>) -> BoxStream<'static, io::Result<Vec<Pair>>> {
+fn pages(
+    host: Arc<Host>,
+    replica: Arc<Replica>,
+    mut parts: Streaming<SnapshotPart>,
+) -> BoxStream<'static, io::Result<Vec<Pair>>> {
     Box::pin(try_stream! {
         loop {
             let part = parts.message().await.map_err(io::Error::other)?.ok_or(io::ErrorKind::UnexpectedEof)?;
             host.require_space().map_err(io::Error::other)?;
+            replica.note_snapshot_part();
             yield part.pairs;
             if part.is_last {
                 break;

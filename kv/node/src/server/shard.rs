@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use async_stream::try_stream;
 use futures::{StreamExt, TryStreamExt, stream};
@@ -17,7 +17,9 @@ use tokio::time::timeout;
 use tonic::Request;
 
 use super::rights::permitted;
+use super::unread::{limit_scan, limit_watch};
 use super::{Messages, Reply, Services};
+use crate::Timed;
 use crate::node::Host;
 use crate::proto::command::Action;
 use crate::replica::Replica;
@@ -48,7 +50,7 @@ impl Shard for Services {
     }
 
     async fn watch(&self, request: Request<ShardWatchRequest>) -> Reply<Self::WatchStream> {
-        self.reply(self.host()?.watch(permitted(request)?).await)
+        self.reply(self.host()?.watch(permitted(request)?).await.map(limit_watch))
     }
 }
 
@@ -67,6 +69,8 @@ impl Host {
     }
 
     async fn get(&self, request: GetRequest) -> Result<GetReply> {
+        let _stopwatch =
+            self.stopwatch(if request.linearizable { Timed::LinearizableGet } else { Timed::Get });
         let GetRequest { namespace, key, at_least, .. } = &request;
         Operation::check_key(key)?;
         at_least.map_or(Ok(()), |token| token.require_cluster(self.client.topology().cluster))?;
@@ -81,12 +85,14 @@ impl Host {
             reached
                 .map_err(|_| Error::unavailable(format!("the replica does not have the write {token}")))?;
         }
+        replica.require_readable()?;
         let entry = replica.machine.state().await.get(namespace, key, need)?;
         self.count_request(slot);
         Ok(GetReply { entry })
     }
 
     async fn write(&self, batch: Batch) -> Result<Written> {
+        let _stopwatch = self.stopwatch(Timed::Write);
         batch.check()?;
         let slots: Vec<_> = batch.operations.iter().map(|each| slot_of(&each.namespace, &each.key)).collect();
         let replica = self.replica_of(slots[0])?;
@@ -106,6 +112,7 @@ impl Host {
         &self,
         ShardScanRequest { shard, selection, mut slots }: ShardScanRequest,
     ) -> Result<Messages<ShardPage>> {
+        let _stopwatch = self.stopwatch(Timed::Scan);
         let replica = self.leader_for(shard, selection.as_ref()).await?;
         let view = replica.machine.view().await;
         let ownership = view.state.founded()?;
@@ -121,10 +128,14 @@ impl Host {
             exchanges.entry(open.target).or_default();
         }
         let first = ShardPage { entries: Vec::new(), last: Some(view.state.last()), exchanges };
-        let rest = view
+        let (frozen, replica) = (view.freeze(), Arc::downgrade(&replica));
+        let rest = Arc::clone(&frozen)
             .scan(slots, selection.unwrap_or_default())
             .map_ok(|entries| ShardPage { entries, ..ShardPage::default() });
-        Ok(stream::iter([Ok(first)]).chain(rest).map_err(Error::unavailable).err_into().boxed())
+        let pages = stream::iter([Ok(first)]).chain(rest).map_err(Error::unavailable).err_into().boxed();
+        Ok(limit_scan(pages, move || {
+            frozen.retained_bytes(replica.upgrade().as_ref().map(|replica| &replica.machine))
+        }))
     }
 
     async fn watch(&self, request: ShardWatchRequest) -> Result<Messages<ShardChanges>> {
@@ -185,7 +196,24 @@ impl Host {
         })
     }
 
+    fn stopwatch(&self, work: Timed) -> Stopwatch<'_> {
+        Stopwatch { host: self, work, began: Instant::now() }
+    }
+
     fn count_request(&self, slot: Slot) {
         self.requests[slot as usize].fetch_add(1, Relaxed);
+    }
+}
+
+/// Reports the duration of a request when it is dropped, and so also if the request fails or its client gives up.
+struct Stopwatch<'h> {
+    host: &'h Host,
+    work: Timed,
+    began: Instant,
+}
+
+impl Drop for Stopwatch<'_> {
+    fn drop(&mut self) {
+        (self.host.timer)(self.work, self.began.elapsed());
     }
 }

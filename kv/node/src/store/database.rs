@@ -3,23 +3,26 @@
 //! fjall takes damage in a journal for its end, and drops the rest silently. A node would then have forgotten votes and acknowledged entries. So
 //! each sync is counted twice: in the database, and afterwards in a file beside it. The file can be behind, but never ahead.
 
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io;
 use std::ops::Deref;
 use std::os::unix::fs::{FileExt, MetadataExt};
 use std::path::{Path, PathBuf};
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::Relaxed;
 
-use anyhow::anyhow;
-use fjall::{Keyspace, KeyspaceCreateOptions, OwnedWriteBatch, PersistMode};
+use fjall::{AbstractTree, Keyspace, KeyspaceCreateOptions, OwnedWriteBatch, PersistMode};
 use hollowcast_kv_client::{GroupId, ReplicaId};
 use parking_lot::Mutex;
 
+use super::journal::Journal;
+use super::recovery::{self, Role};
 use super::{failed, keys, random};
+use crate::EngineStatistics;
 
 /// The length of a new journal file, and the smallest limit of all journals. A start replays them.
 const JOURNAL_BYTES: u64 = 64 << 20;
-/// fjall begins a new journal only when the current one has more bytes.
-const FULL_JOURNAL_BYTES: u64 = 64_000_000;
 const MEMTABLE_BYTES: u64 = 32 << 20;
 
 pub(super) struct Database {
@@ -29,6 +32,10 @@ pub(super) struct Database {
     pub(super) own: Keyspace,
     syncs: Mutex<u64>,
     witness: File,
+    /// By the id of the keyspace. Deleted ones stay, so that the sum never falls.
+    flushes: Mutex<BTreeMap<u64, u64>>,
+    /// fjall counts only the compactions that it has begun itself.
+    pub(super) full_compactions: AtomicU64,
 }
 
 /// Bytes on disk.
@@ -46,41 +53,41 @@ impl Deref for Database {
 }
 
 impl Database {
-    pub(super) fn open(folder: &Path, cache_bytes: u64) -> anyhow::Result<Self> {
-        Self::recover(folder, cache_bytes).map_err(|error| match error.kind() {
-            io::ErrorKind::InvalidData => anyhow!(
-                "{} is damaged: {error}. The other replicas have the data: move this node's data folder away and start it without `node`, so that it joins under a new id",
-                folder.display()
-            ),
-            _ => anyhow!("cannot open {}: {error}", folder.display()),
-        })
+    /// Opens one of the databases in a data folder.
+    pub(super) fn open(data: &Path, role: Role, cache_bytes: u64) -> anyhow::Result<Self> {
+        let folder = data.join(role.folder_name());
+        Self::recover(&folder, role, cache_bytes).map_err(|error| recovery::with_advice(&folder, error))
     }
 
-    fn recover(folder: &Path, cache_bytes: u64) -> io::Result<Self> {
-        let older = older_journals(folder)?;
+    fn recover(folder: &Path, role: Role, cache_bytes: u64) -> io::Result<Self> {
+        let witnessed_syncs = match fs::read(witness_path(folder)) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => 0,
+            other => sync_count(&other?),
+        };
+        recovery::repair_journals(folder, role, witnessed_syncs)?;
+        let database = Self::open_unchecked(folder, cache_bytes)?;
+        if *database.syncs.lock() < witnessed_syncs {
+            return Err(recovery::damage("a journal has lost writes that were synced"));
+        }
+        Ok(database)
+    }
+
+    /// Opens a database that may have lost writes.
+    pub(super) fn open_unchecked(folder: &Path, cache_bytes: u64) -> io::Result<Self> {
         let builder =
             fjall::Database::builder(folder).cache_size(cache_bytes).max_journaling_size(JOURNAL_BYTES);
         let engine = builder.worker_threads(2).open().map_err(failed)?;
         let own = engine.keyspace("own", options).map_err(failed)?;
-        let path = folder.with_extension("syncs");
-        let witness = File::options().write(true).create(true).truncate(false).open(&path)?;
-        for (journal, before) in older {
-            let intact =
-                if before == JOURNAL_BYTES { FULL_JOURNAL_BYTES } else { before.max(FULL_JOURNAL_BYTES) };
-            if journal.metadata()?.len() < intact {
-                // The count is in a later journal. This makes the next start fail as well.
-                witness.write_all_at(&u64::MAX.to_be_bytes(), 0)?;
-            }
-        }
-        let count = |bytes: &[u8]| bytes.try_into().map_or(0, u64::from_be_bytes);
-        let syncs = own.get(keys::SYNCS).map_err(failed)?.map_or(0, |stored| count(&stored));
-        if syncs < count(&fs::read(path)?) {
-            return Err(io::Error::new(
-                io::ErrorKind::InvalidData,
-                "a journal has lost writes that were synced",
-            ));
-        }
-        Ok(Self { engine, folder: folder.to_owned(), own, syncs: Mutex::new(syncs), witness })
+        let syncs = own.get(keys::SYNCS).map_err(failed)?.map_or(0, |stored| sync_count(&stored));
+        Ok(Self {
+            engine,
+            folder: folder.to_owned(),
+            own,
+            syncs: Mutex::new(syncs),
+            witness: File::options().write(true).create(true).truncate(false).open(witness_path(folder))?,
+            flushes: Mutex::default(),
+            full_compactions: AtomicU64::new(0),
+        })
     }
 
     /// Commits a batch, and returns when it and all earlier ones are on disk.
@@ -122,11 +129,31 @@ impl Database {
         self.list_keyspace_names().iter().filter_map(|name| open(name)).collect()
     }
 
+    /// Returns the figures of the own keyspace and those of the replicas. This can wait for the disk.
+    pub(super) fn statistics(&self, replicas: &[Keyspace]) -> EngineStatistics {
+        let keyspaces = || replicas.iter().chain([&self.own]);
+        let mut flushes = self.flushes.lock();
+        for keyspace in keyspaces() {
+            // Memtables are numbered from 0 at each start.
+            let filled = keyspace.tree.active_memtable().id();
+            let flushed = flushes.entry(keyspace.id()).or_default();
+            *flushed = filled.saturating_sub(keyspace.sealed_memtable_count() as u64).max(*flushed);
+        }
+        EngineStatistics {
+            flushes: flushes.values().sum(),
+            compactions: self.compactions_completed() as u64 + self.full_compactions.load(Relaxed),
+            tables: keyspaces().map(|keyspace| keyspace.table_count() as u64).sum(),
+            table_bytes: keyspaces().map(Keyspace::disk_space).sum(),
+            memtable_bytes: keyspaces().map(|keyspace| keyspace.tree.active_memtable().size()).sum(),
+            cache_bytes: self.cache_size(),
+        }
+    }
+
     /// Asks the file system, because fjall would wait for a running sync, and count the unused part of a journal.
     pub(super) fn sizes(&self) -> Sizes {
         Sizes {
             tables: used_bytes(&self.folder.join("keyspaces")),
-            journals: journals(&self.folder).iter().map(|path| used_bytes(path)).sum(),
+            journals: Journal::paths(&self.folder).iter().map(|path| used_bytes(path)).sum(),
         }
     }
 }
@@ -139,27 +166,17 @@ fn children(folder: &Path) -> impl Iterator<Item = PathBuf> {
     fs::read_dir(folder).into_iter().flatten().flatten().map(|child| child.path())
 }
 
-fn used_bytes(path: &Path) -> u64 {
+pub(super) fn used_bytes(path: &Path) -> u64 {
     match fs::metadata(path) {
         Ok(file) if file.is_file() => file.blocks() * 512,
         _ => children(path).map(|child| used_bytes(&child)).sum(),
     }
 }
 
-/// The journals, the oldest first. Their names are numbers.
-fn journals(folder: &Path) -> Vec<PathBuf> {
-    let mut paths: Vec<_> =
-        children(folder).filter(|path| path.extension() == Some("jnl".as_ref())).collect();
-    paths.sort_by_key(|path| (path.as_os_str().len(), path.clone()));
-    paths
+fn witness_path(folder: &Path) -> PathBuf {
+    folder.with_extension("syncs")
 }
 
-/// Opens all journals but the newest, and returns them with their lengths.
-fn older_journals(folder: &Path) -> io::Result<Vec<(File, u64)>> {
-    journals(folder)
-        .iter()
-        .rev()
-        .skip(1)
-        .map(|path| Ok((File::open(path)?, fs::metadata(path)?.len())))
-        .collect()
+fn sync_count(stored: &[u8]) -> u64 {
+    stored.try_into().map_or(0, u64::from_be_bytes)
 }

@@ -8,6 +8,7 @@ use prost::Message;
 
 use super::transaction::Transaction;
 use super::{Machine, Store};
+use crate::Tuning;
 use crate::proto::{LogEntry, Recipient};
 
 /// So short that a few writes fill it.
@@ -20,14 +21,14 @@ impl DryRun {
     /// Creates the replica in an empty folder.
     pub fn open(folder: &Path) -> anyhow::Result<Self> {
         let replica = Recipient { cluster: 1, group: 1, replica: 1 };
-        Ok(Self(Store::open(folder, 1 << 20)?.open_replica(replica, HISTORY_BYTES)?.1))
+        Ok(Self(Store::open(folder, 1 << 20, &Tuning::default())?.open_replica(replica, HISTORY_BYTES)?.1))
     }
 
     /// Applies a stored entry. Returns the topology that it sets, or the first refusal of one of its commands.
     pub fn apply(&self, entry: &[u8]) -> anyhow::Result<Option<Arc<Topology>>> {
         let mut transaction = Transaction::new(self.0.state.blocking_read().clone());
         let answers = transaction.apply(LogEntry::decode(entry)?.into())?;
-        let (state, _batch) = transaction.finish(&self.0.database, HISTORY_BYTES)?;
+        let (state, _edits) = transaction.finish(HISTORY_BYTES)?;
         answers.into_iter().try_for_each(|answer| answer.map(drop))?;
         Ok(state.topology)
     }

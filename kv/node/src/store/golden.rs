@@ -73,7 +73,7 @@ fn method_line(method: MethodDescriptor) -> String {
 #[tokio::test]
 async fn the_same_entries_lead_to_the_same_keys_and_values() {
     let folder = TempDir::new().unwrap();
-    let store = Store::open(folder.path(), 1 << 20).unwrap();
+    let store = Store::open(folder.path(), 1 << 20, &Tuning::default()).unwrap();
     store.save(Identity { disk: 0x1122, node: 3, topology: Some(topology()) }).unwrap();
     let (mut log, mut machine) = store.open_replica(REPLICA, 1000).unwrap();
     log.save_vote(&Vote { term: 5, replica: 4, is_committed: true }.into()).await.unwrap();
@@ -135,7 +135,7 @@ fn a_newer_format_is_refused_and_left_alone() {
     let folder = TempDir::new().unwrap();
     let file = folder.path().join("format");
     fs::write(&file, "2\n").unwrap();
-    let error = format!("{:#}", Store::open(folder.path(), 1 << 20).err().unwrap());
+    let error = format!("{:#}", Store::open(folder.path(), 1 << 20, &Tuning::default()).err().unwrap());
     assert!(
         error.contains("it has format 2") && error.contains("format 1; start the newer release"),
         "{error}"

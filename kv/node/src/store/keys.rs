@@ -51,6 +51,12 @@ pub(super) fn slot(slot: Slot) -> [u8; SLOT_BYTES] {
     [b'R', high, low]
 }
 
+/// Returns `None` for a key that is not that of a record.
+pub(super) fn slot_of_record(key: &[u8]) -> Option<Slot> {
+    let [b'R', high, low, ..] = *key else { return None };
+    Some(u16::from_be_bytes([high, low]).into())
+}
+
 /// The beginning of the keys of those records in a slot whose own keys begin with `prefix`.
 pub(super) fn records(in_slot: Slot, namespace: &str, prefix: &[u8]) -> Vec<u8> {
     [&slot(in_slot), namespace.as_bytes(), b"\0", prefix].concat()

@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::io;
 use std::ops::{Bound, Range, RangeBounds};
 use std::sync::Arc;
+use std::time::Duration;
 
 use fjall::Keyspace;
 use openraft::storage::{IOFlushed, RaftLogStorage};
@@ -54,6 +55,11 @@ impl Log {
     /// The size of all entries since the log was opened.
     pub(crate) fn appended_bytes(&self) -> u64 {
         self.memory.lock().appended_bytes
+    }
+
+    /// The time for which the current sync has been running.
+    pub(crate) fn sync_wait(&self) -> Duration {
+        self.writer.sync_wait()
     }
 
     /// Reads entries until they have `limit` bytes.

@@ -3,15 +3,23 @@
 //! `log/` has the Raft logs of all replicas, so that they share each sync. `records/` has their state machines, and is synced only before a log
 //! is purged: after a crash, the logs repeat the rest.
 
+mod compaction;
+mod damage;
 mod database;
 mod dry_run;
+mod frozen;
 #[cfg(test)]
 mod golden;
+mod hash_table;
+mod journal;
 mod keys;
 mod log;
 mod log_writer;
 mod machine;
 mod moves;
+mod point_reads;
+mod recovery;
+mod salvage;
 mod snapshot;
 #[cfg(test)]
 mod tests;
@@ -29,11 +37,17 @@ use parking_lot::Mutex;
 use prost::Message;
 
 use crate::proto::{Identity, Recipient};
+use crate::{Statistics, Tuning};
+pub(crate) use compaction::Footprint;
 use database::Database;
 pub use dry_run::DryRun;
+use hash_table::MemoryBudget;
 pub(crate) use log::Log;
 use log_writer::LogWriter;
 pub(crate) use machine::{Machine, Use};
+pub use point_reads::PointReads;
+use recovery::Role;
+pub use salvage::Salvage;
 pub(crate) use snapshot::Contents;
 pub(crate) use view::{PAGE_BYTES, View};
 
@@ -48,25 +62,35 @@ pub(crate) struct Store {
     records: Arc<Database>,
     writer: LogWriter,
     identity: Mutex<Identity>,
+    pub(crate) hash_table_budget: Arc<MemoryBudget>,
 }
 
 impl Store {
-    pub(crate) fn open(folder: &Path, cache_bytes: u64) -> anyhow::Result<Self> {
+    pub(crate) fn open(folder: &Path, cache_bytes: u64, tuning: &Tuning) -> anyhow::Result<Self> {
         require_format(folder).with_context(|| format!("cannot use the data folder {}", folder.display()))?;
         let (logs, records) = std::thread::scope(|threads| {
-            let records = threads.spawn(|| Database::open(&folder.join("records"), cache_bytes));
+            let records = threads.spawn(|| Database::open(folder, Role::Records, cache_bytes));
             (
-                Database::open(&folder.join("log"), LOG_CACHE_BYTES),
+                Database::open(folder, Role::Log, LOG_CACHE_BYTES),
                 records.join().expect("opening does not panic"),
             )
         });
         let (logs, records) = (Arc::new(logs?), Arc::new(records?));
-        // openraft takes the state at the start for a snapshot, and may purge the log up to it.
-        records.sync(records.batch())?;
         let new = Identity { disk: random()?, ..Identity::default() };
         let identity = read(&logs.own, keys::IDENTITY)?.unwrap_or(new);
-        let writer = LogWriter::start(Arc::clone(&logs))?;
-        let store = Self { folder: folder.to_owned(), logs, records, writer, identity: Mutex::default() };
+        recovery::require_replayable(&logs, &records, &identity)
+            .map_err(|error| recovery::with_advice(folder, error))?;
+        // openraft takes the state at the start for a snapshot, and may purge the log up to it.
+        records.sync(records.batch())?;
+        let writer = LogWriter::start(Arc::clone(&logs), tuning.clone())?;
+        let store = Self {
+            folder: folder.to_owned(),
+            logs,
+            records,
+            writer,
+            identity: Mutex::default(),
+            hash_table_budget: MemoryBudget::new(tuning.hash_table_bytes),
+        };
         store.save(identity)?;
         fs::File::open(folder)?.sync_all()?;
         Ok(store)
@@ -120,6 +144,15 @@ impl Store {
         self.writer.ended.cancelled().await;
     }
 
+    pub(crate) fn statistics(&self, machines: &[Machine]) -> Statistics {
+        let keyspaces: Vec<_> = machines.iter().map(Machine::keyspace).collect();
+        Statistics {
+            log: self.logs.statistics(&[]),
+            records: self.records.statistics(&keyspaces),
+            hash_table_bytes: self.hash_table_budget.used_bytes(),
+        }
+    }
+
     /// The figures of the disk.
     pub(crate) fn status(&self) -> NodeStatus {
         let [logs, records] = [&self.logs, &self.records].map(|database| database.sizes());
@@ -142,6 +175,10 @@ fn require_format(folder: &Path) -> anyhow::Result<()> {
         io::Write::write_all(&mut file, format!("{FORMAT}\n").as_bytes())?;
         return Ok(file.sync_all()?);
     }
+    require_known_format(&found)
+}
+
+fn require_known_format(found: &str) -> anyhow::Result<()> {
     let (found, release) = (found.trim(), env!("CARGO_PKG_VERSION"));
     ensure!(
         found == FORMAT.to_string(),

@@ -63,15 +63,17 @@ impl Machine {
     pub(super) fn install(&self, contents: Contents) -> io::Result<()> {
         let (mut spare, progress) = match contents {
             Contents::Received(spare, progress) => (spare, progress),
-            Contents::Live(view) => (self.receive(view.pairs())?, view.state.progress),
+            Contents::Live(view) => (self.receive(view.freeze().pairs())?, view.state.progress),
         };
         let mut batch = self.database.batch();
         batch.insert(&spare.keyspace, keys::PROGRESS, progress.encode_to_vec());
         self.database.sync(batch)?;
         let mut state = self.state.blocking_write();
         let installed = State::load(state.replica, spare.keyspace.clone())?;
-        spare.keyspace = std::mem::replace(&mut *state, installed).keyspace;
-        self.progress.send_replace(progress);
+        self.published.send_replace(installed.clone());
+        let replaced = std::mem::replace(&mut *state, installed);
+        drop(state);
+        spare.keyspace = replaced.keyspace;
         Ok(())
     }
 }

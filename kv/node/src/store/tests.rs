@@ -25,7 +25,7 @@ struct Folder {
 impl Folder {
     fn new() -> Self {
         let files = TempDir::new().unwrap();
-        Self { store: Store::open(files.path(), 1 << 20).unwrap(), _files: files }
+        Self { store: Store::open(files.path(), 1 << 20, &Tuning::default()).unwrap(), _files: files }
     }
 
     fn replica(&self, group: GroupId) -> (Log, Machine) {
@@ -141,5 +141,73 @@ async fn the_history_forgets_its_oldest_changes_and_a_view_keeps_its_moment() {
         late.changes(98, &all).unwrap().changes.iter().map(Change::value).collect::<Vec<_>>(),
         [&b"99"[..], b"100"]
     );
-    assert_eq!(early.scan(vec![slot_of("n", b"k")], all).try_concat().await.unwrap()[0].value, "first");
+    assert_eq!(
+        early.freeze().scan(vec![slot_of("n", b"k")], all).try_concat().await.unwrap()[0].value,
+        "first"
+    );
+}
+
+async fn load_hash_table(machine: &Machine, budget: &Arc<MemoryBudget>) {
+    let (machine, budget) = (machine.clone(), Arc::clone(budget));
+    blocking(move || machine.load_hash_table(&budget)).await.unwrap();
+}
+
+#[tokio::test]
+async fn the_hash_table_follows_writes_and_answers_without_the_engine() {
+    let folder = Folder::new();
+    let shard = folder.shard(1).await;
+    load_hash_table(&shard, &MemoryBudget::new(1000)).await;
+    apply(&shard, [set("written")]).await;
+    shard.keyspace().remove(keys::record("n", b"k")).unwrap();
+    assert_eq!(value(&shard, Use::Stale).await, Ok(Some("written".into())));
+    let deletion = Batch { operations: vec![Operation::delete("n", "k")], keep_existing: false };
+    apply(&shard, [Action::Write(deletion)]).await;
+    assert_eq!(value(&shard, Use::Stale).await, Ok(None));
+}
+
+#[tokio::test]
+async fn a_shard_reads_from_the_disk_while_it_exceeds_the_budget() {
+    let (folder, budget) = (Folder::new(), MemoryBudget::new(1000));
+    let shard = folder.shard(1).await;
+    for (length, used_bytes) in [(10, 171), (1000, 0), (20, 181)] {
+        let text = "v".repeat(length);
+        apply(&shard, [set(&text)]).await;
+        load_hash_table(&shard, &budget).await;
+        assert_eq!((shard.has_hash_table(), budget.used_bytes()), (used_bytes > 0, used_bytes));
+        assert_eq!(value(&shard, Use::Stale).await, Ok(Some(text.into())));
+    }
+}
+
+#[tokio::test]
+async fn a_scan_keeps_its_moment_through_compactions_and_retains_only_its_own_table() {
+    let folder = Folder::new();
+    let shard = folder.shard(1).await;
+    let mut frozen = None;
+    for text in ["first", "second", "third", "fourth"] {
+        apply(&shard, [set(text)]).await;
+        let machine = shard.clone();
+        blocking(move || machine.compact()).await.unwrap();
+        let scan = frozen.get_or_insert(shard.view().await.freeze());
+        assert_eq!(scan.retained_bytes(Some(&shard)) == 0, text == "first");
+    }
+    // The table of the scan, the current one, and perhaps one that a compaction in the background still has.
+    assert!(shard.keyspace().path().join("tables").read_dir().unwrap().count() <= 3);
+    let entries = frozen.unwrap().scan(vec![slot_of("n", b"k")], Selection::default()).try_concat().await;
+    assert_eq!(entries.unwrap()[0].value, "first");
+}
+
+#[tokio::test]
+async fn collected_writes_are_answered_after_a_shared_sync() {
+    let folder = TempDir::new().unwrap();
+    let database = Arc::new(Database::open(folder.path(), Role::Log, 1 << 20).unwrap());
+    let tuning = Tuning { sync_delay: std::time::Duration::from_millis(200), ..Tuning::default() };
+    let writer = &LogWriter::start(database, tuning).unwrap();
+    let witness = &folder.path().join("log.syncs");
+    let write = |number: u8| async move {
+        tokio::time::sleep(std::time::Duration::from_millis(number.into())).await;
+        writer.write(vec![(vec![number], Some(vec![]))]).await.unwrap();
+        u64::from_be_bytes(fs::read(witness).unwrap().try_into().unwrap())
+    };
+    let syncs = futures::future::join_all((0..40).map(write)).await;
+    assert!(syncs.iter().all(|count| (1..=2).contains(count)), "{syncs:?}");
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
 
-use fjall::{OwnedWriteBatch, Slice};
+use fjall::Slice;
 use hollowcast_kv_client::proto::SlotMove;
 use hollowcast_kv_client::{
     Batch, Error, ErrorKind, MAX_KEY_BYTES, Operation, Result, SLOTS, Slot, Token, Topology, Written, quoted,
@@ -13,7 +13,6 @@ use hollowcast_kv_client::{
 use openraft::EntryPayload;
 use prost::Message;
 
-use super::database::Database;
 use super::machine::{State, Use};
 use super::{failed, keys};
 use crate::proto::command::Action;
@@ -23,10 +22,13 @@ use crate::raft::{Commands, Entry};
 /// The bytes that an event takes beside its message.
 const EVENT_OVERHEAD: u64 = 32;
 
+/// Keys with their new values; `None` removes a key.
+pub(super) type Edits = BTreeMap<Vec<u8>, Option<Slice>>;
+
 /// The changes of some entries, which are stored at once.
 pub(super) struct Transaction {
     pub(super) state: State,
-    edits: BTreeMap<Vec<u8>, Option<Slice>>,
+    edits: Edits,
 }
 
 /// The reason why a command has not taken effect.
@@ -68,26 +70,15 @@ impl Transaction {
         Ok(Vec::new())
     }
 
-    /// Returns the next state and the batch that leads to it. The history is cut to `history_bytes`.
-    pub(super) fn finish(
-        mut self,
-        database: &Database,
-        history_bytes: u64,
-    ) -> io::Result<(State, OwnedWriteBatch)> {
+    /// Returns the next state and the edits that lead to it. The history is cut to `history_bytes`.
+    pub(super) fn finish(mut self, history_bytes: u64) -> io::Result<(State, Edits)> {
         while self.state.progress.history_bytes > history_bytes
             && self.state.progress.forgotten + 1 < self.state.progress.index
         {
             self.forget_event()?;
         }
         self.put(keys::PROGRESS, &self.state.progress.clone());
-        let mut batch = database.batch();
-        for (key, value) in self.edits {
-            match value {
-                Some(value) => batch.insert(&self.state.keyspace, key, value),
-                None => batch.remove(&self.state.keyspace, key),
-            }
-        }
-        Ok((self.state, batch))
+        Ok((self.state, self.edits))
     }
 
     fn execute_all(&mut self, Commands(mut encoded): Commands) -> io::Result<Vec<Result<Written>>> {
@@ -193,7 +184,7 @@ impl Transaction {
     }
 
     pub(super) fn get(&self, key: &[u8]) -> io::Result<Option<Slice>> {
-        self.edits.get(key).cloned().map_or_else(|| self.state.keyspace.get(key).map_err(failed), Ok)
+        self.edits.get(key).cloned().map_or_else(|| self.state.stored(key), Ok)
     }
 
     pub(super) fn put(&mut self, key: &[u8], message: &impl Message) {

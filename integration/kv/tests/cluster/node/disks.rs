@@ -1,14 +1,13 @@
 //! Crashes, and damaged and full disks.
 
 use std::collections::BTreeSet;
-use std::os::unix::fs::FileExt;
 use std::time::Duration;
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use hollowcast_kv_client::{ErrorKind, Level, Operation};
-use hollowcast_kv_trials::{Cluster, Layout, Node, eventually, numbered_key, random_text};
+use hollowcast_kv_trials::{Cluster, Layout, eventually, numbered_key, random_text};
 
-use super::{DEFAULT, FULL, assert_refused, assert_says, limit_files, set, value};
+use super::{DEFAULT, FULL, assert_refused, assert_says, last_offset, limit_files, set, value, write_zeros};
 
 /// There is a single replica, so that no other one can repair it.
 #[tokio::test]
@@ -50,8 +49,9 @@ async fn a_damaged_journal_is_refused_and_the_advice_restores_the_replica() -> R
     cluster.fill(100, 10).await?;
     eventually(async || Ok(cluster.get_at(3, "late", last).await?)).await?;
     cluster.kill(&[3])?;
-    damage_journal(cluster.node(3), b"before the damage")?;
-    // The first start cuts the journal short, which must not hide the damage from the second.
+    let journal = cluster.node(3).data().join("log/0.jnl");
+    write_zeros(&journal, last_offset(&journal, "before the damage")?, 128)?;
+    // The first start must not hide the damage from the second.
     for _ in 0..2 {
         assert_says(&cluster.node(3).refusal().await?, &["data/log is damaged", "without `node`"]);
     }
@@ -59,14 +59,6 @@ async fn a_damaged_journal_is_refused_and_the_advice_restores_the_replica() -> R
     assert_eq!(value(cluster.get_at(new, "early", last).await?), "before the damage");
     assert_eq!(value(cluster.get_at(new, "late", last).await?), "behind it");
     Ok(())
-}
-
-/// Overwrites a value, and the end of its batch.
-fn damage_journal(node: &Node, value: &[u8]) -> Result<()> {
-    let path = node.data().join("log/0.jnl");
-    let offset = std::fs::read(&path)?.windows(value.len()).position(|bytes| bytes == value);
-    let offset = offset.context("the journal lacks the value")?;
-    Ok(std::fs::File::options().write(true).open(path)?.write_all_at(&[0; 128], offset as u64)?)
 }
 
 #[tokio::test]

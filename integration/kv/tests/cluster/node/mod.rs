@@ -1,11 +1,19 @@
 //! The promises of nodes, above all on bad days.
 
 mod disks;
+mod health;
 mod members;
 mod moves;
+mod power;
 mod requests;
+mod salvage;
+mod space;
 
-use anyhow::{Result, ensure};
+use std::collections::BTreeMap;
+use std::os::unix::fs::FileExt;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result, ensure};
 use hollowcast_kv_client::{DEFAULT_NAMESPACE as DEFAULT, Entry, Error, ErrorKind, Token};
 use hollowcast_kv_trials::{Cluster, Node, eventually, text};
 use rustix::process::{Resource, Rlimit, prlimit};
@@ -41,6 +49,49 @@ async fn wait_for_log(node: &Node, parts: &[&str]) -> Result<()> {
             log.lines().any(|line| parts.iter().all(|part| line.contains(part))),
             "expected {parts:?} in: {log}"
         );
+        Ok(())
+    })
+    .await
+}
+
+/// Returns the files below a folder with their contents, except for the zeros at the end of a journal.
+fn files_below(folder: &Path) -> Result<BTreeMap<PathBuf, Vec<u8>>> {
+    let mut files = BTreeMap::new();
+    for child in folder.read_dir()? {
+        let path = child?.path();
+        if path.is_dir() {
+            files.extend(files_below(&path)?);
+        } else {
+            files.insert(path.clone(), without_padding(&path)?);
+        }
+    }
+    Ok(files)
+}
+
+fn without_padding(file: &Path) -> Result<Vec<u8>> {
+    let mut bytes = std::fs::read(file)?;
+    while bytes.ends_with(&[0; 4096]) {
+        bytes.truncate(bytes.len() - 4096);
+    }
+    Ok(bytes)
+}
+
+/// Returns the offset of the last occurrence of a text in a file.
+fn last_offset(file: &Path, text: &str) -> Result<usize> {
+    let offset = without_padding(file)?.windows(text.len()).rposition(|bytes| bytes == text.as_bytes());
+    offset.with_context(|| format!("{} lacks {text:?}", file.display()))
+}
+
+fn write_zeros(file: &Path, offset: usize, length: usize) -> Result<()> {
+    Ok(std::fs::File::options().write(true).open(file)?.write_all_at(&vec![0; length], offset as u64)?)
+}
+
+/// Writes until all replicas of shard 1 have purged the entries that they have now.
+async fn outlive_log(cluster: &Cluster) -> Result<()> {
+    let last = cluster.replicas(1).await.values().map(|replica| replica.last_entry).max();
+    eventually(async || {
+        set(cluster, "filler", "").await?;
+        ensure!(cluster.replicas(1).await.values().all(|replica| Some(replica.purged_entry) > last));
         Ok(())
     })
     .await
