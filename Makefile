@@ -1,5 +1,5 @@
 .DEFAULT_GOAL := help
-.PHONY: help help-all demo demo-cloud demo-languages serve examples test test-one test-all coverage test-damage test-faults test-model test-pages test-readers test-rollouts test-small-disk test-upgrade simulate simulate-bugs fuzz miri soak bench bench-fleet bench-http bench-indexes bench-periods bench-python bench-sizes bench-uploads wheel rivals kv-programs kv-demo chaos kv-bench build clean
+.PHONY: help help-all demo demo-cloud demo-languages serve examples test test-one test-all coverage test-damage test-faults test-model test-pages test-readers test-rollouts test-small-disk test-upgrade simulate simulate-bugs fuzz miri soak bench bench-fleet bench-http bench-indexes bench-periods bench-python bench-sizes bench-uploads wheel rivals kv-programs kv-demo test-kv-upgrade chaos kv-bench build clean
 
 TARGET_DIR := $(or $(CARGO_TARGET_DIR),target)
 SERVERS := $(or $(HOLLOWCAST_SERVERS),target/servers)
@@ -280,6 +280,9 @@ kv-demo: kv-programs ## Run the tour of the key-value store: six nodes, a killed
 chaos: kv-programs ## Check the key-value store under faults for MINUTES=30; SEED=1 chooses them, OPTIONS=--help lists the options
 	scripts/servers.sh porcupine
 	$(TARGET_DIR)/examples/kv-trials chaos $(if $(MINUTES),--minutes $(MINUTES)) $(if $(SEED),--seed $(SEED)) $(OPTIONS)
+
+test-kv-upgrade: kv-programs ## Upgrade a key-value cluster node by node under load; OLDER names the earlier hollowcast-kv
+	$(TARGET_DIR)/examples/kv-trials upgrade $(OLDER)
 
 kv-bench: ## Measure the key-value store; PARTS="etcd feed" chooses parts, OPTIONS=--help lists them
 	cargo build --release $(KV_BUILD) --bins

@@ -1,4 +1,4 @@
-//! The programs behind `make kv-demo`, `make chaos` and `make kv-bench`.
+//! The programs behind `make kv-demo`, `make chaos`, `make test-kv-upgrade` and `make kv-bench`.
 
 #![forbid(unsafe_code)]
 
@@ -6,6 +6,7 @@ mod bench;
 mod chaos;
 mod demo;
 mod fed;
+mod upgrade;
 
 use anyhow::{Context, Result, bail};
 use clap::Parser;
@@ -19,6 +20,8 @@ enum Trial {
     Demo,
     /// Check all guarantees while nodes are killed, paused, cut off, added and removed
     Chaos(chaos::Arguments),
+    /// Upgrade a cluster node by node while clients write
+    Upgrade(upgrade::Arguments),
     /// Measure rates, latencies and recoveries
     Bench(bench::Arguments),
 }
@@ -28,6 +31,7 @@ fn main() -> Result<()> {
     let ended = match Trial::parse() {
         Trial::Demo => run_on(Builder::new_multi_thread(), demo::run()),
         Trial::Chaos(arguments) => run_on(Builder::new_multi_thread(), chaos::run(arguments)),
+        Trial::Upgrade(arguments) => run_on(Builder::new_multi_thread(), upgrade::run(arguments)),
         Trial::Bench(arguments) => bench::run(&arguments),
     };
     ended

@@ -6,6 +6,7 @@ mod growth;
 mod load;
 mod recovery;
 mod requests;
+mod storage;
 mod traffic;
 
 use std::path::PathBuf;
@@ -34,6 +35,8 @@ enum Part {
     Load,
     /// Writes while nodes join, leave and restart
     Growth,
+    /// The storage of one node: writes, point reads, scans, write amplification and pauses
+    Storage,
 }
 
 #[derive(clap::Args)]
@@ -52,6 +55,9 @@ pub(crate) struct Arguments {
     /// Scales the numbers of keys, records and kills, and the rates of steady writes
     #[arg(long, default_value_t = 1.0)]
     scale: f64,
+    /// An earlier `hollowcast-kv`, with which the part `storage` compares the CPU time of writes
+    #[arg(long, value_name = "PROGRAM")]
+    baseline: Option<PathBuf>,
 }
 
 impl Arguments {
@@ -82,6 +88,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
         Part::Restart => run_on(single(), recovery::restart(arguments)),
         Part::Feed => run_on(Builder::new_multi_thread(), feed::measure(arguments)),
         Part::Load => run_on(single(), load::measure(arguments)),
+        Part::Storage => run_on(single(), storage::measure(arguments)),
         Part::Growth => run_on(single(), growth::measure(arguments)),
     })
 }

@@ -50,6 +50,23 @@ pub(super) async fn audit(
     Ok(())
 }
 
+/// Compares the point reads of all replicas with a scan, which reads the disk. Contested keys may be deleted.
+pub(super) async fn compare_hash_tables(site: &Site<'_>, contested: &[String]) -> Result<()> {
+    let Site { cluster, tally, .. } = site;
+    let on_disk = cluster.contents(DEFAULT_NAMESPACE).await?;
+    for shard in cluster.client.topology().shards() {
+        for replica in cluster.replicas(shard).await.values() {
+            let source = if replica.has_hash_table { "hash table" } else { "disk" };
+            tally.add(format!("replicas: reading from the {source} at the end"), 1);
+        }
+    }
+    for key in on_disk.keys().chain(contested) {
+        eventually(async || cluster.require_on_all_replicas(key, on_disk.get(key)).await).await?;
+    }
+    tally.add("checks: keys that are equal in hash tables and on disk", on_disk.len());
+    Ok(())
+}
+
 /// Counts the snapshots that were streamed, and fails if a task has panicked.
 pub(super) fn read_logs(site: &Site<'_>) -> Result<()> {
     for file in std::fs::read_dir(site.cluster.launcher.logs())? {

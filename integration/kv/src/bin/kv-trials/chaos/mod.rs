@@ -63,7 +63,7 @@ async fn play_rounds(arguments: &Arguments, site: &mut Site<'_>, watcher: &Watch
     let options = || Options { timeout: Duration::from_secs(2), ..Options::default() };
     let clients =
         try_join_all((0..CLIENTS).map(|_| Client::connect_with(site.cluster.addresses(), options()))).await?;
-    let (began, mut ledger) = (Instant::now(), Vec::new());
+    let (began, mut ledger, mut contested) = (Instant::now(), Vec::new(), Vec::new());
     for number in 1.. {
         println!("round {number}, after {} s", began.elapsed().as_secs());
         let round = Round::new(number, site.tally);
@@ -72,9 +72,10 @@ async fn play_rounds(arguments: &Arguments, site: &mut Site<'_>, watcher: &Watch
         tokio::try_join!(calls, faults)?;
         ledger.extend_from_slice(&round.ledger.borrow());
         audit::audit(site, &round, watcher, &ledger).await?;
+        contested.extend(round.keys);
         if began.elapsed().as_secs() >= arguments.minutes * 60 {
             break;
         }
     }
-    Ok(())
+    audit::compare_hash_tables(site, &contested).await
 }

@@ -15,6 +15,12 @@ use crate::fed::Fed;
 
 /// Logs are short, so that a replica needs a snapshot after most faults.
 const CONFIGURATION: &str = "snapshot_entries = 20\ncache_bytes = 16_000_000";
+/// Nodes take turns with these, so that each run has both modes of syncing.
+const SYNC_DELAYS: [&str; 2] = ["0s", "3ms"];
+/// Shards outgrow the first budget within seconds, the second within minutes, and the third never.
+const HASH_TABLE_BYTES: [u64; 3] = [10_000, 200_000, 100_000_000];
+/// Shards are never removed, so further splits use the smallest one.
+const MAX_SHARDS: usize = 6;
 /// A fault that takes longer shows that the cluster is stuck.
 const PATIENCE: Duration = Duration::from_secs(180);
 
@@ -41,6 +47,8 @@ pub(super) enum Fault {
     InterruptReplicaMove,
     JoinAndDrain,
     WipeNode,
+    /// Kills a leader while the largest shard is split
+    InterruptSplit,
 }
 
 pub(super) struct Site<'t> {
@@ -52,7 +60,13 @@ pub(super) struct Site<'t> {
 
 impl<'t> Site<'t> {
     pub(super) async fn start(random: Rng, tally: &'t Tally) -> Result<Self> {
-        let cluster = Layout::new(5, 3).configure(CONFIGURATION).relayed().start().await?;
+        let tuning = |node: NodeId| {
+            let delay = SYNC_DELAYS[node as usize % SYNC_DELAYS.len()];
+            let budget = HASH_TABLE_BYTES[node as usize % HASH_TABLE_BYTES.len()];
+            format!("sync_delay = '{delay}'\nhash_table_bytes = {budget}")
+        };
+        let cluster =
+            Layout::new(5, 3).configure(CONFIGURATION).configure_each(tuning).relayed().start().await?;
         let fed = Fed::start(&cluster, &[]).await?;
         Ok(Self { cluster, fed, random, tally })
     }
@@ -141,6 +155,7 @@ impl<'t> Site<'t> {
             Fault::AddAndRemoveReplica => self.add_and_remove_replica(group.max(1)).await,
             Fault::InterruptReplicaMove => self.interrupt_replica_move(group.max(1), leader).await,
             Fault::JoinAndDrain => self.join_and_drain(leader).await,
+            Fault::InterruptSplit => self.interrupt_split(leader).await,
             Fault::WipeNode => self.cluster.replace(leader).await.map(drop),
         }
     }
@@ -221,6 +236,26 @@ impl<'t> Site<'t> {
             self.crash(&[leader]).await
         };
         tokio::try_join!(moving, crashing).map(drop)
+    }
+
+    async fn interrupt_split(&mut self, leader: NodeId) -> Result<()> {
+        let (client, nodes) =
+            (self.cluster.client.clone(), self.random.choose_multiple(self.cluster.ids(), 3));
+        if client.topology().shards().count() < MAX_SHARDS {
+            eventually(async || Ok(client.create_shard(&nodes).await?)).await?;
+            self.tally.add("moves: shards added by splits", 1);
+        }
+        let topology = client.topology();
+        let mut shards: Vec<_> = topology.shards().collect();
+        shards.sort_by_cached_key(|shard| topology.slots_of(*shard).count());
+        let [smallest, .., largest] = shards[..] else { bail!("the cluster has a single shard") };
+        let half: Vec<_> = topology.slots_of(largest).step_by(2).collect();
+        let splitting = eventually(async || Ok(client.move_slots(&half, smallest, drop).await?));
+        let crashing = async {
+            self.linger(10..300).await;
+            self.crash(&[leader]).await
+        };
+        tokio::try_join!(splitting, crashing).map(drop)
     }
 
     async fn join_and_drain(&mut self, node: NodeId) -> Result<()> {
