@@ -137,6 +137,7 @@ check_chart() {
     local kv=(--values "$chart/ci/kv-values.yaml")
     refuses "kv.tls.issuer is missing" "${minimal[@]}" --set kv.enabled=true
     refuses "kv.replicas is below kv.founders" "${kv[@]}" --set kv.replicas=2
+    refuses "/kv/rebalance" "${minimal[@]}" --set kv.rebalance.by=bytes
     refuses "kv.access has no effect" "${kv[@]}" --set kv.tls.enabled=false
     refuses "would both publish" "${kv[@]}" --set producer.enabled=true
     diff -I '^  replicas:' "$output/kv.yaml" <(render kv "$chart" "${kv[@]}" --set kv.replicas=7) || fail "more nodes must change nothing but their number"

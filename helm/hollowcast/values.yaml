@@ -229,6 +229,12 @@ kv:
   # The nodes of the first start, which found as many shards, each with up to three replicas. Never change it afterwards.
   founders: 3
 
+  # Runs `hollowcast-kv rebalance --apply` in a pod of its own, with the certificate of the nodes. Only `every` is required.
+  rebalance: {}
+  #  every: 10m
+  #  by: bytes
+  #  splitAbove: 2000000000
+
   # The volume of each node. Each write waits for a sync, so choose a fast class.
   storage: { size: 10Gi, className: "" }
 

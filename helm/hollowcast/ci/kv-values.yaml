@@ -3,6 +3,7 @@ image: registry.example.com/hollowcast:0.1.0
 kv:
   enabled: true
   replicas: 4
+  rebalance: { every: 10m, by: bytes, splitAbove: 2000000000 }
   storage: { size: 50Gi, className: fast }
   tls:
     issuer: { name: kv-authority }

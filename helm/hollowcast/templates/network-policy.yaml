@@ -1,6 +1,9 @@
 {{- with .Values.networkPolicy }}
 {{- if .enabled }}
 {{- $roles := dict "key" "app.kubernetes.io/component" "operator" "In" "values" (list "kv" "feed") }}
+{{- if $.Values.kv.rebalance }}
+{{- $_ := set $roles "values" (append $roles.values "rebalancer") }}
+{{- end }}
 {{- $cluster := dict "podSelector" (dict "matchLabels" (include "hollowcast.selector" $ | fromYaml) "matchExpressions" (list $roles)) }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

@@ -81,6 +81,21 @@ class Mirror(unittest.TestCase):
         self.assertNotIn("mirror", objects("minimal", "Deployment"))
 
 
+class Rebalancer(unittest.TestCase):
+    def test_it_has_its_options_and_the_certificate_of_the_nodes(self) -> None:
+        spec = pod("kv", "rebalancer")["spec"]
+        [container] = spec["containers"]
+        options = ["--apply", "--every=10m", "--by=bytes", "--split-above=2000000000"]
+        self.assertEqual(container["args"], ["rebalance", *options])
+        key = variables("kv", "rebalancer")["HOLLOWCAST_KV_TLS_KEY"]
+        self.assertEqual(source_of(spec, container, key), "kv-hollowcast-kv-tls")
+        self.assertNotIn("rebalancer", objects("own-pods", "Deployment"))
+
+    def test_the_network_policy_lets_it_reach_the_nodes(self) -> None:
+        [peers] = objects("kv-alone", "NetworkPolicy")["hollowcast"]["spec"]["ingress"][0]["from"]
+        self.assertEqual(selected("kv-alone", peers["podSelector"]), {"kv", "rebalancer"})
+
+
 class Parts(unittest.TestCase):
     def test_each_part_has_its_replicas_and_each_pod_knows_its_ordinal(self):
         self.assertEqual(objects("parts", "StatefulSet")["reader"]["spec"]["replicas"], 8)

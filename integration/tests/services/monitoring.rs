@@ -76,7 +76,8 @@ fn alerts_fire_and_resolve_and_the_dashboard_has_data() {
         reqwest::get(format!("{}/api/airports/Airport/0001", reader.url())).await?.error_for_status()?;
         for query in &queries {
             // A refresh has failed only if the reader found the dataset before its first version.
-            if query.contains("hollowcast_refresh_failures_total") {
+            // No key-value store runs here.
+            if query.contains("hollowcast_refresh_failures_total") || query.contains("hollowcast_kv_") {
                 prometheus.query(query).await?;
                 continue;
             }
