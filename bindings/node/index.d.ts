@@ -264,8 +264,8 @@ export interface Status {
   /** Why the last refresh failed. */
   error: HollowcastError | undefined;
   /**
-   * The fields that the program names in a shape, a {@link Field} or an index, and that the version does not fill, such
-   * as `"Item.price"`, sorted. They read as null, 0 or another default.
+   * The fields that the program names in a shape, a `select`, a {@link Field} or an index, and that the version does not
+   * fill, such as `"Item.price"`, sorted. They read as null, 0 or another default.
    */
   unfilledFields: string[];
 }
@@ -317,6 +317,13 @@ export class Table<R = Fields, K = Key> implements Iterable<R> {
   readonly part: { readonly index: number; readonly count: number } | undefined;
   /** Tells to which of `count` parts a key belongs in this version. The default is the count of {@link part}. */
   partOf(key: K, count?: number): number;
+  /**
+   * Returns this table with records that have only these top-level fields. The others are neither unpacked nor
+   * converted, so lookups and scans are much faster. A state remembers the last 64 selections of each table, so you
+   * can call this in each request. Throws if the version lacks a field.
+   */
+  select<F extends keyof R & string>(...fields: readonly F[]): Table<Pick<R, F>, K>;
+  select<F extends keyof R & string>(fields: readonly F[]): Table<Pick<R, F>, K>;
   get(key: K): R | undefined;
   has(key: K): boolean;
   getMany(keys: Iterable<K>): (R | undefined)[];
@@ -357,6 +364,9 @@ export class Index<R = Fields> {
   private constructor();
   /** The name of the type of the records. */
   readonly type: string;
+  /** Returns this index with records that have only these top-level fields, as {@link Table.select} does. */
+  select<F extends keyof R & string>(...fields: readonly F[]): Index<Pick<R, F>>;
+  select<F extends keyof R & string>(fields: readonly F[]): Index<Pick<R, F>>;
   /** Returns the first record that {@link find} would return. */
   get(key: IndexKey): R | undefined;
   /**

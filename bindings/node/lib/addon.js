@@ -26,8 +26,6 @@ const { errorOf } = require("./error.js");
  *   | {kind: "refreshed", failure: Failure | null}
  *   | {kind: "test", next: StateDescription, previous: StateDescription | null}
  * )} Event
- *
- * @typedef {((...values: any[]) => unknown)[]} Makers the maker of arrays, then that of each struct
  */
 
 /**
@@ -45,12 +43,15 @@ const { errorOf } = require("./error.js");
  * @property {(isKept: boolean) => void} keepAlive
  * @property {(isExpected: boolean) => void} expectEnd an expected end of the process is no death
  * @property {(isDeath: boolean) => void} exit
- * @property {(state: number, table: number, steps: number[]) => number} prepare a field, or without steps the record
+ * @property {(state: number, table: number, positions: number[], isPath: boolean) => number} project compiles some
+ *   fields of a record, or the path to one
+ * @property {(projection: number) => void} releaseProjection
  * @property {(state: number, table: number, names: string) => void} nameFields the JSON of dotted names that the program reads
- * @property {(state: number, prepared: number, key: unknown, makers: Makers) => any} read
+ * @property {(state: number, projection: number, key: unknown) => unknown} read sends a tape
+ * @property {(state: number, projection: number, key: unknown) => any} readField sends a tape for a struct or a list
  * @property {(state: number, table: number, key: unknown) => boolean} has
  * @property {(state: number, table: number, key: unknown, count: number) => number} partOf
- * @property {(state: number, index: number, key: unknown, makers: Makers) => any} first
+ * @property {(state: number, index: number, key: unknown, projection: number) => unknown} first sends a tape
  * @property {(value: unknown, isNetwork: boolean) => unknown} spellAddress leaves other values as they are
  * @property {(state: number) => void} release
  * @property {() => void} collected ends the wait after the event `shortage`
@@ -58,12 +59,15 @@ const { errorOf } = require("./error.js");
  * @property {(state: number, table: number) => number} scan returns a cursor
  * @property {(state: number, index: number, how: string, keys: unknown[]) => number} search returns a cursor
  * @property {(older: number, newer: number, type: string) => number} changes returns a cursor
- * @property {(cursor: number, count: number, makers: unknown[]) => any[]} next null follows the last record
+ * @property {(cursor: number, count: number, projection?: number, olderProjection?: number) => unknown} next sends a tape
  * @property {(cursor: number) => void} end
  */
 
 /** @type {(event: Event) => void} */
 let receive;
+
+/** The cells of the last tape. */
+const sharedCells = new Float64Array(1 << 14);
 
 /** @returns {string} */
 function findAddon() {
@@ -98,6 +102,8 @@ function load() {
     (/** @type {string} */ code, /** @type {string} */ message) => {
       throw errorOf({ code, message });
     },
+    sharedCells.buffer,
+    (/** @type {unknown[]} */ ...values) => values,
   );
   return /** @type {any} */ (Object.fromEntries(functions.map((native) => [native.name, native])));
 }
@@ -109,4 +115,4 @@ function onEvent(receiver) {
   receive = receiver;
 }
 
-module.exports = { addon, onEvent };
+module.exports = { addon, onEvent, sharedCells };

@@ -2,8 +2,15 @@
 "use strict";
 
 const { addon } = require("./addon.js");
+const { Tape } = require("./tape.js");
 
-/** @typedef {{makers: unknown[]}} Source refers to the states that a cursor reads, so that they count as held */
+/**
+ * Refers to the states and projections that a cursor reads, so that they count as held.
+ * @typedef {object} Source
+ * @property {number | undefined} handle of the projection
+ * @property {number | undefined} [olderHandle] of the projection for the old records of changes
+ * @property {import("./decoders.js").Decoder} decode
+ */
 
 /** Many loops end early, so the first batch is small. */
 const FIRST_BATCH = 8;
@@ -18,7 +25,7 @@ const abandoned = new FinalizationRegistry(addon.end);
  * @returns {IterableIterator<any>}
  */
 function iterate(cursor, source) {
-  const first = addon.next(cursor, FIRST_BATCH, source.makers);
+  const first = nextBatch(cursor, source, FIRST_BATCH);
   if (first.at(-1) === null) {
     first.pop();
     return first.values();
@@ -40,11 +47,25 @@ function* batches(cursor, source, batch) {
         if (record === null) return;
         yield record;
       }
-      batch = addon.next(cursor, Math.min(2 * batch.length, LARGEST_BATCH), source.makers);
+      batch = nextBatch(cursor, source, Math.min(2 * batch.length, LARGEST_BATCH));
     }
   } finally {
     addon.end(cursor);
   }
+}
+
+/**
+ * Returns up to `count` records. Null follows the last one, and the cursor has then ended.
+ * @param {number} cursor
+ * @param {Source} source
+ * @param {number} count
+ */
+function nextBatch(cursor, { handle, olderHandle, decode }, count) {
+  const tape = new Tape(addon.next(cursor, count, handle, olderHandle));
+  const batch = [];
+  while (tape.flag()) batch.push(decode(tape));
+  if (!tape.flag()) batch.push(null);
+  return batch;
 }
 
 module.exports = { iterate };

@@ -79,7 +79,6 @@ class Held {
     this.handle = description.handle;
     unreachable.register(this, this.handle);
     this.schema = Schema.of(description.schema);
-    this.makers = this.schema.makers;
   }
 
   /** Notes that only the program still uses the state. */

@@ -1,7 +1,9 @@
-// Finds fields by their names, and makes the objects of records.
+// Finds fields by their names, and keeps the decoders of a schema.
 "use strict";
 
+const { objectDecoder, storedDecoder } = require("./decoders.js");
 const { formOf, readerOf } = require("./logical.js");
+const { Selections } = require("./selections.js");
 
 /**
  * A field of a struct or group. An optional group is described as its value.
@@ -13,13 +15,13 @@ const { formOf, readerOf } = require("./logical.js");
  * @property {string | null} references
  * @property {boolean} isInUnion
  * @property {number | null} inner the struct or group in the value, or in its elements
- * @property {number[]} steps the way from the struct to the value, for the addon
+ * @property {boolean} isOptional
+ * @property {number} position among the fields of its struct
+ * @property {"boolean" | "text" | "number"} scalar what a cell of a tape means, unless there is an `inner` struct
+ * @property {number} listDepth 2 for a list of lists
  * @property {import("./logical.js").Form | undefined} form
  * @property {((stored: any) => unknown) | undefined} read
  */
-
-/** V8 keeps the properties of a larger object in a hash table anyway. */
-const MOST_PARAMETERS = 127;
 
 class Schema {
   /** @type {Schema | undefined} */
@@ -28,6 +30,12 @@ class Schema {
   #json;
   /** @type {Member[][]} */
   #structs;
+  /** @type {import("./decoders.js").Decoder[]} by struct, from its first use on */
+  #decoders = [];
+  /** @type {(struct: number) => import("./decoders.js").Decoder} */
+  #decoderOf = (struct) => (this.#decoders[struct] ??= objectDecoder(this.#structs[struct], this.#decoderOf));
+  /** They outlast a version, so that V8 need not optimise them again. */
+  #recordDecoders = new Selections((members) => objectDecoder(members, this.#decoderOf));
 
   /** @param {string} json */
   static of(json) {
@@ -43,8 +51,21 @@ class Schema {
       member.form = formOf(member.type, member.label);
       member.read = readerOf(member.type, member.form);
     }
-    /** @type {import("./addon.js").Makers} */
-    this.makers = [(...elements) => elements, ...this.#structs.map(makerOf)];
+  }
+
+  /** @param {Member[]} members some fields of one struct */
+  recordDecoder(members) {
+    return this.#recordDecoders.get(members);
+  }
+
+  /** @param {Member} member */
+  fieldDecoder(member) {
+    return storedDecoder(member, this.#decoderOf);
+  }
+
+  /** @param {number} struct */
+  members(struct) {
+    return this.#structs[struct];
   }
 
   /** @param {number} struct */
@@ -70,47 +91,6 @@ class Schema {
     }
     return undefined;
   }
-}
-
-/**
- * Returns a function from the values of all fields to an object. The members of a union that are not set are undefined.
- * @param {Member[]} members
- * @returns {(...values: any[]) => unknown}
- */
-function makerOf(members) {
-  const isPlain = members.every((member) => !member.isInUnion && member.name !== "__proto__");
-  return (isPlain && members.length <= MOST_PARAMETERS ? literalMakerOf(members) : undefined) ?? anyMakerOf(members);
-}
-
-/**
- * An object literal is several times as fast as a loop. Returns undefined if the process may not generate code.
- * @param {Member[]} members
- */
-function literalMakerOf(members) {
-  const values = members.map(
-    ({ name, read }, at) => `${JSON.stringify(name)}: ${read ? `read[${at}](v${at})` : `v${at}`}`,
-  );
-  const source = `return (${members.map((_, at) => `v${at}`).join()}) => ({${values.join()}});`;
-  try {
-    return new Function("read", source)(members.map((member) => member.read));
-  } catch {
-    return undefined;
-  }
-}
-
-/** @param {Member[]} members */
-function anyMakerOf(members) {
-  return (/** @type {unknown[]} */ ...values) => {
-    /** @type {Record<string, unknown>} */
-    const record = {};
-    members.forEach(({ name, read }, at) => {
-      const value = read ? read(values[at]) : values[at];
-      if (value === undefined) return;
-      if (name !== "__proto__") record[name] = value;
-      else Object.defineProperty(record, name, { value, enumerable: true, writable: true, configurable: true });
-    });
-    return record;
-  };
 }
 
 module.exports = { Schema };

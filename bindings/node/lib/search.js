@@ -5,6 +5,8 @@ const { searchedForm } = require("./addresses.js");
 const { iterate } = require("./cursor.js");
 const { storerOf } = require("./logical.js");
 const { isReverse } = require("./options.js");
+const { Selections } = require("./selections.js");
+const { Table } = require("./table.js");
 
 /** @type {Set<string>} Each version has new indexes, with the same warnings. */
 const warned = new Set();
@@ -28,12 +30,16 @@ class Index {
   #held;
   #position;
   #store;
+  #records;
+  /** @type {Selections<Index>} */
+  #selections;
 
   /**
    * @param {import("./held.js").Held} held
    * @param {number} position
+   * @param {Table} table decides which fields the records have
    */
-  constructor(held, position) {
+  constructor(held, position, table) {
     const { indexes, tables } = held.description;
     const { type, fields, warning } = indexes[position];
     warnOnce(warning);
@@ -43,11 +49,18 @@ class Index {
     this.#position = position;
     const forms = fields.map((name) => searchedForm(held.schema.path(struct, name)?.at(-1)));
     this.#store = storerOf(forms) ?? ((key) => key);
+    this.#records = Table.projection(table);
+    this.#selections = new Selections((names) => new Index(held, position, table.select(names)));
+  }
+
+  /** @param {unknown[]} names */
+  select(...names) {
+    return this.#selections.get(names);
   }
 
   /** @param {unknown} key */
   get(key) {
-    return addon.first(this.#held.handle, this.#position, this.#store(key), this.#held.schema.makers);
+    return this.#records.record(addon.first(this.#held.handle, this.#position, this.#store(key), this.#records.handle));
   }
 
   /** @param {unknown} key */
@@ -81,7 +94,7 @@ class Index {
    */
   #search(how, reverse, ...keys) {
     const search = reverse ? `${how} reverse` : how;
-    return iterate(addon.search(this.#held.handle, this.#position, search, keys.map(this.#store)), this.#held);
+    return iterate(addon.search(this.#held.handle, this.#position, search, keys.map(this.#store)), this.#records);
   }
 }
 

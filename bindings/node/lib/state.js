@@ -54,7 +54,9 @@ class State {
     if (type) this.table(type);
     let index = this.#indexes.get(name);
     if (index === undefined) {
-      index = new Index(this.#held, this.#position("index", this.#held.description.indexes, name));
+      const { indexes } = this.#held.description;
+      const position = this.#position("index", indexes, name);
+      index = new Index(this.#held, position, this.table(indexes[position].type));
       this.#indexes.set(name, index);
     }
     if (type && index.type !== nameOf(type)) {
@@ -71,15 +73,17 @@ class State {
     if (!(previous instanceof State)) throw new TypeError("changesSince needs another state, and then a type");
     const [name, states] = [nameOf(type), [previous, this]];
     if (!previous.types.includes(name)) this.table(type);
-    const [oldKey, newKey] = states.map((state) => (state.types.includes(name) ? Table.keyMaker(state.table(type)) : null));
-    /** @type {(before?: object, after?: object) => object} */
-    const change = (before, after) => ({
-      kind: before === undefined ? "added" : after === undefined ? "removed" : "changed",
-      key: after ? newKey?.(after) : before && oldKey?.(before),
-      before,
-      after,
-    });
-    const source = { states, makers: [previous.#held.makers, this.#held.makers, change] };
+    const tables = states.map((state) => (state.types.includes(name) ? state.table(type) : undefined));
+    const [oldKey, newKey] = tables.map((table) => table && Table.keyMaker(table));
+    const [older, newer] = tables.map((table) => table && Table.projection(table));
+    /** @type {import("./decoders.js").Decoder} */
+    const decode = (tape) => {
+      const before = tape.flag() ? older?.decode(tape) : undefined;
+      const after = tape.flag() ? newer?.decode(tape) : undefined;
+      const kind = before === undefined ? "added" : after === undefined ? "removed" : "changed";
+      return { kind, key: after ? newKey?.(after) : oldKey?.(before), before, after };
+    };
+    const source = { states, handle: newer?.handle, olderHandle: older?.handle, decode };
     return iterate(addon.changes(previous.#held.handle, this.#held.handle, name), source);
   }
 

@@ -5,38 +5,10 @@ const { keyForm } = require("./addresses.js");
 const { iterate } = require("./cursor.js");
 const { HollowcastError } = require("./error.js");
 const { storerOf } = require("./logical.js");
-
-const { read } = addon;
+const { FieldProjection, RecordProjection } = require("./projection.js");
+const { Selections } = require("./selections.js");
 
 /** @typedef {import("./schema.js").Member} Member */
-
-/** Reads a field, or whole records, by key. */
-class Reader {
-  /**
-   * @param {import("./held.js").Held} held
-   * @param {number} table
-   * @param {Member[]} path
-   * @param {((key: unknown) => unknown) | undefined} store
-   */
-  constructor(held, table, path, store) {
-    this.held = held;
-    this.state = held.handle;
-    this.makers = held.schema.makers;
-    this.prepared = addon.prepare(
-      held.handle,
-      table,
-      path.flatMap((member) => member.steps),
-    );
-    this.store = store;
-    this.convert = path.at(-1)?.read;
-  }
-
-  /** @param {unknown} key */
-  get(key) {
-    const stored = read(this.state, this.prepared, this.store === undefined ? key : this.store(key), this.makers);
-    return this.convert === undefined ? stored : this.convert(stored);
-  }
-}
 
 class Field {
   #reader;
@@ -67,6 +39,8 @@ class Table {
   #position;
   #struct;
   #records;
+  /** @type {Selections<Table>} */
+  #selections;
   /** @type {Map<string, Field>} */
   #fields = new Map();
   /** @type {Set<string>} the fields that the addon has been told of */
@@ -76,8 +50,9 @@ class Table {
    * @param {import("./held.js").Held} held
    * @param {import("./state.js").State} state
    * @param {number} position
+   * @param {Member[]} [selected] the fields of the records, if they do not have all
    */
-  constructor(held, state, position) {
+  constructor(held, state, position, selected) {
     const { name, size, struct, key, part } = held.description.tables[position];
     this.#held = held;
     this.#state = state;
@@ -87,7 +62,14 @@ class Table {
     this.size = size;
     this.key = Object.freeze(key);
     this.part = part ? Object.freeze(part) : undefined;
-    this.#records = new Reader(held, position, [], storerOf(key.map((field) => keyForm(this.#path(field).at(-1)))));
+    const store = storerOf(key.map((field) => keyForm(this.#path(field).at(-1))));
+    this.#records = new RecordProjection(held, position, selected ?? held.schema.members(struct), store);
+    this.#selections = selected ? state.table(name).#selections : new Selections((names) => this.#withFields(names));
+  }
+
+  /** @param {unknown[]} names */
+  select(...names) {
+    return this.#selections.get(names);
   }
 
   /** @param {unknown} key */
@@ -125,7 +107,7 @@ class Table {
       const list = path.slice(0, -1).find((member) => member.type.startsWith("List("));
       if (list)
         throw new HollowcastError("INVALID", `${this.name}.${name} is inside a list; read the field ${list.name}`);
-      field = new Field(new Reader(this.#held, this.#position, path, this.#records.store));
+      field = new Field(new FieldProjection(this.#held, this.#position, path, this.#records.store));
       this.#fields.set(name, field);
       Table.nameFields(this, [String(name)]);
     }
@@ -136,11 +118,11 @@ class Table {
   describe(name) {
     const member = this.#held.schema.path(this.#struct, name)?.at(-1);
     if (member === undefined) return undefined;
-    const { type, label, references, isInUnion, steps } = member;
+    const { type, label, references, isInUnion, isOptional } = member;
     return {
       type,
       label: label ?? undefined,
-      isOptional: isInUnion || steps.length > 1,
+      isOptional: isInUnion || isOptional,
       references: references ?? undefined,
     };
   }
@@ -154,6 +136,9 @@ class Table {
     const { references, inner } = path[path.length - 1];
     if (references === null) {
       throw new HollowcastError("INVALID", `the schema does not declare ${this.name}.${name} as a reference`);
+    }
+    if (!this.#records.members.includes(path[0]) && record && !Object.hasOwn(record, path[0].name)) {
+      throw new HollowcastError("INVALID", `${this.name}.${name} is not selected; add ${path[0].name} to select`);
     }
     const target = this.#state.table(references);
     if (inner === null) return visit(record, path, (key) => target.get(key));
@@ -172,7 +157,12 @@ class Table {
   }
 
   [Symbol.iterator]() {
-    return iterate(addon.scan(this.#held.handle, this.#position), this.#held);
+    return iterate(addon.scan(this.#held.handle, this.#position), this.#records);
+  }
+
+  /** @param {Table} table */
+  static projection(table) {
+    return table.#records;
   }
 
   /**
@@ -210,6 +200,20 @@ class Table {
     if (holder === undefined) return schema.names(table.#struct);
     const inner = schema.path(table.#struct, holder)?.at(-1)?.inner ?? undefined;
     return inner === undefined ? undefined : schema.names(inner).map((name) => `${holder}.${name}`);
+  }
+
+  /** @param {string[]} names */
+  #withFields(names) {
+    if (names.length === 0 || [...names].some((name) => typeof name !== "string")) {
+      throw new TypeError("select needs the names of one or more fields, or one array of them");
+    }
+    const members = names.map((name) => {
+      const [member, ...nested] = this.#path(name);
+      if (nested.length === 0) return member;
+      throw new HollowcastError("INVALID", `${this.name}.${name} is no top-level field; select ${member.name}`);
+    });
+    Table.nameFields(this, names);
+    return new Table(this.#held, this.#state, this.#position, [...new Set(members)]);
   }
 
   /** @param {string} name */

@@ -3,14 +3,12 @@
 use std::sync::Arc;
 
 use hollowcast::State;
-use hollowcast::state::Row;
 use hollowcast::tools::{Comparison, RecordPair};
 
-use crate::cursors::BATCH_BYTES;
+use crate::cursors::write_batch;
 use crate::failure::{Failure, Result};
-use crate::node_api::{Env, Value};
-use crate::records::Copier;
-use crate::states::structure_of;
+use crate::projections::Projection;
+use crate::tape::Tape;
 
 type Pairs<'s> = std::vec::IntoIter<RecordPair<'s>>;
 
@@ -25,7 +23,6 @@ self_cell::self_cell!(
 /// The changes of one type that JavaScript has not taken yet.
 pub(crate) struct Changes {
     compared: Compared,
-    type_name: String,
 }
 
 impl Changes {
@@ -44,43 +41,34 @@ impl Changes {
             };
             Comparison::new(older, newer).fold(&type_name, Vec::new, add, Vec::extend).map(Vec::into_iter)
         })?;
-        Ok(Self { compared, type_name })
+        Ok(Self { compared })
     }
 
-    /// Copies up to `count` changes, and tells whether more may follow.
+    /// Writes up to `count` changes, and tells whether more may follow.
     ///
-    /// `makers` has those of both states, and a function that makes a change of the two records.
-    pub(crate) fn next<'c>(
+    /// A change has the old and the new record, each after a flag that tells whether it exists. A state that
+    /// lacks the type has no projection.
+    pub(crate) fn next(
         &mut self,
-        env: Env<'c>,
+        tape: &mut Tape<'_>,
         count: usize,
-        makers: Value<'c>,
-    ) -> Result<(Value<'c>, bool)> {
-        let type_name = &self.type_name;
-        self.compared.with_dependent_mut(|[older, newer], pairs| {
-            let (mut changes, mut bytes) = (Vec::with_capacity(count), 0);
-            while changes.len() < count && bytes < BATCH_BYTES {
-                let (before, after) = match pairs.next() {
-                    Some(RecordPair::Added(row)) => (None, Some(row)),
-                    Some(RecordPair::Removed(row)) => (Some(row), None),
-                    Some(RecordPair::Changed(before, after)) => (Some(before), Some(after)),
-                    None => {
-                        changes.push(env.null()?);
-                        return Ok((env.array(&changes)?, false));
+        projections: [Option<&Projection>; 2],
+    ) -> Result<bool> {
+        self.compared.with_dependent_mut(|_, pairs| {
+            write_batch(tape, pairs, count, |tape, pair| {
+                let rows = match pair {
+                    RecordPair::Added(row) => [None, Some(row)],
+                    RecordPair::Removed(row) => [Some(row), None],
+                    RecordPair::Changed(before, after) => [Some(before), Some(after)],
+                };
+                for (row, projection) in rows.into_iter().zip(projections) {
+                    tape.flag(row.is_some());
+                    if let Some(row) = row {
+                        projection.expect("a state with a row has its type").write_row(tape, row)?;
                     }
-                };
-                let mut copy = |state: &State, side, row: Option<Row<'_>>| {
-                    let Some(row) = row else { return env.undefined() };
-                    let (schema, structure) = (state.schema(), structure_of(state, type_name));
-                    let mut copier = Copier::new(env, schema, env.element(makers, side)?);
-                    let record = copier.row(row, structure, &[]);
-                    bytes += copier.bytes;
-                    record
-                };
-                let records = [copy(older, 0, before)?, copy(newer, 1, after)?];
-                changes.push(env.call(env.element(makers, 2)?, &records)?);
-            }
-            Ok((env.array(&changes)?, true))
+                }
+                Ok(())
+            })
         })
     }
 

@@ -5,8 +5,6 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use hollowcast::State;
-use hollowcast::dynamic::DynamicStruct;
-use hollowcast::schema::{Schema, StructIndex};
 use hollowcast::state::{Index, IndexError, Row};
 
 use crate::Addon;
@@ -14,12 +12,9 @@ use crate::changes::Changes;
 use crate::failure::{Failure, Result};
 use crate::keys::Searched;
 use crate::node_api::{Arguments, Env, Value};
-use crate::records::Copier;
-use crate::states::{intervals_at, structure_of};
+use crate::states::intervals_at;
+use crate::tape::Tape;
 use crate::threads::drop_in_background;
-
-/// A batch ends after this size, so that large records do not fill the heap.
-pub(crate) const BATCH_BYTES: usize = 1 << 20;
 
 type Rows<'s> = Box<dyn Iterator<Item = Row<'s>> + 's>;
 
@@ -33,8 +28,8 @@ self_cell::self_cell!(
 
 enum Open {
     /// Reads plain rows, which is faster.
-    Scan(Cursor, StructIndex),
-    Search(Cursor, StructIndex),
+    Scan(Cursor),
+    Search(Cursor),
     Changes(Changes),
 }
 
@@ -46,11 +41,6 @@ pub(crate) struct Cursors {
 }
 
 impl Cursors {
-    fn add<'c>(&mut self, env: Env<'c>, cursor: Cursor, type_name: &str) -> Result<Value<'c>> {
-        let structure = structure_of(cursor.borrow_owner(), type_name);
-        self.insert(env, Open::Search(cursor, structure))
-    }
-
     fn insert<'c>(&mut self, env: Env<'c>, open: Open) -> Result<Value<'c>> {
         self.last += 1;
         self.open.insert(self.last, open);
@@ -60,7 +50,7 @@ impl Cursors {
     fn end(&mut self, handle: usize) {
         let release = |state| Arc::into_inner(state).into_iter().for_each(drop_in_background::<State>);
         match self.open.remove(&handle) {
-            Some(Open::Scan(cursor, _) | Open::Search(cursor, _)) => release(cursor.into_owner()),
+            Some(Open::Scan(cursor) | Open::Search(cursor)) => release(cursor.into_owner()),
             Some(Open::Changes(changes)) => changes.into_states().into_iter().for_each(release),
             None => (),
         }
@@ -82,10 +72,7 @@ pub(crate) fn scan<'c>(addon: &Addon, env: Env<'c>, [state, table, ..]: Argument
     let (states, table) = (addon.states.borrow(), env.handle(table)?);
     let state = states.state(env.handle(state)?)?;
     let cursor = Cursor::new(Arc::clone(state), |state| Box::new(state.tables()[table].rows()));
-    addon
-        .cursors
-        .borrow_mut()
-        .insert(env, Open::Scan(cursor, structure_of(state, state.tables()[table].name())))
+    addon.cursors.borrow_mut().insert(env, Open::Scan(cursor))
 }
 
 pub(crate) fn search<'c>(
@@ -115,11 +102,10 @@ pub(crate) fn search<'c>(
             let rows: Vec<_> = intervals.find_for(&equal, point).map_err(Failure::of)?.collect();
             Ok::<Rows<'_>, Failure>(Box::new(rows.into_iter()))
         });
-        return addon.cursors.borrow_mut().add(env, cursor?, intervals.definition().type_name());
+        return addon.cursors.borrow_mut().insert(env, Open::Search(cursor?));
     }
     let cursor = Cursor::try_new(Arc::clone(state), |state| search.rows(&state.indexes()[index], is_reverse));
-    let type_name = &state.indexes()[index].definition().type_name;
-    addon.cursors.borrow_mut().add(env, cursor.map_err(Failure::of)?, type_name)
+    addon.cursors.borrow_mut().insert(env, Open::Search(cursor.map_err(Failure::of)?))
 }
 
 enum Search {
@@ -148,47 +134,60 @@ fn directed<'s>(rows: impl DoubleEndedIterator<Item = Row<'s>> + 's, is_reverse:
     if is_reverse { Box::new(rows.rev()) } else { Box::new(rows) }
 }
 
-/// Returns up to `count` records. Null follows the last one, and the cursor has then ended.
+/// Sends a batch of up to `count` records or changes. The cursor ends after its last batch, or an error.
 pub(crate) fn next<'c>(
     addon: &Addon,
     env: Env<'c>,
-    [cursor, count, makers, _]: Arguments<'c>,
+    [cursor, count, projection, older_projection]: Arguments<'c>,
 ) -> Result<Value<'c>> {
     let (handle, count, mut cursors) = (env.handle(cursor)?, env.handle(count)?, addon.cursors.borrow_mut());
-    let batch =
-        match cursors.open.get_mut(&handle).ok_or_else(|| Failure::internal("the cursor has ended"))? {
-            Open::Scan(cursor, structure) => next_rows(env, cursor, count, makers, |copier, schema, row| {
-                copier.at(DynamicStruct::new(schema, *structure, row.reader()), *structure, &[])
+    let open = cursors.open.get_mut(&handle).ok_or_else(|| Failure::internal("the cursor has ended"))?;
+    let projections = addon.projections.borrow();
+    let projection_at = |handle| projections.get(env.handle(handle)?);
+    let mut has_more = false;
+    let batch = addon.tapes.send(env, |tape| {
+        has_more = match open {
+            Open::Scan(cursor) => cursor.with_dependent_mut(|_, rows| {
+                let projection = projection_at(projection)?;
+                write_batch(tape, rows, count, |tape, row| projection.write(tape, row.reader()))
             }),
-            Open::Search(cursor, structure) => {
-                next_rows(env, cursor, count, makers, |copier, _, row| copier.row(row, *structure, &[]))
+            Open::Search(cursor) => cursor.with_dependent_mut(|_, rows| {
+                let projection = projection_at(projection)?;
+                write_batch(tape, rows, count, |tape, row| projection.write_row(tape, row))
+            }),
+            Open::Changes(changes) => {
+                changes.next(tape, count, [older_projection, projection].map(|side| projection_at(side).ok()))
             }
-            Open::Changes(changes) => changes.next(env, count, makers),
-        };
-    if !matches!(batch, Ok((_, true))) {
+        }?;
+        Ok(())
+    });
+    if !has_more || batch.is_err() {
         cursors.end(handle);
     }
-    batch.map(|(records, _)| records)
+    batch
 }
 
-fn next_rows<'c>(
-    env: Env<'c>,
-    cursor: &mut Cursor,
+/// Writes up to `count` items, each after a set flag. An unset flag ends them. A last flag and the result
+/// tell whether more may follow.
+pub(crate) fn write_batch<'c, T>(
+    tape: &mut Tape<'c>,
+    mut items: impl Iterator<Item = T>,
     count: usize,
-    makers: Value<'c>,
-    copy: impl Fn(&mut Copier<'c, '_>, &Schema, Row<'_>) -> Result<Value<'c>>,
-) -> Result<(Value<'c>, bool)> {
-    cursor.with_dependent_mut(|state, rows| {
-        let (mut copier, mut records) = (Copier::new(env, state.schema(), makers), Vec::with_capacity(count));
-        while records.len() < count && copier.bytes < BATCH_BYTES {
-            let Some(row) = rows.next() else {
-                records.push(env.null()?);
-                return Ok((copier.array(&records)?, false));
-            };
-            records.push(copy(&mut copier, state.schema(), row)?);
+    write: impl Fn(&mut Tape<'c>, T) -> Result<()>,
+) -> Result<bool> {
+    let mut written = 0;
+    let has_more = loop {
+        if written == count || tape.is_full() {
+            break true;
         }
-        Ok((copier.array(&records)?, true))
-    })
+        let Some(item) = items.next() else { break false };
+        tape.flag(true);
+        write(tape, item)?;
+        written += 1;
+    };
+    tape.flag(false);
+    tape.flag(has_more);
+    Ok(has_more)
 }
 
 pub(crate) fn end<'c>(addon: &Addon, env: Env<'c>, [cursor, ..]: Arguments<'c>) -> Result<Value<'c>> {

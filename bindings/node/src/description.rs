@@ -1,11 +1,9 @@
 //! Describes a state to JavaScript. `lib/addon.js` has the same types.
 
 use hollowcast::State;
-use hollowcast::schema::{Field, FieldKind, Schema, StructDefinition};
+use hollowcast::schema::{Field, FieldKind, Schema, StructDefinition, StructIndex, Type};
 use hollowcast::state::IndexField;
 use serde_json::{Value, json};
-
-use crate::records::inner_struct;
 
 pub(crate) fn of_state(state: &State, handle: usize) -> Value {
     let schema = state.schema();
@@ -58,13 +56,13 @@ fn of_schema(schema: &Schema) -> Value {
 
 /// An optional group is described as its value.
 fn of_field(schema: &Schema, parent: &StructDefinition, at: usize, field: &Field) -> Value {
-    let (mut steps, mut value) = (vec![at], field);
-    if let FieldKind::Group(group) = field.kind
-        && let Some(inner) = schema.optional_value(group)
-    {
-        steps.extend(schema.structure(group).fields.iter().position(|member| member == inner));
-        value = inner;
-    }
+    let optional = optional_value(schema, field);
+    let value = optional.unwrap_or(field);
+    let scalar = match value.value_type().map(Type::innermost) {
+        Some(Type::Bool) => "boolean",
+        Some(Type::Text | Type::Enum(_)) => "text",
+        _ => "number",
+    };
     json!({
         "name": field.shown_name(),
         "declared": field.name,
@@ -72,7 +70,29 @@ fn of_field(schema: &Schema, parent: &StructDefinition, at: usize, field: &Field
         "label": schema.logical(parent, field).map(ToString::to_string),
         "references": value.references.as_ref().or(field.references.as_ref()),
         "isInUnion": field.discriminant.is_some(),
-        "inner": inner_struct(value).map(|inner| inner.0),
-        "steps": steps,
+        "inner": inner_struct(schema, field).map(|inner| inner.0),
+        "isOptional": optional.is_some(),
+        "position": at,
+        "scalar": scalar,
+        "listDepth": value.value_type().map_or(0, list_depth),
     })
+}
+
+fn list_depth(value_type: &Type) -> u32 {
+    if let Type::List(element) = value_type { 1 + list_depth(element) } else { 0 }
+}
+
+fn optional_value<'s>(schema: &'s Schema, field: &Field) -> Option<&'s Field> {
+    if let FieldKind::Group(group) = field.kind { schema.optional_value(group) } else { None }
+}
+
+/// Returns the group or struct in the value of a field, or in its elements.
+pub(crate) fn inner_struct(schema: &Schema, field: &Field) -> Option<StructIndex> {
+    match &optional_value(schema, field).unwrap_or(field).kind {
+        FieldKind::Group(group) => Some(*group),
+        FieldKind::Slot { value_type, .. } => match value_type.innermost() {
+            Type::Struct(inner) => Some(*inner),
+            _ => None,
+        },
+    }
 }

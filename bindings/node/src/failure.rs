@@ -1,6 +1,7 @@
 //! The reasons why a call throws.
 
 use hollowcast::error::{Classify, redact};
+use hollowcast::tools::conversion::ConversionError;
 use hollowcast::{Error, ErrorKind};
 use serde::Serialize;
 
@@ -50,6 +51,13 @@ impl From<&Error> for Failure {
             _ => "INTERNAL",
         };
         Self::new(code, error)
+    }
+}
+
+impl From<ConversionError> for Failure {
+    #[cold]
+    fn from(error: ConversionError) -> Self {
+        error.into_error().into()
     }
 }
 

@@ -2,7 +2,7 @@
 
 use hollowcast::Part;
 use hollowcast::schema::{Logical, Schema, TypeIndex};
-use hollowcast::state::{IndexValue, IntervalIndex, KeyBytes, Row, Table};
+use hollowcast::state::{IndexValue, IntervalIndex, KeyBytes, Table};
 use hollowcast::wire::KeyKind;
 
 use crate::Addon;
@@ -12,42 +12,34 @@ use crate::node_api::{Arguments, Env, Value};
 /// More values than any index has fields. The library then explains what it expects.
 const TOO_MANY_VALUES: u32 = 100;
 
-/// Finds a record by one value, or by an array with a value for each field of the key.
+/// Passes the bytes of a key to `look_up`. The key is one value, or an array with a value for each field.
 #[inline(always)]
-pub(crate) fn find<'c, 's>(
+pub(crate) fn find<'c, R>(
     env: Env<'c>,
     schema: &Schema,
-    table: &'s Table,
+    table: &Table,
     key: Value<'c>,
-) -> Result<Option<Row<'s>>> {
+    look_up: impl FnOnce(&[u8]) -> Option<R>,
+) -> Result<Option<R>> {
     // The most common key needs no buffer.
     if let [KeyKind::Int64] = table.keys().kinds()
         && let Some(number) = env.as_safe_integer(key)
     {
-        return get(table, &number.to_le_bytes());
+        return get(table, &number.to_le_bytes(), look_up);
     }
-    find_any(env, schema, table, key)
-}
-
-fn find_any<'c, 's>(
-    env: Env<'c>,
-    schema: &Schema,
-    table: &'s Table,
-    key: Value<'c>,
-) -> Result<Option<Row<'s>>> {
     let mut bytes = KeyBytes::default();
     let is_possible = write_key(env, schema, table, key, &mut bytes)?;
-    get(table, if is_possible { bytes.as_ref() } else { &[] })
+    get(table, if is_possible { bytes.as_ref() } else { &[] }, look_up)
 }
 
 /// A table has no rows of other parts, so only a miss needs the check.
 #[inline(always)]
-fn get<'s>(table: &'s Table, key: &[u8]) -> Result<Option<Row<'s>>> {
-    let row = table.get_bytes(key);
-    if row.is_none() {
+fn get<R>(table: &Table, key: &[u8], look_up: impl FnOnce(&[u8]) -> Option<R>) -> Result<Option<R>> {
+    let found = look_up(key);
+    if found.is_none() {
         table.check_key(key).map_err(|foreign| Failure::new("FOREIGN_KEY", foreign))?;
     }
-    Ok(row)
+    Ok(found)
 }
 
 /// Returns the one of `count` parts that has a key.

@@ -16,9 +16,10 @@ mod metrics;
 #[allow(unsafe_code)]
 mod node_api;
 mod options;
-mod records;
+mod projections;
 mod shortage;
 mod states;
+mod tape;
 mod threads;
 
 use std::cell::RefCell;
@@ -35,12 +36,14 @@ struct Addon {
     mailbox: Arc<Mailbox>,
     states: RefCell<states::States>,
     cursors: RefCell<cursors::Cursors>,
+    projections: RefCell<projections::Projections>,
+    tapes: tape::Tapes,
     /// The consumers that wait for a garbage collection, the earliest first.
     shortages: RefCell<VecDeque<shortage::Wait>>,
 }
 
 impl Addon {
-    fn new(doorbell: Doorbell) -> Self {
+    fn new(doorbell: Doorbell, tapes: tape::Tapes) -> Self {
         let mailbox = Arc::new(Mailbox::new(doorbell));
         shortage::add_thread(&mailbox);
         hollowcast::warnings::collect(shortage::wake_first_thread);
@@ -50,6 +53,8 @@ impl Addon {
             consumers: RefCell::default(),
             states: RefCell::default(),
             cursors: RefCell::default(),
+            projections: RefCell::default(),
+            tapes,
         }
     }
 }
@@ -68,9 +73,11 @@ const FUNCTIONS: &[(&str, Function)] = &[
     ("metrics", metrics::metrics),
     ("metricsText", metrics::text),
     ("collected", shortage::collected),
-    ("prepare", states::prepare),
+    ("project", projections::project),
+    ("releaseProjection", projections::release),
     ("nameFields", states::name_fields),
     ("read", states::read),
+    ("readField", states::read_field),
     ("has", states::has),
     ("partOf", states::part_of),
     ("spellAddress", keys::spell_address),

@@ -1,15 +1,18 @@
 //! The states that JavaScript holds, and lookups in them.
 
+use std::cell::OnceCell;
 use std::sync::Arc;
 
 use hollowcast::State;
 use hollowcast::schema::StructIndex;
-use hollowcast::state::{IntervalIndex, Table};
+use hollowcast::state::IntervalIndex;
+use hollowcast::wire::StructReader;
 
 use crate::failure::{Failure, Result};
 use crate::keys::{self, Searched};
 use crate::node_api::{Arguments, Env, Value};
-use crate::records::Copier;
+use crate::projections::Projection;
+use crate::tape::CompiledSchema;
 use crate::threads::drop_in_background;
 use crate::{Addon, description};
 
@@ -19,14 +22,7 @@ pub(crate) struct States(Vec<Option<Held>>);
 
 struct Held {
     state: Arc<State>,
-    prepared: Vec<Prepared>,
-}
-
-/// A field of a table, or its whole records.
-struct Prepared {
-    table: Arc<Table>,
-    structure: StructIndex,
-    steps: Vec<u16>,
+    compiled: OnceCell<Arc<CompiledSchema>>,
 }
 
 impl States {
@@ -37,10 +33,16 @@ impl States {
             self.0.len() - 1
         });
         let description = description::of_state(&state, handle);
-        self.0[handle] = Some(Held { state, prepared: Vec::new() });
+        self.0[handle] = Some(Held { state, compiled: OnceCell::new() });
         description
     }
 
+    pub(crate) fn compiled(&self, handle: usize) -> Result<Arc<CompiledSchema>> {
+        let Held { state, compiled } = self.held(handle)?;
+        Ok(Arc::clone(compiled.get_or_init(|| Arc::new(CompiledSchema::new(state.schema())))))
+    }
+
+    #[inline(always)]
     pub(crate) fn state(&self, handle: usize) -> Result<&Arc<State>> {
         Ok(&self.held(handle)?.state)
     }
@@ -67,21 +69,6 @@ pub(crate) fn intervals_at(state: &State, position: usize) -> Option<&IntervalIn
     state.interval_indexes().get(position.checked_sub(state.indexes().len())?)
 }
 
-pub(crate) fn prepare<'c>(
-    addon: &Addon,
-    env: Env<'c>,
-    [state, table, steps, _]: Arguments<'c>,
-) -> Result<Value<'c>> {
-    let steps =
-        (0..env.array_length(steps).unwrap_or(0)).map(|at| Ok(env.handle(env.element(steps, at)?)? as u16));
-    let steps = steps.collect::<Result<_>>()?;
-    let mut states = addon.states.borrow_mut();
-    let held = states.0.get_mut(env.handle(state)?).and_then(Option::as_mut).ok_or_else(released)?;
-    let table = Arc::clone(&held.state.tables()[env.handle(table)?]);
-    held.prepared.push(Prepared { structure: structure_of(&held.state, table.name()), table, steps });
-    env.unsigned(held.prepared.len() as u64 - 1)
-}
-
 pub(crate) fn name_fields<'c>(
     addon: &Addon,
     env: Env<'c>,
@@ -94,17 +81,36 @@ pub(crate) fn name_fields<'c>(
     env.undefined()
 }
 
-pub(crate) fn read<'c>(
+pub(crate) fn read<'c>(addon: &Addon, env: Env<'c>, arguments: Arguments<'c>) -> Result<Value<'c>> {
+    look_up(addon, env, arguments, |projection, record| {
+        addon.tapes.send(env, |tape| projection.write(tape, record))
+    })
+}
+
+pub(crate) fn read_field<'c>(addon: &Addon, env: Env<'c>, arguments: Arguments<'c>) -> Result<Value<'c>> {
+    look_up(addon, env, arguments, |projection, record| projection.field(addon, env, record))
+}
+
+/// Passes the record with a key to `convert`, or returns undefined.
+#[inline(always)]
+fn look_up<'c>(
     addon: &Addon,
     env: Env<'c>,
-    [state, field, key, makers]: Arguments<'c>,
+    [state, projection, key, _]: Arguments<'c>,
+    convert: impl FnOnce(&Projection, StructReader<'_>) -> Result<Value<'c>>,
 ) -> Result<Value<'c>> {
-    let states = addon.states.borrow();
-    let held = states.held(env.handle(state)?)?;
-    let (schema, Prepared { table, structure, steps }) =
-        (held.state.schema(), &held.prepared[env.handle(field)?]);
-    let Some(row) = keys::find(env, schema, table, key)? else { return env.undefined() };
-    Copier::new(env, schema, makers).row(row, *structure, steps)
+    let (states, projections) = (addon.states.borrow(), addon.projections.borrow());
+    let (state, projection) = (states.state(env.handle(state)?)?, projections.get(env.handle(projection)?)?);
+    let table = &state.tables()[projection.table];
+    let found = keys::find(
+        env,
+        state.schema(),
+        table,
+        key,
+        #[inline(always)]
+        |bytes| table.read_by_key(bytes, &projection.wanted, |record| convert(projection, record)),
+    );
+    found?.unwrap_or_else(|| env.undefined())
 }
 
 pub(crate) fn has<'c>(
@@ -114,7 +120,8 @@ pub(crate) fn has<'c>(
 ) -> Result<Value<'c>> {
     let states = addon.states.borrow();
     let state = states.state(env.handle(state)?)?;
-    env.boolean(keys::find(env, state.schema(), &state.tables()[env.handle(table)?], key)?.is_some())
+    let table = &state.tables()[env.handle(table)?];
+    env.boolean(keys::find(env, state.schema(), table, key, |bytes| table.get_bytes(bytes))?.is_some())
 }
 
 pub(crate) fn part_of<'c>(
@@ -132,20 +139,20 @@ pub(crate) fn part_of<'c>(
 pub(crate) fn first<'c>(
     addon: &Addon,
     env: Env<'c>,
-    [state, index, key, makers]: Arguments<'c>,
+    [state, index, key, projection]: Arguments<'c>,
 ) -> Result<Value<'c>> {
     let (searched, states) = (Searched::new(env, key)?, addon.states.borrow());
     let state = states.state(env.handle(state)?)?;
-    let (schema, position) = (state.schema(), env.handle(index)?);
-    let (found, type_name) = if let Some(index) = intervals_at(state, position) {
+    let (projections, position) = (addon.projections.borrow(), env.handle(index)?);
+    let found = if let Some(index) = intervals_at(state, position) {
         let (equal, point) = searched.point(index)?;
-        (index.get_for(&equal, point), index.definition().type_name())
+        index.get_for(&equal, point)
     } else {
-        let index = &state.indexes()[position];
-        (index.get(&searched.values()), &index.definition().type_name[..])
+        state.indexes()[position].get(&searched.values())
     };
     let Some(row) = found.map_err(Failure::of)? else { return env.undefined() };
-    Copier::new(env, schema, makers).row(row, structure_of(state, type_name), &[])
+    let projection = projections.get(env.handle(projection)?)?;
+    addon.tapes.send(env, |tape| projection.write_row(tape, row))
 }
 
 pub(crate) fn release<'c>(addon: &Addon, env: Env<'c>, [state, ..]: Arguments<'c>) -> Result<Value<'c>> {

@@ -1,4 +1,5 @@
 // Answers the questions of bindings/corpus/corpus.py.
+import assert from "node:assert/strict";
 import { createInterface } from "node:readline";
 import { open, stringify } from "hollowcast";
 
@@ -10,6 +11,7 @@ const indexes = declarations.map((declaration) => {
 const [index, count, ...types] = process.env.CORPUS_PART?.split(",") ?? [];
 const consumer = await open(url, { indexes, part: index && { index: Number(index), count: Number(count), types } });
 let change;
+let seed = 1;
 consumer.on("change", (state, previous) => (change = { state, previous }));
 for await (const line of createInterface({ input: process.stdin })) {
   console.log(await answer(parse(line)));
@@ -25,17 +27,40 @@ async function answer({ do: verb, type, index, version, keys, values, to, backwa
   if (verb === "changes") return changesOf(type, change);
   const { state } = consumer;
   const table = state.table(type ?? indexes.find(({ name }) => name === index).type);
-  const found = {
-    count: () => table.size,
-    scan: () => [...table],
-    get: () => table.getMany(keys.map((key) => (key.length === 1 ? key[0] : key))),
-    find: () => [...state.index(index).find(values)],
-    containing: () => values.map((value) => [state.index(index).get(value), [...state.index(index).find(value)]]),
-    prefix: () => [...state.index(index).startingWith(values, { reverse: backward })],
-    range: () => [...state.index(index).range(values ?? undefined, to ?? undefined, { reverse: backward })],
-  }[verb]();
+  if (verb === "count") return JSON.stringify(table.size);
+  const read = {
+    scan: (from) => [...from],
+    get: (from) => from.getMany(keys.map((key) => (key.length === 1 ? key[0] : key))),
+    find: (from) => [...from.find(values)],
+    containing: (from) => values.map((value) => [from.get(value), [...from.find(value)]]),
+    prefix: (from) => [...from.startingWith(values, { reverse: backward })],
+    range: (from) => [...from.range(values ?? undefined, to ?? undefined, { reverse: backward })],
+  }[verb];
+  const source = index === undefined ? table : state.index(index);
+  const found = read(source);
+  const names = randomFields(found.flat(2).find(Boolean) ?? {});
+  // The corpus compares the whole records with `export`.
+  if (names.length > 0) assert.deepEqual(read(source.select(names)), withOnly(names, found));
   if (verb === "get") keys.forEach((key, at) => compareFields(table, key, found[at]));
   return print(found, table, "");
+}
+
+/** Returns a number below `limit`. Each run gets the same ones. */
+function draw(limit) {
+  seed = (seed * 48271) % 2147483647;
+  return seed % limit;
+}
+
+/** Returns the names of some fields of a record, in any order. */
+function randomFields(record) {
+  const names = Object.keys(record);
+  const length = names.length && 1 + draw(names.length);
+  return Array.from({ length }, () => names.splice(draw(names.length), 1)[0]);
+}
+
+function withOnly(names, found) {
+  if (Array.isArray(found)) return found.map((inner) => withOnly(names, inner));
+  return found && Object.fromEntries(Object.entries(found).filter(([name]) => names.includes(name)));
 }
 
 function changesOf(type, { state, previous }) {

@@ -23,6 +23,23 @@ test("integers of 64 bits lose nothing", async (t) => {
   assert.throws(() => rows.get(2 ** 53), { name: "TypeError", message: /pass it as a bigint/ });
 });
 
+test("a key beyond 64 bits finds no record with its lower bits", async (t) => {
+  const dataset = new Dataset(t);
+  await dataset.declare('struct Row $H.key(["id"]) { id @0 :Int64; mass @1 :Float64; }', {
+    Row: ['{"id": 0, "mass": 0}', '{"id": 5, "mass": 18446744073709551616.0}', '{"id": -5, "mass": 5}'],
+  });
+  const indexes = ["id", "mass"].map((name) => ({ name, type: "Row", fields: [name] }));
+  const { state } = await dataset.open({ indexes });
+  const rows = state.table("Row");
+  for (const bits of [64n, 70n, 127n, 128n, 192n, 300n]) {
+    for (const key of [2n ** bits, 2n ** bits + 5n, -(2n ** bits) - 5n]) {
+      const found = [rows.has(key), rows.get(key), rows.field("id").get(key), state.index("id").get(key)];
+      assert.deepEqual(found, [false, undefined, undefined, undefined], String(key));
+      assert.equal(state.index("mass").get(2n * key), undefined, String(key));
+    }
+  }
+});
+
 test("a text key is read whole, whatever its length", async (t) => {
   const keys = Array.from({ length: 16 }, (_, at) => "a".repeat(244 + at)).flatMap((key) => [key, `${key}😀`]);
   const dataset = await new Dataset(t).publish(
@@ -122,6 +139,7 @@ test("nested records, unions and references", async (t) => {
     references: "Person",
   });
   assert.throws(() => plays.follow(first, "id"), /does not declare Play.id as a reference/);
+  assert.throws(() => plays.select("id").follow({ id: 1 }, "author"), /Play.author is not selected/);
   assert.throws(() => plays.field("cast.person"), /is inside a list/);
 });
 

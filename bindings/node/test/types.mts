@@ -17,6 +17,9 @@ consumer.on("change", (state) => state.version satisfies number);
 const movies = consumer.state.table(Movie);
 export const titles: (string | undefined)[] = [
   movies.get(1n)?.title,
+  movies.select("id", "title").get(1)?.title,
+  consumer.state.index(byTitle).select(["title"]).get("Up")?.title,
+  consumer.state.table("Movie").select("title").get(1)?.title,
   movies.field("title").get(1),
   consumer.field(Movie, "title").get(1),
   consumer.state.index(byTitle).get("Up")?.title,
@@ -38,6 +41,8 @@ for (const movie of consumer.state.index("by_title", Movie).range("A", undefined
 titles.push(consumer.state.index(byTitle).find("Up").next().value.title);
 // @ts-expect-error The library ES2023 has no helpers of iterators.
 consumer.state.index(byTitle).find("Up").toArray();
+// @ts-expect-error The field is not selected.
+titles.push(movies.select("id").get(1)?.title);
 // @ts-expect-error The key is a number.
 movies.get("1");
 // @ts-expect-error There is no such field.

@@ -40,6 +40,15 @@ test("shapes, fields and indexes name what a rollback leaves unfilled", async (t
   assert.deepEqual(consumer.status().unfilledFields, []);
 });
 
+test("select names its fields", async (t) => {
+  const { dataset } = await grown(t);
+  const consumer = await dataset.open();
+  consumer.state.table("Item").select("id", "title");
+  await dataset.command("rollback", "1");
+  await consumer.refresh();
+  assert.deepEqual(consumer.status().unfilledFields, ["Item.title"]);
+});
+
 test("another key is refused", async (t) => {
   const { dataset, publish } = await grown(t);
   const consumer = (await dataset.open()).on("failure", () => {});

@@ -2,8 +2,10 @@
 
 mod doorbell;
 mod module;
+mod reference;
 mod value;
 
 pub(crate) use doorbell::Doorbell;
 pub(crate) use module::{Arguments, Function};
-pub(crate) use value::{Env, Value};
+pub(crate) use reference::Reference;
+pub(crate) use value::{Env, MAX_SAFE_INTEGER, Value};

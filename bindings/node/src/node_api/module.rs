@@ -8,9 +8,10 @@ use std::sync::Once;
 
 use napi_sys as sys;
 
-use super::Doorbell;
 use super::value::{Env, Value, refused, result_of};
+use super::{Doorbell, Reference};
 use crate::failure::{Failure, Result};
+use crate::tape::Tapes;
 use crate::{Addon, FUNCTIONS};
 
 /// Missing arguments are undefined.
@@ -28,10 +29,11 @@ struct Bound {
     addon: Rc<Addon>,
     function: Function,
     /// A function of JavaScript that throws an error with a code and a message.
-    throw: sys::napi_ref,
+    throw: Reference,
 }
 
-/// Node.js calls this on each thread that loads the addon. The result is the function `connect(wake, throw)`.
+/// Node.js calls this on each thread that loads the addon. The result is the function
+/// `connect(wake, throw, cells, arrayOf)`.
 #[unsafe(no_mangle)]
 unsafe extern "C" fn napi_register_module_v1(env: sys::napi_env, _: sys::napi_value) -> sys::napi_value {
     static SYMBOLS: Once = Once::new();
@@ -67,20 +69,17 @@ unsafe fn arguments_of(env: Env<'_>, call: sys::napi_callback_info) -> Option<(A
 unsafe extern "C" fn connect(env: sys::napi_env, call: sys::napi_callback_info) -> sys::napi_value {
     // SAFETY: this is a call from Node.js.
     let env = unsafe { Env::new(env) };
-    let functions =
-        unsafe { arguments_of(env, call) }.and_then(|([wake, throw, ..], _)| bind(env, wake, throw).ok());
+    let functions = unsafe { arguments_of(env, call) }.and_then(|(arguments, _)| bind(env, arguments).ok());
     functions.map_or(ptr::null_mut(), |functions| functions.0)
 }
 
 /// Returns an array of all functions, each with its name.
-fn bind<'c>(env: Env<'c>, wake: Value<'c>, throw: Value<'c>) -> Result<Value<'c>> {
-    // SAFETY: the value is of this call. The reference lasts as long as the thread.
-    let throw =
-        result_of(ptr::null_mut(), |result| unsafe { sys::napi_create_reference(env.0, throw.0, 1, result) });
-    let throw = throw.ok_or_else(refused)?;
+fn bind<'c>(env: Env<'c>, [wake, throw, cells, array_of]: Arguments<'c>) -> Result<Value<'c>> {
+    let throw = Reference::new(env, throw)?;
+    let tapes = Tapes::new(Reference::new(env, cells)?, Reference::new(env, array_of)?);
     // SAFETY: the hook follows.
     let doorbell = unsafe { Doorbell::new(env, wake) }?;
-    let addon = Rc::new(Addon::new(doorbell.clone()));
+    let addon = Rc::new(Addon::new(doorbell.clone(), tapes));
     let functions =
         FUNCTIONS.iter().map(|&(_, function)| Bound { addon: Rc::clone(&addon), function, throw });
     let connection = Box::into_raw(Box::new(Connection { doorbell, functions: functions.collect() }));
@@ -118,8 +117,5 @@ unsafe extern "C" fn enter(env: sys::napi_env, call: sys::napi_callback_info) ->
 /// If an exception is pending already, Node.js refuses the call and keeps that one.
 #[cold]
 fn throw<'c>(env: Env<'c>, bound: &Bound, Failure(reason): &Failure) -> Result<Value<'c>> {
-    // SAFETY: the reference is never deleted.
-    let throw =
-        env.create(|env, result| unsafe { sys::napi_get_reference_value(env, bound.throw, result) })?;
-    env.call(throw, &[env.string(reason.code)?, env.string(&reason.message)?])
+    env.call(bound.throw.value(env)?, &[env.string(reason.code)?, env.string(&reason.message)?])
 }

@@ -15,7 +15,7 @@ use crate::failure::{Failure, Result};
 /// The longest text that is read without an allocation, in bytes.
 const SHORT_TEXT: usize = 256;
 /// Up to here, a number of JavaScript stands for one integer.
-const MAX_SAFE_INTEGER: u64 = (1 << 53) - 1;
+pub(crate) const MAX_SAFE_INTEGER: u64 = (1 << 53) - 1;
 
 /// The context of a call from JavaScript.
 #[derive(Clone, Copy)]
@@ -102,6 +102,38 @@ impl<'c> Env<'c> {
         self.create(|env, result| unsafe { create(env, text.as_ptr().cast(), text.len() as isize, result) })
     }
 
+    pub(crate) fn latin1_string(self, text: &[u8]) -> Result<Value<'c>> {
+        self.create(|env, result| unsafe {
+            sys::napi_create_string_latin1(env, text.as_ptr().cast(), text.len() as isize, result)
+        })
+    }
+
+    pub(crate) fn utf16_string(self, text: &[u16]) -> Result<Value<'c>> {
+        self.create(|env, result| unsafe {
+            sys::napi_create_string_utf16(env, text.as_ptr(), text.len() as isize, result)
+        })
+    }
+
+    /// Overwrites the beginning of an `ArrayBuffer`. Returns false if it is too short.
+    #[inline]
+    pub(crate) fn copy_numbers(self, numbers: &[f64], buffer: Value<'c>) -> bool {
+        let mut room = 0;
+        let start = result_of(ptr::null_mut(), |start| unsafe {
+            sys::napi_get_arraybuffer_info(self.0, buffer.0, start, &raw mut room)
+        });
+        let Some(start) = start.filter(|_| size_of_val(numbers) <= room) else { return false };
+        // SAFETY: the buffer has this many bytes, and no JavaScript of this thread can detach them meanwhile.
+        unsafe {
+            ptr::copy_nonoverlapping(numbers.as_ptr().cast::<u8>(), start.cast(), size_of_val(numbers))
+        };
+        true
+    }
+
+    pub(crate) fn buffer_of_numbers(self, numbers: &[f64]) -> Result<Value<'c>> {
+        // SAFETY: floats have no padding.
+        self.buffer(unsafe { slice::from_raw_parts(numbers.as_ptr().cast(), size_of_val(numbers)) })
+    }
+
     pub(crate) fn buffer(self, bytes: &[u8]) -> Result<Value<'c>> {
         self.create(|env, result| unsafe {
             sys::napi_create_buffer_copy(env, bytes.len(), bytes.as_ptr().cast(), ptr::null_mut(), result)
@@ -162,13 +194,15 @@ impl<'c> Env<'c> {
         (whole as f64 == number && whole.unsigned_abs() <= MAX_SAFE_INTEGER).then_some(whole)
     }
 
-    /// Reads a bigint. One of more than 64 bits becomes a number that no field can hold.
+    /// Reads a bigint. One of more than 127 bits becomes the nearest that fits, which no integer field can hold.
     pub(crate) fn as_bigint(self, value: Value<'c>) -> Option<i128> {
-        let (mut sign, mut count) = (0, 1);
-        let low = result_of(0, |words| unsafe {
-            sys::napi_get_value_bigint_words(self.0, value.0, &raw mut sign, &raw mut count, words)
+        // Some runtimes count only the words that they have written, so a third word reveals a longer number.
+        let (mut sign, mut count) = (0, 3);
+        let [low, high, _] = result_of([0_u64; 3], |words| unsafe {
+            sys::napi_get_value_bigint_words(self.0, value.0, &raw mut sign, &raw mut count, words.cast())
         })?;
-        let size = if count > 1 { 1 << 64 } else { i128::from(low) };
+        let exact = i128::try_from(u128::from(high) << 64 | u128::from(low)).ok().filter(|_| count < 3);
+        let size = exact.unwrap_or(i128::MAX);
         Some(if sign == 0 { size } else { -size })
     }
 

@@ -1,0 +1,72 @@
+// The compiled reads of a table. The addon has one half of each, which unpacks the fields and writes them to a tape.
+"use strict";
+
+const { addon } = require("./addon.js");
+const { Tape } = require("./tape.js");
+
+const { read, readField } = addon;
+
+/** @typedef {import("./held.js").Held} Held */
+/** @typedef {import("./schema.js").Member} Member */
+/** @typedef {((key: unknown) => unknown) | undefined} Store gives a key its stored form */
+
+const unreachable = new FinalizationRegistry(addon.releaseProjection);
+
+/** Reads records with all or some of their fields. */
+class RecordProjection {
+  /**
+   * @param {Held} held
+   * @param {number} table
+   * @param {Member[]} members
+   * @param {Store} store
+   */
+  constructor(held, table, members, store) {
+    const positions = members.map((member) => member.position);
+    this.held = held;
+    this.state = held.handle;
+    this.handle = addon.project(held.handle, table, positions, false);
+    unreachable.register(this, this.handle);
+    this.store = store;
+    this.members = members;
+    this.decode = held.schema.recordDecoder(members);
+  }
+
+  /** @param {unknown} key */
+  get(key) {
+    return this.record(read(this.state, this.handle, this.store === undefined ? key : this.store(key)));
+  }
+
+  /** @param {unknown} sent the values of a tape with one record, or undefined if none was found */
+  record(sent) {
+    return sent === undefined ? undefined : this.decode(new Tape(sent));
+  }
+}
+
+/** Reads the value of one field. */
+class FieldProjection {
+  /**
+   * @param {Held} held
+   * @param {number} table
+   * @param {Member[]} path
+   * @param {Store} store
+   */
+  constructor(held, table, path, store) {
+    const [positions, last] = [path.map((member) => member.position), path[path.length - 1]];
+    this.held = held;
+    this.state = held.handle;
+    this.handle = addon.project(held.handle, table, positions, true);
+    unreachable.register(this, this.handle);
+    this.store = store;
+    this.decode = last.inner !== null || last.listDepth > 0 ? held.schema.fieldDecoder(last) : undefined;
+    this.convert = last.read;
+  }
+
+  /** @param {unknown} key */
+  get(key) {
+    let stored = readField(this.state, this.handle, this.store === undefined ? key : this.store(key));
+    if (this.decode !== undefined && stored !== undefined && stored !== null) stored = this.decode(new Tape(stored));
+    return this.convert === undefined ? stored : this.convert(stored);
+  }
+}
+
+module.exports = { FieldProjection, RecordProjection };

@@ -1,0 +1,144 @@
+//! What JavaScript reads of each record: all fields, some of them, or the value of one.
+
+use std::sync::Arc;
+
+use hollowcast::format::sections::packed::Wanted;
+use hollowcast::schema::Schema;
+use hollowcast::state::Row;
+use hollowcast::tools::conversion::{Allowance, FieldPlan, PlannedStruct, PlannedValue};
+use hollowcast::wire::StructReader;
+
+use crate::Addon;
+use crate::description::inner_struct;
+use crate::failure::{Failure, Result};
+use crate::node_api::{Arguments, Env, Value};
+use crate::states::structure_of;
+use crate::tape::{CompiledSchema, Tape};
+
+/// The compiled read of one table. It keeps neither the state nor any value in memory.
+pub(crate) struct Projection {
+    /// The position of the table in its state.
+    pub(crate) table: usize,
+    pub(crate) wanted: Wanted,
+    compiled: Arc<CompiledSchema>,
+    /// The selected fields of the record, or the way to a single field.
+    fields: Vec<FieldPlan>,
+}
+
+impl Projection {
+    /// Writes the selected fields of a record.
+    #[inline]
+    pub(crate) fn write(&self, tape: &mut Tape<'_>, record: StructReader<'_>) -> Result<()> {
+        tape.record(&self.compiled, &self.fields, record)
+    }
+
+    /// As [`Projection::write`], from the packed form of a row if it has one.
+    pub(crate) fn write_row(&self, tape: &mut Tape<'_>, row: Row<'_>) -> Result<()> {
+        row.with_pointers(&self.wanted, |record| self.write(tape, record))
+    }
+
+    /// Returns the value at the end of the way. Only a struct or a list needs a tape.
+    #[inline(always)]
+    pub(crate) fn field<'c>(
+        &self,
+        addon: &Addon,
+        env: Env<'c>,
+        record: StructReader<'_>,
+    ) -> Result<Value<'c>> {
+        let (mut holder, mut allowance) = (PlannedStruct::record(record), Allowance::RECORD);
+        for (step, field) in self.fields.iter().enumerate() {
+            if !holder.has(field) {
+                break;
+            }
+            match holder.get(field, &mut allowance)? {
+                PlannedValue::Struct(_, inner) if step + 1 < self.fields.len() => holder = inner,
+                PlannedValue::Struct(..) | PlannedValue::List(_) => {
+                    return addon.tapes.send(env, |tape| tape.field(&self.compiled, holder, field));
+                }
+                value => return single_value(env, &self.compiled.schema, value),
+            }
+        }
+        env.null()
+    }
+}
+
+/// A handle is a position here. It is used again after JavaScript has released it.
+#[derive(Default)]
+pub(crate) struct Projections {
+    slots: Vec<Option<Projection>>,
+    free: Vec<usize>,
+}
+
+impl Projections {
+    #[inline(always)]
+    pub(crate) fn get(&self, handle: usize) -> Result<&Projection> {
+        let found = self.slots.get(handle).and_then(Option::as_ref);
+        found.ok_or_else(|| Failure::internal("the projection was released"))
+    }
+
+    fn add(&mut self, projection: Projection) -> usize {
+        let handle = self.free.pop().unwrap_or_else(|| {
+            self.slots.push(None);
+            self.slots.len() - 1
+        });
+        self.slots[handle] = Some(projection);
+        handle
+    }
+}
+
+/// Compiles the fields at some positions of a record. On a path, each position is within the field before.
+pub(crate) fn project<'c>(
+    addon: &Addon,
+    env: Env<'c>,
+    [state, table, positions, is_path]: Arguments<'c>,
+) -> Result<Value<'c>> {
+    let (states, table) = (addon.states.borrow(), env.handle(table)?);
+    let (state, compiled) = (states.state(env.handle(state)?)?, states.compiled(env.handle(state)?)?);
+    let (schema, is_path) = (state.schema(), env.as_boolean(is_path) == Some(true));
+    let mut parent = structure_of(state, state.tables()[table].name());
+    let (mut fields, mut top_level) = (Vec::new(), Vec::new());
+    for step in 0..env.array_length(positions).unwrap_or(0) {
+        let position = env.handle(env.element(positions, step)?)?;
+        let field = &schema.structure(parent).fields[position];
+        fields.push(compiled.plan.fields(parent)[position].clone());
+        if step == 0 || !is_path {
+            top_level.push(field);
+        }
+        if is_path && let Some(inner) = inner_struct(schema, field) {
+            parent = inner;
+        }
+    }
+    let is_whole = !is_path && fields.len() == schema.structure(parent).fields.len();
+    let wanted = if is_whole { Wanted::ALL } else { state.tables()[table].wanted(schema, top_level) };
+    let handle = addon.projections.borrow_mut().add(Projection { table, wanted, compiled, fields });
+    env.unsigned(handle as u64)
+}
+
+pub(crate) fn release<'c>(addon: &Addon, env: Env<'c>, [handle, ..]: Arguments<'c>) -> Result<Value<'c>> {
+    let (handle, mut projections) = (env.handle(handle)?, addon.projections.borrow_mut());
+    if projections.slots.get_mut(handle).and_then(Option::take).is_some() {
+        projections.free.push(handle);
+    }
+    env.undefined()
+}
+
+/// Creates a value that is neither a struct nor a list.
+#[inline(always)]
+fn single_value<'c>(env: Env<'c>, schema: &Schema, value: PlannedValue<'_>) -> Result<Value<'c>> {
+    match value {
+        PlannedValue::Null => env.null(),
+        PlannedValue::Bool(value) => env.boolean(value),
+        PlannedValue::Signed(number) => env.signed(number),
+        PlannedValue::Unsigned(number) => env.unsigned(number),
+        PlannedValue::Float(number) => env.number(number),
+        PlannedValue::Text(text) => env.string(text.to_str()?),
+        PlannedValue::Data(bytes) => env.buffer(bytes),
+        PlannedValue::Enum(index, number) => {
+            match schema.enumeration(index).enumerants.get(usize::from(number)) {
+                Some(name) => env.string(name),
+                None => env.number(number.into()),
+            }
+        }
+        PlannedValue::Struct(..) | PlannedValue::List(_) => unreachable!("these are sent on a tape"),
+    }
+}

@@ -1,0 +1,298 @@
+//! Hands records to JavaScript on a *tape*, from which `lib/tape.js` makes their objects.
+//!
+//! Each value that Node-API creates takes a good part of a lookup. So a tape has *cells*, which are numbers
+//! in a shared array, and only a few *values* of JavaScript, which the call returns. Short texts are joined
+//! to one such value, and JavaScript cuts them apart.
+//!
+//! | what | cells |
+//! |---|---|
+//! | null | NaN, 0 |
+//! | a bigint, NaN, bytes, a long text, an enum without a name | NaN, 1; it is the next value |
+//! | a number, a bool | itself |
+//! | a short text | its length, negative unless it is ASCII |
+//! | a list | its length, and the elements |
+//! | a struct | 0, and the fields. A member of a union follows a 1 if it is active, and is only a 0 if not. |
+//!
+//! The first cell is 1 if the shared array is too short. All cells are then in a buffer, the last value.
+
+use std::cell::Cell;
+use std::sync::Arc;
+
+use hollowcast::schema::Schema;
+use hollowcast::tools::conversion::{
+    Allowance, ConversionPlan, FieldPlan, PlannedList, PlannedStruct, PlannedValue, PointerDefaults,
+};
+use hollowcast::wire::StructReader;
+
+use crate::failure::{Failure, Result};
+use crate::node_api::{Env, MAX_SAFE_INTEGER, Reference, Value};
+
+/// The most values that are passed as arguments, which lie on the stack.
+const MOST_ARGUMENTS: usize = 1024;
+/// V8 ends the process if an array grows much longer.
+const MOST_ELEMENTS: u32 = 1 << 25;
+/// The longest string of joined texts. In V8, a text that the program keeps holds all of that string.
+const JOINED_LENGTH: usize = 1024;
+/// A batch ends after this many cells, which is half of the shared array.
+const BATCH_CELLS: usize = 1 << 13;
+/// A batch ends after this size, so that large records do not fill the heap.
+const BATCH_BYTES: u64 = 1 << 20;
+
+/// A schema with its plan. Null pointers are null, as in `export`.
+pub(crate) struct CompiledSchema {
+    pub(crate) schema: Arc<Schema>,
+    pub(crate) plan: ConversionPlan,
+}
+
+impl CompiledSchema {
+    pub(crate) fn new(schema: &Arc<Schema>) -> Self {
+        Self { schema: Arc::clone(schema), plan: ConversionPlan::new(schema, PointerDefaults::Ignored) }
+    }
+}
+
+/// Sends the tapes of one thread.
+pub(crate) struct Tapes {
+    /// The `ArrayBuffer` of the cells.
+    shared: Reference,
+    /// A function that returns its arguments, which is faster than setting each element of an array.
+    array_of: Reference,
+    /// The empty buffers of the last tape: cells, ASCII texts and other texts.
+    spare: Cell<(Vec<f64>, Vec<u8>, Vec<u16>)>,
+}
+
+impl Tapes {
+    pub(crate) fn new(shared: Reference, array_of: Reference) -> Self {
+        Self { shared, array_of, spare: Cell::default() }
+    }
+
+    /// Lets `write` fill a tape, and returns its values: an array, or else the only one, or false for none.
+    pub(crate) fn send<'c>(
+        &self,
+        env: Env<'c>,
+        write: impl FnOnce(&mut Tape<'c>) -> Result<()>,
+    ) -> Result<Value<'c>> {
+        let (cells, ascii, wide) = self.spare.take();
+        let mut tape = Tape {
+            env,
+            cells,
+            values: Vec::new(),
+            ascii: Joined { units: ascii, slot: 0 },
+            wide: Joined { units: wide, slot: 0 },
+            allowance: Allowance::RECORD,
+            bytes: 0,
+        };
+        tape.flag(false);
+        write(&mut tape)?;
+        let shared = self.shared.value(env)?;
+        if env.copy_numbers(&tape.cells, shared) {
+            tape.cells.clear();
+            self.spare.set((tape.cells, tape.ascii.units, tape.wide.units));
+        } else {
+            env.copy_numbers(&[1.0], shared);
+            tape.values.push(env.buffer_of_numbers(&tape.cells)?);
+        }
+        match tape.values[..] {
+            [] => env.boolean(false),
+            [only] => Ok(only),
+            _ if tape.values.len() <= MOST_ARGUMENTS => env.call(self.array_of.value(env)?, &tape.values),
+            _ => env.array(&tape.values),
+        }
+    }
+}
+
+/// The records of one call.
+pub(crate) struct Tape<'c> {
+    env: Env<'c>,
+    cells: Vec<f64>,
+    values: Vec<Value<'c>>,
+    /// Apart from other texts, because V8 then stores one byte for each character.
+    ascii: Joined<u8>,
+    wide: Joined<u16>,
+    /// Of the current record.
+    allowance: Allowance,
+    /// About the size of the objects of all records.
+    bytes: u64,
+}
+
+/// Texts that will be one string.
+struct Joined<U> {
+    units: Vec<U>,
+    /// The place of the string among the values, which is where its first text is read.
+    slot: usize,
+}
+
+impl<'c> Tape<'c> {
+    /// Tells whether a batch should end.
+    pub(crate) fn is_full(&self) -> bool {
+        self.cells.len() >= BATCH_CELLS
+            || self.bytes >= BATCH_BYTES
+            || self.values.len() >= MOST_ARGUMENTS / 2
+    }
+
+    #[inline(always)]
+    pub(crate) fn flag(&mut self, is_set: bool) {
+        self.cells.push(is_set.into());
+    }
+
+    /// Writes some fields of a record.
+    pub(crate) fn record(
+        &mut self,
+        compiled: &CompiledSchema,
+        fields: &[FieldPlan],
+        record: StructReader<'_>,
+    ) -> Result<()> {
+        self.fields(compiled, fields, PlannedStruct::record(record))?;
+        self.end_record()
+    }
+
+    /// Writes the value of one field in place of a record.
+    pub(crate) fn field(
+        &mut self,
+        compiled: &CompiledSchema,
+        holder: PlannedStruct<'_>,
+        field: &FieldPlan,
+    ) -> Result<()> {
+        let value = holder.get(field, &mut self.allowance)?;
+        self.value(compiled, value)?;
+        self.end_record()
+    }
+
+    /// Records share no string, so a kept one holds no value of another.
+    fn end_record(&mut self) -> Result<()> {
+        self.bytes += Allowance::RECORD.0 - self.allowance.0;
+        self.allowance = Allowance::RECORD;
+        self.end_ascii()?;
+        self.end_wide()
+    }
+
+    fn fields(
+        &mut self,
+        compiled: &CompiledSchema,
+        fields: &[FieldPlan],
+        holder: PlannedStruct<'_>,
+    ) -> Result<()> {
+        for field in fields {
+            if field.is_in_union() {
+                self.flag(holder.has(field));
+                if !holder.has(field) {
+                    continue;
+                }
+            }
+            let value = holder.get(field, &mut self.allowance)?;
+            self.value(compiled, value)?;
+        }
+        Ok(())
+    }
+
+    fn list(&mut self, compiled: &CompiledSchema, list: PlannedList<'_>) -> Result<()> {
+        let count = list.count();
+        if count > MOST_ELEMENTS {
+            let problem = format!("a list has {count} elements, too many for an array; select other fields");
+            return Err(Failure::new("INVALID", problem));
+        }
+        self.cells.push(count.into());
+        for index in 0..count {
+            let element = list.get(index, &mut self.allowance)?;
+            self.value(compiled, element)?;
+        }
+        Ok(())
+    }
+
+    #[inline(always)]
+    fn value(&mut self, compiled: &CompiledSchema, value: PlannedValue<'_>) -> Result<()> {
+        match value {
+            PlannedValue::Null => self.cells.extend_from_slice(&[f64::NAN, 0.0]),
+            PlannedValue::Bool(value) => self.flag(value),
+            PlannedValue::Signed(number) if number.unsigned_abs() <= MAX_SAFE_INTEGER => {
+                self.cells.push(number as f64)
+            }
+            PlannedValue::Signed(number) => self.escape(self.env.signed(number)?)?,
+            PlannedValue::Unsigned(number) if number <= MAX_SAFE_INTEGER => self.cells.push(number as f64),
+            PlannedValue::Unsigned(number) => self.escape(self.env.unsigned(number)?)?,
+            PlannedValue::Float(number) if number.is_nan() => self.escape(self.env.number(number)?)?,
+            PlannedValue::Float(number) => self.cells.push(number),
+            PlannedValue::Text(text) if is_short_ascii(text.bytes) => self.ascii(text.bytes)?,
+            PlannedValue::Text(text) => self.text(text.to_str()?)?,
+            PlannedValue::Data(bytes) => self.escape(self.env.buffer(bytes)?)?,
+            PlannedValue::Enum(index, number) => {
+                match compiled.schema.enumeration(index).enumerants.get(usize::from(number)) {
+                    Some(name) if is_short_ascii(name.as_bytes()) => self.ascii(name.as_bytes())?,
+                    Some(name) => self.text(name)?,
+                    None => self.escape(self.env.number(number.into())?)?,
+                }
+            }
+            PlannedValue::Struct(structure, inner) => {
+                self.cells.push(0.0);
+                self.fields(compiled, compiled.plan.fields(structure), inner)?;
+            }
+            PlannedValue::List(list) => self.list(compiled, list)?,
+        }
+        Ok(())
+    }
+
+    /// Writes a value that no cell can hold.
+    fn escape(&mut self, value: Value<'c>) -> Result<()> {
+        if self.values.len() >= MOST_ELEMENTS as usize {
+            return Err(Failure::new("INVALID", "a record has too many values; select fewer of its fields"));
+        }
+        self.cells.extend_from_slice(&[f64::NAN, 1.0]);
+        self.values.push(value);
+        Ok(())
+    }
+
+    #[inline(always)]
+    fn ascii(&mut self, text: &[u8]) -> Result<()> {
+        if self.ascii.units.len() + text.len() > JOINED_LENGTH {
+            self.end_ascii()?;
+        }
+        if self.ascii.units.is_empty() && !text.is_empty() {
+            self.ascii.slot = self.reserve_value()?;
+        }
+        self.ascii.units.extend_from_slice(text);
+        self.cells.push(f64::from(text.len() as u32));
+        Ok(())
+    }
+
+    /// Writes a text that is long or not ASCII.
+    fn text(&mut self, text: &str) -> Result<()> {
+        if text.len() > JOINED_LENGTH {
+            return self.escape(self.env.string(text)?);
+        }
+        if self.wide.units.len() + text.len() > JOINED_LENGTH {
+            self.end_wide()?;
+        }
+        let before = self.wide.units.len();
+        if before == 0 {
+            self.wide.slot = self.reserve_value()?;
+        }
+        self.wide.units.extend(text.encode_utf16());
+        self.cells.push(-f64::from((self.wide.units.len() - before) as u32));
+        Ok(())
+    }
+
+    fn reserve_value(&mut self) -> Result<usize> {
+        self.values.push(self.env.undefined()?);
+        Ok(self.values.len() - 1)
+    }
+
+    fn end_ascii(&mut self) -> Result<()> {
+        if !self.ascii.units.is_empty() {
+            self.values[self.ascii.slot] = self.env.latin1_string(&self.ascii.units)?;
+            self.ascii.units.clear();
+        }
+        Ok(())
+    }
+
+    fn end_wide(&mut self) -> Result<()> {
+        if !self.wide.units.is_empty() {
+            self.values[self.wide.slot] = self.env.utf16_string(&self.wide.units)?;
+            self.wide.units.clear();
+        }
+        Ok(())
+    }
+}
+
+#[inline(always)]
+fn is_short_ascii(text: &[u8]) -> bool {
+    text.len() <= JOINED_LENGTH && text.is_ascii()
+}
