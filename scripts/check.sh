@@ -154,7 +154,7 @@ suite_readers() {
     tests "addon for Node.js" --test addon --test cli -- node_loads_the_addon
     step "readers for Go, Java and Node.js" scripts/readers.sh
     step "build of the objects in Rust" cargo build --locked --workspace --example objects
-    step "objects across Rust, Go and Java" bindings/corpus/objects/run.sh "$target/debug"
+    step "objects across Rust, Go, Java and Python" bindings/corpus/objects/run.sh "$target/debug"
     if is_short; then return; fi
     step "build of the probe for settings" cargo build --locked --workspace --example settings-probe
     step "settings in all languages" python3 -B tests/settings/table.py "$target/debug"
@@ -317,7 +317,7 @@ scripts_pass_their_linters() {
     local mypy=("$python_tool" mypy --strict --config-file "" --cache-dir /dev/null)
     "$python_tool" ruff check --quiet --no-cache scripts tests/{ci,columns,released,settings} helm bindings/corpus examples/languages benches/rivals integration/{age,cluster,frameworks,logins,portable,production,servers} || return
     (cd tests/released && "${mypy[@]}" ./*.py rust/*.py) || return
-    MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent examples/languages/follow.py tests/settings/*.py || return
+    MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent examples/languages/follow.py bindings/corpus/objects/python/*.py tests/settings/*.py || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent tests/columns/*.py || return
     "${mypy[@]}" --follow-imports silent scripts/*.py scripts/dist/*.py benches/rivals/*.py integration/{logins,portable,servers/releases}/*.py || return
     "${mypy[@]}" --ignore-missing-imports integration/{age,production} || return

@@ -1,9 +1,10 @@
 """The probe in Python. probes.py describes its requests.
 
 It also takes `rollback URL VERSION OPTIONS`, `newest URL`, and `spark`, which is like `publish` with a type
-of Spark in the place of the shape.
+of Spark in the place of the shape. With the argument `classes`, it reads and publishes dataclasses.
 """
 
+import dataclasses
 import functools
 import importlib
 import json
@@ -15,7 +16,12 @@ from typing import Any
 import hollowcast
 import hollowcast._log
 
+from classes import class_of_program, object_of
+from model import SHAPES
+
+USES_CLASSES = sys.argv[1:] == ["classes"]
 consumers: dict[str, hollowcast.Consumer] = {}
+classes: dict[str, type[Any]] = {}
 
 
 @functools.cache
@@ -28,13 +34,20 @@ def keywords(options: str) -> dict[str, Any]:
     return {name: dict([pair]) if pair else True for name, *pair in named}
 
 
-def content(consumer: hollowcast.Consumer) -> dict[str, Any]:
+def content(consumer: hollowcast.Consumer, cls: type[Any] | None = None) -> dict[str, Any]:
     state = consumer.state()
-    return {"version": state.version, "records": [state["Item"][id] for id in (1, 2)]}
+    records = [dataclasses.asdict(state[cls][id]) if cls else state["Item"][id] for id in (1, 2)]
+    return {"version": state.version, "records": records}
 
 
 def perform(request: list[str]) -> dict[str, Any]:
     match request:
+        case ["open", name, url, program, *_] if USES_CLASSES:
+            classes[name] = class_of_program(program)
+            consumers[name] = hollowcast.open(url, name=name, require=classes[name], poll=3600)
+        case ["publish", url, shape, options, *lines] if USES_CLASSES:
+            objects = [object_of("Item", SHAPES[shape], json.loads(line)) for line in lines]
+            hollowcast.publish(url, objects, key="id", **keywords(options))
         case ["open", name, url, _, *fields]:
             types = dict(field.split("=") for field in fields)
             consumers[name] = hollowcast.open(url, name=name, require={"Item": types}, poll=3600)
@@ -70,7 +83,8 @@ for line in sys.stdin:
             answer = {"error": str(error)}
     if (consumer := consumers.get(request[1])) is not None:
         unfilled = consumer.status().unfilled_fields
-        answer |= content(consumer) | {"unfilled": unfilled, "metrics": hollowcast.Metrics(consumer).text()}
+        answer |= content(consumer, classes.get(request[1]))
+        answer |= {"unfilled": unfilled, "metrics": hollowcast.Metrics(consumer).text()}
     # The package would do so only after a pause.
     hollowcast._log.forward()
     answer["warnings"] = [str(note.message) for note in notes]

@@ -99,6 +99,7 @@ def start_probes(folder: Path, build: Path, program: str) -> dict[str, Probe]:
     commands = {
         "Rust": [str(build / "examples/columns-probe")],
         "Python": [sys.executable, "-B", str(HERE / "probe.py")],
+        "dataclasses": [sys.executable, "-B", str(HERE / "probe.py"), "classes"],
         "Node.js": ["node", str(HERE / "probe.js")],
         "Go": [str(folder / "probe")],
         "Java": [*JAVA, "-cp", classes, "Probe"],

@@ -24,7 +24,7 @@ Kinds = dict[str, Callable[[Site, Path], Writer]]
 Case = tuple[str, Callable[[Trial], None]]
 
 # They need no server.
-SHORT_WRITERS = ("CSV", "JSON", "produce", "from", "Python", "Rust", "Go", "Java")
+SHORT_WRITERS = ("CSV", "JSON", "produce", "from", "Python", "Rust", "Go", "Java", "dataclasses")
 
 
 def cases_of(arguments: argparse.Namespace) -> Iterator[Case]:
@@ -49,6 +49,7 @@ def start_writers(chosen: list[str], stack: ExitStack) -> Kinds:
         "Rust": writers.Rust,
         "Go": writers.Go,
         "Java": writers.Java,
+        "dataclasses": writers.Dataclasses,
     }
     if "PostgreSQL" in chosen:
         database = PostgresServer()

@@ -9,7 +9,8 @@ from trial import Trial
 
 FILES = ("CSV", "JSON", "produce", "from", "Python", "Spark")
 SOURCES = ("PostgreSQL", "Kafka")
-TYPED = ("Rust", "Go", "Java")
+DECLARING = ("Go", "Java", "dataclasses")
+TYPED = ("Rust", *DECLARING)
 WRITERS = (*FILES, *SOURCES, *TYPED)
 # CSV has no nested fields, and PostgreSQL publishes a composite type as text.
 NESTING = tuple(writer for writer in WRITERS if writer not in ("CSV", "PostgreSQL"))
@@ -171,7 +172,7 @@ TABLE = [
         NESTING,
     ),
     Row(
-        "difference: Rust refuses a renamed text, and Go and Java warn",
+        "difference: Rust refuses a renamed text, and the other typed writers warn",
         [
             Publish("TitleAsName", "title", TYPED_WARN | allow_missing("Rust")),
             Publish("TitleAsName", "title"),
@@ -181,13 +182,13 @@ TABLE = [
         "difference: Rust adds nullable numbers, so it only warns when an older program drops one",
         [
             Publish("WithQuota"),
-            Publish("Base", "quota", TYPED_WARN | allow_missing("Go", "Java")),
+            Publish("Base", "quota", TYPED_WARN | allow_missing(*DECLARING)),
             Publish("Base", "quota"),
         ],
     ),
     Row(
         "difference: only typed writers store numbers that cannot become nullable",
-        [Publish("NullablePrice", needs=widen("Go", "Java") | accept_break("Rust"))],
+        [Publish("NullablePrice", needs=widen(*DECLARING) | accept_break("Rust"))],
     ),
     Row(
         "difference: an integer becomes a float by widening, or by a break",

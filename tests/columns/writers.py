@@ -154,6 +154,10 @@ class Python(Program):
         return self.site.ask("Python", "rollback", self.url, str(version), "accept-break" * is_break)
 
 
+class Dataclasses(Python):
+    language = "dataclasses"
+
+
 class Spark(Python):
     def publish(self, input: Input) -> Outcome:
         request = [

@@ -2,15 +2,18 @@
 
 import contextlib
 import inspect
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from typing import Any
 
 from . import _native, _threads
 from ._arguments import Names, names
+from ._class_reader import plan_of
+from ._classes import dotted_names
 from ._errors import InvalidError
 from ._state import State
 
 Accept = Callable[[State | None, State], object]
-Require = Mapping[str, Mapping[str, str] | Names]
+Require = Mapping[str, Mapping[str, str] | Names | type] | type | Iterable[type]
 
 
 class Acceptance:
@@ -19,16 +22,21 @@ class Acceptance:
     def __init__(self, require: Require | None, accept: Accept | None) -> None:
         if accept is not None and (not callable(accept) or inspect.iscoroutinefunction(accept)):
             raise InvalidError(f"accept: expected a function that is not async, found {accept!r}")
-        if require is not None and not isinstance(require, Mapping):
-            raise _misshapen(require)
-        self._required = {name: _fields(fields) for name, fields in (require or {}).items()}
+        given = _by_type(require)
+        self._classes: list[tuple[str, Any]] = [
+            (name, each) for name, each in given if isinstance(each, type)
+        ]
+        self._required = {name: {} if isinstance(each, type) else _fields(each) for name, each in given}
         self._accept = accept
         self._thread: int | None = None
 
     @property
     def required_fields(self) -> dict[str, list[str]]:
         """The dotted names in `require`, by type."""
-        return {name: list(fields) for name, fields in self._required.items()}
+        required = {name: list(fields) for name, fields in self._required.items()}
+        for name, cls in self._classes:
+            required[name] += dotted_names(cls)
+        return required
 
     @contextlib.contextmanager
     def starting(self) -> Iterator[_native.Candidates | None]:
@@ -72,11 +80,26 @@ class Acceptance:
                     return f"{name} has no field {field}"
                 if expected and not _is_spelled(*found, expected):
                     return f"{name}.{field} is {' '.join(found).strip()}, but the program expects {expected}"
+        for name, cls in self._classes:
+            try:
+                plan_of(cls, name, state.schema())
+            except InvalidError as error:
+                return str(error)
         return None
 
     def _objection(self, old: State | None, new: State) -> str | None:
         result = None if self._accept is None else self._accept(old, new)
         return None if result is None or result else f"accept returned {result}"
+
+
+def _by_type(require: Require | None) -> list[tuple[str, Any]]:
+    """Returns the names of types, each with a class or with fields."""
+    if require is None or isinstance(require, Mapping):
+        return list((require or {}).items())
+    classes = list(require) if isinstance(require, Iterable) else [require]
+    if not all(isinstance(cls, type) for cls in classes):
+        raise _misshapen(require)
+    return [(cls.__name__, cls) for cls in classes]
 
 
 def _fields(given: Mapping[str, str] | Names) -> dict[str, str]:
@@ -89,7 +112,7 @@ def _fields(given: Mapping[str, str] | Names) -> dict[str, str]:
 
 def _misshapen(given: object) -> InvalidError:
     examples = '{"Item": {"price": "Float64"}} or {"Item": ["price"]}'
-    return InvalidError(f"require: expected a dict such as {examples}, found {given!r}")
+    return InvalidError(f"require: expected a dict such as {examples}, or classes, found {given!r}")
 
 
 def _is_spelled(stored: str, label: str, text: str) -> bool:

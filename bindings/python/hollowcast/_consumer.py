@@ -64,6 +64,7 @@ def open(
             `"Airport.city"` stands for a sorted index of that name.
         require: Refuses versions that lack one of these types or fields, or in which a field has another type:
             `{"Item": {"price": "Float64", "added": "date"}}`, or `{"Item": ["price"]}` for fields of any type.
+            A dataclass or a pydantic model stands for its fields: `Item`, `[Item, Shop]` or `{"Item": Price}`.
             A field that the producer no longer writes is not refused, but logged and shown in `Consumer.status`.
         accept: A test that each version must pass before the program sees it. It gets the old `State` and the new
             one, and refuses by raising or by returning `False`. There is no old state at the start and on the way

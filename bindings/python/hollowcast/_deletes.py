@@ -2,10 +2,11 @@
 
 import operator
 from collections.abc import Iterable
+from enum import Enum, Flag
 from typing import Any, TypeAlias
 
 from ._table import GivenKey
-from ._values import Address, exact, spelled
+from ._values import Address, enum_text, exact, spelled
 
 Keys: TypeAlias = GivenKey | Iterable[GivenKey]
 
@@ -22,6 +23,8 @@ def cells_of(keys: Any) -> list[list[str]]:
 
 
 def _cell(value: Any) -> str:
+    if isinstance(value, Enum):
+        value = value.value if issubclass(type(value), int | Flag) else enum_text(value)
     if isinstance(value, str):
         return value
     value = exact(value)

@@ -3,7 +3,7 @@
 import sys
 from collections.abc import Iterable, Iterator
 from itertools import count, islice, repeat
-from typing import Any, Protocol, TypeAlias
+from typing import Any, ClassVar, Protocol, TypeAlias
 
 from ._pandas import from_pandas
 from ._table import Record
@@ -16,7 +16,15 @@ class ArrowStream(Protocol):
     def __arrow_c_stream__(self) -> object: ...
 
 
-Frame: TypeAlias = ArrowStream | Iterable[Record]
+class Dataclass(Protocol):
+    __dataclass_fields__: ClassVar[dict[str, Any]]
+
+
+class PydanticModel(Protocol):
+    def model_dump(self) -> dict[str, Any]: ...
+
+
+Frame: TypeAlias = ArrowStream | Iterable[Record] | Iterable[Dataclass | PydanticModel]
 
 
 def rows_of(frame: Any, typed: TypedValues) -> object:

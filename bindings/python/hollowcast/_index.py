@@ -1,13 +1,14 @@
 """Finds records by other fields than their key."""
 
+import builtins
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Literal, TypeAlias
+from typing import Any, Generic, Literal, TypeAlias, overload
 
 from . import _native
 from ._arguments import Names, names
 from ._errors import InvalidError
-from ._table import GivenField, Record, selection_of
+from ._table import GivenField, R, T, selection_of
 
 _Value: TypeAlias = GivenField | float | None
 IndexKey: TypeAlias = _Value | tuple[_Value, ...]
@@ -51,7 +52,7 @@ def definition_of(index: str | IndexDefinition) -> IndexDefinition:
     return IndexDefinition(index, type_name, field, "sorted")
 
 
-class Index:
+class Index(Generic[R]):
     """An index of `open`. That of a `Consumer` follows the dataset, and that of a `State` stays at its version.
 
     A key is a value, or a tuple with one for each field; `None` finds null. Values are given as for the keys of a
@@ -68,18 +69,22 @@ class Index:
     def __repr__(self) -> str:
         return f"<hollowcast.Index {self.name} on {self.type}>"
 
-    def select(self, fields: Names, *more: str) -> "Index":
+    @overload
+    def select(self, fields: builtins.type[T]) -> "Index[T]": ...
+    @overload
+    def select(self, fields: Names, *more: str) -> "Index": ...
+    def select(self, fields: Names | builtins.type, *more: str) -> "Index[Any]":
         """Returns this index with records that have only these top-level fields; see `Table.select`."""
         selected = Index(self.name, self._read)
-        selected._selection = selection_of(self._read(), self.type, [*names(fields), *more])
+        selected._selection = selection_of(self._read(), self.type, fields, more)
         return selected
 
-    def get(self, key: IndexKey) -> Record | None:
+    def get(self, key: IndexKey) -> R | None:
         """Returns a record with this key, or the innermost interval that contains this value, or `None`."""
         found = self._read().search(self.name, ("get", key, (), False, None), self._selection)
         return found[0] if found else None
 
-    def find(self, key: IndexKey, *, limit: int | None = None) -> list[Record]:
+    def find(self, key: IndexKey, *, limit: int | None = None) -> list[R]:
         """Returns the records with this key, in no particular order. A sorted index needs only the leading values.
 
         An index of intervals returns those that contain this value, the innermost first: the one that begins
@@ -89,7 +94,7 @@ class Index:
 
     def starting_with(
         self, key: IndexKey = (), *, reverse: bool = False, limit: int | None = None
-    ) -> list[Record]:
+    ) -> list[R]:
         """As `find` on a sorted index, but in order, and a text in the last value is a prefix. `()` finds all."""
         return self._read().search(self.name, ("starting_with", key, (), reverse, limit), self._selection)
 
@@ -100,7 +105,7 @@ class Index:
         *,
         reverse: bool = False,
         limit: int | None = None,
-    ) -> list[Record]:
+    ) -> list[R]:
         """Returns the records of a sorted index from `start` up to `stop`, which is left out, in order.
 
         Args:

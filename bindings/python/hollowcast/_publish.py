@@ -13,6 +13,7 @@ from ._deletes import Keys, cells_of
 from ._errors import InvalidError
 from ._frames import Frame, rows_of
 from ._notes import warning_of_notes
+from ._objects import Objects
 from ._values import TypedValues
 
 Limit: TypeAlias = int | str | Mapping[str, int | str] | None
@@ -101,10 +102,11 @@ def publish(
         url: As for `open`, like `bus`, `storage_options`, `state_dir`, `state_options` and `trust`.
         frame: A table of pandas, Polars, DuckDB, pyarrow or any other library with the Arrow C interface, or
             dicts of JSON values, bytes, dates, UUIDs and decimals. `{"Item": items, "Sale": sales}` publishes
-            several types in one version.
+            several types in one version. The objects of a dataclass or a pydantic model also are a frame, and
+            their class declares the fields.
         key: The key columns of a new type; `{"Item": "id", "Sale": ["shop", "day"]}` for several types.
         type: The name of the type. Default: the only type of the dataset. That of a new dataset is named
-            after it: `airports` gets `Airport`.
+            after it: `airports` gets `Airport`. That of objects is named after their class.
         mode: `"replace"` removes the records that the frame lacks. `"upsert"` keeps them, and `"merge"` also
             keeps the fields that the frame lacks.
         delete: Keys to remove after all other changes: `["EDDT", "EDDI"]`, `[("Bonn", 7)]` for a key of two
@@ -168,8 +170,14 @@ def publish(
         frame, options["mode"] = {}, "upsert"
     if delete is not None and options["mode"] == "replace":
         raise InvalidError('a frame with all records needs no `delete`: pass mode="upsert" or mode="merge"')
-    typed: dict[str | None, TypedValues] = {name or type: {} for name, _ in by_type(frame)}
-    frames = [(name or type, partial(rows_of, rows, typed[name or type])) for name, rows in by_type(frame)]
+    place = location(
+        url, storage_options, state_dir, state_options, trust=trust, signing_key=signing_key, bus=bus
+    )
+    objects = Objects([(name or type, rows) for name, rows in by_type(frame)], place, options)
+    if not isinstance(frame, Mapping):
+        type = objects.frames[0][0]
+    typed: dict[str | None, TypedValues] = {name: {} for name, _ in objects.frames}
+    frames = [(name, partial(rows_of, rows, typed[name])) for name, rows in objects.frames]
 
     def typed_values() -> list[tuple[str | None, tuple[tuple[str, ...], str]]]:
         return [(name, each) for name, values in typed.items() for each in values.items()]
@@ -177,11 +185,8 @@ def publish(
     options["deletes"] = [
         (name or type, cells_of(keys)) for name, keys in by_type(delete) if keys is not None
     ]
-    place = location(
-        url, storage_options, state_dir, state_options, trust=trust, signing_key=signing_key, bus=bus
-    )
     with warning_of_notes() as notes:
-        return publication(_native.publish(place, frames, typed_values, options, notes))
+        return publication(_native.publish(place, frames, typed_values, objects.declarations, options, notes))
 
 
 def native_options(arguments: Mapping[str, Any]) -> dict[str, Any]:
@@ -202,6 +207,7 @@ def native_options(arguments: Mapping[str, Any]) -> dict[str, Any]:
         "first_type": _type_of_dataset(given["url"]),
         "keys": [(name, names(fields)) for name, fields in by_type(given["key"] or {})],
         "deletes": [],
+        "declarations": None,
         "tags": {name: str(value) for name, value in (given["tags"] or {}).items()},
     }
 

@@ -3,11 +3,11 @@
 from abc import ABC, abstractmethod
 from collections.abc import Iterator
 from dataclasses import dataclass
-from typing import NamedTuple
+from typing import Any, NamedTuple, overload
 
 from . import _native
 from ._index import Index
-from ._table import GivenKey, Key, Table, describe_size
+from ._table import GivenKey, Key, T, Table, describe_size
 
 
 class Tables(ABC):
@@ -34,7 +34,14 @@ class Tables(ABC):
     def __iter__(self) -> Iterator[str]:
         return iter(self._read().types())
 
-    def __getitem__(self, name: str) -> Table:
+    @overload
+    def __getitem__(self, name: str) -> Table: ...
+    @overload
+    def __getitem__(self, name: type[T]) -> Table[T]: ...
+    def __getitem__(self, name: str | type) -> Table[Any]:
+        """A dataclass or a pydantic model stands for the type of its name, whose records become its objects."""
+        if isinstance(name, type):
+            return self[name.__name__].select(name)
         if name not in self._read().types():
             raise KeyError(f"no type {name} is loaded, only {', '.join(self)}")
         return Table(name, self._read)

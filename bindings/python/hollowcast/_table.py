@@ -5,11 +5,13 @@ import warnings
 from collections.abc import Callable, Iterable, Iterator
 from datetime import date, time
 from decimal import Decimal
-from typing import TYPE_CHECKING, Any, TypeAlias, TypeVar, overload
+from enum import Enum
+from typing import TYPE_CHECKING, Any, Generic, TypeAlias, TypeVar, overload
 from uuid import UUID
 
 from . import _native
 from ._arguments import Names, names
+from ._class_reader import selection_of_class
 from ._errors import InvalidError
 from ._notes import NoteWarning
 from ._pandas import HiddenFromPandas, key_in_column, to_pandas
@@ -18,15 +20,21 @@ from ._values import Address
 if TYPE_CHECKING:
     import pandas
     import pyarrow
+    import typing_extensions
 
 Key: TypeAlias = str | int | bytes | Address | tuple[str | int | bytes | Address, ...]
-GivenField: TypeAlias = str | int | bytes | Address | date | time | UUID | Decimal
+GivenField: TypeAlias = str | int | bytes | Address | date | time | UUID | Decimal | Enum
 GivenKey: TypeAlias = GivenField | tuple[GivenField, ...]
 Record: TypeAlias = dict[str, Any]
 T = TypeVar("T")
+# The type of the records. Before Python 3.13, only type checkers know defaults.
+if TYPE_CHECKING:
+    R = typing_extensions.TypeVar("R", default=Record)
+else:
+    R = TypeVar("R")
 
 
-class _Rows:
+class _Rows(Generic[R]):
     """The iterations of a `Table`."""
 
     def __init__(self, name: str, read: Callable[[], _native.State]) -> None:
@@ -41,16 +49,16 @@ class _Rows:
         """Iterates over the keys, in no particular order."""
         return self._in_parts(self._read().keys)
 
-    def values(self) -> Iterator[Record]:
+    def values(self) -> Iterator[R]:
         """Iterates over the records, in no particular order."""
         return self._values(self._read())
 
-    def items(self) -> Iterator[tuple[Key, Record]]:
+    def items(self) -> Iterator[tuple[Key, R]]:
         """Iterates over the keys with their records, in no particular order."""
         state = self._read()
         return zip(self._in_parts(state.keys), self._values(state))
 
-    def _values(self, state: _native.State) -> Iterator[Record]:
+    def _values(self, state: _native.State) -> Iterator[R]:
         return self._in_parts(lambda name, part: state.values(name, part, self._selection))
 
     def _in_parts(self, read: Callable[[str, int], list[T] | None]) -> Iterator[T]:
@@ -59,7 +67,7 @@ class _Rows:
             yield from part
 
 
-class Table(_Rows):
+class Table(_Rows[R]):
     """The records of one type, read like a dict from keys to records.
 
     A key of several fields is a tuple. A lookup also takes dates, times, UUIDs, decimals and the scalars of numpy.
@@ -72,7 +80,7 @@ class Table(_Rows):
     each lookup raises `ForeignKeyError` for a key of another one.
     """
 
-    keys = HiddenFromPandas(_Rows.keys)
+    keys = HiddenFromPandas(_Rows[Any].keys)
 
     def __repr__(self) -> str:
         size = describe_size(self._read(), self.name)
@@ -103,18 +111,24 @@ class Table(_Rows):
             raise InvalidError(f"the number of parts must be a power of two up to 64, found {count}")
         return self._read().part_of(self.name, key, count), count
 
-    def select(self, fields: Names, *more: str) -> "Table":
+    @overload
+    def select(self, fields: type[T]) -> "Table[T]": ...
+    @overload
+    def select(self, fields: Names, *more: str) -> "Table": ...
+    def select(self, fields: Names | type, *more: str) -> "Table[Any]":
         """Returns this table with records that have only these top-level fields, which is much faster to read.
 
         Call it once, as in `table.select("name", "city")` or with a list, and keep the result. Keys, filters,
         `sort` and a further `select` can still use all fields. A selected field that the producer no longer writes
         is logged and shown in `Consumer.status`.
 
+        With a dataclass or a pydantic model, as in `table.select(Airport)`, the records are objects of that class.
+
         Raises:
             InvalidError: The type has no such field. If a later version lacks it, each read raises this.
         """
         selected = Table(self.name, self._read)
-        selected._selection = selection_of(self._read(), self.name, [*names(fields), *more])
+        selected._selection = selection_of(self._read(), self.name, fields, more)
         return selected
 
     def __len__(self) -> int:
@@ -123,35 +137,41 @@ class Table(_Rows):
     def __contains__(self, key: object) -> bool:
         return self._read().contains(self.name, key)
 
-    def __getitem__(self, key: GivenKey) -> Record:
-        record = self._read().get(self.name, key, self._selection)
+    def __getitem__(self, key: GivenKey) -> R:
+        record: R | None = self._read().get(self.name, key, self._selection)
         if record is None:
             raise KeyError(key)
         return record
 
     @overload
-    def get(self, key: GivenKey) -> Record | None: ...
+    def get(self, key: GivenKey) -> R | None: ...
     @overload
-    def get(self, key: GivenKey, default: T) -> Record | T: ...
+    def get(self, key: GivenKey, default: T) -> R | T: ...
     def get(self, key: GivenKey, default: object = None) -> object:
         """Returns the record with this key, or `default`. A key of another type is a `TypeError`."""
         record = self._read().get(self.name, key, self._selection)
         return default if record is None else record
 
-    def __call__(self, key: Any) -> Record | None:
+    def __call__(self, key: Any) -> R | None:
         """Does the same as `get` for `Series.map(table)`. A gap in the column has no record."""
         key = key_in_column(key)
         return None if key is None else self.get(key)
 
-    def get_many(self, keys: Iterable[GivenKey]) -> list[Record | None]:
+    def get_many(self, keys: Iterable[GivenKey]) -> list[R | None]:
         """Returns the record or `None` for each key, all from the same version."""
         if isinstance(keys, str | bytes | Address):
             raise TypeError(f"expected several keys, found {keys!r}: pass a list, or call `get`")
         return self._read().get_many(self.name, list(keys), self._selection)
 
+    @overload
+    def find(self, *filters: str, sort: Names = (), limit: int | None = None) -> list[R]: ...
+    @overload
+    def find(
+        self, *filters: str, select: Names, sort: Names = (), limit: int | None = None
+    ) -> list[Record]: ...
     def find(
         self, *filters: str, select: Names = (), sort: Names = (), limit: int | None = None
-    ) -> list[Record]:
+    ) -> list[Any]:
         """Returns the records for which all filters hold, in the order of `sort` and then of their keys.
 
         Args:
@@ -159,7 +179,7 @@ class Table(_Rows):
                 `"name^=Kef"` (begins with), `"city~=ulm"` (any letter case), `"iata=null"`,
                 `"released.year=1972"` (nested), `"genres=Drama"` (any element of a list). Quote arbitrary text
                 as JSON: `f"name={json.dumps(name)}"`.
-            select: The top-level fields to return. Default: those of this table.
+            select: The top-level fields to return, as dicts. Default: the records of this table.
             sort: The fields to sort by. `"-elevation"` sorts downwards; null is always last.
             limit: The most records to return.
         """
@@ -217,9 +237,17 @@ def _arrow(
     return pyarrow.table(state.batches(name, search, selection))
 
 
-def selection_of(state: _native.State, type_name: str, fields: list[str]) -> _native.Selection:
+def selection_of(
+    state: _native.State, type_name: str, fields: Names | type, more: tuple[str, ...]
+) -> _native.Selection:
     """Selects each of the fields once, and raises at once if the state lacks one."""
-    selection = _native.Selection(list(dict.fromkeys(fields)))
+    if isinstance(fields, type):
+        if more:
+            raise InvalidError(
+                f"select: the class {fields.__name__} chooses the fields: omit the other names"
+            )
+        return selection_of_class(state, type_name, fields)
+    selection = _native.Selection(list(dict.fromkeys([*names(fields), *more])))
     state.check_selection(type_name, selection)
     return selection
 

@@ -6,6 +6,7 @@ import json
 import math
 from collections.abc import Callable, Iterable
 from decimal import Decimal
+from enum import Enum
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network
 from typing import Any, TypeAlias
 from uuid import UUID
@@ -90,6 +91,8 @@ def spelled(value: Any) -> tuple[str, str] | None:
 
 def key_field(value: Any, stored: str, label: str) -> object:
     """Converts a value for a key field of the type `stored`. One that does not suit the field stays as it is."""
+    if isinstance(value, Enum):
+        value = value.value if stored.startswith(("Int", "UInt")) else enum_text(value)
     text, kind = spelled(value) or ("", "")
     label = label.partition("(")[0]
     if stored == "Data":
@@ -99,6 +102,11 @@ def key_field(value: Any, stored: str, label: str) -> object:
             return text
         return str(value) if label in ("decimal", "ip") and hasattr(value, "__index__") else value
     return exact(value)
+
+
+def enum_text(member: Enum) -> str:
+    """Returns the text that stands for a member: its value if that is a text, and otherwise its name."""
+    return member.value if isinstance(member.value, str) else member.name
 
 
 def exact(value: Any) -> Any:

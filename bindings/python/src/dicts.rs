@@ -90,6 +90,27 @@ impl Dicts {
         Ok(cell.get_or_init(|| layout))
     }
 
+    /// Converts the fields of a record, in the order of `layout`. An unset member of a union is `None`.
+    #[inline]
+    pub(crate) fn values<'py>(
+        &self,
+        py: Python<'py>,
+        layout: &DictLayout,
+        record: StructReader<'_>,
+    ) -> Result<Vec<Bound<'py, PyAny>>> {
+        let mut converter = Converter { py, dicts: self, allowance: Allowance::RECORD };
+        let (record, mut values) = (PlannedStruct::record(record), Vec::with_capacity(layout.members.len()));
+        for member in &layout.members {
+            let value = if record.has(&member.field) {
+                record.get(&member.field, &mut converter.allowance)?
+            } else {
+                PlannedValue::Null
+            };
+            values.push(converter.object(value, member.label.as_ref())?);
+        }
+        Ok(values)
+    }
+
     /// Converts a record.
     #[inline]
     pub(crate) fn dict<'py>(

@@ -4,7 +4,9 @@
 
 mod acceptance;
 mod addresses;
+mod classes;
 mod consumer;
+mod description;
 mod descriptors;
 mod dicts;
 mod driver;
@@ -36,6 +38,7 @@ mod _native {
     use crate::{
         acceptance::{Candidates, Verdict},
         consumer::{Consumer, expect_end, metrics},
+        description::newest_schema,
         driver::Driver,
         embedded::{call_before_fork, leave_at_exit},
         executor::{Encoder, Task},

@@ -14,7 +14,8 @@ use hollowcast::{Dataset, Producer, Result, Schema, State};
 use hollowcast_records::describe::notes::{of_holds, of_publication, of_published_parts};
 use hollowcast_records::ingest::TextOptions;
 use hollowcast_records::publication::{
-    Checks, ColumnType, Content, Input, InputOptions, OptionsError, Publisher, Receipt, Rules, Typed,
+    Checks, ColumnType, Content, Declarations, Input, InputOptions, OptionsError, Publisher, Receipt, Rules,
+    Typed,
 };
 use pyo3::prelude::*;
 
@@ -42,6 +43,8 @@ pub(crate) struct Options {
     /// The type of a frame without one, if the dataset is new.
     first_type: String,
     keys: ByType<Vec<String>>,
+    /// The schema that the classes of objects declare.
+    declarations: Option<String>,
     no_key: bool,
     mode: String,
     columns: Vec<String>,
@@ -85,7 +88,8 @@ pub(crate) fn publish(
     location: Location,
     frames: ByType<Bound<'_, PyAny>>,
     typed_values: &Bound<'_, PyAny>,
-    options: Options,
+    declarations: &Bound<'_, PyAny>,
+    mut options: Options,
     notes: &Notes,
 ) -> Result<Outcome, Failure> {
     note_directory(py, location.state_directory());
@@ -94,6 +98,7 @@ pub(crate) fn publish(
     let frames = frames.collect::<Result<_, Failure>>()?;
     // They are known only after the frames were read.
     let typed: ByType<TypedValue> = typed_values.call0()?.extract()?;
+    options.declarations = declarations.call0()?.extract()?;
     run(py, RELEASE, async |interrupt| {
         location
             .announcing(async |bus| {
@@ -207,7 +212,9 @@ impl Options {
         rules.max_field_change = parse("max_field_change", &self.max_field_change)?;
         rules.unique = parse("unique", &self.unique)?;
         rules.no_overlap = parse("no_overlap", &self.no_overlap)?;
+        let declarations = self.declarations.as_deref().map(|lines| Declarations::parse("classes", lines));
         Ok(Publisher::new(self.input_options()?)
+            .declarations(declarations.transpose()?)
             .warnings(move |note| notes.add([note]))
             .checks(checks)
             .rules(rules)

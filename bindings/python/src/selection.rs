@@ -8,17 +8,25 @@ use hollowcast::schema::{Field, Schema, StructIndex};
 use hollowcast::state::{Row, Table};
 use hollowcast::wire::StructReader;
 use pyo3::prelude::*;
-use pyo3::types::PyDict;
 
+use crate::classes::ClassPlan;
+use crate::description::describe;
 use crate::dicts::{DictLayout, Dicts};
 use crate::error::{Failure, Result};
 
 static ALL_POINTERS: Wanted = Wanted::ALL;
 
-/// The names of some top-level fields of one type. It serves all versions, and keeps none in memory.
+/// What chooses the fields.
+enum Choice {
+    Names(Vec<String>),
+    /// A function from the description of a schema to a [`ClassPlan`].
+    Class(Py<PyAny>),
+}
+
+/// Some top-level fields of one type. It serves all versions, and keeps none in memory.
 #[pyclass(frozen, module = "hollowcast._native")]
 pub(crate) struct Selection {
-    pub(crate) fields: Vec<String>,
+    choice: Choice,
     /// For the schema that was read last. No code of Python runs while this is locked.
     compiled: Mutex<Option<Arc<CompiledSelection>>>,
 }
@@ -30,7 +38,12 @@ impl Selection {
         if fields.is_empty() {
             return Err(Failure::invalid("select: expected the name of at least one field"));
         }
-        Ok(Self { fields, compiled: Mutex::default() })
+        Ok(Self { choice: Choice::Names(fields), compiled: Mutex::default() })
+    }
+
+    #[staticmethod]
+    fn of_class(plan: Py<PyAny>) -> Self {
+        Self { choice: Choice::Class(plan), compiled: Mutex::default() }
     }
 }
 
@@ -49,9 +62,19 @@ impl Selection {
         {
             return Ok(Arc::clone(last));
         }
-        let compiled = CompiledSelection::new(py, dicts, state.schema(), table, &self.fields)?;
-        state.name_fields(table.name(), self.fields.clone());
-        *self.locked() = Some(Arc::clone(&compiled));
+        let compile = |fields: &[String]| CompiledSelection::new(py, dicts, state.schema(), table, fields);
+        let compiled = Arc::new(match &self.choice {
+            Choice::Names(fields) => compile(fields)?,
+            Choice::Class(plan) => {
+                let class: ClassPlan = plan.bind(py).call1((describe(state.schema()),))?.extract()?;
+                let compiled = compile(&class.fields)?;
+                CompiledSelection { class: Some(class), ..compiled }
+            }
+        });
+        let named = compiled.class.as_ref().map_or(&compiled.fields, |class| &class.dotted_names);
+        state.name_fields(table.name(), named.clone());
+        // It is dropped after the lock, because it owns objects of Python.
+        let _replaced = self.locked().replace(Arc::clone(&compiled));
         Ok(compiled)
     }
 
@@ -65,6 +88,9 @@ pub(crate) struct CompiledSelection {
     schema: Arc<Schema>,
     wanted: Wanted,
     layout: DictLayout,
+    pub(crate) fields: Vec<String>,
+    /// Makes objects instead of dicts.
+    class: Option<ClassPlan>,
 }
 
 impl CompiledSelection {
@@ -74,12 +100,12 @@ impl CompiledSelection {
         schema: &Arc<Schema>,
         table: &Table,
         names: &[String],
-    ) -> Result<Arc<Self>> {
+    ) -> Result<Self> {
         let (structure, positions) = (structure_of(schema, table), positions(schema, table, names)?);
         let fields = positions.iter().map(|at| &schema.structure(structure).fields[*at]);
         let wanted = table.wanted(schema, fields);
         let layout = dicts.layout(py, structure, positions.into_iter())?;
-        Ok(Arc::new(Self { schema: Arc::clone(schema), wanted, layout }))
+        Ok(Self { schema: Arc::clone(schema), wanted, layout, fields: names.to_vec(), class: None })
     }
 }
 
@@ -99,15 +125,18 @@ impl RecordMaker<'_> {
     }
 
     #[inline]
-    pub(crate) fn make<'py>(&self, py: Python<'py>, record: StructReader<'_>) -> Result<Bound<'py, PyDict>> {
+    pub(crate) fn make<'py>(&self, py: Python<'py>, record: StructReader<'_>) -> Result<Bound<'py, PyAny>> {
         match self {
-            Self::Whole(dicts, layout) => dicts.dict(py, layout, record),
-            Self::Selected(dicts, selection) => dicts.dict(py, &selection.layout, record),
+            Self::Whole(dicts, layout) => Ok(dicts.dict(py, layout, record)?.into_any()),
+            Self::Selected(dicts, selection) => match &selection.class {
+                Some(class) => Ok(class.object(py, dicts.values(py, &selection.layout, record)?)?),
+                None => Ok(dicts.dict(py, &selection.layout, record)?.into_any()),
+            },
         }
     }
 
     /// Converts the rows that a search has found, from their packed form if they have one.
-    pub(crate) fn make_all<'py>(&self, py: Python<'py>, rows: &[Row<'_>]) -> Result<Vec<Bound<'py, PyDict>>> {
+    pub(crate) fn make_all<'py>(&self, py: Python<'py>, rows: &[Row<'_>]) -> Result<Vec<Bound<'py, PyAny>>> {
         let make = |row: &Row<'_>| {
             py.check_signals()?;
             row.with_pointers(self.wanted(), |record| self.make(py, record))

@@ -11,7 +11,6 @@ use hollowcast_records::export::Exporter;
 use hollowcast_records::filter::{Condition, Found, Query, warning};
 use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
-use pyo3::types::PyDict;
 use rayon::prelude::*;
 
 use crate::error::{Failure, Result};
@@ -60,6 +59,16 @@ impl State {
         self.state.unfilled_fields()
     }
 
+    /// Describes the schema as JSON.
+    fn schema(&self) -> String {
+        crate::description::describe(self.state.schema())
+    }
+
+    /// Returns a number that differs for any two schemas that are in memory.
+    fn schema_id(&self) -> usize {
+        Arc::as_ptr(self.state.schema()).addr()
+    }
+
     fn types(&self) -> Vec<&str> {
         self.state.tables().iter().map(|table| table.name()).collect()
     }
@@ -97,7 +106,7 @@ impl State {
         name: &str,
         key: &Bound<'py, PyAny>,
         selection: Option<&Selection>,
-    ) -> Result<Option<Bound<'py, PyDict>>> {
+    ) -> Result<Option<Bound<'py, PyAny>>> {
         let table = self.table(name)?;
         self.record(table, key, &self.maker(key.py(), table, selection)?)
     }
@@ -108,7 +117,7 @@ impl State {
         name: &str,
         keys: Objects<'py>,
         selection: Option<&Selection>,
-    ) -> Result<Vec<Option<Bound<'py, PyDict>>>> {
+    ) -> Result<Vec<Option<Bound<'py, PyAny>>>> {
         let table = self.table(name)?;
         let maker = self.maker(py, table, selection)?;
         let encode = |key| key::with_bytes(key, self.state.schema(), table, <[u8]>::to_vec);
@@ -154,7 +163,7 @@ impl State {
     ) -> Result<Option<Objects<'py>>> {
         let table = self.table(name)?;
         let maker = self.maker(py, table, selection)?;
-        let make = |row: Row<'_>| Ok(maker.make(py, row.reader())?.into_any());
+        let make = |row: Row<'_>| maker.make(py, row.reader());
         table.parts().nth(part).map(|rows| rows.map(make).collect()).transpose()
     }
 
@@ -178,13 +187,13 @@ impl State {
         name: &str,
         search: Search,
         selection: Option<&Selection>,
-    ) -> Result<Vec<Bound<'py, PyDict>>> {
+    ) -> Result<Vec<Bound<'py, PyAny>>> {
         let (table, dicts) = (self.table(name)?, &*self.reading.dicts);
         let maker = if search.select.is_empty() {
             self.maker(py, table, selection)?
         } else {
             let compiled = CompiledSelection::new(py, dicts, self.state.schema(), table, &search.select)?;
-            RecordMaker::Selected(dicts, compiled)
+            RecordMaker::Selected(dicts, Arc::new(compiled))
         };
         maker.make_all(py, &answer(py, &self.sorted_query(name, &search)?)?.rows)
     }
@@ -199,7 +208,7 @@ impl State {
         index: &str,
         question: Question<'py>,
         selection: Option<&Selection>,
-    ) -> Result<Vec<Bound<'py, PyDict>>> {
+    ) -> Result<Vec<Bound<'py, PyAny>>> {
         let index = Declared::named(&self.state, index)?;
         let (schema, table) = (self.state.schema(), self.table(index.type_name())?);
         let rows = index.rows((schema, structure_of(schema, table)), &question)?;
@@ -214,10 +223,12 @@ impl State {
         selection: Option<&Selection>,
     ) -> Result<Batches> {
         let fields = match selection {
-            Some(selection) if search.select.is_empty() => &selection.fields,
-            _ => &search.select,
+            Some(selection) if search.select.is_empty() => {
+                selection.compiled(py, &self.reading.dicts, &self.state, self.table(name)?)?.fields.clone()
+            }
+            _ => search.select.clone(),
         };
-        let positions = positions(self.state.schema(), self.table(name)?, fields)?;
+        let positions = positions(self.state.schema(), self.table(name)?, &fields)?;
         compute(py, |interrupt| {
             let rows = match (&search.filters[..], &search.sort[..], search.limit) {
                 ([], [], None) => self.table(name)?.rows().collect(),
@@ -278,7 +289,7 @@ impl State {
         table: &Table,
         key: &Bound<'py, PyAny>,
         maker: &RecordMaker<'_>,
-    ) -> Result<Option<Bound<'py, PyDict>>> {
+    ) -> Result<Option<Bound<'py, PyAny>>> {
         let read =
             |bytes: &[u8]| table.read_by_key(bytes, maker.wanted(), |record| maker.make(key.py(), record));
         self.look_up(table, key, read)?.transpose()

@@ -80,7 +80,8 @@ fn name(term: &Term) -> Option<String> {
         },
         Term::PlanOption => "`plan`".into(),
         Term::Type(name) => format!("type={name:?}"),
-        Term::DeleteOption | Term::WidenOption => return None,
+        Term::WidenOption => "widen=True".into(),
+        Term::DeleteOption => return None,
         _ => return None,
     })
 }

@@ -57,7 +57,12 @@ def test_the_benchmark_runs(repository, monkeypatch):
 
 
 @pytest.mark.parametrize(
-    "tool", ["ruff format --check", "ruff check", "mypy hollowcast examples benches/on_spark.py"]
+    "tool",
+    [
+        "ruff format --check",
+        "ruff check",
+        "mypy hollowcast examples benches/on_spark.py tests/typed_program.py",
+    ],
 )
 def test_the_sources_pass(repository, tool):
     command = [repository / "scripts/python-tool.sh", *tool.split()]

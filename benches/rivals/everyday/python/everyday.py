@@ -6,6 +6,7 @@ import re
 import sys
 import time
 from collections.abc import Callable
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -29,6 +30,17 @@ class Trial(NamedTuple):
     records: int = 1
 
 
+@dataclass
+class Three:
+    name: str
+    group: str
+    number: int
+
+
+def three_of(struct: Any) -> Any:
+    return len(struct.name) + len(struct.group) + struct.number
+
+
 def three(record: Any) -> Any:
     return len(record["name"]) + len(record["group"]) + record["number"]
 
@@ -46,9 +58,11 @@ def hollowcast_trials(build: Path, folder: Path, form: str, keys: list[str]) -> 
     consumer = hollowcast.open(folder / form, indexes=definition, state_dir=build / f"state-{form}")
     whole, index = consumer["Item"], consumer.index("name").select(THREE)
     selected, with_last = whole.select(THREE), whole.select(LAST)
+    objects = whole.select(Three)
     names, above_limit = lines(folder / "names.txt"), f"number>{lines(folder / 'limit.txt')[0]}"
     return [
         Trial("three", form, lambda at: three(selected[keys[at]])),
+        Trial("class", form, lambda at: three_of(objects[keys[at]])),
         Trial("last", form, lambda at: last(with_last[keys[at]])),
         Trial("whole", form, lambda at: three(whole[keys[at]])),
         Trial("batch", form, lambda at: sum(map(three, selected.get_many(keys[at : at + BATCH]))), BATCH),
@@ -80,9 +94,6 @@ def lmdb_trials(database: Any, keys: list[str]) -> list[Trial]:
         with database.begin(buffers=True) as transaction:
             return decode(transaction.get(keys[at].encode()))
 
-    def three_of(struct: Any) -> Any:
-        return len(struct.name) + len(struct.group) + struct.number
-
     def last_of(struct: Any) -> Any:
         return len(struct.name) + len(struct.note) + struct.number
 
@@ -92,6 +103,7 @@ def lmdb_trials(database: Any, keys: list[str]) -> list[Trial]:
 
     return [
         Trial("three", "LMDB", lambda at: three_of(get(at, decode_three))),
+        Trial("class", "LMDB", lambda at: three_of(get(at, decode_three))),
         Trial("last", "LMDB", lambda at: last_of(get(at, decode_last))),
         Trial("whole", "LMDB", lambda at: three(get(at, decode_whole))),
         Trial("batch", "LMDB", batch, BATCH),

@@ -1,0 +1,177 @@
+"""Matches a class with a stored type, and turns the values of its records into objects."""
+
+import functools
+import inspect
+from collections.abc import Callable
+from typing import Any, NamedTuple
+
+from . import _native, _scalars
+from ._classes import CACHED_CLASSES, Hint, Member, Misfit, dotted_names, members_of
+from ._errors import InvalidError
+from ._log import logger
+from ._scalars import Convert, same
+from ._stored import Schema, Stored, Struct
+from ._values import enum_text
+
+
+class ClassPlan(NamedTuple):
+    """Tells the extension how to read a class in one schema.
+
+    Attributes:
+        fields: The top-level fields whose values `make` takes.
+        dotted_names: All fields that the program reads.
+        constructor: The class, if it can take those values as they are. That is much faster than `make`.
+        are_optional: For each field, whether `constructor` can also take its null.
+    """
+
+    fields: list[str]
+    dotted_names: list[str]
+    make: Callable[..., object]
+    constructor: type | None
+    are_optional: list[bool]
+
+
+def selection_of_class(state: _native.State, type_name: str, cls: Any) -> _native.Selection:
+    """Raises `InvalidError` at once if the class does not fit the state."""
+    selection = _selection(cls, type_name, state.schema_id())
+    state.check_selection(type_name, selection)
+    return selection
+
+
+@functools.lru_cache(CACHED_CLASSES)
+def _selection(cls: Any, type_name: str, _schema_id: int) -> _native.Selection:
+    """A selection keeps the plan for one schema, so two datasets must not share it."""
+    return _native.Selection.of_class(functools.partial(plan_of, cls, type_name))
+
+
+@functools.lru_cache(CACHED_CLASSES)
+def plan_of(cls: Any, type_name: str, schema: str) -> ClassPlan:
+    """Raises `InvalidError` with the name of a field that does not fit."""
+    reader = _Matcher().reader_of(cls, Schema(schema).types[type_name])
+    members = [member for member, _ in reader.steps]
+
+    def make(*values: object) -> object:
+        try:
+            return reader.from_values(values)
+        except Misfit as error:
+            raise InvalidError(f"cannot read {error}") from error.__cause__
+
+    parameters = inspect.signature(cls).parameters.values()
+    positional = [each.name for each in parameters if each.kind is each.POSITIONAL_OR_KEYWORD]
+    is_in_order = positional[: len(members)] == [member.argument for member in members]
+    constructor = cls if is_in_order and all(convert is same for _, convert in reader.steps) else None
+    are_optional = [member.hint.is_optional for member in members]
+    return ClassPlan([member.name for member in members], dotted_names(cls), make, constructor, are_optional)
+
+
+class _ObjectReader:
+    def __init__(self, cls: Any) -> None:
+        self._class = cls
+        self.steps: list[tuple[Member, Convert]] = []
+
+    def from_dict(self, record: dict[str, Any]) -> object:
+        return self.from_values(tuple(record.get(member.name) for member, _ in self.steps))
+
+    def from_values(self, values: tuple[object, ...]) -> object:
+        arguments = {}
+        for (member, convert), value in zip(self.steps, values):
+            try:
+                if value is not None:
+                    arguments[member.argument] = convert(value)
+                elif member.hint.is_optional or not member.has_default:
+                    arguments[member.argument] = _null(member.hint)
+            except Misfit:
+                raise
+            except (TypeError, ValueError, ArithmeticError) as error:
+                raise Misfit(f"{self._class.__name__}.{member.attribute}: {error}") from error
+        return self._class(**arguments)
+
+
+def _null(hint: Hint) -> object:
+    if hint.is_optional:
+        return None
+    if hint.kind in ("list", "map"):
+        return hint.type()
+    raise ValueError(f"found null; declare it as `{hint} | None`")
+
+
+class _Matcher:
+    def __init__(self) -> None:
+        # A class may contain itself.
+        self._readers: dict[tuple[type, Struct], _ObjectReader] = {}
+
+    def reader_of(self, cls: Any, struct: Struct) -> _ObjectReader:
+        if known := self._readers.get((cls, struct)):
+            return known
+        reader = self._readers[cls, struct] = _ObjectReader(cls)
+        for member in members_of(cls):
+            place = f"{cls.__name__}.{member.attribute}"
+            lack = f"{struct.name} has no field {member.name}, only {', '.join(struct.fields)}"
+            if stored := struct.fields.get(member.name):
+                reader.steps.append((member, self._value(member.hint, stored, place)))
+            elif member.has_default:
+                logger.warning("%s gets its default, because %s", place, lack)
+            else:
+                raise InvalidError(f"{lack}: rename {place}, or give it a default")
+        if not reader.steps:
+            raise InvalidError(f"{struct.name} has none of the fields of the class {cls.__name__}")
+        return reader
+
+    def _value(self, hint: Hint, stored: Stored, place: str) -> Convert:
+        """Returns the conversion of a value that is not null."""
+        if not (convert := self._conversion(hint, stored, place)):
+            advice = "change the annotation, or the type of the column"
+            raise InvalidError(f"{place} is stored as {stored}, but the class expects {hint}: {advice}")
+        return (lambda value: _scalars.literal(hint, convert(value))) if hint.literals else convert
+
+    def _nullable(self, hint: Hint, stored: Stored, place: str) -> Convert:
+        convert = self._value(hint, stored, place)
+        return lambda value: _null(hint) if value is None else convert(value)
+
+    def _conversion(self, hint: Hint, stored: Stored, place: str) -> Convert | None:
+        match hint.kind:
+            case "json":
+                return same
+            case "list" | "map" if _scalars.is_json_container(hint, stored):
+                return functools.partial(_scalars.checked, hint.type)
+            case "class" if stored.struct and not stored.lists:
+                return self.reader_of(hint.type, stored.struct).from_dict
+            case "list" if stored.lists and not (stored.entry and stored.label == "map"):
+                element = self._nullable(hint.inner[0], stored.element, place)
+                return lambda values: hint.type(map(element, values))
+            case "map":
+                return self._map(hint, stored, place)
+            case "enum":
+                return _enum(hint, stored)
+        return _scalars.reader(hint, stored)
+
+    def _map(self, hint: Hint, stored: Stored, place: str) -> Convert | None:
+        key_hint, value_hint = hint.inner
+        if stored.struct and not stored.lists and key_hint.kind == "str":
+            # Objects from JSON have become a struct, with null for the keys that a record lacks.
+            fields = {
+                name: self._value(value_hint, each, place) for name, each in stored.struct.fields.items()
+            }
+            return lambda record: {
+                name: fields[name](each) for name, each in record.items() if each is not None
+            }
+        if not stored.entry:
+            return None
+        (key_name, stored_key), (value_name, stored_value) = stored.entry.items()
+        value = self._nullable(value_hint, stored_value, place)
+        if stored.label != "map":
+            key = self._nullable(key_hint, stored_key, place)
+            return lambda entries: {key(entry[key_name]): value(entry[value_name]) for entry in entries}
+        # The keys of this map are texts, whatever they stand for.
+        meant = _scalars.new_field(key_hint)
+        key, parse = self._value(key_hint, meant, place), int if meant.is_integer else str
+        return lambda entries: {key(parse(name)): value(each) for name, each in entries.items()}
+
+
+def _enum(hint: Hint, stored: Stored) -> Convert | None:
+    form = _scalars.enum_form(hint, stored)
+    if not (read := _scalars.reader(form, stored)):
+        return None
+    by_text = {enum_text(member): member for member in hint.type}
+    # The class words the error for an unknown value, or finds a member with `_missing_`.
+    return lambda value: by_text[value] if value in by_text else hint.type(read(value))

@@ -1,0 +1,236 @@
+"""Dataclasses and pydantic models. The command line writes what they read, and reads what they write."""
+
+import json
+import time as clock
+from dataclasses import dataclass, field, make_dataclass, replace
+from datetime import date, datetime, time, timedelta, timezone
+from decimal import Decimal
+from enum import Enum, IntEnum
+from ipaddress import IPv4Address, IPv6Address
+from pathlib import Path
+from typing import Any, Literal
+from uuid import UUID
+
+import pydantic
+import pytest
+
+import hollowcast
+from hollowcast import InvalidError
+
+Color = Enum("Color", {"RED": "red"})
+Grade = Enum("Grade", ["GOOD"])
+Level = IntEnum("Level", {"LOW": 0})
+ID = "00000000-0000-0000-0000-000000000007"
+
+
+@dataclass(frozen=True)
+class Part:
+    name: str
+    parts: "tuple[Part, ...]" = ()
+
+
+@dataclass
+class Item:
+    id: int
+    price: float
+
+
+# An annotation, a value, and its export.
+VALUES = [
+    (bool, True, True),
+    (int | None, None, None),
+    (float, float("inf"), "Infinity"),
+    (bytes, b"\0\xff", "AP8="),
+    (date, date(2026, 3, 4), "2026-03-04"),
+    (datetime, datetime.fromisoformat("2026-03-04T06:00:00.500+01:00"), "2026-03-04T05:00:00.500Z"),
+    (list[datetime], [datetime.fromisoformat("2026-03-04T06:00")], ["2026-03-04T06:00:00"]),
+    (time, time(5, 6, 7), "05:06:07"),
+    (timedelta, timedelta(seconds=-30), -30_000_000),
+    (Decimal, Decimal("12345678901234567890.25"), "12345678901234567890.25"),
+    (UUID, UUID(ID), ID),
+    (IPv4Address | IPv6Address, IPv6Address("::1"), "::1"),
+    (Color, Color.RED, "red"),
+    (Grade, Grade.GOOD, "GOOD"),
+    (Level, Level.LOW, 0),
+    (Literal["a", "b"], "b", "b"),
+    (set[int], {10, 9}, [9, 10]),
+    (frozenset[date], frozenset([date(2026, 3, 4)]), ["2026-03-04"]),
+    (list[str | None], ["a", None], ["a", None]),
+    (dict[int, timedelta | None], {7: timedelta(0), 8: None}, {"7": 0, "8": None}),
+    (list[dict[Color, int]], [{Color.RED: 1}], [{"red": 1}]),
+    (dict[str, Any], {"a": [1], "b": "1"}, {"a": [1], "b": "1"}),
+    (Part, Part("a", (Part("b"),)), {"name": "a", "parts": [{"name": "b", "parts": []}]}),
+]
+
+
+def dataclass_of(**annotations):
+    return make_dataclass("Item", annotations.items())
+
+
+def model_of(**annotations):
+    return pydantic.create_model("Item", **{name: (each, ...) for name, each in annotations.items()})
+
+
+@pytest.fixture
+def publish_json(command):
+    def publish(record, *options):
+        Path("items.jsonl").write_text(json.dumps({"id": 1, **record}))
+        command("publish", "./items", "Item=items.jsonl", "--key=id", *options)
+
+    return publish
+
+
+@pytest.mark.parametrize(("class_of", "packed"), [(dataclass_of, True), (model_of, False)])
+def test_each_type_returns_equal(command, class_of, packed):
+    annotations, values, exported = (
+        {f"v_{at}": each for at, each in enumerate(column)} for column in zip(*VALUES)
+    )
+    cls = class_of(id=int, **annotations)
+    item = cls(id=1, **values)
+    hollowcast.publish("items", iter([item]), key="id", packed_snapshots=packed)
+    assert json.loads(command("get", "./items", "1")) == {"id": 1, **exported}
+    found = hollowcast.open("items", require=cls)[cls][1]
+    assert found == item
+    assert [type(getattr(found, name)) for name in values] == [type(each) for each in values.values()]
+    assert not hollowcast.publish("items", [found]).published
+
+
+def test_a_class_reads_and_continues_the_types_of_a_file(publish_json):
+    record = {"wait": 30_000, "price": 19.5, "small": 3, "blob": "AP8=", "rest": {"a": 1}, "net": 0.1}
+    columns = ["wait=duration(ms)", "price=decimal(9,2)", "small=Int8", "blob=bytes", "rest=json"]
+    publish_json(record, *(f"--column={column}" for column in columns))
+    cls = dataclass_of(id=int, wait=timedelta, price=Decimal, small=int, blob=bytes, rest=dict, net=Decimal)
+    items = hollowcast.open("items")
+    item = items[cls][1]
+    assert item == cls(1, timedelta(seconds=30), Decimal("19.5"), 3, b"\0\xff", {"a": 1}, Decimal("0.1"))
+    assert (str(item.price), items["Item"][1]["wait"]) == ("19.50", 30_000)
+    assert not hollowcast.publish("items", [item]).published
+    for name, value in {"wait": timedelta(microseconds=1), "price": Decimal("0.001"), "small": 300}.items():
+        with pytest.raises(InvalidError, match=name):
+            hollowcast.publish("items", [replace(item, **{name: value})])
+    assert hollowcast.publish("items", [replace(item, small=300)], widen=True).published
+
+
+def test_a_class_reads_and_continues_groups_and_enums(command):
+    Path("item.capnp").write_text("""@0xd2f4a1c35b7e9081; using import "/hollowcast.capnp".key;
+        enum Color { blue @0; red @1; }
+        struct Item $key(["id"]) { id @0 :UInt8; look :group { color @1 :Color; } }""")
+    Path("items.jsonl").write_text('{"id":1,"look":{"color":"red"}}')
+    command("publish", "./items", "items.jsonl", "--schema=item.capnp")
+    item = hollowcast.open("items")[dataclass_of(id=int, look=dataclass_of(color=Color))][1]
+    assert item.look.color is Color.RED
+    assert not hollowcast.publish("items", [item]).published
+
+
+def test_nanoseconds_are_cut_off(publish_json):
+    publish_json({"at": "2026-03-04T00:00:00.123456789Z"}, "--column=at=timestamp(ns,utc)")
+    found = hollowcast.open("items")[dataclass_of(at=datetime)][1]
+    assert found.at == datetime(2026, 3, 4, 0, 0, 0, 123456, timezone.utc)
+
+
+def test_each_read_returns_objects():
+    items = [Item(1, 1.5), Item(2, 2.5)]
+    hollowcast.publish("items", items, key="id")
+    consumer = hollowcast.open("items", indexes="Item.price")
+    table, index = consumer.state()[Item], consumer.index("Item.price").select(Item)
+    assert table.get_many([2, 3]) == [table.get(2), table.get(3)] == [items[1], None]
+    assert table.find("price>0") == index.range() == items
+    assert dict(table.items()) == {1: index.get(1.5), 2: items[1]}
+    cost = make_dataclass("Cost", [("price", float)], kw_only=True, slots=True)
+    assert consumer["Item"].select(cost)[1] == cost(price=1.5)
+    assert table.select(cost).to_arrow().column_names == ["price"]
+
+
+def test_a_misfit_is_refused_by_name_at_the_start(publish_json):
+    publish_json(
+        {"wait": 30, "count": 1, "day": "2026-03-04", "size": {"cm": 1.5}}, "--column=wait=duration(ms)"
+    )
+    for annotations, reason in [
+        ({"wait": int}, r"Item.wait is stored as Int64 duration\(ms\), but the class expects int"),
+        ({"count": timedelta}, "Item.count is stored as Int64, but the class expects timedelta"),
+        ({"day": date}, "Item.day is stored as Text"),
+        ({"size": make_dataclass("Size", [("cm", int)])}, "Size.cm is stored as Float64"),
+        ({"cost": int}, "Item has no field cost"),
+        ({"count": int | str}, r"Item.count has the type int \| str"),
+        ({"count": "Unknown"}, "annotations of Item: name 'Unknown'"),
+    ]:
+        with pytest.raises(InvalidError, match=reason):
+            hollowcast.open("items", require=[dataclass_of(**annotations)])
+
+
+def test_nulls_defaults_and_unknown_members(publish_json, caplog):
+    publish_json({"note": None, "color": "pink"}, "--column=note=Text")
+    items = hollowcast.open("items")
+    lenient = make_dataclass("Item", [("note", str, field(default="-")), ("later", int, field(default=7))])
+    assert items[lenient][1] == lenient("-", 7)
+    assert "Item.later gets its default" in caplog.text
+    with pytest.raises(InvalidError, match="Item.note: found null"):
+        items[dataclass_of(note=str)][1]
+    with pytest.raises(InvalidError, match="Item.color: 'pink' is not a valid Color"):
+        items[dataclass_of(color=Color)][1]
+
+
+def test_a_table_follows_another_unit_and_require_refuses_none(publish_json):
+    rule = make_dataclass("Rule", [("wait", timedelta)])
+    publish_json({"wait": 30}, "--column=wait=duration(s)")
+    items = hollowcast.open("items", require={"Item": rule})
+    table = items["Item"].select(rule)
+    publish_json({"wait": 30}, "--column=wait=duration(ms)", "--drop-type=Item")
+    items.refresh()
+    publish_json({"wait": 30}, "--drop-type=Item")
+    with pytest.raises(InvalidError, match="Rule.wait"):
+        items.refresh()
+    assert table[1].wait == timedelta(milliseconds=30)
+
+
+def test_a_class_names_its_fields_to_the_fleet(publish_json, command):
+    publish_json({"price": 1, "size": {"cm": 1, "kg": 2}})
+    with hollowcast.open("items", name="shop", require=dataclass_of(size=dataclass_of(cm=int))):
+        deadline = clock.monotonic() + 60
+        while "shop" not in (listing := command("schema", "./items", "--readers", "--json")):
+            assert clock.monotonic() < deadline
+    read = {
+        each["name"].rpartition(".")[2]
+        for each in json.loads(listing)["types"][0]["fields"]
+        if each["readers"]
+    }
+    assert read - {"id", "size"} == {"cm"}
+
+
+def test_a_model_keeps_its_aliases_and_exclusions(command):
+    class Paint(pydantic.BaseModel, strict=True):
+        grade: Grade = pydantic.Field(alias="Grade No.")
+        secret: str = pydantic.Field("", exclude=True)
+
+    hollowcast.publish("paints", [Paint(**{"Grade No.": Grade.GOOD, "secret": "x"})], key="grade")
+    assert json.loads(command("get", "./paints", "GOOD")) == {"Grade No.": "GOOD"}
+    assert hollowcast.open("paints")[Paint][Grade.GOOD].grade is Grade.GOOD
+
+
+def test_objects_are_upserted_beside_deletes_and_other_types():
+    hollowcast.publish(
+        "shop", {"Item": [Item(1, 1), Item(2, 2)], "Part": [Part("a")]}, key={"Item": "id", "Part": "name"}
+    )
+    assert hollowcast.publish("shop", [Item(3, 3)], mode="upsert", delete=[1]).types["Item"] == (2, 1, 1, 0)
+    emptied = hollowcast.publish("shop", {"Part": [], "Item": [Item(3, 3)]}, allow_empty=True)
+    assert {name: counts.records for name, counts in emptied.types.items()} == {"Item": 1, "Part": 0}
+
+
+def test_bad_objects_publish_nothing():
+    with pytest.raises(InvalidError, match="Item needs a key"):
+        hollowcast.publish("items", [Item(1, 1)])
+    hollowcast.publish("items", [Item(1, 1)], key="id")
+    for objects, options, reason in [
+        ([Item(1, 2), Item(2, None)], {}, "Item:2: Item.price: found None"),
+        ([Item(1, "2")], {}, "Item.price: expected .*, found str"),
+        ([Item(1, 2), {"id": 2}], {}, "expected Item, found dict"),
+        ([Part("a")], {"key": "name"}, "new_type=True"),
+        ([dataclass_of(id=int)(1)], {}, "Item.price would read as 0.*allow_missing=True"),
+        ([dataclass_of(id=int, price=str)(1, "a")], {}, "accept_break=True"),
+        ([dataclass_of(id=int, price=float | None)(1, None)], {}, "widen=True"),
+        ([Item(1, 2)], {"columns": {"price": "Text"}}, "`columns` has no effect"),
+        ([Item(1, 2)], {"mode": "merge"}, "whole record"),
+    ]:
+        with pytest.raises(InvalidError, match=reason):
+            hollowcast.publish("items", objects, **options)
+    assert len(hollowcast.versions("items")) == 1
