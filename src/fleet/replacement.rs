@@ -94,3 +94,73 @@ fn is_withdrawn(report: &Report, history: &[Arc<LogEntry>]) -> bool {
     let reached = last_served.or_else(|| targets.iter().position(|target| *target > report.version));
     targets[reached.unwrap_or(0)..].iter().any(|target| *target < report.version)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::identifiers::Version;
+    use crate::log::Place;
+
+    const NOW: u64 = 600;
+
+    fn minute(number: u64) -> SystemTime {
+        SystemTime::UNIX_EPOCH + Duration::from_secs(60 * number)
+    }
+
+    /// A consumer with the minutes of its start and of its last report.
+    fn member(host: &str, start: u64, last_report: u64) -> Member {
+        let report = Report {
+            name: "shop".to_owned(),
+            host: host.to_owned(),
+            ring: String::new(),
+            place: Place(0),
+            dataset: None,
+            version: Version(1),
+            trouble: None,
+            last_error: None,
+            interval: Duration::from_secs(300),
+            uptime: Duration::from_secs(60 * (last_report - start)),
+        };
+        Member { report, written_at: minute(last_report) }
+    }
+
+    fn replaced_among(members: &[Member]) -> Vec<usize> {
+        Vec::from_iter(with_successors(&Vec::from_iter(members), minute(NOW)))
+    }
+
+    #[test]
+    fn a_successor_may_overlap_but_a_replica_is_none() {
+        assert_eq!(replaced_among(&[member("a", 0, 100), member("b", 95, NOW)]), [0]);
+        assert!(replaced_among(&[member("a", 0, 100), member("b", 60, NOW)]).is_empty());
+        assert!(replaced_among(&[member("a", 0, 10), member("b", 1, NOW)]).is_empty());
+    }
+
+    #[test]
+    fn each_newcomer_accounts_for_one() {
+        assert_eq!(replaced_among(&[member("a", 0, 100), member("b", 0, 103), member("c", 105, NOW)]), [1]);
+        assert_eq!(replaced_among(&[member("a", 0, 100), member("b", 0, 103), member("a", 105, NOW)]), [0]);
+    }
+
+    #[test]
+    fn a_successor_counts_after_the_next_deployment() {
+        assert_eq!(
+            replaced_among(&[member("a", 0, 100), member("b", 101, 200), member("c", 201, NOW)]),
+            [0, 1]
+        );
+    }
+
+    #[test]
+    fn a_successor_serves_the_same_program_ring_and_part() {
+        let differences: [fn(&mut Report); 4] = [
+            |report| report.name.push('s'),
+            |report| report.ring.push_str("canary"),
+            |report| report.host.push_str(" (part 1/2)"),
+            |report| report.version = Version::NONE,
+        ];
+        for differ in differences {
+            let mut other = member("b", 101, NOW);
+            differ(&mut other.report);
+            assert!(replaced_among(&[member("a", 0, 100), other]).is_empty());
+        }
+    }
+}

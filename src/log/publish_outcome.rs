@@ -134,3 +134,26 @@ impl PublishOutcome {
         Some(Self { succeeded_at: time("succeeded"), failure })
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+    use crate::log::entry::tests::entry;
+
+    proptest! {
+        #[test]
+        fn a_damaged_outcome_is_ignored_or_can_be_stored_again(ms: u64, at: usize, byte: u8) {
+            let tail = entry();
+            let text = PublishOutcome::default().encode(&tail) + &format!("succeeded {ms}\nfailed 5\nwriter a\ncause input\n");
+            let mut bytes = text.into_bytes();
+            let at = at % bytes.len();
+            bytes[at] = byte;
+            if let Some(read) = PublishOutcome::decode(&bytes, &tail) {
+                let again = PublishOutcome::decode(read.encode(&tail).as_bytes(), &tail);
+                prop_assert_eq!(again.map(|again| again.succeeded_at), Some(read.succeeded_at));
+            }
+        }
+    }
+}
