@@ -3,6 +3,7 @@
 
 TARGET_DIR := $(or $(CARGO_TARGET_DIR),target)
 SERVERS := $(or $(HOLLOWCAST_SERVERS),target/servers)
+LIBRARY_SUFFIX = $(if $(filter Darwin,$(shell uname)),dylib,so)
 KV_BUILD := --locked -p hollowcast-kv -p hollowcast-kv-trials --no-default-features --features hollowcast-kv/nats
 
 DAILY := demo|serve|build|test|test-one|test-all|reference|site|rivals|dist|clean|help.*
@@ -260,10 +261,12 @@ bench-uploads: ## Count the bytes that 2,000 small versions upload with a snapsh
 
 rivals: ## Measure Hollowcast beside its rivals, and write docs/performance.md; PARTS="files releases" chooses parts, OPTIONS=--help lists them and the options
 	scripts/servers.sh hollow sparkey duckdb releases $(if $(filter addresses,$(or $(PARTS),addresses)),geoip maxmind) \
-		$(if $(filter starts,$(or $(PARTS),starts)),cities) $(if $(filter network,$(or $(PARTS),network)),versitygw) $(if $(filter service,$(or $(PARTS),service)),redis)
+		$(if $(filter starts everyday,$(or $(PARTS),starts)),cities) $(if $(filter network,$(or $(PARTS),network)),versitygw) $(if $(filter service,$(or $(PARTS),service)),redis)
 	cargo build --release --locked -p hollowcast-rivals -p hollowcast-cli --no-default-features --features hollowcast-cli/parquet,hollowcast-cli/services
-	$(if $(filter languages,$(or $(PARTS),languages)),cargo rustc --release --locked -p hollowcast-node --crate-type cdylib)
-	$(TARGET_DIR)/release/hollowcast-rivals --program $(TARGET_DIR)/release/hollowcast --addon $(TARGET_DIR)/release/libhollowcast_node.$(if $(filter Darwin,$(shell uname)),dylib,so) \
+	$(if $(filter languages everyday,$(or $(PARTS),languages)),cargo rustc --release --locked -p hollowcast-node --crate-type cdylib)
+	$(if $(filter everyday,$(or $(PARTS),everyday)),cargo rustc --release --locked -p hollowcast-python --crate-type cdylib)
+	$(TARGET_DIR)/release/hollowcast-rivals --program $(TARGET_DIR)/release/hollowcast --addon $(TARGET_DIR)/release/libhollowcast_node.$(LIBRARY_SUFFIX) \
+		--extension $(TARGET_DIR)/release/libhollowcast_python.$(LIBRARY_SUFFIX) --servers $(SERVERS) \
 		--hollow $(SERVERS)/hollow/hollow.jar --sparkey $(SERVERS)/sparkey --duckdb $(SERVERS)/duckdb \
 		--geoip $(SERVERS)/geoip --maxmind $(SERVERS)/maxmind/maxmind-db.jar \
 		--releases $(SERVERS)/releases/emojibase=hexcode --releases $(SERVERS)/releases/browsers=id \

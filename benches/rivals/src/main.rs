@@ -9,6 +9,7 @@ mod contest;
 mod cost;
 mod deltas;
 mod derived;
+mod everyday;
 mod figure;
 mod files;
 mod form;
@@ -50,7 +51,7 @@ struct Arguments {
     /// Number of records; each round looks up a tenth as many keys or addresses
     #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u32).range(1000..))]
     records: u32,
-    /// Number of measured versions of movies, languages and producers, and of rounds of starts, network, versions, service, memory and addresses
+    /// Number of measured versions of movies, languages and producers, and of rounds of everyday, starts, network, versions, service, memory and addresses
     #[arg(long, default_value_t = 7, value_parser = clap::value_parser!(u32).range(1..))]
     rounds: u32,
     /// How often files and first versions are published, and readers are started
@@ -77,6 +78,8 @@ struct Arguments {
 
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Part {
+    /// Read real records by text keys into the types of a program, in five languages
+    Everyday,
     /// Publish, follow and read generated movies, beside all rivals but DuckDB
     #[expect(clippy::doc_markdown, reason = "it is the text of --help")]
     Movies,
@@ -113,6 +116,13 @@ fn main() -> Result<()> {
     let Arguments { records, rounds, repeats, tools, .. } = &arguments;
     if let [dataset, state_directory] = &arguments.follow[..] {
         return memory::limit::follow(dataset, state_directory);
+    }
+    if arguments.has(Part::Everyday) {
+        arguments.show(
+            "everyday",
+            &format!("Medians of {rounds} rounds"),
+            &everyday::measure(tools, *rounds)?,
+        )?;
     }
     if arguments.has(Part::Movies) || arguments.has(Part::Languages) {
         arguments.run_contest()?;

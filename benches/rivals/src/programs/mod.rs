@@ -41,7 +41,13 @@ pub(crate) struct Tools {
     pub(crate) baseline: Option<PathBuf>,
     /// The built addon for Node, which is left out without it
     #[arg(long, value_name = "LIBRARY")]
-    addon: Option<PathBuf>,
+    pub(crate) addon: Option<PathBuf>,
+    /// The built extension for Python, which everyday needs
+    #[arg(long, value_name = "LIBRARY")]
+    pub(crate) extension: Option<PathBuf>,
+    /// The folder in which scripts/servers.sh has installed hollow, cities and releases, which everyday needs
+    #[arg(long, value_name = "FOLDER")]
+    pub(crate) servers: Option<PathBuf>,
     /// The library of Netflix Hollow, which is left out without it
     #[arg(long, value_name = "JAR")]
     pub(crate) hollow: Option<PathBuf>,

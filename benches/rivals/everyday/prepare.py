@@ -1,0 +1,114 @@
+"""Usage: prepare.py PROGRAM AIRPORTS.csv CITIES.json BROWSERS.json FOLDER
+
+Publishes three real datasets below FOLDER, plain and packed, as one snapshot and after 16 deltas.
+All get the same names for the fields key, name, group and number, so that one program reads them.
+A text named note is added as the last field, behind all lists.
+"""
+
+import csv
+import json
+import random
+import subprocess
+import sys
+from collections.abc import Iterable
+from pathlib import Path
+from typing import Any
+
+Record = dict[str, Any]
+
+ASKED_KEYS = 1 << 17
+DELTAS = 16
+# All deltas together must change less than an eighth of the records, or a consumer would make a new base of them.
+CHANGED_SHARE = 0.005
+FORMS = {"plain": "--packed=false", "packed": "--packed"}
+
+
+def renamed(record: Record, **names: str) -> Record:
+    """Returns the record with new names for some fields."""
+    return {names.get(field, field): value for field, value in record.items()}
+
+
+def airport(row: Record) -> Record:
+    """Returns a flat record of eight texts and three numbers."""
+    numbers = {"elevation": round(float(row["elevation"])), "lat": float(row["lat"]), "lon": float(row["lon"])}
+    return renamed(row | numbers, icao="key", country="group", elevation="number")
+
+
+def city(record: Record) -> Record:
+    """Returns a record with one list of texts."""
+    key = {"geonameid": f"geo-{record['geonameid']}"}
+    return renamed(record | key, geonameid="key", countrycode="group", population="number")
+
+
+def browser_feature(record: Record) -> Record:
+    """Returns a nested record, whose list has a struct for each statement about a browser."""
+    support = [
+        {"browser": browser, "supported": statement["version_added"] != "false", **statement}
+        for browser, statements in record["support"].items()
+        for statement in statements
+    ]
+    return {
+        "key": record["id"],
+        "group": record["source_file"],
+        "description": record.get("description"),
+        "name": record.get("mdn_url", record["id"]),
+        "spec_url": record.get("spec_url", []),
+        "tags": record.get("tags", []),
+        "status": record.get("status"),
+        "support": support,
+        "number": len(support),
+    }
+
+
+def write_records(file: Path, records: Iterable[Record]) -> Path:
+    """Writes JSON lines, and returns the file."""
+    file.write_text("".join(json.dumps(record) + "\n" for record in records))
+    return file
+
+
+def write_questions(folder: Path, records: list[Record]) -> None:
+    """Writes the keys and names to look up, and the number that 1 % of the records exceed."""
+    choose = random.Random(1).choices
+    keys, names = [record["key"] for record in records], sorted({record["name"] for record in records})
+    (folder / "keys.txt").write_text("\n".join(choose(keys, k=ASKED_KEYS)), encoding="utf-8")
+    (folder / "names.txt").write_text("\n".join(choose(names, k=ASKED_KEYS)), encoding="utf-8")
+    numbers = sorted(record["number"] for record in records)
+    (folder / "limit.txt").write_text(str(numbers[len(numbers) * 99 // 100]))
+
+
+def prepare(program: str, folder: Path, records: list[Record], deltas: int) -> None:
+    """Publishes a snapshot with some wrong numbers, and deltas that correct them."""
+    folder.mkdir(parents=True)
+    write_questions(folder, records)
+    write_records(folder / "records.jsonl", records)
+    changed = random.Random(1).sample(records, int(len(records) * CHANGED_SHARE) * deltas)
+    wrong = {record["key"]: record | {"number": record["number"] + 1} for record in changed}
+    first = write_records(folder / "first.jsonl", (wrong.get(record["key"], record) for record in records))
+    for form, option in FORMS.items():
+        publish = [program, "publish", str(folder / form), "--state-dir", str(folder / "state-producer")]
+        subprocess.run([*publish, first, "--type=Item", "--key=key", option], check=True, stdout=subprocess.DEVNULL)
+        for delta in range(deltas):
+            changes = write_records(folder / "changes.jsonl", changed[delta::deltas])
+            subprocess.run([*publish, "--upsert", changes], check=True, stdout=subprocess.DEVNULL)
+    first.unlink()
+
+
+def main() -> None:
+    """Prepares each dataset twice."""
+    program, airports, cities, browsers, folder = sys.argv[1:]
+    with Path(airports).open(encoding="utf-8", newline="") as rows:
+        datasets = {
+            "airports": [airport(row) for row in csv.DictReader(rows)],
+            "cities": [city(record) for record in json.loads(Path(cities).read_bytes())],
+            "browsers": [browser_feature(record) for record in json.loads(Path(browsers).read_bytes())],
+        }
+    for records in datasets.values():
+        for record in records:
+            record["note"] = f"about {record['key']}"
+    for suffix, deltas in (("", 0), ("-deltas", DELTAS)):
+        for name, records in datasets.items():
+            prepare(program, Path(folder, name + suffix), records, deltas)
+
+
+if __name__ == "__main__":
+    main()

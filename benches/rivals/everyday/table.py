@@ -1,0 +1,78 @@
+"""Usage: table.py TIMES.tsv
+
+Prints a Markdown table of what the programs in this folder have measured. Each of their lines is one turn, and has
+the language, the dataset, the read, the reader and the nanoseconds for a record.
+"""
+
+import fileinput
+from collections import defaultdict
+from collections.abc import Iterable
+from statistics import median
+
+DATASETS = ("airports", "cities", "browsers")
+FORMS = ("packed", "plain")
+READS = {
+    "three": "3 fields",
+    "class": "3 fields as a dataclass",
+    "whole": "whole record",
+    "last": "3 fields, one behind the lists",
+    "names": "3 fields by name",
+    "batch": "3 fields, batches of 32",
+    "index": "3 fields by index",
+    "scan": "scan",
+}
+HEADER = """| read | rival | packed, ns | rival, ns | packed ÷ rival | after 16 deltas | plain ÷ rival | after 16 deltas |
+|---|---|--:|--:|--:|--:|--:|--:|"""
+
+# Our time and the rival's in each round.
+Rounds = list[tuple[float, float]]
+# The rounds of one read, by dataset and form.
+Row = dict[tuple[str, str], Rounds]
+
+
+def read_rows(lines: Iterable[str]) -> dict[tuple[str, str, str], Row]:
+    """Pairs the turns of one process, and returns them by language, read and rival."""
+    processes: dict[tuple[str, str, str], dict[str, list[float]]] = defaultdict(lambda: defaultdict(list))
+    for line in lines:
+        language, process, read, reader, nanoseconds = line.split("\t")
+        processes[language, process, read][reader].append(float(nanoseconds))
+    rows: dict[tuple[str, str, str], Row] = defaultdict(dict)
+    for (language, process, read), readers in processes.items():
+        (rival,) = readers.keys() - FORMS
+        # Java has a process for each form, such as "cities/packed".
+        dataset = process.split("/")[0]
+        for form in readers.keys() & FORMS:
+            rows[language, read, rival][dataset, form] = list(zip(readers[form], readers[rival], strict=True))
+    return rows
+
+
+def ratio(rounds: Rounds) -> str:
+    """Returns the median ratio, in bold if the rival wins."""
+    value = median(own / rival for own, rival in rounds)
+    return f"**{value:.1f}**" if value > 1 else f"{value:.2f}"
+
+
+def cells(row: Row) -> list[str]:
+    """Returns the figures of a row. Each cell has one for each dataset."""
+    packed = [row[dataset, "packed"] for dataset in DATASETS]
+    figures = [
+        [f"{median(own for own, _ in rounds):.0f}" for rounds in packed],
+        [f"{median(rival for _, rival in rounds):.0f}" for rounds in packed],
+    ]
+    for form in FORMS:
+        for suffix in ("", "-deltas"):
+            figures.append([ratio(row[dataset + suffix, form]) for dataset in DATASETS])
+    return [" / ".join(cell) for cell in figures]
+
+
+def main() -> None:
+    """Prints the rows in the order of READS."""
+    with fileinput.input() as lines:
+        rows = read_rows(lines)
+    print(HEADER)
+    for language, read, rival in sorted(rows, key=lambda key: list(READS).index(key[1])):
+        print(f"| {language}, {READS[read]} | {rival} | {' | '.join(cells(rows[language, read, rival]))} |")
+
+
+if __name__ == "__main__":
+    main()
