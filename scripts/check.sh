@@ -149,7 +149,7 @@ suite_spark() {
 suite_readers() {
     needs capnp golangci-lint eslint nats-server || return
     programs
-    if is_short; then local -x SEEDS=1 HISTORIES=seed; fi
+    if is_short; then local -x SEEDS=1 HISTORIES=seed RACE=false; fi
     # Without the command line, Cargo would build some macros with other settings, and then the library again.
     tests "addon for Node.js" --test addon --test cli -- node_loads_the_addon
     step "readers for Go, Java and Node.js" scripts/readers.sh
@@ -219,6 +219,8 @@ needs() {
 # quick_tests SKIPS BUILD_OPTION...
 quick_tests() {
     step "build of the quick tests" cargo test --locked --no-run "${@:2}" "${quick_targets[@]}" || return
+    # Many of these tests wait for a timer, so one thread for each core would leave half of the cores idle.
+    local -x RUST_TEST_THREADS=${RUST_TEST_THREADS:-$((2 * $(getconf _NPROCESSORS_ONLN)))}
     # shellcheck disable=SC2086 # Each word is an option.
     step "quick tests" cargo_test "${@:2}" "${quick_targets[@]}" -- $1
 }
@@ -268,7 +270,7 @@ go_modules_pass_their_linter() {
     local linter module result=0
     linter=$(realpath "$tools/golangci-lint/golangci-lint")
     for module in $(git ls-files '*go.mod'); do
-        (cd "$(dirname "$module")" && "$linter" run) || { echo "the findings above are in $module" && result=1; }
+        (cd "$(dirname "$module")" && GOGC=400 "$linter" run) || { echo "the findings above are in $module" && result=1; }
     done
     return "$result"
 }
@@ -319,7 +321,7 @@ scripts_pass_their_linters() {
     (cd tests/released && "${mypy[@]}" ./*.py rust/*.py) || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent examples/languages/follow.py bindings/corpus/objects/python/*.py tests/settings/*.py || return
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent tests/columns/*.py || return
-    "${mypy[@]}" --follow-imports silent scripts/*.py scripts/dist/*.py benches/rivals/*.py integration/{logins,portable,servers/releases}/*.py || return
+    "${mypy[@]}" --follow-imports silent scripts/*.py scripts/dist/*.py benches/rivals/{.,everyday}/*.py integration/{logins,portable,servers/releases}/*.py || return
     "${mypy[@]}" --ignore-missing-imports integration/{age,production} || return
     "${mypy[@]}" --ignore-missing-imports integration/frameworks/*.py || return
     (cd bindings/corpus && "${mypy[@]}" ./*.py)

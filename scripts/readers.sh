@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Lints and tests the readers in other languages, with the program hollowcast and the addon that are built already.
 # SEEDS sets the number of random schemas. HISTORIES chooses the histories of the corpus by a part of their name.
+# RACE=false turns Go's race detector off.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 target=$(realpath "${CARGO_TARGET_DIR:-target}")
@@ -14,7 +15,7 @@ corpus() {
 }
 
 go_reader() {
-    go -C bindings/go test ${HOLLOWCAST_SOAK:+-v} -race -count 1 -timeout "${HOLLOWCAST_SOAK:-}10m" ./...
+    go -C bindings/go test ${HOLLOWCAST_SOAK:+-v} -race="${RACE:-true}" -count 1 -timeout "${HOLLOWCAST_SOAK:-}10m" ./...
     go -C bindings/go/internal/libraries test -count 1 .
     CGO_ENABLED=0 go -C bindings/go build -buildvcs=false -o "$target/go-corpus" ./internal/corpus
     corpus "$target/go-corpus"

@@ -41,4 +41,5 @@ for name; do
         *) servers+=("$name") ;;
     esac
 done
-if [ ${#servers[@]} -gt 0 ]; then scripts/servers.sh "${servers[@]}"; fi
+# Go's compiler is faster if it collects garbage less often.
+if [ ${#servers[@]} -gt 0 ]; then GOGC=400 scripts/servers.sh "${servers[@]}"; fi
