@@ -238,3 +238,14 @@ async fn checks_that_need_the_whole_state_are_refused_before_the_claim() {
     let task = Task::start(&fixture.dataset(), &plan, 0, TaskOptions::default()).await.unwrap();
     fails(task.finish(vec![Arc::new(own())]).await, ErrorKind::Invalid, "`plausible`");
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_refused_correction_names_the_way_out() {
+    let fixture = Fixture::new();
+    let mut driver = Driver::start(fixture.producer_builder(schema()).validator(RemovedKeys)).await.unwrap();
+    let dataset = fixture.dataset();
+    published(build(&mut driver, &dataset, &named(0..10, "a")).await);
+    published(build(&mut driver, &dataset, &named(0..100, "a")).await);
+    fixture.operator().pin("", Version(1), "").await.unwrap();
+    fails(build(&mut driver, &dataset, &named(0..10, "a")).await, ErrorKind::Invalid, "rollback URL 1");
+}
