@@ -27,7 +27,7 @@ self_cell::self_cell!(
 );
 
 enum Open {
-    /// Reads plain rows, which is faster.
+    /// Reads plain rows if the host has them, which is faster.
     Scan(Cursor),
     Search(Cursor),
     Changes(Changes),
@@ -71,6 +71,7 @@ pub(crate) fn changes<'c>(
 pub(crate) fn scan<'c>(addon: &Addon, env: Env<'c>, [state, table, ..]: Arguments<'c>) -> Result<Value<'c>> {
     let (states, table) = (addon.states.borrow(), env.handle(table)?);
     let state = states.state(env.handle(state)?)?;
+    state.tables()[table].note_search();
     let cursor = Cursor::new(Arc::clone(state), |state| Box::new(state.tables()[table].rows()));
     addon.cursors.borrow_mut().insert(env, Open::Scan(cursor))
 }
@@ -149,7 +150,9 @@ pub(crate) fn next<'c>(
         has_more = match open {
             Open::Scan(cursor) => cursor.with_dependent_mut(|_, rows| {
                 let projection = projection_at(projection)?;
-                write_batch(tape, rows, count, |tape, row| projection.write(tape, row.reader()))
+                write_batch(tape, rows, count, |tape, row| {
+                    row.with_scanned(&projection.wanted, |record| projection.write(tape, record))
+                })
             }),
             Open::Search(cursor) => cursor.with_dependent_mut(|_, rows| {
                 let projection = projection_at(projection)?;

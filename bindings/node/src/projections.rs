@@ -45,7 +45,7 @@ impl Projection {
         env: Env<'c>,
         record: StructReader<'_>,
     ) -> Result<Value<'c>> {
-        let (mut holder, mut allowance) = (PlannedStruct::record(record), Allowance::RECORD);
+        let (mut holder, mut allowance) = (PlannedStruct::record(record)?, Allowance::RECORD);
         for (step, field) in self.fields.iter().enumerate() {
             if !holder.has(field) {
                 break;

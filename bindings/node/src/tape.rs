@@ -141,7 +141,7 @@ impl<'c> Tape<'c> {
         fields: &[FieldPlan],
         record: StructReader<'_>,
     ) -> Result<()> {
-        self.fields(compiled, fields, PlannedStruct::record(record))?;
+        self.fields(compiled, fields, PlannedStruct::record(record)?)?;
         self.end_record()
     }
 

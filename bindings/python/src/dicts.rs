@@ -99,7 +99,7 @@ impl Dicts {
         record: StructReader<'_>,
     ) -> Result<Vec<Bound<'py, PyAny>>> {
         let mut converter = Converter { py, dicts: self, allowance: Allowance::RECORD };
-        let (record, mut values) = (PlannedStruct::record(record), Vec::with_capacity(layout.members.len()));
+        let (record, mut values) = (PlannedStruct::record(record)?, Vec::with_capacity(layout.members.len()));
         for member in &layout.members {
             let value = if record.has(&member.field) {
                 record.get(&member.field, &mut converter.allowance)?
@@ -120,7 +120,7 @@ impl Dicts {
         record: StructReader<'_>,
     ) -> Result<Bound<'py, PyDict>> {
         Converter { py, dicts: self, allowance: Allowance::RECORD }
-            .dict(layout, PlannedStruct::record(record))
+            .dict(layout, PlannedStruct::record(record)?)
     }
 }
 

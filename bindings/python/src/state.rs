@@ -163,7 +163,10 @@ impl State {
     ) -> Result<Option<Objects<'py>>> {
         let table = self.table(name)?;
         let maker = self.maker(py, table, selection)?;
-        let make = |row: Row<'_>| maker.make(py, row.reader());
+        if part == 0 {
+            table.note_search();
+        }
+        let make = |row: Row<'_>| row.with_scanned(maker.wanted(), |record| maker.make(py, record));
         table.parts().nth(part).map(|rows| rows.map(make).collect()).transpose()
     }
 

@@ -124,6 +124,7 @@ def test_a_packed_snapshot_is_served_packed_unless_the_program_chooses(disk):
     with hollowcast.open("items", state_dir=f"{disk}/new", indexes=INDEXES) as consumer:
         assert consumer.packing == "packed"
         look_up(consumer)
+        assert {it["note"] for it in consumer["Item"].select("note").values()} == {it["note"] for it in ITEMS}
         assert consumer["Item"].count("maker.city=Delft") == len(ITEMS) // 2
     with hollowcast.open("items", state_dir=f"{disk}/plain", packed=False, indexes=INDEXES) as consumer:
         assert consumer.packing is None

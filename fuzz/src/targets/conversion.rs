@@ -22,10 +22,9 @@ pub(super) fn start() -> Result<Target> {
         let words: Vec<u64> = input.as_chunks().0.iter().copied().map(u64::from_le_bytes).collect();
         let (structure, record) = (schema.types()[0].structure, StructReader::root(&words)?);
         let expected = DynamicStruct::new(&schema, structure, record);
+        let found = PlannedStruct::record(record).map_err(ConversionError::into_error)?;
         let mut walk = Walk { plan: &plan, allowance: ALLOWANCE };
-        Ok(walk
-            .fields(structure, PlannedStruct::record(record), expected)
-            .map_err(ConversionError::into_error)?)
+        Ok(walk.fields(structure, found, expected).map_err(ConversionError::into_error)?)
     }))
 }
 
@@ -131,6 +130,7 @@ mod tests {
         for (name, reason) in [
             ("cycle", "nested more than 60"),
             ("shared-children", "would take more than"),
+            ("damaged-row", "a packed row is damaged"),
             ("endless-voids", "would take more than"),
             ("text-not-utf8", "at word 5 is not valid UTF-8 after 1 bytes"),
             ("text-unterminated", "must end with a zero byte"),

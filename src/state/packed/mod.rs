@@ -109,6 +109,13 @@ impl<'s> Row<'s> {
         if self.is_packed() { self.with_unpacked(wanted, read) } else { read(self.reader()) }
     }
 
+    /// As [`Row::with_pointers`], for a scan. It prefers the plain row, which is faster, but never creates one.
+    #[doc(hidden)]
+    #[inline(always)]
+    pub fn with_scanned<R>(self, wanted: &Wanted, read: impl FnOnce(StructReader<'_>) -> R) -> R {
+        if self.lacks_plain_form() { self.with_unpacked(wanted, read) } else { read(self.reader()) }
+    }
+
     /// Passes a record to `read` that has at least the key.
     #[doc(hidden)]
     #[inline(always)]

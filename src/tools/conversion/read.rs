@@ -55,11 +55,10 @@ pub struct PlannedStruct<'a> {
 }
 
 impl<'a> PlannedStruct<'a> {
-    /// Begins to read a record.
+    /// Begins to read a record. Fails for a damaged packed row, whose numbers would read as defaults.
     #[inline(always)]
-    #[must_use]
-    pub fn record(reader: StructReader<'a>) -> Self {
-        Self { reader, depth: 0 }
+    pub fn record(reader: StructReader<'a>) -> Result<Self> {
+        Ok(Self { reader: reader.undamaged()?, depth: 0 })
     }
 
     /// Tells whether a field is the active member of its union, or belongs to no union.
