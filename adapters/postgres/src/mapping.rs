@@ -103,6 +103,8 @@ impl Mapping {
         let gone: Vec<_> = tables.iter().map(|mapped| mapped.gone(stored, members_of(mapped))).collect();
         check_names(&tables, &gone, context)?;
         check_fills(&tables, &gone, context)?;
+        check_fills_without_type(&tables, stored, context)?;
+        tables.iter().for_each(MappedTable::warn_of_unused_columns);
         let mut lacking = FieldsByType::default();
         for (mapped, gone) in tables.iter().zip(&gone) {
             for Gone { column, .. } in gone {
@@ -137,6 +139,20 @@ impl<'t> MappedTable<'t> {
             }
         }
         Self { table, type_name, fields, key }
+    }
+
+    /// Warns of a column that `source.fill` leaves without a field. That is expected only during a migration.
+    fn warn_of_unused_columns(&self) {
+        for (index, column) in self.table.columns.iter().enumerate() {
+            if self.fields.iter().all(|field| field.column_index != index) {
+                tracing::warn!(
+                    "the column {} of {} is not published, because its field in source.fill is filled by another \
+                     column; if both columns are to stay, remove that entry",
+                    column.name,
+                    self.table
+                );
+            }
+        }
     }
 
     fn field(&self, name: &str) -> Option<&MappedField> {
@@ -306,6 +322,31 @@ fn check_names(tables: &[MappedTable<'_>], gone: &[Vec<Gone>], context: &SourceC
             let column = given.column();
             return Err(invalid(format!(
                 "source.columns names the column {column}, which its table or the publication lacks; correct or remove it"
+            )));
+        }
+    }
+    Ok(())
+}
+
+/// Refuses an entry without a type that would rename a column of a new table, if it may be meant for another table.
+fn check_fills_without_type(
+    tables: &[MappedTable<'_>],
+    stored: &Schema,
+    context: &SourceContext,
+) -> Result<()> {
+    for fill in context.fill.iter().filter(|fill| fill.type_name.is_none()) {
+        let fitting: Vec<_> =
+            tables.iter().filter_map(|mapped| Some((mapped, mapped.field(&fill.field)?))).collect();
+        let renames_new_column = fitting.iter().any(|(mapped, field)| {
+            stored.find_type(&mapped.type_name).is_none()
+                && mapped.table.columns[field.column_index].name != field.name
+        });
+        if renames_new_column && fitting.len() > 1 {
+            let entries: Vec<_> =
+                fitting.iter().map(|(mapped, _)| format!("\"{}={fill}\"", mapped.type_name)).collect();
+            return Err(invalid(format!(
+                "source.fill has {fill}, which fits several tables; name the type, as in {}",
+                entries.join(" or ")
             )));
         }
     }

@@ -59,3 +59,19 @@ fn a_fill_can_be_set_before_the_migration() {
         site.agrees("Shops", "shops").await
     });
 }
+
+#[test]
+fn a_fill_neither_guesses_its_table_nor_drops_a_column_in_silence() {
+    with_servers(async {
+        let site = Site::new(&format!("{ITEMS} CREATE TABLE taxes (id int PRIMARY KEY, amount int)")).await?;
+        let refusal = failure(site.produce(&["SOURCE_FILL=stock=amount"])?.arg("--check"))?;
+        assert_has(&refusal, r#""Items=stock=amount""#);
+        assert_has(&refusal, r#""Taxes=stock=amount""#);
+
+        site.sql("ALTER TABLE items RENAME stock TO amount")?;
+        let producer = site.follow(&["SOURCE_FILL=Items=stock=amount"]).await?;
+        site.sql("ALTER TABLE items ADD stock int")?;
+        producer.logs("is not published, because its field in source.fill").await?;
+        Ok(())
+    });
+}
