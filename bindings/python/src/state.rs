@@ -234,7 +234,11 @@ impl State {
         let positions = positions(self.state.schema(), self.table(name)?, &fields)?;
         compute(py, |interrupt| {
             let rows = match (&search.filters[..], &search.sort[..], search.limit) {
-                ([], [], None) => self.table(name)?.rows().collect(),
+                ([], [], None) => {
+                    let table = self.table(name)?;
+                    table.note_search();
+                    table.rows().collect()
+                }
                 _ => self.sorted_query(name, &search)?.find()?.rows,
             };
             let chunks = if rows.is_empty() { vec![&rows[..]] } else { rows.chunks(BATCH_RECORDS).collect() };
