@@ -312,7 +312,7 @@ planted_bugs_apply() {
 scripts_pass_their_linters() {
     local -x MYPYPATH=""
     "$tools/shellcheck/shellcheck" .ci/* .github/*.sh scripts/{build-settings,changed-suites,check,demo-languages,fuzz,python-tool,readers,rustc-for-tests,setup,small-disk,spark,test-one,version}.sh scripts/dist/*.sh fuzz/instrument.sh \
-        tests/released/*.sh bindings/corpus/{.,accessors,objects,objects/*}/*.sh integration/{cluster,frameworks,portable,production}/*.sh helm/hollowcast/files/*.sh || return
+        tests/released/*.sh benches/rivals/everyday/*/run.sh bindings/corpus/{.,accessors,objects,objects/*}/*.sh integration/{cluster,frameworks,portable,production}/*.sh helm/hollowcast/files/*.sh || return
     "$tools/actionlint/actionlint" -shellcheck "$tools/shellcheck/shellcheck" || return
     local python_tool=$PWD/scripts/python-tool.sh
     # The empty name keeps the configuration files of the user out.
@@ -323,6 +323,7 @@ scripts_pass_their_linters() {
     MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent tests/columns/*.py || return
     "${mypy[@]}" --follow-imports silent scripts/*.py scripts/dist/*.py benches/rivals/{.,everyday}/*.py integration/{logins,portable,servers/releases}/*.py || return
     "${mypy[@]}" --ignore-missing-imports integration/{age,production} || return
+    MYPYPATH=bindings/python "${mypy[@]}" --follow-imports silent --ignore-missing-imports --allow-subclassing-any benches/rivals/everyday/python || return
     "${mypy[@]}" --ignore-missing-imports integration/frameworks/*.py || return
     (cd bindings/corpus && "${mypy[@]}" ./*.py)
 }

@@ -46,7 +46,7 @@ node_reader() {
     corpus node bindings/node/test/corpus.mjs
     corpus --packed node bindings/node/test/corpus.mjs
     bindings/corpus/accessors/run.sh ts
-    NODE_PATH=$modules "$modules/.bin/eslint" --config bindings/node/eslint.config.js examples/languages tests/settings tests/columns
+    NODE_PATH=$modules "$modules/.bin/eslint" --config bindings/node/eslint.config.js examples/languages tests/settings tests/columns benches/rivals/everyday
 }
 
 python_reader() {

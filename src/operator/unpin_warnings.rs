@@ -20,7 +20,7 @@ impl Operator {
                  `hollowcast status` tells why"
             )),
             Err(error) => {
-                (self.warn)(&format!("cannot tell whether the last publication was refused: {error}"))
+                (self.warn)(&format!("cannot tell whether the last publication was refused: {error}"));
             }
         }
         let target = before.target(ring);
@@ -35,7 +35,7 @@ impl Operator {
                  pin version {pinned} again"
             )),
             Err(error) => {
-                (self.warn)(&format!("cannot tell whether version {newest} is older than the pin: {error}"))
+                (self.warn)(&format!("cannot tell whether version {newest} is older than the pin: {error}"));
             }
         }
     }

@@ -47,7 +47,7 @@ impl Table {
             let updated = match section.records().section().replaced {
                 Some(replaced) if replaced.table == before => {
                     self.fingerprint = self.fingerprint.minus(replaced.sum);
-                    OldRows::ReadBefore
+                    OldRows::AlreadyRead
                 }
                 _ => usual,
             };
@@ -149,7 +149,7 @@ fn check_part(section: &OverlaySection, held: Part, part: usize, parts: usize) -
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum OldRows {
     /// The expansion of their patches has done that.
-    ReadBefore,
+    AlreadyRead,
     ReadNow,
     /// Those in unchanged slots of the base are only listed, for [`UnreadRows`].
     ReadLater,
@@ -192,7 +192,7 @@ impl<'t> Effects<'t> {
         if self.old_rows == OldRows::ReadLater {
             old.retain(|hash| !self.leave_unread(*hash));
         }
-        if self.old_rows != OldRows::ReadBefore {
+        if self.old_rows != OldRows::AlreadyRead {
             self.table.prefetch_records(&old);
         }
         if let Some(section) = written {
@@ -213,7 +213,7 @@ impl<'t> Effects<'t> {
 
     fn remove(&mut self, hash: KeyHash) -> Result<(), ApplyError> {
         let (position, row) = self.table.locate_unread(hash).ok_or(ApplyError::NoRecord { hash })?;
-        if self.old_rows != OldRows::ReadBefore {
+        if self.old_rows != OldRows::AlreadyRead {
             let removed =
                 row.with_record(|old| self.table.fingerprint_of_old(hash, old, &mut self.scratch))?;
             self.fingerprint = self.fingerprint.minus(removed);

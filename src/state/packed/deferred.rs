@@ -69,7 +69,7 @@ impl State {
                 Some(CheckProgress::Failed) => _ = unchecked.check(object, &|| false)?,
                 Some(progress) => unchecked.note.write(object, progress),
                 None => {
-                    unchecked.note.write(object, CheckProgress::Summed { shards: 0, sum: Fingerprint(0) })
+                    unchecked.note.write(object, CheckProgress::Summed { shards: 0, sum: Fingerprint(0) });
                 }
             }
         }
@@ -208,7 +208,7 @@ impl UncheckedTable {
         loop {
             match self.progress() {
                 Some(CheckProgress::Summed { shards, sum }) if shards >= done => {
-                    (done, found) = (shards, sum)
+                    (done, found) = (shards, sum);
                 }
                 // Only a check that passes as a whole replaces a failure.
                 Some(CheckProgress::Failed) => {}
