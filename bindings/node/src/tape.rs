@@ -204,7 +204,7 @@ impl<'c> Tape<'c> {
             PlannedValue::Null => self.cells.extend_from_slice(&[f64::NAN, 0.0]),
             PlannedValue::Bool(value) => self.flag(value),
             PlannedValue::Signed(number) if number.unsigned_abs() <= MAX_SAFE_INTEGER => {
-                self.cells.push(number as f64)
+                self.cells.push(number as f64);
             }
             PlannedValue::Signed(number) => self.escape(self.env.signed(number)?)?,
             PlannedValue::Unsigned(number) if number <= MAX_SAFE_INTEGER => self.cells.push(number as f64),

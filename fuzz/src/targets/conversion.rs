@@ -92,16 +92,16 @@ impl Walk<'_> {
             (PlannedValue::Signed(found), DynamicValue::Int(expected)) => assert_eq!(found, expected),
             (PlannedValue::Unsigned(found), DynamicValue::UInt(expected)) => assert_eq!(found, expected),
             (PlannedValue::Float(found), DynamicValue::Float32(expected)) => {
-                assert_eq!(found.to_bits(), f64::from(expected).to_bits())
+                assert_eq!(found.to_bits(), f64::from(expected).to_bits());
             }
             (PlannedValue::Float(found), DynamicValue::Float64(expected)) => {
-                assert_eq!(found.to_bits(), expected.to_bits())
+                assert_eq!(found.to_bits(), expected.to_bits());
             }
             (PlannedValue::Enum(_, found), DynamicValue::Enum(expected)) => {
-                assert_eq!(found, expected.value())
+                assert_eq!(found, expected.value());
             }
             (PlannedValue::Text(found), DynamicValue::Text(expected)) => {
-                assert_eq!(found.to_str()?, expected)
+                assert_eq!(found.to_str()?, expected);
             }
             (PlannedValue::Data(found), DynamicValue::Data(expected)) => assert_eq!(found, expected),
             (PlannedValue::Struct(structure, found), DynamicValue::Struct(expected)) => {

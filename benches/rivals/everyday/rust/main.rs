@@ -65,7 +65,7 @@ fn measure<Whole: Owned>(folder: &Path, name: &str) -> Result<()> {
 }
 
 async fn open(folder: &Path, form: &str) -> Result<Consumer> {
-    let dataset = Dataset::open(&folder.join(form).to_string_lossy())?;
+    let dataset = Dataset::open(folder.join(form))?;
     let memory = Memory::Mapped(Some(folder.join(format!("state-rust-{form}"))));
     Ok(Consumer::builder(&dataset).memory(memory).packed(form == "packed").record::<Three>().start().await?)
 }

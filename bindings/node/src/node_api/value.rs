@@ -124,7 +124,7 @@ impl<'c> Env<'c> {
         let Some(start) = start.filter(|_| size_of_val(numbers) <= room) else { return false };
         // SAFETY: the buffer has this many bytes, and no JavaScript of this thread can detach them meanwhile.
         unsafe {
-            ptr::copy_nonoverlapping(numbers.as_ptr().cast::<u8>(), start.cast(), size_of_val(numbers))
+            ptr::copy_nonoverlapping(numbers.as_ptr().cast::<u8>(), start.cast(), size_of_val(numbers));
         };
         true
     }
