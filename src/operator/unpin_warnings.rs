@@ -3,6 +3,7 @@
 use super::Operator;
 use super::checked_unpin::releases_newest;
 use crate::error::Result;
+use crate::log::liveness::SourceState;
 use crate::log::{LogEntry, LogSearch, PublishOutcome, Refusal};
 use crate::store::Dataset;
 
@@ -42,7 +43,9 @@ impl Operator {
 }
 
 async fn is_last_publication_refused(dataset: &Dataset, tail: &LogEntry) -> Result<bool> {
-    if PublishOutcome::find(dataset, tail).await?.is_some_and(|outcome| outcome.failure.is_some()) {
+    if PublishOutcome::find(dataset, tail).await?.is_some_and(|outcome| outcome.failure.is_some())
+        || SourceState::find_failing(dataset, tail.epoch).await?.is_some()
+    {
         return Ok(true);
     }
     match Refusal::after_newest_version(dataset, tail).await? {

@@ -279,6 +279,8 @@ fn a_stored_failure_of_a_source_counts_while_it_is_fresh_and_of_the_latest_produ
     };
     store(2, now + 600_000);
     follow(&sandbox, &finds(&sandbox, &[], &["producer_failing"], 9), "connection refused").succeeds();
+    sandbox.run("pin", &["2"]).succeeds();
+    sandbox.run("unpin", &[]).fails(0, &["the last publication was refused or has failed"]);
     for (epoch, at) in [(1, now + 600_000), (2, now - 600_000)] {
         store(epoch, at);
         is_healthy(&sandbox);

@@ -229,6 +229,19 @@ fn an_unpin_warns_of_a_refused_correction() {
     assert!(unpin().contains("the last publication was refused"));
 }
 
+#[test]
+fn a_repeated_pin_brings_a_released_ring_back() {
+    let sandbox = with_first_version();
+    publish(&sandbox, 2, &[]);
+    sandbox.run("pin", &["1", "--ring=canary"]).succeeds();
+    sandbox.run("pin", &["1"]).succeeds();
+    sandbox.run("unpin", &["--ring=canary"]).succeeds();
+    assert!(sandbox.run("status", &[]).stdout.contains("canary at version 2"));
+    sandbox.run("pin", &["1"]).succeeds();
+    assert!(!sandbox.run("status", &[]).stdout.contains("canary"));
+    assert!(sandbox.run("pin", &["1"]).succeeds().stdout.contains("already"));
+}
+
 /// Returns the text below a heading of a page.
 fn section(path: &str, heading: &str) -> String {
     let text = page(path);

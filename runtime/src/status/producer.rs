@@ -44,9 +44,8 @@ impl Diagnosis {
 
     /// Finds a producer service that runs, but cannot publish.
     pub(super) async fn check_source_state(&mut self, dataset: &Dataset, entry: &LogEntry) -> Result<()> {
-        let state = SourceState::find(dataset).await?.filter(|state| state.epoch >= entry.epoch);
-        let Some(SourceState { at, since, writer, failure, .. }) = state else { return Ok(()) };
-        if let Some(error) = failure.filter(|_| age(at) <= SourceState::LIFETIME) {
+        let state = SourceState::find_failing(dataset, entry.epoch).await?;
+        if let Some(SourceState { since, writer, failure: Some(error), .. }) = state {
             let text = format!("the producer ({writer}) has failed for {}: {error}", age_text(since));
             self.add("producer_failing", Problem, text, self.command("log"));
         }

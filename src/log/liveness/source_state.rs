@@ -44,6 +44,16 @@ impl SourceState {
         }
     }
 
+    /// Reads the state if it is a recent failure, and no later producer than its writer has claimed `epoch`.
+    #[doc(hidden)]
+    pub async fn find_failing(dataset: &Dataset, epoch: Epoch) -> Result<Option<Self>, StoreError> {
+        let now = dataset.environment().clock.now();
+        Ok(Self::find(dataset).await?.filter(|state| {
+            let age = now.duration_since(state.at).unwrap_or_default();
+            state.failure.is_some() && state.epoch >= epoch && age <= Self::LIFETIME
+        }))
+    }
+
     /// Stores the state of this process, unless another producer is running.
     ///
     /// A service that fails before it can claim the dataset writes it too. Nothing is written to a place that has

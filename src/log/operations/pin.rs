@@ -30,11 +30,16 @@ impl Operation for Pin {
     fn apply(&self, tail: Option<&LogEntry>, _nonce: Nonce) -> Result<Option<LogEntry>, LogError> {
         let tail = tail_of(self.dataset, tail)?;
         check_kept(self.manifest.version, tail)?;
-        if tail.targets.iter().any(|target| target.ring == self.ring && self.keeps(target)) {
-            return Ok(None);
+        let mut next = LogEntry { kind: EntryKind::Pin, ..tail.clone() };
+        if let Some(kept) = tail.targets.iter().find(|target| target.ring == self.ring && self.keeps(target))
+        {
+            // A repeated pin of everyone brings back the rings that were released in the meantime.
+            if self.ring == EVERYONE && !self.yields {
+                next.gather(kept.manifest, kept.hold.clone());
+            }
+            return Ok((next.targets != tail.targets).then_some(next));
         }
         let hold = Some(Hold { reason: HoldReason::Pinned, by: self.by.clone(), why: self.why.clone() });
-        let mut next = LogEntry { kind: EntryKind::Pin, ..tail.clone() };
         match self.ring.as_str() {
             EVERYONE => next.gather(Some(self.manifest), hold),
             ring => next.set_target(Target { ring: ring.to_owned(), manifest: Some(self.manifest), hold }),
