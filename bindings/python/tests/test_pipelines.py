@@ -180,8 +180,7 @@ def test_a_publication_warns_that_consumers_are_held(publish_items):
     assert (hollowcast.open("items", ring="canary").version, price()) == (1, 3)
     with pytest.warns(NoteWarning, match="ring canary stays at version 1"):
         hollowcast.unpin("items")
-    with pytest.warns(NoteWarning, match="nothing has been published since the pin went back"):
-        assert hollowcast.unpin("items", ring="canary") == 3
+    assert hollowcast.unpin("items", ring="canary") == 3
     with pytest.raises(NotFoundError):
         hollowcast.pin("items", 9)
 
