@@ -5,8 +5,10 @@ import { Consumer, Options, Shape } from "./index.js";
  * It needs the program `hollowcast`: the variable `HOLLOWCAST_PROGRAM`, or else the one in the `PATH`.
  */
 export class TestDataset {
-  /** With the context of a test of `node:test` or Vitest, the dataset is closed when that test ends. */
-  constructor(test?: { after(hook: () => unknown): unknown } | { onTestFinished(hook: () => Promise<void>): unknown });
+  /** With the context of a test of `node:test`, the dataset is closed when that test ends. */
+  constructor(test?: { after(hook: () => unknown): unknown });
+  /** The same with the context of a test of Vitest. */
+  constructor(test: { onTestFinished(hook: () => Promise<void>): unknown });
   /** The folder of the dataset. */
   readonly url: string;
   /**

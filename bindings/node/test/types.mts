@@ -39,6 +39,7 @@ for (const movie of consumer.state.index("by_title", Movie).range("A", undefined
   titles.push(movie.year);
 }
 titles.push(consumer.state.index(byTitle).find("Up").next().value.title);
+export const found: IterableIterator<{ title: string }> = consumer.state.index(byTitle).find("Up");
 // @ts-expect-error The library ES2023 has no helpers of iterators.
 consumer.state.index(byTitle).find("Up").toArray();
 // @ts-expect-error The field is not selected.

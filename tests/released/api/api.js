@@ -13,6 +13,9 @@ const text = (node) => printer.printNode(ts.EmitHint.Unspecified, node, node.get
 const has = (node, flag) => (ts.getCombinedModifierFlags(node) & flag) !== 0;
 const generics = (node) => (node.typeParameters ? `<${node.typeParameters.map(text).join(", ")}>` : "");
 
+/** A returned RecordIterator is also an IterableIterator, which bindings/node/test/types.mts checks. */
+const promisedTypes = (type) => new Set([type, type.replace(/^RecordIterator</, "IterableIterator<")]);
+
 /** Prints a function once for each number of arguments, and a choice of texts once for each text, so that both can grow. */
 function printDeclaration(name, node) {
   const head = `${name}${node.questionToken ? "?" : ""}${generics(node)}`;
@@ -20,7 +23,9 @@ function printDeclaration(name, node) {
     const inputs = node.parameters.map((input) => (input.dotDotDotToken ? "..." : "") + text(input.type));
     const required = node.parameters.filter((input) => !input.questionToken && !input.dotDotDotToken).length;
     for (let count = required; count <= inputs.length; count++) {
-      console.log(`${head}(${inputs.slice(0, count).join(", ")})${node.type ? `: ${text(node.type)}` : ""}`);
+      const call = `${head}(${inputs.slice(0, count).join(", ")})`;
+      if (node.type) promisedTypes(text(node.type)).forEach((type) => console.log(`${call}: ${type}`));
+      else console.log(call);
     }
   } else if (node.type) {
     const isChoice = ts.isUnionTypeNode(node.type) && node.type.types.some((type) => text(type).startsWith('"'));
