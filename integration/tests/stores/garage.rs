@@ -9,10 +9,12 @@ use crate::host::Host;
 
 const IGNORED: &str = "the server ignores the condition If-None-Match";
 
-/// The objects of the dataset, without the announcement, which decides nothing.
+/// The objects of the dataset, without the announcement and the outcome of `publish`, which decide nothing.
 async fn objects(store: &dyn ObjectStore) -> object_store::Result<Vec<ObjectMeta>> {
-    let decides =
-        |object: &ObjectMeta| std::future::ready(!object.location.as_ref().contains("/hints/announced"));
+    let decides = |object: &ObjectMeta| {
+        let path = object.location.as_ref();
+        std::future::ready(!path.contains("/hints/announced") && !path.ends_with("/hints/publish"))
+    };
     store.list(Some(&"airports".into())).try_filter(decides).try_collect().await
 }
 
