@@ -51,7 +51,8 @@ struct Arguments {
     /// Number of records; each round looks up a tenth as many keys or addresses
     #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u32).range(1000..))]
     records: u32,
-    /// Number of measured versions of movies, languages and producers, and of rounds of everyday, starts, network, versions, service, memory and addresses
+    /// Number of measured versions of movies, languages and producers, and of rounds of everyday, starts, network,
+    /// versions, service, memory and addresses
     #[arg(long, default_value_t = 7, value_parser = clap::value_parser!(u32).range(1..))]
     rounds: u32,
     /// How often files and first versions are published, and readers are started

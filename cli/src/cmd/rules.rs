@@ -137,7 +137,8 @@ impl RulesVerb {
         Ok(exit::DONE)
     }
 
-    /// Prints the warnings, and the commands that end them. The limits by type come first, so that none is ever missing.
+    /// Prints the warnings, and the commands that end them. The limits by type come first, so that none is ever
+    /// missing.
     fn warn_of_limits(&self, review: &LimitReview, common: &Common) {
         if review.warnings.is_empty() {
             return;
