@@ -8,6 +8,7 @@ import fileinput
 from collections import defaultdict
 from collections.abc import Iterable
 from statistics import median
+from typing import NamedTuple
 
 DATASETS = ("airports", "cities", "browsers")
 FORMS = ("packed", "plain")
@@ -24,8 +25,17 @@ READS = {
 HEADER = """| read | rival | packed, ns | rival, ns | packed ÷ rival | after 16 deltas | plain ÷ rival | after 16 deltas |
 |---|---|--:|--:|--:|--:|--:|--:|"""
 
-# Our time and the rival's in each round.
-Rounds = list[tuple[float, float]]
+# Stands for the rival of a read that has none, such as one by index beside LMDB.
+ABSENT = "–"
+
+
+class Rounds(NamedTuple):
+    """Our time and the rival's in each round."""
+
+    own: list[float]
+    rival: list[float]
+
+
 # The rounds of one read, by dataset and form.
 Row = dict[tuple[str, str], Rounds]
 
@@ -38,27 +48,27 @@ def read_rows(lines: Iterable[str]) -> dict[tuple[str, str, str], Row]:
         processes[language, process, read][reader].append(float(nanoseconds))
     rows: dict[tuple[str, str, str], Row] = defaultdict(dict)
     for (language, process, read), readers in processes.items():
-        (rival,) = readers.keys() - FORMS
+        (rival,) = readers.keys() - FORMS or {ABSENT}
         # Java has a process for each form, such as "cities/packed".
         dataset = process.split("/")[0]
         for form in readers.keys() & FORMS:
-            rows[language, read, rival][dataset, form] = list(zip(readers[form], readers[rival], strict=True))
+            rows[language, read, rival][dataset, form] = Rounds(readers[form], readers.get(rival, []))
     return rows
 
 
 def ratio(rounds: Rounds) -> str:
     """Returns the median ratio, in bold if the rival wins."""
-    value = median(own / rival for own, rival in rounds)
+    value = median(own / rival for own, rival in zip(rounds.own, rounds.rival, strict=True))
     return f"**{value:.1f}**" if value > 1 else f"{value:.2f}"
 
 
 def cells(row: Row) -> list[str]:
     """Returns the figures of a row. Each cell has one for each dataset."""
     packed = [row[dataset, "packed"] for dataset in DATASETS]
-    figures = [
-        [f"{median(own for own, _ in rounds):.0f}" for rounds in packed],
-        [f"{median(rival for _, rival in rounds):.0f}" for rounds in packed],
-    ]
+    own_times = [f"{median(rounds.own):.0f}" for rounds in packed]
+    if not packed[0].rival:
+        return [" / ".join(own_times), *5 * [ABSENT]]
+    figures = [own_times, [f"{median(rounds.rival):.0f}" for rounds in packed]]
     for form in FORMS:
         for suffix in ("", "-deltas"):
             figures.append([ratio(row[dataset + suffix, form]) for dataset in DATASETS])
