@@ -5,7 +5,6 @@ import gc
 import multiprocessing
 import signal
 import sys
-import threading
 import time
 import warnings
 
@@ -63,7 +62,10 @@ class _Watcher:
     """A thread that runs until another one replaces it. As a greenlet, it would otherwise outlive a fork."""
 
     def __init__(self) -> None:
-        self.thread = threading.Thread(target=self._run, name="hollowcast", daemon=True)
+        self.thread: int | None = None
+
+    def start(self) -> None:
+        self.thread = _threads.start_cooperative("hollowcast", self._run)
 
     def _run(self) -> None:
         handler, next_collection = None, 0.0
@@ -85,14 +87,14 @@ def start_watcher() -> None:
         _watcher = _Watcher()
         # No thread starts while the interpreter ends.
         with contextlib.suppress(RuntimeError):
-            _watcher.thread.start()
+            _watcher.start()
 
 
 def stop_watcher() -> None:
     global _watcher
     stopped, _watcher = _watcher, None
     if stopped:
-        _threads.join(stopped.thread.ident)
+        _threads.join(stopped.thread)
         _log.forward()
 
 

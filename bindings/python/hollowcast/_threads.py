@@ -1,5 +1,6 @@
 """Threads and waits that also work where gevent or eventlet has turned threads into greenlets."""
 
+import _thread
 import contextlib
 import socket
 import sys
@@ -29,6 +30,14 @@ def start(name: str, work: Callable[[], None]) -> int | None:
     thread = threading.Thread(target=work, name=name, daemon=True)
     thread.start()
     return thread.ident
+
+
+def start_cooperative(name: str, work: Callable[[], None]) -> int | None:
+    """Does the same as `start`, but starts a greenlet where the program's threads are greenlets."""
+    if _unpatched("_thread", "start_new_thread"):
+        # A greenlet survives a fork, but `threading` forgets it there, and would raise at its end.
+        return _thread.start_new_thread(work, ())
+    return start(name, work)
 
 
 def join(identifier: int | None) -> None:
