@@ -7,7 +7,7 @@ from typing import Any
 
 from . import _native, _threads
 from ._arguments import Names, names
-from ._class_reader import plan_of
+from ._class_reader import check_required_class
 from ._classes import dotted_names
 from ._errors import InvalidError
 from ._state import State
@@ -82,7 +82,7 @@ class Acceptance:
                     return f"{name}.{field} is {' '.join(found).strip()}, but the program expects {expected}"
         for name, cls in self._classes:
             try:
-                plan_of(cls, name, state.schema())
+                check_required_class(state, name, cls)
             except InvalidError as error:
                 return str(error)
         return None

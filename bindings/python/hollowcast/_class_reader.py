@@ -47,7 +47,10 @@ def _selection(cls: Any, type_name: str, _schema_id: int) -> _native.Selection:
 @functools.lru_cache(CACHED_CLASSES)
 def plan_of(cls: Any, type_name: str, schema: str) -> ClassPlan:
     """Raises `InvalidError` with the name of a field that does not fit."""
-    reader = _Matcher().reader_of(cls, Schema(schema).types[type_name])
+    matcher = _Matcher()
+    reader = matcher.reader_of(cls, Schema(schema).types[type_name])
+    for warning in matcher.warnings:
+        logger.warning("%s", warning)
     members = [member for member, _ in reader.steps]
 
     def make(*values: object) -> object:
@@ -61,12 +64,43 @@ def plan_of(cls: Any, type_name: str, schema: str) -> ClassPlan:
     is_in_order = positional[: len(members)] == [member.argument for member in members]
     constructor = cls if is_in_order and all(convert is same for _, convert in reader.steps) else None
     are_optional = [member.hint.is_optional for member in members]
-    return ClassPlan([member.name for member in members], dotted_names(cls), make, constructor, are_optional)
+    named = dotted_names(cls, matcher.stored_members())
+    return ClassPlan([member.name for member in members], named, make, constructor, are_optional)
+
+
+def check_required_class(state: _native.State, type_name: str, cls: Any) -> None:
+    """Raises `InvalidError` if the class does not fit, or if an unfilled field leaves no record that it can read."""
+    plan = plan_of(cls, type_name, state.schema())
+    if not (unfilled := state.unfilled_fields()):
+        return
+    # Constructors are code of the program, whose module may still be loading.
+    matcher = _Matcher(makes_objects=False)
+    reader = matcher.reader_of(cls, Schema(state.schema()).types[type_name])
+    endings = tuple(f".{member.name}" for member in matcher.stored_members() if _needs_value(member))
+    if not any(name.endswith(endings) for name in unfilled):
+        return
+
+    def problem_of(*values: object) -> str | None:
+        try:
+            reader.from_values(values)
+        except Misfit as error:
+            return str(error)
+        return None
+
+    # After an upsert, some records still have a value in an unfilled field, so only a scan is certain.
+    selection = _native.Selection.of_class(lambda _: plan._replace(make=problem_of, constructor=None))
+    part, problem = 0, None
+    while (problems := state.values(type_name, part, selection)) is not None:
+        if None in problems:
+            return
+        part, problem = part + 1, problems[0] if problems else problem
+    if problem:
+        raise InvalidError(f"no record of {type_name} can be read: {problem}")
 
 
 class _ObjectReader:
-    def __init__(self, cls: Any) -> None:
-        self._class = cls
+    def __init__(self, cls: Any, construct: Callable[..., object]) -> None:
+        self._class, self._construct = cls, construct
         self.steps: list[tuple[Member, Convert]] = []
 
     def from_dict(self, record: dict[str, Any]) -> object:
@@ -84,7 +118,11 @@ class _ObjectReader:
                 raise
             except (TypeError, ValueError, ArithmeticError) as error:
                 raise Misfit(f"{self._class.__name__}.{member.attribute}: {error}") from error
-        return self._class(**arguments)
+        return self._construct(**arguments)
+
+
+def _needs_value(member: Member) -> bool:
+    return not (member.has_default or member.hint.is_optional or member.hint.kind in ("list", "map"))
 
 
 def _null(hint: Hint) -> object:
@@ -96,23 +134,30 @@ def _null(hint: Hint) -> object:
 
 
 class _Matcher:
-    def __init__(self) -> None:
+    def __init__(self, makes_objects: bool = True) -> None:
+        self._makes_objects = makes_objects
+        self.warnings: list[str] = []
         # A class may contain itself.
         self._readers: dict[tuple[type, Struct], _ObjectReader] = {}
+
+    def stored_members(self) -> list[Member]:
+        """Returns the members of all matched classes that the schema has."""
+        return [member for reader in self._readers.values() for member, _ in reader.steps]
 
     def reader_of(self, cls: Any, struct: Struct) -> _ObjectReader:
         if known := self._readers.get((cls, struct)):
             return known
-        reader = self._readers[cls, struct] = _ObjectReader(cls)
+        construct = cls if self._makes_objects else lambda **_: object()
+        reader = self._readers[cls, struct] = _ObjectReader(cls, construct)
         for member in members_of(cls):
             place = f"{cls.__name__}.{member.attribute}"
             lack = f"{struct.name} has no field {member.name}, only {', '.join(struct.fields)}"
             if stored := struct.fields.get(member.name):
                 reader.steps.append((member, self._value(member.hint, stored, place)))
-            elif member.has_default:
-                logger.warning("%s gets its default, because %s", place, lack)
-            else:
+            elif not member.has_default:
                 raise InvalidError(f"{lack}: rename {place}, or give it a default")
+            elif not member.is_local:
+                self.warnings.append(f"{place} gets its default, because {lack}")
         if not reader.steps:
             raise InvalidError(f"{struct.name} has none of the fields of the class {cls.__name__}")
         return reader

@@ -21,7 +21,7 @@ from ._values import enum_text
 
 @dataclass
 class _Label:
-    """A logical type. That of a new timestamp is only known after its first value."""
+    """A logical type. That of a timestamp may depend on its first value."""
 
     text: str = ""
 
@@ -41,10 +41,15 @@ def word(name: str) -> str:
 
 
 class ClassWriter:
-    """Collects the structs of one version."""
+    """Collects the structs of one version.
 
-    def __init__(self, schema: Schema, widens: bool) -> None:
-        self._widens = widens
+    Attributes:
+        added_fields: The fields that stored structs gain, such as `Item.price`.
+    """
+
+    def __init__(self, schema: Schema, widens: bool, accepts_break: bool) -> None:
+        self._widens, self._accepts_break = widens, accepts_break
+        self.added_fields: list[str] = []
         self._stored_names = {struct.name for struct in schema.structs}
         self._structs: dict[str, dict[str, _Field]] = {}
         self._objects: dict[tuple[type, Struct | None], _Field] = {}
@@ -110,6 +115,11 @@ class ClassWriter:
             fields[member.name] = self._field(
                 member.hint, stored.fields.get(member.name) if stored else None, place
             )
+            if stored and member.name not in stored.fields:
+                self.added_fields.append(place)
+                if member.has_default:
+                    # Older records then have null, which reads as the default, instead of 0 or false.
+                    fields[member.name] = replace(fields[member.name], is_optional=True)
         return self._objects[cls, stored]
 
     def _field(self, hint: Hint, stored: Stored | None, place: str) -> _Field:
@@ -144,16 +154,18 @@ class ClassWriter:
         return self._scalar(hint, stored)
 
     def _scalar(self, hint: Hint, stored: Stored | None) -> _Field:
-        if not stored or not self._keeps(hint, stored):
-            stored = _scalars.new_field(hint)
-            if hint.kind == "timestamp":
-                return _new_timestamp(hint, stored)
+        kept = stored if stored and self._keeps(hint, stored) else None
+        stored = kept or _scalars.new_field(hint)
+        if hint.kind == "timestamp":
+            return _timestamp(hint, stored, may_change_zone=not kept or self._accepts_break)
         # An enum that is not declared keeps its stored enumerants.
         declared = "Enum(Stored.Enum)" if stored.scalar == "Enum" else stored.scalar
         return _Field(declared, _scalars.writer(hint, stored), _Label(stored.label))
 
     def _keeps(self, hint: Hint, stored: Stored) -> bool:
         if hint.kind == "float" and stored.is_integer:
+            return False
+        if self._accepts_break and hint.kind == "decimal" and stored.logical != "decimal":
             return False
         if self._widens and hint.kind in ("int", "float") and stored.scalar.endswith(("8", "16", "32")):
             return False
@@ -203,14 +215,22 @@ def _key_text(key: str | int) -> str:
     return key if isinstance(key, str) else str(key)
 
 
-def _new_timestamp(hint: Hint, stored: Stored) -> _Field:
+def _timestamp(hint: Hint, stored: Stored, may_change_zone: bool) -> _Field:
+    """An annotation does not say whether its values have a time zone, so the first value does."""
     label, spell, is_first = _Label(stored.label), _scalars.writer(hint, stored), True
+    unit, has_zone = stored.arguments[0], len(stored.arguments) > 1
 
     def write(value: datetime) -> Any:
-        nonlocal is_first
+        nonlocal is_first, has_zone
         text = spell(value)
-        if is_first and value.utcoffset() is None:
-            label.text = "timestamp(us)"
+        if has_zone != (value.utcoffset() is not None):
+            facts = f"{text} has {'no' if has_zone else 'a'} time zone"
+            if not is_first:
+                raise ValueError(f"{facts}, unlike the values before it: give one to all or to none")
+            if not may_change_zone:
+                raise ValueError(f"{facts}, unlike the stored field: convert it, or {_scalars.BREAK_ADVICE}")
+            has_zone = not has_zone
+            label.text = f"timestamp({unit},utc)" if has_zone else f"timestamp({unit})"
         is_first = False
         return text
 

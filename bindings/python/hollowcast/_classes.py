@@ -2,6 +2,7 @@
 
 import dataclasses
 import functools
+import inspect
 import sys
 import types
 import typing
@@ -52,6 +53,8 @@ _PYDANTIC_TYPES: dict[str, object] = {
     "IPvAnyAddress": IPv4Address | IPv6Address,
     "IPvAnyNetwork": IPv4Network | IPv6Network,
 }
+# The marks of `Base64Bytes`, `Json[T]` and the like.
+_PYDANTIC_DECODERS = ("EncodedBytes", "EncodedStr", "Json")
 
 
 @dataclass(frozen=True)
@@ -85,6 +88,11 @@ class Member:
     has_default: bool
     is_published: bool = True
 
+    @property
+    def is_local(self) -> bool:
+        """Whether the dataset is expected to lack the field."""
+        return self.has_default and not self.is_published
+
 
 class Misfit(ValueError):
     """A value does not fit its field. The message begins with the name of that field."""
@@ -113,18 +121,27 @@ def members_of(cls: Any) -> tuple[Member, ...]:
 
 
 def _dataclass_members(cls: Any) -> abc.Iterator[Member]:
-    nested = {name: value for name, value in vars(cls).items() if isinstance(value, type)}
-    annotations = typing.get_type_hints(cls, localns={cls.__name__: cls, **nested})
-    for name, annotation in annotations.items():
-        if isinstance(annotation, dataclasses.InitVar) and not hasattr(cls, name):
+    stored = {field.name for field in dataclasses.fields(cls)}
+    for name, parameter in inspect.signature(cls).parameters.items():
+        if name in cls.__dataclass_fields__ and name not in stored and parameter.default is parameter.empty:
             raise InvalidError(f"{cls.__name__}.{name} is an InitVar, which is not stored: give it a default")
     for field in dataclasses.fields(cls):
         if field.init:
-            hint = _hint_of(annotations[field.name], f"{cls.__name__}.{field.name}")
+            hint = _hint_of_field(_annotation_of(cls, field), f"{cls.__name__}.{field.name}")
             has_default = any(
                 each is not dataclasses.MISSING for each in (field.default, field.default_factory)
             )
             yield Member(field.name, field.name, field.name, hint, has_default)
+
+
+def _annotation_of(cls: Any, field: dataclasses.Field[Any]) -> Any:
+    """Resolves only this annotation, because others may need imports under `TYPE_CHECKING`."""
+    bases = reversed(cls.__mro__)
+    owner = next(base for base in bases if field in getattr(base, "__dataclass_fields__", {}).values())
+    holder = type("Holder", (), {"__module__": owner.__module__, "__annotations__": {field.name: field.type}})
+    nested = {name: value for name, value in vars(owner).items() if isinstance(value, type)}
+    names = {cls.__name__: cls, owner.__name__: owner, **nested}
+    return typing.get_type_hints(holder, localns=names)[field.name]
 
 
 def _pydantic_members(cls: Any) -> abc.Iterator[Member]:
@@ -140,12 +157,31 @@ def _pydantic_members(cls: Any) -> abc.Iterator[Member]:
             raise InvalidError(f"{place} has the alias {name!r}: give it one plain name")
         argument = name if settings.get("validate_by_alias", True) else attribute
         if _is_model(cls) or cls.__dataclass_fields__[attribute].init:
-            hint = _hint_of(field.annotation, place)
+            _refuse_decoders(field.metadata, place)
+            hint = _hint_of_field(field.annotation, place)
             yield Member(attribute, name, argument, hint, not field.is_required(), not field.exclude)
 
 
+def _refuse_decoders(metadata: abc.Iterable[object], place: str) -> None:
+    """An object holds the decoded value, and its constructor would decode the stored one again."""
+    for mark in metadata:
+        for cls in (mark if isinstance(mark, type) else type(mark)).__mro__:
+            if cls.__module__ == "pydantic.types" and cls.__name__ in _PYDANTIC_DECODERS:
+                raise InvalidError(
+                    f"{place} uses pydantic's {cls.__name__}, which would decode the value twice: "
+                    "annotate it with the type of the decoded value"
+                )
+
+
+def _hint_of_field(annotation: Any, place: str) -> Hint:
+    try:
+        return _hint_of(annotation, place)
+    except RecursionError:
+        raise InvalidError(f"{place} has a type alias that contains itself: use a class or `Any`") from None
+
+
 def _hint_of(annotation: Any, place: str) -> Hint:
-    annotation = _unwrapped(annotation)
+    annotation = _unwrapped(annotation, place)
     origin, arguments = typing.get_origin(annotation) or annotation, typing.get_args(annotation)
     if origin in (typing.Union, types.UnionType):
         hints = [_hint_of(each, place) for each in arguments if each is not types.NoneType]
@@ -179,27 +215,34 @@ def _list_hint(collection: type, element: Hint, place: str) -> Hint:
     return Hint("list", collection, (element,))
 
 
-def _unwrapped(annotation: Any) -> Any:
+def _unwrapped(annotation: Any, place: str) -> Any:
     """Returns the type behind an alias, a `NewType` or `Annotated`."""
     if typing.get_origin(annotation) in (typing.Annotated, typing.Final):
-        return _unwrapped(typing.get_args(annotation)[0])
+        inner, *metadata = typing.get_args(annotation)
+        _refuse_decoders(metadata, place)
+        return _unwrapped(inner, place)
     if isinstance(annotation, typing.NewType):
-        return _unwrapped(annotation.__supertype__)
+        return _unwrapped(annotation.__supertype__, place)
     if getattr(annotation, "__module__", "").startswith("pydantic."):
         return _PYDANTIC_TYPES.get(annotation.__name__, annotation)
     if type(annotation).__name__ == "TypeAliasType":
-        return _unwrapped(annotation.__value__)
+        return _unwrapped(annotation.__value__, place)
     return object if annotation is Any else annotation
 
 
-def dotted_names(cls: Any, outer: tuple[type, ...] = ()) -> list[str]:
-    """Returns the fields that a class reads. A map, or a class within itself, counts as a whole."""
+def dotted_names(cls: Any, stored: abc.Container[Member] = (), outer: tuple[type, ...] = ()) -> list[str]:
+    """Returns the fields that a class reads. A map, or a class within itself, counts as a whole.
+
+    A local field counts only if it is known to be `stored`.
+    """
     names = []
     for member in members_of(cls):
+        if member.is_local and member not in stored:
+            continue
         hint, is_in_map = member.hint, False
         while hint.kind in ("list", "map"):
             hint, is_in_map = hint.inner[-1], is_in_map or hint.kind == "map"
         is_nested = hint.kind == "class" and hint.type not in (*outer, cls)
-        inner = dotted_names(hint.type, (*outer, cls)) if is_nested else []
+        inner = dotted_names(hint.type, stored, (*outer, cls)) if is_nested else []
         names += [f"{member.name}.{name}" for name in inner] if inner and not is_in_map else [member.name]
     return names

@@ -27,12 +27,17 @@ class Objects:
             return
         _refuse_options_for_frames(options)
         self._schema = Schema(_native.newest_schema(place, options["accept_break"]))
-        self._writer = ClassWriter(self._schema, options["widen"])
+        self._writer = ClassWriter(self._schema, options["widen"], options["accept_break"])
         self._keys: dict[str | None, list[str]] = dict(options["keys"])
         self.frames = [self._declare(name, rows) for name, rows in self.frames]
         if unknown := self._keys.keys() - {None, *(name for name, _ in self.frames)}:
             raise InvalidError(f"key: there are no objects of the type {unknown.pop()}")
-        options["keys"] = []
+        if self._writer.added_fields and options["mode"] == "upsert" and not options["new_column"]:
+            raise InvalidError(
+                f"the dataset lacks these fields: {', '.join(self._writer.added_fields)}; publish all records, "
+                "or pass new_column=True and give each field a default, which the other records then get"
+            )
+        options["keys"], options["new_column"] = [], False
         options["allow_missing"] = options["allow_missing"] or _variable_allows_missing()
 
     def declarations(self) -> str | None:

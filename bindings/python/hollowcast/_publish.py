@@ -156,6 +156,7 @@ def publish(
         new_column: Allows `"upsert"` and `"merge"` to add columns, as `"replace"` does.
         no_key: Allows a new type without a key, whose records cannot be looked up.
         widen: Widens fields that cannot hold the values: integers to floats, numbers and bools to text.
+            For objects, it only gives a number more bits, or lets a number or a bool be `None`.
         take_over: Takes the dataset from another producer that is running.
         signing_key: The file with the private key for a signed dataset. Default: `$HOLLOWCAST_SIGNING_KEY`.
 

@@ -17,6 +17,8 @@ from ._stored import Stored
 
 Convert: TypeAlias = Callable[[Any], Any]
 
+BREAK_ADVICE = "pass accept_break=True to change the type of the field"
+
 _NEW_FIELDS = {
     "bool": Stored("Bool"),
     "int": Stored("Int64"),
@@ -135,7 +137,7 @@ def _write_float(value: Any) -> float | str:
 def _write_decimal_as(number_type: Convert, value: Any) -> Any:
     number = number_type(checked(Decimal | int, value))
     if not math.isfinite(number) or Decimal(str(number)) != value:
-        raise ValueError(f"the stored field would round {value} to {number}")
+        raise ValueError(f"the stored field would round {value} to {number}: round it, or {BREAK_ADVICE}")
     return number
 
 

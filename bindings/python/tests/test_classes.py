@@ -1,14 +1,15 @@
 """Dataclasses and pydantic models. The command line writes what they read, and reads what they write."""
 
 import json
+import sys
 import time as clock
-from dataclasses import dataclass, field, make_dataclass, replace
+from dataclasses import InitVar, dataclass, field, make_dataclass, replace
 from datetime import date, datetime, time, timedelta, timezone
 from decimal import Decimal
 from enum import Enum, IntEnum
 from ipaddress import IPv4Address, IPv6Address
 from pathlib import Path
-from typing import Any, Literal
+from typing import TYPE_CHECKING, Any, ClassVar, Literal
 from uuid import UUID
 
 import pydantic
@@ -16,6 +17,9 @@ import pytest
 
 import hollowcast
 from hollowcast import InvalidError
+
+if TYPE_CHECKING:
+    from logging import Logger
 
 Color = Enum("Color", {"RED": "red"})
 Grade = Enum("Grade", ["GOOD"])
@@ -197,14 +201,46 @@ def test_a_class_names_its_fields_to_the_fleet(publish_json, command):
     assert read - {"id", "size"} == {"cm"}
 
 
-def test_a_model_keeps_its_aliases_and_exclusions(command):
+def test_a_model_keeps_its_aliases_and_exclusions(command, caplog):
     class Paint(pydantic.BaseModel, strict=True):
         grade: Grade = pydantic.Field(alias="Grade No.")
         secret: str = pydantic.Field("", exclude=True)
 
     hollowcast.publish("paints", [Paint(**{"Grade No.": Grade.GOOD, "secret": "x"})], key="grade")
     assert json.loads(command("get", "./paints", "GOOD")) == {"Grade No.": "GOOD"}
-    assert hollowcast.open("paints")[Paint][Grade.GOOD].grade is Grade.GOOD
+    paints = hollowcast.open("paints", require=Paint)
+    assert paints[Paint][Grade.GOOD].grade is Grade.GOOD
+    assert paints.status().unfilled_fields == []
+    assert "secret" not in caplog.text
+
+
+@pytest.mark.parametrize(
+    "annotation", [pydantic.Base64Bytes, list[pydantic.Base64UrlStr] | None, pydantic.Json[list[int]]]
+)
+def test_a_field_that_pydantic_would_decode_twice_is_refused(annotation):
+    item = model_of(id=int, value=annotation).model_construct(id=1, value=None)
+    with pytest.raises(InvalidError, match="Item.value .* decode"):
+        hollowcast.publish("items", [item], key="id")
+
+
+def test_only_stored_annotations_are_resolved():
+    @dataclass(frozen=True)
+    class Logged(Part):
+        shared: "ClassVar[Logger]"
+        own: "Logger | None" = field(init=False, default=None)
+        given: "InitVar[Logger | None]" = None
+
+    hollowcast.publish("parts", [Logged("a", (Part("b"),))], key="name")
+    assert hollowcast.open("parts")[Logged]["a"].parts == (Part("b"),)
+    with pytest.raises(InvalidError, match="Item.seed is an InitVar"):
+        hollowcast.open("parts", require=dataclass_of(name=str, seed=InitVar[int]))
+
+
+@pytest.mark.skipif(sys.version_info < (3, 12), reason="needs the statement `type`")
+def test_a_recursive_alias_is_refused_by_name():
+    exec("type Tree = list[Tree]", names := {"__name__": __name__})  # noqa: S102
+    with pytest.raises(InvalidError, match="Item.tree has a type alias that contains itself"):
+        hollowcast.publish("items", [dataclass_of(id=int, tree=names["Tree"])(1, [])], key="id")
 
 
 def test_objects_are_upserted_beside_deletes_and_other_types():
