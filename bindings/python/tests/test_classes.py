@@ -252,6 +252,19 @@ def test_objects_are_upserted_beside_deletes_and_other_types():
     assert {name: counts.records for name, counts in emptied.types.items()} == {"Item": 1, "Part": 0}
 
 
+def test_a_class_cannot_publish_an_omitted_column(publish_json):
+    publish_json({"cost": 3, "offers": [{"id": 1, "cost": 2}]}, "--omit=cost", "--omit=offers[].cost")
+    private, public = dataclass_of(id=int, cost=int), dataclass_of(id=int, co=int)
+    for item, column in [
+        (private(1, 3), "cost"),
+        (dataclass_of(id=int, offers=list[private])(1, []), r"offers\[\].cost"),
+        (dataclass_of(id=int, offers=Any)(1, []), r"offers\[\].cost"),
+    ]:
+        with pytest.raises(InvalidError, match=f"omits the column {column} of Item"):
+            hollowcast.publish("items", [item])
+    assert hollowcast.publish("items", [dataclass_of(id=int, offers=list[public])(1, [])]).published
+
+
 def test_bad_objects_publish_nothing():
     with pytest.raises(InvalidError, match="Item needs a key"):
         hollowcast.publish("items", [Item(1, 1)])
