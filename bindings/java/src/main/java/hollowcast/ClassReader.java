@@ -30,7 +30,8 @@ final class ClassReader {
         ObjectPlan plan = known != null ? known
                 : layout.plans.computeIfAbsent(type, absent -> compile(state, layout, type));
         if (!plan.refers) {
-            return () -> new RecordReader.Planned<>(type, plan);
+            var reader = new RecordReader.Planned<>(type, plan);
+            return () -> reader;
         }
         return () -> {
             var graph = new ObjectGraph(state);

@@ -146,26 +146,58 @@ class PackedCursor {
 
     /** Writes a text to {@link #out}, and zeros after it. Returns its end. */
     final int tokens(Path field, int count, int start) {
-        ByteBuffer rows = section.rows;
-        ByteBuffer tables = section.tables;
         int width = field.tokenBits();
-        long last = bit + (long) count * width;
-        insist(last <= 8L * rows.capacity());
+        long last = endOfTokens(field, count);
         if (out == null) {
             out = new byte[Math.max(8 + 7 * Math.min(count, 64), 48)];
         }
         int end = start;
         long allBits = 0;
         for (long next = bit; next < last; next += width) {
-            long token = tables.getLong(field.tokens() + 8 * ((int) peek(rows, next) & (1 << width) - 1));
+            long token = tokenAt(field, next);
             append(end, token);
-            end += (int) (token >>> 56) & 7;
+            end += lengthOf(token);
             allBits |= token;
         }
         append(end, 0);
         isAscii = (allBits & 0x8080808080808080L) == 0;
         bit = last;
         return end;
+    }
+
+    /** Passes a text without copying it, and tells whether it consists of the bytes from a position on. */
+    final boolean tokensEqual(Path field, int count, byte[] bytes, int from) {
+        byte[] padded = bytes.length < Long.BYTES ? Arrays.copyOf(bytes, Long.BYTES) : bytes;
+        long last = endOfTokens(field, count);
+        int end = from;
+        long difference = 0;
+        for (long next = bit; next < last && end <= bytes.length; next += field.tokenBits()) {
+            long token = tokenAt(field, next);
+            // Near the end of the array, the word begins before the wanted bytes.
+            int wordStart = Math.min(end, padded.length - Long.BYTES);
+            long wanted = (long) WORDS.get(padded, wordStart) >>> 8 * (end - wordStart);
+            difference |= (wanted ^ token) & (1L << 8 * lengthOf(token)) - 1;
+            end += lengthOf(token);
+        }
+        bit = last;
+        return difference == 0 && end == bytes.length;
+    }
+
+    /** Checks that the next tokens lie within the rows, and returns the bit after them. */
+    private long endOfTokens(Path field, int count) {
+        long end = bit + (long) count * field.tokenBits();
+        insist(end <= 8L * section.rows.capacity());
+        return end;
+    }
+
+    /** Returns up to 7 bytes of text, with their number in the highest byte. */
+    private long tokenAt(Path field, long start) {
+        int index = (int) peek(section.rows, start) & (1 << field.tokenBits()) - 1;
+        return section.tables.getLong(field.tokens() + 8 * index);
+    }
+
+    private static int lengthOf(long token) {
+        return (int) (token >>> 56) & 7;
     }
 
     private void append(int end, long word) {

@@ -113,11 +113,18 @@ final class PackedRows {
     int positionOf(int row) {
         long block = blocks.getLong(row >> 5 << 2);
         int guess = (int) block + (int) (((block >> 32) - (int) block) * (row & 31) >> 5);
-        long offset = peek(offsets, (long) row * offsetBits) & (1L << offsetBits) - 1;
+        int position = positionWithoutPrefetch(row);
         // The compiler would drop reads on which nothing depends.
         if (peek(rows, 8L * (guess - 24)) + peek(rows, 8L * (guess + 40)) == Long.MIN_VALUE) {
             Thread.onSpinWait();
         }
-        return rowsAt + (int) Math.min((block & 0xFFFFFFFFL) + offset, rows.capacity());
+        return position;
+    }
+
+    /** Like {@link #positionOf}, for rows that are read in order, which the processor prefetches by itself. */
+    int positionWithoutPrefetch(int row) {
+        long block = Integer.toUnsignedLong(blocks.getInt(row >> 5 << 2));
+        long offset = peek(offsets, (long) row * offsetBits) & (1L << offsetBits) - 1;
+        return rowsAt + (int) Math.min(block + offset, rows.capacity());
     }
 }

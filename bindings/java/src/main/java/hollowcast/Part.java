@@ -75,6 +75,10 @@ record Part(ByteBuffer file, Layout layout, int first, int shape, int count, Byt
         return recordAt(positionOf(row));
     }
 
+    Struct recordInScan(int row) {
+        return recordAt(packed == null ? positionOf(row) : packed.positionWithoutPrefetch(row));
+    }
+
     Struct recordAt(int position) {
         return new Struct(file, layout, position, shape, packed);
     }

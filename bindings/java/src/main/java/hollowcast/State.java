@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -37,6 +38,8 @@ public final class State {
     private final Map<String, Table> tables;
     private final Map<String, Index> indexes;
     private final Map<String, IntervalIndex> intervals;
+    /** Caches the first typed table of each class, since programs ask for it in each request. */
+    private final Map<Class<?>, TypedTable<?>> typedTables = new ConcurrentHashMap<>();
 
     State(List<Line> lines, Schema schema, Map<String, ByteBuffer> files, Map<String, String> tags,
             Map<String, Table> tables, Map<String, Index> indexes, Map<String, IntervalIndex> intervals) {
@@ -113,8 +116,17 @@ public final class State {
 
     /** Like {@link #table(Class)}, for a type with another name. */
     public <T> TypedTable<T> table(String type, Class<T> wanted) {
+        @SuppressWarnings("unchecked") // Each typed table is stored under its class.
+        var cached = (TypedTable<T>) typedTables.get(wanted);
+        if (cached != null && cached.table.name().equals(type)) {
+            return cached;
+        }
         Table table = table(type);
-        return new TypedTable<>(table, readers(table.layout, wanted));
+        var typed = new TypedTable<>(table, readers(table.layout, wanted));
+        if (cached == null) {
+            typedTables.put(wanted, typed);
+        }
+        return typed;
     }
 
     /** Reads a struct of this state into a class, as {@link #table(Class)} does. It returns null for null. */

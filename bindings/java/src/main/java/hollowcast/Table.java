@@ -164,7 +164,7 @@ public final class Table implements Records {
                     while (next < part.count()) {
                         int row = next++;
                         if (!part.isCopy(row) && (part.marksOf(row) & Part.DEAD) == 0) {
-                            return part.record(row);
+                            return part.recordInScan(row);
                         }
                     }
                 }

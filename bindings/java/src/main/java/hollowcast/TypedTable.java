@@ -14,7 +14,7 @@ import java.util.function.Supplier;
  * @param <T> the class of the records
  */
 public final class TypedTable<T> implements Results<T> {
-    private final Table table;
+    final Table table;
     private final Supplier<RecordReader<T>> readers;
 
     TypedTable(Table table, Supplier<RecordReader<T>> readers) {

@@ -89,9 +89,9 @@ final class Unpacker extends PackedCursor {
         Path field = section.fields[1 + slot.offset()];
         long header = number(field.header());
         if (kindOf(header) == TEXT) {
-            int length = tokens(field, countOf(header), 0);
+            boolean isEqual = tokensEqual(field, countOf(header), bytes, from);
             rememberEnd(slot);
-            return Arrays.equals(out, 0, length, bytes, from, bytes.length);
+            return isEqual;
         } else if (kindOf(header) == SHARED) {
             long target = sharedTarget(header);
             return sharedTextLength(target) == bytes.length - from

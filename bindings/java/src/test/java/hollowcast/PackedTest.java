@@ -11,10 +11,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -74,6 +76,25 @@ class PackedTest extends Fixture {
                     assertEquals(plain.getList(slot, Object.class), record.getList(slot, Object.class));
                 }
             });
+        }
+    }
+
+    @Test
+    void aPackedTextEqualsOnlyItsOwnBytes() throws Exception {
+        Table items = read(SAMPLE).table("Item");
+        Slot name = items.layout.get("name");
+        for (String line : Files.readAllLines(SAMPLE.resolve("records.jsonl"))) {
+            var expected = (Map<?, ?>) Json.parse(line);
+            Struct record = items.get(expected.get("id"));
+            byte[] text = ((String) expected.get("name")).getBytes(StandardCharsets.UTF_8);
+            for (int length = 0; length <= text.length + Long.BYTES; length++) {
+                assertEquals(length == text.length, record.hasText(name, Arrays.copyOf(text, length), 0), line);
+            }
+            for (int at = 0; at < text.length; at++) {
+                byte[] changed = text.clone();
+                changed[at] ^= (byte) 0x80;
+                assertFalse(record.hasText(name, changed, 0), line);
+            }
         }
     }
 
@@ -163,8 +184,9 @@ class PackedTest extends Fixture {
         // The sample has a number as its key, so a text stands in for one.
         RecordReader<Whole> reader = items.layout.reader.readers(state, items.layout, Whole.class).get();
         Part shard = items.parts[0];
-        errors += countDamage(() ->
-                reader.readIfKey(shard, shard.positionOf(first), items.layout.get("country"), Keys.primary("Germany")));
+        for (Slot key : List.of(items.layout.get("country"), items.layout.get("name"))) {
+            errors += countDamage(() -> reader.readIfKey(shard, shard.positionOf(first), key, Keys.primary("Germany")));
+        }
         return OptionalInt.of(errors);
     }
 

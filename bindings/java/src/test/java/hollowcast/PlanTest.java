@@ -133,6 +133,18 @@ class PlanTest extends Fixture {
     }
 
     @Test
+    void oneClassReadsSeveralTypes() {
+        @PrimaryKey("id")
+        record Shop(int id, String city) { }
+
+        builder().build().runCycle(cycle -> List.of(new Maker(1, "Delft"), new Shop(1, "Gouda")).forEach(cycle::add));
+        State state = dataset.open().state();
+        assertEquals("Delft", state.table(Maker.class).get(1).city);
+        assertEquals("Gouda", state.table("Shop", Maker.class).get(1).city);
+        assertEquals("Delft", state.table(Maker.class).get(1).city);
+    }
+
+    @Test
     void theCacheOfTextsIsBounded() {
         int shards = 4;
         var tables = ByteBuffer.allocate(16 * SharedTexts.MAX_ENTRIES_PER_TABLE);
