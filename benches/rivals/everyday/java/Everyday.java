@@ -1,4 +1,6 @@
 import hollowcast.Consumer;
+import hollowcast.Field;
+import hollowcast.State;
 import hollowcast.Struct;
 import hollowcast.TypedTable;
 import java.io.IOException;
@@ -20,6 +22,7 @@ final class Everyday {
     private static final Map<String, Class<? extends Item>> WHOLE_RECORDS =
             Map.of("airports", Item.Airport.class, "cities", Item.City.class, "browsers", Item.Feature.class);
     private static final int COMPARED_RECORDS = 2000;
+    private static final Field NUMBER = Field.of("number");
 
     private final Timing timing;
     private final Consumer consumer;
@@ -103,8 +106,11 @@ final class Everyday {
 
     private long scan() {
         long sum = 0;
-        for (Item.Three item : table(Item.Three.class)) {
-            sum += item.number() > limit ? item.sum() : 0;
+        State state = consumer.state();
+        for (Struct item : state.table("Item")) {
+            if (item.getLong(NUMBER) > limit) {
+                sum += state.read(item, Item.Three.class).sum();
+            }
         }
         return sum;
     }

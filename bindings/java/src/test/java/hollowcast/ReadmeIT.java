@@ -41,6 +41,12 @@ class ReadmeIT extends Fixture {
                 outputOf(codeIn("README.md", "java").get(1), "java -cp \"$JARS.jar\" Shop.java"));
     }
 
+    @Test
+    void aScanIsFiltered() throws Exception {
+        contains("\nKettle costs 35.0\n",
+                outputOf(codeIn("README.md", "java").get(2), "java -cp \"$JARS.jar\" Shop.java"));
+    }
+
     private static List<String> codeIn(String page, String language) throws Exception {
         return Pattern.compile("(?s)```" + language + "\n(.*?)```").matcher(Files.readString(Path.of(page)))
                 .results().map(block -> block.group(1)).toList();
