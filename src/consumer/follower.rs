@@ -7,17 +7,19 @@ mod mirror;
 mod oversized;
 mod pace;
 mod packed;
+mod plain_rows;
 mod room;
 mod transfer;
 mod warm;
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::{Duration, SystemTime};
 
 use arc_swap::ArcSwapOption;
 use futures::FutureExt;
 use futures::future::{self, BoxFuture};
 
+use super::Shared;
 use super::error::ConsumerError;
 use super::handles::Handles;
 use super::kept::KeptStates;
@@ -83,6 +85,8 @@ pub(super) struct Follower {
     /// The versions that this program cannot use, the latest first.
     refusals: Vec<(ManifestReference, ConsumerError)>,
     oversized: OversizedVersions,
+    /// Where readers find the current state. It is empty until there is a first one.
+    shared: Weak<Shared>,
 }
 
 /// Settings and state of a new follower.
@@ -156,7 +160,13 @@ impl Follower {
             remote,
             refusals: Vec::new(),
             oversized: OversizedVersions::default(),
+            shared: Weak::new(),
         }
+    }
+
+    /// Lets the follower replace the state that readers see in the middle of a refresh.
+    pub(super) fn owned_by(self, shared: &Weak<Shared>) -> Self {
+        Self { shared: Weak::clone(shared), ..self }
     }
 
     /// The current state.

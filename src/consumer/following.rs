@@ -109,7 +109,7 @@ impl Shared {
 }
 
 /// Lets the runtime drop the task after a refresh. It may have shut down while a listener was in `block_in_place`, and the next timer would panic.
-async fn then_yield(refresh: impl Future<Output = bool>) -> bool {
+pub(super) async fn then_yield(refresh: impl Future<Output = bool>) -> bool {
     let is_refreshed = refresh.await;
     tokio::task::yield_now().await;
     is_refreshed

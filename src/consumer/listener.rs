@@ -159,7 +159,7 @@ pub trait RefreshListener: Send + Sync {
         tracing::warn!(%error, "the refresh failed");
     }
 
-    /// A compaction succeeded.
+    /// A compaction succeeded, or a full disk has made the consumer drop the plain copy of packed rows.
     fn compacted(&self, compacted: &Compacted) {
         let _ = compacted;
     }

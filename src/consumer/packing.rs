@@ -15,6 +15,7 @@ use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
 use super::follower::with_room;
+use super::following::then_yield;
 use super::{Consumer, RefreshListener, Shared};
 use crate::cache::{SegmentStore, StateDirectory};
 use crate::error::{Error, ErrorKind, Result};
@@ -24,6 +25,8 @@ use crate::workers;
 
 /// Plain rows leave memory again when nothing has scanned them for this time.
 const RELEASE_INTERVAL: Duration = Duration::from_secs(60);
+/// The shortest time between two repairs. A failing disk may damage each download.
+const REPAIR_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The progress of a consumer with [packed rows](super::ConsumerBuilder::packed).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,6 +65,8 @@ pub(super) struct Packer {
     has_work: Notify,
     /// Notified when a search would like plain rows.
     is_searched: Arc<Notify>,
+    /// Notified when a state turns out to have wrong rows.
+    is_damaged: Arc<Notify>,
 }
 
 /// The reason for taking idle files out of memory.
@@ -89,6 +94,7 @@ impl Packer {
             is_finished: AtomicBool::new(false),
             has_work: Notify::new(),
             is_searched: Arc::default(),
+            is_damaged: Arc::default(),
         }))
     }
 
@@ -103,6 +109,7 @@ impl Packer {
         if current.is_some_and(|current| new.extends(current)) {
             return;
         }
+        new.report_damage_to(&self.is_damaged);
         let (state, segments, packs) =
             (Arc::clone(new), self.segments.clone(), current.is_some_and(State::is_packed));
         let stop = CancellationToken::new();
@@ -120,6 +127,7 @@ impl Packer {
 
     /// Packs `state`, the result of compacting `current`.
     pub(super) async fn prepare_compacted(&self, state: Arc<State>, current: &State) {
+        state.report_damage_to(&self.is_damaged);
         if let Err(error) = self.pack(Arc::clone(&state)).await {
             // The switch frees the space of the old base.
             tracing::info!(%error, "the new base is packed later");
@@ -145,7 +153,26 @@ impl Shared {
     /// Gives the rows the forms that the program needs.
     pub(super) async fn keep_packed(&self) {
         if let Some(packer) = &self.compactor.packer {
-            futures::future::join(self.pack_and_release(packer), self.unpack_for_searches(packer)).await;
+            futures::future::join3(
+                self.pack_and_release(packer),
+                self.unpack_for_searches(packer),
+                self.repair_damage(packer),
+            )
+            .await;
+        }
+    }
+
+    /// Loads the version anew as soon as its rows are known to be wrong.
+    async fn repair_damage(&self, packer: &Packer) {
+        loop {
+            packer.is_damaged.notified().await;
+            // A running refresh may be about to show the damaged state, or to replace it.
+            drop(self.follower.lock().await);
+            if self.state.load().has_wrong_rows() {
+                // If this fails too, the ordinary refreshes go on trying.
+                then_yield(self.try_refresh(None)).boxed().await;
+                self.environment.clock.sleep(REPAIR_INTERVAL).await;
+            }
         }
     }
 
@@ -170,7 +197,7 @@ impl Shared {
     /// Checks the snapshot, packs the shards that are still plain, and releases idle files from time to time.
     async fn pack_and_release(&self, packer: &Packer) {
         let (clock, mut retry_at, mut is_prompted) = (&self.environment.clock, Duration::ZERO, true);
-        let (mut has_reloaded, mut release_at) = (false, clock.monotonic() + RELEASE_INTERVAL);
+        let mut release_at = clock.monotonic() + RELEASE_INTERVAL;
         loop {
             let turn = self.compactor.turn.lock().await;
             if (is_prompted || clock.monotonic() >= retry_at)
@@ -193,11 +220,6 @@ impl Shared {
                 release_at = clock.monotonic() + RELEASE_INTERVAL;
             }
             drop(turn);
-            // If this fails too, the ordinary refreshes go on trying.
-            if !has_reloaded && self.state.load().has_failed_check() {
-                has_reloaded = true;
-                self.try_refresh(None).boxed().await;
-            }
             is_prompted = tokio::select! {
                 biased;
                 () = packer.has_work.notified() => true,
@@ -214,11 +236,23 @@ impl Shared {
             let stop = CancellationToken::new();
             let _stop_when_dropped = stop.clone().drop_guard();
             let unchecked = Arc::clone(&state);
-            let check = workers::run_in_background(move || Ok(unchecked.check_snapshot(|| stop.is_cancelled())));
-            let Err(error) = catch_panic(check).await? else { return Ok(()) };
-            let error = self.follower.lock().await.refuse_snapshot(&state, object, error);
-            tracing::error!(%error, "the served snapshot has failed its check; loading the version on another route");
-            self.compactor.packer.iter().for_each(|packer| packer.has_work.notify_one());
+            let check =
+                workers::run_in_background(move || Ok(unchecked.check_snapshot(|| stop.is_cancelled())));
+            let Err(failure) = catch_panic(check).await? else { return Ok(()) };
+            let error = if failure.is_local {
+                state.fail_check();
+                let error = Error::from(failure.error);
+                tracing::error!(%error, "a file in the state directory is damaged; loading the version anew");
+                error
+            } else {
+                let error = self.follower.lock().await.refuse_snapshot(&state, object, failure.error);
+                tracing::error!(
+                    %error,
+                    "the served snapshot has failed its check; loading the version on another route"
+                );
+                error
+            };
+            self.compactor.packer.iter().for_each(|packer| packer.is_damaged.notify_one());
             Err(error)
         }
         .boxed()

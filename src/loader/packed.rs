@@ -76,7 +76,12 @@ impl VersionLoader {
 
     /// Older releases may share the state directory of a dataset without packed snapshots, and need plain bases.
     pub(super) fn compacts_without_plain_rows(&self, has_packed_snapshots: bool) -> bool {
-        has_packed_snapshots && self.needed_forms(true) == NeededForms::Packed
+        has_packed_snapshots && self.plain_rows_are_optional()
+    }
+
+    /// Tells whether the program needs only the packed form of the shards that were published packed.
+    pub(crate) fn plain_rows_are_optional(&self) -> bool {
+        self.needed_forms(true) == NeededForms::Packed
     }
 
     pub(super) fn room_of_section(&self) -> RoomOfSection {
@@ -154,9 +159,10 @@ impl VersionLoader {
             Ok(rows) => rows,
             Err(error) => return discard(error),
         };
-        if forms == NeededForms::Packed {
-            rows.reuse_plain()?;
-        } else if let Err(error) = rows.unpack()? {
+        // Optional plain rows are mapped only on demand, because a mapped file cannot be evicted.
+        if forms != NeededForms::Packed
+            && let Err(error) = rows.unpack()?
+        {
             return discard(error);
         }
         if !seals.is_empty() {
@@ -194,7 +200,7 @@ impl Blob {
         let mut missing = Vec::new();
         for (entry, rows) in &shards {
             let needs_plain = forms != NeededForms::Packed || is_wide(entry.id, &self.filter);
-            if !rows.reuse_plain()? && needs_plain {
+            if needs_plain && !rows.reuse_plain()? {
                 missing.push(rows);
             }
         }

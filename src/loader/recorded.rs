@@ -59,7 +59,7 @@ impl VersionLoader {
         if let Some(snapshot) = snapshot.filter(|_| !seals.is_empty()) {
             state = state.with_resumed_check(&snapshot, seals, &self.segments);
             if !self.defers_check_of(forms) {
-                state.check_snapshot(|| false)?;
+                state.check_snapshot(|| false).map_err(|failure| failure.error)?;
             }
         }
         Ok(Loaded { state: Arc::new(state), reference: served.manifest, manifest: None })

@@ -173,10 +173,11 @@ impl<'s> DynamicTable<'s> {
         if key.is_empty() {
             return Err(TableMismatch::Keyless { type_name: name.clone() }.into());
         }
+        let record = self.with_words(row.reader().undamaged()?);
         let values = key.iter().map(|path| {
             let null =
                 || KeyError::Null { type_name: name.clone(), field: self.schema.path_name(*structure, path) };
-            Ok(KeyValue::of(self.with_words(row.reader()).at(path)?).ok_or_else(null)?)
+            Ok(KeyValue::of(record.at(path)?).ok_or_else(null)?)
         });
         values.collect::<Result<_>>().map(KeyValues)
     }

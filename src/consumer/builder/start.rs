@@ -144,7 +144,9 @@ impl ConsumerBuilder {
         if let Some(error) = obstacle.filter(|_| follower.has_packed_snapshots()) {
             tracing::info!(%error, "the dataset has packed snapshots, but this consumer uses plain rows");
         }
-        let shared = Arc::new(Shared::new(follower, compactor, listeners, environment.clone()));
+        let shared = Arc::new_cyclic(|shared| {
+            Shared::new(follower.owned_by(shared), compactor, listeners, environment.clone())
+        });
         shared.tell_changed(&StateChange::first(shared.state.load_full()));
         let first = if is_served {
             shared.first_refresh(environment.clock.sleep(self.first_refresh)).await

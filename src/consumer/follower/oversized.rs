@@ -13,6 +13,8 @@ use crate::log::SnapshotReference;
 const REMEMBERED: usize = 2;
 /// A version is tried again after this time at the latest, because nothing shows that a quota was raised.
 const RETRY: Duration = Duration::from_secs(3600);
+/// The time in which the other processes of the host meet the same version, and drop their plain rows too.
+const OTHER_PROCESSES_DELAY: Duration = Duration::from_secs(120);
 
 /// A try to load a version that ended for lack of space.
 pub(super) struct FailedLoad {
@@ -44,7 +46,11 @@ impl OversizedVersion {
 
 /// The versions that did not fit, the latest first.
 #[derive(Default)]
-pub(super) struct OversizedVersions(Vec<OversizedVersion>);
+pub(super) struct OversizedVersions {
+    versions: Vec<OversizedVersion>,
+    /// Until this time on the monotonic clock, each refresh tries again.
+    retries_until: Duration,
+}
 
 impl OversizedVersions {
     /// Remembers a failed load. A program that `has_garbage_collector` frees its states late.
@@ -58,12 +64,19 @@ impl OversizedVersions {
             load.free_bytes.saturating_add(load.needed_bytes / 4 + 1)
         };
         self.forget(&load.target);
-        self.0.insert(0, OversizedVersion { load, awaited_bytes });
-        self.0.truncate(REMEMBERED);
+        self.versions.insert(0, OversizedVersion { load, awaited_bytes });
+        self.versions.truncate(REMEMBERED);
+    }
+
+    /// Allows all tries for a while, because this process has unmapped files that others may still hold.
+    ///
+    /// The last of them stores the version at once, so the free space does not show that it fits.
+    pub(super) fn expect_room_soon(&mut self, now: Duration) {
+        self.retries_until = now + OTHER_PROCESSES_DELAY;
     }
 
     pub(super) fn forget(&mut self, target: &ManifestReference) {
-        self.0.retain(|version| version.load.target != *target);
+        self.versions.retain(|version| version.load.target != *target);
     }
 
     /// Returns `target` if only more room would be a reason to try it again. The log names `snapshots` now.
@@ -73,7 +86,7 @@ impl OversizedVersions {
         snapshots: &[SnapshotReference],
         now: Duration,
     ) -> Option<&OversizedVersion> {
-        let version = self.find(target)?;
+        let version = self.find(target).filter(|_| now >= self.retries_until)?;
         let has_new_route = snapshots
             .iter()
             .any(|snapshot| snapshot.version <= target.version && !version.load.snapshots.contains(snapshot));
@@ -81,7 +94,7 @@ impl OversizedVersions {
     }
 
     fn find(&self, target: &ManifestReference) -> Option<&OversizedVersion> {
-        self.0.iter().find(|version| version.load.target == *target)
+        self.versions.iter().find(|version| version.load.target == *target)
     }
 }
 

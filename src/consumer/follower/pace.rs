@@ -49,6 +49,7 @@ impl Follower {
         target.version > served
             && !is_ordered
             && !is_skipped
+            && !self.has_wrong_snapshot()
             && !self.position.is_pinned()
             && !self.has_rollback(entry, served.next()..=target.version).boxed().await
     }

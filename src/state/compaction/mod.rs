@@ -168,7 +168,9 @@ impl State {
             return StoredForm::Plain;
         };
         let plain_bytes = table.base.shards().iter().map(|shard| shard.records.plain_bytes()).sum();
-        if table.searches.are_steady() && table.expect_room_for_plain_rows(plain_bytes, directory).is_ok() {
+        if table.searches.call_for_plain_rows()
+            && table.expect_room_for_plain_rows(plain_bytes, directory).is_ok()
+        {
             StoredForm::Both
         } else {
             StoredForm::Packed

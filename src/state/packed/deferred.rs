@@ -9,8 +9,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use crate::cache::{CheckFile, CheckProgress, PendingSeal, SegmentStore};
 use crate::format::sections::message::SectionError;
 use crate::identifiers::Fingerprint;
+use crate::state::base::Shard;
 use crate::state::open::fingerprint_of;
-use crate::state::{ContentError, OpenError, State, Table};
+use crate::state::{ContentError, OpenError, Section, State, Table};
 
 /// What a state knows of packed snapshots. The states that come from it inherit this.
 #[derive(Clone, Debug, Default)]
@@ -43,6 +44,15 @@ struct Pending {
 struct UncheckedTable {
     table: Arc<Table>,
     note: CheckFile,
+    segments: SegmentStore,
+}
+
+/// The reason why a check has failed.
+#[derive(Debug)]
+pub(crate) struct CheckFailure {
+    pub(crate) error: OpenError,
+    /// Whether a file of this host is damaged, so that the snapshot is not to blame (keeps semantics 24).
+    pub(crate) is_local: bool,
 }
 
 impl DeferredCheck {
@@ -66,7 +76,9 @@ impl State {
             .collect();
         for unchecked in &tables {
             match unchecked.progress() {
-                Some(CheckProgress::Failed) => _ = unchecked.check(object, &|| false)?,
+                Some(CheckProgress::Failed) => {
+                    _ = unchecked.check(object, &|| false).map_err(|failure| failure.error)?
+                }
                 Some(progress) => unchecked.note.write(object, progress),
                 None => {
                     unchecked.note.write(object, CheckProgress::Summed { shards: 0, sum: Fingerprint(0) });
@@ -118,12 +130,12 @@ impl State {
         self.snapshot.check.as_ref().filter(|check| check.pending().is_some()).map(|check| &check.object[..])
     }
 
-    /// Tells whether the snapshot that this state builds on was found to be wrong.
+    /// Tells whether the snapshot that this state builds on, or the host's copy of it, was found to be wrong.
     pub(crate) fn has_failed_check(&self) -> bool {
         self.snapshot.check.as_ref().is_some_and(|check| check.has_failed.load(Ordering::Acquire))
     }
 
-    /// Notes that [`State::check_snapshot`] has found the snapshot to be wrong. Its sections are never sealed.
+    /// Notes that [`State::check_snapshot`] has failed. The sections of this state are never sealed.
     pub(crate) fn fail_check(&self) {
         if let Some(check) = &self.snapshot.check {
             check.has_failed.store(true, Ordering::Release);
@@ -146,7 +158,7 @@ impl State {
 
     /// Checks the fingerprints of the snapshot, and seals its sections. If `stopped` returns true before the end,
     /// the next call continues, also in another process.
-    pub(crate) fn check_snapshot(&self, stopped: impl Fn() -> bool) -> Result<(), OpenError> {
+    pub(crate) fn check_snapshot(&self, stopped: impl Fn() -> bool) -> Result<(), CheckFailure> {
         let Some(check) = &self.snapshot.check else { return Ok(()) };
         let tables = check.pending().as_ref().map(|pending| pending.tables.clone()).unwrap_or_default();
         for unchecked in &tables {
@@ -169,7 +181,7 @@ impl UncheckedTable {
     /// Returns `None` for a table without a base.
     fn of(table: &Arc<Table>, segments: &SegmentStore) -> Option<Self> {
         let note = CheckFile::of(segments, table.name(), &table.base.section_names())?;
-        Some(Self { table: Arc::clone(table), note })
+        Some(Self { table: Arc::clone(table), note, segments: segments.clone() })
     }
 
     fn progress(&self) -> Option<CheckProgress> {
@@ -177,11 +189,39 @@ impl UncheckedTable {
     }
 
     /// Checks the base, which comes from the snapshot `object`, and notes the result. Returns false if it was `stopped`.
-    fn check(&self, object: &str, stopped: &impl Fn() -> bool) -> Result<bool, OpenError> {
-        self.compare(object, stopped).inspect_err(|_| {
-            self.note.write(object, CheckProgress::Failed);
-            self.table.verify_packed_files();
+    fn check(&self, object: &str, stopped: &impl Fn() -> bool) -> Result<bool, CheckFailure> {
+        self.compare(object, stopped).map_err(|error| {
+            // Hashing removes a damaged file, so this does not stop at the first one.
+            let damaged_files =
+                self.table.mapped_sections().filter(|section| !self.verify_hash(section)).count();
+            if damaged_files == 0 {
+                self.note.write(object, CheckProgress::Failed);
+            }
+            CheckFailure { error, is_local: damaged_files > 0 }
         })
+    }
+
+    fn verify_hash(&self, section: &Section) -> bool {
+        // Reading a file that was truncated would end the process.
+        section.segment().is_intact() && self.segments.verify_hash(section.name(), section.segment())
+    }
+
+    /// Fails if the file is damaged. The note would otherwise pass a wrong sum on to the next download.
+    fn fingerprint_of_shard(&self, shard: &Shard) -> Result<Fingerprint, OpenError> {
+        let fingerprint = fingerprint_of(&self.table, shard)?;
+        let rows = match &shard.records.published {
+            Some(published) => published.packed_section(),
+            None => shard.records.section(),
+        };
+        if self.verify_hash(rows) {
+            return Ok(fingerprint);
+        }
+        let error = SectionError::Inconsistent {
+            what: "a file in the state directory",
+            expected: format!("section {}", rows.name()),
+            found: "damaged".to_owned(),
+        };
+        Err(OpenError::Base { name: self.table.name().to_owned(), error: error.into() })
     }
 
     fn compare(&self, object: &str, stopped: &impl Fn() -> bool) -> Result<bool, OpenError> {
@@ -218,7 +258,7 @@ impl UncheckedTable {
             if stopped() {
                 return Ok(None);
             }
-            found = found.plus(fingerprint_of(&self.table, shard)?);
+            found = found.plus(self.fingerprint_of_shard(shard)?);
             done += 1;
         }
     }

@@ -9,10 +9,13 @@ mod keys;
 mod packing;
 mod published;
 mod reader;
+mod reopen;
 mod searches;
 
 use std::collections::HashSet;
 use std::sync::Arc;
+
+use tokio::sync::Notify;
 
 pub use buffer::RowBuffer;
 pub(super) use buffer::with_buffer;
@@ -147,7 +150,7 @@ impl Table {
         self.base.shards().iter().filter_map(|shard| shard.records.published.as_deref())
     }
 
-    /// Hashes the packed files again. If one is damaged, the next refresh replaces the state.
+    /// Hashes the packed files again. If one is damaged, the consumer replaces the state.
     pub(super) fn verify_packed_files(&self) {
         for published in self.published_shards().filter(|rows| rows.packed_section().segment().is_intact()) {
             published.verify_hash();
@@ -184,6 +187,13 @@ impl State {
     pub(crate) fn has_wrong_rows(&self) -> bool {
         let mut shards = self.tables.iter().flat_map(|table| table.published_shards());
         self.has_failed_check() || shards.any(PublishedRows::has_wrong_hash)
+    }
+
+    /// Lets a packed file that turns out to be damaged wake `repairer`.
+    pub(crate) fn report_damage_to(&self, repairer: &Arc<Notify>) {
+        for published in self.tables.iter().flat_map(|table| table.published_shards()) {
+            published.report_damage_to(repairer);
+        }
     }
 
     /// Iterates over the segments that lookups and refreshes read.

@@ -110,7 +110,7 @@ impl Table {
     }
 
     /// Returns false if `section` is no packed form of `records`.
-    fn attach(&self, records: &Records, section: Arc<Section>) -> bool {
+    pub(super) fn attach(&self, records: &Records, section: Arc<Section>) -> bool {
         let fits = |rows: &PackedRows| rows.len() == records.len() && rows.width() == records.width();
         let Some(rows) = PackedRows::open(Arc::clone(section.segment())).ok().filter(fits) else {
             return false;

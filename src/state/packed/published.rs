@@ -7,6 +7,8 @@ use std::panic::RefUnwindSafe;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
+use tokio::sync::Notify;
+
 use crate::cache::{CacheError, PendingSeal, SectionName, SegmentStore, unpacking_recipe};
 use crate::format::sections::message::SectionError;
 use crate::format::sections::packed::{PackedRows, PlainSection};
@@ -36,6 +38,8 @@ pub(crate) struct PublishedRows {
     on_heap: OnceLock<PlainRows>,
     has_unreadable_row: AtomicBool,
     has_wrong_hash: AtomicBool,
+    /// Wakes the task that replaces a damaged state.
+    repairer: OnceLock<Arc<Notify>>,
 }
 
 // Programs read rows within `catch_unwind`. A panic while unpacking leaves at most a temporary file.
@@ -70,7 +74,18 @@ impl PublishedRows {
             on_heap: OnceLock::new(),
             has_unreadable_row: AtomicBool::new(false),
             has_wrong_hash: AtomicBool::new(false),
+            repairer: OnceLock::new(),
         })
+    }
+
+    /// Opens the same packed rows again, without their plain form.
+    pub(super) fn without_plain_rows(&self) -> Result<Self, SectionError> {
+        let reopened = Self::open(Arc::clone(&self.packed), self.plain_bytes, &self.segments)?;
+        Ok(Self { repairer: self.repairer.clone(), ..reopened })
+    }
+
+    pub(super) fn report_damage_to(&self, repairer: &Arc<Notify>) {
+        self.repairer.get_or_init(|| Arc::clone(repairer));
     }
 
     /// Returns the plain form of the packed rows `name`, if a process of the host has unpacked and verified them.
@@ -136,12 +151,15 @@ impl PublishedRows {
         }
     }
 
-    /// Tells whether the file still has its hash. If not, it is removed, and the next refresh replaces the state.
+    /// Tells whether the file still has its hash. If not, it is removed, and the consumer replaces the state.
     pub(super) fn verify_hash(&self) -> bool {
         if !self.has_wrong_hash() && !self.segments.verify_hash(self.packed.name(), self.packed.segment()) {
             let section = self.packed.name();
             tracing::error!(%section, "packed rows in the state directory are damaged, and will be loaded anew");
             self.has_wrong_hash.store(true, Ordering::Release);
+            if let Some(repairer) = self.repairer.get().filter(|_| self.process == std::process::id()) {
+                repairer.notify_one();
+            }
         }
         !self.has_wrong_hash()
     }

@@ -18,6 +18,8 @@ use crate::state::{State, Table};
 const STEADY_SEARCHES: u64 = 2;
 /// The searches are forgotten after so many rounds without one.
 const REMEMBERED_ROUNDS: u64 = 10;
+/// After a lack of space, searches get no plain rows for so many rounds.
+const PAUSED_ROUNDS: u64 = 5;
 
 /// The recent searches of a table. Its later versions and its compactions share them.
 #[derive(Debug, Default)]
@@ -25,6 +27,8 @@ pub(crate) struct Searches {
     count: AtomicU64,
     /// The number of rounds that have ended since the last search.
     idle_rounds: AtomicU64,
+    /// The number of rounds that must end before the table gets plain rows again.
+    paused_rounds: AtomicU64,
     /// Whether any code has iterated over the rows in this round.
     was_scanned: AtomicBool,
     /// Wakes the task that unpacks, in the process with this id. The child of a fork does not have that task.
@@ -37,8 +41,8 @@ impl Searches {
         self.was_scanned.store(true, Relaxed);
     }
 
-    pub(in crate::state) fn are_steady(&self) -> bool {
-        self.count.load(Relaxed) >= STEADY_SEARCHES
+    pub(in crate::state) fn call_for_plain_rows(&self) -> bool {
+        self.count.load(Relaxed) >= STEADY_SEARCHES && self.paused_rounds.load(Relaxed) == 0
     }
 
     /// Tells whether the plain rows are in use.
@@ -51,6 +55,7 @@ impl Searches {
         if self.idle_rounds.fetch_add(1, Relaxed) >= REMEMBERED_ROUNDS {
             self.count.store(0, Relaxed);
         }
+        let _ = self.paused_rounds.fetch_update(Relaxed, Relaxed, |rounds| rounds.checked_sub(1));
         self.was_scanned.swap(false, Relaxed)
     }
 }
@@ -77,7 +82,7 @@ impl Table {
     }
 
     fn wants_plain_rows(&self) -> bool {
-        self.searches.are_steady() && self.lacks_plain_rows()
+        self.searches.call_for_plain_rows() && self.lacks_plain_rows()
     }
 
     fn shards_to_unpack(&self) -> impl Iterator<Item = &PublishedRows> {
@@ -98,7 +103,9 @@ impl Table {
         for published in self.shards_to_unpack() {
             published.reuse_plain()?;
         }
-        for published in self.shards_to_unpack().take_while(|_| !stopped()) {
+        for published in
+            self.shards_to_unpack().take_while(|_| !stopped() && self.searches.call_for_plain_rows())
+        {
             let missing = self.shards_to_unpack().map(PublishedRows::expected_bytes).sum();
             self.expect_room_for_plain_rows(missing, directory)?;
             let recipe = unpacking_recipe(published.packed_section().name());
@@ -119,6 +126,13 @@ impl State {
                 table.searches.count.store(before.searches.count.load(Relaxed), Relaxed);
                 table.searches.idle_rounds.store(before.searches.idle_rounds.load(Relaxed), Relaxed);
             }
+        }
+    }
+
+    /// Keeps searches from taking the space that a version or a compaction needs, for some minutes.
+    pub(crate) fn pause_unpacking(&self) {
+        for table in &self.tables {
+            table.searches.paused_rounds.store(PAUSED_ROUNDS, Relaxed);
         }
     }
 

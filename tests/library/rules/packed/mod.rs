@@ -1,6 +1,7 @@
 //! Consumers of packed rows: their answers, their files and their memory.
 
 mod files;
+mod full_disk;
 mod memory;
 mod restarts;
 mod snapshots;

@@ -20,7 +20,7 @@ impl Site {
         assert!(!self.sections().iter().any(|path| is_packed_and_sealed(path)));
     }
 
-    fn check_notes(&self) -> Vec<PathBuf> {
+    pub(super) fn check_notes(&self) -> Vec<PathBuf> {
         let files = fs::read_dir(self.fixture.folder.path().join("checks")).unwrap();
         files.map(|file| file.unwrap().path()).collect()
     }

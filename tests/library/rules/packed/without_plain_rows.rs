@@ -3,6 +3,7 @@
 use std::fs;
 use std::os::unix::fs::{FileExt, PermissionsExt};
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
 use hollowcast::Consumer;
@@ -11,11 +12,12 @@ use hollowcast::state::{CompactionThresholds, IndexDefinition, RowBuffer};
 use tokio::time::sleep;
 
 use super::{Site, name, river_key};
+use crate::rules::fixture::Events;
 use crate::rules::store::Answer;
 use crate::support::cities::cities;
 use crate::support::packing::packed;
 
-const MOMENT: Duration = Duration::from_secs(1);
+pub(super) const MOMENT: Duration = Duration::from_secs(1);
 
 pub(super) fn has_packed_rows(path: &Path) -> bool {
     fs::read(path).unwrap()[8..].starts_with(&[0, 0, 0, 0, 4, 0, 0, 0])
@@ -52,13 +54,13 @@ impl Site {
 }
 
 /// Searches the cities, and tells whether they have plain rows a moment later.
-async fn search(consumer: &Consumer) -> bool {
+pub(super) async fn search(consumer: &Consumer) -> bool {
     consumer.read().table("City").unwrap().note_search();
     sleep(MOMENT).await;
     has_plain_rows(consumer)
 }
 
-fn has_plain_rows(consumer: &Consumer) -> bool {
+pub(super) fn has_plain_rows(consumer: &Consumer) -> bool {
     !consumer.read().table("City").unwrap().lacks_plain_rows()
 }
 
@@ -119,8 +121,42 @@ async fn no_plain_rows_are_derived_from_a_damaged_file() {
     let site = Site::packed(300).await;
     let consumer = packed(site.front_end().start().await.unwrap()).await;
     site.damage_packed_files();
+    let damaged = consumer.state();
     assert_eq!([search(&consumer).await, search(&consumer).await], [false, false]);
-    assert!(!consumer.read().is_intact());
-    assert!(consumer.read().table("River").unwrap().rows().all(|row| row.reader().undamaged().is_err()));
+    assert!(!damaged.is_intact() && damaged.table("City").unwrap().lacks_plain_rows());
+    for row in damaged.table("River").unwrap().rows() {
+        let expected = row.reader().undamaged().err().unwrap().to_string();
+        let error = damaged.records("River").unwrap().key(row).err().unwrap();
+        assert_eq!(error.to_string(), expected);
+    }
     assert_eq!(cities(&site.builder().packed(false).start().await.unwrap().read()), site.cities);
+}
+
+#[tokio::test(start_paused = true)]
+async fn known_damage_is_repaired_without_waiting_for_a_poll() {
+    let site = Site::packed(300).await;
+    let consumer = packed(site.front_end().start().await.unwrap()).await;
+    for _damage in 0..2 {
+        sleep(10 * MOMENT).await;
+        site.damage_packed_files();
+        let state = consumer.state();
+        let row = state.table("City").unwrap().get_bytes(&7_u32.to_le_bytes()).unwrap();
+        assert!(RowBuffer::new().read(row).undamaged().is_err());
+        sleep(MOMENT).await;
+        assert!(consumer.read().is_intact());
+        site.check(&consumer.read());
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn damage_during_the_check_is_not_blamed_on_the_snapshot_semantics_24() {
+    let (site, events) = (Site::packed(300).await, Arc::new(Events::default()));
+    // No task of the consumer runs before this one waits again.
+    let consumer = site.front_end().listener(Arc::clone(&events) as _).start().await.unwrap();
+    site.damage_packed_files();
+    sleep(MOMENT).await;
+    assert!(events.failures().is_empty(), "{:?}", events.failures());
+    site.check(&consumer.read());
+    assert!(site.is_sealed());
+    assert!(site.check_notes().iter().all(|note| !fs::read_to_string(note).unwrap().contains("failed")));
 }
