@@ -3,23 +3,36 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use futures::future::join_all;
 use hollowcast_kv_client::proto::{Group, NodeStatus, ReplicaChange, ReplicaStatus};
 use hollowcast_kv_client::{
     Client, ErrorKind, GroupId, NodeId, Result, Topology, group_name, listed, node_of,
 };
+use hollowcast_kv_node::status_with_problems;
 use hollowcast_runtime::output::counted;
 
 /// The topology, and the answer of each of its nodes.
 pub(crate) struct Survey {
     pub(crate) topology: Arc<Topology>,
     pub(crate) answers: BTreeMap<NodeId, Result<NodeStatus>>,
+    /// Why replicas are stuck or damaged.
+    problems: BTreeMap<NodeId, BTreeMap<GroupId, String>>,
 }
 
 impl Survey {
     /// Asks all nodes. Fails only if all of them refuse the client.
     pub(crate) async fn take(client: &Client) -> Result<Self> {
         client.refresh().await;
-        let survey = Self { topology: client.topology(), answers: client.status().await };
+        let topology = client.topology();
+        let ask = |node| async move { (node, status_with_problems(client, node).await) };
+        let replies = join_all(topology.nodes.keys().copied().map(ask)).await;
+        let mut survey = Self { topology, answers: BTreeMap::new(), problems: BTreeMap::new() };
+        for (node, reply) in replies {
+            if let Ok((_, problems)) = &reply {
+                survey.problems.insert(node, problems.clone());
+            }
+            survey.answers.insert(node, reply.map(|(status, _)| status));
+        }
         let mut errors = survey.answers.values().filter_map(|answer| answer.as_ref().err());
         match errors.find(|error| matches!(error.kind(), ErrorKind::Invalid | ErrorKind::Denied)) {
             Some(refusal) if survey.answers.values().all(Result::is_err) => Err(refusal.clone()),
@@ -80,9 +93,8 @@ impl Survey {
             }
             for (group, replica) in replicas {
                 let name = format!("the replica of {} on node {node}", group_name(*group));
-                if !replica.problem.is_empty() {
-                    problems
-                        .push(format!("{name} {}; check the disk, or replace the replica", replica.problem));
+                if let Some(problem) = self.problem(*group, *node) {
+                    problems.push(format!("{name} {problem}; check the disk, or replace the replica"));
                 } else if !replica.has_majority && self.leader(*group).is_some() {
                     problems.push(format!(
                         "{name} is stuck: it does not hear its leader; check its links and its disk"
@@ -93,11 +105,13 @@ impl Survey {
         problems
     }
 
+    fn problem(&self, group: GroupId, node: NodeId) -> Option<&String> {
+        self.problems.get(&node)?.get(&group)
+    }
+
     /// Tells whether a node would be refused as the leader of a group.
     pub(crate) fn is_unfit_to_lead(&self, group: GroupId, node: NodeId) -> bool {
-        self.node(node).is_none_or(|status| {
-            status.is_full || status.replicas.get(&group).is_some_and(|replica| !replica.problem.is_empty())
-        })
+        self.node(node).is_none_or(|status| status.is_full || self.problem(group, node).is_some())
     }
 
     /// The groups that lack a leader with a majority, or a majority that answers. A leader misses its majority only after seconds.

@@ -29,7 +29,8 @@ pub use server::serve_proxy;
 pub use settings::{Schemas, Settings};
 #[doc(hidden)]
 pub use {
+    server::status_with_problems,
     settings::Tuning,
-    statistics::{EngineStatistics, Statistics, Timed, Timer},
+    statistics::{EngineStatistics, ReplicaHealth, Statistics, Timed, Timer},
     store::{DryRun, PointReads, Salvage},
 };

@@ -1,4 +1,4 @@
-//! The figures that a node reports only as metrics.
+//! The figures that a node reports beside its status.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,6 +19,16 @@ pub enum Timed {
     Scan,
     /// A sync of the Raft logs.
     Sync,
+}
+
+/// What a node knows about a replica beyond its `ReplicaStatus`.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct ReplicaHealth {
+    /// Why the replica is stuck or damaged.
+    pub problem: Option<String>,
+    /// Point reads are served from the in-memory hash table, not from the storage engine.
+    pub has_hash_table: bool,
 }
 
 /// The figures of a node's storage.

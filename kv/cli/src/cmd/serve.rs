@@ -103,8 +103,8 @@ async fn serve(settings: Settings, mut tuning: Tuning, http: SocketAddr) -> Resu
         () = shutdown.cancelled() => return Ok(()),
         node = Node::start_with(settings, tuning, shutdown.clone()) => node?,
     };
-    let measured = node.clone();
-    metrics::of_node(&metrics, move || measured.status());
+    let (measured, checked) = (node.clone(), node.clone());
+    metrics::of_node(&metrics, move || measured.status(), move || checked.replica_health());
     let measured = node.clone();
     storage_metrics::of_storage(&metrics, move || measured.statistics());
     started.get_or_init(|| node).ended().await

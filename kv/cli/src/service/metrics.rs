@@ -5,12 +5,13 @@ use std::time::UNIX_EPOCH;
 
 use hollowcast_kv_client::proto::{NodeStatus, ReplicaStatus};
 use hollowcast_kv_client::{Channels, GroupId};
+use hollowcast_kv_node::ReplicaHealth;
 use hollowcast_runtime::metrics::Metrics;
 
 /// The name of a metric, its help, and the function that reads it.
 pub(super) type Definition<Read> = (&'static str, &'static str, Read);
 
-const REPLICA_GAUGES: [Definition<fn(&NodeStatus, &ReplicaStatus) -> f64>; 11] = [
+const REPLICA_GAUGES: [Definition<fn(&NodeStatus, &ReplicaStatus) -> f64>; 9] = [
     (
         "hollowcast_kv_leader",
         "1 if this node leads the group. Group 0 is the metadata group, all others are shards.",
@@ -36,15 +37,18 @@ const REPLICA_GAUGES: [Definition<fn(&NodeStatus, &ReplicaStatus) -> f64>; 11] =
     }),
     ("hollowcast_kv_keys", "Keys in this replica.", |_, replica| replica.keys as f64),
     ("hollowcast_kv_data_bytes", "Bytes of its keys and values.", |_, replica| replica.bytes as f64),
+];
+
+const HEALTH_GAUGES: [Definition<fn(&ReplicaHealth) -> bool>; 2] = [
     (
         "hollowcast_kv_reads_from_disk",
         "1 while this replica has no hash table, because it does not fit `hash_table_bytes` or is being loaded.",
-        |_, replica| (!replica.has_hash_table).into(),
+        |replica| !replica.has_hash_table,
     ),
     (
         "hollowcast_kv_replica_unhealthy",
         "1 while this replica is stuck or damaged. `status` has the reason.",
-        |_, replica| (!replica.problem.is_empty()).into(),
+        |replica| replica.problem.is_some(),
     ),
 ];
 
@@ -62,13 +66,17 @@ const NODE_COUNTERS: [Definition<fn(&NodeStatus) -> u64>; 2] = [
 ];
 
 /// Registers the metrics of a node.
-pub(crate) fn of_node(metrics: &Metrics, status: impl Fn() -> NodeStatus + Send + 'static) {
+pub(crate) fn of_node(
+    metrics: &Metrics,
+    status: impl Fn() -> NodeStatus + Send + 'static,
+    health: impl Fn() -> BTreeMap<GroupId, ReplicaHealth> + Send + 'static,
+) {
     let show_replicas = of_replicas(metrics);
     let gauges = NODE_GAUGES.map(|(name, help, read)| (metrics.gauge(name, &[], help), read));
     let counters = NODE_COUNTERS.map(|(name, help, read)| (metrics.counter(name, &[], help), read));
     metrics.before_reading(move || {
         let node = status();
-        show_replicas(&node);
+        show_replicas(&node, &health());
         for (gauge, read) in &gauges {
             gauge.with_label_values::<&str>(&[]).set(read(&node) as f64);
         }
@@ -79,14 +87,21 @@ pub(crate) fn of_node(metrics: &Metrics, status: impl Fn() -> NodeStatus + Send 
     });
 }
 
-fn of_replicas(metrics: &Metrics) -> impl Fn(&NodeStatus) + use<> {
+fn of_replicas(metrics: &Metrics) -> impl Fn(&NodeStatus, &BTreeMap<GroupId, ReplicaHealth>) + use<> {
     let gauges = REPLICA_GAUGES.map(|(name, help, read)| (metrics.gauge(name, &["group"], help), read));
+    let health_gauges = HEALTH_GAUGES.map(|(name, help, read)| (metrics.gauge(name, &["group"], help), read));
     let help = "On the leader: the entries that the replica on a node lacks.";
     let lag = metrics.gauge("hollowcast_kv_lag_entries", &["group", "peer"], help);
-    move |node| {
+    move |node, health| {
         // Replicas and leaderships move away.
         gauges.iter().for_each(|(gauge, _)| gauge.reset());
         lag.reset();
+        for (gauge, read) in &health_gauges {
+            gauge.reset();
+            for (group, replica) in health {
+                gauge.with_label_values(&[group.to_string()]).set(read(replica).into());
+            }
+        }
         for (group, replica) in &node.replicas {
             for (gauge, read) in &gauges {
                 gauge.with_label_values(&[group.to_string()]).set(read(node, replica));
@@ -133,7 +148,7 @@ mod tests {
     #[test]
     fn metrics_are_documented() {
         let (node, proxy) = (Metrics::default(), Metrics::default());
-        of_node(&node, NodeStatus::default);
+        of_node(&node, NodeStatus::default, BTreeMap::new);
         storage_metrics::timer(&node);
         storage_metrics::of_storage(&node, hollowcast_kv_node::Statistics::default);
         of_certificate(&node, &Channels::default());
@@ -151,12 +166,9 @@ mod tests {
             ..ReplicaStatus::default()
         };
         let (metrics, replicas) = (Metrics::default(), Cell::new([(1, replica)].into()));
-        of_node(&metrics, move || NodeStatus {
-            node: 2,
-            syncs: 5,
-            replicas: replicas.take(),
-            ..NodeStatus::default()
-        });
+        let status =
+            move || NodeStatus { node: 2, syncs: 5, replicas: replicas.take(), ..NodeStatus::default() };
+        of_node(&metrics, status, BTreeMap::new);
         let (before, after) = (metrics.text(), metrics.text());
         for line in [r#"leader{group="1"} 1"#, r#"seconds{group="1"} 0.25"#, r#"{group="1",peer="3"} 9"#] {
             assert!(before.contains(line), "{before}");

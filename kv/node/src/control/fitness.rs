@@ -6,6 +6,7 @@ use hollowcast_kv_client::{GroupId, NodeId, ReplicaId, Result, group_name, node_
 use super::{conflict, require_space};
 use crate::node::Host;
 use crate::replica::{Replica, matched};
+use crate::server::status_with_problems;
 
 /// The election timeouts for which an unfit replica leaves an election to the others. It cannot wait for ever,
 /// because it may be the only one that has all entries.
@@ -14,13 +15,12 @@ const HEAD_START: u32 = 3;
 impl Host {
     /// Fails unless the replica on a node is fit to lead.
     pub(crate) async fn require_fit(&self, group: GroupId, node: NodeId) -> Result<()> {
-        let status = self.client.node_status(node).await?;
+        let (status, problems) = status_with_problems(&self.client, node).await?;
         require_space(&status)?;
-        match status.replicas.get(&group).filter(|replica| !replica.problem.is_empty()) {
-            Some(replica) => Err(conflict(format!(
-                "the replica of {} on node {node} {}; choose another node",
-                group_name(group),
-                replica.problem
+        match problems.get(&group) {
+            Some(problem) => Err(conflict(format!(
+                "the replica of {} on node {node} {problem}; choose another node",
+                group_name(group)
             ))),
             None => Ok(()),
         }

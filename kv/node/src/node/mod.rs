@@ -26,7 +26,7 @@ use crate::replica::Replica;
 use crate::server::{Server, Services};
 use crate::store::Store;
 use crate::throttle::Throttle;
-use crate::{Settings, Statistics, Timer, Tuning, control};
+use crate::{ReplicaHealth, Settings, Statistics, Timer, Tuning, control};
 pub(crate) use admission::{hello, plan};
 use hosting::Hosting;
 
@@ -79,6 +79,13 @@ impl Node {
     #[must_use]
     pub fn status(&self) -> NodeStatus {
         self.0.status()
+    }
+
+    /// The health of each replica.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn replica_health(&self) -> BTreeMap<GroupId, ReplicaHealth> {
+        self.0.replica_health()
     }
 
     /// The figures of the storage, which are about a second old.
@@ -238,6 +245,14 @@ impl Host {
     pub(crate) fn require_space(&self) -> Result<()> {
         let free = self.store.free_bytes();
         if free < self.settings.min_free_bytes { Err(control::disk_full(self.id, free)) } else { Ok(()) }
+    }
+
+    pub(crate) fn replica_health(&self) -> BTreeMap<GroupId, ReplicaHealth> {
+        let health = |replica: &Replica| ReplicaHealth {
+            problem: replica.problem(),
+            has_hash_table: replica.machine.has_hash_table(),
+        };
+        self.replicas().iter().map(|replica| (replica.group, health(replica))).collect()
     }
 
     pub(crate) fn status(&self) -> NodeStatus {

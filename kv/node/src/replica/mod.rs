@@ -185,8 +185,6 @@ impl Replica {
                 .collect(),
             keys: progress.keys,
             bytes: progress.bytes,
-            problem: self.problem().unwrap_or_default(),
-            has_hash_table: self.machine.has_hash_table(),
         }
     }
 }

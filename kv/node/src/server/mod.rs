@@ -6,6 +6,7 @@ mod admin;
 mod connection;
 mod directory;
 mod gate;
+mod health;
 mod kv;
 mod listener;
 mod peer;
@@ -28,10 +29,12 @@ use tonic::service::{Interceptor, Routes};
 use tonic::{Request, Response, Status};
 
 use crate::node::Host;
+use crate::proto::health_server::HealthServer;
 use crate::proto::peer_server::PeerServer;
 use crate::store::Store;
 use crate::{Access, Settings};
 use gate::Gate;
+pub use health::status_with_problems;
 use kv::Proxy;
 pub(crate) use listener::Server;
 
@@ -88,6 +91,7 @@ impl Server {
                 .add_service(InterceptedService::new(shard, services.clone()))
                 .add_service(InterceptedService::new(peer, rights::peers_only))
                 .add_service(AdminServer::with_interceptor(services.clone(), services.clone()))
+                .add_service(HealthServer::with_interceptor(services.clone(), services.clone()))
                 .add_service(DirectoryServer::new(services));
         Self::start(settings.listen, Gate::new(&settings.channels, settings.access.clone())?, routes).await
     }

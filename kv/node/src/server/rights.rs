@@ -1,6 +1,6 @@
 //! The right that each request needs.
 //!
-//! The topology and the status are open to each name in `[access]`. Other names do not pass the `Gate`.
+//! The topology, the status and the health are open to each name in `[access]`. Other names do not pass the `Gate`.
 
 use std::sync::Arc;
 

@@ -59,7 +59,7 @@ async fn each_method_checks_its_caller() -> Result<()> {
     };
     assert_eq!(open_to("stranger").await?, [""; 0]);
     for name in ["shop", "buyer"] {
-        assert_eq!(open_to(name).await?, ["GetStatus", "GetTopology"], "{name}");
+        assert_eq!(open_to(name).await?, ["GetProblems", "GetStatus", "GetTopology"], "{name}");
     }
     let of_operator = open_to("operator").await?;
     ensure!(of_operator.contains(&"Drain") && !of_operator.contains(&"Propose"), "{of_operator:?}");

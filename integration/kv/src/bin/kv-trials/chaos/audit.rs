@@ -55,8 +55,10 @@ pub(super) async fn compare_hash_tables(site: &Site<'_>, contested: &[String]) -
     let Site { cluster, tally, .. } = site;
     let on_disk = cluster.contents(DEFAULT_NAMESPACE).await?;
     for shard in cluster.client.topology().shards() {
-        for replica in cluster.replicas(shard).await.values() {
-            let source = if replica.has_hash_table { "hash table" } else { "disk" };
+        let metric = format!(r#"reads_from_disk{{group="{shard}"}}"#);
+        for node in cluster.client.topology().group(shard)?.nodes() {
+            let source =
+                if cluster.nodes[&node].metric(&metric).await? > 0.0 { "disk" } else { "hash table" };
             tally.add(format!("replicas: reading from the {source} at the end"), 1);
         }
     }

@@ -1,0 +1,50 @@
+//! Reports the replicas that are stuck or damaged.
+//!
+//! This is a service of its own, because a new field of `ReplicaStatus` or a new method of `Admin` would break the
+//! Rust programs that construct or implement them.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use hollowcast_kv_client::proto::NodeStatus;
+use hollowcast_kv_client::{Client, Error, GroupId, NodeId, Result, within};
+use tonic::{Code, Request, Response};
+
+use super::{Reply, Services};
+use crate::proto::health_client::HealthClient;
+use crate::proto::health_server::Health;
+use crate::proto::{ProblemsReply, ProblemsRequest};
+
+/// As long as for the status, so that a silent node delays no longer.
+const PATIENCE: Duration = Duration::from_secs(1);
+
+#[tonic::async_trait]
+impl Health for Services {
+    async fn get_problems(&self, _: Request<ProblemsRequest>) -> Reply<ProblemsReply> {
+        let replicas = self.host()?.replica_health().into_iter();
+        let problems = replicas.filter_map(|(group, health)| Some((group, health.problem?))).collect();
+        Ok(Response::new(ProblemsReply { problems }))
+    }
+}
+
+/// Asks a node for its status, and for the problem of each replica that is stuck or damaged.
+pub async fn status_with_problems(
+    client: &Client,
+    node: NodeId,
+) -> Result<(NodeStatus, BTreeMap<GroupId, String>)> {
+    let (status, problems) = tokio::join!(client.node_status(node), problems(client, node));
+    Ok((status?, problems?))
+}
+
+/// This does not check who answers at the address; the status does.
+async fn problems(client: &Client, node: NodeId) -> Result<BTreeMap<GroupId, String>> {
+    let channel = client.options().channels.to(&client.topology().node(node)?.address)?;
+    let request = async {
+        match HealthClient::new(channel).get_problems(ProblemsRequest {}).await {
+            // A node of release 0.2.2 does not look for problems.
+            Err(status) if status.code() == Code::Unimplemented => Ok(BTreeMap::new()),
+            reply => reply.map(|reply| reply.into_inner().problems),
+        }
+    };
+    within(PATIENCE, request).await.map_err(Error::of_read)
+}
