@@ -57,9 +57,11 @@ async fn the_first_try_works_as_shown() -> Result<()> {
 fn the_configuration_of_the_page_serves_founders_and_new_nodes() -> Result<()> {
     let file = tempfile::NamedTempFile::new()?;
     std::fs::write(&file, blocks("toml\n").collect::<String>())?;
-    for (option, meaning) in
-        [("--node=2", "founds a cluster as node 2"), ("--address=10.0.0.4:7400", "joins")]
-    {
+    for (option, meaning) in [
+        ("--node=2", "founds a cluster as node 2"),
+        ("--address=10.0.0.1:7400", "founds a cluster as node 1"),
+        ("--address=10.0.0.4:7400", "joins"),
+    ] {
         let mut check = Command::new(program()?);
         let told =
             text(&output_of(check.args(["serve", "--check", option, "--config"]).arg(file.path()), &[])?);

@@ -43,7 +43,7 @@ pub(crate) enum Verb {
     Analyze(analyze::Analyze),
     Feed(feed::Feed),
     Restore(restore::Restore),
-    Salvage(salvage::SalvageFolder),
+    Salvage(salvage::SalvageFolders),
     Status(status::Status),
     Rebalance(rebalance::Rebalance),
     #[command(flatten)]

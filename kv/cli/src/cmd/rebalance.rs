@@ -32,7 +32,8 @@ pub(crate) struct Rebalance {
     /// Move slots only if a shard is further than this from the average
     #[arg(long, value_name = "PERCENT", default_value_t = 10, value_parser = clap::value_parser!(u8).range(1..100))]
     tolerance: u8,
-    /// A shard with a higher load gives half its slots to a new one; in slots, bytes or requests a second, as --by says
+    /// A shard with a higher load gives half its slots to a new one. Needs --by, which sets the unit: slots, bytes or
+    /// requests a second
     #[arg(long, value_name = "LOAD", requires = "by")]
     split_above: Option<NonZeroU64>,
     /// The time for which requests are counted

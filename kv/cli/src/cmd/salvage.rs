@@ -1,4 +1,4 @@
-//! `salvage` exports the keys of a data folder without its cluster.
+//! `salvage` exports the keys of data folders without their cluster.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -19,18 +19,22 @@ use crate::arguments::Common;
 use crate::exit::Usage;
 use crate::notation::Notation;
 
-/// Export the keys in the data folder of a stopped node, for `load`
+/// Export the keys in the data folders of stopped nodes, for `load`
 ///
-/// Disaster recovery: this needs no quorum and no network, passes over damage, and does not change the folder. It
-/// writes a file for each namespace, prints the commands that load them, and names the shards that the folder lacks.
-/// The folder may be behind its cluster. The disk of --out needs room for the files and for a copy of the folder.
+/// Disaster recovery: this needs no quorum and no network, passes over damage, and does not change the folders. Pass
+/// all remaining folders at once: each shard is taken from its newest replica. Loading several exports would bring
+/// deleted keys back.
+///
+/// It writes a file for each namespace, prints the commands that load them, and names the shards that are missing. The
+/// folders may be behind their cluster. The disk of --out needs room for the files and for a copy of all folders.
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
-  hollowcast-kv salvage /var/lib/hollowcast-kv --out salvaged")]
-pub(crate) struct SalvageFolder {
-    /// The data folder
-    #[arg(value_name = "DIR")]
-    data: PathBuf,
+  hollowcast-kv salvage /var/lib/hollowcast-kv --out salvaged
+  hollowcast-kv salvage /mnt/node1 /mnt/node4 --out salvaged")]
+pub(crate) struct SalvageFolders {
+    /// The data folders, in any order
+    #[arg(value_name = "DIR", required = true)]
+    data: Vec<PathBuf>,
     /// A new folder for the files
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
@@ -40,6 +44,9 @@ pub(crate) struct SalvageFolder {
 struct Outcome {
     /// By namespace.
     keys: BTreeMap<String, u64>,
+    position: String,
+    /// The data folder of each shard.
+    sources: BTreeMap<GroupId, String>,
     /// By shard.
     missing_slots: BTreeMap<GroupId, usize>,
     warnings: Vec<String>,
@@ -54,29 +61,25 @@ struct NamespaceFile {
     keys: u64,
 }
 
-impl SalvageFolder {
+impl SalvageFolders {
     pub(super) async fn run(self, common: &Common) -> Result<u8> {
         let Self { data, out } = self;
         if out.exists() {
             bail!(Usage(format!("{} exists; pass a new folder as --out", out.display())));
         }
         let parent = std::path::absolute(&out)?.with_file_name("");
-        let work = TempDir::with_prefix_in("salvage-", &parent)
-            .with_context(|| format!("cannot write to {}; choose another --out", parent.display()))?;
-        if data
-            .canonicalize()
-            .is_ok_and(|data| parent.canonicalize().is_ok_and(|parent| parent.starts_with(data)))
+        let unwritable = || format!("cannot write to {}; choose another --out", parent.display());
+        let real_parent = parent.canonicalize().with_context(unwritable)?;
+        if data.iter().any(|folder| folder.canonicalize().is_ok_and(|folder| real_parent.starts_with(folder)))
         {
-            bail!(Usage(format!("{} is inside the data folder; choose another --out", out.display())));
+            bail!(Usage(format!("{} is inside a data folder; choose another --out", out.display())));
         }
+        let work = TempDir::with_prefix_in("salvage-", &parent).with_context(unwritable)?;
         let (scratch, files) = (work.path().to_owned(), work.path().join("files"));
         fs::create_dir(&files)?;
         let exporting = tokio::task::spawn_blocking({
             let files = files.clone();
-            move || {
-                let outcome = Salvage::open(&data, &scratch).and_then(|salvage| export(&salvage, &files));
-                outcome.with_context(|| format!("cannot salvage {}", data.display()))
-            }
+            move || export(&Salvage::open(&data, &scratch)?, &files).context("cannot write the export")
         });
         let outcome = exporting.await??;
         fs::rename(files, &out).with_context(|| format!("cannot create {}", out.display()))?;
@@ -84,9 +87,13 @@ impl SalvageFolder {
             File::open(folder)?.sync_all()?;
         }
         outcome.warnings.iter().for_each(|warning| message(format_args!("warning: {warning}")));
+        let sources: Vec<_> =
+            outcome.sources.iter().map(|(shard, folder)| format!("shard {shard} is from {folder}")).collect();
         let text = format!(
-            "wrote {} to {}; to load them into a new cluster, run in that folder:\n  {}",
+            "{}\nwrote {} at position {} to {}; to load them into an empty cluster, run in that folder:\n  {}",
+            sources.join("\n"),
             counted(outcome.keys.values().sum::<u64>(), "key", "keys"),
+            outcome.position,
             out.display(),
             outcome.commands.join("\n  ")
         );
@@ -96,6 +103,12 @@ impl SalvageFolder {
 
 fn export(salvage: &Salvage, folder: &Path) -> Result<Outcome> {
     let mut outcome = Outcome {
+        position: salvage.position().to_string(),
+        sources: salvage
+            .sources()
+            .into_iter()
+            .map(|(shard, data)| (shard, data.display().to_string()))
+            .collect(),
         missing_slots: salvage.missing_slots(),
         warnings: salvage.warnings.clone(),
         ..Outcome::default()
@@ -117,7 +130,7 @@ fn export(salvage: &Salvage, folder: &Path) -> Result<Outcome> {
             if !files.contains_key(name) {
                 outcome
                     .warnings
-                    .push(format!("the node did not know namespace {name} yet; it is written as bytes"));
+                    .push(format!("no folder describes namespace {name}; it is written as bytes"));
                 let unknown =
                     Namespace { name: name.clone(), content: Content::Bytes.into(), ..Namespace::default() };
                 files.insert(name.clone(), NamespaceFile::create(folder, unknown)?);
@@ -130,14 +143,8 @@ fn export(salvage: &Salvage, folder: &Path) -> Result<Outcome> {
         outcome.keys.insert(name, file.keys);
         file.lines.into_inner()?.sync_all()?;
     }
-    for (shard, missing) in &outcome.missing_slots {
-        let total = salvage.topology.slots_of(*shard).count();
-        outcome.warnings.push(format!(
-            "the folder lacks shard {shard} ({missing} of its {total} slots); salvage a folder that has it too"
-        ));
-    }
     outcome.warnings.push(
-        "the folder may be behind its cluster, and may have writes that were never acknowledged".to_owned(),
+        "the export may be behind the cluster, and may have writes that were never acknowledged".to_owned(),
     );
     Ok(outcome)
 }

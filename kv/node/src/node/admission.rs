@@ -41,7 +41,8 @@ pub(super) async fn admit(settings: &Settings, identity: Identity) -> anyhow::Re
     };
     if let Some(other) = settings.node.filter(|configured| configured != id) {
         bail!(
-            "{folder} belongs to node {id}, but the configuration says node {other}; correct `node` or `data`"
+            "{folder} belongs to node {id}, but the configuration says node {other}; correct `node` or `data`, or \
+             pass --address instead of --node"
         );
     }
     require_address(settings, &topology, *id)?;

@@ -175,13 +175,17 @@ fn require_format(folder: &Path) -> anyhow::Result<()> {
         io::Write::write_all(&mut file, format!("{FORMAT}\n").as_bytes())?;
         return Ok(file.sync_all()?);
     }
-    require_known_format(&found)
+    let format = found
+        .trim()
+        .parse()
+        .map_err(|_| recovery::with_advice(&folder.join("format"), recovery::damage("expected a number")))?;
+    require_known_format(format)
 }
 
-fn require_known_format(found: &str) -> anyhow::Result<()> {
-    let (found, release) = (found.trim(), env!("CARGO_PKG_VERSION"));
+fn require_known_format(found: u32) -> anyhow::Result<()> {
+    let release = env!("CARGO_PKG_VERSION");
     ensure!(
-        found == FORMAT.to_string(),
+        found == FORMAT,
         "it has format {found}, and release {release} reads format {FORMAT}; start the newer release that wrote it"
     );
     Ok(())
@@ -210,9 +214,7 @@ fn failed(error: fjall::Error) -> io::Error {
     match error {
         fjall::Error::Io(error) | fjall::Error::Storage(fjall::LsmError::Io(error)) => error,
         fjall::Error::Poisoned => io::Error::other("an earlier write to the disk has failed"),
-        fjall::Error::Locked => {
-            io::Error::other("another process uses it; give each node a data folder of its own")
-        }
+        fjall::Error::Locked => io::Error::new(io::ErrorKind::ResourceBusy, "another process uses it"),
         other => io::Error::new(io::ErrorKind::InvalidData, other),
     }
 }

@@ -108,6 +108,9 @@ pub(super) fn with_advice(folder: &Path, error: io::Error) -> anyhow::Error {
              that it joins under a new id. Otherwise `hollowcast-kv salvage` exports the keys",
             folder.display()
         ),
+        io::ErrorKind::ResourceBusy => {
+            anyhow!("cannot open {}: {error}; give each node a data folder of its own", folder.display())
+        }
         _ => anyhow!("cannot open {}: {error}", folder.display()),
     }
 }

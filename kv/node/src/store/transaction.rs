@@ -165,8 +165,9 @@ impl Transaction {
         let size =
             |record: &Option<Slice>| record.as_ref().map_or(0, |record| keys::record_size(&key, record));
         let progress = &mut self.state.progress;
-        progress.keys = progress.keys + u64::from(new.is_some()) - u64::from(old.is_some());
-        progress.bytes = progress.bytes + size(&new) - size(&old);
+        // `salvage` also replays on damaged records, whose counts can be too low.
+        progress.keys = (progress.keys + u64::from(new.is_some())).saturating_sub(u64::from(old.is_some()));
+        progress.bytes = (progress.bytes + size(&new)).saturating_sub(size(&old));
         self.edits.insert(key, new);
     }
 

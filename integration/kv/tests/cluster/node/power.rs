@@ -103,7 +103,7 @@ async fn a_second_process_cuts_nothing_under_a_running_node() -> Result<()> {
     let [listen, http] =
         ["listen", "http-listen"].map(|flag| format!("--{flag}={}", hollowcast_kv_trials::free_address()));
     let refusal = cluster.refusal(&["serve", &listen, &http, "--data", &data.to_string_lossy()]).await?;
-    assert_says(&refusal, &["another process uses it"]);
+    assert_says(&refusal, &["another process uses it; give each node"]);
     assert_eq!(journal.metadata()?.len(), length);
     Ok(())
 }
