@@ -77,7 +77,7 @@ impl State {
         for unchecked in &tables {
             match unchecked.progress() {
                 Some(CheckProgress::Failed) => {
-                    _ = unchecked.check(object, &|| false).map_err(|failure| failure.error)?
+                    _ = unchecked.check(object, &|| false).map_err(|failure| failure.error)?;
                 }
                 Some(progress) => unchecked.note.write(object, progress),
                 None => {
