@@ -67,7 +67,7 @@ pub(crate) struct Support {
     version_added: Text,
     version_removed: Text,
     version_last: Text,
-    partial_implementation: bool,
+    partial_implementation: Option<bool>,
     prefix: Text,
     alternative_name: Text,
     flags: Vec<Flag>,
