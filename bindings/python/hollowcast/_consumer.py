@@ -19,6 +19,7 @@ from ._errors import InvalidError
 from ._index import IndexDefinition, definition_of
 from ._state import State, Tables
 from ._status import Status
+from ._table import GivenKey
 
 if TYPE_CHECKING:
     from typing_extensions import Self
@@ -195,6 +196,14 @@ class Consumer(Tables):
     def _read(self) -> _native.State:
         started = self._started
         return (started and started.state_unless_inherited()) or self._consumer().state()
+
+    def _get(self, name: str, key: GivenKey, selection: _native.Selection | None) -> Any:
+        started = self._started
+        if started is not None:
+            record = started.get_unless_inherited(name, key, selection)
+            if record is not NotImplemented:
+                return record
+        return self._read().get(name, key, selection)
 
     def _consumer(self) -> _native.Consumer:
         if started := self._consumer_if_open():

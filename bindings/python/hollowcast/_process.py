@@ -77,8 +77,15 @@ class _Watcher:
             if now >= next_collection and any(each.lacks_room() for each in _ending.consumers()):
                 gc.collect()
                 next_collection = now + max(1, 100 * (time.monotonic() - now))
+            _release_old_strings()
             _log.forward()
             time.sleep(0.1)
+
+
+def _release_old_strings() -> None:
+    """Erased values must also leave a program that reads nothing."""
+    for consumer in _ending.consumers():
+        consumer.release_old_strings()
 
 
 def start_watcher() -> None:

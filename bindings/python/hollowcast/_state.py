@@ -16,6 +16,10 @@ class Tables(ABC):
     @abstractmethod
     def _read(self) -> _native.State: ...
 
+    @abstractmethod
+    def _get(self, name: str, key: GivenKey, selection: _native.Selection | None) -> Any:
+        """Does the same as `_read().get`, in one native call."""
+
     def __repr__(self) -> str:
         state = self._read()
         tables = ", ".join(f"{name} ({describe_size(state, name)})" for name in state.types())
@@ -44,7 +48,7 @@ class Tables(ABC):
             return self[name.__name__].select(name)
         if name not in self._read().types():
             raise KeyError(f"no type {name} is loaded, only {', '.join(self)}")
-        return Table(name, self._read)
+        return Table(name, self._read, self._get)
 
     def index(self, name: str) -> Index:
         """Returns an index that `open` has got in `indexes`."""
@@ -52,7 +56,7 @@ class Tables(ABC):
 
     def part_of(self, type_name: str, key: GivenKey, count: int) -> tuple[int, int]:
         """Returns the one of `count` parts that has a key in this version. The type need not be loaded."""
-        return Table(type_name, self._read).part_of(key, count)
+        return Table(type_name, self._read, self._get).part_of(key, count)
 
 
 class State(Tables):
@@ -68,6 +72,9 @@ class State(Tables):
 
     def _read(self) -> _native.State:
         return self._state
+
+    def _get(self, name: str, key: GivenKey, selection: _native.Selection | None) -> Any:
+        return self._state.get(name, key, selection)
 
 
 class ChangedKeys(NamedTuple):

@@ -26,6 +26,7 @@ Key: TypeAlias = str | int | bytes | Address | tuple[str | int | bytes | Address
 GivenField: TypeAlias = str | int | bytes | Address | date | time | UUID | Decimal | Enum
 GivenKey: TypeAlias = GivenField | tuple[GivenField, ...]
 Record: TypeAlias = dict[str, Any]
+_Lookup: TypeAlias = Callable[[str, GivenKey, _native.Selection | None], Any]
 T = TypeVar("T")
 # The type of the records. Before Python 3.13, only type checkers know defaults.
 if TYPE_CHECKING:
@@ -37,9 +38,10 @@ else:
 class _Rows(Generic[R]):
     """The iterations of a `Table`."""
 
-    def __init__(self, name: str, read: Callable[[], _native.State]) -> None:
+    def __init__(self, name: str, read: Callable[[], _native.State], get: _Lookup) -> None:
         self.name = name
         self._read = read
+        self._get = get
         self._selection: _native.Selection | None = None
 
     def __iter__(self) -> Iterator[Key]:
@@ -127,7 +129,7 @@ class Table(_Rows[R]):
         Raises:
             InvalidError: The type has no such field. If a later version lacks it, each read raises this.
         """
-        selected = Table(self.name, self._read)
+        selected = Table(self.name, self._read, self._get)
         selected._selection = selection_of(self._read(), self.name, fields, more)
         return selected
 
@@ -138,7 +140,7 @@ class Table(_Rows[R]):
         return self._read().contains(self.name, key)
 
     def __getitem__(self, key: GivenKey) -> R:
-        record: R | None = self._read().get(self.name, key, self._selection)
+        record: R | None = self._get(self.name, key, self._selection)
         if record is None:
             raise KeyError(key)
         return record
@@ -149,7 +151,7 @@ class Table(_Rows[R]):
     def get(self, key: GivenKey, default: T) -> R | T: ...
     def get(self, key: GivenKey, default: object = None) -> object:
         """Returns the record with this key, or `default`. A key of another type is a `TypeError`."""
-        record = self._read().get(self.name, key, self._selection)
+        record = self._get(self.name, key, self._selection)
         return default if record is None else record
 
     def __call__(self, key: Any) -> R | None:

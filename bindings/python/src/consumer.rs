@@ -23,6 +23,7 @@ use crate::error::{Failure, Result};
 use crate::fork::{Reading, note_directory};
 use crate::indexes::Definition;
 use crate::location::Location;
+use crate::selection::Selection;
 use crate::state::State;
 use crate::threads::{Threads, join, wait};
 
@@ -159,6 +160,27 @@ impl Consumer {
     /// Returns `None` in the child of a fork, where this consumer no longer follows.
     fn state_unless_inherited(&self, py: Python<'_>) -> Option<State> {
         (!self.threads.are_of_parent()).then(|| self.state(py))
+    }
+
+    /// Looks up a key without making an object for the state. Returns `NotImplemented` in the child of a fork.
+    fn get_unless_inherited<'py>(
+        &self,
+        name: &str,
+        key: &Bound<'py, PyAny>,
+        selection: Option<&Selection>,
+    ) -> Result<Option<Bound<'py, PyAny>>> {
+        let py = key.py();
+        match self.state_unless_inherited(py) {
+            Some(state) => state.get(name, key, selection),
+            None => Ok(Some(py.NotImplemented().into_bound(py))),
+        }
+    }
+
+    /// Lets go of the cached strings of an earlier state, as the next read would.
+    fn release_old_strings(&self, py: Python<'_>) {
+        if self.reading.try_lock().is_ok_and(|last| last.is_some()) {
+            drop(self.state_unless_inherited(py));
+        }
     }
 
     fn refresh(&self, py: Python<'_>) -> Result<u64> {

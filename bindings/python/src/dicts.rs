@@ -1,6 +1,6 @@
 //! Converts records to dicts, by the compiled plan of their schema.
 
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
 use hollowcast::schema::{Field, FieldKind, Logical, Schema, StructIndex, Type};
 use hollowcast::tools::conversion::{
@@ -13,6 +13,7 @@ use pyo3::types::{PyDict, PyList, PyString};
 use pyo3::{IntoPyObjectExt, intern};
 
 use crate::error::Result;
+use crate::string_cache::StringCache;
 use crate::{addresses, key};
 
 /// Converts the records of a schema. It keeps no value of any record.
@@ -96,9 +97,11 @@ impl Dicts {
         &self,
         py: Python<'py>,
         layout: &DictLayout,
+        strings: &Mutex<StringCache>,
         record: StructReader<'_>,
     ) -> Result<Vec<Bound<'py, PyAny>>> {
-        let mut converter = Converter { py, dicts: self, allowance: Allowance::RECORD };
+        let mut converter =
+            Converter { py, dicts: self, strings, locked_strings: None, allowance: Allowance::RECORD };
         let (record, mut values) = (PlannedStruct::record(record)?, Vec::with_capacity(layout.members.len()));
         for member in &layout.members {
             let value = if record.has(&member.field) {
@@ -117,9 +120,10 @@ impl Dicts {
         &self,
         py: Python<'py>,
         layout: &DictLayout,
+        strings: &Mutex<StringCache>,
         record: StructReader<'_>,
     ) -> Result<Bound<'py, PyDict>> {
-        Converter { py, dicts: self, allowance: Allowance::RECORD }
+        Converter { py, dicts: self, strings, locked_strings: None, allowance: Allowance::RECORD }
             .dict(layout, PlannedStruct::record(record)?)
     }
 }
@@ -128,6 +132,9 @@ impl Dicts {
 struct Converter<'py, 'd> {
     py: Python<'py>,
     dicts: &'d Dicts,
+    strings: &'d Mutex<StringCache>,
+    /// Set within a list of structs. Other texts repeat too seldom to pay for the cache.
+    locked_strings: Option<MutexGuard<'d, StringCache>>,
     allowance: Allowance,
 }
 
@@ -160,7 +167,7 @@ impl<'py> Converter<'py, '_> {
             PlannedValue::Float(value) => value.into_bound_py_any(py)?,
             PlannedValue::Text(text) => match label {
                 Some(label) => labelled_text(py, text.to_str()?, label)?,
-                None => string(py, text)?.into_any(),
+                None => self.string(text)?.into_any(),
             },
             PlannedValue::Data(value) => value.into_bound_py_any(py)?,
             PlannedValue::Enum(index, number) => {
@@ -179,11 +186,32 @@ impl<'py> Converter<'py, '_> {
         })
     }
 
+    /// Python checks the encoding while it copies a text. Only a failure needs our check, which words the error.
+    #[inline(always)]
+    fn string(&mut self, text: PlannedText<'_>) -> Result<Bound<'py, PyString>> {
+        let string = match &mut self.locked_strings {
+            Some(cache) => cache.string(self.py, text.bytes),
+            None => PyString::from_bytes(self.py, text.bytes),
+        };
+        string.map_err(|error| match text.to_str() {
+            Ok(_) => error.into(),
+            Err(damage) => damage.into(),
+        })
+    }
+
     fn list(&mut self, elements: PlannedList<'_>, label: Option<&Logical>) -> Result<Bound<'py, PyList>> {
+        let locks_strings = elements.has_structs() && self.locked_strings.is_none();
+        if locks_strings {
+            // A finalizer or another thread can read in the middle of a conversion. Waiting would deadlock.
+            self.locked_strings = self.strings.try_lock().ok();
+        }
         let list = PyList::empty(self.py);
         for index in 0..elements.count() {
             let element = elements.get(index, &mut self.allowance)?;
             list.append(self.object(element, label)?)?;
+        }
+        if locks_strings {
+            self.locked_strings = None;
         }
         Ok(list)
     }
@@ -200,15 +228,6 @@ impl<'py> Converter<'py, '_> {
         }
         Ok(map)
     }
-}
-
-/// Python checks the encoding while it copies a text. Only a failure needs our check, which words the error.
-#[inline(always)]
-fn string<'py>(py: Python<'py>, text: PlannedText<'_>) -> Result<Bound<'py, PyString>> {
-    PyString::from_bytes(py, text.bytes).map_err(|error| match text.to_str() {
-        Ok(_) => error.into(),
-        Err(damage) => damage.into(),
-    })
 }
 
 fn labelled_text<'py>(py: Python<'py>, text: &str, label: &Logical) -> PyResult<Bound<'py, PyAny>> {

@@ -16,6 +16,7 @@ use pyo3::prelude::*;
 
 use crate::descriptors;
 use crate::dicts::Dicts;
+use crate::string_cache::StringCache;
 
 /// The folders of a state directory in which the library keeps files open.
 const FOLDERS: [&str; 4] = ["segments", "tmp", "consumers", "signed"];
@@ -36,11 +37,14 @@ struct Files {
 pub(crate) struct Reading {
     state: Weak<hollowcast::State>,
     pub(crate) dicts: Arc<Dicts>,
+    /// No other state shares it, so that erased values leave memory.
+    pub(crate) strings: Mutex<StringCache>,
 }
 
 impl Reading {
     pub(crate) fn new(_: Python<'_>, state: &Arc<hollowcast::State>, dicts: Arc<Dicts>) -> Arc<Self> {
-        let (reading, mut files) = (Arc::new(Self { state: Arc::downgrade(state), dicts }), files());
+        let reading = Arc::new(Self { state: Arc::downgrade(state), dicts, strings: Mutex::default() });
+        let mut files = files();
         files.readings.retain(|reading| reading.strong_count() > 0);
         files.readings.push(Arc::downgrade(&reading));
         reading

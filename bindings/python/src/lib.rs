@@ -26,6 +26,7 @@ mod publish;
 mod selection;
 mod state;
 mod stream;
+mod string_cache;
 mod threads;
 mod typed_values;
 mod wording;

@@ -13,6 +13,7 @@ use crate::classes::ClassPlan;
 use crate::description::describe;
 use crate::dicts::{DictLayout, Dicts};
 use crate::error::{Failure, Result};
+use crate::fork::Reading;
 
 static ALL_POINTERS: Wanted = Wanted::ALL;
 
@@ -111,8 +112,8 @@ impl CompiledSelection {
 
 /// Makes the records of one call.
 pub(crate) enum RecordMaker<'d> {
-    Whole(&'d Dicts, &'d DictLayout),
-    Selected(&'d Dicts, Arc<CompiledSelection>),
+    Whole(&'d Reading, &'d DictLayout),
+    Selected(&'d Reading, Arc<CompiledSelection>),
 }
 
 impl RecordMaker<'_> {
@@ -127,10 +128,12 @@ impl RecordMaker<'_> {
     #[inline]
     pub(crate) fn make<'py>(&self, py: Python<'py>, record: StructReader<'_>) -> Result<Bound<'py, PyAny>> {
         match self {
-            Self::Whole(dicts, layout) => Ok(dicts.dict(py, layout, record)?.into_any()),
-            Self::Selected(dicts, selection) => match &selection.class {
-                Some(class) => Ok(class.object(py, dicts.values(py, &selection.layout, record)?)?),
-                None => Ok(dicts.dict(py, &selection.layout, record)?.into_any()),
+            Self::Whole(Reading { dicts, strings, .. }, layout) => {
+                Ok(dicts.dict(py, layout, strings, record)?.into_any())
+            }
+            Self::Selected(Reading { dicts, strings, .. }, selection) => match &selection.class {
+                Some(class) => Ok(class.object(py, dicts.values(py, &selection.layout, strings, record)?)?),
+                None => Ok(dicts.dict(py, &selection.layout, strings, record)?.into_any()),
             },
         }
     }

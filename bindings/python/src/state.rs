@@ -101,7 +101,7 @@ impl State {
         self.maker(py, self.table(name)?, Some(selection)).map(drop)
     }
 
-    fn get<'py>(
+    pub(crate) fn get<'py>(
         &self,
         name: &str,
         key: &Bound<'py, PyAny>,
@@ -196,7 +196,7 @@ impl State {
             self.maker(py, table, selection)?
         } else {
             let compiled = CompiledSelection::new(py, dicts, self.state.schema(), table, &search.select)?;
-            RecordMaker::Selected(dicts, Arc::new(compiled))
+            RecordMaker::Selected(&self.reading, Arc::new(compiled))
         };
         maker.make_all(py, &answer(py, &self.sorted_query(name, &search)?)?.rows)
     }
@@ -284,9 +284,11 @@ impl State {
         let dicts = &*self.reading.dicts;
         Ok(match selection {
             Some(selection) => {
-                RecordMaker::Selected(dicts, selection.compiled(py, dicts, &self.state, table)?)
+                RecordMaker::Selected(&self.reading, selection.compiled(py, dicts, &self.state, table)?)
             }
-            None => RecordMaker::Whole(dicts, dicts.whole(py, structure_of(self.state.schema(), table))?),
+            None => {
+                RecordMaker::Whole(&self.reading, dicts.whole(py, structure_of(self.state.schema(), table))?)
+            }
         })
     }
 
