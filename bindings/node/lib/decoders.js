@@ -50,6 +50,7 @@ function structDecoder(compile) {
  * @returns {Decoder}
  */
 function listDecoder(decodeElement) {
+  if (decodeElement === SCALARS.text) return decodeTexts;
   return (tape) => {
     const count = tape.cell();
     if (Number.isNaN(count)) return tape.escaped();
@@ -58,6 +59,19 @@ function listDecoder(decodeElement) {
     for (let index = 0; index < list.length; index++) list[index] = decodeElement(tape);
     return list;
   };
+}
+
+/**
+ * The most common list has a loop of its own, in which V8 knows the decoder of the elements.
+ * @type {Decoder}
+ */
+function decodeTexts(tape) {
+  const count = tape.cell();
+  if (Number.isNaN(count)) return tape.escaped();
+  if (count === 0) return [];
+  const list = new Array(count | 0);
+  for (let index = 0; index < list.length; index++) list[index] = SCALARS.text(tape);
+  return list;
 }
 
 /**

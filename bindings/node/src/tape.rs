@@ -18,11 +18,13 @@
 use std::cell::Cell;
 use std::sync::Arc;
 
+use encoding_rs::mem::convert_utf8_to_utf16_without_replacement;
 use hollowcast::schema::Schema;
 use hollowcast::tools::conversion::{
     Allowance, ConversionPlan, FieldPlan, PlannedList, PlannedStruct, PlannedValue, PointerDefaults,
 };
 use hollowcast::wire::StructReader;
+use smallvec::SmallVec;
 
 use crate::failure::{Failure, Result};
 use crate::node_api::{Env, MAX_SAFE_INTEGER, Reference, Value};
@@ -75,7 +77,7 @@ impl Tapes {
         let mut tape = Tape {
             env,
             cells,
-            values: Vec::new(),
+            values: SmallVec::new(),
             ascii: Joined { units: ascii, slot: 0 },
             wide: Joined { units: wide, slot: 0 },
             allowance: Allowance::RECORD,
@@ -104,7 +106,7 @@ impl Tapes {
 pub(crate) struct Tape<'c> {
     env: Env<'c>,
     cells: Vec<f64>,
-    values: Vec<Value<'c>>,
+    values: SmallVec<[Value<'c>; 4]>,
     /// Apart from other texts, because V8 then stores one byte for each character.
     ascii: Joined<u8>,
     wide: Joined<u16>,
@@ -211,13 +213,19 @@ impl<'c> Tape<'c> {
             PlannedValue::Unsigned(number) => self.escape(self.env.unsigned(number)?)?,
             PlannedValue::Float(number) if number.is_nan() => self.escape(self.env.number(number)?)?,
             PlannedValue::Float(number) => self.cells.push(number),
-            PlannedValue::Text(text) if is_short_ascii(text.bytes) => self.ascii(text.bytes)?,
-            PlannedValue::Text(text) => self.text(text.to_str()?)?,
+            PlannedValue::Text(text) => {
+                if !self.join(text.bytes)? {
+                    self.escape(self.env.string(text.to_str()?)?)?;
+                }
+            }
             PlannedValue::Data(bytes) => self.escape(self.env.buffer(bytes)?)?,
             PlannedValue::Enum(index, number) => {
                 match compiled.schema.enumeration(index).enumerants.get(usize::from(number)) {
-                    Some(name) if is_short_ascii(name.as_bytes()) => self.ascii(name.as_bytes())?,
-                    Some(name) => self.text(name)?,
+                    Some(name) => {
+                        if !self.join(name.as_bytes())? {
+                            self.escape(self.env.string(name)?)?;
+                        }
+                    }
                     None => self.escape(self.env.number(number.into())?)?,
                 }
             }
@@ -240,6 +248,18 @@ impl<'c> Tape<'c> {
         Ok(())
     }
 
+    /// Writes a short text. Returns false if it is too long, or not UTF-8.
+    #[inline(always)]
+    fn join(&mut self, text: &[u8]) -> Result<bool> {
+        if text.len() > JOINED_LENGTH {
+            Ok(false)
+        } else if text.is_ascii() {
+            self.ascii(text).map(|()| true)
+        } else {
+            self.wide(text)
+        }
+    }
+
     #[inline(always)]
     fn ascii(&mut self, text: &[u8]) -> Result<()> {
         if self.ascii.units.len() + text.len() > JOINED_LENGTH {
@@ -253,21 +273,20 @@ impl<'c> Tape<'c> {
         Ok(())
     }
 
-    /// Writes a text that is long or not ASCII.
-    fn text(&mut self, text: &str) -> Result<()> {
-        if text.len() > JOINED_LENGTH {
-            return self.escape(self.env.string(text)?);
-        }
+    fn wide(&mut self, text: &[u8]) -> Result<bool> {
         if self.wide.units.len() + text.len() > JOINED_LENGTH {
             self.end_wide()?;
         }
         let before = self.wide.units.len();
+        self.wide.units.resize(before + text.len(), 0);
+        let converted = convert_utf8_to_utf16_without_replacement(text, &mut self.wide.units[before..]);
+        self.wide.units.truncate(before + converted.unwrap_or(0));
+        let Some(length) = converted else { return Ok(false) };
         if before == 0 {
             self.wide.slot = self.reserve_value()?;
         }
-        self.wide.units.extend(text.encode_utf16());
-        self.cells.push(-f64::from((self.wide.units.len() - before) as u32));
-        Ok(())
+        self.cells.push(-f64::from(length as u32));
+        Ok(true)
     }
 
     fn reserve_value(&mut self) -> Result<usize> {
@@ -290,9 +309,4 @@ impl<'c> Tape<'c> {
         }
         Ok(())
     }
-}
-
-#[inline(always)]
-fn is_short_ascii(text: &[u8]) -> bool {
-    text.len() <= JOINED_LENGTH && text.is_ascii()
 }
