@@ -4,6 +4,8 @@
 TARGET_DIR := $(or $(CARGO_TARGET_DIR),target)
 SERVERS := $(or $(HOLLOWCAST_SERVERS),target/servers)
 LIBRARY_SUFFIX = $(if $(filter Darwin,$(shell uname)),dylib,so)
+# With huge pages for its allocator, rustc takes less time.
+HUGE_PAGES = $(if $(filter Linux,$(shell uname)),MALLOC_CONF=thp:always)
 KV_BUILD := --locked -p hollowcast-kv -p hollowcast-kv-trials --no-default-features --features hollowcast-kv/nats
 
 DAILY := demo|serve|build|test|test-one|test-all|reference|site|rivals|dist|clean|help.*
@@ -49,7 +51,7 @@ wheel: ## Build the Python package into target/wheels; PROFILE=examples builds f
 	$(SERVERS)/maturin/bin/maturin build --profile $(or $(PROFILE),release) --locked --manifest-path bindings/python/Cargo.toml --out target/wheels
 
 demo: ## Run the guided tour: publish, follow, look up, survive a damaged file, stop a bad release
-	cargo build --profile demo --locked -p hollowcast-cli --bin hollowcast --no-default-features
+	$(HUGE_PAGES) cargo build --profile demo --locked -p hollowcast-cli --bin hollowcast --no-default-features
 	$(TARGET_DIR)/demo/hollowcast demo
 	@echo "This build is not optimised, so that it compiles quickly. docs/performance.md has the times of an optimised build."
 
