@@ -30,6 +30,12 @@ fn the_figures_in_the_readme_are_those_that_were_measured() {
     let column = |name: &str| header.split('|').position(|cell| cell.trim() == name).unwrap();
     let columns = ["Hollowcast", "Netflix Hollow", "SQLite"].map(column);
     for row in rows(include_str!("../../README.md"), "| | Hollowcast | Netflix Hollow | SQLite |") {
+        if row[0].ends_with("#everyday-reads)") {
+            let [packed, hollow] = [row[1], row[2]].map(|cell| cell.split_once(" ns").unwrap().0);
+            let expected = format!("| Java, 3 fields | Hollow | {packed} | {hollow} |");
+            assert!(measured.contains(&expected), "no row begins with {expected}");
+            continue;
+        }
         let anchor = format!("<a id=\"{}\">", row[0].split_once('#').unwrap().1.trim_end_matches(')'));
         let cells: Vec<_> =
             measured.lines().find(|line| line.contains(&anchor)).unwrap().split('|').collect();
