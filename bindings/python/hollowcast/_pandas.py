@@ -37,6 +37,10 @@ def to_pandas(table: "pyarrow.Table") -> "pandas.DataFrame":
 
     own = {}
     for name, column in zip(table.column_names, table.columns):
+        # Older releases of pyarrow would give bytes.
+        if str(column.type) == "extension<arrow.uuid>":
+            own[name] = pandas.Series(column.to_pylist(), dtype=object)
+            continue
         if not any(_would_change(chunk) for chunk in column.chunks):
             continue
         kind = column.type

@@ -87,7 +87,9 @@ pub(crate) fn convert(
     stored: &Type,
     label: Option<&Logical>,
 ) -> PyResult<()> {
-    if !value.is_instance_of::<PyString>() && (*stored == Type::Text || value_from_python(value).is_none()) {
+    // A bool of numpy 2.2 or older also passes as an integer.
+    let may_need_conversion = matches!(stored, Type::Text | Type::Bool) || value_from_python(value).is_none();
+    if may_need_conversion && !value.is_instance_of::<PyString>() {
         let arguments =
             (&*value, schema.type_name(stored), label.map(Logical::to_string).unwrap_or_default());
         *value = value.py().import("hollowcast._values")?.call_method1("key_field", arguments)?;
