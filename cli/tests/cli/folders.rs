@@ -254,6 +254,16 @@ fn parts_that_a_later_transaction_has_overwritten_are_refused() {
     assert_eq!(records(&sandbox), [r#"{"id":2,"day":"1"}"#]);
 }
 
+#[test]
+fn a_commit_file_that_is_cut_off_is_refused() {
+    let sandbox = with(&[
+        ("job/part-0-tid-91-ab.csv", "id\n1\n"),
+        ("job/_committed_91", r#"{"added":["part-0-tid-91-ab.csv"],"removed":[]}"#),
+        ("job/_committed_22", r#"{"added":[],"removed":["part-0-t"#),
+    ]);
+    publish(&sandbox, "job", &NEW).fails(3, &["_committed_22", "overwritten parts cannot be read"]);
+}
+
 #[tokio::test]
 async fn a_listing_that_changes_before_the_commit_is_refused() {
     let changes: [(fn(&Path), &str); 4] = [
