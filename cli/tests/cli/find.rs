@@ -122,3 +122,20 @@ fn matches_are_counted_in_any_version() {
     assert_eq!(count("elevation<100 --count --version 1"), "1\n");
     assert_eq!(count("icao=LFPG --count"), "0\n");
 }
+
+/// A scan works in parts of 4,096 records, and skips those that the earlier parts have ruled out.
+#[test]
+fn a_limit_keeps_the_first_records_by_an_optional_number() {
+    let stock = |id: i32| (id % 3 != 0).then_some(id * 7919 % 5003 - 2500);
+    let line = |id| format!("{id},{}\n", stock(id).map(|it| it.to_string()).unwrap_or_default());
+    let lines: String = (0..20_000).map(line).collect();
+    let sandbox = Sandbox::new();
+    sandbox.publish("a.csv", &format!("id,stock\n{lines}"), &["--type", "Part", "--key", "id"]).succeeds();
+    for (field, sign) in [("stock", 1), ("-stock", -1)] {
+        let mut expected: Vec<i32> = (0..20_000).collect();
+        expected.sort_by_key(|id| stock(*id).map_or(i32::MAX, |stock| sign * stock));
+        let found = sandbox.run("find", &["--sort", field, "--limit=40", "--json"]).succeeds().lines();
+        let ids: Vec<_> = found.iter().map(|record| record["id"].clone()).collect();
+        assert_eq!(ids, expected[..40], "{field}");
+    }
+}

@@ -150,12 +150,8 @@ impl Comparison {
 
     /// Returns the faster form of this comparison, if it has one.
     pub(super) fn within_row(&self) -> Option<RowComparison> {
-        let (member, route) = match &self.route {
-            Route::Member(member, rest) => (Some(*member), &**rest),
-            route => (None, route),
-        };
-        let Route::Number(number) = *route else { return None };
-        Some(RowComparison { member, number, ranks: self.ranks, matches_null: self.matches_null })
+        let without_null = RowComparison::new(&self.route, self.ranks)?;
+        Some(RowComparison { matches_null: self.matches_null, ..without_null })
     }
 
     #[inline]
@@ -212,8 +208,14 @@ fn equals_folded(text: &[u8], folded: &[u8]) -> bool {
 }
 
 impl RowComparison {
-    pub(super) fn new(number: Number, ranks: Ranks) -> Self {
-        Self { member: None, number, ranks, matches_null: false }
+    /// Returns a comparison that null does not match, if `route` leads to a number in the row itself.
+    pub(super) fn new(route: &Route, ranks: Ranks) -> Option<Self> {
+        let (member, route) = match route {
+            Route::Member(member, rest) => (Some(*member), &**rest),
+            route => (None, route),
+        };
+        let Route::Number(number) = *route else { return None };
+        Some(Self { member, number, ranks, matches_null: false })
     }
 
     /// Returns the fastest form of this comparison, if it has one.

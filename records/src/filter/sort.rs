@@ -95,9 +95,9 @@ impl Sort {
     /// Returns a test that rules out records whose beginning is after `last`, if that takes only a number in the row.
     pub(super) fn may_begin_by(&self, last: u64) -> Option<RowComparison> {
         let first = self.0.first().filter(|_| last < u64::MAX)?;
-        let Route::Number(number) = first.route else { return None };
         let (lowest, highest) = if first.is_descending { (!last, u64::MAX) } else { (0, last) };
-        Some(RowComparison::new(number, Ranks::between(lowest.into(), highest.into())))
+        // Null begins at `u64::MAX`, which is after `last`.
+        RowComparison::new(&first.route, Ranks::between(lowest.into(), highest.into()))
     }
 
     pub(super) fn prepare<'s>(&self, row: Row<'s>) -> Sortable<'s> {
