@@ -264,14 +264,13 @@ bench-uploads: ## Count the bytes that 2,000 small versions upload with a snapsh
 rivals: ## Measure Hollowcast beside its rivals, and write docs/performance.md; PARTS="files releases" chooses parts, OPTIONS=--help lists them and the options
 	scripts/servers.sh hollow sparkey duckdb releases $(if $(filter addresses,$(or $(PARTS),addresses)),geoip maxmind) \
 		$(if $(filter starts everyday,$(or $(PARTS),starts)),cities) $(if $(filter network,$(or $(PARTS),network)),versitygw) $(if $(filter service,$(or $(PARTS),service)),redis)
-	cargo build --release --locked -p hollowcast-rivals -p hollowcast-cli --no-default-features --features hollowcast-cli/parquet,hollowcast-cli/services
-	$(if $(filter languages everyday,$(or $(PARTS),languages)),cargo rustc --release --locked -p hollowcast-node --crate-type cdylib)
-	$(if $(filter everyday,$(or $(PARTS),everyday)),cargo rustc --release --locked -p hollowcast-python --crate-type cdylib)
+	cargo build --release --locked -p hollowcast-rivals -p hollowcast-cli -p hollowcast-node -p hollowcast-python \
+		--no-default-features --features hollowcast-cli/parquet,hollowcast-cli/services
 	$(TARGET_DIR)/release/hollowcast-rivals --program $(TARGET_DIR)/release/hollowcast --addon $(TARGET_DIR)/release/libhollowcast_node.$(LIBRARY_SUFFIX) \
 		--extension $(TARGET_DIR)/release/libhollowcast_python.$(LIBRARY_SUFFIX) --servers $(SERVERS) \
 		--hollow $(SERVERS)/hollow/hollow.jar --sparkey $(SERVERS)/sparkey --duckdb $(SERVERS)/duckdb \
 		--geoip $(SERVERS)/geoip --maxmind $(SERVERS)/maxmind/maxmind-db.jar \
-		--releases $(SERVERS)/releases/emojibase=hexcode --releases $(SERVERS)/releases/browsers=id \
+		--releases cli/airports=icao --releases $(SERVERS)/releases/emojibase=hexcode --releases $(SERVERS)/releases/browsers=id \
 		--starts $(SERVERS)/cities/cities.json=geonameid=name --starts cli/airports/01.csv.zst=icao=name \
 		--starts $(SERVERS)/releases/emojibase/release-1.json=hexcode=label --starts $(SERVERS)/releases/browsers/browsers-1.json=id \
 		--page docs/performance.md --page benches/README.md $(PARTS) $(OPTIONS)
