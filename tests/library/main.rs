@@ -7,6 +7,7 @@ mod defaults;
 mod distributed;
 mod dynamic;
 mod end_to_end;
+mod figures;
 mod format_page;
 mod golden;
 #[cfg(feature = "serde")]

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::support::documents::{rows, texts};
+use crate::support::documents::texts;
 
 /// The documentation of the crate contains the same program as a test. Its lines that begin with `# ` are hidden.
 #[test]
@@ -19,31 +19,6 @@ fn the_program_on_the_page_for_rust_is_tested() {
         .collect();
     assert_eq!(block(&page, "```rust"), compiled);
     assert!(compiled.len() > 10, "{compiled:?}");
-}
-
-/// `make rivals` rewrites the page on performance, but not the README.
-#[test]
-fn the_figures_in_the_readme_are_those_that_were_measured() {
-    let measured = include_str!("../../docs/performance.md");
-    let number = |cell: &'static str| cell.trim_matches([' ', '*']).split(' ').next().unwrap();
-    let header = measured.lines().find(|line| line.contains(" with sorted index |")).unwrap();
-    let column = |name: &str| header.split('|').position(|cell| cell.trim() == name).unwrap();
-    let columns = ["Hollowcast", "Netflix Hollow", "SQLite"].map(column);
-    for row in rows(include_str!("../../README.md"), "| | Hollowcast | Netflix Hollow | SQLite |") {
-        if row[0].ends_with("#everyday-reads)") {
-            let [packed, hollow] = [row[1], row[2]].map(|cell| cell.split_once(" ns").unwrap().0);
-            let expected = format!("| Java, 3 fields | Hollow | {packed} | {hollow} |");
-            assert!(measured.contains(&expected), "no row begins with {expected}");
-            continue;
-        }
-        let anchor = format!("<a id=\"{}\">", row[0].split_once('#').unwrap().1.trim_end_matches(')'));
-        let cells: Vec<_> =
-            measured.lines().find(|line| line.contains(&anchor)).unwrap().split('|').collect();
-        assert_eq!([row[1], row[2], row[3]].map(number), columns.map(|at| number(cells[at])));
-        if let Some((_, packed)) = row[1].split_once(", or ") {
-            assert_eq!(number(packed), number(cells[column("packed")]));
-        }
-    }
 }
 
 /// The lines of the code block that begins with `fence`.
