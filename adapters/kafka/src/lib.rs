@@ -52,6 +52,12 @@
 //!
 //! Producers need the right to write the topic, and consumers that to read it. The bus uses no consumer group.
 //!
+//! # Beside other Kafka clients
+//!
+//! If your program has its own `rdkafka` client with OpenSSL, call `openssl_sys::init()` at the start of `main`.
+//! Otherwise OpenSSL frees its state when the process exits, and the threads of the bus can then crash with SIGSEGV.
+//! With the feature `tls`, [`KafkaBus::open`] makes that call too, but it only acts before the first use of OpenSSL.
+//!
 //! # While Kafka is away
 //!
 //! Nothing waits for Kafka: producers publish, consumers poll the store, and both connect again by themselves. Only the first announcement that fails

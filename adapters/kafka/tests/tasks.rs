@@ -17,6 +17,9 @@ use tokio::time::timeout;
 async fn an_announcement_arrives_although_both_threads_have_panicked() {
     let (_faults, threads) = (Faults::begin().await, ["kafka-follows", "kafka-announces"]);
     panic_in(&threads, 1);
+    // The mock is the first to use OpenSSL here. See "Beside other Kafka clients" in the crate's documentation.
+    #[cfg(feature = "tls")]
+    openssl_sys::init();
     let broker = MockCluster::new(1).unwrap();
     broker.create_topic("announced", 1, 1).unwrap();
     let bus = KafkaBus::open(&format!("kafka://{}/announced", broker.bootstrap_servers())).unwrap();

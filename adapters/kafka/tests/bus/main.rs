@@ -17,6 +17,9 @@ use tokio::time::timeout;
 const PATIENCE: Duration = Duration::from_secs(60);
 
 fn broker_and_bus(partitions: i32) -> (MockCluster<'static, DefaultProducerContext>, KafkaBus) {
+    // The mock is the first to use OpenSSL here. See "Beside other Kafka clients" in the crate's documentation.
+    #[cfg(feature = "tls")]
+    openssl_sys::init();
     let broker = MockCluster::new(1).expect("a broker");
     broker.create_topic("announced", partitions, 1).expect("a topic");
     let bus = KafkaBus::open(&format!("kafka://{}/announced", broker.bootstrap_servers()));
