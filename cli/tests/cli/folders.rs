@@ -8,6 +8,7 @@ use hollowcast::{Producer, Schema, Store};
 use hollowcast_records::ingest::FileSearch;
 use hollowcast_records::publication::{Input, InputOptions, Publisher, Typed};
 
+use crate::support::nobody::{allow, as_nobody};
 use crate::support::waiting::WithDeadline;
 use crate::support::{RunResult, Sandbox};
 
@@ -252,6 +253,26 @@ fn parts_that_a_later_transaction_has_overwritten_are_refused() {
     fs::remove_file(sandbox.folder().join(old)).unwrap();
     publish(&sandbox, "job", &NEW).succeeds();
     assert_eq!(records(&sandbox), [r#"{"id":2,"day":"1"}"#]);
+}
+
+#[test]
+fn only_parts_of_databricks_need_a_folder_that_can_be_listed() {
+    let (of_databricks, of_spark) = ("job/part-0-tid-91-ab.csv", "job/part-00000.csv");
+    let sandbox = with(&[(of_databricks, "id\n1\n"), (of_spark, "id\n2\n")]);
+    let cache = sandbox.folder().join("cache");
+    fs::create_dir(&cache).unwrap();
+    allow(&cache, 0o777);
+    let try_out = |part: &str| -> RunResult {
+        let mut command = as_nobody(&sandbox);
+        command.env("XDG_CACHE_HOME", &cache);
+        command.arg("publish").arg(sandbox.dataset()).args([part, "--dry-run"]).args(NEW);
+        command.current_dir(sandbox.folder()).run_to_end().into()
+    };
+    allow(&sandbox.folder().join("job"), 0o111);
+    let (refused, accepted) = (try_out(of_databricks), try_out(of_spark));
+    allow(&sandbox.folder().join("job"), 0o755);
+    assert!(refused.code != 0 && refused.stderr.contains("job: cannot be listed"), "{refused:?}");
+    accepted.succeeds();
 }
 
 #[test]

@@ -5,6 +5,7 @@ use std::fs::File;
 use std::io::{self, BufReader, Seek};
 use std::path::{Path, PathBuf};
 
+use hollowcast::Result;
 use serde::Deserialize;
 use serde_json::Deserializer;
 
@@ -21,11 +22,23 @@ struct Commit {
 }
 
 /// Returns the commit files that may remove parts of these transactions. A bucket is not listed only for them.
-pub(super) fn find(tree: &mut Tree<'_>, transactions: &BTreeSet<(PathBuf, Option<String>)>) -> Vec<PathBuf> {
+///
+/// Fails if a folder with parts of Databricks cannot be listed. Other files need no right to list their folder.
+pub(super) fn find(
+    tree: &mut Tree<'_>,
+    transactions: &BTreeSet<(PathBuf, Option<String>)>,
+) -> Result<Vec<PathBuf>> {
     let (transactions, mut found) = (Vec::from_iter(transactions), Vec::new());
     for in_folder in transactions.chunk_by(|first, second| first.0 == second.0) {
         let folder = &in_folder[0].0;
-        let names = if tree.knows(folder) { tree.names(folder).unwrap_or_default() } else { Vec::new() };
+        if !tree.knows(folder) {
+            continue;
+        }
+        let is_of_databricks = in_folder.iter().any(|(_, transaction)| transaction.is_some());
+        let names = match tree.names(folder) {
+            Err(error) if is_of_databricks && tree.has(folder)? => return Err(error),
+            names => names.unwrap_or_default(),
+        };
         for name in names {
             let id = name.to_str().and_then(|name| name.strip_prefix(COMMITTED));
             // No transaction removes its own parts.
@@ -34,7 +47,7 @@ pub(super) fn find(tree: &mut Tree<'_>, transactions: &BTreeSet<(PathBuf, Option
             }
         }
     }
-    found
+    Ok(found)
 }
 
 /// Returns the paths of the parts that the commit file at `path` removes. An empty file lists none.

@@ -184,7 +184,7 @@ impl<'s> Walk<'s> {
 
     fn commit_files(&mut self) -> Result<Vec<Listed>> {
         let mut files = Vec::new();
-        for path in commits::find(&mut self.tree, &self.transactions) {
+        for path in commits::find(&mut self.tree, &self.transactions)? {
             if let entry @ (Entry::File { .. } | Entry::Object(_)) = self.tree.entry(&path)? {
                 files.push(Listed {
                     type_name: None,
