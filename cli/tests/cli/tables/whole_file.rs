@@ -42,6 +42,16 @@ fn all_words_for_null_of_a_column_are_advised() {
 }
 
 #[test]
+fn a_trailer_that_looks_like_a_short_record_has_both_readings() {
+    let content = "id,n,m\na1,1,2\nb2,2,3\nTRAILER,2\n";
+    let message = first("1.csv", content, &[]).1.stderr;
+    let (as_record, as_footer) = message.split_once("if a footer begins in line 4").expect(&message);
+    assert!(as_record.contains("--short-rows"), "{message}");
+    let options = advised(as_footer, "");
+    reads(content, &[&options[0], &options[1]], "{'id':'a1','n':1,'m':2}{'id':'b2','n':2,'m':3}", &[]);
+}
+
+#[test]
 fn no_option_is_advised_that_is_then_refused() {
     let sandbox = dataset("id;a;b\n1;0.5;0.5\n");
     for (rows, option) in
@@ -94,6 +104,8 @@ fn the_null_of_mysql_is_noted_beside_other_backslashes() {
 fn a_command_that_stores_numbers_as_text_comes_with_the_note_on_their_type() {
     publish(&Sandbox::new(), "1.csv", "id,a\n1,.19\n", &[])
         .fails(2, &["command below", "--column a=Float64"]);
+    publish(&Sandbox::new(), "1.csv", "id,a\n1,5\n2,6\n3,unknown\n", &[])
+        .fails(2, &["command below", "--null a=unknown"]);
 }
 
 mod busy {
@@ -106,6 +118,54 @@ mod busy {
         all_advice_gives("id,a\n1,NULL\n2,.1900\n", "{'id':1,'a':null}{'id':2,'a':0.19}");
         all_advice_gives("id,a\n1,.1234567890123456789\n", "{'id':1,'a':'0.1234567890123456789'}");
         all_advice_gives("id\n.5\n", "{'id':'0.5'}");
+    }
+
+    #[test]
+    fn fractions_with_a_comma_and_without_a_zero_stay_text_until_they_get_their_type() {
+        let (content, numbers) = ("id;a\n1;2,5\n2;-,19\n", "{'id':1,'a':2.5}{'id':2,'a':-0.19}");
+        reads(
+            content,
+            &["--decimal-comma"],
+            "{'id':1,'a':'2,5'}{'id':2,'a':'-,19'}",
+            &["--column a=Float64"],
+        );
+        all_advice_gives(content, numbers);
+        all_advice_gives("id;a\n1;,1234567890123456789\n", "{'id':1,'a':'0.1234567890123456789'}");
+
+        let sandbox = dataset("id,a\n1,0.5\n");
+        let options = advised(&publish(&sandbox, "2.csv", content, &[]).stderr, "");
+        publish(&sandbox, "2.csv", content, &[&options[0]]).succeeds();
+        assert_eq!(records(&sandbox), numbers);
+    }
+
+    #[test]
+    fn the_null_of_a_database_client_becomes_null_in_all_columns() {
+        let expected = "{'id':1,'land':'DE','n':5}{'id':2,'land':'FR','n':6}{'id':3,'land':'IT','n':7}\
+                        {'id':4,'land':null,'n':null}";
+        for null in ["(null)", "[NULL]", "<null>"] {
+            let content = format!("id,land,n\n1,DE,5\n2,FR,6\n3,IT,7\n4,{null},{null}\n");
+            proposes("1.csv", content, &[], "--key id", expected);
+        }
+    }
+
+    #[test]
+    fn a_last_row_that_differs_from_all_others_gets_a_note_and_no_command() {
+        let expected = "{'id':'T-1','name':'a','n':5}{'id':'T-2','name':'b','n':6}";
+        for last in [",,11", "Subtotal,,11", "Record count: 2,,", "EOF,,", "TRAILER,2,", "TRAILER,2,end"] {
+            let content = format!("id,name,n\nT-1,a,5\nT-2,b,6\n{last}\n");
+            let refused = publish(&Sandbox::new(), "1.csv", &content, &[]);
+            assert!(refused.code != 0 && !refused.stderr.contains("command below"), "{refused:?}");
+            let options = advised(refused.stderr.split_once("1.csv:4").expect(last).1, "");
+            reads(&content, &[&options[0], &options[1]], expected, &[]);
+        }
+    }
+
+    #[test]
+    fn a_last_record_with_an_empty_cell_is_no_footer() {
+        for rows in ["Assam,5\nSencha,6\nEarl Grey,", "Assam,\nSencha,6\nEOF,", "Assam,5\nUSA,6\nUK,"] {
+            let result = first("1.csv", format!("id,n\n{rows}\n"), &[]).1.succeeds();
+            assert!(!result.stderr.contains("--skip-footer"), "{result:?}");
+        }
     }
 
     #[test]
@@ -124,9 +184,17 @@ mod busy {
 
     #[test]
     fn no_option_is_advised_that_suits_only_some_cells() {
-        for cells in
-            ["1 2 3 <5", "1 2 3 NA EU AS", ".5 .6 large", ".5 true", "1,5 2.25", "1,5 $2", "7 1.2.3.4 host"]
-        {
+        for cells in [
+            "1 2 3 <5",
+            "1 2 3 NA EU AS",
+            ".5 .6 large",
+            ".5 true",
+            "1,5 2.25",
+            "1,5 $2",
+            ",5 2.25",
+            ",5 .5",
+            "7 1.2.3.4 host",
+        ] {
             let rows: Vec<_> =
                 cells.split(' ').enumerate().map(|(id, cell)| format!("{id}|{cell}\n")).collect();
             let result = first("1.csv", format!("id|a\n{}", rows.concat()), &[]).1.succeeds();

@@ -8,7 +8,7 @@ use super::damage::is_shortened;
 use super::expected::Kind;
 use super::inline_comments::InlineComments;
 use super::spelling::{
-    CellKind, from_decimal_comma, has_three_decimals, is_null_word, whole_length, without_thousands,
+    CellKind, from_typed_decimal_comma, has_three_decimals, is_null_word, whole_length, without_thousands,
 };
 use super::survey::{Sample, Seen};
 use super::texts::Reading;
@@ -63,9 +63,13 @@ impl Cells<'_> {
             without_thousands(text).filter(|_| has_groups && seen.texts.allow(Reading::Thousands));
         // The numbers of a sheet have no spelling.
         let has_points = seen.has_decimal_point && !header.dialect.is_sheet;
-        let comma = from_decimal_comma(text).filter(|_| {
-            (has_groups || text.contains('.')) && !has_points && seen.texts.allow(Reading::DecimalComma)
+        let comma = from_typed_decimal_comma(text).filter(|_| {
+            (has_groups || text.contains('.')) && !has_points && seen.texts.allow(Reading::TypedDecimalComma)
         });
+        let mut comma_advice = self.decimal_comma();
+        if self.column.kind.is_none() && !seen.texts.allow(Reading::DecimalComma) {
+            comma_advice = Message::from(self.typed(self.type_of_numbers())) + " and " + comma_advice;
+        }
         let reading = |habit: &str, plain: &str, advice: Message| {
             let has_fraction = plain.contains('.') && whole_length(plain).is_none();
             let widens = has_fraction && self.column.kind.is_some_and(Kind::is_integer);
@@ -75,7 +79,7 @@ impl Cells<'_> {
         };
         let mut advice = [
             thousands.map(|plain| reading("separates thousands", &plain, Advice::Thousands.into())),
-            comma.map(|plain| reading("has decimal commas", &plain, self.decimal_comma())),
+            comma.map(|plain| reading("has decimal commas", &plain, comma_advice)),
         ];
         if header.has_semicolons() {
             advice.reverse();
@@ -146,31 +150,41 @@ impl Cells<'_> {
         Some(facts + self.typed("Text") + " and widen the field")
     }
 
+    /// Returns the type that keeps all digits of a new column, if its texts are numbers.
+    fn type_of_numbers(&self) -> &'static str {
+        let Seen { texts, shape, changed, .. } = self.seen;
+        let is_exact = texts.allow(Reading::Float) && changed.is_none() && !shape.inexact.seen();
+        if texts.allow(Reading::Integer) && !shape.float.seen() {
+            "Int64"
+        } else if is_exact && !self.is_in_key() {
+            "Float64"
+        } else {
+            "decimal"
+        }
+    }
+
     /// Advises the option that reads all texts of a new column, except words for null. `value` is the first.
     fn reading_of(&self, value: &Sample) -> Option<Message> {
-        let Seen { texts, shape, changed, .. } = self.seen;
+        let Seen { texts, shape, .. } = self.seen;
         if shape.boolean.seen() {
             return None;
         }
         if texts.allow(Reading::Address) && shape.integer.seen() && !shape.float.seen() {
             return Some(Message::new("if they and the numbers are addresses, ") + self.typed("ip"));
         }
-        let is_exact = texts.allow(Reading::Float) && changed.is_none() && !shape.inexact.seen();
-        let to = if texts.allow(Reading::Integer) && !shape.float.seen() {
-            "Int64"
-        } else if is_exact && !self.is_in_key() {
-            "Float64"
+        let (separator, reading) = if self.header.has_decimal_comma() {
+            (',', Reading::TypedDecimalComma)
         } else {
-            "decimal"
+            ('.', Reading::Decimal)
         };
-        let condition = if value.text.trim_start_matches([' ', '-']).starts_with('.') {
+        let condition = if value.text.trim_start_matches([' ', '-']).starts_with(separator) {
             Some("if they are numbers, ")
         } else {
             let is_stored = self.header.dialect.is_sheet && CellKind::of(&value.text).is_number();
             is_stored.then_some("if they are numbers that the sheet stores as text, ")
         };
-        let typed = condition.filter(|_| texts.allow(Reading::Decimal) && !self.header.has_decimal_comma());
-        let typed = typed.map(|condition| Message::new(condition) + self.typed(to));
+        let typed = condition.filter(|_| texts.allow(reading));
+        let typed = typed.map(|condition| Message::new(condition) + self.typed(self.type_of_numbers()));
         self.separators(value).into_iter().chain(typed).reduce(|one, other| one + "; " + other)
     }
 

@@ -7,8 +7,8 @@ use super::expected::{Expected, Kind, folded};
 use super::rows::{Cell, Form};
 use super::short_number::ShortNumber;
 use super::spelling::{
-    from_decimal_comma, has_three_decimals, plain_bool, plain_duration, plain_number, whole_length,
-    without_thousands,
+    from_decimal_comma, from_typed_decimal_comma, has_three_decimals, plain_bool, plain_duration,
+    plain_number, whole_length, without_thousands,
 };
 use super::workbook::without_zeros;
 use super::{Dialect, TableSettings};
@@ -128,7 +128,7 @@ impl Column {
             return Ok(());
         }
         let plain = match has_decimal_comma {
-            true => from_decimal_comma(&cell.text),
+            true => from_typed_decimal_comma(&cell.text),
             false => plain_number(&cell.text),
         };
         let has_plus = |text: &str| {

@@ -16,6 +16,7 @@ mod footer;
 mod header;
 mod header_faults;
 mod inline_comments;
+mod last_row;
 mod layout;
 mod lines;
 mod marks;

@@ -5,11 +5,9 @@ use hollowcast::advice::{Advice, Message};
 use super::cell_notes::Cells;
 use super::column::Column;
 use super::expected::Kind;
+use super::spelling::NULLS_OF_DATABASES;
 use super::survey::Sample;
 use super::texts::NullWord;
-
-/// The words that databases write in columns of all types.
-const OF_DATABASES: [&str; 3] = ["NULL", "null", "\\N"];
 
 impl Cells<'_> {
     /// Advises a word for null in this column only, because it may be a value in others.
@@ -52,7 +50,7 @@ impl Cells<'_> {
         };
         // With escapes, a backslash that remains was meant as one.
         let is_of_database = |word: &Sample| {
-            OF_DATABASES.contains(&word.text.as_str())
+            NULLS_OF_DATABASES.contains(&word.text.as_str())
                 && !(self.header.dialect.has_escapes && word.text.starts_with('\\'))
         };
         let NullWord { first, is_bare, is_quoted } = seen.texts.null_words.iter().find(|word| {

@@ -136,6 +136,10 @@ impl Remarks {
         {
             self.doubt(topic, "", note);
         }
+        // Its topic keeps it out if the row has a note as a sum or a footnote.
+        if let Some(note) = super::last_row::note(source, header, survey)? {
+            self.doubt("footer", "", note);
+        }
         for (topic, note) in super::skipped_rows::notes(source, header)? {
             self.doubt(topic, "", Message::new(note));
         }

@@ -6,6 +6,7 @@ use super::Header;
 use super::footer::LineKind;
 use super::lines::count_from;
 use super::rows::{Cell, Rows};
+use super::spelling::CellKind;
 use crate::ingest::chunks::{Chunk, ChunkReader};
 use crate::ingest::{InputError, Source};
 
@@ -22,18 +23,21 @@ pub(crate) struct ShortRows {
     split: Option<u64>,
     /// Whether only the last rows are short, as in a file that is cut off or has a trailer.
     are_last: bool,
+    /// The last row, if no other is short. It may be a trailer such as `TRAILER,3`.
+    trailer: Option<u64>,
 }
 
 impl ShortRows {
     /// Whether the short rows of a table can only be records.
     pub(crate) fn are_records(source: &Source) -> bool {
         let found = Header::read(source, source.expected()).and_then(|header| Self::of(source, &header));
-        matches!(found, Ok(Self { long: None, stray: None, footer: None, split: None, are_last: false }))
+        matches!(found, Ok(Self { long: None, stray: None, footer: None, split: None, are_last: false, .. }))
     }
 
     pub(super) fn of(source: &Source, header: &Header) -> Result<Self, InputError> {
         let (mut reader, mut chunk) = (ChunkReader::new(source, &|_| {})?, Chunk::default());
         let (mut found, mut short_above, mut is_mixed) = (Self::default(), None, false);
+        let (mut complete_rows, mut short_rows) = (0_u64, 0_u64);
         while reader.next(&mut chunk)? {
             let mut rows = Rows::new(&chunk.bytes, chunk.first_line, header.dialect);
             while let Some(line) = rows.next(source, |_| None)? {
@@ -56,9 +60,15 @@ impl ShortRows {
                     _ => {}
                 }
                 short_above = is_short.then_some((line, width));
+                short_rows += u64::from(is_short);
+                complete_rows += u64::from(!is_short);
             }
         }
-        Ok(Self { are_last: short_above.is_some() && !is_mixed, ..found })
+        // Below numbers, the label of a trailer stands out, so the row counts as a footer already.
+        let has_numbers = header.first_cells.first().is_some_and(|cell| CellKind::of(cell).is_number());
+        let may_be_trailer = short_rows == 1 && complete_rows > 0 && !has_numbers;
+        let trailer = short_above.map(|(line, _)| line).filter(|_| may_be_trailer);
+        Ok(Self { are_last: short_above.is_some() && !is_mixed, trailer, ..found })
     }
 
     /// Names each reading. It quotes no row, because a row may have omitted values.
@@ -67,7 +77,7 @@ impl ShortRows {
             return Ok(format!("correct this row, and line {line}, which has too many cells").into());
         }
         let mut advice = if_short();
-        if let Some(line) = self.footer {
+        if let Some(line) = self.footer.or(self.trailer) {
             let footer = Advice::SkipFooter(count_from(source, line)?);
             advice = advice + format!("; if a footer begins in line {line}, ") + footer;
         }

@@ -10,6 +10,9 @@ use crate::ingest::json_lines::Number;
 /// The largest number of significant digits that a `Float64` tells apart.
 const FLOAT_DIGITS: usize = 17;
 
+/// The words that databases and their clients write for null in columns of all types.
+pub(super) const NULLS_OF_DATABASES: [&str; 6] = ["NULL", "null", "\\N", "(null)", "[NULL]", "<null>"];
+
 /// The type of a cell by its text alone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum CellKind {
@@ -145,6 +148,14 @@ pub(super) fn from_decimal_comma(cell: &str) -> Option<String> {
     Number::parse(&plain).is_some().then_some(plain)
 }
 
+/// Like [`from_decimal_comma`], for a column whose type is known. It also reads `,19`, as Oracle writes it.
+pub(super) fn from_typed_decimal_comma(cell: &str) -> Option<String> {
+    match split_sign(cell.trim()) {
+        (sign, digits) if digits.starts_with(',') => from_decimal_comma(&format!("{sign}0{digits}")),
+        _ => from_decimal_comma(cell),
+    }
+}
+
 /// Returns the plain spelling of a number that may have thousands separators and a decimal point, such as `1,234.50` or `1'234`.
 pub(in crate::ingest) fn without_thousands(cell: &str) -> Option<String> {
     let (sign, digits) = split_sign(cell.trim());
@@ -198,8 +209,8 @@ pub(super) fn is_dressed_number(text: &str) -> bool {
 
 /// Whether programs or people write this text for a missing value.
 pub(crate) fn is_null_word(text: &str) -> bool {
-    let words = ["NA", "N/A", "n.a.", "<NA>", "NaN", "null", "none", "nil", "\\N", "-", "--", "–", "?", "."];
+    let words = ["NA", "N/A", "n.a.", "<NA>", "NaN", "none", "nil", "-", "--", "–", "?", "."];
     // The errors of spreadsheets: #N/A, #DIV/0!, #NAME?
     let is_error = text.starts_with('#') && (text.ends_with(['!', '?']) || text == "#N/A") && text.len() < 12;
-    is_error || words.iter().any(|word| word.eq_ignore_ascii_case(text))
+    is_error || words.iter().chain(&NULLS_OF_DATABASES).any(|word| word.eq_ignore_ascii_case(text))
 }

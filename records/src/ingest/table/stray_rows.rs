@@ -41,7 +41,7 @@ pub(super) struct StrayRows {
     footer: Option<Sample>,
     /// A lone text after an empty line, if only lone texts follow. With a footnote, they all are the footer.
     detached: Option<Sample>,
-    last_line: Option<u64>,
+    pub(super) last_line: Option<u64>,
     has_ordinary_row: bool,
 }
 
@@ -116,6 +116,7 @@ impl StrayRows {
         self.comments += later.comments;
         self.header = self.header.take().or(later.header);
         self.footer = self.footer.take().filter(|_| !later.has_ordinary_row).or(later.footer);
+        self.last_line = later.last_line.or(self.last_line);
         self.has_ordinary_row |= later.has_ordinary_row;
     }
 

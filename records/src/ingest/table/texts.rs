@@ -4,7 +4,9 @@ use std::net::IpAddr;
 
 use super::expected::Kind;
 use super::rows::{Cell, Form};
-use super::spelling::{CellKind, from_decimal_comma, is_null_word, plain_number, without_thousands};
+use super::spelling::{
+    CellKind, from_decimal_comma, from_typed_decimal_comma, is_null_word, plain_number, without_thousands,
+};
 use super::survey::Sample;
 
 /// Number of different words for null that are kept. Further ones count as values.
@@ -21,22 +23,33 @@ pub(super) enum Reading {
     Float,
     Decimal,
     DecimalComma,
+    /// Decimal commas in a column whose type is known.
+    TypedDecimalComma,
     Thousands,
     Address,
 }
 
 impl Reading {
-    const ALL: [Self; 6] =
-        [Self::Integer, Self::Float, Self::Decimal, Self::DecimalComma, Self::Thousands, Self::Address];
+    const ALL: [Self; 7] = [
+        Self::Integer,
+        Self::Float,
+        Self::Decimal,
+        Self::DecimalComma,
+        Self::TypedDecimalComma,
+        Self::Thousands,
+        Self::Address,
+    ];
 
     fn reads(self, text: &str) -> bool {
         match self {
             Self::Integer => matches!(CellKind::of(text), CellKind::Integer { .. }),
             Self::Float => {
-                Self::Decimal.reads(text) && text.bytes().filter(u8::is_ascii_digit).count() <= EXACT_DIGITS
+                (Self::Decimal.reads(text) || Self::TypedDecimalComma.reads(text))
+                    && text.bytes().filter(u8::is_ascii_digit).count() <= EXACT_DIGITS
             }
             Self::Decimal => CellKind::of(plain_number(text).as_deref().unwrap_or(text)).is_number(),
             Self::DecimalComma => from_decimal_comma(text).is_some(),
+            Self::TypedDecimalComma => from_typed_decimal_comma(text).is_some(),
             Self::Thousands => without_thousands(text).is_some(),
             Self::Address => text.parse::<IpAddr>().is_ok(),
         }
@@ -73,7 +86,8 @@ impl Texts {
     /// Whether adding a date, or a text that begins with a byte above the digits, would change nothing.
     #[inline]
     pub(super) fn covers(&self, text: &str) -> bool {
-        let may_be_null = text.len() <= 4 && text.starts_with(['N', 'n', '<', '?', '\\', '–']);
+        let may_be_null = (text.len() <= 4 && text.starts_with(['N', 'n', '<', '?', '\\', '–']))
+            || (text.len() == 6 && text.starts_with(['[', '<']));
         let is_settled = self.has_other_values && self.fails == [true; Reading::ALL.len()];
         (is_settled && !may_be_null) || self.value.as_ref().is_some_and(|value| value.text == text)
     }

@@ -169,7 +169,7 @@ impl Attempt {
         JsonPrinter::new(&records.schema).print(structure, record, &mut first).ok()?;
         let first = String::from_utf8(first).ok()?;
         let is_open = |it: &Advice| match it {
-            Advice::DecimalComma | Advice::Thousands => true,
+            Advice::DecimalComma | Advice::Thousands | Advice::NullWord(_) => true,
             Advice::ColumnType { to, .. } => to == "Float64" || to == "decimal",
             _ => false,
         };
