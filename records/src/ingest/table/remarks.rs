@@ -136,7 +136,7 @@ impl Remarks {
         {
             self.doubt(topic, "", note);
         }
-        // Its topic keeps it out if the row has a note as a sum or a footnote.
+        // The topic is that of sums and footnotes, so that no row gets both notes.
         if let Some(note) = super::last_row::note(source, header, survey)? {
             self.doubt("footer", "", note);
         }
